@@ -59,7 +59,7 @@ func New(c Config) (http.Handler, error) {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /static/", http.StripPrefix("/static/", kept(http.FileServerFS(files))))
-	for pattern, serve := range s.routes() {
+	for pattern, serve := range routes() {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			v := &visit{site: s, w: w, r: r}
 			if err := serve(v); err != nil {
@@ -68,50 +68,6 @@ func New(c Config) (http.Handler, error) {
 		})
 	}
 	return gzhttp.GzipHandler(secured(mux)), nil
-}
-
-func (s *site) routes() map[string]func(*visit) error {
-	return map[string]func(*visit) error{
-		"GET /{$}":                         (*visit).overview,
-		"GET /stop":                        (*visit).stop,
-		"POST /stop":                       (*visit).postStop,
-		"GET /corrections":                 (*visit).corrections,
-		"GET /corrections/{id}":            (*visit).correction,
-		"GET /corrections/{id}/lift":       (*visit).lift,
-		"POST /corrections/{id}/lift":      (*visit).postLift,
-		"GET /corrections/{id}/ratify":     (*visit).ratify,
-		"POST /corrections/{id}/ratify":    (*visit).postRatify,
-		"GET /holds":                       (*visit).holds,
-		"POST /holds/{id}":                 (*visit).postHold,
-		"GET /reviews":                     (*visit).reviews,
-		"POST /reviews/{id}":               (*visit).postReview,
-		"GET /approvals/{id}":              (*visit).approval,
-		"POST /approvals/{id}":             (*visit).postApproval,
-		"GET /incidents":                   (*visit).incidents,
-		"POST /incidents":                  (*visit).postIncident,
-		"GET /incidents/{id}":              (*visit).incident,
-		"GET /incidents/{id}/review":       (*visit).review,
-		"POST /incidents/{id}/{act}":       (*visit).postIncidentAct,
-		"POST /incidents/{id}/attachments": (*visit).postFile,
-		"GET /decisions/{id}":              (*visit).decision,
-		"POST /decisions/{id}":             (*visit).postDecision,
-		"GET /restore":                     (*visit).restore,
-		"POST /restore":                    (*visit).postRestore,
-		"GET /plan":                        (*visit).plan,
-		"GET /gateways":                    (*visit).gateways,
-		"GET /gateways/{name}":             (*visit).gateway,
-		"GET /requests":                    (*visit).requests,
-		"GET /traffic":                     (*visit).trafficPart,
-		"GET /models":                      (*visit).models,
-		"GET /models/{name}":               (*visit).model,
-		"GET /ledger":                      (*visit).ledger,
-		"GET /find":                        (*visit).find,
-		"GET /login":                       (*visit).login,
-		"POST /login":                      (*visit).postLogin,
-		"POST /logout":                     (*visit).postLogout,
-		"POST /theme":                      (*visit).postTheme,
-		"GET /":                            (*visit).missing,
-	}
 }
 
 // policy is the content security policy of every page. Nothing comes from another host, and

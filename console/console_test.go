@@ -4,9 +4,13 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"andon/console/consoletest"
 )
 
 func TestLocalAddresses(t *testing.T) {
@@ -39,7 +43,11 @@ func TestPagesNeedASession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{"/", "/stop", "/stop?model=sim-large", "/corrections", "/corrections/c-1", "/corrections/c-1/lift", "/approvals/a-1", "/incidents", "/incidents/i-1", "/incidents/i-1/review", "/decisions/d-1", "/restore", "/restore?before=c-1", "/plan", "/gateways", "/gateways/gw-1", "/ledger", "/find?q=x"} {
+	for _, p := range slices.Concat(consoletest.Pages, consoletest.Parts) {
+		if p.Name == "login" || p.Name == "missing" {
+			continue
+		}
+		path := placeholder.ReplaceAllString(p.Path, "x")
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 		if at := w.Header().Get("Location"); w.Code != http.StatusSeeOther || !strings.HasPrefix(at, "/login?next=%2F") {
@@ -48,5 +56,37 @@ func TestPagesNeedASession(t *testing.T) {
 		if w.Header().Get("Cache-Control") != "no-store" || w.Header().Get("X-Frame-Options") != "DENY" || !strings.Contains(w.Header().Get("Content-Security-Policy"), "script-src 'self';") {
 			t.Errorf("%s: %v", path, w.Header())
 		}
+	}
+}
+
+var placeholder = regexp.MustCompile(`\{\w+\}`)
+
+// TestEachRouteIsInTheListOfPages keeps the list complete by which other tests visit every page.
+func TestEachRouteIsInTheListOfPages(t *testing.T) {
+	mux, listed := http.NewServeMux(), map[string]bool{}
+	for pattern := range routes() {
+		mux.Handle(pattern, http.NotFoundHandler())
+	}
+	routeOf := func(path string) string {
+		_, pattern := mux.Handler(httptest.NewRequestWithContext(t.Context(), http.MethodGet, placeholder.ReplaceAllString(path, "x"), nil))
+		return pattern
+	}
+	for _, p := range slices.Concat(consoletest.Pages, consoletest.Parts) {
+		pattern := routeOf(p.Path)
+		if listed[pattern] = true; pattern == "GET /" && p.Name != "missing" {
+			t.Errorf("consoletest.Pages has %s, for which there is no route", p.Path)
+		}
+	}
+	for pattern := range routes() {
+		if strings.HasPrefix(pattern, "GET ") && !listed[pattern] {
+			t.Errorf("%s is missing in consoletest.Pages", pattern)
+		}
+	}
+	keys := map[string]bool{}
+	for _, e := range navigation {
+		if routeOf(e.Path) == "GET /" || keys[e.Key] {
+			t.Errorf("the navigation entry %s has no page, or its key is taken", e.Name)
+		}
+		keys[e.Key] = true
 	}
 }

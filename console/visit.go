@@ -37,6 +37,9 @@ type page struct {
 	names func() map[string]string // of operators, by id
 }
 
+// Navigation returns the entries of the navigation.
+func (*page) Navigation() []entry { return navigation }
+
 // Who returns the name of an operator.
 func (p *page) Who(id string) string {
 	if p.names != nil {

@@ -63,13 +63,13 @@
 
   // ---- keys -----------------------------------------------------------
 
-  const pages = Object.fromEntries(all(".side nav a").map((a) => [a.textContent.trim()[0].toLowerCase(), a]));
+  const pages = Object.fromEntries(all(".side nav a").map((a) => [a.dataset.key, a]));
   const store = (value) => { try { return value === undefined ? localStorage.andonKeys : localStorage.andonKeys = value; } catch { return ""; } };
 
   const help = () => dialog("Keys", (d) => {
     add(d, "h2", "Keys");
     const list = add(d, "dl", "", "f");
-    for (const [key, does] of [["S", "stop or restrict"], ["/ or Ctrl K", "find"], ["G, then " + Object.keys(pages).join(" ").toUpperCase(), "go to a page, by its first letter"],
+    for (const [key, does] of [["S", "stop or restrict"], ["/ or Ctrl K", "find"], ...Object.entries(pages).map(([key, a]) => ["G " + key.toUpperCase(), a.firstChild.textContent.trim()]),
       ["J, K", "next, previous row"], ["Enter", "open"], ["Ctrl Enter", "confirm what is shown"], ["Esc", "close, or back: nothing is done"], ["?", "these keys"]]) {
       add(add(list, "dt"), "kbd", key);
       add(list, "dd", does);

@@ -1,0 +1,65 @@
+// Package consoletest lists the pages of the console for tests and benchmarks. A test of package
+// console fails if a route is missing here, so each page is checked with hostile text, by axe-core
+// and at the width of a phone, has a screenshot, and is measured with a large data set.
+package consoletest
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+// Page is one page in one state.
+type Page struct {
+	Name string // of its screenshots and its benchmark figure
+	Path string // {NAME} stands for the id or name of a thing that the test has made
+}
+
+// Pages are all pages. A path with a new kind of thing needs that thing in app/everypage_test.go
+// and control/consolebench_test.go.
+var Pages = []Page{
+	{"login", "/login"},
+	{"overview", "/"},
+	{"stop-empty", "/stop"},
+	{"stop-model", "/stop?model={model}&org={org}"},
+	{"stop-case", "/stop?case={case}"},
+	{"corrections", "/corrections"},
+	{"correction", "/corrections/{correction}"},
+	{"lift", "/corrections/{correction}/lift"},
+	{"ratify", "/corrections/{unratified}/ratify"},
+	{"restore", "/restore?before={correction}"},
+	{"approval", "/approvals/{approval}"},
+	{"holds", "/holds"},
+	{"reviews", "/reviews"},
+
+	{"incidents", "/incidents"},
+	{"incident", "/incidents/{incident}"},
+	{"review", "/incidents/{incident}/review"},
+	{"decision", "/decisions/{decision}?option=1"},
+
+	{"requests", "/requests?id={request}"},
+	{"models", "/models"},
+	{"model", "/models/{model}"},
+	{"gateways", "/gateways"},
+	{"gateway", "/gateways/{gateway}"},
+
+	{"plan", "/plan"},
+	{"ledger", "/ledger"},
+	{"find", "/find?q={org}"},
+	{"missing", "/nothing"},
+}
+
+// Parts are routes that answer with a part of a page, which that page loads.
+var Parts = []Page{{"traffic", "/traffic"}}
+
+// Address returns the page's path with the things that it is about. It is an error if one is missing.
+func (p Page) Address(things map[string]string) (string, error) {
+	path := p.Path
+	for name, value := range things {
+		path = strings.ReplaceAll(path, "{"+name+"}", strings.ReplaceAll(url.QueryEscape(value), "+", "%20"))
+	}
+	if strings.Contains(path, "{") {
+		return "", fmt.Errorf("the page %s is about a thing that the test has not made: %.200s", p.Name, path)
+	}
+	return path, nil
+}
