@@ -43,6 +43,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.settle(c)
 		x.settleShadows(c)
 		x.remember(c)
+		x.measure(c)
 		x.free()
 	}()
 	if p := x.serve(c); p != nil {

@@ -2,11 +2,15 @@ package gateway
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"andon/correction"
+	"andon/gateway/genai"
+	"andon/gateway/record"
+	"andon/wire"
 	"andon/wire/wires"
 )
 
@@ -25,13 +29,14 @@ type metrics struct {
 	cuts           prometheus.Counter
 	forced         atomic.Int64
 	sweep          prometheus.Histogram
+	genai          *genai.Metrics
 }
 
 var outcomes = []string{"ok", "refused", "cut", "client_gone", "broken", "key_refused"}
 
 func newMetrics(g *Gateway) *metrics {
 	reg := prometheus.NewRegistry()
-	m := &metrics{registry: reg, requests: map[string]map[string]prometheus.Counter{}, refusals: map[string]prometheus.Counter{}}
+	m := &metrics{registry: reg, genai: genai.New(), requests: map[string]map[string]prometheus.Counter{}, refusals: map[string]prometheus.Counter{}}
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_requests_total", Help: "Requests by provider API and outcome."}, []string{"wire", "outcome"})
 	refusals := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_refusals_total", Help: "Requests refused, by kind of correction."}, []string{"kind"})
 	for _, w := range wires.All {
@@ -83,7 +88,7 @@ func newMetrics(g *Gateway) *metrics {
 	})
 	gauge("andon_limit_gateways", "Other gateways that share limits with this one.", func() float64 { return float64(g.counted.peers.Load()) })
 	gauge("andon_limit_buckets", "Rate limit buckets in memory.", func() float64 { return float64(g.limits.Len()) })
-	reg.MustRegister(g.guard, requests, refusals, m.sweep, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	reg.MustRegister(g.guard, requests, refusals, m.sweep, m.genai, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	g.agent.Register(reg)
 	return m
 }
@@ -91,3 +96,23 @@ func newMetrics(g *Gateway) *metrics {
 func (m *metrics) outcome(x *exchange, outcome string) { m.requests[x.wr.Name()][outcome].Inc() }
 
 func (m *metrics) refused(kind string) { m.refusals[kind].Inc() }
+
+// errorTypes has the error.type of calls that did not succeed.
+var errorTypes = [...]string{record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "client_gone", record.Failed: "provider_failed"}
+
+// measure counts a call for output or embeddings that has ended, if it was decided.
+func (x *exchange) measure(c *call) {
+	if c.asked == nil || x.rt.Upgrade || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpEmbed {
+		return
+	}
+	traits := x.wr.Traits()
+	m := genai.Call{Labels: genai.Labels{Operation: traits.GenAIGenerate, Provider: traits.GenAIProvider, Model: c.asked.as, Error: errorTypes[x.outcome(c)]},
+		Timing: x.timing, Ended: time.Since(c.began), Input: x.usage.Input, Output: x.usage.Output}
+	if x.rt.Op == wire.OpEmbed {
+		m.Operation = "embeddings"
+	}
+	if m.Error == "" && x.told.status >= 400 {
+		m.Error = "invalid_request"
+	}
+	x.g.metrics.genai.Observe(&m)
+}

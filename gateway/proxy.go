@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/gateway/filter"
+	"andon/gateway/genai"
 	"andon/gateway/settings"
 	"andon/wire"
 	"andon/wire/gemini"
@@ -61,6 +62,7 @@ type exchange struct {
 	said          int64  // events with text, in a stream whose output tokens are clamped
 	answered      bool   // the head of an answer has been written, or is being written
 	told          told
+	timing        genai.Timing
 	patience      int64       // monotonic time until which it waits for a limit; 0: it has not waited
 	due           *time.Timer // ends the call unless the provider begins to answer; nil: it has
 }
@@ -360,6 +362,7 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		return x.deny(c, x.unfit(rl, err), "")
 	}
 	x.noteSent(c)
+	x.timing.Sent = time.Since(c.began)
 	x.head = x.appendHead(x.head[:0], c, len(body))
 	x.expect(c)
 	defer x.heard()

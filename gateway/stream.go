@@ -230,6 +230,7 @@ func (x *exchange) pass(c *call, resp *http.Response, flusher http.Flusher, even
 		x.copyHead(c, resp, -1)
 		x.keepOnly() // until now the call could be repeated
 		c.calls.Store(x.called)
+		x.timing.First = time.Since(c.began)
 	}
 	x.deadline(c)
 	openai.Follow(x.rt, &c.stands, events, first)

@@ -10,6 +10,8 @@ type Traits struct {
 	VersionHeader, Version string // a header that every request must have, and its value
 	BetaHeader             string // header that enables beta features; requests about an object have to send the same value as the one that created it
 
+	GenAIProvider, GenAIGenerate string // OpenTelemetry's gen_ai.provider.name of this API, and its gen_ai.operation.name of OpGenerate
+
 	OthersServe   bool // many providers offer this API, at addresses that end in /openai or /openapi
 	VersionInBase bool // the base URL for clients includes the version (/v1)
 

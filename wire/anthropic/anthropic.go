@@ -27,6 +27,7 @@ type api struct{}
 func (api) Name() string { return "anthropic" }
 
 var traits = wire.Traits{
+	GenAIProvider: "anthropic", GenAIGenerate: "chat",
 	KeyHeader:     "X-Api-Key",
 	VersionHeader: "Anthropic-Version", Version: "2023-06-01", BetaHeader: "Anthropic-Beta",
 	BatchInBody: true, BatchNamesModels: true,

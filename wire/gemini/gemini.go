@@ -37,7 +37,10 @@ type api struct{}
 
 func (api) Name() string { return "gemini" }
 
-var traits = wire.Traits{KeyHeader: "X-Goog-Api-Key", BatchInBody: true, QueryIsForm: true, UploadsByURL: true, RepeatsAlways: true}
+var traits = wire.Traits{
+	GenAIProvider: "gcp.gemini", GenAIGenerate: "generate_content",
+	KeyHeader: "X-Goog-Api-Key", BatchInBody: true, QueryIsForm: true, UploadsByURL: true, RepeatsAlways: true,
+}
 
 func (api) Traits() *wire.Traits { return &traits }
 

@@ -37,6 +37,7 @@ type api struct{}
 func (api) Name() string { return "openai" }
 
 var traits = wire.Traits{
+	GenAIProvider: "openai", GenAIGenerate: "chat",
 	KeyHeader: "Authorization", AzureKeyHeader: "Api-Key",
 	OthersServe: true, VersionInBase: true, BatchNamesModels: true,
 	RateHeaders: map[string]wire.RateHeaders{
