@@ -22,6 +22,7 @@ import (
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
+	"andon/control/signallog"
 	"andon/control/traffic"
 	"andon/control/triggers"
 	"andon/control/trust"
@@ -39,6 +40,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.operators = operators.New(k)
 	c.audit = audit.New(k)
 	c.fleet = fleet.New(k, c.audit)
+	c.signals = signallog.New(k, c.fleet)
 	c.traffic = traffic.New(k, c.fleet)
 	c.namedlist = namedlist.New(k, c.fleet)
 	c.trust = trust.New(k, c.fleet, c.operators)
@@ -49,7 +51,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.casework = casework.New(k, c.fleet, c.operators)
 	c.intake = intake.New(k, c.casework, c.operators)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
-	c.triggers = triggers.New(k, c.runs)
+	c.triggers = triggers.New(k, c.runs, c.signals)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
 	c.evidence = evidence.New(k, c.fleet, c.trust)

@@ -222,7 +222,7 @@ func (c *Control) Stop(ctx context.Context) error {
 	if kerr := c.operators.Logins.Close(c.Cfg.Now()); kerr != nil {
 		c.Log.Warn("the last use of sessions could not be stored; they end earlier", "error", kerr)
 	}
-	return err
+	return errors.Join(err, c.signals.Close())
 }
 
 func (c *Control) leave() {

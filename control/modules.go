@@ -17,6 +17,7 @@ func (c *Control) allModules() []core.Module {
 		c.operators.Module(),
 		c.audit.Module(),
 		c.fleet.Module(),
+		c.signals.Module(),
 		c.traffic.Module(),
 		c.namedlist.Module(),
 		c.trust.Module(),

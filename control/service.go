@@ -38,6 +38,7 @@ import (
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
+	"andon/control/signallog"
 	"andon/control/traffic"
 	"andon/control/triggers"
 	"andon/control/trust"
@@ -66,6 +67,7 @@ type Control struct {
 	triggers   *triggers.Service
 	intake     *intake.Service
 	sealing    *sealing.Service
+	signals    *signallog.Service
 	trust      *trust.Service
 	handler    http.Handler
 	pages      http.Handler // of every path that is not the API's; nil: none

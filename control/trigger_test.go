@@ -80,7 +80,8 @@ func TestATriggerContains(t *testing.T) {
 	a.observes(1, k, 3, 0)
 	a.observes(1, k, 3, 0) // the answer was lost: it counts once
 	b.observes(1, k, 1, 0)
-	if v := w.triggers(); v.Fired != 0 || v.State != "watching" {
+	soon(t, "the trigger counts", func() bool { return w.triggers().State == "watching" })
+	if v := w.triggers(); v.Fired != 0 {
 		t.Fatalf("after four of five: %s", jsonText(v))
 	}
 	b.observes(2, k, 1, 0)

@@ -3,6 +3,7 @@ package order
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 )
@@ -11,27 +12,40 @@ import (
 // request [SignalBatch] → [SignalsStored].
 const SubjectSignals = "andon.signals"
 
+// FeatureSignals is in Beat.Features of a gateway that sends a SignalBatch with Complete every
+// second, also when it has observed nothing.
+const FeatureSignals = "signals"
+
 // Limits of a SignalBatch.
 const (
 	MaxSignals      = 2048
 	MaxSignalsBytes = 1 << 20
+	MaxSignalGaps   = 256
 )
 
 // SignalBatch is what a gateway observed since its last batch. It is sent again until the control
-// plane has answered that it is stored, and counts once.
+// plane has answered that it is stored, and counts once. A gateway that has nothing to send repeats
+// its last number without signals, to say that it is complete.
+//
+// Times are ages in milliseconds, by the gateway's monotonic clock: its wall clock may be wrong.
 type SignalBatch struct {
 	Gateway string          `json:"gateway"`
 	Boot    string          `json:"boot"`           // changes with each start of the gateway
 	Number  uint64          `json:"number"`         // 1, 2, 3 … since that start
 	Lost    int64           `json:"lost,omitempty"` // observations since that start for which there was no room
 	Signals []GatewaySignal `json:"signals"`
+
+	Complete *int64      `json:"complete_ms,omitempty"` // all that is older is in this batch or an earlier one; nil: an older gateway
+	Gaps     []SignalGap `json:"gaps,omitempty"`        // what was lost since the last batch
+	Final    bool        `json:"final,omitzero"`        // the gateway stopped in order, and this is the last batch of Boot
+	Clock    int64       `json:"clock_ms,omitzero"`     // the gateway's wall clock, in Unix milliseconds; it dates nothing
 }
 
 // GatewaySignal is one observation, or several alike. Users are pseudonyms.
 type GatewaySignal struct {
 	Type    string            `json:"type"`   // "filter.matched"
 	Source  string            `json:"source"` // what observed it: "filter:c-12"
-	Age     int64             `json:"age_ms"` // how long ago, by the gateway's monotonic clock: its wall clock may be wrong
+	Age     int64             `json:"age_ms"` // how long ago
 	Count   int64             `json:"count"`
 	Model   string            `json:"model,omitempty"`
 	Org     string            `json:"org,omitempty"`
@@ -39,7 +53,29 @@ type GatewaySignal struct {
 	Key     string            `json:"key,omitempty"`
 	Request string            `json:"request,omitempty"` // id of the first request
 	Data    map[string]string `json:"data,omitempty"`
+
+	Session string           `json:"session,omitempty"`
+	Score   *float64         `json:"score,omitempty"`   // the detector's; of several alike, the highest
+	Amounts map[string]int64 `json:"amounts,omitempty"` // in millionths, for all that Count stands for
 }
+
+// SignalGap is what a gateway could not report, between two ages.
+type SignalGap struct {
+	Type    string `json:"type,omitempty"` // "": of any type
+	Cause   string `json:"cause"`
+	From    int64  `json:"from_ms"`
+	To      int64  `json:"to_ms"`
+	Lost    int64  `json:"lost,omitzero"`    // observations that are not counted
+	Unnamed int64  `json:"unnamed,omitzero"` // observations that are counted without org, user, key and session
+}
+
+// The causes of gaps.
+const (
+	GapOverload = "overload" // more calls or observations came than the gateway could process
+	GapBacklog  = "backlog"  // the control plane was away for longer than the gateway had room for
+	GapKilled   = "killed"   // the gateway did not stop in order; how much it had not stored is unknown
+	GapDamaged  = "damaged"  // a file could not be read, or batches are missing; how much is unknown
+)
 
 // SignalsStored answers a batch that is stored durably.
 type SignalsStored struct {
@@ -55,12 +91,20 @@ func OpenSignals(data []byte) (b SignalBatch, err error) {
 	if err := json.Unmarshal(data, &b); err != nil {
 		return b, fmt.Errorf("read a gateway's signals: %w", err)
 	}
-	if b.Gateway == "" || b.Boot == "" || b.Number == 0 || len(b.Signals) > MaxSignals {
-		return b, errors.New("read a gateway's signals: needs gateway, boot, number, and at most 2,048 signals")
+	if b.Gateway == "" || b.Boot == "" || b.Number == 0 || len(b.Signals) > MaxSignals || len(b.Gaps) > MaxSignalGaps {
+		return b, errors.New("read a gateway's signals: needs gateway, boot, number, and at most 2,048 signals and 256 gaps")
+	}
+	if b.Lost < 0 || b.Complete != nil && *b.Complete < 0 || slices.ContainsFunc(b.Gaps, func(g SignalGap) bool { return min(g.From, g.To, g.Lost, g.Unnamed) < 0 }) {
+		return b, errors.New("read a gateway's signals: an age or a number of lost signals is negative")
 	}
 	for i := range b.Signals {
 		if s := &b.Signals[i]; s.Type == "" || s.Age < 0 || s.Count < 1 {
 			return b, fmt.Errorf("read a gateway's signals: number %d needs a type, an age and a count", i)
+		}
+		for name, amount := range b.Signals[i].Amounts {
+			if amount < 0 {
+				return b, fmt.Errorf("read a gateway's signals: the amount %.40q of number %d is negative", name, i)
+			}
 		}
 	}
 	return b, nil

@@ -116,7 +116,7 @@ func (c *Service) getTest(cl *core.Call) error {
 	}
 	defer c.testing.Unlock()
 	engine := trigger.New(trigger.Config{Memory: testMemory}, rulesOf(&one, time.Time{}))
-	_, err = c.replay(from, func(*logged) {}, func(s *trigger.Signal, at time.Time) error {
+	_, err = c.replay(from, c.log.Last(), func(s *trigger.Signal, at time.Time) error {
 		if s.Type != t.Signal || !mayRead(reader, s.Marking) {
 			return cl.R.Context().Err()
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/control/core"
+	"andon/control/signallog"
 	"andon/incident"
 	"andon/ledger"
 	"andon/plan"
@@ -45,7 +46,9 @@ func (c *Service) renew() {
 		longest = max(longest, r.Window)
 	}
 	c.engine = trigger.New(trigger.Config{}, rules)
-	size, err := c.replay(c.Cfg.Now().Add(-3*longest), func(b *logged) { c.latest[b.Gateway] = batch{b.Boot, b.Number} }, func(s *trigger.Signal, at time.Time) error {
+	upTo := c.log.Last()
+	c.stored = c.log.FollowAfter(upTo)
+	size, err := c.replay(c.Cfg.Now().Add(-3*longest), upTo, func(s *trigger.Signal, at time.Time) error {
 		c.count(s, at)
 		return nil
 	})
@@ -56,9 +59,9 @@ func (c *Service) renew() {
 }
 
 // replay calls take for each signal that arrived after a time, in that order, until it returns an
-// error. Of the ledger, it has those below size. seen is called for each batch of a gateway. The log can be
+// error. Of the ledger, it has those below size. Of the signal log, those up to the number upTo. The log can be
 // larger than the memory, so it is read only once and not kept.
-func (c *Service) replay(from time.Time, seen func(*logged), take func(*trigger.Signal, time.Time) error) (size uint64, err error) {
+func (c *Service) replay(from time.Time, upTo uint64, take func(*trigger.Signal, time.Time) error) (size uint64, err error) {
 	specs, size, err := c.signalsSince(from)
 	if err != nil {
 		return 0, err
@@ -74,16 +77,12 @@ func (c *Service) replay(from time.Time, seen func(*logged), take func(*trigger.
 		}
 		return nil
 	}
-	err = c.log.since(from, func(b *logged) error {
-		seen(b)
-		if err := until(b.At); err != nil {
+	err = c.log.Replay(context.Background(), signallog.Filter{Since: from, Before: upTo + 1}, func(r *signallog.Record) error {
+		if err := until(r.At); err != nil {
 			return err
 		}
-		for i := range b.Signals {
-			s := fromGateway(&b.Signals[i], b.At)
-			if err := take(&s, b.At); err != nil {
-				return err
-			}
+		if s, ok := fromRecord(r); ok {
+			return take(&s, r.At)
 		}
 		return nil
 	})

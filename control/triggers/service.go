@@ -2,7 +2,6 @@
 // people and other systems send, and opens an incident when a trigger is reached.
 //
 // Guarantees:
-//   - What a gateway reports is on disk before the gateway is told so, and is counted once.
 //   - A restart forgets nothing: the signals of the last three windows are counted again, and a
 //     firing that is not in the ledger yet follows then.
 //   - Counting never delays a command. A signal from a gateway is no entry of the ledger; a firing
@@ -17,11 +16,10 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/bus"
 	"andon/control/core"
 	"andon/control/runs"
+	"andon/control/signallog"
 	"andon/ledger"
-	"andon/order"
 	"andon/trigger"
 )
 
@@ -29,16 +27,16 @@ import (
 type Service struct {
 	*core.Core
 	runs *runs.Service
+	log  *signallog.Service
 	told chan struct{} // wakes the job; never closed
 
 	testing sync.Mutex // held while a trigger is tested
 
-	mu      sync.Mutex // guards the fields below; held while a batch is written to disk
-	log     signalLog
-	engine  *trigger.Engine // nil: the plan has no triggers
-	version int             // of the plan whose triggers the engine has
-	counted uint64          // the engine has counted the signals of the ledger up to this entry
-	latest  map[string]batch
+	mu      sync.Mutex          // guards the fields below
+	engine  *trigger.Engine     // nil: the plan has no triggers
+	version int                 // of the plan whose triggers the engine has
+	counted uint64              // the engine has counted the signals of the ledger up to this entry
+	stored  *signallog.Follower // of the signal log, behind what the engine has counted
 	due     []trigger.Firing
 
 	news struct { // signals of the ledger that are not counted yet
@@ -47,18 +45,12 @@ type Service struct {
 	}
 }
 
-// batch is the last batch of a gateway that was stored.
-type batch struct {
-	boot   string
-	number uint64
-}
-
 // New returns the service.
-func New(c *core.Core, runs *runs.Service) *Service {
-	return &Service{Core: c, runs: runs, told: make(chan struct{}, 1), log: signalLog{dir: c.Cfg.Signals}, latest: map[string]batch{}}
+func New(c *core.Core, runs *runs.Service, log *signallog.Service) *Service {
+	return &Service{Core: c, runs: runs, told: make(chan struct{}, 1), log: log, stored: log.FollowAfter(log.Last())}
 }
 
-// Module returns the package's routes, message handlers and job.
+// Module returns the package's routes and job.
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
@@ -68,7 +60,6 @@ func (c *Service) Module() core.Module {
 				Doc("testTrigger", "Get when a trigger of the plan would have fired, by the signals that are stored").
 				Query("since", "how far to look back: 7d, 12h; default 30d").Gives(200, api.TriggerTest{}),
 		},
-		Bus:  map[string]func(bus.Msg){order.SubjectSignals: c.onSignals},
 		Jobs: []core.Job{{Name: "triggers", Run: c.run}},
 	}
 }
@@ -107,6 +98,15 @@ func (c *Service) run() {
 				c.count(&s, entries[i].At)
 			}
 		}
+		records, err := c.stored.Next()
+		if err != nil {
+			c.Log.Error("stored signals cannot be read: triggers do not count them", "error", err)
+		}
+		for i := range records {
+			if s, ok := fromRecord(&records[i]); ok {
+				c.count(&s, records[i].At)
+			}
+		}
 		due := c.due
 		c.due = nil
 		c.mu.Unlock()
@@ -128,6 +128,7 @@ func (c *Service) run() {
 		case <-c.Stopping:
 			return
 		case <-c.told:
+		case <-c.stored.Ready():
 		case <-look.C:
 		}
 	}

@@ -11,61 +11,18 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"andon/bus"
+	"andon/control/signallog"
 	"andon/incident"
 	"andon/ledger"
-	"andon/order"
 	"andon/trigger"
 )
 
-// onSignals stores a batch of a gateway, counts it, and answers.
-func (c *Service) onSignals(m bus.Msg) {
-	b, err := order.OpenSignals(m.Data)
-	if err != nil {
-		c.Log.Warn("a gateway's signals cannot be read", "error", err)
-		return
-	}
-	if !c.Speaks(m, order.SubjectSignals, b.Gateway) {
-		return
-	}
-	now := c.Cfg.Now().UTC()
-	c.mu.Lock()
-	last := c.latest[b.Gateway]
-	if last.boot != b.Boot || last.number < b.Number {
-		if err := c.log.add(logged{At: now, SignalBatch: b}); err != nil {
-			c.mu.Unlock()
-			c.Log.Warn("signals of a gateway cannot be stored; it sends them again", "gateway", b.Gateway, "error", err)
-			return
-		}
-		c.latest[b.Gateway] = batch{b.Boot, b.Number}
-		for i := range b.Signals {
-			s := fromGateway(&b.Signals[i], now)
-			c.count(&s, now)
-		}
-	}
-	c.mu.Unlock()
-	c.wake()
-	if data, err := json.Marshal(order.SignalsStored{Boot: b.Boot, Number: b.Number}); err == nil {
-		m.Respond(data)
-	}
-}
-
-// fromGateway returns a gateway's signal as triggers count it. sent is when it arrived.
-func fromGateway(g *order.GatewaySignal, sent time.Time) trigger.Signal {
-	s := trigger.Signal{Type: g.Type, At: sent.Add(-time.Duration(g.Age) * time.Millisecond), Count: g.Count,
-		Fields: map[string]string{"type": g.Type, "source": g.Source, "model": g.Model, "org": g.Org, "user": g.User, "key": g.Key}}
-	for k, v := range g.Data {
-		s.Fields[k] = v
-	}
-	for _, one := range []struct {
-		value string
-		to    *[]string
-	}{{g.Model, &s.Models}, {g.Org, &s.Orgs}, {g.User, &s.Users}, {g.Key, &s.Keys}} {
-		if one.value != "" {
-			*one.to = []string{one.value}
-		}
-	}
-	return s
+// fromRecord returns a signal of the signal log as triggers count it.
+func fromRecord(r *signallog.Record) (trigger.Signal, bool) {
+	s, ok := fromSpec(&incident.SignalSpec{Type: r.Type, Source: r.Source, Title: r.Title, Severity: r.Severity, Subject: r.Subject, ObservedAt: r.ObservedAt,
+		Data: r.Data, Marking: r.Marking, Exercise: r.Exercise}, r.At)
+	s.Count = r.Count
+	return s, ok && r.Repeats == ""
 }
 
 // counts reports whether entries of this type are signals.

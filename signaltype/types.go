@@ -1,0 +1,125 @@
+// Package signaltype lists the types of signals that Andon knows: who sends each, and what it
+// holds. A plan can declare more. A signal of an unknown type is accepted all the same; the list
+// is there to catch typing mistakes in senders and triggers. The package does no I/O.
+package signaltype
+
+import (
+	"math"
+	"slices"
+
+	"andon/correction"
+)
+
+// Origin is where the signals of a type come from.
+type Origin string
+
+// The origins.
+const (
+	Gateway Origin = "gateway" // gateways send them by themselves
+	Outside Origin = "outside" // people and other systems send them
+)
+
+// Type describes the signals of one type.
+type Type struct {
+	Name    string
+	From    Origin
+	Sender  string   // who sends it, in words
+	Public  bool     // anyone can send it, without an account
+	Says    string   // what one signal stands for
+	Fields  []string // members of its data, which a trigger's where can name
+	Amounts []string // numbers that a trigger can sum
+}
+
+// The names of the known types.
+const (
+	FilterMatched      = "filter.matched"
+	ProviderRefused    = "provider.refused"
+	UpstreamFailing    = "upstream.failing"
+	TrafficUnusual     = "traffic.unusual"
+	TrafficCalls       = "traffic.calls"
+	TrafficDisplaced   = "traffic.displaced"
+	SessionRunaway     = "session.runaway"
+	MonitorFlagged     = "monitor.flagged"
+	ProviderEnforced   = "provider.enforced"
+	AlertFiring        = "alert.firing"
+	EvaluationFinished = "evaluation.finished"
+	EvaluationFailed   = "evaluation.failed"
+	ReportPublic       = "report.public"
+	ReportCustomer     = "report.customer"
+	ReportResearcher   = "report.researcher"
+	ConcernRaised      = "concern.raised"
+)
+
+// The amounts of TrafficCalls.
+const (
+	Requests  = "requests"
+	Tokens    = "tokens"
+	ToolCalls = "tool_calls"
+	Spend     = "spend" // in the currency of the models' prices
+)
+
+const gateways = "gateways"
+
+var known = []Type{
+	{Name: FilterMatched, From: Gateway, Sender: gateways, Says: "a filter matched a prompt or an answer", Fields: []string{"mode", "direction", "action"}},
+	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a call or ended its answer, for safety", Fields: []string{"category"}},
+	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a call failed at the provider: 5xx, 429, no answer, or a broken stream", Fields: []string{"cause"}},
+	{Name: TrafficUnusual, From: Gateway, Sender: gateways, Says: "a key or user has ten times the use of its busiest hour in 7 days", Fields: []string{"by", "metric", "used", "usual"}},
+	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "calls that have ended, by model, key, user and outcome", Fields: []string{"outcome"},
+		Amounts: []string{Requests, Tokens, ToolCalls, Spend}},
+	{Name: TrafficDisplaced, From: Gateway, Sender: gateways, Says: "a new caller shares a rare trait with one that was blocked"},
+	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "a session has made 500 tool calls, or twice as many as at its last such signal", Fields: []string{"tool_calls"}},
+	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic scored a call above its threshold"},
+	{Name: ProviderEnforced, From: Outside, Sender: "providers' webhooks", Says: "a provider warns about an account or user, or has restricted one"},
+	{Name: AlertFiring, From: Outside, Sender: "Alertmanager, PagerDuty clients", Says: "an alert fires; its labels are the data"},
+	{Name: EvaluationFinished, From: Outside, Sender: "evaluations", Says: "an evaluation of a model ran to its end"},
+	{Name: EvaluationFailed, From: Outside, Sender: "evaluations", Says: "a model failed an evaluation"},
+	{Name: ReportPublic, From: Outside, Sender: "the public report form", Public: true, Says: "a member of the public reports a problem"},
+	{Name: ReportCustomer, From: Outside, Sender: "support staff, help desks", Says: "a customer reports a problem"},
+	{Name: ReportResearcher, From: Outside, Sender: "staff who receive disclosures", Says: "a researcher reports a weakness"},
+	{Name: ConcernRaised, From: Outside, Sender: "operators", Says: "a member of staff has a concern"},
+}
+
+// All returns the known types, those of gateways first. Their lists must not be changed.
+func All() []Type { return slices.Clone(known) }
+
+// Find returns the known type of this name.
+func Find(name string) (Type, bool) {
+	if i := slices.IndexFunc(known, func(t Type) bool { return t.Name == name }); i >= 0 {
+		return known[i], true
+	}
+	return Type{}, false
+}
+
+// Names returns the names of the known types, followed by the declared ones.
+func Names(declared ...string) []string {
+	names := make([]string, 0, len(known)+len(declared))
+	for _, t := range known {
+		names = append(names, t.Name)
+	}
+	return append(names, declared...)
+}
+
+// Nearest returns the known or declared type that was probably meant by name; "" if none is alike.
+func Nearest(name string, declared ...string) string {
+	return correction.Nearest(name, Names(declared...))
+}
+
+// Unit is an amount of one. Amounts are whole millionths, so that a sum does not depend on the
+// order of its terms.
+const Unit = 1_000_000
+
+// Millionths converts a number to an amount. NaN and negative numbers give 0; numbers above
+// 9.2e12 give the largest amount.
+func Millionths(x float64) int64 {
+	switch x = math.Round(x * Unit); {
+	case x >= math.MaxInt64:
+		return math.MaxInt64
+	case x > 0:
+		return int64(x)
+	}
+	return 0
+}
+
+// Sum adds two counts or amounts that are not negative. It stops at the largest int64.
+func Sum(a, b int64) int64 { return a + min(b, math.MaxInt64-a) }
