@@ -18,7 +18,7 @@ import (
 // layers lists the packages of the control plane, the lowest first. Each may only import
 // those before it.
 var layers = []string{
-	"entry", "open", "permit", "state", "core", "operators", "audit", "fleet", "traffic", "namedlist", "trust", "preview", "callers", "correct", "readiness", "casework", "intake",
+	"entry", "open", "permit", "certs", "signing", "concern", "state", "core", "operators", "audit", "fleet", "traffic", "namedlist", "trust", "preview", "callers", "correct", "readiness", "casework", "intake",
 	"runs", "triggers", "decide", "sealing", "evidence", "retention", "reconcile", "approvals", "alerts", "overview",
 }
 
@@ -105,7 +105,7 @@ func TestOnlyFoldsChangeTheState(t *testing.T) {
 				return
 			}
 			checked++
-			if f := info.Selections[sel].Obj(); f.Pkg() != nil && f.Pkg().Path() == "andon/control/state" && !copied(&info, sel.X) && !drafted(&info, sel.X) {
+			if f := info.Selections[sel].Obj(); f.Pkg() != nil && folded(f.Pkg().Path()) && !copied(&info, sel.X) && !drafted(&info, sel.X) {
 				t.Errorf("%s: %s is changed outside of package state", fset.Position(sel.Pos()), types.ExprString(sel))
 			}
 		}
@@ -128,6 +128,12 @@ func TestOnlyFoldsChangeTheState(t *testing.T) {
 	if checked < 100 {
 		t.Errorf("only %d assignments were looked at", checked)
 	}
+}
+
+// folded reports whether a package has a part of the state.
+func folded(path string) bool {
+	name, _ := strings.CutPrefix(path, "andon/control/")
+	return slices.Contains(layers[slices.Index(layers, "permit")+1:slices.Index(layers, "state")+1], name)
 }
 
 // drafted reports whether an expression is part of an entry that is not written yet, or of

@@ -10,6 +10,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
+	"andon/words"
 )
 
 const (
@@ -87,7 +88,7 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 		case len(drafts) > 0:
 			return drafts, nil
 		case len(lacks) > 0:
-			x := api.NewProblem("not_authorised", fmt.Sprintf("to take over from %s needs the role %s; you have %s", b.From, state.OrList(lacks), cl.Op.Roles))
+			x := api.NewProblem("not_authorised", fmt.Sprintf("to take over from %s needs the role %s; you have %s", b.From, words.Either(lacks), cl.Op.Roles))
 			x.Allowed = lacks
 			return nil, x
 		}

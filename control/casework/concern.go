@@ -15,6 +15,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/control/concern"
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
@@ -89,7 +90,7 @@ func (c *Service) postConcern(cl *core.Call) error {
 	receipt := receiptPrefix + base64.RawURLEncoding.EncodeToString(raw[:])
 	values := map[string][]byte{}
 	body := entry.ConcernBody{Topic: b.Topic, Receipt: receiptHash(receipt), Text: sealed(values, b.Text), About: sealed(values, b.About), Contact: sealed(values, b.Contact), By: sealed(values, name)}
-	_, err = c.Execute(cl.R.Context(), state.Nobody, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+	_, err = c.Execute(cl.R.Context(), concern.Anonymous, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if s.Concern.Open >= maxOpenConcerns {
 			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("%d concerns are open; report it in person", s.Concern.Open))
 		}
@@ -99,7 +100,7 @@ func (c *Service) postConcern(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	return cl.Reply(http.StatusCreated, api.ConcernReceipt{Receipt: receipt, State: state.ConcernStates[0], Next: "keep the receipt: you need it to see the answer and to add information", GoodFaith: authority.GoodFaith})
+	return cl.Reply(http.StatusCreated, api.ConcernReceipt{Receipt: receipt, State: concern.States[0], Next: "keep the receipt: you need it to see the answer and to add information", GoodFaith: authority.GoodFaith})
 }
 
 func receiptHash(receipt string) string {
@@ -108,7 +109,7 @@ func receiptHash(receipt string) string {
 }
 
 // ofReceipt returns the concern of a receipt.
-func ofReceipt(s *state.State, receipt string) (*state.Concern, error) {
+func ofReceipt(s *state.State, receipt string) (*concern.Concern, error) {
 	k := s.Concern.ByReceipt[receiptHash(receipt)]
 	if k == nil {
 		return nil, api.NewProblem("unknown_receipt", "no concern has this receipt; receipts begin with "+receiptPrefix+" and are shown only once")
@@ -149,7 +150,7 @@ func (c *Service) reporterView(cl *core.Call, receipt string) (api.ConcernStatus
 
 // said returns messages. Their authors are only shown to operators who handle concerns
 // (desk).
-func (c *Service) said(cl *core.Call, ms []state.ConcernMessage, desk bool) ([]api.ConcernSaid, error) {
+func (c *Service) said(cl *core.Call, ms []concern.Message, desk bool) ([]api.ConcernSaid, error) {
 	out := []api.ConcernSaid{}
 	for _, m := range ms {
 		v := api.ConcernSaid{At: m.At, From: "desk", State: m.State}
@@ -184,7 +185,7 @@ func (c *Service) postConcernReply(cl *core.Call) error {
 	}
 	values := map[string][]byte{}
 	text := sealed(values, b.Text)
-	_, err = c.Execute(cl.R.Context(), state.Nobody, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+	_, err = c.Execute(cl.R.Context(), concern.Anonymous, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k, err := ofReceipt(s, b.Receipt)
 		if err != nil {
 			return nil, err
@@ -193,7 +194,7 @@ func (c *Service) postConcernReply(cl *core.Call) error {
 			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("it already has %d messages; raise another concern", maxMessages))
 		}
 		m := entry.ConcernMessageBody{ID: k.ID, Text: text}
-		if state.ClosedConcern(k.State) {
+		if concern.Closed(k.State) {
 			m.State = "acknowledged"
 		}
 		return []core.Draft{{Kind: entry.TypeConcernMessage, Body: core.Private{Body: m, Values: values}}}, nil

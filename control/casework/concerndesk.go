@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/control/concern"
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
@@ -51,7 +52,7 @@ func (c *Service) getConcerns(cl *core.Call) error {
 		switch {
 		case !begun:
 			begun = id == after
-		case want != "" && want != k.State && (want != "open" || state.ClosedConcern(k.State)):
+		case want != "" && want != k.State && (want != "open" || concern.Closed(k.State)):
 		case len(out.Concerns) == concernPage:
 			out.Next = out.Concerns[concernPage-1].ID
 		default:
@@ -62,7 +63,7 @@ func (c *Service) getConcerns(cl *core.Call) error {
 	return cl.Reply(http.StatusOK, out)
 }
 
-func viewConcern(k *state.Concern) api.Concern {
+func viewConcern(k *concern.Concern) api.Concern {
 	return api.Concern{ID: k.ID, Topic: k.Topic, State: k.State, Raised: k.At, Changed: k.Changed, By: k.Named, Messages: []api.ConcernSaid{}, Entry: k.Entry}
 }
 
@@ -123,10 +124,10 @@ func (c *Service) postConcernMove(cl *core.Call) error {
 	}
 	switch {
 	case b.State == "" && strings.TrimSpace(b.Message) == "":
-		return api.BadField("state", "give a state or a message", state.ConcernStates[1:]...)
-	case b.State != "" && slices.Index(state.ConcernStates, b.State) < 1:
-		return api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a possible new state", state.ConcernStates[1:]...)
-	case state.ClosedConcern(b.State) && strings.TrimSpace(b.Message) == "":
+		return api.BadField("state", "give a state or a message", concern.States[1:]...)
+	case b.State != "" && slices.Index(concern.States, b.State) < 1:
+		return api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a possible new state", concern.States[1:]...)
+	case concern.Closed(b.State) && strings.TrimSpace(b.Message) == "":
 		return api.BadField("message", "missing: tell the reporter why it is closed")
 	}
 	if err := concernText("message", b.Message, MaxConcern, false); err != nil {
@@ -150,8 +151,8 @@ func (c *Service) postConcernMove(cl *core.Call) error {
 		if len(k.Messages) >= 2*maxMessages {
 			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("it already has %d messages", len(k.Messages)))
 		}
-		if i, j := slices.Index(state.ConcernStates, k.State), slices.Index(state.ConcernStates, b.State); j > 0 && j < i && !state.ClosedConcern(k.State) {
-			return nil, api.BadField("state", fmt.Sprintf("it is %s and cannot go back to %s", k.State, b.State), state.ConcernStates[i:]...)
+		if i, j := slices.Index(concern.States, k.State), slices.Index(concern.States, b.State); j > 0 && j < i && !concern.Closed(k.State) {
+			return nil, api.BadField("state", fmt.Sprintf("it is %s and cannot go back to %s", k.State, b.State), concern.States[i:]...)
 		}
 		return []core.Draft{{Kind: entry.TypeConcernStatus, Body: core.Private{Body: entry.ConcernMessageBody{ID: id, Text: text, State: b.State}, Values: values}}}, nil
 	})

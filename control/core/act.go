@@ -18,6 +18,7 @@ import (
 	"andon/correction"
 	"andon/incident"
 	"andon/plan"
+	"andon/words"
 )
 
 // Question describes a correction as a question to the authority rules.
@@ -79,7 +80,7 @@ func Require(s *state.State, op *state.Operator, qs ...authority.Question) (auth
 		has = s.Operators[op.ID].Roles
 	}
 	names := authority.SetOf(a.Roles...).Names()
-	p := api.NewProblem("not_authorised", fmt.Sprintf("to %s needs the role %s (rule %s); you have %s", actWords(q), state.OrList(names), strings.Join(a.Rules, ", "), has))
+	p := api.NewProblem("not_authorised", fmt.Sprintf("to %s needs the role %s (rule %s); you have %s", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
 	p.Allowed, p.Hint = names, "ask an operator who has it"
 	if glassOpens(q.Act) {
 		p.Hint += "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"

@@ -18,6 +18,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
+	"andon/words"
 )
 
 // mayRatify refuses the caller's ratification if it is needed and would not count.
@@ -34,11 +35,11 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 	case authority.Asked:
 		return api.NewProblem("not_independent", fmt.Sprintf("you put %s in force yourself; another operator has to ratify it", r.ID))
 	case authority.NoRole:
-		p := api.NewProblem("forbidden", fmt.Sprintf("to ratify %s needs the role %s; you have %s", r.ID, state.OrList(c.Roles.Names()), op.Roles))
+		p := api.NewProblem("forbidden", fmt.Sprintf("to ratify %s needs the role %s; you have %s", r.ID, words.Either(c.Roles.Names()), op.Roles))
 		p.Allowed = c.Roles.Names()
 		return p
 	default:
-		return api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot ratify %s; one who had the role %s then has to", c.Words(why), r.ID, state.OrList(c.Roles.Names())))
+		return api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot ratify %s; one who had the role %s then has to", c.Words(why), r.ID, words.Either(c.Roles.Names())))
 	}
 }
 

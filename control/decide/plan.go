@@ -11,11 +11,11 @@ import (
 
 	"andon/api"
 	"andon/control/runs"
-	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
 	"andon/plan"
 	"andon/playbook"
+	"andon/words"
 )
 
 // For a threat of the plan, a decision offers the plan's own playbooks in addition to the
@@ -62,7 +62,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 			}
 			for i := range rs {
 				if names := playbook.Unfilled(&rs[i].Correction); len(names) > 0 {
-					lacks = append(lacks, fmt.Sprintf("%q is left out: give %s, which has no default", o.Title, state.OrList(names)))
+					lacks = append(lacks, fmt.Sprintf("%q is left out: give %s, which has no default", o.Title, words.Either(names)))
 					return
 				}
 				err := c.preview.Vet(&rs[i].Correction)

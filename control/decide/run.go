@@ -15,6 +15,7 @@ import (
 	"andon/custody"
 	"andon/incident"
 	"andon/playbook"
+	"andon/words"
 )
 
 // Choices that a playbook run asks for are also listed as decisions: r-3.2 is the choice of
@@ -141,7 +142,7 @@ func unasked(r *playbook.Run, n int) *api.Problem {
 	case !r.Live():
 		return api.NewProblem("run_state", fmt.Sprintf("%s can no longer be decided: %s is %s since %s", id, r.ID, r.State, r.EndedAt.Format(time.RFC3339)))
 	}
-	return api.NewProblem("run_state", fmt.Sprintf("%s cannot be decided yet: %s comes first", id, state.OrList(r.Before(st.Name))))
+	return api.NewProblem("run_state", fmt.Sprintf("%s cannot be decided yet: %s comes first", id, words.Either(r.Before(st.Name))))
 }
 
 // showRunChoice answers with a run's choice as it is now.

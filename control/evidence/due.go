@@ -16,6 +16,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/custody"
+	"andon/words"
 )
 
 const (
@@ -132,7 +133,7 @@ func alteration(b *entry.EvidenceBody) string {
 	if n := len(b.Corrections); n > 3 {
 		return strconv.Itoa(n) + " corrections"
 	}
-	return state.OrList(b.Corrections)
+	return words.Either(b.Corrections)
 }
 
 // EvidenceDue wakes the goroutine that takes evidence.

@@ -228,7 +228,7 @@ func rolesIn(p *plan.Plan, t *plan.Team) []string {
 // takesWords describes the roles and approvals that an act needs: "administrator and 1 of
 // commander or approver (rule x)".
 func takesWords(a authority.Answer) string {
-	return fmt.Sprintf("%s and %d of %s (rule %s)", state.OrList(authority.SetOf(a.Roles...).Names()), a.Approvals, state.OrList(authority.SetOf(a.Approvers...).Names()), strings.Join(a.Rules, ", "))
+	return fmt.Sprintf("%s and %d of %s (rule %s)", words.Either(authority.SetOf(a.Roles...).Names()), a.Approvals, words.Either(authority.SetOf(a.Approvers...).Names()), strings.Join(a.Rules, ", "))
 }
 
 // possible reports whether there are enough operators for an act.

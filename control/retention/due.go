@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/control/concern"
 	"andon/control/evidence"
 	"andon/control/readiness"
 	"andon/control/state"
@@ -147,7 +148,7 @@ func retainedConcerns(s *state.State, yield func(*Retained) bool) bool {
 		if len(x.values) == 0 {
 			continue
 		}
-		if !state.ClosedConcern(k.State) {
+		if !concern.Closed(k.State) {
 			x.open = "concern " + id + " is open"
 		}
 		if !yield(&x) {

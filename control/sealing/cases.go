@@ -21,6 +21,7 @@ import (
 	"andon/correction"
 	"andon/custody"
 	"andon/order"
+	"andon/words"
 )
 
 // viewCase returns a custody case as the API shows it. The caller holds mu.
@@ -290,7 +291,7 @@ func CustodyAuthority(s *state.State, op *state.Operator, k *custody.Case, kind 
 		switch why := s.WhyNot(op, others); why {
 		case "":
 		case authority.NoRole:
-			p := api.NewProblem("not_authorised", fmt.Sprintf("to approve it needs the role %s (rule %s); you have %s", state.OrList(others.Roles.Names()), strings.Join(a.Rules, ", "), op.Roles))
+			p := api.NewProblem("not_authorised", fmt.Sprintf("to approve it needs the role %s (rule %s); you have %s", words.Either(others.Roles.Names()), strings.Join(a.Rules, ", "), op.Roles))
 			p.Allowed = others.Roles.Names()
 			return p
 		default:
@@ -312,7 +313,7 @@ func CustodyAuthority(s *state.State, op *state.Operator, k *custody.Case, kind 
 			still.Give(s.Operators[x.By].Person())
 		}
 		if !still.Met() {
-			return custody.OutOfOrder("the required approvals are no longer complete", fmt.Sprintf("%d of %d approvals by operators who have the role %s (rule %s)", len(still.Given), still.Need, state.OrList(still.Roles.Names()), strings.Join(a.Rules, ", ")))
+			return custody.OutOfOrder("the required approvals are no longer complete", fmt.Sprintf("%d of %d approvals by operators who have the role %s (rule %s)", len(still.Given), still.Need, words.Either(still.Roles.Names()), strings.Join(a.Rules, ", ")))
 		}
 	}
 	return nil

@@ -36,6 +36,12 @@ type Event[Body any] struct {
 // changes the state, which cannot fail and runs after the revision has moved.
 type foldFunc[Body any] func(s *State, e ledger.Entry, b Body, o *order.Order) (apply func(), err error)
 
+// into returns the fold of a domain that has a package of its own, and changes only its part of
+// the state.
+func into[Part, Body any](part func(*State) *Part, fold func(*Part, ledger.Entry, Body) (func(), error)) foldFunc[Body] {
+	return func(s *State, e ledger.Entry, b Body, _ *order.Order) (func(), error) { return fold(part(s), e, b) }
+}
+
 // Subject is what an entry is about, for timelines and access. The entry is on the timeline
 // of each incident that any of these belongs to. Readers who may not see one of them do not
 // get the entry; corrections are the exception, since all readers may see them.

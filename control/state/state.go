@@ -20,10 +20,10 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/authority"
+	"andon/control/certs"
+	"andon/control/concern"
 	"andon/control/entry"
-	"andon/control/permit"
-	"andon/correction"
+	"andon/control/signing"
 	"andon/custody"
 	"andon/guard"
 	"andon/incident"
@@ -68,54 +68,6 @@ type State struct {
 	Open Open
 
 	parts // state of each subject
-}
-
-// Record is a correction with its history.
-type Record struct {
-	correction.Correction
-	Revision  uint64    // of its last change
-	Changed   time.Time // when that was
-	CreatedBy string
-	Gone      string // "", "lifted" or "expired"
-	History   []api.Change
-	Measured  *entry.MeasuredBody // time to effect of Revision
-	Ruling    *Ratified           // required ratification
-	Held      []string            // stops of dependent systems, applied first so that they use their fallback
-	With      string              // the stop with which this one was applied; it is in that one's Held
-	Learned   *Links              // linked accounts that a block has learned
-	Receipts  []order.Receipt
-
-	Replaced   bool      // it replaced others, which do not come back when it is lifted
-	LiftedWith bool      // lifted by the command that lifted With
-	EndTold    time.Time // the end that operators were told about; zero: none
-	weight     int
-}
-
-type KeyRecord struct {
-	order.Key
-	CreatedAt time.Time
-	CreatedBy string
-	RevokedAt time.Time
-	Revision  uint64 // of the order with its last change
-}
-
-// Operator is an account that can give commands.
-type Operator struct {
-	ID, Name string
-	Roles    authority.Set
-	Token    [sha256.Size]byte // SHA-256 of it
-	Created  time.Time
-	By       string
-	Removed  time.Time
-	person
-}
-
-// RequestID is an idempotency key. Each operator has their own.
-type RequestID struct{ Actor, Key string }
-
-type answered struct {
-	Request    string // hash of the request
-	Correction string // id of the resulting correction
 }
 
 func New() *State {
@@ -170,172 +122,12 @@ func (s *State) prepare(e ledger.Entry, o *order.Order) (apply func(), about Sub
 	return d.fold(s, e, o)
 }
 
-func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) (func(), error) {
-	replace, err := s.foldReplaced(e, o, b.Correction.ID, b.Replaces)
-	if err != nil {
-		return nil, err
-	}
-	add, err := s.add(e, o, "created", b.Correction.Reason, b.Idempotency, b.Ruling, b.Correction)
-	return func() {
-		replace()
-		add()
-		made := s.Corrections[b.Correction.ID]
-		made.Held, made.Replaced = b.Held, len(b.Replaces) > 0
-		for _, id := range b.Held {
-			if one := s.Corrections[id]; one != nil {
-				one.With = b.Correction.ID
-			}
-		}
-		if b.With == "" { // a command has one review
-			s.pulled(&b.Correction, e)
-		}
-	}, err
-}
-
-func foldAdopted(s *State, e ledger.Entry, b entry.AdoptedBody, o *order.Order) (func(), error) {
-	if b.ID == "" || s.Adopted[b.ID] {
-		return nil, fmt.Errorf("emergency %q was already adopted: %w", b.ID, api.ErrInconsistent)
-	}
-	o.Adopted = []string{b.ID}
-	add, err := s.add(e, o, "adopted", "emergency order by "+b.By, nil, b.Ruling, b.Corrections...)
-	return func() {
-		s.Adopted[b.ID] = true
-		add()
-		for i := range b.Corrections {
-			s.pulled(&b.Corrections[i], e)
-		}
-	}, err
-}
-
-func foldRevoked(s *State, e ledger.Entry, b entry.RevokedBody, o *order.Order) (func(), error) {
-	k := s.Keys[b.ID]
-	if k == nil || !k.RevokedAt.IsZero() {
-		return nil, fmt.Errorf("key %q is not in force: %w", b.ID, api.ErrInconsistent)
-	}
-	o.DropKeys = []string{b.ID}
-	return func() {
-		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
-		s.Weight -= Weigh(s.Stands(k.Key))
-	}, nil
-}
-
-func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order) (func(), error) {
-	return func() {
-		for _, id := range b.Corrections {
-			if r := s.Corrections[id]; r != nil && r.Revision == b.Revision {
-				r.Measured = &b
-			}
-		}
-		s.learn(&b, e.At.UTC())
-	}, nil
-}
-
 func foldPoint(s *State, _ ledger.Entry, b entry.PointBody, _ *order.Order) (func(), error) {
 	return func() { s.Points[b.Name] = &b }, nil
 }
 
 func foldPointRemoved(s *State, _ ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
 	return func() { delete(s.Points, b.Name) }, nil
-}
-
-// add puts corrections in force that were accepted together.
-func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem *entry.Idempotency, ru *entry.Ruling, cs ...correction.Correction) (func(), error) {
-	records := make([]*Record, 0, len(cs))
-	for _, c := range cs {
-		if c.ID == "" || s.Corrections[c.ID] != nil {
-			return nil, fmt.Errorf("correction %q already exists: %w", c.ID, api.ErrInconsistent)
-		}
-		r := &Record{Correction: c, CreatedBy: e.Actor}
-		r.History = []api.Change{{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq}}
-		r.weight = Weigh(&c)
-		if ru != nil {
-			r.Ruling = &Ratified{Ruling: *ru}
-		}
-		records = append(records, r)
-		o.Put = append(o.Put, c.Ordered())
-	}
-	return func() {
-		for _, r := range records {
-			r.Revision, r.Changed = s.Revision, e.At.UTC()
-			s.Corrections[r.ID] = r
-			s.List = append(s.List, r)
-			s.Weight += r.weight
-			s.NCorrections = max(s.NCorrections, Number(r.ID, "c-"))
-			s.Open.correction(r)
-		}
-		if idem != nil {
-			s.Requests[RequestID{e.Actor, idem.Key}] = &answered{idem.Request, records[0].ID}
-		}
-	}, nil
-}
-
-func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
-	r := s.Corrections[b.ID]
-	if r == nil || r.Gone != "" {
-		return nil, fmt.Errorf("correction %q is not in force: %w", b.ID, api.ErrInconsistent)
-	}
-	_, action, _ := strings.Cut(e.Type, ".")
-	next, gone := r.Correction, ""
-	if e.Type == entry.TypeLifted || e.Type == entry.TypeExpired {
-		gone = action
-		o.Drop = []string{b.ID}
-	} else {
-		if !b.ExpiresAt.IsZero() {
-			next.ExpiresAt = b.ExpiresAt
-		}
-		if !b.ReviewBy.IsZero() {
-			next.ReviewBy = b.ReviewBy
-		}
-		if e.Type == custody.TypeRaised {
-			next.Params.Level, next.ReviewBy = b.Level, time.Time{} // the custody case replaces the review
-		}
-		if b.Share != 0 {
-			next.Share = b.Share
-		}
-		if b.Except != nil {
-			next.Except, next.Needs = b.Except, b.Needs
-		}
-		o.Put = []correction.Correction{next.Ordered()}
-	}
-	return func() {
-		r.Correction, r.Gone, r.Measured, r.LiftedWith = next, gone, nil, gone == "lifted" && b.With != ""
-		if gone != "" {
-			defer s.ended(r)
-		}
-		if b.Ruling != nil {
-			r.Ruling = &Ratified{Ruling: *b.Ruling, asker: e.Actor, asked: e.At.UTC()}
-		}
-		r.Revision, r.Changed = s.Revision, e.At.UTC()
-		r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: action, Reason: b.Reason, Entry: e.Seq})
-		if op := s.Operators[e.Actor]; e.Type == entry.TypeRatified && r.Ruling.Pending() && r.Consent().WhyNot(op.Person()) == "" {
-			r.Ruling.By = append(r.Ruling.By, op.ID)
-			if note := s.KinOf(op, r.CreatedBy, e.At); note != "" {
-				r.Ruling.Notes = append(r.Ruling.Notes, op.Name+": "+note)
-			}
-		}
-		s.Weight -= r.weight
-		r.weight = 0
-		if gone == "" {
-			r.weight = Weigh(&next)
-			s.Weight += r.weight
-		}
-		s.Open.correction(r)
-	}, nil
-}
-
-func foldKey(s *State, e ledger.Entry, b entry.KeyBody, o *order.Order) (func(), error) {
-	if b.Key.ID == "" || s.Keys[b.Key.ID] != nil || s.KeyHashes[b.Key.Hash] {
-		return nil, fmt.Errorf("key %q already exists: %w", b.Key.ID, api.ErrInconsistent)
-	}
-	o.PutKeys = []order.Key{s.Stands(b.Key)}
-	return func() {
-		k := &KeyRecord{Key: b.Key, CreatedAt: e.At.UTC(), CreatedBy: e.Actor, Revision: s.Revision}
-		s.Keys[k.ID] = k
-		s.KeyList = append(s.KeyList, k)
-		s.KeyHashes[k.Hash] = true
-		s.Weight += Weigh(s.Stands(k.Key))
-		s.NKeys = max(s.NKeys, Number(k.ID, "k-"))
-	}, nil
 }
 
 // Number returns n of an id such as "c-n"; 0 if the id has another form.
@@ -375,50 +167,18 @@ type parts struct {
 	Plan      planState
 	Readiness readinessState
 	People    peopleState
-	Join      joinState
-	CA        caState
-	Signing   SigningState
+	Join      certs.Gateways
+	CA        certs.Authorities
+	Signing   signing.Keys
 	Incident  incidentState
 	Decision  decisionState
 	Playbook  playbookState
 	Evidence  evidenceState
 	Witness   witnessState
-	Concern   concernState
+	Concern   concern.All
 	Alert     alertState
 	Reminder  reminderState
 	Triggers  trigger.History
 	Retention retentionState
 	Restored  restoredState
-}
-
-// May returns an error if the operator's roles, or their token's scopes, do not allow an
-// action such as "correction.lift". Every operation checks it first.
-func (op *Operator) May(action string) error {
-	allowed := permit.Actions[action] | authority.SetOf(authority.Administrator)
-	if op != nil && op.Roles.Meets(allowed) {
-		return op.Via.asks(action)
-	}
-	who := "sign in first"
-	if op != nil {
-		who = "you have " + op.Roles.String()
-	}
-	p := api.NewProblem("forbidden", fmt.Sprintf("%s needs the role %s; %s", action, OrList(allowed.Names()), who))
-	p.Allowed = allowed.Names()
-	return p
-}
-
-// OrList joins names for a sentence: "a, b or c".
-func OrList(names []string) string {
-	out := ""
-	for i, n := range names {
-		switch {
-		case i == 0:
-		case i == len(names)-1:
-			out += " or "
-		default:
-			out += ", "
-		}
-		out += n
-	}
-	return out
 }

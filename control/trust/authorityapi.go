@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/control/certs"
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
@@ -176,7 +177,7 @@ func (c *Service) postAuthorities(cl *core.Call) error {
 	if err != nil {
 		return api.NewProblem("credential_refused", err.Error())
 	}
-	moved := func(s *state.State) *state.CredRecord {
+	moved := func(s *state.State) *certs.Credential {
 		n, cr := s.CA.Next, s.Join.Credentials[name]
 		if n == nil || !cr.Active() || (cr.Authority == n.Authority) == (by == n.Authority) {
 			return nil

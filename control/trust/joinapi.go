@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/control/certs"
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
@@ -20,7 +21,7 @@ import (
 	"andon/order"
 )
 
-func viewJoinToken(s *state.State, t *state.JoinToken, now time.Time) api.JoinToken {
+func viewJoinToken(s *state.State, t *certs.JoinToken, now time.Time) api.JoinToken {
 	v := api.JoinToken{ID: t.ID, Gateway: t.Gateway, State: "open", Control: t.Control, Hosts: append([]string{}, t.Hosts...),
 		ExpiresAt: t.ExpiresAt, CreatedAt: t.Created, CreatedBy: t.By, Used: t.Used}
 	if err := t.Open(now); err != nil {
@@ -179,7 +180,7 @@ func (c *Service) deleteJoinToken(cl *core.Call) error {
 	return cl.Reply(http.StatusOK, v)
 }
 
-func viewCredential(cr *state.CredRecord, now time.Time) api.Credential {
+func viewCredential(cr *certs.Credential, now time.Time) api.Credential {
 	v := api.Credential{ID: cr.ID, Gateway: cr.Gateway, State: "active", Key: cr.Key, Token: cr.Token, Hosts: append([]string{}, cr.Hosts...),
 		IssuedAt: cr.Issued, RenewedAt: cr.Renewed, ExpiresAt: cr.ExpiresAt, RevokedAt: cr.Revoked, RevokedBy: cr.By, Reason: cr.Reason}
 	switch {

@@ -14,6 +14,7 @@ import (
 	"andon/bus"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/signing"
 	"andon/control/state"
 	"andon/ledger"
 	"andon/order"
@@ -256,7 +257,7 @@ func (c *Service) carryRotation(ctx context.Context) error {
 	return errMoved // many commands at the moment; the caller tries again
 }
 
-func (c *Service) carry(ctx context.Context, want *state.Chosen, s order.Succession) error {
+func (c *Service) carry(ctx context.Context, want *signing.Chosen, s order.Succession) error {
 	old := c.signingKey()
 	if old.root.Public().ID() == "" {
 		return fmt.Errorf("the current key, %s, is not available, and is needed to name its successor", old.public.ID())

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/signing"
 	"andon/control/state"
 	"andon/order"
 )
@@ -26,10 +27,10 @@ func (c *Service) getLedger(cl *core.Call) error {
 
 // SuccessionsOf returns the successions to be sent to gateways. It leaves out those up to a
 // revoked key, since its thief could have sent another one.
-func SuccessionsOf(s *state.SigningState) order.Successions {
+func SuccessionsOf(s *signing.Keys) order.Successions {
 	out := order.Successions{Successions: [][]byte{}}
 	for i := len(s.Links) - 1; i >= 0 && len(out.Successions) < order.MaxSuccessions; i-- {
-		if _, stolen := s.Thefts[s.Links[i].From.ID()]; stolen {
+		if _, stolen := s.Revoked[s.Links[i].From.ID()]; stolen {
 			break
 		}
 		out.Successions = append(out.Successions, s.Links[i].Signed)

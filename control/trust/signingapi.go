@@ -10,6 +10,7 @@ import (
 	"andon/authority"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/signing"
 	"andon/control/state"
 )
 
@@ -40,7 +41,7 @@ func (c *Service) signingKeys() api.SigningKeyList {
 			before := &s.Links[n-1]
 			v.Source, v.Since, v.By, v.Reason, v.Entry = before.Source, before.At, before.By, before.Reason, before.Entry
 		}
-		if t, stolen := s.Thefts[v.ID]; stolen {
+		if t, stolen := s.Revoked[v.ID]; stolen {
 			v.State, v.RevokedAt, v.RevokedBy, v.RevokedReason = keyRevoked, t.At, t.By, t.Reason
 		}
 		out.Keys = append(out.Keys, v)
@@ -138,10 +139,10 @@ func (c *Service) postRevokeSigner(cl *core.Call, b api.Lift) error {
 			p.Hint = "andon signing-keys rotate --to file:NAME"
 			return nil, p
 		}
-		if !slices.ContainsFunc(s.Signing.Links, func(l state.KeyLink) bool { return l.From.ID() == id }) {
+		if !slices.ContainsFunc(s.Signing.Links, func(l signing.Link) bool { return l.From.ID() == id }) {
 			return nil, api.NewProblem("not_found", "there is no signing key "+strconv.Quote(api.Short(id)))
 		}
-		if _, already := s.Signing.Thefts[id]; already {
+		if _, already := s.Signing.Revoked[id]; already {
 			return nil, nil
 		}
 		return []core.Draft{{Kind: entry.TypeKeyRevoked, Body: entry.DistrustedBody{Key: id, Reason: b.Reason}}}, nil
