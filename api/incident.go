@@ -50,6 +50,13 @@ type SignalTaken struct {
 	NextStep string `json:"next_step,omitempty"` // what to do next about its case, in one line that ends with the command
 
 	Warnings []Warning `json:"warnings,omitempty"` // what may be a mistake, such as a type that nothing in the plan expects
+	Timing
+}
+
+// Timing says how far observed_at was from the control plane's clock; of several signals, the most.
+type Timing struct {
+	LateMS  int64 `json:"late_ms,omitzero"`
+	EarlyMS int64 `json:"early_ms,omitzero"` // it counts as observed when it arrived
 }
 
 // SignalsTaken is the answer to several signals at once.
@@ -57,6 +64,9 @@ type SignalsTaken struct {
 	Accepted int             `json:"accepted"`
 	Repeated int             `json:"repeated"` // of the accepted ones: those that had been received before
 	Refused  []SignalRefused `json:"refused"`
+
+	Warnings []Warning `json:"warnings,omitempty"` // as for one signal; at most ten about types
+	Timing
 }
 
 // SignalRefused says why one of several signals does not count.
@@ -263,12 +273,18 @@ type Signal struct {
 	Exercise   bool              `json:"exercise,omitempty"`
 	At         time.Time         `json:"received_at"`
 	LastAt     time.Time         `json:"last_at"`
-	Count      int               `json:"count"` // how often it was received
+	Count      int               `json:"count"` // how many observations it stands for, plus how often it was received again
 	By         string            `json:"by"`
 	Case       string            `json:"case,omitempty"` // the triage case that looks into it
 	Entry      uint64            `json:"entry"`          // number of the ledger entry
 	Text       string            `json:"text,omitempty"` // not in lists
 	Data       jsontext.Value    `json:"data,omitempty"` // not in lists
+
+	Amounts map[string]float64 `json:"amounts,omitempty"` // not in lists
+	Score   *float64           `json:"score,omitempty"`
+	Request string             `json:"request,omitempty"` // the andon-request-id of the call that it is about
+	Group   string             `json:"group,omitempty"`
+	EndedAt time.Time          `json:"ended_at,omitzero"`
 }
 
 // Task is an open task of an incident.

@@ -48,7 +48,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.correct = correct.New(k, c.callers, c.fleet, c.operators, c.preview)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
-	c.casework = casework.New(k, c.fleet, c.operators)
+	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.intake = intake.New(k, c.casework, c.operators)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.runs, c.signals)

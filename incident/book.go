@@ -41,6 +41,9 @@ type Meta struct {
 	Actor string
 }
 
+// ByOperator reports whether an operator wrote the entry, and not the control plane or a trigger.
+func (m Meta) ByOperator() bool { return strings.HasPrefix(m.Actor, "op-") }
+
 // Event is the body of an entry about signals, cases or incidents.
 type Event interface {
 	// Type returns the entry's type: "incident.opened".
@@ -60,8 +63,8 @@ type Book struct {
 	cases     map[string]*Case
 	incidents map[string]*Incident
 	dedup     map[dedupKey]*Signal
-	group     map[groupKey]*Case // open cases that collect signals of a kind
-	of        map[string]string  // correction → incident
+	group     map[Key]*Case     // the newest case of each key
+	of        map[string]string // correction → incident
 
 	signalList   []*Signal
 	caseList     []*Case
@@ -73,7 +76,7 @@ type Book struct {
 // NewBook returns an empty book.
 func NewBook() *Book {
 	return &Book{signals: map[string]*Signal{}, cases: map[string]*Case{}, incidents: map[string]*Incident{},
-		dedup: map[dedupKey]*Signal{}, group: map[groupKey]*Case{}, of: map[string]string{}}
+		dedup: map[dedupKey]*Signal{}, group: map[Key]*Case{}, of: map[string]string{}}
 }
 
 // Types returns the types of entries that a Book applies.
@@ -88,7 +91,7 @@ func Types() []string {
 
 // readers holds a function to parse the body for each type of entry.
 var readers = map[string]func(raw jsontext.Value) (Event, error){
-	"signal.received": reader[*SignalReceived], "signal.repeated": reader[*SignalRepeated],
+	"signal.received": reader[*SignalReceived], "signal.repeated": reader[*SignalRepeated], "signal.ended": reader[*SignalEnded],
 	"triage.opened": reader[*CaseOpened], "triage.grouped": reader[*CaseGrouped], "triage.assessed": reader[*CaseAssessed],
 	"triage.closed": reader[*CaseClosed], "triage.reopened": reader[*CaseReopened], "triage.joined": reader[*CaseJoined],
 	"incident.opened": reader[*Opened], "incident.merged": reader[*Merged], "incident.split": reader[*Split],
@@ -221,6 +224,9 @@ func (in *Incident) entry(m Meta) {
 func (b *Book) Concern(id string, m Meta) {
 	if in := b.incidents[id]; in != nil {
 		in.entry(m)
+		for _, k := range in.Cases {
+			b.cases[k].looked(m)
+		}
 	}
 }
 

@@ -73,7 +73,9 @@ type Subject struct {
 	Surfaces []string `json:"surfaces,omitempty"`
 	Threats  []string `json:"threats,omitempty"` // ids of threats in the plan
 	Users    []string `json:"users,omitempty"`
-	Keys     []string `json:"keys,omitempty"` // ids of callers' keys
+	Keys     []string `json:"keys,omitempty"`     // ids of callers' keys
+	Networks []string `json:"networks,omitempty"` // addresses or prefixes
+	Sessions []string `json:"sessions,omitempty"`
 }
 
 // subjects is one list of a subject, with its name in JSON.
@@ -83,7 +85,8 @@ type subjects struct {
 }
 
 func (s *Subject) lists() []subjects {
-	return []subjects{{"models", &s.Models}, {"orgs", &s.Orgs}, {"surfaces", &s.Surfaces}, {"threats", &s.Threats}, {"users", &s.Users}, {"keys", &s.Keys}}
+	return []subjects{{"models", &s.Models}, {"orgs", &s.Orgs}, {"surfaces", &s.Surfaces}, {"threats", &s.Threats}, {"users", &s.Users}, {"keys", &s.Keys},
+		{"networks", &s.Networks}, {"sessions", &s.Sessions}}
 }
 
 // All returns everything that the subject names.

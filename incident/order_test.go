@@ -201,9 +201,9 @@ func TestWhatIsRefused(t *testing.T) {
 		"case that doubles itself":      {&CaseClosed{Case: "t-1", Reason: "duplicate", Of: "t-1", Text: "t"}, CodeField, "refers back"},
 		"case into an exercise":         {&CaseJoined{"t-1", "i-2", "r"}, CodeField, "cannot be mixed"},
 		"signals of unlike":             {&CaseGrouped{"t-1", []string{"s-2"}}, CodeField, "cannot be mixed"},
-		"signal in the future":          {&SignalReceived{"s-3", "t-3", SignalSpec{Type: "t", Source: "s", Title: "x", ObservedAt: d.now.Add(2 * time.Hour)}}, CodeField, "future"},
-		"data that is no object":        {&SignalReceived{"s-3", "t-3", SignalSpec{Type: "t", Source: "s", Title: "x", Data: []byte(`[1]`)}}, CodeField, "object"},
-		"signal into another's case":    {&SignalReceived{"s-3", "t-2", SignalSpec{Type: "t", Source: "s", Title: "x"}}, CodeState, "does not accept"},
+		"signal in the future":          {&SignalReceived{Signal: "s-3", Case: "t-3", SignalSpec: SignalSpec{Type: "t", Source: "s", Title: "x", ObservedAt: d.now.Add(2 * time.Hour)}}, CodeField, "future"},
+		"data that is no object":        {&SignalReceived{Signal: "s-3", Case: "t-3", SignalSpec: SignalSpec{Type: "t", Source: "s", Title: "x", Data: []byte(`[1]`)}}, CodeField, "object"},
+		"signal into another's case":    {&SignalReceived{Signal: "s-3", Case: "t-2", SignalSpec: SignalSpec{Type: "t", Source: "s", Title: "x"}}, CodeState, "does not accept"},
 	} {
 		err := d.try("op-2", tc.e)
 		if code(err) != tc.code || err != nil && !strings.Contains(err.Error(), tc.says) {

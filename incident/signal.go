@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"hash/fnv"
+	"math"
 	"reflect"
-	"slices"
-	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 )
 
@@ -26,15 +24,31 @@ type SignalSpec struct {
 	Data       jsontext.Value `json:"data,omitempty"`       // an object, at most MaxData bytes
 	Marking    *Marking       `json:"marking,omitempty"`
 	Exercise   bool           `json:"exercise,omitzero"` // never changes
+
+	Count   int64              `json:"count,omitzero"`    // how many alike observations it stands for, at most MaxCount; default 1
+	Amounts map[string]float64 `json:"amounts,omitempty"` // at most 16 numbers to sum, such as tokens or spend, from 0 to 10¹²
+	Score   *float64           `json:"score,omitempty"`   // the detector's
+	Request string             `json:"request,omitempty"` // the andon-request-id of the call that it is about
+	EndedAt time.Time          `json:"ended_at,omitzero"` // after it, the same dedup_key is a new signal
+	Group   string             `json:"group,omitempty"`   // signals of one group form one case; default: those with the same type, source and models
 }
 
-// MaxData limits the data of a signal, in bytes.
-const MaxData = 32 << 10
+// Weight returns how many observations the signal stands for.
+func (x *SignalSpec) Weight() int64 { return max(x.Count, 1) }
+
+// Limits of a signal.
+const (
+	MaxData    = 32 << 10 // bytes of its data
+	MaxCount   = 1_000_000_000
+	maxAmounts = 16
+	maxAmount  = 1e12 // so that its millionths fit into 63 bits
+)
 
 // maxAhead is how far a source's clock may be fast.
 const maxAhead = time.Hour
 
-func (x *SignalSpec) check(m Meta) error {
+// Check returns an *Error if a signal that arrives at the time now is not valid.
+func (x *SignalSpec) Check(now time.Time) error {
 	for _, f := range []struct {
 		field, value string
 		limit        int
@@ -56,11 +70,20 @@ func (x *SignalSpec) check(m Meta) error {
 	if err := x.Subject.check("subject"); err != nil {
 		return err
 	}
-	if x.ObservedAt.After(m.At.Add(maxAhead)) {
-		return wrong("observed_at", fmt.Sprintf("%s is in the future; it is %s", x.ObservedAt.UTC().Format(time.RFC3339), m.At.UTC().Format(time.RFC3339)))
-	}
-	if err := optional("dedup_key", x.Dedup, MaxName); err != nil {
+	if x.ObservedAt.After(now.Add(maxAhead)) {
+		err := wrong("observed_at", fmt.Sprintf("%s is in the future; it is %s, and a signal may be at most an hour ahead", x.ObservedAt.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)))
+		err.Hint = "check the sender's clock and time zone, or leave observed_at out"
 		return err
+	}
+	if err := cmp.Or(optional("dedup_key", x.Dedup, MaxName), optional("group", x.Group, MaxName), optional("request", x.Request, MaxName), x.checkNumbers()); err != nil {
+		return err
+	}
+	switch {
+	case x.EndedAt.IsZero():
+	case x.EndedAt.Before(x.ObservedAt):
+		return wrong("ended_at", fmt.Sprintf("%s is before observed_at, %s", x.EndedAt.UTC().Format(time.RFC3339), x.ObservedAt.UTC().Format(time.RFC3339)))
+	case x.EndedAt.UTC().Year() < 1 || x.EndedAt.UTC().Year() > 9999:
+		return wrong("ended_at", "is not between the years 1 and 9999")
 	}
 	switch {
 	case len(x.Data) > MaxData:
@@ -69,6 +92,26 @@ func (x *SignalSpec) check(m Meta) error {
 		return wrong("data", "is no JSON object")
 	}
 	return x.Marking.check("marking")
+}
+
+func (x *SignalSpec) checkNumbers() error {
+	switch {
+	case x.Count < 0 || x.Count > MaxCount:
+		return wrong("count", fmt.Sprintf("is %d; from 1 to %d", x.Count, MaxCount))
+	case x.Score != nil && (math.IsNaN(*x.Score) || math.IsInf(*x.Score, 0)):
+		return wrong("score", "is not a finite number")
+	case len(x.Amounts) > maxAmounts:
+		return wrong("amounts", fmt.Sprintf("has %d values; at most %d", len(x.Amounts), maxAmounts))
+	}
+	for name, n := range x.Amounts {
+		if line("amounts", name, 64) != nil {
+			return wrong("amounts", quote(name)+" is not a name of 1 to 64 bytes")
+		}
+		if !(n >= 0 && n <= maxAmount) {
+			return wrong("amounts."+name, fmt.Sprintf("is %g; from 0 to %g", n, maxAmount))
+		}
+	}
+	return nil
 }
 
 // Signal is the header of a signal. Its text and data are in the ledger entry with the number
@@ -91,6 +134,13 @@ type Signal struct {
 	Case       string
 	Entry      uint64 // the newest entry with a text or data
 	words      uint64 // hash of its text and data
+
+	Weight  int64 // how many observations it stands for
+	Score   *float64
+	Request string
+	Group   string
+	EndedAt time.Time // zero: not known; it can be in the future
+	AheadMS int64     // by how much its sender dated it in the future
 }
 
 type dedupKey struct{ by, source, key string }
@@ -100,6 +150,9 @@ type SignalReceived struct {
 	Signal string `json:"signal"`
 	Case   string `json:"case"`
 	SignalSpec
+	AheadMS  int64  `json:"ahead_ms,omitzero"` // it was dated so far in the future, and observed_at was set to when it arrived
+	Follows  string `json:"follows,omitempty"` // if it opens its case: the earlier case with the same key
+	Overflow bool   `json:"overflow,omitzero"` // its sender has opened too many cases: see OverflowKey
 }
 
 // Type returns the entry's type.
@@ -113,6 +166,7 @@ type SignalRepeated struct {
 	Severity Severity       `json:"severity,omitempty"`
 	Subject  Subject        `json:"subject,omitzero"`
 	Data     jsontext.Value `json:"data,omitempty"`
+	EndedAt  time.Time      `json:"ended_at,omitzero"`
 }
 
 // Type returns the entry's type.
@@ -123,16 +177,39 @@ func (x *SignalRepeated) take(b *Book, m Meta) (func(), error) {
 	if s == nil {
 		return nil, notFound("signal", x.Signal)
 	}
-	news := SignalSpec{Type: s.Type, Source: s.Source, Title: cmp.Or(x.Title, s.Title), Text: x.Text, Severity: x.Severity, Subject: x.Subject, Data: x.Data}
-	if err := news.check(m); err != nil {
+	news := SignalSpec{Type: s.Type, Source: s.Source, Title: cmp.Or(x.Title, s.Title), Text: x.Text, Severity: x.Severity, Subject: x.Subject, Data: x.Data, EndedAt: x.EndedAt}
+	if err := news.Check(m.At); err != nil {
 		return nil, err
 	}
 	return func() {
 		s.Count++
 		s.LastAt = m.At
+		if !x.EndedAt.IsZero() {
+			s.EndedAt = x.EndedAt.UTC()
+		}
 		if s.tells(&news) {
 			s.update(b, &news, m)
 		}
+	}, nil
+}
+
+// SignalEnded records that what a signal reported is over.
+type SignalEnded struct {
+	Signal string    `json:"signal"`
+	At     time.Time `json:"at"`
+}
+
+// Type returns the entry's type.
+func (*SignalEnded) Type() string { return "signal.ended" }
+
+func (x *SignalEnded) take(b *Book, m Meta) (func(), error) {
+	s := b.signals[x.Signal]
+	if s == nil {
+		return nil, notFound("signal", x.Signal)
+	}
+	return func() {
+		s.EndedAt, s.LastAt = x.At.UTC(), m.At
+		b.cases[s.Case].entry(m)
 	}, nil
 }
 
@@ -180,47 +257,53 @@ func (x *SignalSpec) words() uint64 {
 	return h.Sum64()
 }
 
-// Receive returns the event for a signal: a new one, or the repetition of an earlier one whose
-// case is still open. After that, only the same observation is a repetition.
+// Repetition returns the event for a signal that repeats s, with what is new about it.
+func (s *Signal) Repetition(x *SignalSpec) *SignalRepeated {
+	if !s.tells(x) {
+		return &SignalRepeated{Signal: s.ID, EndedAt: x.EndedAt}
+	}
+	return &SignalRepeated{Signal: s.ID, Title: x.Title, Text: x.Text, Severity: x.Severity, Subject: x.Subject, Data: x.Data, EndedAt: x.EndedAt}
+}
+
+// Matches reports whether a signal with the dedup key of s can be a repetition of it: exercises and
+// markings never mix.
+func (s *Signal) Matches(x *SignalSpec) bool {
+	return s != nil && s.Exercise == x.Exercise && (x.Marking == nil || reflect.DeepEqual(x.Marking, s.Marking))
+}
+
+// Keyed returns the newest signal of a sender with a dedup key, or nil. An empty source means any.
+func (b *Book) Keyed(sender, source, key string) *Signal {
+	return b.dedup[dedupKey{sender, source, key}]
+}
+
+// Receive returns the event for one signal that has to be an entry: a new one, or the repetition of
+// an earlier one whose case is still open. After that, only the same observation is a repetition.
+// Signals from outside need the limits of triage.Batch instead.
 func (b *Book) Receive(x SignalSpec, m Meta) Event {
-	if s := b.dedup[dedupKey{m.Actor, x.Source, x.Dedup}]; s != nil && s.Exercise == x.Exercise && (x.Marking == nil || reflect.DeepEqual(x.Marking, s.Marking)) {
-		sent := !x.ObservedAt.IsZero() && x.ObservedAt.Equal(s.ObservedAt)
+	if s := b.Keyed(m.Actor, x.Source, x.Dedup); s.Matches(&x) {
 		switch {
-		case b.active(b.cases[s.Case]) && s.tells(&x):
-			return &SignalRepeated{Signal: s.ID, Title: x.Title, Text: x.Text, Severity: x.Severity, Subject: x.Subject, Data: x.Data}
-		case b.active(b.cases[s.Case]) || sent:
+		case b.Active(b.cases[s.Case]):
+			return s.Repetition(&x)
+		case !x.ObservedAt.IsZero() && x.ObservedAt.Equal(s.ObservedAt):
 			return &SignalRepeated{Signal: s.ID}
 		}
 	}
 	e := &SignalReceived{Signal: b.NextSignal(), Case: b.NextCase(), SignalSpec: x}
-	k := b.group[x.group()]
-	for k != nil && k.Of != "" {
-		k = b.cases[k.Of]
-	}
-	if b.takesIn(k) {
+	if k := b.Collecting(x.Key()); b.takesIn(k) {
 		e.Case = k.ID
 	}
 	return e
 }
 
-// groupKey is what the signals of a case have in common.
-type groupKey struct {
-	source, kind, models, marking string
-	exercise                      bool
-}
-
-func (x *SignalSpec) group() groupKey {
-	g := groupKey{source: x.Source, kind: x.Type, models: strings.Join(slices.Sorted(slices.Values(x.Subject.Models)), "\x00"), exercise: x.Exercise}
-	if x.Marking != nil {
-		if data, err := json.Marshal(x.Marking); err == nil { // plain data, so this cannot fail
-			g.marking = string(data)
-		}
-	}
-	return g
+// Header returns the signal that the event adds.
+func (x *SignalReceived) Header(m Meta) *Signal {
+	return &Signal{ID: x.Signal, Type: x.SignalSpec.Type, Source: x.Source, Title: x.Title, Severity: x.Severity, Subject: x.Subject, ObservedAt: cmp.Or(x.ObservedAt.UTC(), m.At), Dedup: x.Dedup,
+		Marking: x.Marking, Exercise: x.Exercise, At: m.At, LastAt: m.At, Count: 1, By: m.Actor, Case: x.Case, Entry: m.Seq, words: x.words(),
+		Weight: x.Weight(), Score: x.Score, Request: x.Request, Group: x.Group, EndedAt: x.EndedAt.UTC(), AheadMS: x.AheadMS}
 }
 
 func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
-	if err := x.check(m); err != nil {
+	if err := x.Check(m.At); err != nil {
 		return nil, err
 	}
 	if err := b.next("signal", x.Signal, b.NextSignal()); err != nil {
@@ -234,16 +317,16 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 	} else if !b.takesIn(k) || k.Exercise != x.Exercise {
 		return nil, &Error{Code: CodeState, Field: "case", Detail: k.ID + " does not accept this signal"}
 	}
-	s := &Signal{ID: x.Signal, Type: x.SignalSpec.Type, Source: x.Source, Title: x.Title, Severity: x.Severity, Subject: x.Subject, ObservedAt: x.ObservedAt.UTC(), Dedup: x.Dedup,
-		Marking: x.Marking, Exercise: x.Exercise, At: m.At, LastAt: m.At, Count: 1, By: m.Actor, Case: x.Case, Entry: m.Seq, words: x.words()}
-	if x.ObservedAt.IsZero() {
-		s.ObservedAt = m.At
-	}
+	s := x.Header(m)
 	return func() {
 		if k == nil {
-			k = &Case{ID: x.Case, Title: x.Title, Status: CaseNew, Marking: x.Marking, Exercise: x.Exercise, OpenedAt: m.At, OpenedBy: m.Actor, named: true}
+			k = &Case{ID: x.Case, Title: x.Title, Status: CaseNew, Marking: x.Marking, Exercise: x.Exercise, OpenedAt: m.At, OpenedBy: m.Actor, named: true,
+				Key: x.Key(), Follows: x.Follows}
+			if x.Overflow {
+				k.Key, k.Marking = x.OverflowKey(m.Actor)
+			}
 			b.addCase(k)
-			b.group[x.group()] = k
+			b.group[k.Key] = k
 		} else {
 			k.hears(b, x.Severity, m)
 		}
@@ -251,6 +334,7 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 		b.signalList = append(b.signalList, s)
 		if s.Dedup != "" {
 			b.dedup[dedupKey{m.Actor, s.Source, s.Dedup}] = s
+			b.dedup[dedupKey{m.Actor, "", s.Dedup}] = s
 		}
 		k.take(s)
 		k.entry(m)

@@ -33,6 +33,8 @@ func (e *SignalRepeated) Tell() Told {
 	return told("signal "+e.Signal+" came again: "+e.Title, e.Text)
 }
 
+func (e *SignalEnded) Tell() Told { return told("signal "+e.Signal+" has ended", "") }
+
 func (e *CaseOpened) Tell() Told { return told("opened case "+e.Case+": "+e.Title, e.Text) }
 
 func (e *CaseGrouped) Tell() Told {
@@ -200,6 +202,7 @@ type Names struct {
 
 func (e *SignalReceived) Names() Names { return Names{Signal: e.Signal} }
 func (e *SignalRepeated) Names() Names { return Names{Signal: e.Signal} }
+func (e *SignalEnded) Names() Names    { return Names{Signal: e.Signal} }
 func (e *CaseOpened) Names() Names     { return Names{Case: e.Case} }
 func (e *CaseGrouped) Names() Names    { return Names{Case: e.Case} }
 func (e *CaseAssessed) Names() Names   { return Names{Case: e.Case} }

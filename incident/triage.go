@@ -21,9 +21,12 @@ type Case struct {
 	Incident string // incident that it became part of
 	Closing  string // reason for closing
 	Of       string // the case that it duplicates
+	Key      Key    // zero if an operator opened it
+	Follows  string // the earlier case with the same key
 
 	OpenedAt, ChangedAt, ClosedAt time.Time
 	OpenedBy                      string
+	LookedAt                      time.Time // when an operator first opened, assessed or closed it, or acted in its incident
 	Entries                       []uint64
 
 	Worse []uint64 // entries of signals since its last assessment that were worse than all before and than its severity
@@ -72,7 +75,8 @@ var CaseStatuses = []string{CaseNew, CaseTriaged, CasePromoted, CaseDone}
 // signals: see Book.Outcomes.
 var CaseClosings = []string{"true_positive", "false_positive", "duplicate", "benign", "near_miss", "test", "no_action", "exercise_ended"}
 
-const maxCaseSignals = 1000 // when a case is full, another one is opened
+// MaxCaseSignals is how many signals of the ledger a case can have.
+const MaxCaseSignals = 1000
 
 func (k *Case) open() bool { return k.Status == CaseNew || k.Status == CaseTriaged }
 
@@ -81,14 +85,21 @@ func (k *Case) entry(m Meta) {
 	k.ChangedAt = m.At
 }
 
-// takesIn reports whether a case accepts another signal.
-func (b *Book) takesIn(k *Case) bool {
-	return k != nil && len(k.Signals) < maxCaseSignals && b.active(k)
+// looked notes the first entry of an operator about the case. Triggers and defaults do not count.
+func (k *Case) looked(m Meta) {
+	if k.LookedAt.IsZero() && m.ByOperator() {
+		k.LookedAt = m.At
+	}
 }
 
-// active reports whether somebody works on a case: while it is open or, after it became part of
+// takesIn reports whether a case accepts another signal.
+func (b *Book) takesIn(k *Case) bool {
+	return k != nil && len(k.Signals) < MaxCaseSignals && b.Active(k)
+}
+
+// Active reports whether a case is being worked on: while it is open or, after it became part of
 // an incident, while that is open.
-func (b *Book) active(k *Case) bool {
+func (b *Book) Active(k *Case) bool {
 	if k.Status == CasePromoted {
 		return b.root(b.incidents[k.Incident]).Status != StatusClosed
 	}
@@ -166,16 +177,16 @@ func (x *CaseOpened) take(b *Book, m Meta) (func(), error) {
 	if err != nil {
 		return nil, err
 	}
-	return func() { b.addCase(k); move(m); k.entry(m) }, nil
+	return func() { b.addCase(k); move(m); k.entry(m); k.looked(m) }, nil
 }
 
 // moves checks that signals can be moved to a case, and returns the function that moves them.
 func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
-	if err := lines("signals", ids, maxCaseSignals, MaxName); err != nil {
+	if err := lines("signals", ids, MaxCaseSignals, MaxName); err != nil {
 		return nil, err
 	}
-	if len(k.Signals)+len(ids) > maxCaseSignals {
-		return nil, &Error{Code: CodeFull, Field: "signals", Detail: fmt.Sprintf("%s would have %d signals; at most %d", k.ID, len(k.Signals)+len(ids), maxCaseSignals)}
+	if len(k.Signals)+len(ids) > MaxCaseSignals {
+		return nil, &Error{Code: CodeFull, Field: "signals", Detail: fmt.Sprintf("%s would have %d signals; at most %d", k.ID, len(k.Signals)+len(ids), MaxCaseSignals)}
 	}
 	for i, id := range ids {
 		at, s := fmt.Sprintf("signals[%d]", i), b.signals[id]
@@ -279,6 +290,7 @@ func (x *CaseAssessed) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		k.Status, k.Worse = CaseTriaged, nil
+		k.looked(m)
 		if x.Severity != "" {
 			k.Severity, k.assessed = x.Severity, true
 		}
@@ -335,6 +347,7 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		k.Status, k.Closing, k.Of, k.ClosedAt = CaseDone, x.Reason, x.Of, m.At
+		k.looked(m)
 		k.entry(m)
 	}, nil
 }

@@ -13,6 +13,7 @@ import (
 	"andon/control/entry"
 	"andon/control/fleet"
 	"andon/control/operators"
+	"andon/control/signallog"
 	"andon/control/state"
 	"andon/incident"
 )
@@ -23,18 +24,20 @@ type Service struct {
 	fleet     *fleet.Service
 	operators *operators.Service
 	concerns  concernDoor
+	Inbox     *Inbox
 	Files     *blob.Store // attachments of incidents; nil: disabled
 	Filing    sync.Mutex  // held while an attachment is added or deleted; taken before Command
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Service {
-	return &Service{Core: c, fleet: fleet, operators: operators}
+func New(c *core.Core, fleet *fleet.Service, operators *operators.Service, signals *signallog.Service) *Service {
+	return &Service{Core: c, fleet: fleet, operators: operators, Inbox: newInbox(c, fleet, signals.Store)}
 }
 
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{
+		Jobs: []core.Job{{Name: "counts of signals", Run: func() { c.Inbox.keepCounts() }}},
 		Routes: []core.Route{
 			core.OpenPost("/api/v1/concerns", entry.TypeConcern, c.postConcern).
 				Doc("raiseConcern", "Raise a concern, anonymously if you wish").Takes(api.NewConcern{}).
@@ -51,8 +54,8 @@ func (c *Service) Module() core.Module {
 				Doc("getConcern", "Get a concern with its texts; for auditors").In("id", "of the concern, such as k-1").Gives(200, api.Concern{}),
 			core.Post("/api/v1/concerns/{id}", entry.TypeConcernStatus, c.postConcernMove).For("concern.move").
 				Doc("moveConcern", "Change a concern's state, or send its reporter a message").In("id", "of the concern, such as k-1").Takes(api.ConcernMove{}).Gives(200, api.Concern{}),
-			core.PostBody("/api/v1/signals", "signal.send", c.postSignal).
-				Doc("sendSignal", "Send a signal. It becomes part of a triage case", "Or several, as {\"signals\": [{…}, …]}: the answer is then 200 with {accepted, repeated, refused: [{index, field, detail}]}. What is right counts, and what is wrong is named.").
+			core.PostBody("/api/v1/signals", "signal.send", func(cl *core.Call, x newSignals) error { return c.Inbox.postSignals(cl, x) }).
+				Doc("sendSignal", "Send a signal. It becomes part of a triage case", "Or up to 10,000, as {\"signals\": [{…}, …]}: the answer is then 200 with {accepted, repeated, refused: [{index, field, detail}]}. What is right counts, and what is wrong is named.").
 				Gives(200, api.SignalTaken{}, "The signal already existed; its count was increased").Gives(201, api.SignalTaken{}),
 			core.Get("/api/v1/signals", "signal.read", c.getSignals).
 				Doc("listSignals", "List signals, newest first").Query("type", "only of this type").Query("source", "only from this source").Query("case", "only of this triage case").

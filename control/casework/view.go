@@ -120,7 +120,8 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 // viewSignal returns a signal, with its case only if the reader may see that.
 func viewSignal(s *state.State, r incident.Reader, x *incident.Signal) api.Signal {
 	v := api.Signal{ID: x.ID, Type: x.Type, Source: x.Source, Title: x.Title, Severity: x.Severity, Subject: x.Subject, ObservedAt: x.ObservedAt, Dedup: x.Dedup, TLP: x.Marking.Label(),
-		Exercise: x.Exercise, At: x.At, LastAt: x.LastAt, Count: x.Count, By: x.By, Entry: x.Entry}
+		Exercise: x.Exercise, At: x.At, LastAt: x.LastAt, Count: int(x.Weight) + x.Count - 1, By: x.By, Entry: x.Entry,
+		Score: x.Score, Request: x.Request, Group: x.Group, EndedAt: x.EndedAt}
 	if x.Marking != nil {
 		v.Need = x.Marking.Need
 	}
@@ -149,7 +150,7 @@ func viewTriage(s *state.State, r incident.Reader, k *incident.Case, whole bool)
 		if !b.SeesSignal(r, x) {
 			continue
 		}
-		v.Count++
+		v.Count += int(x.Weight)
 		v.Repeats += x.Count - 1
 		if whole && len(v.Signals) < shownSignals {
 			v.Signals = append(v.Signals, viewSignal(s, r, x))
