@@ -25,6 +25,7 @@ import (
 	"andon/credential"
 	"andon/durable"
 	"andon/gateway"
+	"andon/gateway/record"
 	"andon/ledger"
 	"andon/sim"
 )
@@ -69,6 +70,8 @@ type App struct {
 	missing *missing // set while the control plane could not be started; nil: it runs, or is not wanted
 	gateway *gateway.Gateway
 	sim     *sim.Sim
+
+	pseudonyms *record.Pseudonyms // of the installation: made by the control plane, or received by joining; nil: neither
 }
 
 type stop struct {

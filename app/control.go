@@ -87,6 +87,9 @@ func (a *App) startControl(ctx context.Context) error {
 		return err
 	}
 	a.control = c
+	if err := a.makePseudonyms(); err != nil {
+		return err
+	}
 	a.admits.Store(c)
 	if err := a.operator(); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"fmt"
@@ -85,7 +86,7 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 		return nil, err
 	}
 	gc := &gateway.Config{Gateway: *c, Data: a.cfg.Layout().Gateway(c.Name),
-		SharedSecret: a.cfg.Control.Token, Trust: trust, Logger: a.log}
+		SharedSecret: a.cfg.Control.Token, Pseudonyms: a.pseudonyms, Trust: trust, Logger: a.log}
 	if a.missing != nil && a.ca == nil {
 		// Otherwise it would use other pseudonyms than with the control plane, and drop its records.
 		if _, err := os.Stat(a.cfg.Layout().CA()); err == nil {
@@ -110,6 +111,21 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	}
 	gc.Upstreams, gc.Authorities, err = a.providers(a.cfg)
 	return gc, err
+}
+
+// makePseudonyms makes the installation's pseudonyms, which are those of a gateway beside the
+// control plane. Without a shared secret there are none, and each gateway has its own.
+func (a *App) makePseudonyms() error {
+	trust, err := a.trust()
+	secret := cmp.Or(a.cfg.Gateway.PseudonymKey, a.cfg.Control.Token)
+	if err == nil && secret == "" && a.ca != nil {
+		secret, err = a.ca.Derive("pseudonyms")
+	}
+	if err == nil && secret != "" {
+		a.pseudonyms = gateway.Pseudonyms([]byte(secret), trust)
+		a.control.UsePseudonyms(a.pseudonyms)
+	}
+	return err
 }
 
 // providers returns the upstreams of a configuration, with the address of the simulated provider,

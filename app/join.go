@@ -18,6 +18,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/credential"
+	"andon/gateway/record"
 )
 
 // Times for a gateway that joins a control plane.
@@ -85,6 +86,9 @@ func (a *App) take(g credential.Grant) {
 	c.EmergencyTrust = append(c.EmergencyTrust, g.EmergencyTrust...)
 	if c.PseudonymKey == "" {
 		c.PseudonymKey = g.PseudonymKey
+		if len(g.Pseudonyms) > 0 {
+			a.pseudonyms = record.PseudonymsOf(g.Pseudonyms)
+		}
 	}
 }
 

@@ -21,12 +21,16 @@ type Policy struct {
 	changes []int64  // times at which a verdict may change, ascending
 	lists   Lists
 	waiting []string // ids of rules that name a missing list
+
+	pseudonym func(name string) string // nil: no rule reaches users by their pseudonyms
 }
 
 // layer holds rules and an index that finds those that may reach a request.
 type layer struct {
 	rules []Rule
 	ix    index
+
+	pseudonymous int // number of rules that name a pseudonym
 }
 
 // severity orders refusals: stop by descending level, then access, use, capability and rate.
@@ -138,6 +142,9 @@ func (l *layer) build(lists Lists) error {
 	var room [numDims]literal
 	for i := range l.rules {
 		r := &l.rules[i]
+		if r.Correction.NamesPseudonym() {
+			l.pseudonymous++
+		}
 		ls := literals(r.Correction, room[:0])
 		best := t.choose(ls)
 		if best.dim < numDims {

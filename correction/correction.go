@@ -163,6 +163,10 @@ type Correction struct {
 	// Needs lists the features that a gateway must have to enforce the correction as it is
 	// meant; see StandIn. The control plane sets it.
 	Needs []string `json:"needs,omitempty"`
+
+	// PseudonymKey is the id of the key with which gateways made pseudonyms when a correction that
+	// names one was accepted. The control plane sets it; orders do not carry it.
+	PseudonymKey string `json:"pseudonym_key,omitempty"`
 }
 
 // text is a field of free text. If link is set, it must be a URL.
@@ -184,11 +188,11 @@ func (c *Correction) texts() []text {
 	}
 }
 
-// Ordered returns the correction as orders carry it: without the ticket, which gateways do not
-// need, and without AppliedAt unless it is a drain. Gateways compare StartsAt with their own
+// Ordered returns the correction as orders carry it: without what gateways do not need, and
+// without AppliedAt unless it is a drain. Gateways compare StartsAt with their own
 // clock, so only a drain, which counts from AppliedAt, needs it.
 func (c Correction) Ordered() Correction {
-	c.Ticket = ""
+	c.Ticket, c.PseudonymKey = "", ""
 	if c.Level() != 2 {
 		c.AppliedAt = time.Time{}
 	}

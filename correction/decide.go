@@ -8,11 +8,14 @@ import (
 
 // Decide writes the policy's verdict on r into v, which it resets first. The true time lies
 // within now. v refers to the policy's rules, not to r. Decide allocates only to grow v's
-// slices and to evaluate when expressions.
+// slices, to evaluate when expressions, and for pseudonyms while the policy names some.
 func (p *Policy) Decide(r *Request, now Span, v *Verdict) {
 	v.reset()
 	var s search
 	s.policy, s.query, s.now, s.v = p, newQuery(r), now, v
+	if p.pseudonym != nil {
+		s.aliases = r.Aliases(p.pseudonym)
+	}
 	p.base.lookEverywhere(&s.query, now, v)
 	if len(p.recent.rules) > 0 {
 		p.recent.lookEverywhere(&s.query, now, v)
@@ -73,7 +76,7 @@ func (s *search) lookUp(d dim) {
 		}
 	}
 	if d == dimUser {
-		for _, value := range s.r.Folded {
+		for _, value := range s.aliases {
 			s.lookUpText(in, value)
 		}
 	}

@@ -81,7 +81,7 @@ func (l *namedList) any(q *query) bool {
 			}
 		}
 		if l.dim == dimUser {
-			for _, v := range q.r.Folded {
+			for _, v := range q.aliases {
 				if l.Has(v) {
 					return true
 				}
@@ -106,7 +106,7 @@ func (l *namedList) all(q *query) bool {
 		return l.allOfNames(values)
 	}
 	for _, v := range values {
-		if v == "" || !l.Has(v) {
+		if v == "" || !l.Has(v) || l.dim == dimUser && IsPseudonym(v) {
 			return false
 		}
 	}

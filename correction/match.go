@@ -15,10 +15,11 @@ type query struct {
 	ip      netip.Addr // without zone, IPv4 where it is IPv4-mapped
 	country string     // upper case; "" if it is not a code
 	uses    []string   // use cases as FoldUse writes them
+	aliases []string   // other texts by which a scope reaches the users
 }
 
 func newQuery(r *Request) query {
-	return query{r: r, ip: r.IP.Unmap().WithZone(""), country: country(r.Country), uses: foldUses(r.UseCases)}
+	return query{r: r, ip: r.IP.Unmap().WithZone(""), country: country(r.Country), uses: foldUses(r.UseCases), aliases: r.Folded}
 }
 
 // one returns the value of a dimension that has a single text.
@@ -200,7 +201,7 @@ func (c *cond) any(q *query) bool {
 			}
 		}
 		if c.dim == dimUser {
-			for _, v := range q.r.Folded {
+			for _, v := range q.aliases {
 				if c.has(v) {
 					return true
 				}
@@ -237,7 +238,7 @@ func (c *cond) all(q *query) bool {
 		values = q.r.UseCases // other spellings are not spared
 	}
 	for _, v := range values {
-		if !c.has(v) {
+		if !c.has(v) || c.dim == dimUser && IsPseudonym(v) {
 			return false
 		}
 	}

@@ -40,7 +40,7 @@ func (p *Policy) next(cs []*Correction, lists Lists) *Policy {
 		return nil
 	}
 	q := &Policy{
-		base:   layer{rules: slices.Clone(p.base.rules), ix: p.base.ix},
+		base:   layer{rules: slices.Clone(p.base.rules), ix: p.base.ix, pseudonymous: p.base.pseudonymous},
 		recent: layer{rules: make([]Rule, 0, len(p.recent.rules)+8)},
 		order:  make([]uint32, 0, len(sorted)),
 		stale:  p.stale,
@@ -111,6 +111,9 @@ func (q *Policy) addRecent(r Rule) {
 func (q *Policy) drop(place int) {
 	if place < len(q.base.rules) {
 		q.stale += weight(q.base.rules[place].Correction)
+		if q.base.rules[place].Correction.NamesPseudonym() {
+			q.base.pseudonymous--
+		}
 		q.base.rules[place] = gone
 	}
 }

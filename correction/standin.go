@@ -41,6 +41,8 @@ var meanings = []meaning{
 	{NeedsSharedDraw, func(*Correction) bool { return false }, withoutSharedDraw},
 	{"disable.groups", namesGroups, withoutGroups},
 	{"except.or", func(c *Correction) bool { return c.Except != nil && c.Except.Or != nil }, withoutOr},
+	{NeedsPseudonyms, (*Correction).NamesPseudonym, withoutPseudonyms},
+	{NeedsListedPseudonyms, func(*Correction) bool { return false }, withoutListedPseudonyms},
 }
 
 // KnownNeeds returns the features that this version has and release 4d5ee7b lacks. Gateways

@@ -21,7 +21,7 @@ const mostWithin = 12
 // Corrections that do not fit into an expression, or that reach linked accounts, are sent to
 // those gateways unchanged.
 func byAccount(c *Correction) bool {
-	return !c.allowOnly() && slices.ContainsFunc(c.Scope.Users, account.MatchString) && len(c.Params.Linked)+len(c.Links) == 0 && c.Scope.within() != ""
+	return !c.allowOnly() && !c.NamesPseudonym() && slices.ContainsFunc(c.Scope.Users, account.MatchString) && len(c.Params.Linked)+len(c.Links) == 0 && c.Scope.within() != ""
 }
 
 // within returns the scope's users and its expression as one expression that finds accounts in

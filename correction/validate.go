@@ -16,6 +16,9 @@ func (c *Correction) Validate(now time.Time) error {
 	if err := c.check(true); err != nil {
 		return err
 	}
+	if err := c.checkSpared(); err != nil {
+		return err
+	}
 	if err := c.checkText(); err != nil {
 		return err
 	}
@@ -34,7 +37,7 @@ func (c *Correction) notYetKept() error {
 	for _, f := range []struct {
 		name  string
 		given bool
-	}{{"links", c.Links != nil}, {"acknowledged", c.Acknowledged != nil}, {"needs", c.Needs != nil}} {
+	}{{"links", c.Links != nil}, {"acknowledged", c.Acknowledged != nil}, {"needs", c.Needs != nil}, {"pseudonym_key", c.PseudonymKey != ""}} {
 		if f.given {
 			return wrong(f.name, "is set by the control plane; leave it out")
 		}

@@ -37,6 +37,7 @@ type Grant struct {
 	EmergencyTrust []string `json:"emergency_trust,omitempty"` // public keys whose emergency orders are obeyed
 	Lease          string   `json:"lease"`
 	PseudonymKey   string   `json:"pseudonym_key,omitempty"` // a secret that all gateways share
+	Pseudonyms     []byte   `json:"pseudonyms,omitempty"`    // the installation's key of pseudonyms; gateways that know it do not use PseudonymKey
 }
 
 // Joined is what a gateway stores after it has joined. From then on it uses this instead of

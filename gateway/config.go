@@ -8,6 +8,7 @@ import (
 	"log/slog"
 
 	"andon/gateway/follow"
+	"andon/gateway/record"
 	"andon/gateway/settings"
 	"andon/order"
 )
@@ -26,6 +27,7 @@ type Config struct {
 
 	Authorities  map[string]*x509.CertPool // by upstream: the CAs trusted there; without an entry, those of the system
 	SharedSecret string                    // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret
+	Pseudonyms   *record.Pseudonyms        // as the control plane handed them to a gateway that joined; nil: they are made from a secret
 
 	Trust  order.Trust // keys that may sign orders and emergency orders
 	Bus    Bus         // nil: no control plane; the last stored order and emergency orders apply

@@ -41,7 +41,7 @@ func (g *Gateway) record(x *exchange, c *call, action string, status int, ids []
 // recordWhy is record with the reason that the caller was given.
 func (g *Gateway) recordWhy(x *exchange, c *call, action string, status int, ids []string, why string) {
 	d := &order.Decision{RequestID: x.id, Gateway: g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
-		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.pseudo.User(first(c.req.Users)),
+		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
 		Action: action, Status: status, Corrections: ids}
 	if rl := g.current.Load(); rl != nil {
 		d.Revision = rl.revision

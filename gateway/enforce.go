@@ -51,7 +51,12 @@ func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 
 // ruleBy compiles an order. It takes over what has not changed from before, which may be nil.
 func (g *Gateway) ruleBy(o *follow.Ordered, before *ruleset) (*ruleset, error) {
-	return compile(o.State, g.named(o.Emergencies), before, o.Lists)
+	rl, err := compile(o.State, g.named(o.Emergencies), before, o.Lists)
+	if err != nil {
+		return nil, err
+	}
+	rl.policy = rl.policy.WithPseudonyms(g.pseudo.Of, o.State.ListsPseudonyms())
+	return rl, nil
 }
 
 // resume puts the stored order in force when the gateway starts. No call runs yet.
@@ -104,6 +109,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		}
 	}
 	b.Names, b.Knows, b.Unpriced = k.modelNames(), g.knowsOfCallers(), k.unpriced()
+	b.Knows.Pseudonyms = g.pseudo.ID()
 }
 
 // listsNow returns the named lists that the active policy uses.

@@ -142,7 +142,7 @@ func (x *exchange) await(c *call, rule *correction.Rule, direction string, excer
 	defer g.holds.leave(id)
 	now := time.Now()
 	hold := order.Hold{ID: id, Gateway: g.cfg.Name, RequestID: x.id, Correction: rule.Correction.ID, Direction: direction,
-		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.pseudo.User(first(c.req.Users)),
+		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
 		Excerpt: printableText(excerpt, mostShown)}
 	data, err := encode(hold)
 	if err != nil {

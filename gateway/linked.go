@@ -67,7 +67,8 @@ func (x *exchange) linkRefused(c *call, why *reason) {
 		// A user that only the body names may be someone else, to whom the attributes do not
 		// belong.
 		if m.Via == "" && len(cor.Scope.Users) > 0 && !slices.ContainsFunc(cor.Scope.Users, func(u string) bool {
-			return correction.FoldUser(u) == correction.FoldUser(c.caller.user)
+			listed, user := correction.FoldUser(u), correction.FoldUser(c.caller.user)
+			return listed == user || listed == g.pseudo.Of(user)
 		}) {
 			continue
 		}

@@ -41,6 +41,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	if err != nil {
 		return nil, fmt.Errorf("preview: %w", err)
 	}
+	p = p.WithPseudonyms(g.pseudo.Of, len(c.Scope.Lists) > 0)
 	alone := &ruleset{policy: p, screens: &screens{rules: map[*correction.Correction]*screen{}}}
 	p.Each(func(r *correction.Rule) bool {
 		if r.Filter() == nil {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/correction"
 	"andon/durable"
 	"andon/gateway/record"
 	"andon/order"
@@ -21,6 +22,19 @@ import (
 
 // startRecord sets up the pseudonyms and the recording of calls.
 func (g *Gateway) startRecord() {
+	g.pseudo = g.newPseudonyms()
+	if g.cfg.Record.Requests > 0 {
+		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
+			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot}, g.pseudo)
+	}
+}
+
+// newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared
+// secret.
+func (g *Gateway) newPseudonyms() *record.Pseudonyms {
+	if g.cfg.Pseudonyms != nil {
+		return g.cfg.Pseudonyms
+	}
 	secret := []byte(cmp.Or(g.cfg.PseudonymKey, g.cfg.SharedSecret))
 	if len(secret) == 0 {
 		var err error
@@ -28,16 +42,23 @@ func (g *Gateway) startRecord() {
 			g.log.Error("cannot use the stored pseudonym key: until the next start, users are recorded under other pseudonyms", "error", err)
 		}
 	}
-	var trust []string
-	for _, k := range g.cfg.Trust.Control {
-		trust = append(trust, k.String())
+	return Pseudonyms(secret, g.cfg.Trust)
+}
+
+// Pseudonyms returns the pseudonyms of a gateway that has this secret and trusts these keys.
+func Pseudonyms(secret []byte, trust order.Trust) *record.Pseudonyms {
+	var keys []string
+	for _, k := range trust.Control {
+		keys = append(keys, k.String())
 	}
-	slices.Sort(trust)
-	g.pseudo = record.NewPseudonyms(secret, []byte(strings.Join(trust, "\n")))
-	if g.cfg.Record.Requests > 0 {
-		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
-			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot}, g.pseudo)
-	}
+	slices.Sort(keys)
+	return record.NewPseudonyms(secret, []byte(strings.Join(keys, "\n")))
+}
+
+// userOf returns the pseudonym of a call's first user without its "~", the same for all
+// spellings of the name; "" if it has no user.
+func (g *Gateway) userOf(c *call) string {
+	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
 }
 
 // ownKey returns this gateway's own secret for pseudonyms, and creates it if there is none. If

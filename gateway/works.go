@@ -322,9 +322,20 @@ func (w *job) request(q *correction.Request, f *fact) (named bool) {
 	q.ClaimedUsers = max(len(q.Users)-len(users)+w.ClaimedUsers, 0)
 	if named {
 		q.Folded = slices.Concat(w.folded, f.folded)
+	} else {
+		q.Folded = marked(q.Users)
 	}
 	f.fill(q)
 	return named
+}
+
+// marked returns stored pseudonyms as scopes and lists name them.
+func marked(users []string) []string {
+	out := make([]string, len(users))
+	for i, u := range users {
+		out[i] = "~" + u
+	}
+	return out
 }
 
 // fill adds to q what the fact says of requests.

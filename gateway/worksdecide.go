@@ -199,6 +199,8 @@ func (x *exchange) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	q.ClaimedUsers += len(q.Users) - len(c.req.Users)
 	if q.Folded = slices.Clone(c.req.Folded); named {
 		q.Folded = append(q.Folded, f.folded...)
+	} else {
+		q.Folded = append(c.req.Aliases(x.g.pseudo.Of), marked(own)...)
 	}
 	f.fill(&q)
 	var v correction.Verdict

@@ -10,6 +10,8 @@ type ListRef struct {
 	Digest    Hash   `json:"digest"`    // of the content; never zero
 	Entries   int64  `json:"entries"`
 	Bytes     int64  `json:"bytes"` // of the content
+
+	Pseudonyms bool `json:"pseudonyms,omitzero"` // a list of users that may hold pseudonyms
 }
 
 func listName(l *ListRef) string { return l.Name }

@@ -60,6 +60,8 @@ type Knows struct {
 	Countries bool   `json:"countries,omitempty"` // it can find the country of an address
 	Surface   string `json:"surface,omitempty"`   // the surface of its callers, unless their key names another
 	Requests  bool   `json:"requests,omitempty"`  // it answers RequestsAsk and TrafficAsk
+
+	Pseudonyms string `json:"pseudonyms,omitempty"` // id of the key with which it makes pseudonyms
 }
 
 // Hits counts the calls that a correction has refused, limited or changed, or in shadow mode
@@ -140,4 +142,13 @@ type Decision struct {
 	Corrections []string  `json:"corrections"`
 	ServedBy    string    `json:"served_by,omitempty"`
 	Detail      string    `json:"detail,omitempty"` // the cause, as the caller was told; older gateways do not send it
+}
+
+// Pseudonym returns the user of a Decision or a recorded request as scopes and signals write it,
+// with a leading "~"; "" stays "".
+func Pseudonym(user string) string {
+	if user == "" || user[0] == '~' {
+		return user
+	}
+	return "~" + user
 }

@@ -97,6 +97,9 @@ type Order struct {
 
 	PutLists  []ListRef `json:"put_lists,omitempty"`
 	DropLists []string  `json:"drop_lists,omitempty"` // by name
+
+	// Pseudonyms is set if the order changes whom a list with pseudonyms reaches; see MarkPseudonyms.
+	Pseudonyms bool `json:"pseudonyms,omitzero"`
 }
 
 // State is everything in force at one revision. It is signed itself, so that a gateway that

@@ -21,8 +21,15 @@ type SyncRequest struct {
 // nothing has to be replaced.
 func (s *State) For(features []string) *State {
 	var all []*correction.Correction
+	lists, masked := s.Lists, map[string]bool{}
+	if s.ListsPseudonyms() && !slices.Contains(features, correction.NeedsListedPseudonyms) {
+		lists = slices.Clone(lists)
+		for i := range lists {
+			masked[lists[i].Name], lists[i].Pseudonyms = lists[i].Pseudonyms, false
+		}
+	}
 	for i, c := range s.Corrections {
-		standIn, _ := correction.StandIn(c, features)
+		standIn, _ := correction.StandIn(c.WithListed(func(name string) bool { return masked[name] }), features)
 		if standIn == c {
 			continue
 		}
@@ -31,17 +38,37 @@ func (s *State) For(features []string) *State {
 		}
 		all[i] = standIn
 	}
-	if all == nil {
+	if all == nil && len(masked) == 0 {
 		return s
 	}
 	next := *s
-	next.Corrections = all
+	if next.Lists = lists; all != nil {
+		next.Corrections = all
+	}
 	return &next
+}
+
+// ListsPseudonyms reports whether a named list may hold pseudonyms.
+func (s *State) ListsPseudonyms() bool {
+	return slices.ContainsFunc(s.Lists, func(l ListRef) bool { return l.Pseudonyms })
+}
+
+// MarkPseudonyms sets o.Pseudonyms if the order changes a list that has or had pseudonyms, or a
+// correction that names one. Gateways that cannot read pseudonyms then refuse the order and ask for
+// the state, which has the right stand-ins. had says whether a list had pseudonyms before the order.
+func (o *Order) MarkPseudonyms(had func(list string) bool) {
+	o.Pseudonyms = slices.ContainsFunc(o.PutLists, func(l ListRef) bool { return l.Pseudonyms || had(l.Name) })
+	for i := range o.Put {
+		o.Pseudonyms = o.Pseudonyms || o.Put[i].ListsPseudonyms(had)
+	}
 }
 
 // Needs returns the features that the order's corrections need, each once.
 func (o *Order) Needs() []string {
 	var needs []string
+	if o.Pseudonyms {
+		needs = append(needs, correction.NeedsListedPseudonyms)
+	}
 	for i := range o.Put {
 		for _, name := range o.Put[i].Needs {
 			if !slices.Contains(needs, name) {

@@ -122,6 +122,9 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	if _, err := order.NewEmergency(by, c.Now(), time.Duration(window), one); err != nil {
 		return term.Usagef("", "%v", err)
 	}
+	if one.NamesPseudonym() {
+		return term.Usagef("", "an emergency order cannot name a pseudonym, since gateways of every release have to read it: give the user's name, key or org")
+	}
 	// The control plane cannot adapt this order for older gateways, and a gateway refuses an order
 	// that it cannot read. So it is written in a form that every release can read.
 	meant := one.Does() + ": " + one.Reaches()

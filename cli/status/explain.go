@@ -73,7 +73,7 @@ func (c *command) printDecision(d *order.Decision) {
 	if served == d.Model || d.Action == "refused" { // then it says nothing, or what was not
 		served = ""
 	}
-	for _, p := range [][2]string{{"org", d.Org}, {"key", d.Key}, {"user", d.User}, {"served by", served}} {
+	for _, p := range [][2]string{{"org", d.Org}, {"key", d.Key}, {"user", order.Pseudonym(d.User)}, {"served by", served}} {
 		if p[1] != "" {
 			who = append(who, p[0]+" "+p[1])
 		}

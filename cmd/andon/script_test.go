@@ -66,6 +66,10 @@ func scripts(dir string) testscript.Params {
 			"copy":      cmdCopy,
 			"call-as":   cmdCallAs,
 			"post":      cmdPost,
+			"capture":   cmdCapture,
+			"ask":       cmdAsk,
+			"open":      cmdOpen,
+			"ended":     cmdEnded,
 		},
 	}
 }

@@ -132,6 +132,8 @@ type Config struct {
 	Rekeyed   *ledger.RekeyedBody // set if LedgerKey has changed; written to the ledger once
 	LedgerKey string              // the ledger's public key, for verifiers; optional, but without it gateways cosign nothing
 
+	Pseudonyms Pseudonyms // of the installation; optional. Gateways may have others: ask fleet.Service.Pseudonyms
+
 	Witnesses []OutsideWitness // external witnesses that cosign the ledger's checkpoints; optional
 
 	// Pages returns the handler for every path that is not the API's. It can ask the API in

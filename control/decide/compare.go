@@ -192,7 +192,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 	rank, reversible := narrowness(&cor)
 	e := incident.Effect{Says: saidBriefly(playbook.CorrectionWords(&cor)), Class: state.Class(&cor), Narrowness: rank, Reversible: reversible, Fallback: c.fallbackWords(&cor)}
 	ask := cor
-	ask.ID, ask.AppliedAt, ask.Needs = "", time.Time{}, nil
+	ask.ID, ask.AppliedAt, ask.Needs, ask.PseudonymKey = "", time.Time{}, nil, ""
 	key := string(core.Body(ask))
 	p, ok := m.seen[key]
 	if !ok {

@@ -26,6 +26,8 @@ type ListBody struct {
 	Removed  int64    `json:"removed,omitempty"`  // loaded: entries that are gone, if Compared
 	ByHand   []string `json:"by_hand,omitempty"`  // added, removed: hashes of the entries, in hex
 	StayOff  bool     `json:"stay_off,omitzero"`  // removed: later uploads do not add them again
+
+	PseudonymKey string `json:"pseudonym_key,omitempty"` // if List.Pseudonyms: id of the key that gateways used when the first ones were added
 }
 
 // ListRemovedBody removes a list.

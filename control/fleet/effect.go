@@ -245,7 +245,7 @@ func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64
 	}
 	return func(r *state.Record) (api.Effect, *float64) {
 		v := api.Effect{Desired: len(all)}
-		waits := r.Gone == "" && len(state.ListNames(&r.Correction)) > 0
+		waits := r.Gone == "" && mayWait(r)
 		for _, p := range all {
 			switch {
 			case p.state == PointStale:

@@ -116,7 +116,7 @@ func standIns(s *state.State, p *Point) []string {
 	}
 	var ids []string
 	for _, r := range s.List {
-		if r.Gone == "" && r.Lacks(p.Features) != nil {
+		if r.Gone == "" && r.WithListed(s.ListsPseudonyms).Lacks(p.Features) != nil {
 			ids = append(ids, r.ID)
 		}
 	}

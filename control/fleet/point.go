@@ -257,7 +257,7 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 	if v.Vouched, v.SplitView = c.audit.WitnessOf(p.Gateway); v.Error == "" {
 		v.Error = v.SplitView // must be visible in every list of gateways
 	}
-	v.Error = cmp.Or(v.Error, p.notice)
+	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p))
 	v.StandIns = standIns(c.State, p)
 	for _, id := range p.emergencies {
 		if !c.State.Adopted[id] {

@@ -17,6 +17,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	pseudonymKeys
 	audit    *audit.Service
 	Points   map[string]*Point
 	ordered  []*Point                   // the same by name, see Arrange
@@ -27,7 +28,9 @@ type Service struct {
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
-	return &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}}
+	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}}
+	s.pseudonymKeys = pseudonymKeys{c, s}
+	return s
 }
 
 // Module returns the package's routes, clock and message handlers.

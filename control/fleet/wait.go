@@ -24,7 +24,12 @@ func (c *Service) awaits(p *Point, cor *correction.Correction) string {
 			return strings.TrimSuffix(fmt.Sprintf("it is loading the list %s: %d %%: %s", name, h.Percent, api.Short(h.Error)), ": ")
 		}
 	}
-	return ""
+	return c.otherKey(p, cor)
+}
+
+// mayWait reports whether awaits can apply to a correction.
+func mayWait(r *state.Record) bool {
+	return len(state.ListNames(&r.Correction)) > 0 || r.NamesPseudonym()
 }
 
 // awaitsAny reports whether awaits applies to any of these corrections.
@@ -53,7 +58,7 @@ func (c *Service) Settle(ctx context.Context, before uint64) {
 		}
 	}
 	for _, r := range c.State.List {
-		if r.Revision > before && r.Gone == "" && len(state.ListNames(&r.Correction)) > 0 {
+		if r.Revision > before && r.Gone == "" && mayWait(r) {
 			naming = append(naming, &r.Correction)
 		}
 	}

@@ -22,6 +22,8 @@ type entryCheck struct {
 
 	unknown, shortened int
 	first, number      string // first unknown entry, and first shortened number
+
+	pseudonyms bool // an entry is a pseudonym
 }
 
 // checkEntries prepares the check of a list's entries. The caller must not hold mu.
@@ -64,6 +66,7 @@ func (e *entryCheck) entry(entry string) (string, error) {
 			e.first = strings.Clone(entry)
 		}
 	}
+	e.pseudonyms = e.pseudonyms || e.dimension == "users" && correction.IsPseudonym(entry)
 	if isShortened(entry) {
 		if e.shortened++; e.shortened == 1 {
 			e.number = strings.Clone(entry)

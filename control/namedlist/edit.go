@@ -15,6 +15,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
+	"andon/correction"
 	named "andon/list"
 	"andon/order"
 )
@@ -128,7 +129,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 		for _, e := range x.Entries {
 			_, _ = check.entry(e) // it was accepted
 		}
-		v.Warnings = append(v.Warnings, check.warnings()...)
+		v.Warnings = slices.Concat(v.Warnings, check.warnings(), c.fleet.ListWarnings(name))
 	}
 	return cl.Reply(http.StatusOK, v)
 }
@@ -150,6 +151,7 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 		return 0, api.NewProblem("unavailable", "the content of "+name+" cannot be read; load it again")
 	}
 	b := entry.ListBody{Action: action, Reason: x.Reason, Compared: true}
+	b.List.Pseudonyms = l.Pseudonyms || action == "added" && l.Dimension == "users" && slices.ContainsFunc(x.Entries, correction.IsPseudonym)
 	if len(x.Entries) <= maxByHand {
 		hashes, err := set.Hashes(x.Entries...)
 		if err != nil {

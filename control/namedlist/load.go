@@ -70,7 +70,7 @@ func (c *Service) putList(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	v.Load, v.Warnings = load, append(cl.PastedWarnings(), warnings...)
+	v.Load, v.Warnings = load, slices.Concat(cl.PastedWarnings(), warnings, c.fleet.ListWarnings(name))
 	return cl.Reply(status, v)
 }
 
@@ -113,6 +113,7 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 		return nil, nil, false, uploadProblem(err)
 	}
 	b := entry.ListBody{Action: "loaded", Source: hex.EncodeToString(u.sum.Sum(nil)), Reason: reason, Names: int64(report.Entries), Added: int64(report.Added), Compared: o.Like != nil}
+	b.List.Pseudonyms = check.pseudonyms
 	if b.Compared {
 		added, removed := set.Since(o.Like)
 		if b.Removed = int64(removed); added+removed > 0 && old.Body.Names > 0 {
@@ -191,6 +192,7 @@ func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *name
 	}
 	if split {
 		first := entry.ListBody{Action: "added", Changed: b.Added, Names: old.Names() + b.Added, Reason: b.Reason, Compared: true}
+		first.List.Pseudonyms = b.List.Pseudonyms || old.Pseudonyms
 		if grows {
 			first.Action, first.Changed, first.Names = "removed", b.Removed, old.Names()-b.Removed
 		}
@@ -279,11 +281,18 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, b entry
 	c.RLock()
 	old := c.State.Lists[name]
 	c.RUnlock()
+	pseudonyms := b.List.Pseudonyms
 	if b.List, err = c.Store.Put(set); err != nil {
 		c.Log.Error("a list could not be stored; nothing was changed", "list", name, "error", err)
 		return false, api.NewProblem("unavailable", "the list cannot be written to the disk; nothing was changed. See the control plane's log")
 	}
-	b.List.Name = name
+	b.List.Name, b.List.Pseudonyms = name, pseudonyms
+	if pseudonyms && old != nil && b.Action != "loaded" {
+		b.PseudonymKey = old.Body.PseudonymKey
+	}
+	if pseudonyms && b.PseudonymKey == "" {
+		b.PseudonymKey = c.fleet.PseudonymKey()
+	}
 	id := ""
 	_, err = c.Execute(unwaited(cl.R.Context()), cl.Op.ID, func(s *state.State, at time.Time) (drafts []core.Draft, err error) {
 		now := s.Lists[name]

@@ -74,12 +74,23 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	for name, l := range c.State.Lists {
 		dimensions[name] = l.Dimension
 	}
+	pseudonyms, masked := c.fleet.Pseudonyms(), slices.ContainsFunc(force, func(cor correction.Correction) bool {
+		return cor.NamesPseudonym() || cor.ListsPseudonyms(c.State.ListsPseudonyms)
+	})
 	c.RUnlock()
 	if err != nil {
 		return err
 	}
-	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Depends: []api.Depending{}, Corrections: []api.Correction{}, Notes: w.notes}
 	caller := w.request(address)
+	switch {
+	case correction.IsPseudonym(w.User):
+		w.notes = append(w.notes, "the user is a pseudonym: corrections that give this user's name apply, too, and are not shown")
+	case pseudonyms != nil:
+		caller.Folded = caller.Aliases(pseudonyms.Of)
+	case masked && w.User != "":
+		w.notes = append(w.notes, "corrections that name a pseudonym may apply, too: the control plane does not have the gateways' pseudonym key (gateway.pseudonym_key)")
+	}
+	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Depends: []api.Depending{}, Corrections: []api.Correction{}, Notes: w.notes}
 	p, err := compileFor(w, force, dimensions, c.lists.ForCaller(force, &caller))
 	if err != nil {
 		return fmt.Errorf("explain: %w", err)

@@ -52,7 +52,7 @@ func (c *Service) Preview(ctx context.Context, cor *correction.Correction) (api.
 // count asks every live gateway what a correction would do, and adds up the counts.
 func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merged, err error) {
 	plain := c.withLinks(cor)
-	plain.Needs = nil // gateways of earlier releases count what they understand
+	plain.Needs, plain.PseudonymKey = nil, "" // gateways of earlier releases count what they understand
 	ask, err := json.Marshal(&plain)
 	if err != nil {
 		return m, err

@@ -126,7 +126,10 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	if len(live) == 0 {
 		return out // no gateway to ask
 	}
-	out = append(out, standInWarnings(cor, c.fleet.NeedsLocked(c.State, cor), live)...)
+	needing := *cor
+	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
+	out = append(out, standInWarnings(cor, needing.WithListed(c.State.ListsPseudonyms).Needs, live)...)
+	out = append(out, c.fleet.PseudonymWarnings(cor)...)
 	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 	without := func(has func(*fleet.Point) bool) string {
 		var names []string

@@ -130,6 +130,11 @@ func (s *State) ListRefs() []order.ListRef {
 	return out
 }
 
+// ListsPseudonyms reports whether a list may hold pseudonyms.
+func (s *State) ListsPseudonyms(name string) bool {
+	return s.Lists[name] != nil && s.Lists[name].Pseudonyms
+}
+
 // ListNames returns the lists that a correction uses.
 func ListNames(c *correction.Correction) []string {
 	names := slices.Clip(c.Scope.Lists)

@@ -91,6 +91,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 	if o.Empty() {
 		o = nil
 	} else {
+		o.MarkPseudonyms(s.ListsPseudonyms)
 		o.Revision, o.Prev, o.IssuedAt = max(o.Revision, s.Revision)+1, s.Head, e.At.UTC()
 		head, err := o.Head()
 		if err != nil {

@@ -160,10 +160,11 @@ func (m *merged) add(a *order.Requests) answer {
 	m.Total += a.Total
 	m.Lost += a.Lost
 	for _, r := range a.Requests[:min(len(a.Requests), order.MaxRecordedRequests)] {
-		r.Gateway = a.Gateway
+		r.Gateway, r.User = a.Gateway, order.Pseudonym(r.User)
 		m.Requests = append(m.Requests, r)
 	}
 	for _, r := range a.Callers[:min(len(a.Callers), order.MaxRequestCallers)] {
+		r.User = order.Pseudonym(r.User)
 		who := order.RequestCaller{Org: r.Org, Key: r.Key, User: r.User}
 		have := m.callers[who]
 		if have == nil {

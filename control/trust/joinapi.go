@@ -334,6 +334,9 @@ func (c *Service) postJoin(cl *core.Call) error {
 func (c *Service) grant(j *core.Joining, ca *credential.CA, control, gateway, id string, chain []byte) credential.Grant {
 	g := credential.Grant{Gateway: gateway, Credential: id, Certificate: string(chain), CA: string(ca.PEM()), Authorities: string(j.CA.PEM()), Control: control,
 		EmergencyTrust: j.EmergencyTrust, Lease: correction.Duration(c.Cfg.Lease).String(), PseudonymKey: j.PseudonymKey}
+	if c.Cfg.Pseudonyms != nil {
+		g.Pseudonyms = c.Cfg.Pseudonyms.Key()
+	}
 	if j.Trust != nil {
 		g.Trust = j.Trust()
 	}

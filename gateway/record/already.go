@@ -43,7 +43,7 @@ func (r *Recorder) inForce(b Beside, lists correction.Lists, but string) *correc
 		all = append(all, c)
 		return true
 	})
-	p, err := correction.CompileWith(all, r.withLists(lists, names, seen))
+	p, err := compile(r.withLists(lists, names, seen), all...)
 	if err != nil {
 		return nil
 	}

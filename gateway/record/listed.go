@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"maps"
 	"net/netip"
+	"slices"
+	"strings"
 	"sync"
 
 	"andon/correction"
@@ -21,7 +23,7 @@ type listed struct {
 }
 
 func (l *listed) Has(value string) bool {
-	if l.Dimension() != "users" {
+	if l.Dimension() != "users" || strings.HasPrefix(value, "~") {
 		return l.List.Has(value)
 	}
 	name, known := l.users[parse(value)]
@@ -95,8 +97,31 @@ func (p *plan) stranger(q *correction.Request) bool {
 	}
 	for _, u := range q.Users {
 		if _, ok := p.known[parse(u)]; !ok {
-			return true
+			return !slices.ContainsFunc(p.reach, func(l *listed) bool { return slices.ContainsFunc(q.Aliases(marked), l.List.Has) })
 		}
 	}
 	return false
+}
+
+// reaching notes the lists of users among those that the scope names.
+func (p *plan) reaching(lists correction.Lists, names []string) {
+	for _, name := range names {
+		if l, ok := lists[name].(*listed); ok && l.Dimension() == "users" {
+			p.reach = append(p.reach, l)
+		}
+	}
+}
+
+// marked returns the pseudonym of a recorded user as lists have it.
+func marked(user string) string { return "~" + user }
+
+// compile returns a policy for recorded calls, whose users are pseudonyms.
+func compile(lists correction.Lists, cs ...correction.Correction) (*correction.Policy, error) {
+	p, err := correction.CompileWith(cs, lists)
+	if err != nil {
+		return nil, err
+	}
+	return p.WithPseudonyms(marked, slices.ContainsFunc(cs, func(c correction.Correction) bool {
+		return c.ListsPseudonyms(func(name string) bool { return lists[name] != nil && lists[name].Dimension() == "users" })
+	})), nil
 }

@@ -31,6 +31,7 @@ type plan struct {
 	absent      bool              // it uses a list that is still being loaded: full can decide nothing
 	byList      bool              // it uses a list of values that differ within a profile
 	known       map[uint64]string // names of users by pseudonym, if a list needs them; else nil
+	reach       []*listed         // lists of users that alone decide about a user whose pseudonym they have
 	names       bool              // it depends on tools or use cases, of which a profile may lack some
 	cutUsers    bool              // it depends on users, of which a row may lack some
 	byProfile   bool              // it has the same effect on all calls of a profile
@@ -75,12 +76,15 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	}
 	whole(&open.Scope)
 	lists = r.withLists(lists, append(slices.Clone(c.Scope.Lists), exceptLists(&c)...), p)
+	if !allowOnly && len(exceptLists(&c)) == 0 {
+		p.reaching(lists, c.Scope.Lists)
+	}
 	var err error
-	if p.full, err = correction.CompileWith([]correction.Correction{c}, lists); err != nil {
+	if p.full, err = compile(lists, c); err != nil {
 		return nil, err
 	}
 	if p.doubts() {
-		if p.possible, err = correction.CompileWith([]correction.Correction{open}, lists); err != nil {
+		if p.possible, err = compile(lists, open); err != nil {
 			return nil, err
 		}
 	}
@@ -153,6 +157,10 @@ func (r *Recorder) mask(s *correction.Scope, lists correction.Lists, p *plan, re
 	if s.Users != nil {
 		m.Users = make([]string, 0, len(s.Users))
 		for _, u := range s.Users {
+			if reaches && correction.IsPseudonym(u) {
+				m.Users = append(m.Users, correction.FoldUser(u)[1:]) // as rows have it
+				continue
+			}
 			m.Users = append(m.Users, r.names.User(u))
 			if f := correction.FoldUser(u); reaches && f != u && f != "" {
 				m.Users = append(m.Users, r.names.User(f))

@@ -7,7 +7,9 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"hash"
 	"net/netip"
+	"sync"
 )
 
 // Pseudonyms replaces end users and addresses in everything that a gateway stores or reports.
@@ -20,7 +22,8 @@ import (
 //     (as in Crypto-PAn). So two addresses share as many leading bits as their pseudonyms, and
 //     prefixes of any length can be matched.
 type Pseudonyms struct {
-	user  []byte
+	key   []byte
+	user  sync.Pool // of *userHash
 	block cipher.Block
 	id    string
 }
@@ -34,20 +37,49 @@ const (
 // NewPseudonyms derives the keys from a secret that the gateways of one deployment share.
 // Deployments with the same secret and different scopes get different pseudonyms.
 func NewPseudonyms(secret, scope []byte) *Pseudonyms {
+	m := hmac.New(sha256.New, secret)
+	m.Write([]byte("andon pseudonyms v1\x00"))
+	m.Write(scope)
+	return PseudonymsOf(m.Sum(nil))
+}
+
+// PseudonymsOf returns the pseudonyms whose Key this is.
+func PseudonymsOf(key []byte) *Pseudonyms {
 	derive := func(what string, from []byte) []byte {
 		m := hmac.New(sha256.New, from)
 		m.Write([]byte(what))
 		return m.Sum(nil)
 	}
-	m := hmac.New(sha256.New, secret)
-	m.Write([]byte("andon pseudonyms v1\x00"))
-	m.Write(scope)
-	key := m.Sum(nil)
 	block, err := aes.NewCipher(derive("address", key)[:16])
 	if err != nil {
 		panic(err) // cannot happen: the key has 16 bytes
 	}
-	return &Pseudonyms{user: derive("user", key), block: block, id: hex.EncodeToString(derive("id", key)[:8])}
+	p, user := &Pseudonyms{key: key, block: block, id: hex.EncodeToString(derive("id", key)[:8])}, derive("user", key)
+	p.user.New = func() any { return &userHash{Hash: hmac.New(sha256.New, user)} }
+	return p
+}
+
+// userHash is the keyed hash of names, with a buffer for its input and output.
+type userHash struct {
+	hash.Hash
+	buf [128]byte
+}
+
+// Key returns the secret from which PseudonymsOf makes the same pseudonyms. The secret that
+// NewPseudonyms was given cannot be computed from it.
+func (p *Pseudonyms) Key() []byte { return p.key }
+
+// Of returns the pseudonym of a name as scopes and signals write it: "~" and 16 hex digits. Pass
+// correction.FoldUser(name) for the one that all spellings of a name share. "" stays "".
+func (p *Pseudonyms) Of(name string) string {
+	if name == "" {
+		return ""
+	}
+	var raw [8]byte
+	b := [17]byte{'~'}
+	binary.BigEndian.PutUint64(raw[:], p.number(name))
+	hex.Encode(b[1:], raw[:])
+	return string(b[:])
 }
 
 // ID identifies the key: pseudonyms with equal IDs can be compared.
@@ -65,10 +97,11 @@ func (p *Pseudonyms) User(name string) string {
 func (p *Pseudonyms) Number(name string) uint64 { return p.number(name) }
 
 func (p *Pseudonyms) number(name string) uint64 {
-	m := hmac.New(sha256.New, p.user)
-	m.Write([]byte(name))
-	var sum [sha256.Size]byte
-	return max(binary.BigEndian.Uint64(m.Sum(sum[:0])), 1)
+	m := p.user.Get().(*userHash)
+	defer p.user.Put(m)
+	m.Reset()
+	m.Write(append(m.buf[:0], name...))
+	return max(binary.BigEndian.Uint64(m.Sum(m.buf[:0])), 1)
 }
 
 // text formats a user's pseudonym as 16 hex digits.

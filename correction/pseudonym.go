@@ -1,0 +1,131 @@
+package correction
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// A pseudonym stands for an end user in what gateways record and report: "~" and 16 hexadecimal
+// digits. Among the users of a scope, or in a named list of users, it reaches that user, so that
+// restricting a caller does not require revealing the name. It never spares or admits a caller.
+
+// The features that a gateway needs to find users by their pseudonyms.
+const (
+	// NeedsPseudonyms is for pseudonyms among the users of a scope.
+	NeedsPseudonyms = "user.pseudonym"
+	// NeedsListedPseudonyms is for pseudonyms in a named list. A list can get them at any time, so
+	// no correction stores this feature: see Correction.WithListed.
+	NeedsListedPseudonyms = "list.pseudonym"
+)
+
+// PseudonymBytes is the length of a pseudonym.
+const PseudonymBytes = 17
+
+// IsPseudonym reports whether a user is written as a pseudonym. Like names, pseudonyms are
+// compared regardless of case and surrounding blanks.
+func IsPseudonym(user string) bool {
+	if len(user) < PseudonymBytes || strings.IndexByte(user, '~') < 0 {
+		return false
+	}
+	digits, ok := strings.CutPrefix(FoldUser(user), "~")
+	return ok && len(digits) == PseudonymBytes-1 && strings.Trim(digits, "0123456789abcdef") == ""
+}
+
+// NamesPseudonym reports whether the users of the scope include a pseudonym by which the
+// correction reaches requests.
+func (c *Correction) NamesPseudonym() bool {
+	return slices.ContainsFunc(c.Scope.Users, IsPseudonym) && !c.allowOnly()
+}
+
+// ListsPseudonyms reports whether the correction reaches requests by a named list for which has
+// returns true.
+func (c *Correction) ListsPseudonyms(has func(list string) bool) bool {
+	return slices.ContainsFunc(c.Scope.Lists, has) && !c.allowOnly()
+}
+
+// WithListed returns c, or a copy that needs NeedsListedPseudonyms if c.ListsPseudonyms(has).
+func (c *Correction) WithListed(has func(list string) bool) *Correction {
+	if !c.ListsPseudonyms(has) {
+		return c
+	}
+	next := *c
+	next.Needs = append(slices.Clip(c.Needs), NeedsListedPseudonyms)
+	return &next
+}
+
+// WithPseudonyms returns a policy that also reaches users by their pseudonyms. of returns the
+// pseudonym of a name, and must be safe for concurrent use. listed says whether a named list may
+// hold pseudonyms. If it does not and no correction names one, the policy never calls of.
+func (p *Policy) WithPseudonyms(of func(name string) string, listed bool) *Policy {
+	next := *p
+	if next.pseudonym = nil; listed || p.base.pseudonymous+p.recent.pseudonymous > 0 {
+		next.pseudonym = of
+	}
+	return &next
+}
+
+// Aliases returns the other texts by which a scope reaches the request's users: Folded, and the
+// pseudonyms of all spellings. of returns the pseudonym of a name.
+func (r *Request) Aliases(of func(name string) string) []string {
+	if len(r.Users) == 0 {
+		return r.Folded
+	}
+	all := append(make([]string, 0, len(r.Users)+2*len(r.Folded)), r.Folded...)
+	for _, names := range [...][]string{r.Users, r.Folded} {
+		for _, name := range names {
+			if name != "" {
+				all = append(all, of(name))
+			}
+		}
+	}
+	return all
+}
+
+// checkSpared refuses a pseudonym where a correction names whom it spares or admits.
+func (c *Correction) checkSpared() *FieldError {
+	find := func(field string, users []string) *FieldError {
+		i := slices.IndexFunc(users, IsPseudonym)
+		if i < 0 {
+			return nil
+		}
+		return wrong(fmt.Sprintf("%s.users[%d]", field, i), quote(users[i])+" is a pseudonym, which can restrict a user but never spares or admits one; give the user's name or key")
+	}
+	if c.allowOnly() {
+		if err := find("scope", c.Scope.Users); err != nil {
+			return err
+		}
+	}
+	for at, s := range c.Except.Alternatives() {
+		if err := find("except"+at, s.Users); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func withoutPseudonyms(c *Correction) string {
+	c.Scope.Users = nil
+	return c.reachAnyUser("cannot read pseudonyms", true)
+}
+
+func withoutListedPseudonyms(c *Correction) string {
+	alone := len(c.Scope.Lists) == 1 // another list may reach callers without a user
+	c.Scope.Lists = nil
+	return c.reachAnyUser("cannot read the pseudonyms in the list", alone)
+}
+
+// reachAnyUser completes a stand-in whose scope has lost its users or lists. onlyUsers says
+// whether these matched only requests that have a user.
+func (c *Correction) reachAnyUser(why string, onlyUsers bool) (beyond string) {
+	s := &c.Scope
+	onlyUsers = onlyUsers && len(c.Params.Linked) == 0 && s.Unknown != include
+	if !s.hasSubject() {
+		c.Params.Linked, c.Links = nil, nil
+	}
+	onlyUsers = onlyUsers && s.require("users.size() > 0")
+	if s.mend(); onlyUsers {
+		return why + ", and reaches every end user within the rest of the scope"
+	}
+	return why + ", and reaches every caller within the rest of the scope"
+}
