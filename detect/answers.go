@@ -28,7 +28,13 @@ type message struct {
 // U+FFFD.
 func (c *Classifier) request(text string) ([]byte, error) {
 	invalid := jsontext.AllowInvalidUTF8(true)
-	if c.config.Type == Moderation {
+	if c.config.Type == Classification && !byIndex(c.url) {
+		return json.Marshal(struct {
+			Inputs   string `json:"inputs"`
+			Truncate bool   `json:"truncate"` // a window in a script with many tokens is not an error
+		}{text, true}, invalid)
+	}
+	if c.config.Type != Chat {
 		return json.Marshal(struct {
 			Model string `json:"model"`
 			Input string `json:"input"`

@@ -20,8 +20,9 @@ import (
 
 // Types of classifier.
 const (
-	Moderation = "moderation" // POST URL/moderations
-	Chat       = "chat"       // POST URL/chat/completions
+	Moderation     = "moderation"     // POST URL/moderations
+	Chat           = "chat"           // POST URL/chat/completions
+	Classification = "classification" // POST URL; see labels.go
 )
 
 // Limits of a Classifier.
@@ -37,12 +38,12 @@ const (
 
 // Config configures a Classifier.
 type Config struct {
-	Type     string        // Moderation or Chat
-	URL      string        // base URL of an OpenAI-compatible API with its version: https://api.example.com/v1
+	Type     string        // Moderation, Chat or Classification
+	URL      string        // base URL of an OpenAI-compatible API with its version: https://api.example.com/v1. Classification: the endpoint itself
 	Key      string        // API key; empty: none is sent
 	Header   string        // header for Key, which is sent unchanged; empty: Authorization, as a bearer token
 	Model    string        // name of the model
-	Category string        // Moderation: the category whose score is used; empty: the highest score
+	Category string        // Moderation: the category whose score is used; empty: the highest score. Classification: the label or class
 	Policy   string        // Chat: description of the texts to find
 	Timeout  time.Duration // for a whole text; 0: DefaultTimeout; at most MaxTimeout
 }
@@ -88,8 +89,8 @@ func (e *ScoreError) Unwrap() error { return e.cause }
 func NewClassifier(c Config) (*Classifier, error) {
 	u, err := url.Parse(c.URL)
 	switch {
-	case c.Type != Moderation && c.Type != Chat:
-		return nil, &Error{"type", fmt.Sprintf("unknown type %q; moderation and chat are allowed", c.Type)}
+	case c.Type != Moderation && c.Type != Chat && c.Type != Classification:
+		return nil, &Error{"type", fmt.Sprintf("unknown type %q; moderation, chat and classification are allowed", c.Type)}
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "":
 		return nil, &Error{"url", "must be http:// or https://, a host, and optionally a path; put credentials into key"}
 	case c.Model == "":
@@ -100,12 +101,15 @@ func NewClassifier(c Config) (*Classifier, error) {
 		return nil, &Error{"policy", "is missing: describe the texts to find"}
 	case c.Type == Chat && c.Category != "":
 		return nil, &Error{"category", "is only for moderation; for chat use policy"}
-	case c.Type == Moderation && c.Policy != "":
+	case c.Type != Chat && c.Policy != "":
 		return nil, &Error{"policy", "is only for chat; for moderation use category"}
 	case len(c.Policy) > MaxPolicy || !utf8.ValidString(c.Policy):
 		return nil, &Error{"policy", fmt.Sprintf("must be UTF-8 of at most %d bytes", MaxPolicy)}
 	case c.Timeout < 0 || c.Timeout > MaxTimeout:
 		return nil, &Error{"timeout", fmt.Sprintf("is %v; 1ns to %v are allowed, and 0 for %v", c.Timeout, MaxTimeout, DefaultTimeout)}
+	}
+	if err := checkLabel(&c); c.Type == Classification && err != nil {
+		return nil, err
 	}
 	if c.Timeout == 0 {
 		c.Timeout = DefaultTimeout
@@ -145,7 +149,7 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 		first *ScoreError
 		room  = make(chan struct{}, atOnce)
 	)
-	for w := range windows(text) {
+	for w := range c.windows(text) {
 		room <- struct{}{}
 		if ctx.Err() != nil {
 			<-room
@@ -177,7 +181,11 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 }
 
 // windows yields the parts of text for the requests, divided between characters.
-func windows(text string) func(yield func(string) bool) {
+func (c *Classifier) windows(text string) func(yield func(string) bool) {
+	window, overlap := window, overlap
+	if c.config.Type == Classification {
+		window, overlap = labelWindow, labelOverlap
+	}
 	return func(yield func(string) bool) {
 		for len(text) > window {
 			if !yield(text[:boundary(text, window)]) {
@@ -239,10 +247,15 @@ func (c *Classifier) ask(ctx, outer context.Context, text string) (float64, *Sco
 	case len(answer) > maxAnswer:
 		return 0, malformed("the response is longer than %d bytes", maxAnswer)
 	}
-	if c.config.Type == Moderation {
+	switch {
+	case c.config.Type == Moderation:
 		return readModeration(answer, c.config.Category)
+	case c.config.Type == Chat:
+		return readChat(answer)
+	case byIndex(c.url):
+		return readClasses(answer, c.config.Category)
 	}
-	return readChat(answer)
+	return readLabels(answer, c.config.Category)
 }
 
 // broken returns the error for a failed connection. It keeps only the kind of err, since its
