@@ -17,6 +17,7 @@ type program struct {
 	classes []class
 	seeds   [kinds][unicode.MaxASCII + 2][]uint32 // see seed
 	starts  [256]bool                             // bytes at which an occurrence may begin, whatever precedes them
+	skipper skipper
 }
 
 type inst struct {
@@ -242,6 +243,7 @@ func joined(pairs []rune) []rune {
 // done computes the seeds and returns the program.
 func (b *programBuilder) done() *program {
 	p := b.p
+	p.skipper.clear()
 	same := map[string][]uint32{} // equal lists are stored once
 	for before := edge; before < kinds; before++ {
 		var lists [unicode.MaxASCII + 2][]uint32

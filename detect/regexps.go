@@ -41,23 +41,23 @@ func (s *regexpScan) reset(set *Set) {
 }
 
 func (s *regexpScan) write(b []byte) {
-	fold := s.prog.fold
+	unread := len(b) + 1 // skip is used again once less than this is left
 	for {
 		if s.carry.n == 0 {
 			if len(s.now) == 0 {
 				b = b[s.idle(b):]
+				if len(b) < unread {
+					n, read := s.skip(b)
+					b, unread = b[n:], len(b)-read
+				}
 			}
 			if len(b) == 0 {
 				return
 			}
 			if c := b[0]; c < utf8.RuneSelf {
 				b = b[1:]
-				r := rune(c)
-				if fold != nil && 'A' <= c && c <= 'Z' {
-					r += 'a' - 'A'
-				}
 				s.run = 0
-				s.step(r, 1)
+				s.step(s.prog.folded(c), 1)
 				continue
 			}
 		}
@@ -76,11 +76,16 @@ func (s *regexpScan) idle(b []byte) int {
 	for n < len(b) && !s.prog.starts[b[n]] {
 		n++
 	}
-	if n > 0 {
+	s.pass(b[:n])
+	return n
+}
+
+// pass moves on by bytes that are part of no occurrence.
+func (s *regexpScan) pass(b []byte) {
+	if n := len(b); n > 0 {
 		s.pos += int64(n)
 		s.end, s.prev, s.run = s.pos, kindOf(rune(b[n-1])), 0 // a byte that is not ASCII belongs to a character that is not a word character
 	}
-	return n
 }
 
 // rune reads a character that takes w bytes of the text.
