@@ -94,6 +94,9 @@ func (l Layout) Evidence() string { return l.join("evidence") }
 // Signals is the folder of what gateways have observed, which triggers count.
 func (l Layout) Signals() string { return l.join("signals") }
 
+// MarkKey is this week's key for fingerprints of prompts, mode 0600. Backups leave it out.
+func (l Layout) MarkKey() string { return l.join("fingerprints.key") }
+
 // Gateway is the folder of a gateway: its last order, emergency orders and lists.
 func (l Layout) Gateway(name string) string { return l.join("gateway", name) }
 

@@ -98,6 +98,7 @@ type Config struct {
 	Attachments string // folder for files attached to incidents; "": disabled
 	Evidence    string // folder for evidence; "": disabled
 	Signals     string // folder for what gateways report; "": a restart forgets it
+	MarkKey     string // file for the key of prompts' fingerprints; "": each start makes another
 	Erasures    string // file outside of the data folder that lists what was erased; "": only gateways know it
 	Restored    string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
