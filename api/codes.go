@@ -106,6 +106,8 @@ var Codes = map[string]code{
 	"too_many_concerns": {429, "Too many reports at once"},
 	"unknown_receipt":   {404, "The receipt is not known"},
 
+	"webhook_refused": {401, "The webhook's signature is not accepted"},
+
 	"alert_busy": {409, "A test is running already"},
 
 	"evidence_erased": {410, "The document was erased"},

@@ -1,0 +1,87 @@
+package measure
+
+import "time"
+
+// Facts are what the metrics are computed from. A zero time has not come yet.
+type Facts struct {
+	Cases        []Case
+	Incidents    []*Incident
+	Restrictions []*Restriction // the oldest first
+}
+
+// Case is a triage case that a signal has opened.
+type Case struct {
+	ID       string
+	Exercise bool
+	Opened   time.Time
+	Judged   time.Time // when an operator first assessed or closed it, or acted in its incident
+}
+
+// Incident is an incident, with those that were merged into it.
+type Incident struct {
+	ID           string
+	Exercise     bool
+	Started      time.Time // of the harm, as an operator has entered it
+	FirstSignal  time.Time // when it was observed
+	Detected     time.Time // never zero
+	DetectWithin time.Duration
+	Restrictions []*Restriction // the oldest first
+	Exposure     *Exposure      // the last one that was measured; it may be out of date
+}
+
+// Verdict says whether a restriction was needed.
+type Verdict int
+
+// The verdicts.
+const (
+	NotJudged Verdict = iota
+	Right
+	Wrong
+)
+
+// Restriction is a correction that restricts traffic, or stands for one in an exercise.
+type Restriction struct {
+	ID        string
+	Exercise  bool
+	Automatic bool      // a trigger applied it
+	Ordered   time.Time // its command
+	From      time.Time // its start, which is later if it was scheduled
+	Until     time.Time // when it was lifted or expired
+	Effect    *Effect
+	FirstHit  time.Time // see Exposure
+	Verdict   Verdict
+}
+
+// ExposureWithin is how long after an effect the gateways are asked for the exposure.
+const ExposureWithin = 24 * time.Hour
+
+// Exposed returns the period of the incident's exposure, and the restriction that ended it. It
+// returns nil if the incident had no signal before a restriction took effect.
+func (in *Incident) Exposed() (r *Restriction, from, until time.Time) {
+	for _, x := range in.Restrictions {
+		if x.Effect == nil {
+			continue
+		}
+		if at := later(x.From, x.Ordered.Add(x.Effect.Took)); r == nil || at.Before(until) {
+			r, until = x, at
+		}
+	}
+	if r == nil || in.FirstSignal.IsZero() || !in.FirstSignal.Before(until) {
+		return nil, time.Time{}, time.Time{}
+	}
+	return r, in.FirstSignal, until
+}
+
+// Measured reports whether Exposure is that of the period that Exposed returns now. An earlier
+// signal or restriction that joins the incident changes the period.
+func (in *Incident) Measured() bool {
+	r, from, _ := in.Exposed()
+	return r != nil && in.Exposure != nil && in.Exposure.Correction == r.ID && in.Exposure.From.Equal(from)
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
