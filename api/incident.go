@@ -92,6 +92,7 @@ type SignalList struct {
 
 type SignalOutcomes struct {
 	Outcomes []incident.Outcome `json:"outcomes"`
+	Tasks    []DetectorTask     `json:"tasks,omitempty"` // for the owners of sources that are mostly wrong
 }
 
 type TriageCaseList struct {
@@ -243,7 +244,7 @@ type TriageCase struct {
 	Need      *incident.Need    `json:"need_to_know,omitempty"`
 	Exercise  bool              `json:"exercise,omitempty"`
 	Signals   []Signal          `json:"signals,omitempty"` // the latest first, at most 100; not in lists
-	Count     int               `json:"signal_count"`
+	Count     int               `json:"signal_count"`      // exact, in the ledger and in the signal log; a signal counts as its count
 	Repeats   int               `json:"repeats"`
 	Incident  string            `json:"incident,omitempty"` // incident that it became part of
 	Closing   string            `json:"closing,omitempty"`
@@ -256,6 +257,18 @@ type TriageCase struct {
 	Entries   []TimelineEntry   `json:"timeline,omitempty"`  // the last 100; not in lists
 	NextStep  string            `json:"next_step,omitempty"` // what to do next, in one line that ends with the command
 	Threat    string            `json:"threat,omitempty"`    // threat, as in GET /api/v1/proposals/threats, that the plan says its signals indicate; missing: none, or several. Not in lists
+
+	Key        *CaseKey         `json:"key,omitempty"`            // missing: an operator opened it
+	Follows    string           `json:"follows,omitempty"`        // the earlier case with the same key
+	Logged     int64            `json:"logged,omitzero"`          // the part of signal_count that is in the signal log, not in the ledger
+	LastSignal string           `json:"last_signal,omitempty"`    // id of its newest signal in the ledger
+	FirstAt    time.Time        `json:"first_signal_at,omitzero"` // when its first signal was observed
+	LastAt     time.Time        `json:"last_signal_at,omitzero"`  // when its last signal was received
+	Quiet      bool             `json:"quiet,omitzero"`           // all its signals have ended, or none has come for an hour (reports: a day)
+	LookedAt   time.Time        `json:"looked_at,omitzero"`       // when an operator first assessed or closed it, or acted in its incident
+	Detection  *Detection       `json:"detection,omitempty"`      // missing: it indicates no threat with detect_within
+	Precision  *SourcePrecision `json:"precision,omitempty"`      // of the source of its first signal
+	Mute       string           `json:"mute,omitempty"`           // id of the mute that hides its messages
 }
 
 // Signal is a received signal.

@@ -118,7 +118,7 @@ var may = map[string][]string{
 	"plan":       {"authority", "correction", "playbook", "propose", "schema", "textfile", "yamlfile", "signaltype"},
 	"playbook":   {"correction", "openc2", "textfile"},
 	"incident":   {"authority", "correction", "words"},
-	"triage":     {"authority", "correction", "incident", "plan", "words"},
+	"triage":     {"authority", "correction", "incident", "plan", "signaltype", "words"},
 	"openc2":     {"correction"},
 	"api":        {"authority", "correction", "credential", "incident", "ledger", "order", "plan", "playbook", "propose", "schema", "signaltype"},
 	"custody":    {"api", "authority", "correction", "ledger", "words"},

@@ -16,6 +16,7 @@ import (
 	"andon/control/intake"
 	"andon/control/namedlist"
 	"andon/control/operators"
+	"andon/control/paging"
 	"andon/control/preview"
 	"andon/control/readiness"
 	"andon/control/reconcile"
@@ -59,5 +60,6 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.retention)
 	c.alerts = alerts.New(k, c.fleet, c.operators)
+	c.paging = paging.New(k, c.casework.Inbox.Counts)
 	return c, nil
 }

@@ -63,6 +63,7 @@ func New(cfg core.Config) (*Control, error) {
 	}
 	c.trust.BelieveCA()
 	c.recall()
+	c.State.Triage().Restore(c.casework.Inbox.Counts)
 	if err := c.reconcile.ReserveIDs(cfg.Restored); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}

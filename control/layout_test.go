@@ -18,8 +18,8 @@ import (
 // layers lists the packages of the control plane, the lowest first. Each may only import
 // those before it.
 var layers = []string{
-	"entry", "open", "permit", "certs", "signing", "concern", "state", "core", "operators", "audit", "fleet", "traffic", "namedlist", "trust", "preview", "callers", "correct", "readiness", "casework", "intake",
-	"runs", "triggers", "decide", "sealing", "evidence", "retention", "reconcile", "approvals", "alerts", "overview",
+	"entry", "open", "permit", "certs", "signing", "concern", "state", "core", "operators", "audit", "fleet", "signallog", "traffic", "namedlist", "trust", "preview", "callers", "correct", "readiness", "casework", "intake",
+	"runs", "triggers", "decide", "sealing", "evidence", "retention", "reconcile", "approvals", "alerts", "paging", "overview",
 }
 
 const (

@@ -177,11 +177,12 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/incidents": `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"resolved","severity":"SEV-1","next_step":"andon incident close i-1 resolved"}]}`,
 		"/tasks":     `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"due":"2026-11-20T11:00:00Z"}]}`,
 		"/cases":     `{"cases":[{"id":"t-1","title":"t"}]}`,
-		"/concerns":  `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
-		"/on-call":   `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
-		"/plan":      `{"version":2,"plan":{"review_by":"2026-11-01"}}`,
-		"/alerts":    `{"alerts":[{"name":"pager","state":"failing"}]}`,
-		"/ca":        `{"authorities":[{"fingerprint":"ab","state":"current","ends_at":"2026-12-01T00:00:00Z"}],"listeners":[{"listener":"control.listen","ends_at":"2026-11-21T00:00:00Z"}]}`,
+		"/mutes":     `{}`, "/signals/outcomes/tasks": `{}`,
+		"/concerns": `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
+		"/on-call":  `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
+		"/plan":     `{"version":2,"plan":{"review_by":"2026-11-01"}}`,
+		"/alerts":   `{"alerts":[{"name":"pager","state":"failing"}]}`,
+		"/ca":       `{"authorities":[{"fingerprint":"ab","state":"current","ends_at":"2026-12-01T00:00:00Z"}],"listeners":[{"listener":"control.listen","ends_at":"2026-11-21T00:00:00Z"}]}`,
 	}
 	o, err := overview.Make(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")

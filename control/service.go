@@ -32,6 +32,7 @@ import (
 	"andon/control/intake"
 	"andon/control/namedlist"
 	"andon/control/operators"
+	"andon/control/paging"
 	"andon/control/preview"
 	"andon/control/readiness"
 	"andon/control/reconcile"
@@ -48,6 +49,7 @@ import (
 type Control struct {
 	*core.Core
 	alerts     *alerts.Service
+	paging     *paging.Service
 	approvals  *approvals.Service
 	audit      *audit.Service
 	callers    *callers.Service

@@ -230,6 +230,9 @@ func (b *Book) Concern(id string, m Meta) {
 	}
 }
 
+// ConcernCase adds an entry of another kind to the timeline of a case, which has to exist.
+func (b *Book) ConcernCase(id string, m Meta) { b.cases[id].entry(m) }
+
 // Happened adds earlier entries to the timeline of an incident.
 func (b *Book) Happened(id string, entries []uint64) {
 	if in := b.incidents[id]; in != nil {

@@ -2,33 +2,98 @@ package incident
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
-// Outcome says how often a source was right. Exercises are not counted.
-type Outcome struct {
-	Source    string         `json:"source"`
-	Type      string         `json:"type"`
-	Signals   int            `json:"signals"`
-	Repeats   int            `json:"repeats"`
-	Cases     int            `json:"cases"`
-	Open      int            `json:"open"`
-	Promoted  int            `json:"promoted"` // number that became part of an incident
-	Closed    map[string]int `json:"closed"`   // by reason, of the case or of its incident
-	Precision *float64       `json:"precision,omitempty"`
+// TriggerSource and the name of a trigger are the source of the signals about its firings.
+const TriggerSource = "trigger:"
+
+// Verdict says whether a case was worth looking at.
+type Verdict int
+
+// The verdicts.
+const (
+	NotJudged Verdict = iota
+	Right
+	InVain
+)
+
+// Verdict judges a case. It was right if it was closed as true positive or near miss, or became a
+// real incident: one that an operator opened, or that was resolved. It was in vain if it or its
+// incident was closed as false positive or benign. Nothing else counts, so an incident that a trigger
+// opened says nothing until it is closed.
+func (b *Book) Verdict(k *Case) Verdict {
+	reason, opened := k.Closing, false
+	if k.Status == CasePromoted {
+		reason, opened = b.root(b.incidents[k.Incident]).Closing, Meta{Actor: b.incidents[k.Incident].OpenedBy}.ByOperator()
+	}
+	switch {
+	case k.Exercise:
+	case reason == "true_positive", reason == CloseNearMiss, reason == CloseResolved, opened && (reason == "" || reason == CloseNoAction):
+		return Right
+	case reason == CloseFalsePositive, reason == CloseBenign:
+		return InVain
+	}
+	return NotJudged
 }
 
-// Outcomes rates the sources by the results of their cases, for cases for which sees returns
-// true. Precision is the share of true positives among the judged cases: those that became an
-// incident or a near miss, or were closed as true positive.
+// Rating counts verdicts.
+type Rating struct {
+	Right  int `json:"right"`
+	Judged int `json:"judged"` // right or in vain
+}
+
+// Add counts a verdict n times; a negative n takes it back.
+func (r *Rating) Add(v Verdict, n int) {
+	if v != NotJudged {
+		r.Judged += n
+	}
+	if v == Right {
+		r.Right += n
+	}
+}
+
+// Says returns "7 of 9", with a percentage from ten judged cases on; "" if none was judged.
+func (r Rating) Says() string {
+	switch {
+	case r.Judged == 0:
+		return ""
+	case r.Judged < 10:
+		return fmt.Sprintf("%d of %d", r.Right, r.Judged)
+	}
+	return fmt.Sprintf("%d of %d (%.0f %%)", r.Right, r.Judged, 100*float64(r.Right)/float64(r.Judged))
+}
+
+// Outcome says how often a source was right. Exercises are not counted.
+type Outcome struct {
+	Source   string         `json:"source"`
+	Type     string         `json:"type"`
+	Trigger  string         `json:"trigger,omitempty"` // name of the trigger that the source is
+	Signals  int            `json:"signals"`
+	Repeats  int            `json:"repeats"`
+	Cases    int            `json:"cases"`
+	Open     int            `json:"open"`
+	Promoted int            `json:"promoted"` // number that are part of an open incident
+	Closed   map[string]int `json:"closed"`   // by reason, of the case or of its incident
+	Rating
+	Precision *float64 `json:"precision,omitempty"` // right divided by judged; it means little below ten judged cases
+}
+
+// Outcomes rates each source and type by the verdicts on its cases, for cases for which sees returns
+// true. Signals and repeats are those of the ledger.
 func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 	type key struct{ source, kind string }
 	by := map[key]*Outcome{}
-	good, judged := map[key]int{}, map[key]int{}
 	for _, k := range b.caseList {
 		if k.Exercise || !sees(k) {
 			continue
+		}
+		reason := k.Closing
+		if k.Status == CasePromoted {
+			reason = b.root(b.incidents[k.Incident]).Closing
 		}
 		seen := map[key]bool{}
 		for _, id := range k.Signals {
@@ -37,19 +102,19 @@ func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 			o := by[at]
 			if o == nil {
 				o = &Outcome{Source: s.Source, Type: s.Type, Closed: map[string]int{}}
+				if name, ok := strings.CutPrefix(s.Source, TriggerSource); ok {
+					o.Trigger = name
+				}
 				by[at] = o
 			}
-			o.Signals++
+			o.Signals += int(s.Weight)
 			o.Repeats += s.Count - 1
 			if seen[at] {
 				continue
 			}
 			seen[at] = true
 			o.Cases++
-			reason := k.Closing
-			if k.Status == CasePromoted {
-				reason = b.root(b.incidents[k.Incident]).Closing
-			}
+			o.Add(b.Verdict(k), 1)
 			switch {
 			case reason != "":
 				o.Closed[reason]++
@@ -57,24 +122,13 @@ func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 				o.Promoted++
 			default:
 				o.Open++
-				continue
-			}
-			switch reason {
-			case "", "true_positive", CloseNearMiss, CloseResolved, CloseNoAction:
-				if reason == CloseNoAction && k.Status != CasePromoted {
-					continue // not judged yet
-				}
-				good[at]++
-				judged[at]++
-			case CloseFalsePositive, CloseBenign:
-				judged[at]++
 			}
 		}
 	}
 	out := make([]Outcome, 0, len(by))
-	for at, o := range by {
-		if n := judged[at]; n > 0 {
-			p := float64(good[at]) / float64(n)
+	for _, o := range by {
+		if o.Judged > 0 {
+			p := float64(o.Right) / float64(o.Judged)
 			o.Precision = &p
 		}
 		out = append(out, *o)

@@ -47,6 +47,8 @@ type alertData struct {
 	By         string  `json:"by"`
 	Correction string  `json:"correction,omitempty"`
 	Link       string  `json:"link,omitempty"` // to the details, for a browser
+
+	Page *pageData `json:"page,omitempty"` // of alert.page
 }
 
 // hook sends signed messages to one address (Standard Webhooks 1.0).

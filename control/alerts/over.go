@@ -36,6 +36,10 @@ func (c *Service) linkTo(a *state.Alert, entry uint64) string {
 	case !page:
 	case a.Correction != "":
 		at = "/corrections/" + a.Correction
+	case a.Event == state.AlertPage && a.About != "":
+		at = "/triage/" + a.About
+	case a.Event == state.AlertPage, a.Event == state.AlertDetector, strings.HasPrefix(a.Key, "m-"):
+		at = "/triage"
 	case a.Event == state.AlertGateway:
 		at = "/gateways"
 	default:

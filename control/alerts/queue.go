@@ -293,7 +293,7 @@ func (c *Service) collectAlerts(ctx context.Context, e *alertEnd) error {
 		}
 		for i := range chunk {
 			var all []queued
-			c.Guard.Do("an alert of an entry", func() { all, err = c.alertsFrom(&chunk[i], e) }) // an entry that fails is skipped
+			c.Guard.Do("an alert of an entry", func() { all, err = c.alertsFrom(ctx, &chunk[i], e) }) // an entry that fails is skipped
 			if err != nil {
 				return err
 			}
@@ -310,7 +310,7 @@ func (c *Service) collectAlerts(ctx context.Context, e *alertEnd) error {
 
 // alertsFrom returns an entry's alerts for an endpoint, each with an id of its own, and the ends
 // of earlier ones.
-func (c *Service) alertsFrom(x *ledger.Entry, e *alertEnd) (out []queued, err error) {
+func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) (out []queued, err error) {
 	data, _, err := x.Leaf()
 	if err != nil {
 		return nil, err
@@ -330,8 +330,12 @@ func (c *Service) alertsFrom(x *ledger.Entry, e *alertEnd) (out []queued, err er
 		} else if i > 0 {
 			id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
 		}
-		out = append(out, queued{id, seq, Message{name, x.At.UTC(),
-			alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Link: c.linkTo(&a, seq)}}})
+		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Link: c.linkTo(&a, seq)}
+		if a.Page != nil {
+			data.Page = c.pageData(ctx, a.Page)
+			data.Says += data.Page.call()
+		}
+		out = append(out, queued{id, seq, Message{name, x.At.UTC(), data}})
 	}
 	return out, nil
 }

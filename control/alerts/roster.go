@@ -114,7 +114,7 @@ func (c *Service) getOnCall(cl *core.Call) error {
 		o := api.OnCallRoster{Name: r.Name, Team: r.Team, Role: r.Role, TimeZone: r.TimeZone, OnCall: []string{}, Then: []string{}}
 		on, err := r.OnCall(now)
 		if err == nil {
-			on = onCall(taken, r.Name, on, now)
+			on = WithTaken(taken, r.Name, on, now)
 			for _, x := range taken {
 				if x.Roster == r.Name && now.Before(x.Until) {
 					o.Taken = append(o.Taken, api.TakenShift{From: x.From, By: x.By, Until: x.Until, Reason: x.Reason})

@@ -18,8 +18,8 @@ const (
 	withoutShift = 24 * time.Hour // how long a shift is taken over that does not end within a week
 )
 
-// onCall returns who is on call for a roster, given who is by its shifts.
-func onCall(taken []entry.ShiftTakenBody, roster string, by []string, at time.Time) []string {
+// WithTaken returns who is on call for a roster, given who is by its shifts.
+func WithTaken(taken []entry.ShiftTakenBody, roster string, by []string, at time.Time) []string {
 	out := slices.Clone(by)
 	for _, x := range taken {
 		i := slices.Index(out, x.From)
@@ -59,7 +59,7 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 			if err != nil {
 				continue // its trouble is shown with the rosters
 			}
-			on = onCall(s.Alert.Taken, r.Name, on, now)
+			on = WithTaken(s.Alert.Taken, r.Name, on, now)
 			for _, name := range on {
 				if name != cl.Op.Name && !slices.Contains(people, name) {
 					people = append(people, name)

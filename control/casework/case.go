@@ -14,49 +14,6 @@ import (
 	"andon/incident"
 )
 
-// getOutcomes returns how often signals of each source were right.
-func (c *Service) getOutcomes(cl *core.Call) error {
-	c.RLock()
-	b, r := c.State.Book(), fleet.ReaderOf(c.State, cl.Op)
-	list := api.SignalOutcomes{Outcomes: b.Outcomes(func(k *incident.Case) bool { return b.SeesCase(r, k) })}
-	c.RUnlock()
-	return cl.Reply(http.StatusOK, list)
-}
-
-// getTriages lists triage cases, newest first.
-func (c *Service) getTriages(cl *core.Call) error {
-	q := cl.Query()
-	status, exercise := q.Get("status"), q.Get("exercise")
-	c.RLock()
-	s := c.State
-	b, r := s.Book(), fleet.ReaderOf(s, cl.Op)
-	all, owner := b.Cases(), operators.IDOf(s, q.Get("owner"))
-	p, err := q.Page(len(all), func(i int) string { return all[i].ID })
-	list := api.TriageCaseList{ByStatus: map[string]int{}, Cases: []api.TriageCase{}}
-	for i := len(all) - 1; i >= 0 && err == nil; i-- {
-		k := all[i]
-		open := k.Status == incident.CaseNew || k.Status == incident.CaseTriaged
-		if status == "open" && !open || status != "" && status != "open" && k.Status != status || q.Has("owner") && k.Owner != owner ||
-			exercise != "" && k.Exercise != (exercise == "true") || !b.SeesCase(r, k) {
-			continue
-		}
-		list.Total++
-		list.ByStatus[k.Status]++
-		switch {
-		case i >= p.Below:
-		case len(list.Cases) < p.Limit:
-			list.Cases = append(list.Cases, viewTriage(s, r, k, false))
-		default:
-			list.After = list.Cases[p.Limit-1].ID
-		}
-	}
-	c.RUnlock()
-	if err != nil {
-		return err
-	}
-	return cl.Reply(http.StatusOK, list)
-}
-
 const shownCaseEntries = 100
 
 // showTriage answers with a case, its signals and its latest entries.
@@ -66,7 +23,7 @@ func (c *Service) showTriage(cl *core.Call, status int, id string) error {
 	var v api.TriageCase
 	var want []seek
 	if err == nil {
-		v = viewTriage(c.State, fleet.ReaderOf(c.State, cl.Op), k, true)
+		v = c.queueFor(cl.Op).view(k, true)
 		v.NextStep, v.Threat = nextOf(c.State, cl.Op, k, c.Early()), threatOf(c.State, k)
 		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
 			want = append(want, seek{seq: seq})

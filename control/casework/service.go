@@ -70,6 +70,8 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/cases", "triage.read", c.getTriages).
 				Doc("listCases", "List triage cases, newest first").
 				Query("status", "only in this status; open means new or triaged", "new", "triaged", "promoted", "closed", "open").Query("owner", "only of this operator").
+				Flag("overdue", "true: only those that were not looked at within detect_within").
+				Query("order", "urgent: first what no operator has looked at, by severity and deadline; there is then no next page", "newest", "urgent").
 				Query("exercise", "true: only exercises; false: no exercises", "true", "false").Query("after", "the after of the previous page").
 				Number("limit", "page size, default 50", 1, 500).Gives(200, api.TriageCaseList{}),
 			core.Get("/api/v1/cases/{id}", "triage.read", c.getTriage).

@@ -131,34 +131,6 @@ func viewSignal(s *state.State, r incident.Reader, x *incident.Signal) api.Signa
 	return v
 }
 
-const shownSignals = 100
-
-// viewTriage returns a triage case; whole includes its signals.
-func viewTriage(s *state.State, r incident.Reader, k *incident.Case, whole bool) api.TriageCase {
-	b := s.Book()
-	v := api.TriageCase{ID: k.ID, Title: b.Headline(k), Status: k.Status, Severity: k.Severity, Owner: k.Owner, TLP: k.Marking.Label(), Exercise: k.Exercise, Incident: k.Incident, Closing: k.Closing,
-		OpenedAt: k.OpenedAt, OpenedBy: k.OpenedBy, ChangedAt: k.ChangedAt, ClosedAt: k.ClosedAt}
-	v.Worse = len(k.Worse) > 0
-	if k.Marking != nil {
-		v.Need = k.Marking.Need
-	}
-	if b.SeesCase(r, b.Case(k.Of)) {
-		v.Of = k.Of
-	}
-	for i := len(k.Signals) - 1; i >= 0; i-- {
-		x := b.Signal(k.Signals[i])
-		if !b.SeesSignal(r, x) {
-			continue
-		}
-		v.Count += int(x.Weight)
-		v.Repeats += x.Count - 1
-		if whole && len(v.Signals) < shownSignals {
-			v.Signals = append(v.Signals, viewSignal(s, r, x))
-		}
-	}
-	return v
-}
-
 // Sees reports whether an operator may see a run, which depends on its incident.
 func Sees(s *state.State, op *state.Operator, r *playbook.Run) bool {
 	in := s.Book().Incident(r.Incident)

@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -64,10 +65,19 @@ func (m *maker) acts() bool {
 	return slices.ContainsFunc(m.me.Roles, func(r string) bool { return r == "responder" || r == "commander" || r == "administrator" })
 }
 
-// triage are new triage cases, and those that have become worse since somebody looked at them.
+// triage are triage cases that wait, mutes, and sources of signals that need a review.
 func (m *maker) triage() (out []api.WaitingItem, err error) {
+	for _, read := range []func() ([]api.WaitingItem, error){m.cases, m.mutes, m.detectors} {
+		items, failed := read()
+		out, err = append(out, items...), cmp.Or(err, failed)
+	}
+	return out, err
+}
+
+// cases are new triage cases, and those that have become worse since they were assessed.
+func (m *maker) cases() (out []api.WaitingItem, err error) {
 	var got api.TriageCaseList
-	err = m.read("/cases?status=new&exercise=false", &got)
+	err = m.read("/cases?status=new&exercise=false&order=urgent", &got)
 	var seen api.TriageCaseList
 	if err == nil {
 		err = m.read("/cases?status=triaged&exercise=false&limit=500", &seen)
@@ -79,8 +89,13 @@ func (m *maker) triage() (out []api.WaitingItem, err error) {
 		}
 	}
 	for _, k := range got.Cases {
-		out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: strings.Join(strings.Fields(k.ID+" "+string(k.Severity)+" is new"), " ") + ": " + k.Title,
-			Do: "andon cases show " + k.ID, Route: "POST /api/v1/cases/" + k.ID + "/assess"})
+		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: strings.Join(strings.Fields(k.ID+" "+string(k.Severity)+" is new"), " ") + ": " + k.Title,
+			Do: "andon cases show " + k.ID, Route: "POST /api/v1/cases/" + k.ID + "/assess"}
+		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
+			t.Due, t.Late = d.Due, d.Breached
+			t.Effect = t.Says + "; the plan wants the threat " + d.Threat + " assessed within " + d.Within.String() + " of its first signal"
+		}
+		out = append(out, t)
 	}
 	return out, err
 }

@@ -49,6 +49,7 @@ var Actions = map[string]authority.Set{
 
 	"signal.send": Actors, "signal.read": Readers,
 	"triage.open": Actors, "triage.group": Actors, "triage.assess": Actors, "triage.close": Actors, "triage.reopen": Actors, "triage.join": Actors, "triage.read": Readers,
+	"mute.create": Actors, "mute.end": Actors, "mute.preview": Readers, "mute.read": Readers, "detector.review": Actors,
 	"incident.open": Actors, "incident.read": Readers, "incident.note": deciders, "incident.status": Actors, "incident.severity": Actors, "incident.role": Actors,
 	"incident.time": Actors, "incident.hypothesis": Actors, "incident.task": Actors, "incident.describe": Actors, "incident.near_miss": Actors,
 	"incident.mark": Actors, "incident.close": Actors, "incident.reopen": Actors, "incident.merge": Actors, "incident.split": Actors,

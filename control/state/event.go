@@ -13,6 +13,7 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/order"
+	"andon/triage"
 )
 
 // Event declares a type of ledger entry: how an entry changes the state, how it is
@@ -62,6 +63,8 @@ type Alert struct {
 	Key        string // identifies the problem until it is over; default: Correction, or else the entry
 	About      string // what to look at, if neither Correction nor Key names it: a-1, d-1, i-1 or v-1
 
+	Page *triage.Page // whom it is for, with AlertPage
+
 	Alarm  bool   // a person has to look at it, and the log does not say so yet
 	Detail string // for the log only: not all recipients of alerts may read it
 }
@@ -77,15 +80,18 @@ const (
 	AlertRevoked   = "revoked"    // a key, token, credential or signing key was revoked
 	AlertEndpoint  = "endpoint"   // another endpoint was disabled
 	AlertIncident  = "incident"   // an incident of severity SEV-1 or SEV-2
-	AlertCase      = "case"       // a new triage case
+	AlertCase      = "case"       // a triage case that is new, worse, larger or late
 	AlertApproval  = "approval"   // a request for approval
 	AlertDecision  = "decision"   // a decision that has to be made
 	AlertEnding    = "ending"     // a timed restriction ends soon, or has ended
 	AlertAlarm     = "alarm"      // any other alarm
+
+	AlertPage     = triage.EventPage     // a message about a triage case for the person on call
+	AlertDetector = triage.EventDetector // a source of signals is mostly wrong
 )
 
 var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertRevoked, AlertEndpoint,
-	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertEnding, AlertAlarm}
+	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
 type declared interface {
@@ -98,7 +104,7 @@ type declared interface {
 
 // declarations has all types of entries. Each is declared next to its fold function.
 var declarations = slices.Concat(correctionEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
-	incidentEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, concernEvents, alertEvents, reminderEvents, backupEvents, triggerEvents)
+	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, concernEvents, alertEvents, reminderEvents, backupEvents, triggerEvents)
 
 var events = func() map[string]declared {
 	out := make(map[string]declared, len(declarations))
@@ -210,7 +216,7 @@ var operatorID = regexp.MustCompile(`\bop-[0-9]+\b`)
 // newer than the entry.
 func (s *State) Alerts(e ledger.Entry) []Alert {
 	if d := events[e.Type]; d != nil {
-		return d.alert(s, e)
+		return append(d.alert(s, e), alertsOf(s.Triage().Ends(e.Seq))...)
 	}
 	return nil
 }

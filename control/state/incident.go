@@ -7,6 +7,7 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/order"
+	"andon/triage"
 )
 
 // Package incident defines signals, triage cases and incidents. An incident's timeline is a
@@ -15,7 +16,8 @@ import (
 
 type incidentState struct {
 	Entries *incident.Book // nil until the first entry; see Book
-	told    int            // how many of State.List the book has been told about
+	triage  triage.State
+	told    int // how many of State.List the book has been told about
 }
 
 // noIncidents is the book of a state without incidents. It is never changed.
@@ -50,13 +52,14 @@ func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (f
 		s.Incident.Entries = incident.NewBook()
 	}
 	apply, err := s.Incident.Entries.Fold(metaOf(e), b)
-	names := b.Names()
-	if err != nil || len(names.Corrections) == 0 {
-		return apply, err
+	if err != nil {
+		return nil, err
 	}
-	return func() { // what happened to these corrections before belongs to the incident, too
+	return func() {
 		apply()
-		for _, id := range names.Corrections {
+		s.Triage().Saw(s.Book(), metaOf(e), b)
+		names := b.Names()
+		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
 			if r := s.Corrections[id]; r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
 				s.Book().Happened(names.Incidents[0], r.entries())
 			}
@@ -82,6 +85,7 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 	}
 	for _, id := range s.Timelines(about) {
 		s.Book().Concern(id, metaOf(e)) // no effect if it is there already or the incident does not exist
+		s.Triage().Concerned(s.Book(), metaOf(e), id)
 	}
 }
 

@@ -26,7 +26,7 @@ func alertIncident(s *State, e ledger.Entry, b incident.Event) (out []Alert) {
 	case *incident.SignalRepeated:
 		n.Case, said = s.Book().Signal(x.Signal).Case, x.Severity
 	}
-	if k := s.Book().Case(n.Case); k != nil && !k.Exercise {
+	if k := s.Book().Case(n.Case); k != nil && !k.Exercise && !s.Triage().Muted(e.Seq) {
 		switch e.Type {
 		case "signal.received", "signal.repeated", "triage.opened", "triage.reopened":
 			// A trigger's case becomes an incident at once, which has its own alert if it is severe.
