@@ -169,6 +169,7 @@ func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order
 		for _, id := range b.Corrections {
 			if r := s.Corrections[id]; r != nil && r.Revision == b.Revision {
 				r.Measured = &b
+				s.keepEffect(r, &b)
 			}
 		}
 		s.learn(&b, e.At.UTC())

@@ -28,7 +28,9 @@ import (
 	"andon/guard"
 	"andon/incident"
 	"andon/ledger"
+	"andon/measure"
 	"andon/order"
+	"andon/report"
 	"andon/trigger"
 )
 
@@ -180,6 +182,8 @@ type parts struct {
 	Alert     alertState
 	Reminder  reminderState
 	Triggers  trigger.History
+	Reports   report.Book
+	Measures  measure.Book
 	Retention retentionState
 	Restored  restoredState
 }
