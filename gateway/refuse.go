@@ -157,7 +157,7 @@ var titles = map[correction.Kind]string{
 	correction.Stop:       "Model withdrawn",
 	correction.Access:     "Access restricted",
 	correction.Use:        "Use prohibited",
-	correction.Capability: "Capability switched off",
+	correction.Capability: "Feature switched off",
 	correction.Rate:       "Rate limited",
 }
 
@@ -197,6 +197,9 @@ func detail(top *correction.Correction) string {
 		return capability(&top.Params)
 	}
 	limit := "The limit of " + strconv.FormatInt(*top.Params.Limit, 10) + " " + strings.ReplaceAll(top.Params.Metric, "_", " ")
+	if *top.Params.Limit == 1 {
+		limit = strings.TrimSuffix(limit, "s")
+	}
 	if top.Params.Window > 0 {
 		limit += " in " + top.Params.Window.String()
 	}

@@ -206,7 +206,7 @@ func (g *gate) holes() {
 	for _, q := range authority.Uncovered(g.p.Authority) {
 		what := "severity " + strconv.Itoa(q.Severity)
 		if q.Kind != "" {
-			what = strings.TrimSpace(q.Kind+" "+q.Level) + " at " + what
+			what = commandOf(q) + " at " + what
 		}
 		open[q.Act] = append(open[q.Act], what)
 	}
@@ -229,6 +229,11 @@ func (g *gate) holes() {
 		cases := open[act]
 		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "no rule says who may %s: %s", actText(act), few(cases))
 	}
+}
+
+// commandOf names the correction that a question is about by its command: "block", "stop L3".
+func commandOf(q authority.Question) string {
+	return strings.TrimSpace(correction.Kind(q.Kind).Commands()[0] + " " + q.Level)
 }
 
 // actText returns an act as a verb.

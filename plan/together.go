@@ -10,7 +10,7 @@ import (
 // Together says what counts where several rules of authority apply.
 type Together struct {
 	Act   authority.Act     `json:"act"`
-	Case  string            `json:"case"` // the first such case
+	Case  string            `json:"case"` // an example: the first such case
 	Rules []string          `json:"rules"`
 	Takes authority.Answer  `json:"takes"`
 	From  authority.Sources `json:"from"`

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/correction"
 )
 
 func (c *command) termsCmds() []*cobra.Command {
@@ -65,13 +66,13 @@ func (c *command) policyCmd() *cobra.Command {
 			if got.Yours != nil && len(got.Yours.Kinds) > 0 {
 				kinds = got.Yours.Kinds
 			}
-			rows := [][]string{{"KIND", "STATUS", "TERMS", "WHAT", "UNDONE"}}
+			rows := [][]string{{"CORRECTION", "STATUS", "TERMS", "WHAT", "UNDONE"}}
 			for _, k := range kinds {
 				word := k.Word
 				if k.Notice > 0 {
 					word += " " + k.Notice.String()
 				}
-				rows = append(rows, []string{strings.TrimSpace(k.Kind + " " + k.Level), strconv.Itoa(k.Status), word, c.Cut(k.Summary, 44), c.Cut(k.Reversible, 30)})
+				rows = append(rows, []string{strings.TrimSpace(strings.Join(correction.Kind(k.Kind).Commands(), ", ") + " " + k.Level), strconv.Itoa(k.Status), word, c.Cut(k.Summary, 44), c.Cut(k.Reversible, 30)})
 			}
 			term.Table(c.Stdout, rows)
 			if got.Yours != nil {

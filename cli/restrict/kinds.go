@@ -65,9 +65,9 @@ func (c *command) measured(ctx context.Context) error {
 		rows = append(rows, []string{name, rank, ms(m.Last), ms(m.P50), ms(m.P99), term.Plural(int64(m.Count), "time"), term.Until(m.At, c.Now())})
 	}
 	for _, k := range list.Kinds {
-		row(string(k.Kind), strconv.Itoa(k.Narrowness), k.Measured)
+		row(strings.Join(k.Kind.Commands(), ", "), strconv.Itoa(k.Narrowness), k.Measured)
 		for _, m := range k.Classes {
-			row("  "+m.Class, "", &m.Measured)
+			row("  "+strings.TrimPrefix(m.Class, string(k.Kind)+"."), "", &m.Measured)
 		}
 	}
 	term.Table(c.Stdout, rows)
@@ -76,15 +76,8 @@ func (c *command) measured(ctx context.Context) error {
 }
 
 func (c *command) printKind(k *correction.KindInfo) {
-	c.Printf("%s  %s\n", k.Kind, k.Summary)
-	var verbs []string
-	for _, v := range allVerbs() {
-		if v.kind == k.Kind {
-			name, _, _ := strings.Cut(v.use, " ")
-			verbs = append(verbs, name)
-		}
-	}
-	c.Printf("  commands: %s\n  rank %d; a refusal has status %d; lifting gives back %s\n\n", strings.Join(verbs, ", "), k.Narrowness, k.Status, k.Reversible)
+	c.Printf("%s  %s\n", strings.Join(k.Kind.Commands(), ", "), k.Summary)
+	c.Printf("  in the API and in plans: kind %s\n  rank %d; a refusal has status %d; lifting gives back %s\n\n", k.Kind, k.Narrowness, k.Status, k.Reversible)
 	rows := [][]string{{"  PARAMETER", "TYPE", "WHAT IT SAYS", ""}}
 	for _, p := range k.Params {
 		rows = append(rows, []string{"  " + p.Name, p.Type, p.Summary, paramBounds(&p)})
