@@ -71,7 +71,9 @@ func (g *Gateway) recordWhy(x *exchange, c *call, action string, status int, ids
 		hits = d.Corrections
 	}
 	for _, id := range hits {
-		g.hits.add(id, d.User, d.At)
+		if g.hits.add(id, d.User, d.At) {
+			g.hits.reportSoon(g.agent.Announce)
+		}
 		g.observe(x, d, id)
 	}
 	g.decisions.add(d)

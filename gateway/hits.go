@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"andon/correction"
@@ -13,7 +14,19 @@ import (
 
 // hits counts, for each correction, the calls that it has refused, limited or changed since the
 // gateway started. For one in shadow mode it counts those that it would have.
-type hits struct{ of sync.Map } // id → *hit
+type hits struct {
+	of   sync.Map                  // id → *hit
+	due  atomic.Bool               // an early report is scheduled
+	last atomic.Pointer[time.Time] // when the last one was made
+}
+
+// Heartbeats report the counts every few seconds. An operator who has just applied a correction
+// looks sooner, so its first hits are reported early, and so is one after a long pause.
+const (
+	fewHits     = 100
+	longPause   = time.Minute
+	reportPause = 500 * time.Millisecond // between two early reports
+)
 
 type hit struct {
 	mu    sync.Mutex
@@ -22,8 +35,9 @@ type hit struct {
 	last  time.Time
 }
 
-// add counts a call. user is the pseudonym of its end user; "" if it is not known.
-func (h *hits) add(id, user string, at time.Time) {
+// add counts a call. user is the pseudonym of its end user; "" if it is not known. news
+// reports whether the count is worth an early report.
+func (h *hits) add(id, user string, at time.Time) (news bool) {
 	v, ok := h.of.Load(id)
 	if !ok {
 		v, _ = h.of.LoadOrStore(id, new(hit))
@@ -31,10 +45,30 @@ func (h *hits) add(id, user string, at time.Time) {
 	x := v.(*hit)
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	news = x.calls < fewHits || at.Sub(x.last) > longPause
 	x.calls, x.last = x.calls+1, at
 	if n, err := strconv.ParseUint(user, 16, 64); err == nil {
 		x.users.add(n)
 	}
+	return news
+}
+
+// reportSoon calls announce in the background: at once, or when reportPause has passed since the
+// last time. Calls in the meantime are covered by that one.
+func (h *hits) reportSoon(announce func()) {
+	if !h.due.CompareAndSwap(false, true) {
+		return
+	}
+	var wait time.Duration
+	if last := h.last.Load(); last != nil {
+		wait = reportPause - time.Since(*last)
+	}
+	time.AfterFunc(wait, func() {
+		now := time.Now()
+		h.last.Store(&now)
+		h.due.Store(false)
+		announce()
+	})
 }
 
 // report returns the counts of the corrections in force, and deletes the others. shadows has

@@ -6,6 +6,10 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"andon/order"
 )
 
 // A filter that redacts an answer or a prompt counts each call once, and another one that has
@@ -69,4 +73,40 @@ func TestEstimate(t *testing.T) {
 			t.Errorf("%d for %d", got, n)
 		}
 	}
+}
+
+// The first hits of a correction do not wait for the next regular heartbeat.
+func TestFirstHitsAreReportedEarly(t *testing.T) {
+	s, p := startSim(t), newPlane(t)
+	var reported map[string]order.Hits
+	p.onBeat = func(b order.Beat, l *order.Lease) { reported, l.TTL = b.Hits, 60*l.TTL }
+	g := p.start(s, func(c *Config) { c.Lease = time.Hour })
+	id := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)
+	for n := range int64(2) {
+		send(t, g, "/v1/chat/completions", chat("sim-large", "hello"))
+		p.await("the hit is reported", func() bool { return reported[id].Calls == n+1 })
+	}
+}
+
+func TestEarlyReportsAreBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var h hits
+		reports := make(chan struct{}, 2000)
+		hit := func() {
+			if h.add("c-1", "", time.Now()) {
+				h.reportSoon(func() { reports <- struct{}{} })
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+		for range 1000 { // the first hundred take a second
+			hit()
+		}
+		if len(reports) != 3 {
+			t.Errorf("%d early reports in 10 s of hits", len(reports))
+		}
+		time.Sleep(longPause)
+		if hit(); len(reports) != 4 {
+			t.Errorf("%d early reports, with a hit after a long pause", len(reports))
+		}
+	})
 }
