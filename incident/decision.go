@@ -13,7 +13,7 @@ import (
 const (
 	DecisionOpen = "open"
 	DecisionMade = "decided"   // an operator has decided
-	DecisionFell = "defaulted" // there was no decision in time, and the default was carried out
+	DecisionFell = "defaulted" // no operator has decided: the default was carried out at the deadline, or nothing since the incident was closed
 )
 
 // DecisionStates lists all states.

@@ -214,6 +214,8 @@ func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) 
 	}
 	how := ""
 	switch {
+	case m.Auto && (m.Option != d.Default || m.At.Before(d.Deadline)): // its incident was closed
+		how = ", without a decision by an operator"
 	case m.Auto:
 		how = ", the default, since no one decided by " + d.Deadline.UTC().Format(time.RFC3339)
 	case m.Glass:
@@ -349,7 +351,7 @@ func (c *command) printOptions(d *api.DecisionRecord) {
 			text += fmt.Sprintf("; %d of %s have to approve first, within %s", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
 		}
 		if t.Ratify > 0 {
-			text += fmt.Sprintf("; %d have to ratify it afterwards", t.Ratify)
+			text += fmt.Sprintf("; %s must ratify it afterwards", term.Plural(int64(t.Ratify), "other"))
 		}
 		line(text)
 		if o.Seen.Unfit != "" {

@@ -84,7 +84,7 @@ func (c *Service) incidentStep(cl *core.Call, event func(s *state.State, in *inc
 		}
 		drafts, err := Draft(s, cl.Op, e, now)
 		if x, ok := e.(*incident.On[incident.Closed]); ok && err == nil {
-			drafts = slices.Concat(endExercise(s, in, x.Step.Owners, c.Early()), endRuns(s, in), drafts)
+			drafts = slices.Concat(endExercise(s, in, x.Step.Owners, c.Early()), endRuns(s, in), endDecisions(s, in), drafts)
 		}
 		if x, ok := e.(*incident.On[incident.Described]); ok && err == nil {
 			drafts = append(drafts, awareSince(s, in, x.Step.Corrections, now)...)

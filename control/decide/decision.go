@@ -36,16 +36,6 @@ func restricted(s *state.State, d *incident.Decision) bool {
 	return in != nil && (in.Marking != nil && in.Marking.Need != nil || s.Book().Root(in.ID).Marking != nil && s.Book().Root(in.ID).Marking.Need != nil)
 }
 
-// waitingChoice returns the open request for approval of a decision; nil if there is none.
-func waitingChoice(s *state.State, id string) *state.PendingAct {
-	for _, a := range s.Open[state.OpenApproval].IDs() {
-		if p := s.Authority.Acts[a]; p.Do == casework.DoesDecide && p.Subject == id {
-			return p
-		}
-	}
-	return nil
-}
-
 // decisionDraft checks an event and drafts its entry.
 func decisionDraft(s *state.State, actor string, e incident.DecisionEvent, now time.Time) ([]core.Draft, error) {
 	if err := s.Decision.All.Check(e, incident.Meta{Seq: s.Size, At: now, Actor: actor}); err != nil {

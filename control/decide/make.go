@@ -290,7 +290,7 @@ func (c *Service) takeDefault(ctx context.Context, id string) error {
 	if _, err := c.Execute(ctx, actor, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		why = ""
 		d := s.Decision.All.Get(id)
-		if d.State != incident.DecisionOpen || d.Overdue != "" || !o.Tightens() && waitingChoice(s, id) != nil {
+		if d.State != incident.DecisionOpen || d.Overdue != "" || !o.Tightens() && casework.WaitingChoice(s, id) != nil {
 			return nil, nil
 		}
 		drafts, err := c.draftDefault(s, &opened, &o, unfit, now)

@@ -56,6 +56,7 @@ func (c *Service) Module() core.Module {
 				Doc("decideRun", "Decide a step of a run, or what follows a temporary containment").Gives(200, api.Run{}),
 		},
 		Actions: map[string]core.Action{casework.DoesDecide: c.doDecide},
+		Clock:   casework.DecisionsOfClosed,
 		Current: map[string]core.Current{casework.DoesDecide: c.decideNow},
 	}
 }

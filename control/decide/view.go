@@ -31,7 +31,7 @@ func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
 	}
 	if d.State == incident.DecisionOpen {
 		v.Manual = d.Option(d.Default).Manual()
-		if p := waitingChoice(s, d.ID); p != nil {
+		if p := casework.WaitingChoice(s, d.ID); p != nil {
 			v.Approval = p.ID
 		}
 		return v
@@ -133,7 +133,7 @@ func (c *Service) lineOf(d *incident.Decision) api.DecisionLine {
 		Options: len(d.Options), Default: d.Option(d.Default).Title, Unmet: len(d.Unmet()), Dissents: len(d.Dissents), Exercise: c.State.InExercise(d.Incident)}
 	if d.State != incident.DecisionOpen {
 		v.Chosen, v.By, v.At, v.ReviewBy = d.Option(d.Made.Option).Title, d.Made.By, d.MadeAt, d.Made.ReviewBy
-	} else if p := waitingChoice(c.State, d.ID); p != nil {
+	} else if p := casework.WaitingChoice(c.State, d.ID); p != nil {
 		v.Approval = p.ID
 	}
 	return v
