@@ -164,10 +164,10 @@ func contents(l config.Layout) (out []string, err error) {
 	return out, err
 }
 
-// passing reports whether a file is temporary: it is being written, or belongs to a running
-// process.
+// passing reports whether a file is temporary: it is being written, belongs to a running
+// process, or has the names of list entries while a request for approval is open.
 func passing(name string) bool {
-	for _, s := range []string{".tmp", ".part", ".held", ".lock", "-wal", "-shm", "-journal"} {
+	for _, s := range []string{".tmp", ".part", ".held", ".names", ".lock", "-wal", "-shm", "-journal"} {
 		if strings.HasSuffix(name, s) {
 			return true
 		}

@@ -86,7 +86,7 @@ func (c *Service) showAct(id string, to *state.Operator) (api.PendingAct, error)
 	defer c.Unlock()
 	p := c.State.Authority.Acts[id]
 	if p == nil || !casework.SeesAct(c.State, to, p) {
-		return api.PendingAct{}, api.NewProblem("not_found", "nothing called "+strconv.Quote(api.Short(id))+" waits for approval")
+		return api.PendingAct{}, api.NewProblem("not_found", "there is no request for approval "+strconv.Quote(api.Short(id)))
 	}
 	v := actView(c.State, p, to)
 	c.outcome(p, &v)

@@ -74,7 +74,7 @@ func agreed(s *state.State, p *state.PendingAct, takes authority.Answer) *author
 }
 
 func noAct(id string) error {
-	return api.NewProblem("not_found", "nothing called "+strconv.Quote(api.Short(id))+" waits for approval")
+	return api.NewProblem("not_found", "there is no request for approval "+strconv.Quote(api.Short(id)))
 }
 
 // openAct returns a request for approval that can still be answered.

@@ -45,8 +45,9 @@ func (c *Service) changes(ctx context.Context, op *state.Operator, id string) (o
 		out = correct.Changes(c.fleet.ModelNames(), s, op, drafts, c.Early())
 		return nil, nil
 	})
-	if err != nil {
-		return nil
+	if err != nil || len(out) == 0 || out[0].What == api.ChangeNone {
+		return out
 	}
+	out = append(out, c.namedlist.ChangedEntries(id)...)
 	return out[:min(len(out), maxChanges)]
 }

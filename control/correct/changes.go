@@ -17,6 +17,7 @@ import (
 	"andon/correction"
 	"andon/ledger"
 	"andon/plan"
+	"andon/words"
 )
 
 // Changes describes the entries of a command, before and after. n are the names of models.
@@ -59,9 +60,9 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction), Then: state.CorrectionFully(&b.Change[i]) + untilWords(&b.Change[i])})
 			}
 		case entry.ListBody:
-			v := api.ActChange{What: api.ChangeChanges, Subject: "list " + b.List.Name, Then: fmt.Sprintf("%d entries", b.Names)}
+			v := api.ActChange{What: api.ChangeChanges, Subject: "list " + b.List.Name, Then: words.Plural(b.Names, "entry")}
 			if l := s.Lists[b.List.Name]; l != nil {
-				v.Now = fmt.Sprintf("%d entries", l.Names())
+				v.Now = words.Plural(l.Names(), "entry")
 			}
 			out = append(out, v)
 		case entry.PlanBody:

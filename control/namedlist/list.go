@@ -138,12 +138,12 @@ func uploadProblem(err error) error {
 	var large *http.MaxBytesError
 	if errors.As(err, &line) && line.Table {
 		p := api.BadField("body", err.Error())
-		p.Hint = "column=NAME or format=lines (--column or --lines of andon list load)"
+		p.Hint = "add --column NAME, --column 1, --column all or --lines (API: column=NAME or format=lines)"
 		return p
 	}
 	if errors.Is(err, named.ErrEmpty) {
 		p := api.BadField("body", err.Error()+"; nothing was changed")
-		p.Hint = "one entry per line; to remove a whole list: andon list rm"
+		p.Hint = "one entry per line; to remove a whole list: andon list rm --help"
 		return p
 	}
 	switch {
@@ -176,6 +176,7 @@ func (c *Service) OpenStore() error {
 	if err := c.Store.open(slices.Concat(refs, waitingFrom(c.State))); err != nil {
 		return err
 	}
+	c.openNames()
 	for _, l := range refs {
 		if err := c.Store.Lost(l.Digest); err != nil {
 			c.Alarm("the content of a list is lost; load the list again", "list", l.Name, "error", err)

@@ -187,7 +187,7 @@ func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *name
 	c.RUnlock()
 	if len(naming) > 0 && !confirmed && 2*b.Removed >= old.Names() {
 		p := api.NewProblem("list_shrinks", fmt.Sprintf("%s has %d entries, and the new text lacks %d of them. The list is used by %s. Nothing was changed", name, old.Names(), b.Removed, someNames(naming)))
-		p.Field, p.Hint = "confirm", "check that it is the right file; then send it again with confirm=true (andon list load --yes)"
+		p.Field, p.Hint = "confirm", "check that it is the right file; then send it again with --yes (API: confirm=true)"
 		return b, "", p
 	}
 	if split {
@@ -305,13 +305,16 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, b entry
 			for _, r := range rs {
 				what.Names = append(what.Names, r.ID)
 			}
-			w := core.Wanted{Questions: Loosening(s, rs), Do: "list", Subject: "list " + name, Says: listSays(&b, old, entries) + "; used by " + someNames(what.Names), What: what, Reason: b.Reason}
+			w := core.Wanted{Questions: Loosening(s, rs), Do: "list", Subject: "list " + name, Says: listSays(&b, old) + "; used by " + someNames(what.Names), What: what, Reason: b.Reason}
 			drafts, id, err = c.DraftAct(s, cl.Op, w, at)
 			return drafts, err
 		}
 		return []core.Draft{{Kind: entry.TypeListPut, Body: b}}, Room(s, state.Weigh(b.List))
 	})
 	if err == nil && id != "" {
+		if len(entries) > 0 {
+			c.keepNames(id, changedNames{List: name, Removed: b.Action == "removed", Entries: entries})
+		}
 		err = &core.PendingError{ID: id}
 	}
 	var p *api.Problem
@@ -321,17 +324,16 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, b entry
 	return created, err
 }
 
-// listSays describes a change of a list for its approvers.
-func listSays(b *entry.ListBody, old *state.ListRecord, entries []string) string {
+// listSays describes a change of a list for its approvers. The ledger keeps the text, so it names
+// no entries.
+func listSays(b *entry.ListBody, old *state.ListRecord) string {
 	added, removed := changeOf(b)
-	if len(entries) > 0 {
-		verb, to := "add", "to"
-		if b.Action == "removed" {
-			verb, to = "remove", "from"
-		}
-		return fmt.Sprintf("%s %s %s the list %s, which then has %s", verb, strings.Join(entries, ", "), to, b.List.Name, entryCount(b.Names))
-	}
-	if b.Action == "loaded" && !b.Compared {
+	switch {
+	case b.Action == "added":
+		return fmt.Sprintf("add %s to the list %s, which then has %s", entryCount(added), b.List.Name, entryCount(b.Names))
+	case b.Action == "removed":
+		return fmt.Sprintf("remove %s from the list %s, which then has %s", entryCount(removed), b.List.Name, entryCount(b.Names))
+	case !b.Compared:
 		return fmt.Sprintf("replace the list %s: %d entries before, whose content is lost, %d after", b.List.Name, old.Names(), b.Names)
 	}
 	return fmt.Sprintf("change the list %s: +%d −%d, %d entries after", b.List.Name, added, removed, b.Names)

@@ -18,11 +18,12 @@ type Service struct {
 	Store *store
 
 	prepared prepared
+	names    askedNames
 }
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service) *Service {
-	return &Service{Core: c, fleet: fleet, Store: newStore(c.Cfg.Lists)}
+	return &Service{Core: c, fleet: fleet, Store: newStore(c.Cfg.Lists), names: askedNames{by: map[string]changedNames{}}}
 }
 
 // Module returns the package's routes, actions and message handlers.

@@ -122,7 +122,7 @@ func (s *store) clear(lists []order.ListRef) error {
 	}
 	var errs []error
 	for _, e := range entries {
-		if !keep[strings.TrimSuffix(e.Name(), ManifestSuffix)] {
+		if !keep[strings.TrimSuffix(e.Name(), ManifestSuffix)] && !strings.HasSuffix(e.Name(), namesSuffix) {
 			errs = append(errs, os.RemoveAll(filepath.Join(s.Dir, e.Name())))
 		}
 	}

@@ -53,7 +53,7 @@ func PlaybookNamed(s *state.State, name string) (*playbook.Playbook, error) {
 	p := core.Planned(s)
 	if p == nil {
 		e := api.NewProblem("not_found", "no plan is in force, so there is no playbook "+strconv.Quote(api.Short(name)))
-		e.Hint = "andon plan apply"
+		e.Hint = "to begin with an example: andon plan init plan"
 		return nil, e
 	}
 	var names []string

@@ -84,7 +84,11 @@ func (l *ListRecord) Names() int64 { return cmp.Or(l.Body.Names, l.Entries) }
 
 var listEvents = []declared{
 	Event[entry.ListBody]{Type: entry.TypeListPut, Fold: foldList, Tell: func(_ *State, b entry.ListBody) incident.Told {
-		return incident.Told{Text: fmt.Sprintf("list %s %s: now %s of %s", b.List.Name, b.Action, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
+		did := " " + b.Action
+		if b.Action != "loaded" {
+			did = ", " + words.Plural(b.Changed, "entry") + did
+		}
+		return incident.Told{Text: fmt.Sprintf("list %s%s: now %s of %s", b.List.Name, did, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
 	}},
 	Event[entry.ListRemovedBody]{Type: entry.TypeListRemoved, Fold: foldListRemoved, Text: func(b entry.ListRemovedBody) string { return "list " + b.Name + " removed" + because(b.Reason) }},
 }
