@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ type walk struct {
 	*fleet
 	t     *testing.T
 	token string
+	team  map[string]string // tokens of those whom a next step can name, by the words that do
 	steps int
 	next  string // the last printed next step
 	id    string // the incident
@@ -28,12 +30,22 @@ type walk struct {
 // walker adds an administrator, who follows the printed next steps.
 func walker(t *testing.T, f *fleet, name string) *walk {
 	t.Helper()
-	code, out := f.andon("operators", "add", name, "--role", "administrator", "-o", "json")
+	return &walk{fleet: f, t: t, token: enrolled(t, f, name, "administrator")}
+}
+
+// enrolled adds an operator, and returns the token that they have after enrolling.
+func enrolled(t *testing.T, f *fleet, name, roles string) string {
+	t.Helper()
 	var op api.NamedOperator
-	if err := json.Unmarshal([]byte(out), &op); err != nil || code != 0 {
-		t.Fatalf("%d %s", code, out)
+	run := func(args ...string) {
+		code, out := f.andon(append(args, "-o", "json")...)
+		if err := json.Unmarshal([]byte(out), &op); err != nil || code != 0 {
+			t.Fatalf("%d %s", code, out)
+		}
 	}
-	return &walk{fleet: f, t: t, token: op.Token}
+	run("operators", "add", name, "--role", roles)
+	run("operators", "enrol", "--token", op.Token)
+	return op.Token
 }
 
 var (
@@ -44,10 +56,16 @@ var (
 // do runs a command, which must not be refused, and keeps the next step that it prints.
 func (w *walk) do(args ...string) string {
 	w.t.Helper()
-	code, out := w.andon(append(args, "--token", w.token)...)
+	token := w.token
+	for named, theirs := range w.team {
+		if strings.HasPrefix(w.next, named) {
+			token = theirs
+		}
+	}
+	code, out := w.andon(append(args, "--token", token)...)
 	w.steps++
 	w.t.Logf("andon %s\n%s", strings.Join(args, " "), out)
-	if code != 0 {
+	if code != 0 && (w.team == nil || !strings.HasPrefix(out, "not done yet: this needs approval")) {
 		w.t.Fatalf("exit code %d", code)
 	}
 	w.next = ""
@@ -178,5 +196,40 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 			b.follow("")
 			a.follow("")
 		}
+	})
+}
+
+// TestATeamClosesIncidentsByTheirNextSteps walks under the example plan, where lifting takes a
+// commander and an approval. A responder runs each step that names nobody else.
+func TestATeamClosesIncidentsByTheirNextSteps(t *testing.T) {
+	f := newFleet(t, "gw-1")
+	responder := enrolled(t, f, "oncall-1", "responder")
+	team := map[string]string{"a commander": enrolled(t, f, "lead-1", "commander"), "board-1:": enrolled(t, f, "board-1", "approver")}
+	dir := filepath.Join(t.TempDir(), "plan")
+	for _, args := range [][]string{{"plan", "init", dir}, {"plan", "apply", dir, "--reason", "first plan"}} {
+		if code, out := f.andon(args...); code != 0 {
+			t.Fatalf("%d %s", code, out)
+		}
+	}
+	report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
+	t.Run("one step after the other", func(t *testing.T) {
+		w := &walk{fleet: f, t: t, token: responder, team: team}
+		w.do(report...)
+		w.follow("")
+	})
+	t.Run("restored", func(t *testing.T) {
+		w := &walk{fleet: f, t: t, token: responder, team: team}
+		w.do(report...)
+		w.follow("andon lift")
+		w.do("restore", "--before", w.id, "--reason", "the fix is deployed")
+		w.follow("")
+	})
+	t.Run("an exercise", func(t *testing.T) {
+		w := &walk{fleet: f, t: t, token: responder, team: team}
+		w.do(append(report, "--exercise")...)
+		if out := w.do("incident", "open", "drill", "--case", "t-3", "--exercise"); !strings.Contains(out, "[exercise] drill") {
+			t.Error("it looks like a real incident")
+		}
+		w.follow("")
 	})
 }

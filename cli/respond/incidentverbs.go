@@ -408,7 +408,7 @@ func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) str
 	if v.Lead != "" {
 		lead = ", led by " + c.Person(v.Lead)
 	}
-	c.Printf("%s  %s  %s  %s%s\n", v.ID, v.Status, severityText(v), v.Title, lead)
+	c.Printf("%s  %s  %s  %s%s\n", v.ID, v.Status, severityText(v), c.Titled(v.Title, 2*incident.MaxTitle, v.Kind == incident.Exercise), lead)
 	for _, w := range v.Warnings {
 		c.Printf("check: %s\n", w)
 	}
