@@ -29,11 +29,22 @@ type reloaded struct {
 	err error
 }
 
-// listenLocal lets commands on this machine find the process and reload its configuration.
+// announce lets commands on this machine find the process and reload its configuration. It replaces
+// what was announced before.
+func (a *App) announce() {
+	if a.local != nil {
+		a.local.Close()
+		a.local = nil
+	}
+	if err := a.listenLocal(); err != nil {
+		a.log.Warn("commands on this machine cannot find this process", "error", err)
+	}
+}
+
 func (a *App) listenLocal() error {
 	l, p := a.cfg.Layout(), running.Process{Control: near(a.ControlURL()), Gateway: near(a.GatewayURL()), Admin: near(a.AdminURL())}
 	if a.missing != nil {
-		p.Control = near(url(false, a.cfg.Control.Listen))
+		p.Control = near(url(a.missing.tls != nil, a.cfg.Control.Listen))
 	}
 	var parts []string
 	if a.parts&Control != 0 {

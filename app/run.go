@@ -34,9 +34,7 @@ func run(ctx context.Context, a *App, out io.Writer, started func() error) error
 	}
 	err := started()
 	if err == nil {
-		if err := a.listenLocal(); err != nil {
-			a.log.Warn("commands on this machine cannot find this process", "error", err)
-		}
+		a.announce()
 		a.until(ctx, tryControlEvery)
 		fmt.Fprintln(out, "stopping; press Ctrl-C again to end it at once")
 	}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/credential"
 	"andon/durable"
 	"andon/ledger"
 	"andon/order"
@@ -29,6 +31,7 @@ const tryControlEvery = 10 * time.Second
 // missing describes a control plane that did not start.
 type missing struct {
 	why    error
+	tls    *tls.Config  // nil: it answers in plaintext
 	server *http.Server // answers in place of the control plane; nil: its address is not available
 }
 
@@ -47,8 +50,7 @@ func (a *App) startOrGoOn(ctx context.Context) error {
 	a.undo(ctx, begun)
 	err = a.explain(err)
 	a.log.Error("ALARM: the control plane does not start, so it accepts no commands. The gateway keeps enforcing its last order. Trying to start the control plane again", "error", err)
-	a.missing = &missing{why: err}
-	a.missing.answer(a.cfg.Control.Listen)
+	a.standIn(err)
 	return nil
 }
 
@@ -115,22 +117,34 @@ func (a *App) tryControl(ctx context.Context) {
 	if err == nil {
 		a.keepAnchor()
 		a.log.Warn("the control plane has started", "listen", a.ControlURL())
+		a.announce() // a full disk has kept it from that
 		return
 	}
 	a.undo(ctx, begun)
 	if err = a.explain(err); err.Error() != before && ctx.Err() == nil {
 		a.log.Error("the control plane still does not start: trying again", "error", err)
 	}
-	a.missing = &missing{why: err}
-	a.missing.answer(a.cfg.Control.Listen)
+	a.standIn(err)
 }
 
-// answer serves the reason why the control plane does not run, at its address. It uses
-// plaintext, since the failure may be in the certificates.
+// standIn answers at the control plane's address with the reason why it does not run. It uses the
+// control plane's certificate, and plaintext if the failure is in the certificates.
+func (a *App) standIn(why error) {
+	c := &a.cfg.Control
+	a.missing = &missing{why: why}
+	if secure, err := a.serverTLS("control.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl}); err == nil {
+		a.missing.tls = secure
+	}
+	a.missing.answer(c.Listen)
+}
+
 func (m *missing) answer(address string) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return
+	}
+	if m.tls != nil {
+		l = tls.NewListener(l, m.tls)
 	}
 	body, err := json.Marshal(struct {
 		Type   string `json:"type"`

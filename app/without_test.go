@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"andon/app/config"
+	"andon/app/running"
+	"andon/cli"
 )
 
 // stopped is an installation of `andon serve` that has stopped sim-large and has ended.
@@ -155,6 +157,40 @@ func TestServeOnAFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.recovers(s.a.OperatorToken)
+	s.becomes("commands find it", func() (bool, string) { code, out := s.status(); return code == 0, out })
+}
+
+// status runs andon status as an operator does beside the data folder.
+func (s *stopped) status() (int, string) {
+	var out strings.Builder
+	code := cli.Main(bounded(s.t), cli.Env{Args: []string{"status", "--dev", s.cfg.Data}, Stdout: &out, Stderr: &out, Now: time.Now,
+		Lookup: func(string) (string, bool) { return "", false }})
+	return code, out.String()
+}
+
+// TestTheReasonIsGivenOverTLS checks that operators who expect TLS learn why the control plane does
+// not start.
+func TestTheReasonIsGivenOverTLS(t *testing.T) {
+	s := newStopped(t)
+	s.cfg.Control.TLS.Mode = "auto"
+	if err := os.WriteFile(s.cfg.Layout().Ledger(), []byte(strings.Repeat("no ledger", 1000)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	a, err := New(s.cfg, Control|Gateway|Sim, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := a.Start(bounded(t)); err != nil {
+		t.Fatal(err)
+	}
+	defer a.Stop(bounded(t))
+	a.announce()
+	if p, err := running.Read(s.cfg.Layout().Running()); err != nil || !strings.HasPrefix(p.Control, "https://") {
+		t.Errorf("%q, %v", p.Control, err)
+	}
+	if code, out := s.status(); code != 1 || !strings.Contains(out, "the control plane does not start") {
+		t.Errorf("%d %s", code, out)
+	}
 }
 
 // TestServeChild is the child process of TestServeOnAFullDisk.
