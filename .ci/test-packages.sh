@@ -63,7 +63,7 @@ cp "$tmp"/dist/*.deb "$root/andon.deb"
 inside <<'END'
 dpkg -i /andon.deb
 systemd-analyze verify --man=no andon.service 2>&1 | tee /wrong
-! [ -s /wrong ]
+test ! -s /wrong
 END
 first_steps
 
@@ -79,7 +79,7 @@ END
 echo "== removal keeps the data"
 inside <<'END'
 dpkg --purge andon
-! command -v andon
+test ! -e /usr/bin/andon
 test -s /var/lib/andon/data/ledger.db
 END
 
