@@ -1,11 +1,17 @@
 package cli
 
 import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"andon/app/config"
+	"andon/app/setup"
 	"andon/cli/term"
 )
 
@@ -85,7 +91,43 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 			t.Errorf("%s: %d %s", flag, r.code, r.err)
 		}
 	}
-	f.run(t, "--config", "x.yaml").want(t, 2, "try: andon serve --config andon.yaml")
+	f.run(t, "incident", "open", "x", "--type", "complaint").want(t, 2, "try: andon incident open --help")
+}
+
+func TestAConfigurationAloneMeansServe(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "x.yaml")
+	if err := os.WriteFile(file, []byte(setup.Packaged().String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	served := 0
+	daemons := Daemons{Serve: func(context.Context, *config.Config, io.Writer) error { served++; return nil }}
+	for _, args := range [][]string{{"--config", file}, {"--config=" + file, "--set", "gateway.lease=5s"}, {"--config", file, "config", "print"}} {
+		runWith(t, term.Env{Args: args, Daemons: daemons}).want(t, 0)
+	}
+	if served != 2 {
+		t.Errorf("served %d times", served)
+	}
+}
+
+// TestEveryNounLists checks ls for each command that is named after what it shows.
+func TestEveryNounLists(t *testing.T) {
+	r := newReal(t)
+	r.stop()
+	r.full = true
+	r.start()
+	for noun := range strings.FieldsSeq(`acknowledgements alerts approvals apps authority cases corrections custody decide dependants evidence gateways
+		holds incident join-token keys kinds links list models on-call operators plan playbook points pulls retention runs sessions signal signing-keys
+		tokens triggers use-cases works`) {
+		if got := r.as("ann", noun, "ls"); got.code != 0 {
+			t.Errorf("andon %s ls: %d %s", noun, got.code, got.err)
+		}
+	}
+	r.as("ann", "block", "user=u-1", "--reason", "r", "--wait", "0")
+	r.as("ann", "block", "user=u-2", "--linked", "org", "--reason", "r", "--wait", "0")
+	got := r.as("ann", "links")
+	if got.want(t, 0, "c-2", "andon links c-2"); strings.Contains(got.out, "c-1") {
+		t.Errorf("a block without links is listed: %s", got.out)
+	}
 }
 
 func TestLoginByName(t *testing.T) {
@@ -114,7 +156,7 @@ func TestEveryListTakesAnID(t *testing.T) {
 			t.Errorf("%s shows another key: %s", line, r.out)
 		}
 	}
-	f.run(t, "keys", "k-3").want(t, 1, `nothing with the id or name "k-3"`, "in: andon keys list")
+	f.run(t, "keys", "k-3").want(t, 1, `nothing has the id or name "k-3"`, "in: andon keys list")
 	f.run(t, "models", "gone").want(t, 2, `"gone"`, "in: andon models")
 	f.run(t, "models", "show").want(t, 2, "andon models show ID")
 }

@@ -47,7 +47,7 @@ func TestLiftSaysWhich(t *testing.T) {
 	}
 	f := newFake(t).on("GET /whoami", 200, `{"id":"op-9"}`).on("GET /corrections", 200, inForce)
 	f.run(t, "lift", "--mine", "--reason", "over").want(t, 0, "nothing of this is in force")
-	f.run(t, "lift", "user=nobody", "--reason", "over").want(t, 2, "no correction in force is meant by this")
+	f.run(t, "lift", "user=nobody", "--reason", "over").want(t, 2, "no correction in force matches")
 	f.run(t, "lift", "--all", "--reason", "over").want(t, 2, "--yes")
 	f.run(t, "lift", "c-1", "user=mallory", "--reason", "over").want(t, 2, "not both")
 }

@@ -69,7 +69,7 @@ func TestAnIDOfSeveralKinds(t *testing.T) {
 // the control plane, except the token.
 func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 	f := newFake(t).on("POST /corrections", 201, effectOf("synced", "2026-11-20T12:00:01Z")).on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
-		on("GET /approvals/a-1", 200, `{"id":"a-1","state":"open","says":"lift c-1","asked_by":"op-1","can_answer":["bea"],"takes":{"approvals":1}}`).
+		on("GET /approvals/a-1", 200, `{"id":"a-1","state":"open","says":"lift c-1","asked_by":"op-1","can_answer":["bea"],"your_word":"you asked for it","takes":{"approvals":1}}`).
 		on("POST /corrections/c-2/lift", 404, `{"code":"not_found","detail":"there is no correction c-2"}`)
 	stop := []string{"stop", "sim-large", "--reason", "run andon now"}
 	run := func(env map[string]string, args ...string) result {

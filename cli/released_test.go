@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"andon/cli/term"
 )
 
@@ -17,15 +15,7 @@ var releasedCommands string
 // TestTheReleasedCommandsStand checks that every command, alias and flag of the first release still
 // exists and takes the same kind of value.
 func TestTheReleasedCommandsStand(t *testing.T) {
-	all := map[string]*cobra.Command{}
-	var walk func(c *cobra.Command)
-	walk = func(c *cobra.Command) {
-		all[c.CommandPath()] = c
-		for _, below := range c.Commands() {
-			walk(below)
-		}
-	}
-	walk(root(&term.Command{}))
+	andon := root(&term.Command{})
 	n := 0
 	for line := range strings.Lines(releasedCommands) {
 		if line[0] == '#' {
@@ -38,8 +28,8 @@ func TestTheReleasedCommandsStand(t *testing.T) {
 			at = len(words)
 		}
 		name := strings.Join(words[:at], " ")
-		c := all[name]
-		if c == nil {
+		c, rest, err := andon.Find(words[1:at]) // by an alias, too
+		if err != nil || len(rest) > 0 {
 			t.Errorf("%s is gone", name)
 			continue
 		}

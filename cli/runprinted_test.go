@@ -40,6 +40,9 @@ func TestPrintedCommandsRun(t *testing.T) {
 			t.Errorf("%s: exit code %d\n%s%s", step, got.code, got.out, got.err)
 		}
 	}
+	if t.Logf("%d printed commands were run", len(p.ran)); len(p.ran) < 50 {
+		t.Error("too few: the test does not find the commands in the output")
+	}
 }
 
 // nights are commands, each after the name of who runs it, with a ! if it fails. FOLDER is an empty

@@ -37,7 +37,7 @@ func (c *command) whoamiCmd() *cobra.Command {
 				}
 				switch {
 				case !me.SteppedUpTill.IsZero():
-					c.Printf("stepped up until %s\n", term.Until(me.SteppedUpTill, c.Now()))
+					c.Printf("stepped up; it ends %s\n", term.Until(me.SteppedUpTill, c.Now()))
 				case len(me.Factors) > 0:
 					c.Printf("not stepped up; commands that cannot be undone need it: andon step-up\n")
 				default:

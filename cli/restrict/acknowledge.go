@@ -24,8 +24,11 @@ type receipt struct {
 
 func (c *command) acknowledgementsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "acknowledgements ID", Short: "Who has acknowledged a use, and who has not", Args: term.Exactly(1),
+		Use: "acknowledgements [ID]", Short: "Who has acknowledged a use, and who has not", Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return c.listHaving(cmd, correction.Use, func(p *correction.Params) bool { return !p.AcknowledgeBy.IsZero() })
+			}
 			return term.Show(c.Command, cmd, "/corrections/"+url.PathEscape(args[0])+"/acknowledgements", func(v *api.Acknowledgements) error {
 				c.Printf("%s  %s  by %s (%s)\n", v.Correction, v.UseCase, v.By.UTC().Format(time.RFC3339), term.Until(v.By, c.Now()))
 				rows := [][]string{{"WHO", "STATE", "WHEN", "RECEIPT", "ENTRY", "STATEMENT"}}

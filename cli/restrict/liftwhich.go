@@ -78,7 +78,7 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 		return nil, term.Exits(term.ExitDone, "")
 	}
 	if len(ids) == 0 {
-		return nil, term.Usagef("what is in force is in: andon corrections", "no correction in force is meant by this")
+		return nil, term.Usagef("what is in force is in: andon corrections", "no correction in force matches")
 	}
 	if c.Output != "json" {
 		term.Table(c.Stdout, rows)

@@ -11,12 +11,16 @@ import (
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/correction"
 )
 
 func (c *command) linksCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "links ID", Short: "The values that other accounts share with a blocked one, for which a block refuses them too", Args: term.Exactly(1),
+		Use: "links [ID]", Short: "The values that other accounts share with a blocked one, for which a block refuses them too", Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return c.listHaving(cmd, correction.Access, func(p *correction.Params) bool { return len(p.Linked) > 0 })
+			}
 			var v api.Correction
 			if err := c.Fetch(cmd, "/corrections/"+url.PathEscape(args[0]), &v); err != nil {
 				return err

@@ -89,9 +89,10 @@ func (c *Command) PrintAct(a *Act) {
 		c.Printf("  can approve after enrolling: %s (each runs: andon operators enrol)\n", strings.Join(a.ToEnrol, ", "))
 	}
 	if a.YourWord != "" {
-		c.Printf("  %s\n", a.YourWord)
+		c.Printf("  %s\nto approve, they run: andon approve %s\n", a.YourWord, a.ID)
+		return
 	}
-	c.Printf("to approve, they run: andon approve %s\n", a.ID)
+	c.Printf("to approve: andon approve %s\n", a.ID)
 }
 
 // shownChanges is how many changes of a command are printed.

@@ -131,6 +131,9 @@ func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
 
 // Run runs the command that the arguments name, prints its error, and returns its exit code.
 func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
+	if c.verb() == "" && slices.ContainsFunc(c.Args, func(a string) bool { return a == "--config" || strings.HasPrefix(a, "--config=") }) {
+		c.Args = append([]string{"serve"}, c.Args...) // as other gateways are started
+	}
 	root.SetArgs(c.Args)
 	root.SetIn(c.Stdin)
 	root.SetOut(c.Stdout)
@@ -142,9 +145,6 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	if c.wantsJSON() { // the parser stops at the invalid flag
 		c.Output = "json"
-	}
-	if !cmd.HasParent() && err.Error() == "unknown flag: --config" {
-		return Usagef("andon serve --config andon.yaml", "--config needs a command: serve starts everything, control or gateway only that part")
 	}
 	if name := c.verb(); !cmd.HasParent() && name != "" { // an unknown command has no flags: report the command
 		return unknownCommand(cmd, name)
@@ -188,7 +188,7 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 	for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
 		all := &cobra.Command{SuggestionsMinimumDistance: mistakes(name)}
 		flags.VisitAll(func(f *pflag.Flag) {
-			if widens(f.Name) {
+			if widens(f.Name) || mistakes(f.Name) < mistakes(name) && !strings.HasPrefix(name, f.Name) { // --type does not mean --tlp
 				return
 			}
 			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: strings.Split(f.Name, "-"), Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
@@ -207,7 +207,7 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 func (c *Command) verb() string {
 	for i := 0; i < len(c.Args); i++ {
 		switch a := c.Args[i]; {
-		case a == "--server" || a == "--token" || a == "--ca" || a == "--dev" || a == "--output" || a == "-o":
+		case a == "--server" || a == "--token" || a == "--ca" || a == "--dev" || a == "--output" || a == "-o" || a == "--config" || a == "--set":
 			i++
 		case !strings.HasPrefix(a, "-"):
 			return a

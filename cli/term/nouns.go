@@ -15,10 +15,13 @@ import (
 )
 
 // lists are the commands that list something themselves, without a subcommand ls.
-var lists = []string{"acknowledgements", "approvals", "corrections", "dependants", "holds", "kinds", "links", "models", "on-call", "points", "policy", "pulls", "requests", "retention", "use-cases", "works"}
+var lists = []string{"acknowledgements", "approvals", "authority", "corrections", "dependants", "holds", "kinds", "links", "models", "on-call", "points", "policy", "pulls", "requests", "retention", "use-cases", "works"}
 
 // alsoCalled are further names of commands that list something; those of a plural have the singular.
 var alsoCalled = map[string][]string{"concern": {"concerns"}, "join-token": {"join-tokens"}, "list": {"lists"}, "playbook": {"playbooks"}, "points": {"gateways"}}
+
+// listedBy names the subcommand that ls stands for, in nouns of which there is only one at a time.
+var listedBy = map[string]string{"ca": "show", "plan": "versions"}
 
 // sameVerbs are names of subcommands that mean the same in different nouns.
 var sameVerbs = map[string]string{"add": "create", "create": "add", "rm": "remove", "remove": "rm"}
@@ -27,6 +30,10 @@ var sameVerbs = map[string]string{"add": "create", "create": "add", "rm": "remov
 // no such subcommand.
 func (c *Command) addNouns(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
+		if sub := below(cmd, listedBy[cmd.Name()]); sub != nil {
+			sub.Aliases = append(sub.Aliases, "ls")
+			continue
+		}
 		n := noun{Command: c, list: below(cmd, "ls"), show: below(cmd, "show"), valid: cmd.Args, run: cmd.RunE}
 		if n.list != nil {
 			n.run = n.listed
@@ -47,7 +54,7 @@ func (c *Command) addNouns(root *cobra.Command) {
 			}
 		}
 		for _, name := range append(alsoCalled[cmd.Name()], strings.TrimSuffix(cmd.Name(), "s")) {
-			if name != cmd.Name() && !cmd.HasAlias(name) {
+			if below(root, name) == nil { // andon gateway starts one
 				cmd.Aliases = append(cmd.Aliases, name)
 			}
 		}
@@ -173,7 +180,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 		err = errors.Join(err, n.printRecord(record))
 	}
 	if found == 0 {
-		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("%s has nothing with the id or name %q", cmd.CommandPath(), id), Hint: "the list is in: " + n.list.CommandPath()}
+		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("nothing has the id or name %q", id), Hint: "the list is in: " + n.list.CommandPath()}
 	}
 	return err
 }
