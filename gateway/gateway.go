@@ -32,6 +32,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -81,7 +82,7 @@ type Gateway struct {
 	acknowledging turns
 	linked        linkedSeen
 	hits          hits
-	observed      *observe.Collector
+	observed      *observe.Collector // nil: there is no control plane
 	started       time.Time
 	silent        sync.Map     // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
 	bounds        sync.Map     // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
@@ -120,7 +121,7 @@ func create(cfg Config) (*Gateway, error) {
 	if cfg.Bus != nil {
 		g.cfg.Bus = guardedBus{cfg.Bus, g.guard}
 	}
-	g.observed = observe.New(cfg.Name, g.boot)
+	g.observed = g.newCollector()
 	g.promptRoom.Store(maxPromptBytes)
 	offer, err := g.newCatalog(&cfg, nil)
 	if err != nil {
@@ -129,7 +130,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.offer.Store(offer)
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
 	g.startRecord()
-	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: features, Trust: cfg.Trust,
+	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
@@ -189,8 +190,9 @@ func (g *Gateway) background(ctx context.Context) error {
 	}
 	if g.cfg.Bus != nil {
 		g.keep(ctx, "shared limits", func() { g.share(ctx, g.cfg.Bus) })
-		g.keep(ctx, "signals", func() {
-			g.observed.Run(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
+		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
+		g.keep(ctx, "delivery of signals", func() {
+			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
 				return g.cfg.Bus.Request(ctx, order.SubjectSignals, data)
 			})
 		})

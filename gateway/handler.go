@@ -22,6 +22,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	x.id = g.boot + strconv.FormatUint(g.requests.Add(1), 36)
 	w.Header()["Andon-Request-Id"] = []string{x.id}
 	c := &call{id: x.id, began: time.Now()}
+	x.observed.call = c
 	defer func() {
 		if p := recover(); p != nil {
 			// The exchange is not reused: after a panic its state is unknown.
@@ -32,6 +33,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				x.settle(c)
 				x.settleShadows(c)
 				x.remember(c)
+				x.observeEnd(c)
 			})
 			if abort != nil {
 				panic(abort)
@@ -44,6 +46,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.settleShadows(c)
 		x.remember(c)
 		x.measure(c)
+		x.observeEnd(c)
 		x.free()
 	}()
 	if p := x.serve(c); p != nil {

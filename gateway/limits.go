@@ -319,9 +319,9 @@ func (x *exchange) metered() bool {
 }
 
 // tallies reports whether the usage of this call's answer is read: if it counts for a
-// correction, and if calls are recorded, since previews of limits replay them.
+// correction, if calls are recorded, since previews of limits replay them, and if they become signals.
 func (x *exchange) tallies(c *call, metered bool) bool {
-	return metered || x.g.recorder != nil || len(c.shadowed) > 0
+	return metered || x.g.recorder != nil || x.g.observed != nil || len(c.shadowed) > 0
 }
 
 // calls reports whether the answer may call tools.

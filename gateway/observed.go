@@ -1,45 +1,204 @@
 package gateway
 
 import (
+	"cmp"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"andon/correction"
+	"andon/gateway/filter"
+	"andon/gateway/observe"
+	"andon/gateway/record"
 	"andon/order"
+	"andon/signaltype"
+	"andon/wire"
+	"andon/wire/wires"
 )
 
-// What a gateway observes by itself becomes signals, which triggers of the plan count. Only calls
-// that went wrong are observed, so that others pay nothing.
+// observed is what a call has shown so far that becomes a signal; see package observe.
+type observed struct {
+	call    *call
+	failed  string // why it failed at the provider; "": it has not
+	refused string // the category of the provider's refusal; "": there was none
+	trials  []shadowFilter
+	session observe.Session // noted early, since a long stream frees its request
 
-// observe reports that a filter matched, if that is what the correction is.
+	mu      sync.Mutex  // a realtime session has two goroutines
+	matched []string    // the filters whose match was reported
+	last    *filter.Hit // the last of these matches
+}
+
+// shadowFilter is a filter in shadow mode that looks at the answer.
+type shadowFilter struct {
+	rule *correction.Rule
+	filter.Trial
+}
+
+// newCollector returns the collector of signals; nil if there is no control plane to send them to.
+func (g *Gateway) newCollector() *observe.Collector {
+	if g.cfg.Bus == nil {
+		return nil
+	}
+	return observe.New(observe.Config{Gateway: g.cfg.Name, Boot: g.boot, Dir: filepath.Join(g.cfg.Data, "signals"), Log: g.log,
+		Pseudonym: func(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }})
+}
+
+// sessionID returns the id of the call's session, as a copy; "" if the caller has sent none.
+func (x *exchange) sessionID() string { return strings.Clone(first(x.claims)) }
+
+// signal reports an observation about the call.
+func (x *exchange) signal(s order.GatewaySignal) {
+	q := &x.observed.call.req
+	s.Model, s.Org, s.Key, s.Session, s.Request = q.Model, q.Org, q.Key, x.sessionID(), x.id
+	x.g.observed.AddFor(first(q.Users), s)
+}
+
+// matched reports a filter's match: once for a call, and in a realtime session each time.
+func (x *exchange) matched(r *correction.Rule, hit *filter.Hit) {
+	if x.g.observed == nil || r == nil || r.Filter() == nil || !hit.Matched() {
+		return
+	}
+	id, seen := r.Correction.ID, &x.observed
+	seen.mu.Lock()
+	defer seen.mu.Unlock()
+	if known := slices.Contains(seen.matched, id); hit == seen.last || known && !x.rt.Upgrade {
+		return
+	}
+	seen.matched, seen.last = merged(seen.matched, []string{id}), hit
+	data := map[string]string{"mode": string(cmp.Or(r.Correction.Mode, correction.Enforce)), "direction": "output", "action": r.Filter().Action}
+	if hit.Input {
+		data["direction"] = "input"
+	}
+	s := order.GatewaySignal{Type: signaltype.FilterMatched, Source: "filter:" + id, Data: data}
+	if hit.Cause == filter.Score {
+		s.Score = &hit.Score
+	}
+	x.signal(s)
+}
+
+// observe reports the match of a filter that has redacted a text, if the decision is about one.
 func (g *Gateway) observe(x *exchange, d *order.Decision, id string) {
 	r := ruleOf(&x.verdict, id)
 	if r == nil && x.answer.verdict != nil {
 		r = ruleOf(x.answer.verdict, id)
 	}
-	if r == nil || r.Filter() == nil {
+	if r != nil && r.Filter() != nil && r.Filter().Action == "redact" && (d.Action == order.ActionClamped || slices.Contains(x.redacted, id)) {
+		x.matched(r, &filter.Hit{Cause: filter.Pattern, Input: !slices.Contains(x.answer.redacted, id)})
+	}
+}
+
+// observeRequest notes the session of a call that is admitted. It runs the patterns of filters in
+// shadow mode on the request, and notes those for the answer. Their classifiers are not asked, since
+// the call would have to wait.
+func (x *exchange) observeRequest(c *call, rl *ruleset) {
+	if x.g.observed == nil {
 		return
 	}
-	g.observed.Add(order.GatewaySignal{Type: "filter.matched", Source: "filter:" + id, Model: d.Model, Org: d.Org, User: pseudonym(d.User), Key: d.Key, Request: d.RequestID,
-		Data: map[string]string{"mode": "enforce", "direction": r.Filter().Direction, "action": d.Action}})
+	if x.calls(c) && x.rt.Op == wire.OpGenerate {
+		x.observed.session = observe.Session{ID: x.sessionID(), Continues: strings.Clone(first(x.env.Session)), Conversation: x.session(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
+	}
+	x.observed.trials = nil
+	for _, r := range x.verdict.Shadow {
+		sc := rl.screens.rules[r.Correction]
+		if x.rt.Upgrade || sc == nil || sc.err != nil || sc.rule.Set == nil {
+			continue
+		}
+		guard := rl.screens.guard([]*screen{sc})
+		if sc.filter.Direction != "output" && !x.env.Form && x.rt.Body != wire.BodyAny && guard.Finds(x.wr, x.rt, true, x.body) {
+			x.matched(r, &filter.Hit{Cause: filter.Pattern, Input: true})
+		} else if sc.filter.Direction != "input" {
+			x.observed.trials = append(x.observed.trials, shadowFilter{r, filter.Trial{Guard: guard}})
+		}
+	}
+}
+
+// observeAnswer looks at a whole answer or error, or at an event of a realtime session.
+func (x *exchange) observeAnswer(data []byte) {
+	for i := range x.observed.trials {
+		if t := &x.observed.trials[i]; t.Guard.Finds(x.wr, x.rt, false, data) {
+			x.matched(t.rule, &filter.Hit{Cause: filter.Pattern})
+		}
+	}
+	if x.g.observed != nil && x.wr.Troubled(data) {
+		x.troubled(data)
+	}
+}
+
+// observeEvent looks at one whole event of a stream.
+func (x *exchange) observeEvent(framer *wire.Framer, event []byte) {
+	x.tryEvent(event)
+	if x.g.observed != nil && x.wr.Troubled(event) {
+		if data, ok := framer.Data(event, x.scratch[:0]); ok {
+			x.troubled(data)
+		}
+	}
+}
+
+func (x *exchange) tryEvent(event []byte) {
+	for i := range x.observed.trials {
+		if t := &x.observed.trials[i]; t.Event(x.wr, x.rt, event) {
+			x.matched(t.rule, &filter.Hit{Cause: filter.Pattern})
+		}
+	}
+}
+
+// troubled reports a provider's refusal, and notes its failure.
+func (x *exchange) troubled(data []byte) {
+	if x.rt.Answers { // it happened when the stored answer was made
+		return
+	}
+	t := x.wr.Trouble(x.rt, data)
+	if t.Failed {
+		x.observed.failed = "error_event"
+	}
+	if t.Refusal != "" && (x.observed.refused == "" || x.rt.Upgrade) {
+		x.observed.refused = t.Refusal
+		x.signal(order.GatewaySignal{Type: signaltype.ProviderRefused, Source: "provider:" + x.observed.call.model.Upstream, Data: map[string]string{"category": t.Refusal}})
+	}
 }
 
 // upstreamFailed counts a call that its provider did not answer properly.
-func (x *exchange) upstreamFailed(c *call) {
+func (x *exchange) upstreamFailed(*call) {
 	x.g.metrics.upstreamErrors.Inc()
-	x.observeFailure(c)
+	x.observed.failed = "broke_off"
 }
 
-// observeFailure reports that a provider failed, refused a call for its own load, or was not reached.
-func (x *exchange) observeFailure(c *call) {
-	q := &c.req
-	s := order.GatewaySignal{Type: "upstream.failing", Model: q.Model, Org: q.Org, Key: q.Key, User: pseudonym(x.g.pseudo.User(first(q.Users))), Request: x.id}
-	if c.model != nil {
-		s.Source = "provider:" + c.model.Upstream
-	}
-	x.g.observed.Add(s)
-}
+// outcomeNames has the outcomes as traffic.calls names them.
+var outcomeNames = [...]string{record.Served: "served", record.Fallback: "fallback", record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "broken", record.Failed: "failed"}
 
-// pseudonym marks a user's pseudonym as one.
-func pseudonym(user string) string {
-	if user == "" {
-		return ""
+// observeEnd reports a call that has ended, if it was decided.
+func (x *exchange) observeEnd(c *call) {
+	if x.g.observed == nil || c.asked == nil {
+		return
 	}
-	return "~" + user
+	x.tryEvent(nil)
+	outcome, cause := x.outcome(c), x.observed.failed
+	if status := x.told.status; x.told.code == "" && c.refusedAs == "" && (status >= http.StatusInternalServerError || status == http.StatusTooManyRequests) {
+		cause = strconv.Itoa(status)
+	} else if cause != "" {
+		cause = cmp.Or(strings.TrimPrefix(x.told.code, "upstream_"), cause)
+	}
+	if cause != "" && c.model != nil {
+		outcome = record.Failed
+		x.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": cause}})
+	}
+	output := max(x.usage.Output, min(x.counted, 1<<31))
+	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[outcome], Request: x.id,
+		ToolCalls: max(x.acct.outcome.ToolCalls, x.usage.Tools), Session: x.observed.session}
+	if c.refusedAs != "" {
+		ended.Model = c.asked.as // not the last fallback that was tried
+	}
+	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
+		if ended.Tokens = x.usage.Input + output; c.model != nil && c.model.price != nil {
+			ended.Spend = c.model.price.of(x.usage.Input, output)
+		}
+	}
+	if id := x.acct.outcome.ID; id != "" && wires.KeepsAnswers(x.rt) {
+		ended.Session.Answer = "response:" + id
+	}
+	x.g.observed.Ended(&ended)
 }

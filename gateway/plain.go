@@ -24,7 +24,7 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 	retrieved := answered(resp) && x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
 	screened := x.screensPlain(c)
 	begins := answered(resp) && (x.begin.kind != "" || x.begin.about != nil)
-	if metered || retrieved || screened || begins && x.begin.kind != kindResponse {
+	if metered || retrieved || screened || len(x.observed.trials) > 0 || begins && x.begin.kind != kindResponse {
 		held = maxEvent // its usage, its model, or text to be filtered may be at its end
 	}
 	n, err := 0, error(nil)
@@ -88,6 +88,9 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		}
 	}
 	out := buf[:n]
+	if whole {
+		x.observeAnswer(out)
+	}
 	if screened || x.screensPlain(c) { // a filter may have come into force meanwhile
 		if !whole {
 			conn.Close()
@@ -130,9 +133,6 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		x.copyHead(c, resp, int64(len(out)))
 		x.w.Write(out)
 		x.g.metrics.outcome(x, "ok")
-		if resp.StatusCode >= 500 || resp.StatusCode == http.StatusTooManyRequests {
-			x.observeFailure(c)
-		}
 		return true
 	}
 	// Too large to hold in memory: from here on, ending the call breaks the connection.

@@ -62,6 +62,7 @@ type exchange struct {
 	said          int64  // events with text, in a stream whose output tokens are clamped
 	answered      bool   // the head of an answer has been written, or is being written
 	told          told
+	observed      observed
 	timing        genai.Timing
 	patience      int64       // monotonic time until which it waits for a limit; 0: it has not waited
 	due           *time.Timer // ends the call unless the provider begins to answer; nil: it has
@@ -279,6 +280,7 @@ func (x *exchange) decide(c *call, rl *ruleset) (*reason, string) {
 	if len(x.verdict.Shadow) > 0 {
 		x.shadow(c, rl)
 	}
+	x.observeRequest(c, rl)
 	return nil, ""
 }
 

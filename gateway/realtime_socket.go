@@ -145,6 +145,9 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	x, c := s.x, s.c
 	var e openai.ServerEvent
 	known := kind == websocket.MessageText && openai.ReadServerEvent(data, &e)
+	if known {
+		x.observeAnswer(data)
+	}
 	s.mu.Lock()
 	if x.answer.under != x.g.current.Load() || s.stale {
 		s.stale = false

@@ -211,6 +211,7 @@ func (x *exchange) screenInput(c *call, rl *ruleset) (*reason, string) {
 			return x.found(rl, rule, hit), ""
 		}
 		if !x.released(c, rl, rule, x.body) {
+			x.matched(rule, hit)
 			switch x.await(c, rule, "input", x.excerpt(rl, rule, x.body, true)) {
 			case holdRefused:
 				return x.history(rl, rule, x.found(rl, rule, hit)), ""
@@ -293,6 +294,7 @@ func (x *exchange) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *r
 		why.detail = "A content filter that is in force for now could not check this text: its classifier failed."
 		x.g.log.Warn("a classifier failed, and its filter refuses the call", "request", x.id, "correction", hit.ID, "error", hit.Err)
 	}
+	x.matched(rule, hit)
 	x.g.metrics.filtered.WithLabelValues(string(hit.Cause)).Inc()
 	return why
 }
@@ -354,6 +356,7 @@ func (x *exchange) screenPlain(c *call, body []byte) (out []byte, why *reason, f
 		if hit.Cause == filter.Unreadable {
 			return nil, x.found(rl, rule, hit), ""
 		}
+		x.matched(rule, hit)
 		switch x.await(c, rule, "output", x.excerpt(rl, rule, body, false)) {
 		case holdRefused:
 			return nil, x.found(rl, rule, hit), ""

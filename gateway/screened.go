@@ -157,6 +157,7 @@ func (x *exchange) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	rule := ruleOf(a.verdict, hit.ID)
 	end := holdRefused
 	if hit.Cause != filter.Unreadable {
+		x.matched(rule, hit)
 		end = x.await(c, rule, "output", x.heldExcerpt())
 	}
 	waits := a.held

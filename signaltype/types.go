@@ -15,7 +15,7 @@ type Origin string
 
 // The origins.
 const (
-	Gateway Origin = "gateway" // gateways send them by themselves
+	Gateway Origin = "gateway" // Andon derives them from the traffic of its gateways
 	Outside Origin = "outside" // people and other systems send them
 )
 
@@ -55,7 +55,7 @@ const (
 	Requests  = "requests"
 	Tokens    = "tokens"
 	ToolCalls = "tool_calls"
-	Spend     = "spend" // in the currency of the models' prices
+	Spend     = "spend" // USD, at the prices in the configuration
 )
 
 const gateways = "gateways"
@@ -67,16 +67,16 @@ var known = []Type{
 	{Name: TrafficUnusual, From: Gateway, Sender: gateways, Says: "a key or user has ten times the use of its busiest hour in 7 days", Fields: []string{"by", "metric", "used", "usual"}},
 	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "calls that have ended, by model, key, user and outcome", Fields: []string{"outcome"},
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend}},
-	{Name: TrafficDisplaced, From: Gateway, Sender: gateways, Says: "a new caller shares a rare trait with one that was blocked"},
+	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with one that was blocked", Fields: []string{"correction", "shares"}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "a session has made 500 tool calls, or twice as many as at its last such signal", Fields: []string{"tool_calls"}},
 	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic scored a call above its threshold"},
-	{Name: ProviderEnforced, From: Outside, Sender: "providers' webhooks", Says: "a provider warns about an account or user, or has restricted one"},
+	{Name: ProviderEnforced, From: Outside, Sender: "providers' webhooks", Says: "a provider warns about an account or user, or has restricted one", Fields: []string{"event", "action", "id"}},
 	{Name: AlertFiring, From: Outside, Sender: "Alertmanager, PagerDuty clients", Says: "an alert fires; its labels are the data"},
-	{Name: EvaluationFinished, From: Outside, Sender: "evaluations", Says: "an evaluation of a model ran to its end"},
-	{Name: EvaluationFailed, From: Outside, Sender: "evaluations", Says: "a model failed an evaluation"},
-	{Name: ReportPublic, From: Outside, Sender: "the public report form", Public: true, Says: "a member of the public reports a problem"},
+	{Name: EvaluationFinished, From: Outside, Sender: "evaluations", Says: "an evaluation of a model ran to its end", Fields: []string{"evaluation", "passed", "url"}},
+	{Name: EvaluationFailed, From: Outside, Sender: "evaluations", Says: "a model failed an evaluation", Fields: []string{"evaluation", "passed", "url"}},
+	{Name: ReportPublic, From: Outside, Sender: "the public report form", Public: true, Says: "a member of the public reports a problem", Fields: []string{"topic", "report"}},
 	{Name: ReportCustomer, From: Outside, Sender: "support staff, help desks", Says: "a customer reports a problem"},
-	{Name: ReportResearcher, From: Outside, Sender: "staff who receive disclosures", Says: "a researcher reports a weakness"},
+	{Name: ReportResearcher, From: Outside, Sender: "the public report form", Public: true, Says: "a researcher reports a weakness", Fields: []string{"topic", "report"}},
 	{Name: ConcernRaised, From: Outside, Sender: "operators", Says: "a member of staff has a concern"},
 }
 

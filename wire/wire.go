@@ -136,6 +136,14 @@ type Wire interface {
 	// such data.
 	Outcome(rt Route, data []byte, o *Outcome)
 
+	// Troubled reports whether Trouble may find something in a body or an event, with or without
+	// its framing. It neither parses nor allocates, and is false for nearly all answers.
+	Troubled(data []byte) bool
+
+	// Trouble reads from a plain response body, or from the data of one stream event, whether
+	// the provider has refused for safety, or has failed.
+	Trouble(rt Route, data []byte) Trouble
+
 	// AppendModels appends the wire's model list for the given names, or for OpGetModel the
 	// single object for names[0].
 	AppendModels(dst []byte, rt Route, names []string) []byte

@@ -101,6 +101,7 @@ type Hit struct {
 	Kind    wire.PieceKind // the kind of text; 0 if unknown
 	Pattern int            // index in the rule's Set
 	Score   float64
+	Input   bool  // it is in a request, not in an answer
 	Err     error // the error, if Cause is Failed
 }
 

@@ -40,12 +40,12 @@ func (g *Guard) all(ctx context.Context, w wire.Wire, rt wire.Route, inputs bool
 			out = append(out, more...)
 		}
 	}
-	for _, part := range parts {
-		if add(s.Write(part)); hit != nil {
-			return nil, hit, nil
-		}
+	for i := 0; i < len(parts) && hit == nil; i++ {
+		add(s.Write(parts[i]))
 	}
-	add(s.End())
+	if hit == nil {
+		add(s.End())
+	}
 	if hit == nil && s.Waiting() {
 		add(s.Await(ctx))
 		if hit == nil && s.Waiting() {
@@ -54,6 +54,7 @@ func (g *Guard) all(ctx context.Context, w wire.Wire, rt wire.Route, inputs bool
 		}
 	}
 	if hit != nil {
+		hit.Input = inputs
 		return nil, hit, nil
 	}
 	if out == nil {

@@ -1,154 +1,155 @@
-// Package observe collects what a gateway notices about its calls, and reports it to the control
-// plane, where triggers count it.
+// Package observe turns what a gateway sees of its calls into signals, and delivers them to the
+// control plane, where triggers count them.
 //
 // Guarantees:
-//   - Adding an observation costs a call one short lock and never waits. Only calls that a
-//     correction or a provider has stopped are observed, so most calls cost nothing.
+//   - A call pays one copy into a lock-free queue, and never waits. A worker does the rest:
+//     pseudonyms, sums, baselines and batches.
 //   - What is alike within 100 ms is one signal with a count: a caller who repeats a call in a
 //     loop causes ten signals a second.
-//   - Each observation is counted exactly once by the control plane, also if the bus fails in
-//     between. Up to MaxWaiting wait for it; what exceeds that is counted as lost and reported. A
-//     gateway that is killed loses what it had not sent, usually less than a second.
+//   - Each observation is counted once by the control plane, or reported there as lost. Batches that
+//     the control plane has not confirmed wait on disk, up to 64 MiB, and across restarts. Beyond
+//     that, signals lose their callers and keep their counts.
+//   - A gateway that is killed loses the last two seconds, and the last ten of traffic.calls. Its
+//     next start reports that gap.
+//   - Signals are dated by their age, on the monotonic clock. The wall clock only measures how long
+//     a gateway was down.
+//   - Memory is bounded, whatever names callers invent.
+//
+// Add, AddFor, Ended and Register may be called on a nil *Collector: it observes nothing.
 package observe
 
 import (
-	"context"
+	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
-	"github.com/go-json-experiment/json"
+	"github.com/puzpuzpuz/xsync/v4"
 
 	"andon/order"
+	"andon/signaltype"
 )
 
-// MaxWaiting is how many signals wait for the control plane.
-const MaxWaiting = 1 << 16
-
-const (
-	alike  = 100 * time.Millisecond
-	pause  = time.Second     // between two batches
-	answer = 5 * time.Second // how long the control plane may take
-)
-
-// Collector collects the observations of one gateway. It is safe for concurrent use.
-type Collector struct {
-	gateway, boot string
-	wake          chan struct{}
-
-	mu      sync.Mutex
-	waiting []sight
-	recent  map[likeness]int // index in waiting of the last signal of each kind
-	lost    int64
-
-	number uint64 // of the next batch; used by Run alone, and kept if Run is started again
+// Config is what a Collector needs.
+type Config struct {
+	Gateway   string
+	Boot      string                   // has to differ with each start
+	Dir       string                   // for batches that wait, and for baselines
+	Pseudonym func(user string) string // of an end user, as signals name it
+	Log       *slog.Logger
 }
 
-// sight is an observation with its time. Its Age is filled in when it is sent.
+// Call is a call that has ended.
+type Call struct {
+	Model, Org, Key string
+	User            string // the name, not the pseudonym
+	Outcome         string
+	Request         string // its id
+	Tokens          int64
+	ToolCalls       int64
+	Spend           float64 // USD
+	Session         Session // zero: it offers no tools
+}
+
+// Session is what connects a call with the earlier ones of its agent. The first member that is set counts.
+type Session struct {
+	ID           string // that the caller sent
+	Continues    string // the provider's id of what the call continues
+	Conversation uint64 // hash of the caller and the first message
+	Begins       bool   // the call has no earlier turns
+	Answer       string // by which a later call can continue this one, in the form of Continues
+}
+
+// sight is an observation with its time.
 type sight struct {
 	order.GatewaySignal
-	at time.Time
+	user string // the name, if User is not set yet
+	at   time.Time
 }
 
-// likeness is what alike observations have in common.
-type likeness struct{ kind, source, model, org, user, key, mode string }
+// Collector collects the observations of one gateway. Its methods are safe for concurrent use, but
+// Collect and Deliver run once each.
+type Collector struct {
+	calls  *xsync.MPMCQueue[Call]
+	sights *xsync.MPMCQueue[sight] // apart from calls, which must not crowd them out
+	awake  atomic.Bool
+	wake   chan struct{}
+	missed *xsync.Map[string, *atomic.Int64] // by type: observations that found their queue full
 
-// New returns a collector for a gateway. boot has to differ with each start.
-func New(gateway, boot string) *Collector {
-	return &Collector{gateway: gateway, boot: boot, wake: make(chan struct{}, 1), recent: map[likeness]int{}, number: 1}
+	worker  worker
+	outbox  outbox
+	sealed  chan batch // from the worker to the outbox; closed when the worker has ended
+	closing sync.Once
+	metrics
 }
 
-// Add notes one observation. The collector keeps s.Data.
-func (c *Collector) Add(s order.GatewaySignal) {
-	now := time.Now()
-	like := likeness{s.Type, s.Source, s.Model, s.Org, s.User, s.Key, s.Data["mode"]}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if i, ok := c.recent[like]; ok && now.Sub(c.waiting[i].at) < alike {
-		c.waiting[i].Count++
+const (
+	queuedCalls  = 1 << 13
+	queuedSights = 1 << 12
+	enqueue      = 16 // attempts to add to a queue: one also fails if another call adds at the same time
+)
+
+// New returns a collector, with what an earlier start has left in Config.Dir.
+func New(cfg Config) *Collector {
+	if cfg.Log == nil {
+		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	c := &Collector{calls: xsync.NewMPMCQueue[Call](queuedCalls), sights: xsync.NewMPMCQueue[sight](queuedSights), wake: make(chan struct{}, 1),
+		missed: xsync.NewMap[string, *atomic.Int64](), sealed: make(chan batch, 64), metrics: newMetrics()}
+	c.outbox.open(cfg, &c.metrics)
+	c.worker.open(cfg, c)
+	return c
+}
+
+// reserved reports whether an org is Andon's own, for drills and evaluations. Their calls make no signals.
+func reserved(org string) bool { return org == "andon-drill" || org == "andon-eval" }
+
+// Add notes an observation whose User is a pseudonym. Count is how many it stands for; 0 means one.
+// The collector keeps s.Data and s.Amounts.
+func (c *Collector) Add(s order.GatewaySignal) { c.AddFor("", s) }
+
+// AddFor is Add with the name of the end user, which the collector replaces by its pseudonym.
+func (c *Collector) AddFor(user string, s order.GatewaySignal) {
+	if c == nil || reserved(s.Org) {
 		return
 	}
-	if len(c.waiting) >= MaxWaiting {
-		c.lost++
-		return
+	s.Count = max(s.Count, 1)
+	if !offer(c.sights, &sight{s, user, time.Now()}) {
+		c.miss(s.Type, s.Count)
 	}
-	s.Count = 1
-	c.recent[like] = len(c.waiting)
-	c.waiting = append(c.waiting, sight{s, now})
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	c.rouse()
 }
 
-// Run sends batches until ctx ends: at once after a quiet second, else one a second. ask sends a
-// request to the control plane.
-func (c *Collector) Run(ctx context.Context, ask func(ctx context.Context, data []byte) ([]byte, error)) {
-	for {
+// Ended notes a call. Its strings must not be changed afterwards.
+func (c *Collector) Ended(call *Call) {
+	if c == nil || reserved(call.Org) {
+		return
+	}
+	if !offer(c.calls, call) {
+		c.miss(signaltype.TrafficCalls, 1)
+	}
+	c.rouse()
+}
+
+func offer[T any](q *xsync.MPMCQueue[T], item *T) bool {
+	for range enqueue {
+		if q.TryEnqueue(*item) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Collector) miss(kind string, count int64) {
+	n, _ := c.missed.LoadOrCompute(kind, func() (*atomic.Int64, bool) { return new(atomic.Int64), false })
+	n.Add(count)
+}
+
+func (c *Collector) rouse() {
+	if !c.awake.Load() && c.awake.CompareAndSwap(false, true) {
 		select {
-		case <-ctx.Done():
-			return
-		case <-c.wake:
+		case c.wake <- struct{}{}:
+		default:
 		}
-		for {
-			batch := c.take()
-			if len(batch) == 0 {
-				break
-			}
-			for !c.send(ctx, batch, ask) {
-				if !sleep(ctx, pause) {
-					return
-				}
-			}
-			c.number++
-			if !sleep(ctx, pause) {
-				return
-			}
-		}
-	}
-}
-
-// take removes what one batch has room for.
-func (c *Collector) take() []sight {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	n, size := 0, 0
-	for ; n < min(len(c.waiting), order.MaxSignals) && size < order.MaxSignalsBytes/2; n++ {
-		s := &c.waiting[n]
-		size += 300 + len(s.Source) + len(s.Model) + len(s.Org) + len(s.User) + len(s.Key) // callers may choose an org's name
-	}
-	batch := c.waiting[:n:n]
-	c.waiting = append([]sight(nil), c.waiting[n:]...)
-	clear(c.recent)
-	return batch
-}
-
-// send sends a batch, and reports whether the control plane has stored it.
-func (c *Collector) send(ctx context.Context, batch []sight, ask func(context.Context, []byte) ([]byte, error)) bool {
-	c.mu.Lock()
-	m := order.SignalBatch{Gateway: c.gateway, Boot: c.boot, Number: c.number, Lost: c.lost}
-	c.mu.Unlock()
-	for _, s := range batch {
-		s.Age = time.Since(s.at).Milliseconds()
-		m.Signals = append(m.Signals, s.GatewaySignal)
-	}
-	data, err := json.Marshal(m)
-	if err != nil {
-		return true // cannot happen: plain data
-	}
-	ctx, cancel := context.WithTimeout(ctx, answer)
-	defer cancel()
-	got, err := ask(ctx, data)
-	var stored order.SignalsStored
-	return err == nil && json.Unmarshal(got, &stored) == nil && stored == order.SignalsStored{Boot: c.boot, Number: c.number}
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
 	}
 }

@@ -154,15 +154,21 @@ func (r *outcome) step() (calls int64) {
 	return calls
 }
 
-// error reads why there is no answer. Some codes mean that the answer was withheld.
+// error reads why there is no answer.
 func (r *outcome) error(name []byte) {
 	if string(name) != "code" {
 		r.s.Skip()
 		return
 	}
-	switch r.s.Word() {
+	r.no = Withholds(r.s.Word()) || r.no
+}
+
+// Withholds reports whether the code of an error means that the answer was withheld.
+func Withholds(code string) bool {
+	switch code {
 	case "safety", "recitation", "language", "prohibited_content", "spii", "blocklist", "image_safety", "image_prohibited_content",
 		"image_recitation", "image_other", "content_blocked":
-		r.no = true
+		return true
 	}
+	return false
 }

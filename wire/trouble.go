@@ -1,0 +1,44 @@
+package wire
+
+import (
+	"bytes"
+	"strings"
+)
+
+// Trouble is what an answer, an error or an event says has gone wrong at the provider.
+type Trouble struct {
+	Refusal string // why the model or the provider's filter refused, in the provider's terms and lower case; "": it did not
+	Failed  bool   // an error of the provider's own making, such as overload
+}
+
+// Unspecified is the Refusal of a model that refuses without giving a category.
+const Unspecified = "refusal"
+
+// Refuse sets t.Refusal to a copy of the first category that is not empty.
+func (t *Trouble) Refuse(categories ...string) {
+	for _, c := range categories {
+		if c != "" {
+			t.Refusal = strings.Clone(strings.ToLower(c))
+			return
+		}
+	}
+}
+
+// Unusual reports whether data has end, the end of a JSON string, at a place where none of the usual
+// values follows. It does not parse, and is fastest if end begins with a rare letter.
+func Unusual(data []byte, end string, usual ...string) bool {
+	for {
+		_, after, found := bytes.Cut(data, []byte(end))
+		if !found {
+			return false
+		}
+		data = bytes.TrimLeft(after, ": \t\r\n")
+		known := false
+		for _, value := range usual {
+			known = known || len(data) >= len(value) && string(data[:len(value)]) == value
+		}
+		if !known {
+			return true
+		}
+	}
+}
