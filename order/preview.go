@@ -120,12 +120,20 @@ func (s *Sketch) settle() {
 // Merge adds the values that another sketch has counted.
 func (s *Sketch) Merge(o *Sketch) {
 	o.settle()
-	full := s.full || o.full
 	s.settle()
-	s.values = append(s.values, o.values...)
-	s.sorted = 0
-	s.settle()
-	s.full = full && len(s.values) == SketchSize || s.full
+	a, b := s.values, o.values // both are in order, so the answers of many gateways need no sorting
+	merged := make([]uint64, 0, min(len(a)+len(b), SketchSize))
+	for len(a)+len(b) > 0 && len(merged) < SketchSize {
+		switch {
+		case len(b) == 0 || len(a) > 0 && a[0] < b[0]:
+			merged, a = append(merged, a[0]), a[1:]
+		case len(a) == 0 || b[0] < a[0]:
+			merged, b = append(merged, b[0]), b[1:]
+		default:
+			merged, a, b = append(merged, a[0]), a[1:], b[1:]
+		}
+	}
+	*s = Sketch{values: merged, sorted: len(merged), full: s.full || o.full || len(a)+len(b) > 0}
 }
 
 // Count returns the number of distinct values, and whether it is exact.

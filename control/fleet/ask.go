@@ -1,8 +1,10 @@
 package fleet
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -10,6 +12,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/control/core"
@@ -43,14 +46,34 @@ func (c *Service) GatherWithin(ctx context.Context, within time.Duration, subjec
 	}
 	out := make([][]byte, 0, len(answers))
 	for _, a := range answers {
-		var who struct {
-			Gateway string `json:"gateway"`
-		}
-		if json.Unmarshal(a.Data, &who) == nil && c.Believes(a.From, cmp.Or(who.Gateway, a.From)) {
+		if name, err := claimedBy(a.Data); err == nil && c.Believes(a.From, cmp.Or(name, a.From)) {
 			out = append(out, a.Data)
 		}
 	}
 	return out
+}
+
+// claimedBy returns the member gateway of an answer; "" if it has none. It does not read further,
+// since answers can be long: the reader of the whole answer refuses a second such member.
+func claimedBy(answer []byte) (name string, err error) {
+	d := jsontext.NewDecoder(bytes.NewBuffer(answer))
+	if t, err := d.ReadToken(); err != nil || t.Kind() != '{' {
+		return "", cmp.Or(err, errors.New("the answer is not an object"))
+	}
+	for d.PeekKind() != '}' {
+		member, err := d.ReadToken()
+		if err != nil {
+			return "", err
+		}
+		if member.String() == "gateway" {
+			err = json.UnmarshalDecode(d, &name)
+			return name, err
+		}
+		if err := d.SkipValue(); err != nil {
+			return "", err
+		}
+	}
+	return "", nil
 }
 
 // liveFor returns the gateways with a valid lease, and which of them made a request id
