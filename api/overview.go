@@ -8,14 +8,19 @@ type Overview struct {
 	At          time.Time      `json:"at"`
 	Revision    uint64         `json:"revision"`          // revision that every gateway should enforce
 	Points      []Point        `json:"points"`            // the gateways
-	Corrections []Correction   `json:"corrections"`       // corrections in force or scheduled; the first 500
+	Corrections []Correction   `json:"corrections"`       // corrections in force or scheduled; the first 500, or with limit the newest
 	Next        string         `json:"next,omitempty"`    // there are more: send this value as after to GET /api/v1/corrections?state=active&state=scheduled
 	Trouble     string         `json:"trouble,omitempty"` // why the control plane accepts no commands, or will soon accept none
 	Waiting     []WaitingItem  `json:"waiting"`           // the most urgent first; of equal ones, those that you can do
-	Incidents   []OpenIncident `json:"incidents"`         // the newest 50 open incidents
+	Incidents   []OpenIncident `json:"incidents"`         // the newest 50 open incidents, and earlier ones of SEV-1
 	OnCall      []string       `json:"on_call"`           // who is on call now, by roster: "safety ann, bea"
 	Rosters     []OnCallRoster `json:"rosters"`           // the same rosters with their role, until when it lasts, and who is next
 	Unread      []string       `json:"unread,omitempty"`  // what could not be read, and why
+
+	InForce       int `json:"in_force"`                 // number of corrections in force, including those that are not listed; without shadow mode
+	MoreIncidents int `json:"more_incidents,omitempty"` // number of open incidents that are not listed
+	MoreYours     int `json:"more_yours,omitempty"`     // number of waiting items that limit has left out, and that you can do
+	MoreOthers    int `json:"more_others,omitempty"`    // number of the other ones that it has left out
 }
 
 // WaitingItem is something that an operator has to do.

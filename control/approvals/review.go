@@ -28,7 +28,7 @@ func dueReviews(s *state.State, early time.Time) []core.Draft {
 
 // getReviews lists all hard stops and uses of break-glass. Every operator may see them.
 func (c *Service) getReviews(cl *core.Call) error {
-	want := cl.Query().Get("state")
+	want, limit := cl.Query().Get("state"), cl.Query().Number("limit", maxShown)
 	out := api.ReviewList{GoodFaith: authority.GoodFaith, Reviews: []api.Review{}}
 	c.RLock()
 	ids := c.State.Authority.Reviewed
@@ -40,7 +40,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 		if want == "" || (want == "open") == (v.Finding == "") {
 			out.Reviews = append(out.Reviews, *v)
 		}
-		if len(out.Reviews) == maxShown {
+		if len(out.Reviews) == limit {
 			break
 		}
 	}

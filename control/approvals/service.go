@@ -48,7 +48,7 @@ func (c *Service) Module() core.Module {
 				Doc("withdrawApproval", "Withdraw your own request").In("id", "of the request, such as a-1").Takes(api.Lift{}).Gives(200, api.PendingAct{}),
 			core.Get("/api/v1/reviews", "review.read", c.getReviews).
 				Doc("listReviews", "List hard stops and uses of break-glass with their reviews, newest first, at most 500").
-				Query("state", "only those in this state", "open", "concluded").Gives(200, api.ReviewList{}),
+				Query("state", "only those in this state", "open", "concluded").Number("limit", "at most so many", 1, maxShown).Gives(200, api.ReviewList{}),
 			core.PostBody("/api/v1/reviews/{id}", "review.conclude", c.postReview).
 				Doc("concludeReview", "Conclude a review. You cannot review your own action").In("id", "of the review, such as v-1").Gives(200, api.Review{}),
 		},

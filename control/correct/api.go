@@ -77,6 +77,7 @@ func (c *Service) getCorrections(cl *core.Call) error {
 	q := cl.Query()
 	states, kind, words := q.Values["state"], q.Get("kind"), strings.Fields(strings.ToLower(q.Get("q"))) // state may be repeated
 	limit, newest, lapsed := q.Number("limit", 0), q.Get("order") == "newest", q.Get("lapsed") == "true"
+	due, changedAfter := q.Get("due") == "true", q.Seq("changed_after")
 	brief, err := cl.Flag("brief", "true")
 	if err != nil {
 		return err
@@ -97,7 +98,9 @@ func (c *Service) getCorrections(cl *core.Call) error {
 	page := func() {
 		c.Lock()
 		defer c.Unlock()
-		early, effect := c.Early(), c.fleet.Tally(c.Cfg.Now())
+		now := c.Cfg.Now()
+		early, effect := c.Early(), c.fleet.Tally(now)
+		dayAgo := early.Add(-24 * time.Hour)
 		list.Revision = c.State.Revision
 		for end := min(size, from+correctionsMost); from < end; from++ {
 			at := from
@@ -105,10 +108,13 @@ func (c *Service) getCorrections(cl *core.Call) error {
 				at = size - 1 - from
 			}
 			r := c.State.List[at]
-			if lapsed && (!r.Lapsed() || early.Sub(r.Changed) > 24*time.Hour) {
+			if lapsed && (r.Changed.Before(dayAgo) || !r.Lapsed()) {
 				continue
 			}
 			if len(states) > 0 && !slices.Contains(states, r.StateAt(early)) || kind != "" && string(r.Kind) != kind {
+				continue
+			}
+			if changedAfter != nil && r.Revision <= *changedAfter || due && !isDue(c.State, r, now) {
 				continue
 			}
 			var v api.Correction
@@ -132,6 +138,11 @@ func (c *Service) getCorrections(cl *core.Call) error {
 			return cl.Reply(http.StatusOK, list)
 		}
 	}
+}
+
+// isDue reports whether a correction waits for its ratification or its review.
+func isDue(s *state.State, r *state.Record, now time.Time) bool {
+	return r.Gone == "" && (fleet.Leads(s, r).Ruling.Pending() || !r.ReviewBy.IsZero() && now.After(r.ReviewBy))
 }
 
 // mentions reports whether a correction, as its reader sees it, contains all words, which are in

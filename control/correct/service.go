@@ -57,9 +57,15 @@ func (c *Service) Module() core.Module {
 				Doc("listCorrections", "List corrections, oldest first").
 				Query("q", "words that its id, effect, scope, reason, incident or author contains").Query("kind", "only of this kind", "stop", "access", "use", "capability", "rate").
 				Query("order", "default: oldest", "oldest", "newest").Flag("brief", "true: count the gateways that enforce each correction, without listing them").
+				Flag("due", "true: only those in force that need ratification, or whose review is overdue").
+				With(openapi.Param{Name: "changed_after", In: "query", Type: "integer", Text: "only those whose last change came after this revision"}).
 				Flag("lapsed", "true: only those that ended in the last 24 hours because they were not ratified in time").
 				With(openapi.Param{Name: "state", In: "query", Text: "only those in one of these states", OneOf: []string{"scheduled", "active", "expired", "lifted"}, Many: true}).
 				Query("after", "continue after this id, which is next in the previous answer").Number("limit", "page size; default: all", 1, 500).Gives(200, api.CorrectionList{}),
+			core.Get("/api/v1/models/corrections", "correction.read", c.getByModel).
+				Doc("listRestrictedModels", "List the corrections in force by the models that they restrict").
+				With(openapi.Param{Name: "model", In: "query", Text: "only this model", Max: 10_000}).
+				Number("limit", "corrections to list for each model, default 10", 1, correctionsMost).Gives(200, api.RestrictedModels{}),
 			core.Get("/api/v1/corrections/{id}", "correction.read", c.getCorrection).
 				Doc("getCorrection", "Get a correction and where it is enforced").In("id", "of the correction").Gives(200, api.Correction{}, "The correction"),
 			core.PostBody("/api/v1/corrections/{id}/lift", "correction.lift", c.postLift).

@@ -21,18 +21,26 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 	if m.me.ID == "" {
 		return nil, nil
 	}
-	var got api.ApprovalList
-	err = m.read("/approvals", &got)
-	for _, a := range got.Approvals {
+	ends := map[string]string{"failed": "can no longer be done", "declined": "was declined", "lapsed": "was not approved in time"}
+	var ended []api.PendingAct
+	for end := range ends { // most are carried out, and need no view
+		var got api.ApprovalList
+		if err := m.read("/approvals?state="+end, &got); err != nil {
+			return nil, err
+		}
+		ended = append(ended, slices.DeleteFunc(got.Approvals, func(a api.PendingAct) bool { return a.State != end })...)
+	}
+	slices.SortFunc(ended, func(a, b api.PendingAct) int { return incident.Number(b.ID) - incident.Number(a.ID) }) // the newest first
+	for _, a := range ended {
 		own, approved := a.AskedBy == m.me.ID, slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID && x.Yes })
-		if !own && !approved || a.State == "open" || a.State == "carried" || a.State == "withdrawn" || m.now.Sub(a.EndedAt) > outcomeShown {
+		if !own && !approved || m.now.Sub(a.EndedAt) > outcomeShown {
 			continue
 		}
 		whose := "your request " + a.ID
 		if !own {
 			whose = a.ID + ", which you approved,"
 		}
-		says := map[string]string{"failed": "can no longer be done", "declined": "was declined", "lapsed": "was not approved in time"}[a.State]
+		says := ends[a.State]
 		if a.Why != "" && a.State != "lapsed" {
 			says += ": " + a.Why
 		}

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/control/state"
+	"andon/correction"
 	"andon/incident"
 	"andon/words"
 )
@@ -24,6 +25,8 @@ type maker struct {
 	me   api.Operator
 	out  *api.Overview
 
+	standing func(id string) *correction.Correction // finds one that is in force or scheduled; nil: out lists them all
+
 	duty    api.OnCall
 	current api.PlanVersion
 	names   map[string]string // of operators, by id; nil until they are read
@@ -33,21 +36,36 @@ type maker struct {
 // of them.
 const correctionsMost = 500
 
+// standingList is the list of corrections in force or scheduled.
+const standingList = "/corrections?state=active&state=scheduled"
+
 // Make builds the overview. It leaves out what the caller may not read or what is not
 // configured. Other failures are listed in the answer; only a failure to read the gateways
 // or the corrections is an error.
 func Make(read Read, now time.Time) (*api.Overview, error) {
+	return (&maker{read: read, now: now}).make(0)
+}
+
+// make is Make. With a limit above 0, it lists only so many corrections, and items of each kind.
+func (m *maker) make(limit int) (_ *api.Overview, err error) {
+	read := m.read
 	var ps api.PointList
 	if err := read("/points", &ps); err != nil {
 		return nil, err
 	}
+	out := &api.Overview{At: m.now, Revision: ps.Revision, Points: ps.Points, Trouble: ps.Trouble,
+		Waiting: []api.WaitingItem{}, Incidents: []api.OpenIncident{}, OnCall: []string{}, Rosters: []api.OnCallRoster{}}
+	m.out = out
 	var cs api.CorrectionList
-	if err := read("/corrections?state=active&state=scheduled", &cs); err != nil {
+	if limit > 0 {
+		cs.Corrections, err = m.readSome(limit)
+	} else {
+		err = read(standingList, &cs)
+		out.Corrections, out.Revision = cs.Corrections, max(ps.Revision, cs.Revision)
+	}
+	if err != nil {
 		return nil, err
 	}
-	out := &api.Overview{At: now, Revision: max(ps.Revision, cs.Revision), Points: ps.Points, Corrections: cs.Corrections, Trouble: ps.Trouble,
-		Waiting: []api.WaitingItem{}, Incidents: []api.OpenIncident{}, OnCall: []string{}, Rosters: []api.OnCallRoster{}}
-	m := &maker{read: read, now: now, out: out}
 	for _, x := range []struct {
 		what, path string
 		into       any
@@ -71,6 +89,9 @@ func Make(read Read, now time.Time) (*api.Overview, error) {
 		out.Waiting = append(out.Waiting, items...)
 	}
 	m.order()
+	if out.Corrections = cs.Corrections; limit > 0 {
+		shorten(out, limit)
+	}
 	m.everyTaker()
 	for i := range out.Waiting {
 		t := &out.Waiting[i]
@@ -136,11 +157,15 @@ func (m *maker) failed(what string, err error) {
 // fully adds to a text about a correction in force what the correction does and whom it
 // affects.
 func (m *maker) fully(says, id string) string {
-	for i := range m.out.Corrections {
-		if v := &m.out.Corrections[i]; v.ID == id {
-			if full := state.CorrectionFully(&v.Correction); !strings.Contains(says, full) {
-				return says + " (" + id + ": " + full + ")"
-			}
+	var c *correction.Correction
+	if m.standing != nil {
+		c = m.standing(id)
+	} else if at := slices.IndexFunc(m.out.Corrections, func(v api.Correction) bool { return v.ID == id }); at >= 0 {
+		c = &m.out.Corrections[at].Correction
+	}
+	if c != nil {
+		if full := state.CorrectionFully(c); !strings.Contains(says, full) {
+			return says + " (" + id + ": " + full + ")"
 		}
 	}
 	return says
@@ -149,6 +174,12 @@ func (m *maker) fully(says, id string) string {
 func (m *maker) incidents() (out []api.WaitingItem, err error) {
 	var got api.IncidentList
 	err = m.read("/incidents?open=true&kind=all", &got)
+	if err == nil && got.After != "" { // newer ones must not hide the worst
+		var worst api.IncidentList
+		err = m.read("/incidents?open=true&severity=SEV-1&after="+got.After, &worst)
+		got.Incidents = append(got.Incidents, worst.Incidents...)
+		m.out.MoreIncidents = max(0, got.Total-len(got.Incidents))
+	}
 	for _, i := range got.Incidents {
 		m.out.Incidents = append(m.out.Incidents, api.OpenIncident{IncidentRow: i})
 		t := api.WaitingItem{Kind: "incident", ID: i.ID, Do: cmp.Or(i.NextCommand, "andon incident show "+i.ID), Route: "GET /api/v1/incidents/" + i.ID,

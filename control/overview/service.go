@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/control/core"
+	"andon/correction"
 )
 
 // Service is this package's part of a control plane.
@@ -37,7 +38,8 @@ func (c *Service) Module() core.Module {
 		core.Get("/api/v1/overview", "point.read", c.getOverview).
 			Doc("getOverview", "Get an overview: corrections in force, what waits for people and how to resolve it, open incidents, the gateways, and who is on call",
 				"It only contains what you may read through the individual routes.").
-			Flag("brief", "true: count the gateways that enforce each correction, without listing them").Gives(200, api.Overview{}, "The overview"),
+			Flag("brief", "true: count the gateways that enforce each correction, without listing them").
+			Number("limit", "list only so many corrections, the newest, and so many waiting items of each kind", 1, correctionsMost).Gives(200, api.Overview{}, "The overview"),
 	}}
 }
 
@@ -46,16 +48,46 @@ func (c *Service) getOverview(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	o, err := Make(func(address string, into any) error {
+	m := &maker{now: c.Cfg.Now().UTC().Round(0), standing: c.standing, read: func(address string, into any) error {
 		if brief && strings.HasPrefix(address, "/corrections?") {
 			address += "&brief=true"
 		}
 		return c.read(cl, address, into)
-	}, c.Cfg.Now().UTC().Round(0))
+	}}
+	o, err := m.make(cl.Query().Number("limit", 0))
 	if err != nil {
 		return err
 	}
+	o.InForce = c.inForce()
 	return cl.Reply(http.StatusOK, o)
+}
+
+// standing and inForce read the state itself, to spare a view of each correction. They are only
+// called after the caller was allowed to list corrections.
+
+// standing returns a correction that is in force or scheduled; nil if there is none with this id.
+func (c *Service) standing(id string) *correction.Correction {
+	c.RLock()
+	defer c.RUnlock()
+	if r := c.State.Corrections[id]; r != nil {
+		if st := r.StateAt(c.Early()); st == "active" || st == "scheduled" {
+			return new(r.Correction)
+		}
+	}
+	return nil
+}
+
+// inForce counts the corrections that gateways have to enforce now.
+func (c *Service) inForce() (n int) {
+	c.RLock()
+	defer c.RUnlock()
+	early := c.Early()
+	for _, r := range c.State.List {
+		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
+			n++
+		}
+	}
+	return n
 }
 
 // read calls a route on behalf of the caller.

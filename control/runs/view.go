@@ -163,7 +163,7 @@ func (c *Service) listRuns(op *state.Operator, want, after string, limit int) (a
 	}
 	for _, id := range slices.Backward(list[:from]) {
 		r := c.State.Playbook.Runs[id]
-		if !casework.Sees(c.State, op, r) || want != "" && r.State != want && !(want == "live" && r.Live()) {
+		if want != "" && r.State != want && !(want == "live" && r.Live()) || !casework.Sees(c.State, op, r) {
 			continue
 		}
 		if len(out.Runs) == limit {

@@ -1,0 +1,64 @@
+package control
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/plan"
+)
+
+// TestPartsOfManyCorrections checks the short answers from which pages are made: what they leave out
+// is counted, and neither an old stop nor what it waits for is missed.
+func TestPartsOfManyCorrections(t *testing.T) {
+	w := newWorld(t, nil)
+	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
+		for i := range p.Dependants {
+			p.Dependants[i].HoldDown = false // so that each stop is one correction
+		}
+	}), 0)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`)
+	var last api.Correction
+	for i := range 3 {
+		last = w.create(fmt.Sprintf(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["org-%d"],"models":["sim-large"]},"reason":"r"}`, i))
+	}
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow","reason":"r"}`)
+	ids := func(all []api.Correction) string {
+		var out []string
+		for _, c := range all {
+			out = append(out, c.ID)
+		}
+		return strings.Join(out, " ")
+	}
+
+	var whole, short api.Overview
+	w.ok(200, "GET", "/overview", "", &whole)
+	w.ok(200, "GET", "/overview?limit=1", "", &short)
+	if got := ids(short.Corrections); got != "c-6" || short.InForce != 5 || whole.InForce != 5 {
+		t.Errorf("it lists %s of %d; without a limit there are %d", got, short.InForce, whole.InForce)
+	}
+	if left := short.MoreYours + short.MoreOthers; left == 0 || len(short.Waiting)+left != len(whole.Waiting) {
+		t.Errorf("%d items and %d more, of %d", len(short.Waiting), left, len(whole.Waiting))
+	}
+	for _, x := range short.Waiting {
+		if x.Kind != "ratification" && x.Kind != "review" {
+			continue
+		}
+		if got, want := jsonText(x), jsonText(waits(t, &whole, x.Kind, x.ID)); got != want {
+			t.Errorf("with a limit %s, without %s", got, want)
+		}
+	}
+
+	var by api.RestrictedModels
+	w.ok(200, "GET", "/models/corrections?limit=2", "", &by)
+	if len(by.Models) != 2 || by.Models[0].Total != 4 || ids(by.Models[0].Corrections) != "c-1 c-5" || ids(by.Models[1].Corrections) != "c-2" {
+		t.Error(jsonText(by))
+	}
+	var newer api.CorrectionList
+	w.ok(200, "GET", fmt.Sprintf("/corrections?changed_after=%d", last.Revision-1), "", &newer)
+	if got := ids(newer.Corrections); got != "c-5 c-6" {
+		t.Errorf("after revision %d: %s", last.Revision-1, got)
+	}
+}
