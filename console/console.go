@@ -61,7 +61,7 @@ func New(c Config) (http.Handler, error) {
 	mux.Handle("GET /static/", http.StripPrefix("/static/", kept(http.FileServerFS(files))))
 	for pattern, serve := range routes() {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			v := &visit{site: s, w: w, r: r}
+			v := &visit{site: s, w: w, r: r, began: s.Now()}
 			if err := serve(v); err != nil {
 				v.fail(err)
 			}

@@ -90,3 +90,15 @@ func TestEachRouteIsInTheListOfPages(t *testing.T) {
 		keys[e.Key] = true
 	}
 }
+
+func TestTextCannotReorderAPage(t *testing.T) {
+	for page, want := range map[string]string{
+		"<b>Block org a\u202ebc</b> on x\x1b[2J\u0085\u2067":         "<b>Block org a\ufffdbc</b> on x\ufffd[2J\ufffd\ufffd",
+		"<input value=\"a\u202e\">\u200f<textarea>\u200f</textarea>": "<input value=\"a\u202e\">\ufffd<textarea>\u200f</textarea>",
+		"<p>\u05d0 \u00e9\r\n\t&lt;</p><":                            "<p>\u05d0 \u00e9\r\n\t&lt;</p><",
+	} {
+		if got := string(visible([]byte(page))); got != want {
+			t.Errorf("%q becomes %q, want %q", page, got, want)
+		}
+	}
+}

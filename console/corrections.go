@@ -3,6 +3,7 @@ package console
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"andon/api"
@@ -21,6 +22,7 @@ type correctionData struct {
 	Arrivals []arrival
 	Further  string // page on which to restrict the same more
 	Proof    proof
+	Asked    []api.PendingAct // changes of it that wait for approval
 }
 
 func (v *visit) correction() error {
@@ -40,6 +42,11 @@ func (v *visit) correction() error {
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err
 	}
+	open, err := read[api.ApprovalList](v, "/approvals?state=open")
+	if err != nil {
+		return err
+	}
+	d.Asked = slices.DeleteFunc(open.Approvals, func(a api.PendingAct) bool { return a.Subject != c.ID && !slices.Contains(a.Subjects, c.ID) })
 	return v.show("correction", "corrections", title(c.Correction), &d)
 }
 
@@ -49,6 +56,14 @@ type liftData struct {
 	Correction api.Correction
 	Reason     string
 	Wrong      string // what is wrong with the form
+}
+
+// Remaining returns how many of the recorded requests that it reaches other corrections refuse, too.
+func (d *liftData) Remaining() int64 {
+	if d.Now.Reach == nil {
+		return 0
+	}
+	return whole(d.Now.Reach.Already)
 }
 
 func (v *visit) lift() error { return v.askLift("", "") }

@@ -36,7 +36,7 @@ func coverOf(all []api.Point) cover {
 			c.Cells = append(c.Cells, cell{20 * len(c.Cells), state})
 		}
 	}
-	c.Width = 20 * len(c.Cells)
+	c.Width = max(0, 20*len(c.Cells)-2) // no gap after the last
 	return c
 }
 

@@ -2,6 +2,7 @@ package console
 
 import (
 	"html/template"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -31,6 +32,7 @@ func (s *site) more() template.FuncMap {
 		"scrolls":    scrolls,
 		"oneOf":      oneOf,
 		"people":     func(names []string) []string { return append([]string{""}, names...) },
+		"sum":        func(a, b int) int { return a + b },
 		"minus":      func(a, b int) int { return a - b },
 		"next":       func(i int) int { return i + 1 },
 		"rate":       rate,
@@ -126,18 +128,20 @@ func first(names []string) string {
 	return strings.TrimPrefix(words.Command(names[0]), "andon ")
 }
 
-// newestOf returns the ten newest of a list of corrections, the newest first.
+// newestOf returns a list of corrections with the newest first.
 func newestOf(all []api.Correction) []api.Correction {
-	out := slices.Clone(all[max(0, len(all)-10):])
+	out := slices.Clone(all)
 	slices.Reverse(out)
 	return out
 }
 
 // served returns the models that gateways serve.
-func served(all []api.Point) (out []string) {
+func served(all []api.Point) []string {
+	names := map[string]bool{}
 	for i := range all {
-		out = append(out, all[i].Models...)
+		for _, name := range all[i].Models {
+			names[name] = true
+		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return slices.Sorted(maps.Keys(names))
 }

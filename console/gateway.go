@@ -2,6 +2,7 @@ package console
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"andon/api"
@@ -32,10 +33,11 @@ type gatewayData struct {
 	api.Point
 	Desired uint64 // revision that it should enforce
 	Lacks   []api.Correction
+	More    bool // it lacks further ones
 }
 
 func (v *visit) gateway() error {
-	o, err := get[*api.Overview](v, "/overview?brief=true")
+	o, err := v.summary()
 	if err != nil {
 		return err
 	}
@@ -45,8 +47,13 @@ func (v *visit) gateway() error {
 		return problem("not_found", "there is no gateway "+api.Short(name))
 	}
 	d := &gatewayData{Point: o.Points[at], Desired: o.Revision}
-	for _, c := range o.Corrections {
-		if c.Revision > d.Revision && c.State == "active" && c.Mode != correction.Shadow {
+	newer, err := get[api.CorrectionList](v, "/corrections?state=active&order=newest&brief=true&limit=20&changed_after="+strconv.FormatUint(d.Revision, 10))
+	if err != nil {
+		return err
+	}
+	d.More = newer.Next != ""
+	for _, c := range newer.Corrections {
+		if c.Mode != correction.Shadow {
 			d.Lacks = append(d.Lacks, c)
 		}
 	}

@@ -10,7 +10,6 @@ import (
 
 	"andon/api"
 	"andon/api/client"
-	"andon/correction"
 	"andon/order"
 	"andon/words"
 )
@@ -18,7 +17,7 @@ import (
 // modelRow is a model with the corrections in force that reach it, and its traffic.
 type modelRow struct {
 	api.Model
-	By      []api.Correction
+	By      api.RestrictedModel
 	Traffic *trafficRow // nil if the reader may not see it
 }
 
@@ -67,9 +66,14 @@ func of(t *api.Traffic, name string) *order.ModelTraffic {
 	return &order.ModelTraffic{Model: name}
 }
 
-// reaches reports whether a correction in force reaches a model.
-func reaches(c *api.Correction, m *api.Model) bool {
-	return c.State == "active" && c.Mode != correction.Shadow && (len(c.Scope.Models) == 0 || slices.Contains(c.Scope.Models, m.Name) || m.Base != "" && slices.Contains(c.Scope.Models, m.Base))
+// restrictions returns the corrections in force, by model. query says how many, and for which models.
+func (v *visit) restrictions(query string) (map[string]api.RestrictedModel, error) {
+	list, err := get[api.RestrictedModels](v, "/models/corrections?"+query)
+	by := map[string]api.RestrictedModel{}
+	for _, m := range list.Models {
+		by[m.Model] = m
+	}
+	return by, err
 }
 
 type modelsData struct {
@@ -83,7 +87,7 @@ func (v *visit) models() error {
 	if err != nil {
 		return err
 	}
-	o, err := get[*api.Overview](v, "/overview?brief=true")
+	by, err := v.restrictions("limit=1")
 	if err != nil {
 		return err
 	}
@@ -91,26 +95,18 @@ func (v *visit) models() error {
 	if err != nil {
 		return err
 	}
-	d := &modelsData{}
+	d := &modelsData{Restricted: len(by)}
 	if t != nil {
 		d.Missing = t.Missing
 	}
 	for _, m := range list.Models {
-		r := modelRow{Model: m}
-		for i := range o.Corrections {
-			if reaches(&o.Corrections[i], &m) {
-				r.By = append(r.By, o.Corrections[i])
-			}
-		}
-		if len(r.By) > 0 {
-			d.Restricted++
-		}
+		r := modelRow{Model: m, By: by[m.Name]}
 		if t != nil {
 			r.Traffic = t.row(m.Name)
 		}
 		d.Models = append(d.Models, r)
 	}
-	return v.around(http.StatusOK, "models", "models", "Models", o, d)
+	return v.show("models", "models", "Models", d)
 }
 
 type modelData struct {
@@ -145,16 +141,11 @@ func (v *visit) model() error {
 	if at < 0 {
 		return problem("not_found", "no model is called "+strconv.Quote(api.Short(name)))
 	}
-	o, err := get[*api.Overview](v, "/overview?brief=true")
+	by, err := v.restrictions("limit=20&model=" + url.QueryEscape(name))
 	if err != nil {
 		return err
 	}
-	d := &modelData{modelRow: modelRow{Model: list.Models[at]}, Periods: periods}
-	for i := range o.Corrections {
-		if reaches(&o.Corrections[i], &d.Model) {
-			d.By = append(d.By, o.Corrections[i])
-		}
-	}
+	d := &modelData{modelRow: modelRow{Model: list.Models[at], By: by[name]}, Periods: periods}
 	for _, version := range d.Versions {
 		if version != d.Version && !slices.Contains(d.Others, version) {
 			d.Others = append(d.Others, version)
@@ -167,8 +158,11 @@ func (v *visit) model() error {
 		return err
 	}
 	d.Command = words.Command("traffic", name, "--since", d.Since)
-	return v.around(http.StatusOK, "model", "models", name, o, d)
+	return v.show("model", "models", name, d)
 }
+
+// marksShown is how many corrections a chart names.
+const marksShown = 3
 
 // modelTraffic adds what became of the requests for a model, if the reader may see it.
 func (v *visit) modelTraffic(d *modelData, since time.Time) error {
@@ -183,7 +177,7 @@ func (v *visit) modelTraffic(d *modelData, since time.Time) error {
 	m := together(t)
 	d.Begins, d.Slot, d.Missing = t.Since, t.Slot, t.Missing
 	d.Chart = draw(t, m, columns, 104, 78)
-	for _, c := range d.By {
+	for _, c := range d.By.Corrections[:min(len(d.By.Corrections), marksShown)] {
 		d.Chart.mark(t, c.AppliedAt, title(c.Correction), "/corrections/"+c.ID)
 	}
 	for _, o := range order.Outcomes {

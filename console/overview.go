@@ -70,9 +70,15 @@ func (t item) Act() string {
 	return "Look"
 }
 
-// More returns what the item says besides its first line.
+// More returns what the item says besides its first line, without repeating that.
 func (t item) More() string {
-	return strings.TrimLeft(strings.TrimPrefix(t.Effect, strings.TrimPrefix(t.Says, "EXERCISE: ")), ";,. ")
+	says := strings.TrimPrefix(t.Says, "EXERCISE: ")
+	_, subject, _ := strings.Cut(says, ": ") // after "d-1 needs a decision"
+	more, ok := strings.CutPrefix(t.Effect, says)
+	if !ok {
+		more = strings.TrimPrefix(more, subject)
+	}
+	return strings.TrimLeft(more, ";,. ")
 }
 
 // Reach returns how to reach those whom the item waits for.
@@ -85,24 +91,33 @@ func (t item) Reach() (out []string) {
 	return out
 }
 
-// worst returns open incidents, the worst first and exercises last.
+// worst returns the first of the open incidents, the worst first and exercises last.
 func worst(all []api.OpenIncident) []api.OpenIncident {
 	out := slices.Clone(all)
 	slices.SortStableFunc(out, func(a, b api.OpenIncident) int {
 		drill := func(i api.OpenIncident) int { return strings.Compare(string(i.Kind), string(incident.Real)) } // "exercise" comes before "incident"
 		return cmp.Or(cmp.Compare(drill(b), drill(a)), strings.Compare(string(a.Severity), string(b.Severity)))
 	})
-	return out
+	return out[:min(len(out), listed)]
 }
 
-// genuine returns how many open incidents are no exercises.
-func genuine(all []api.OpenIncident) (n int) {
-	for i := range all {
-		if all[i].Kind != incident.Exercise {
+// genuine returns how many incidents are open, without the listed exercises.
+func genuine(o *api.Overview) int {
+	n := o.MoreIncidents
+	for i := range o.Incidents {
+		if o.Incidents[i].Kind != incident.Exercise {
 			n++
 		}
 	}
 	return n
+}
+
+// Yours returns how many things wait for the reader.
+func (p *page) Yours() int {
+	if p.Overview == nil {
+		return 0
+	}
+	return len(mine(p.Overview.Waiting)) + p.Overview.MoreYours
 }
 
 // overviewData is the one thing to know first. It is empty if nothing deviates.
@@ -114,7 +129,7 @@ type overviewData struct {
 }
 
 func (v *visit) overview() error {
-	o, err := get[*api.Overview](v, "/overview?brief=true")
+	o, err := v.summary()
 	if err != nil {
 		return err
 	}

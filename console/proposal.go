@@ -60,9 +60,9 @@ func newRung(p api.Proposal) rung {
 			break
 		}
 	}
-	r.Figures = []figure{reached(v), {count(v.LiveStreams), "running, cut now"}, {count(v.Keys), "callers' keys"}}
+	r.Figures = []figure{reached(v), {count(v.LiveStreams), "running, cut now"}, counted(v.Keys, "key")}
 	if v.Users != nil && *v.Users > 0 {
-		r.Figures[2] = figure{count(v.Users), "users"}
+		r.Figures[2] = counted(v.Users, "user")
 	}
 	most := int64(1)
 	for _, o := range v.ByOrg {
@@ -89,6 +89,14 @@ func reached(v *api.Preview) figure {
 		}
 	}
 	return figure{number(*v.Requests), says + " of those recorded"}
+}
+
+// counted is a figure for how many of something there are.
+func counted(n *int64, one string) figure {
+	if n == nil || *n != 1 {
+		one += "s"
+	}
+	return figure{count(n), one}
 }
 
 func count(n *int64) string {
@@ -125,18 +133,20 @@ func deed(p *api.Proposal) string {
 	who, what := parts(&c.Scope)
 	whom := strings.TrimPrefix(c.Reaches(), "everything")
 	switch {
-	case c.Kind == correction.Stop && who.All && what.All:
-		return p.Title + ": all models"
 	case c.Kind == correction.Stop && who.All:
+		models := what.String()
+		if what.All {
+			models = "all models"
+		}
 		switch c.Params.Level {
 		case "L1":
-			return "No new sessions with " + what.String()
+			return "No new sessions with " + models
 		case "L2":
-			return "Drain " + what.String() + ", then stop it"
+			return "Drain " + models + ", then stop"
 		case "L4":
-			return "Stop " + what.String() + " on every surface"
+			return "Stop " + models + " on every surface"
 		}
-		return "Stop " + what.String() + " for everybody"
+		return "Stop " + models + " for everybody"
 	case c.Kind == correction.Access && c.Params.Mode == "block" && !who.All:
 		text := "Block " + who.String()
 		if orgs := (correction.Scope{Orgs: who.Orgs}); len(who.Orgs) > 0 && len(who.Keys)+len(who.Users) > 0 {

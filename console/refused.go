@@ -23,7 +23,7 @@ type refusedData struct {
 func (v *visit) refused(p *client.Problem) error {
 	d := &refusedData{Problem: p, Did: v.r.Method != http.MethodGet}
 	out := &page{Title: strings.TrimSuffix(p.Title, "."), Data: d, names: sync.OnceValue(v.operators)}
-	o, err := get[*api.Overview](v, "/overview?brief=true")
+	o, err := v.summary()
 	if err == nil {
 		if out.Me, err = get[*api.Operator](v, "/whoami"); err == nil {
 			out.Overview = o // without them the page has no navigation

@@ -81,11 +81,9 @@ func silentFleet() *api.Overview {
 func TestASilentGatewayOnItsPage(t *testing.T) {
 	a := answers{"/overview": silentFleet()}
 	a["/points"] = api.PointList{Revision: 841, Points: silentFleet().Points}
+	a["/corrections"] = api.CorrectionList{Corrections: silentFleet().Corrections[1:]}
 	page := a.page(t, "/gateways/gw-2")
 	says(t, page, "gw-2 has been silent for 4 min", "It is 2 orders behind", "398 requests ran", "ran out at 03:10", "it lacks Blocked: org globex", "andon emergency sign", "--model sim-large", "When it is back")
-	if strings.Contains(page, "acme") {
-		t.Error("it has the older correction:", page)
-	}
 	says(t, a.page(t, "/gateways/gw-1"), "gw-1 enforces revision 841")
 	says(t, a.page(t, "/gateways"), "1 of 2 gateways does not follow", "silent for 4 min", "1 stale")
 	says(t, a.page(t, "/"), "1 of 2 gateways does not follow", "gw-2 is silent", "on 1 of 2 gateways")

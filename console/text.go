@@ -10,7 +10,6 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/correction"
 	"andon/incident"
 	"andon/words"
 )
@@ -33,7 +32,6 @@ func (s *site) functions() template.FuncMap {
 		"capital": capital,
 		"spaced":  func(text any) string { return strings.ReplaceAll(stringOf(text), "_", " ") },
 		"list":    func(all []string) string { return strings.Join(all, ", ") },
-		"inForce": inForce,
 		"silent":  silent,
 		"urgent":  urgent,
 		"mine":    mine,
@@ -119,15 +117,6 @@ func capital(text string) string {
 		return text
 	}
 	return string(unicode.ToUpper(first)) + text[size:]
-}
-
-func inForce(all []api.Correction) (n int) {
-	for i := range all {
-		if all[i].State == "active" && all[i].Mode != correction.Shadow {
-			n++
-		}
-	}
-	return n
 }
 
 // urgent reports whether somebody must act on an incident at once.

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -20,7 +21,13 @@ type visit struct {
 	*site
 	w http.ResponseWriter
 	r *http.Request
+
+	began time.Time
 }
+
+// Now returns when the request came. It is the same for all parts of a page, so that "the last hour"
+// is exactly an hour for each of them.
+func (v *visit) Now() time.Time { return v.began }
 
 // page is what the layout shows around every page.
 type page struct {
@@ -32,6 +39,7 @@ type page struct {
 	Me       *api.Operator
 	Exercise bool   // what the page is about belongs to an exercise
 	Viewing  string // incident that the page is about; its other readers see that it is open here
+	Answers  bool   // the page answers a form that was not accepted; its address cannot be read again
 	Data     any
 
 	names func() map[string]string // of operators, by id
@@ -111,9 +119,18 @@ func post[T any](v *visit, path string, in any) (T, error) {
 	return client.Call[T](v.r.Context(), v.client(), http.MethodPost, path, in)
 }
 
+// listed is how many corrections, incidents and waiting items of one kind the overview lists.
+const listed = 10
+
+// summary reads the overview, from which every page has its navigation. It does not list all
+// corrections or all that waits.
+func (v *visit) summary() (*api.Overview, error) {
+	return get[*api.Overview](v, "/overview?brief=true&limit="+strconv.Itoa(listed))
+}
+
 // show writes a page with what surrounds it.
 func (v *visit) show(name, nav, title string, data any) error {
-	o, err := get[*api.Overview](v, "/overview?brief=true")
+	o, err := v.summary()
 	if err != nil {
 		return err
 	}
@@ -143,12 +160,12 @@ func (v *visit) part(page, name string, data any) error {
 		return err
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, err := v.w.Write(b.Bytes())
+	_, err := v.w.Write(visible(b.Bytes()))
 	return err
 }
 
 func (v *visit) write(status int, name string, p *page) error {
-	p.Now = v.Now().UTC()
+	p.Now, p.Answers = v.Now().UTC(), v.r.Method == http.MethodPost
 	if c, err := v.r.Cookie(themeCookie); err == nil && (c.Value == "dark" || c.Value == "light") {
 		p.Theme = c.Value
 	}
@@ -158,7 +175,7 @@ func (v *visit) write(status int, name string, p *page) error {
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(status)
-	_, err := v.w.Write(b.Bytes())
+	_, err := v.w.Write(visible(b.Bytes()))
 	if err != nil {
 		v.Log.Debug("a page was not sent", "path", v.r.URL.Path, "error", err)
 	}

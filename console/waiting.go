@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"andon/api"
@@ -78,20 +79,31 @@ func (v *visit) postRatify() error {
 	return v.goTo(at)
 }
 
-// reviewsData are hard stops and uses of break-glass that others review.
+// reviewsShown is how many open reviews the page lists.
+const reviewsShown = 50
+
+// reviewsData are hard stops and uses of break-glass that others review: open ones, then the last
+// concluded ones.
 type reviewsData struct {
 	api.ReviewList
+	More bool         // further ones are open
 	Form incidentForm // Act is the id of the review
 }
 
 func (v *visit) reviews() error { return v.showReviews(incidentForm{}) }
 
 func (v *visit) showReviews(form incidentForm) error {
-	list, err := get[api.ReviewList](v, "/reviews")
+	list, err := get[api.ReviewList](v, "/reviews?state=open&limit="+strconv.Itoa(reviewsShown+1))
 	if err != nil {
 		return err
 	}
-	return v.show("reviews", "overview", "Reviews", &reviewsData{list, form})
+	done, err := get[api.ReviewList](v, "/reviews?state=concluded&limit="+strconv.Itoa(listed))
+	if err != nil {
+		return err
+	}
+	more := len(list.Reviews) > reviewsShown
+	list.Reviews = append(list.Reviews[:min(len(list.Reviews), reviewsShown)], done.Reviews...)
+	return v.show("reviews", "overview", "Reviews", &reviewsData{list, more, form})
 }
 
 // postReview concludes a review.

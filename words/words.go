@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Plural returns a count with its noun: "1 stream", "2 streams".
@@ -81,4 +82,10 @@ func Command(args ...string) string {
 		out = append(out, a)
 	}
 	return strings.Join(out, " ")
+}
+
+// Misleads reports whether a character must not reach a screen as it is: a control character other
+// than a line break or a tab, or one that changes the direction of the text around it.
+func Misleads(r rune) bool {
+	return r != '\n' && r != '\t' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r))
 }

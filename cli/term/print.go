@@ -27,7 +27,7 @@ func (c cleaner) Write(p []byte) (int, error) {
 	for b := p; len(b) > 0; {
 		r, n := utf8.DecodeRune(b)
 		b = b[n:]
-		if r != '\n' && r != '\t' && (r < 0x20 || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 || r == 0x200e || r == 0x200f) {
+		if words.Misleads(r) {
 			r = utf8.RuneError
 		}
 		out = utf8.AppendRune(out, r)

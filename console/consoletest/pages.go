@@ -63,3 +63,8 @@ func (p Page) Address(things map[string]string) (string, error) {
 	}
 	return path, nil
 }
+
+// Watched returns the addresses of the pages that operators keep open during an incident.
+func Watched(incident string) []string {
+	return []string{"/", "/incidents/" + incident, "/corrections", "/", "/requests", "/incidents/" + incident, "/models", "/", "/gateways", "/ledger"}
+}

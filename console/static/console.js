@@ -18,7 +18,7 @@
   const load = async (address) => {
     const answer = await fetch(address, { signal: AbortSignal.timeout(10000) });
     if (answer.status >= 500) throw new Error("the answer is " + answer.status);
-    if (answer.redirected && new URL(answer.url).pathname === "/login") location = answer.url;
+    if (answer.redirected && new URL(answer.url).pathname === "/login") location = "/login?next=" + encodeURIComponent(location.pathname + location.search);
     return new DOMParser().parseFromString(await answer.text(), "text/html");
   };
 
@@ -145,25 +145,37 @@
   const parts = (root) => all(":scope > :not(.two), :scope > .two > div > *", root);
   const kind = (part) => part.tagName + part.id + part.getAttribute("aria-labelledby");
 
+  // guard returns what must stay of a part in which the reader writes: the forms with their text and
+  // the version that was read, so that the rest goes on; or all of it, if the new page lacks one.
+  const purpose = (form) => form.getAttribute("action") + "/" + (at("input[name=id]", form)?.value ?? "");
+  let pairs = 0;
+  const guard = (part, fresh) => {
+    const forms = all("form", part).filter(writing), twins = forms.map((form) => all("form", fresh).filter((twin) => purpose(twin) === purpose(form)));
+    if (!forms.length || twins.some((found) => found.length !== 1)) return [part];
+    forms.forEach((form, i) => { twins[i][0].id = form.id ||= "kept-" + ++pairs; });
+    return forms;
+  };
+
+  const swap = (target, by) => by && htmx.swap({ text: by.outerHTML, target, swap: "outerMorph", sourceElement: target });
+
   let next = null; // newer data that waits
 
-  // renew shows newer data. Parts that somebody writes in or is about to click wait, unless
-  // asked for.
+  // renew shows newer data. Forms that the reader writes in stay, and parts that they are about to
+  // click wait, unless asked for.
   const renew = async (asked) => {
     if (!next) return;
     const page = next, fresh = at("#main", page);
     next = null;
     const was = parts(main), will = parts(fresh), same = was.map(kind).join() === will.map(kind).join();
     if (!same && !asked && touched().length) return wait(page, main, fresh);
-    const kept = was.filter((part, i) => !part.matches("[hx-morph-skip]") && (writing(part) || !asked && same && moves(part, will[i])));
+    const moving = was.filter((part, i) => !part.matches("[hx-morph-skip]") && !asked && same && moves(part, will[i]));
+    const kept = [...moving, ...was.filter((part) => !moving.includes(part) && writing(part)).flatMap((part) => guard(part, fresh))];
     for (const part of kept) part.setAttribute("hx-morph-skip", "");
     for (const open of all("details[open][id]", main)) at("#" + CSS.escape(open.id), fresh)?.setAttribute("open", "");
-    for (const [target, by] of [[main, fresh], [at(".side nav"), at(".side nav", page)]]) {
-      if (by) await htmx.swap({ text: by.outerHTML, target, swap: "outerMorph", sourceElement: target });
-    }
+    await swap(main, fresh);
     for (const part of kept) part.removeAttribute("hx-morph-skip");
     document.title = page.title;
-    if (kept.some((part) => !writing(part))) return wait(page, main, fresh);
+    if (moving.length) return wait(page, main, fresh);
     news.replaceChildren();
   };
 
@@ -179,17 +191,21 @@
 
   // The page is read again after an event, and now and then, since times on it pass.
   let heard = Date.now(), seen = Date.now(), read = Date.now(), due = 0, took = 0, busy = false, again = false;
+  // What is to be confirmed stays as it was read, and so does the answer to a form, with its text.
+  // For these, a cheap page tells that the control plane is there, and has the navigation.
+  const fixed = main.matches("[data-answers], :has(form.confirm)"), made = live.textContent;
   const refresh = async () => {
     due = 0;
     if (busy) { again = true; return; }
     busy = true;
     const began = performance.now();
     try {
-      const page = await load(location.href);
+      const page = await load(fixed ? "/find" : location.href);
       read = Date.now();
       took = performance.now() - began;
       hear();
-      if (!at("form.confirm", main)) { // what is confirmed stays as it was read
+      await swap(at(".side nav"), at(".side nav", page));
+      if (!fixed) {
         next = page;
         await renew(false);
       }
@@ -206,7 +222,7 @@
   const hear = () => {
     heard = Date.now();
     if (back.length) { while (back.length) back.pop()(); soon(); }
-    live.textContent = "Live, " + clock(heard) + " UTC";
+    live.textContent = fixed ? made : "Live, " + clock(heard) + " UTC";
   };
   document.addEventListener("htmx:sse:after:message", (e) => {
     hear();

@@ -5,7 +5,7 @@
   if (!picture || !window.uPlot) return;
   const minute = 60e3, long = Date.now() - Date.parse(figure.dataset.since);
   const slot = long < 61 * minute ? 10 : long < 1441 * minute ? 60 : +figure.dataset.slot;
-  const colour = (name) => getComputedStyle(figure).getPropertyValue(name);
+  const colour = (name) => () => getComputedStyle(figure).getPropertyValue(name);
 
   const below = ["refused", "cut", "fallback"];
   const sum = (m, names, i) => names.reduce((n, name) => n + (m?.[name]?.[i] ?? 0), 0);
@@ -41,6 +41,7 @@
       axes: [{ ...line, values: [[86400, "{D} {MMM}", null, null, null, null, null, null, 1], [60, "{HH}:{mm}", "\n{D} {MMM}", null, null, null, null, null, 1], [1, "{HH}:{mm}:{ss}", null, null, null, null, null, null, 1]] }, { ...line, size: 60, incrs: [1, 2, 5, 10, 20, 50].flatMap((n) => [n, n * 1e2, n * 1e4, n * 1e6]).sort((a, b) => a - b), values: (_, all) => all.map((n) => Math.abs(n).toLocaleString("en")) }],
       scales: { y: { range: (_, low, high) => [Math.min(low, -high / 20), Math.max(high, 1) * 1.05] } },
     }, data, room);
+    matchMedia("(prefers-color-scheme: light)").addEventListener("change", () => plot.redraw(false, true));
     new ResizeObserver(() => plot.setSize(size())).observe(figure);
     setInterval(async () => {
       const fresh = document.hidden ? null : await read().catch(() => null);
