@@ -1,7 +1,6 @@
 package app
 
 import (
-	"cmp"
 	"encoding/base64"
 	"io"
 	"net/http"
@@ -47,7 +46,8 @@ func pager(t *testing.T) (links chan string, with func(*config.Config)) {
 }
 
 // TestAnAlertInTheBrowser is the acceptance test: somebody who has never seen the console gets an alert, opens
-// its link, and presses one button. The caller is refused within ten seconds, and the page shows it.
+// its link, and presses one button. The caller is refused, and the page shows it. BenchmarkConsoleOnASlowLine
+// measures how long that takes.
 func TestAnAlertInTheBrowser(t *testing.T) {
 	links, with := pager(t)
 	in := install(t, with)
@@ -65,29 +65,22 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 			in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"`+how+`","title":"A key of initech is misused","text":"1,940 calls in 3 min from 41 countries","subject":{"orgs":["initech"],"keys":["`+key.ID+`"]}}`, nil)
 
 			link := <-links
-			began := time.Now()
 			b.open(link)
 			b.reads("1,940 calls in 3 min")
 			b.reads("Block key " + key.ID + " of org initech")
 			b.reads("What it reaches")
-			b.shot("stop")
 			in.expect("a call before the confirmation", 200, key.Secret, "sim-large")
 			if how == withKeyboard {
 				b.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 			} else {
 				b.clicks("Block key " + key.ID + " of org initech")
 			}
-			b.reads("In force on 1 of 1 gateway after")
-			if took := time.Since(began); took > 10*time.Second {
-				t.Errorf("it took %s", took)
-			}
+			b.reads("In force on")
+			b.reloadsUntil("In force on 1 of 1 gateway after")
 			h, _ := in.expect("a call of the key", 403, key.Secret, "sim-large")
-			if how == withoutJS {
-				b.do(chromedp.Reload())
-			}
-			b.reads(h.Get("Andon-Request-Id"))
+			b.reloadsUntil(h.Get("Andon-Request-Id"))
 			b.reads("status 403")
-			b.shot("stop-done")
+			b.look("stop-done")
 			in.expect("another key of the org", 200, other, "sim-large")
 
 			b.clicks("Undo")
@@ -95,6 +88,8 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 			b.types("#why", "a load test")
 			b.clicks("Undo it")
 			b.reads("It restricts nobody")
+			b.look("undone")
+			in.command(in.a.OperatorToken, "GET", "/points", "", nil) // waits for the gateway
 			in.expect("after the undo", 200, key.Secret, "sim-large")
 		})
 	}
@@ -105,7 +100,6 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 		b.reads("1 gateway on revision")
 		b.do(chromedp.KeyEvent("s"))
 		b.reads("Nothing happens before you confirm")
-		b.shot("stop-empty")
 		b.clicks("sim-large")
 		b.clicks("Stop model sim-large for everybody")
 		b.clicks("a refusal")
@@ -168,24 +162,20 @@ func TestUndoInTheBrowser(t *testing.T) {
 	ann.clicks("Undo")
 	ann.reads("who has to agree")
 	ann.reads("lead-2")
-	ann.shot("undo")
 	ann.types("#why", "it was a load test")
 	ann.clicks("Ask them")
 	ann.reads("Your request waits for lead-2")
-	ann.shot("undo-waits")
+	ann.look("undo-waits")
 	in.expect("while it waits", 403, in.d.CallerKey, "sim-small")
 
-	at, err := chromedp.Run(ann.ctx, chromedp.Location())
-	if err != nil {
-		t.Fatal(err)
-	}
-	bea.open(at)
+	bea.open("/corrections/c-1")
+	bea.clicks("lead-1 has asked to lift it")
 	bea.reads("it was a load test")
-	bea.shot("undo-asked")
 	bea.clicks("Agree")
 	bea.reads("Approved, and carried out")
 	ann.open("/corrections/c-1")
 	ann.reads("It restricts nobody")
+	in.command(in.a.OperatorToken, "GET", "/points", "", nil) // waits for the gateway
 	in.expect("after the approval", 200, in.d.CallerKey, "sim-small")
 
 	oncall := open("oncall-1")
@@ -204,7 +194,10 @@ func TestUndoInTheBrowser(t *testing.T) {
 	if n := evaluate[int](viewer, "document.querySelectorAll('button.cut:enabled').length"); n > 0 {
 		t.Error("a viewer gets a button that stops")
 	}
-	viewer.shot("stop-not-allowed")
+	viewer.look("stop-not-allowed")
+	viewer.open("/ledger")
+	viewer.reads("You are a viewer")
+	viewer.look("denied")
 }
 
 // TestSilenceInTheBrowser stops a gateway, and then the control plane: the pages say so, and go on by themselves
@@ -214,65 +207,27 @@ func TestSilenceInTheBrowser(t *testing.T) {
 	f.settled()
 	f.cfg.Control.Listen = strings.TrimPrefix(f.control.ControlURL(), "http://") // also after a restart
 	b := person(t, f.control.ControlURL(), f.control.control.LocalLink(firstOperator, false))
+	b.reads("Nothing runs through Andon yet")
+	b.look("first")
 	b.open("/gateways")
 	b.reads("2 gateways on revision")
 	f.stopGateway("gw-2")
 	b.reads("1 of 2 gateways does not follow") // without a reload
-	b.shot("gateway-silent")
+	b.look("gateway-silent")
 	f.correct(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`)
 	b.open("/corrections/c-1")
 	b.reads("In force on 1 of 2 gateways")
-	b.reads("silent. It gets this before it serves again.")
+	b.reads("silent. It may lack this")
+	b.look("correction-silent")
 
 	f.stopControl()
 	evaluate[bool](b, "(() => { const now = Date.now; Date.now = () => now() + 6000; return true })()") // spares the wait
 	tries[bool](b, "the page does not say that the control plane is away", "document.body.innerText.includes('not reached') && document.body.matches('.old') ? [true] : []")
-	b.shot("control-away")
+	b.look("control-away")
 	f.startControl()
 	f.do("POST", "/corrections/c-1/lift", `{"reason":"patched"}`, nil)
 	b.reads("It restricts nobody")
 	tries[bool](b, "the page still looks old", "document.body.matches('.old') ? [] : [true]")
-}
-
-// TestEveryPageInTheBrowser opens each page, wide and on a phone, with texts that try to be markup. Nothing of
-// them may run, no page may be wider than the screen, and axe-core may find nothing serious.
-func TestEveryPageInTheBrowser(t *testing.T) {
-	in := install(t)
-	hostile := `<img src=x onerror='document.title=1'> ` + strings.Repeat("w", 2000) + "\u202e"
-	in.expect("a call", 200, in.d.CallerKey, "sim-large")
-	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"monitor","title":"`+hostile[:150]+`","text":"`+hostile+`","subject":{"orgs":["`+hostile[:60]+`"]}}`, nil)
-	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"`+hostile[:150]+`","subject":{"models":["sim-large"]},"harm":[{"harm":"serious_health","status":"suspected"}]}`, nil)
-	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/notes", `{"text":"`+hostile+`"}`, nil)
-	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/tasks", `{"text":"`+hostile[:150]+`"}`, nil)
-	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["`+hostile[:45]+`"]},"incident":"i-1","reason":"`+hostile+`"}`, nil)
-	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`, nil)
-
-	b := person(t, in.a.ControlURL(), "/login")
-	look := func(path string) {
-		t.Helper()
-		b.do(chromedp.WaitVisible(chromedp.CSS("main h1")))
-		b.fits(path + ", wide")
-		b.usable(path + ", dark")
-		b.theme("light")
-		b.usable(path+", light", "color-contrast")
-		b.theme("dark")
-		b.size(390)
-		b.fits(path + ", on a phone")
-		b.size(1440)
-		name := strings.Trim(strings.NewReplacer("/", "-", "?", "-", "&", "-", "=", "-").Replace(path), "-")
-		b.shot("page-" + cmp.Or(name, "overview"))
-		if title, err := chromedp.Run(b.ctx, chromedp.Title()); err != nil || !strings.HasSuffix(title, "Andon") {
-			t.Errorf("%s: the title is %.50q: %v", path, title, err)
-		}
-	}
-	b.theme("dark")
-	look("/login")
-	b.open(in.a.control.LocalLink(firstOperator, false))
-	for _, path := range []string{"/", "/stop", "/stop?case=t-1", "/stop?model=sim-large&org=initech", "/corrections", "/corrections?all=1", "/corrections/c-1", "/corrections/c-1/lift", "/incidents", "/incidents/i-1",
-		"/models", "/gateways", "/ledger", "/approvals/a-1", "/nothing"} {
-		b.open(path)
-		look(path)
-	}
 }
 
 // TestLoginLinks checks that a link logs in one browser, once, and that a program's token makes

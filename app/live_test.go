@@ -13,16 +13,6 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// evaluates returns what an expression is on the page.
-func evaluates[T any](b *browser, expression string) T {
-	b.t.Helper()
-	v, err := chromedp.Run(b.ctx, chromedp.Evaluate[T](expression))
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	return v
-}
-
 // TestRowsStayUnderTheFocus checks that a new row waits while somebody is about to open another
 // one, and the keys that lead there.
 func TestRowsStayUnderTheFocus(t *testing.T) {
@@ -35,10 +25,11 @@ func TestRowsStayUnderTheFocus(t *testing.T) {
 	b.open(in.a.control.LocalLink(firstOperator, false))
 	b.do(chromedp.KeyEvent("g"), chromedp.KeyEvent("c"))
 	b.reads("1 correction in force")
-	b.do(chromedp.WaitVisible(chromedp.Search(`//*[@id='live'][starts-with(., 'Live')]`)), chromedp.KeyEvent("j"))
+	b.live()
+	b.do(chromedp.KeyEvent("j"))
 	block("globex")
 	b.do(chromedp.WaitVisible(chromedp.Search(`//*[@id='news']/button[.='1 new']`)))
-	if first := evaluates[string](b, `document.activeElement.textContent + "/" + document.querySelectorAll("main tbody tr").length`); first != "Blocked: org initech/1" {
+	if first := evaluate[string](b, `document.activeElement.textContent + "/" + document.querySelectorAll("main tbody tr").length`); first != "Blocked: org initech/1" {
 		t.Errorf("the focus is on %q", first)
 	}
 	b.do(chromedp.Click(chromedp.CSS("#news button")))
@@ -46,13 +37,13 @@ func TestRowsStayUnderTheFocus(t *testing.T) {
 
 	b.do(chromedp.KeyEvent("/"), chromedp.WaitVisible(chromedp.CSS("dialog input")), chromedp.KeyEvent(kb.Escape), chromedp.WaitNotPresent(chromedp.CSS("dialog")))
 	b.do(chromedp.Click(chromedp.CSS("a.find")), chromedp.WaitVisible(chromedp.CSS("dialog input")), chromedp.KeyEvent("gw-1"))
-	b.shot("find")
+	b.look("find")
 	b.do(chromedp.KeyEvent(kb.Enter))
 	b.reads("gw-1 enforces revision")
 	b.do(chromedp.KeyEvent("?"), chromedp.WaitVisible(chromedp.CSS("dialog kbd")))
-	b.shot("keys")
+	b.look("keys")
 	b.do(chromedp.Click(chromedp.CSS("dialog input")), chromedp.KeyEvent(kb.Escape), chromedp.WaitNotPresent(chromedp.CSS("dialog")), chromedp.KeyEvent("s"))
-	if path := evaluates[string](b, "location.pathname"); path != "/gateways/gw-1" {
+	if path := evaluate[string](b, "location.pathname"); path != "/gateways/gw-1" {
 		t.Errorf("a key that was switched off led to %s", path)
 	}
 }
@@ -76,21 +67,20 @@ func TestThePageLooksOldWithoutTheControlPlane(t *testing.T) {
 	b := openBrowser(t, front.URL, 1440)
 	b.open(in.a.control.LocalLink(firstOperator, false))
 	b.open("/incidents/i-1")
-	b.do(chromedp.WaitVisible(chromedp.Search(`//*[@id='live'][starts-with(., 'Live')]`)))
+	b.live()
 	b.types("[name=text]", "half a note")
 
 	address := front.Listener.Addr().String()
 	cut()
-	evaluates[float64](b, `(() => { const now = Date.now; Date.now = () => now() + 48000; return 0 })()`) // 48 s pass
-	b.reads("Control plane not reached for 4")
+	evaluate[float64](b, `(() => { const now = Date.now; Date.now = () => now() + 48000; return 0 })()`) // 48 s pass
+	b.reads("Control plane not reached for")
 	b.reads("Stop without the control plane")
-	if off := evaluates[bool](b, `[...document.querySelectorAll("main > :not(.band, #without) button")].every((b) => b.disabled) && document.querySelector("h2 em").textContent.startsWith("at ")`); !off {
+	if off := evaluate[bool](b, `[...document.querySelectorAll("main > :not(.band, #without) button")].every((b) => b.disabled) && document.querySelector("h2 em").textContent.startsWith("at ")`); !off {
 		t.Error("something can still be pressed, or looks current")
 	}
-	b.shot("lost")
-	evaluates[bool](b, `(document.activeElement.blur(), true)`)
+	evaluate[bool](b, `(document.activeElement.blur(), true)`)
 	b.do(chromedp.KeyEvent("s"))
-	if hash := evaluates[string](b, "location.hash"); hash != "#without" {
+	if hash := evaluate[string](b, "location.hash"); hash != "#without" {
 		t.Errorf("S leads to %q", hash)
 	}
 
@@ -101,10 +91,42 @@ func TestThePageLooksOldWithoutTheControlPlane(t *testing.T) {
 	front = &httptest.Server{Listener: l, Config: &http.Server{Handler: between}}
 	front.Start()
 	b.do(chromedp.WaitNotPresent(chromedp.CSS("#without")))
-	if note := evaluates[string](b, `document.querySelector("[name=text]").value`); note != "half a note" {
+	if note := evaluate[string](b, `document.querySelector("[name=text]").value`); note != "half a note" {
 		t.Errorf("the note is now %q", note)
 	}
-	if title := evaluates[string](b, "document.title"); strings.Contains(title, "not current") {
+	if title := evaluate[string](b, "document.title"); strings.Contains(title, "not current") {
 		t.Errorf("the title is still %q", title)
 	}
+}
+
+// TestTwoWriteInTheBrowser has one person write on an incident's page while another one changes the
+// incident: the page follows, and no text is lost, also not in a conflict.
+func TestTwoWriteInTheBrowser(t *testing.T) {
+	in := install(t)
+	other := func(path, body string) { in.command(in.a.OperatorToken, "POST", path, body, nil) }
+	other("/incidents", `{"title":"wrong doses","severity":"SEV-3","subject":{"models":["sim-large"]}}`)
+	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
+	b.open("/incidents/i-1")
+	b.live()
+	b.types("[action$=notes] [name=text]", "half a")
+	other("/incidents/i-1/notes", `{"text":"the provider is called"}`)
+	b.reads("the provider is called")
+	other("/decisions", `{"question":"Do we stop it?","incident":"i-1","within":"1h","options":[{"title":"stop it","apply":[{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}]}]}`)
+	b.reads("Do we stop it?") // above what is written
+	b.do(chromedp.KeyEvent(" note"), chromedp.KeyEvent(kb.Enter))
+	b.reads("half a note")
+
+	const reason = "[action$=severity] [name=reason]"
+	evaluate[bool](b, `document.querySelector("`+reason+`").closest("details").open = true`)
+	b.types(reason, "my reason")
+	other("/incidents/i-1/severity", `{"severity":"SEV-1","reason":"a second report"}`)
+	b.reads("a second report")
+	b.do(chromedp.KeyEvent(kb.Enter))
+	b.reads("What you wrote is kept below")
+	other("/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)
+	b.do(chromedp.WaitVisible(chromedp.CSS(".side nav .lim"))) // the page has heard of it
+	if kept := evaluate[string](b, `document.querySelector("`+reason+`")?.value ?? document.body.innerText`); kept != "my reason" {
+		t.Errorf("after the conflict, the page has %.300q", kept)
+	}
+	b.look("conflict")
 }

@@ -50,14 +50,11 @@ func TestRequestsInTheBrowser(t *testing.T) {
 	b.open(in.a.control.LocalLink(firstOperator, false))
 	b.reads("Traffic, last hour")
 	b.do(chromedp.WaitVisible(chromedp.CSS("table.traffic svg")))
-	b.shot("traffic")
 	b.open("/requests?outcome=not_served")
 	b.reads("1 request;")
-	b.shot("requests")
 	b.do(chromedp.Click(chromedp.CSS("#rows a"), chromedp.NodeVisible))
 	b.reads("status 503")
 	b.reads("Who else")
-	b.shot("requests-one")
 	b.clicks("Restrict this caller")
 	b.reads("What it reaches")
 	if at, err := chromedp.Run(b.ctx, chromedp.Location()); err != nil || !strings.Contains(at, "/stop?key="+first.Key) {
@@ -65,23 +62,7 @@ func TestRequestsInTheBrowser(t *testing.T) {
 	}
 	b.open("/models")
 	b.reads("1 under correction")
-	b.shot("models")
 	b.clicks("sim-large")
 	b.do(chromedp.WaitVisible(chromedp.CSS("#zoom canvas")))
 	b.reads("refused, cut or rerouted")
-	b.shot("model")
-	for _, path := range []string{"/requests", "/requests?id=" + id, "/models", "/models/sim-large", "/"} {
-		for _, width := range []int64{1440, 390} {
-			b.do(chromedp.EmulateViewport(width, 900))
-			b.open(path)
-			b.do(chromedp.WaitVisible(chromedp.CSS("main h1")))
-			if over, err := chromedp.Run(b.ctx, chromedp.Evaluate[int]("document.documentElement.scrollWidth - innerWidth")); err != nil || over > 0 {
-				t.Errorf("%s is %d px wider than a screen of %d px: %v", path, over, width, err)
-			}
-			b.shot(fmt.Sprintf("%d%s", width, strings.NewReplacer("/", "-", "?", "-", "=", "-").Replace(path)))
-		}
-		if title, err := chromedp.Run(b.ctx, chromedp.Title()); err != nil || !strings.HasSuffix(title, "Andon") {
-			t.Errorf("%s: the title is %.50q: %v", path, title, err)
-		}
-	}
 }

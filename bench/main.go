@@ -145,6 +145,10 @@ func run(only, against string, quick bool, out, profile string) error {
 		if err := os.MkdirAll(filepath.Dir(out), 0o755); err != nil {
 			return fmt.Errorf("write result: %w", err)
 		}
+		old, _ := os.ReadFile(out) // a new file has nothing to keep
+		if _, kept, ok := strings.Cut(string(old), measuredElsewhere); ok {
+			report = strings.TrimRight(report, "\n") + "\n" + measuredElsewhere + kept
+		}
 		if err := os.WriteFile(out, []byte(report), 0o644); err != nil {
 			return fmt.Errorf("write result: %w", err)
 		}
@@ -154,6 +158,10 @@ func run(only, against string, quick bool, out, profile string) error {
 	}
 	return failed
 }
+
+// measuredElsewhere begins the part of the report that has figures of Go benchmarks. A run keeps it,
+// and all that follows.
+const measuredElsewhere = "\n## The console\n"
 
 // choose returns the rows named in a comma-separated list; all, if it is empty.
 func choose(only string) ([]row, error) {

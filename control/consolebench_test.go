@@ -5,32 +5,34 @@ package control
 import (
 	"bytes"
 	"compress/gzip"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
-	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"andon/api"
-	"andon/bench/years"
 	"andon/console"
+	"andon/console/consoletest"
 	"andon/control/core"
-	"andon/ledger"
 )
+
+// docs/benchmarks.md has the command for these benchmarks, and their figures.
 
 // withConsole serves the console, too, and logs little.
 func withConsole(c *core.Config) {
 	c.Logger = slog.New(slog.DiscardHandler)
+	now := time.Now
+	if c.Now != nil {
+		now = c.Now
+	}
 	c.Pages = func(api http.Handler) (http.Handler, error) {
-		return console.New(console.Config{API: api, Now: time.Now, Log: c.Logger})
+		return console.New(console.Config{API: api, Now: now, Log: c.Logger})
 	}
 }
 
@@ -39,74 +41,74 @@ func (w *world) visit() *http.Client {
 	w.t.Helper()
 	jar, err := cookiejar.New(nil)
 	must(w.t, err)
-	client := &http.Client{Jar: jar, Transport: &http.Transport{}}
+	client := &http.Client{Jar: jar, Transport: &http.Transport{MaxIdleConnsPerHost: 100}}
 	w.t.Cleanup(client.CloseIdleConnections)
-	read(w.t, client, "http://"+w.c.Addr()+w.c.LocalLink("ann", false))
+	_, _, err = consoletest.Read(w.t.Context(), client, "http://"+w.c.Addr()+w.c.LocalLink("ann", false))
+	must(w.t, err)
 	return client
 }
 
-func read(tb testing.TB, client *http.Client, address string) []byte {
-	tb.Helper()
-	resp, err := client.Get(address)
-	must(tb, err)
-	defer resp.Body.Close()
-	data, err := io.ReadAll(resp.Body)
-	must(tb, err)
-	if resp.StatusCode != http.StatusOK {
-		tb.Fatalf("%s: %s %.300s", address, resp.Status, data)
+// BenchmarkConsoleLarge measures a large installation: each page, and 50 open consoles.
+func BenchmarkConsoleLarge(b *testing.B) {
+	l := newLarge(b)
+	client, base := l.visit(), "http://"+l.c.Addr()
+	for _, p := range slices.Concat(consoletest.Pages, consoletest.Parts) {
+		b.Run(p.Name, func(b *testing.B) {
+			path, err := p.Address(largeThings)
+			must(b, err)
+			runtime.GC() // of what came before
+			var took []time.Duration
+			first, cpu := time.Now(), cpuTime(b)
+			for b.Loop() {
+				for i := 0; i < 21 && (i < 1 || time.Since(first) < 5*time.Second); i++ {
+					l.ahead.Add(int64(2 * time.Second)) // so that counts of traffic are never those of the last page
+					began := time.Now()
+					status, _, err := consoletest.Read(b.Context(), client, base+path)
+					if took = append(took, time.Since(began)); err != nil || (status == http.StatusOK) == (p.Name == "missing") {
+						b.Fatal(status, err)
+					}
+				}
+			}
+			slices.Sort(took)
+			b.ReportMetric(took[len(took)/2].Seconds()*1000, "ms-median")
+			b.ReportMetric((cpuTime(b)-cpu).Seconds()*1000/float64(len(took)), "ms-cpu") // that of the gateways, the bus and the client included
+		})
 	}
-	return data
+	b.Run("50-open", func(b *testing.B) { l.openConsoles(b, largeThings["incident"]) })
 }
 
-// BenchmarkConsolePages measures how long each page of the console takes with 50 models, 100 gateways,
-// 1,000 corrections in force and 10,000 incidents, and how large the first page is, compressed and
-// with everything that it loads. One run is enough; it takes a minute to fill the ledger:
-//
-//	go test ./control -run '^$' -bench ConsolePages -benchtime 1x
-func BenchmarkConsolePages(b *testing.B) {
-	w := newWorld(b, func(c *core.Config) {
-		withConsole(c)
-		c.Models = nil
-		for i := range 50 {
-			c.Models = append(c.Models, api.Model{Name: fmt.Sprintf("model-%d", i)})
-		}
-	})
-	w.stop()
-	w.dir = b.TempDir() // with an empty ledger
-	log, err := ledger.OpenSQLite(filepath.Join(w.dir, "ledger.db"), w.noteKey)
-	must(b, err)
-	must(b, years.Write(b.Context(), log, 10_000, 40, time.Now().Add(-time.Minute)))
-	must(b, log.Close())
-	w.start()
-	w.token, err = w.c.ReplaceToken("ann") // who leads the incidents
-	must(b, err)
-	for i := range 1000 {
-		w.create(fmt.Sprintf(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["org-%d"],"models":["model-%d"]},"reason":"misuse"}`, i, i%50))
-	}
-	for i := range 100 {
-		w.gate(fmt.Sprintf("gw-%d", i+1), true)
+// BenchmarkConsoleSmall measures an installation with three gateways: the size of the overview with all
+// that it loads, and 50 open consoles.
+func BenchmarkConsoleSmall(b *testing.B) {
+	w := newWorld(b, func(c *core.Config) { withConsole(c); c.Lease = time.Hour })
+	w.create(stopLarge)
+	w.ok(201, "POST", "/incidents", `{"title":"wrong doses","subject":{"models":["sim-large"]}}`, nil)
+	w.connect(3, []string{"sim-large", "sim-small"})
+	w.openConsoles(b, "i-1")
+}
+
+// openConsoles reports what 50 open consoles cost an idle control plane, in processor cores, and the
+// size of the first page.
+func (w *world) openConsoles(b *testing.B, incident string) {
+	idle := func(d time.Duration) float64 {
+		began, cpu := time.Now(), cpuTime(b)
+		time.Sleep(d)
+		return float64(cpuTime(b)-cpu) / float64(time.Since(began))
 	}
 	client, base := w.visit(), "http://"+w.c.Addr()
 	for b.Loop() {
-		b.ReportMetric(firstPage(b, base, client)/1000, "KB/first-page")
-		for name, path := range map[string]string{"overview": "/", "stop": "/stop", "stop-model": "/stop?model=model-7&org=org-7", "corrections": "/corrections", "correction": "/corrections/c-10900",
-			"lift": "/corrections/c-10900/lift", "incidents": "/incidents", "incident": "/incidents/i-9981", "models": "/models", "gateways": "/gateways", "ledger": "/ledger"} {
-			var took []time.Duration
-			for range 21 {
-				began := time.Now()
-				read(b, client, base+path)
-				took = append(took, time.Since(began))
-			}
-			slices.Sort(took)
-			b.ReportMetric(float64(took[len(took)/2].Microseconds())/1000, "ms/"+name)
-		}
+		alone := idle(2 * time.Second)
+		stop := consoletest.Watch(b.Context(), client, base, consoletest.Watched(incident), 50)
+		b.ReportMetric(idle(20*time.Second)-alone, "cores") // each page is read again within this time
+		must(b, stop())
+		b.ReportMetric(firstPage(b, base, "/", client)/1000, "KB-first-page")
 	}
 }
 
-var asset = regexp.MustCompile(`(?:src|href)="(/static/[^"]+)"|url\("?([a-z-]+\.woff2)`)
+var asset = regexp.MustCompile(`(?:src|href|hx-get)="(/static/[^"]+|/traffic)"|url\("?([a-z-]+\.woff2)`)
 
-// firstPage returns the bytes of the log-in page and of what it loads, as a browser gets them.
-func firstPage(tb testing.TB, base string, client *http.Client) (sum float64) {
+// firstPage returns the bytes of a page and of what it loads, as a browser with an empty cache gets them.
+func firstPage(tb testing.TB, base, page string, client *http.Client) (sum float64) {
 	seen := map[string]bool{}
 	var load func(path string)
 	load = func(path string) {
@@ -117,7 +119,7 @@ func firstPage(tb testing.TB, base string, client *http.Client) (sum float64) {
 		req, err := http.NewRequest(http.MethodGet, base+path, nil)
 		must(tb, err)
 		req.Header.Set("Accept-Encoding", "gzip")
-		resp, err := client.Transport.RoundTrip(req)
+		resp, err := client.Do(req)
 		must(tb, err)
 		defer resp.Body.Close()
 		data, err := io.ReadAll(resp.Body)
@@ -143,39 +145,8 @@ func firstPage(tb testing.TB, base string, client *http.Client) (sum float64) {
 			}
 		}
 	}
-	load("/login")
+	load(page)
 	return sum
-}
-
-// BenchmarkOpenConsoles measures what 50 open consoles cost an idle control plane, in processor
-// cores, and how long after a command they have its event:
-//
-//	go test ./control -run '^$' -bench OpenConsoles -benchtime 1x
-func BenchmarkOpenConsoles(b *testing.B) {
-	w := newWorld(b, withConsole)
-	w.gate("gw-1", true)
-	idle := func(d time.Duration) float64 {
-		began, cpu := time.Now(), cpuTime(b)
-		time.Sleep(d)
-		return float64(cpuTime(b)-cpu) / float64(time.Since(began))
-	}
-	const consoles = 50
-	alone := idle(10 * time.Second)
-	streams := make([]<-chan sse, consoles)
-	for i := range streams {
-		streams[i], _ = w.events(w.token, "?beats=true", "")
-	}
-	for b.Loop() {
-		b.ReportMetric(idle(10*time.Second)-alone, "cores/50-consoles") // that of the readers included
-		began := time.Now()
-		w.create(stopLarge)
-		var all sync.WaitGroup
-		for _, in := range streams {
-			all.Go(func() { until(b, in, "correction.created", nil) })
-		}
-		all.Wait()
-		b.ReportMetric(float64(time.Since(began).Microseconds())/1000, "ms/event")
-	}
 }
 
 // TestTheFirstPageIsSmall checks what a browser has to load before the first page can be read.
@@ -186,7 +157,7 @@ func TestTheFirstPageIsSmall(t *testing.T) {
 	defer s.Close()
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
-	if size := firstPage(t, s.URL, &http.Client{Transport: transport}); size > 100_000 {
+	if size := firstPage(t, s.URL, "/login", &http.Client{Transport: transport}); size > 100_000 {
 		t.Errorf("the first page has %.0f bytes, compressed; at most 100,000", size)
 	}
 }
