@@ -32,14 +32,15 @@ type NewPlan struct {
 // PlanVersion is a version of the plan with its content.
 type PlanVersion struct {
 	PlanVersionRef
-	InForce   bool            `json:"in_force"`
-	Addresses string          `json:"addresses" enum:"shown,hidden,erased,none"` // whether this answer has the addresses of contacts
-	Files     string          `json:"files,omitempty"`                           // digest of the files that it was read from
-	Plan      *plan.Plan      `json:"plan"`                                      // The plan, as GET /api/v1/plan/schema describes it, in JSON
-	Changes   []plan.Change   `json:"changes,omitempty"`                         // changes from the previous version; only in the answer that puts it in force
-	Warnings  []Warning       `json:"warnings,omitempty"`                        // what may be a mistake; only in the answer that puts it in force
-	Signed    *jsontext.Value `json:"signed,omitempty"`                          // DSSE envelope of the version's number and digest, by the key that signs orders
-	Unchanged bool            `json:"unchanged,omitempty"`                       // it was in force already
+	InForce      bool            `json:"in_force"`
+	Addresses    string          `json:"addresses" enum:"shown,hidden,erased,none"` // whether this answer has the addresses of contacts
+	Files        string          `json:"files,omitempty"`                           // digest of the files that it was read from
+	Plan         *plan.Plan      `json:"plan"`                                      // The plan, as GET /api/v1/plan/schema describes it, in JSON
+	Changes      []plan.Change   `json:"changes,omitempty"`                         // changes from the previous version; only in the answer that puts it in force
+	Warnings     []Warning       `json:"warnings,omitempty"`                        // what may be a mistake; only in the answer that puts it in force
+	Signed       *jsontext.Value `json:"signed,omitempty"`                          // DSSE envelope of the version's number and digest, by the key that signs orders
+	ProposesOnly bool            `json:"proposes_only,omitempty"`                   // it is in force since before triggers could act: they apply nothing until it is applied again
+	Unchanged    bool            `json:"unchanged,omitempty"`                       // it was in force already
 }
 
 // PlanVersionList is a page of versions, the newest first.

@@ -59,7 +59,7 @@ func (a *App) startControl(ctx context.Context) error {
 		People: l.People(), OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
 		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
 		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: trust.Emergency, Models: a.models(),
-		Lease: a.cfg.Gateway.Lease, LedgerKey: ledgerKey, Rekeyed: rekeyed, Logger: a.log,
+		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, LedgerKey: ledgerKey, Rekeyed: rekeyed, Logger: a.log,
 	}
 	restored, taken, err := a.restored(l)
 	if err != nil {

@@ -18,6 +18,7 @@ var navigation = []entry{
 	{"models", "Models", "/models", "m"},
 	{"gateways", "Gateways", "/gateways", "g"},
 
+	{"triggers", "Triggers", "/triggers", "w"},
 	{"plan", "Plan", "/plan", "p"},
 	{"ledger", "Ledger", "/ledger", "l"},
 }
@@ -50,6 +51,7 @@ func routes() map[string]func(*visit) error {
 		"POST /decisions/{id}":             (*visit).postDecision,
 		"GET /restore":                     (*visit).restore,
 		"POST /restore":                    (*visit).postRestore,
+		"GET /triggers":                    (*visit).triggers,
 		"GET /plan":                        (*visit).plan,
 		"GET /gateways":                    (*visit).gateways,
 		"GET /gateways/{name}":             (*visit).gateway,

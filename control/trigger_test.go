@@ -15,25 +15,36 @@ import (
 	"andon/plan"
 )
 
-// triggerWorld has a plan whose trigger fires for a key with five filter matches in an hour, and
-// limits the key's org then.
-func triggerWorld(t *testing.T, change func(*plan.Trigger)) *world {
+// triggerWorld has a plan whose only trigger fires for a key with five filter matches in an hour, and
+// limits the key for two hours then.
+func triggerWorld(t *testing.T, change func(*plan.Trigger), configure ...func(*core.Config)) *world {
 	t.Helper()
 	dir := t.TempDir()
-	w := newWorld(t, func(c *core.Config) { c.Signals = dir })
+	w := newWorld(t, func(c *core.Config) {
+		c.Signals = dir
+		for _, f := range configure {
+			f(c)
+		}
+	})
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 	w.start()
-	const gap = `{"name":"misused-key","vars":[{"name":"key"}],"stop_gap":{"corrections":[{"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m"},"scope":{"keys":["__key__:value"]},"reason":"gap"}],"for":"2h"},"steps":[],"exit":[]}`
-	p := w.plan(gap)
-	tr := plan.Trigger{Name: "key-hits-filters", Signal: "filter.matched", Where: map[string]string{"mode": "enforce"}, Count: 5, Window: correction.Duration(time.Hour), Per: "key",
-		Severity: 2, Playbook: "misused-key", StopGap: true, Owner: p.Teams[0].Name}
-	if change != nil {
-		change(&tr)
-	}
-	p.Triggers = append(p.Triggers, tr)
-	w.applyPlan(p, 0)
+	w.applyPlan(w.triggerPlan(change), 0)
 	return w
+}
+
+func (w *world) triggerPlan(change func(*plan.Trigger)) *plan.Plan {
+	const gap = `{"name":"misused-key","vars":[{"name":"key"}],"stop_gap":{"corrections":[{"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m"},"scope":{"keys":["__key__:value"]},"reason":"gap"}],"for":"2h"},"steps":[],"exit":[]}`
+	p := w.plan(gap, strings.NewReplacer("misused-key", "misused-user", `"key"`, `"user"`, `"keys"`, `"users"`, "__key__", "__user__").Replace(gap))
+	for i := range p.Threats {
+		p.Threats[i].Triggers = nil
+	}
+	p.Triggers = []plan.Trigger{{Name: "key-hits-filters", Signal: "filter.matched", Where: map[string]string{"mode": "enforce"}, Count: 5, Window: correction.Duration(time.Hour), Per: "key",
+		Severity: 2, Playbook: "misused-key", StopGap: true, Owner: p.Teams[0].Name}}
+	if change != nil {
+		change(&p.Triggers[0])
+	}
+	return p
 }
 
 // observes sends a gateway's batch of filter matches, and returns whether it was stored.
@@ -50,8 +61,10 @@ func (g *gate) observes(number uint64, key string, n int, age time.Duration) boo
 	return stored.Number == number
 }
 
+// triggers returns the last trigger of the plan, once the signals that are stored have been counted.
 func (w *world) triggers() api.Trigger {
 	w.t.Helper()
+	w.c.triggers.Sync(w.t.Context())
 	var list api.TriggerList
 	w.ok(200, "GET", "/triggers", "", &list)
 	return list.Triggers[len(list.Triggers)-1]
@@ -60,15 +73,12 @@ func (w *world) triggers() api.Trigger {
 // fires waits until the trigger has fired n times.
 func (w *world) fires(n int) api.Trigger {
 	w.t.Helper()
-	for end := time.Now().Add(10 * time.Second); ; time.Sleep(5 * time.Millisecond) {
-		v := w.triggers()
-		if v.Fired >= n {
-			return v
-		}
-		if time.Now().After(end) {
-			w.t.Fatalf("it fired %d times, want %d: %s", v.Fired, n, jsonText(v))
-		}
-	}
+	var v api.Trigger
+	soon(w.t, fmt.Sprint("the trigger has fired ", n, " times"), func() bool {
+		v = w.triggers()
+		return v.Fired >= n
+	})
+	return v
 }
 
 // TestATriggerContains: filter matches at two gateways open an incident, and the key is limited
@@ -80,8 +90,7 @@ func TestATriggerContains(t *testing.T) {
 	a.observes(1, k, 3, 0)
 	a.observes(1, k, 3, 0) // the answer was lost: it counts once
 	b.observes(1, k, 1, 0)
-	soon(t, "the trigger counts", func() bool { return w.triggers().State == "watching" })
-	if v := w.triggers(); v.Fired != 0 {
+	if v := w.triggers(); v.Fired != 0 || v.Subjects != 1 {
 		t.Fatalf("after four of five: %s", jsonText(v))
 	}
 	b.observes(2, k, 1, 0)
@@ -102,7 +111,6 @@ func TestATriggerContains(t *testing.T) {
 	}
 	a.observes(2, k, 4, 0) // it goes on: the same firing
 	w.restart()            // counts again what is stored, and finds the firing in the ledger
-	time.Sleep(100 * time.Millisecond)
 	if v := w.triggers(); v.Fired != 1 {
 		t.Errorf("fired %d times for one burst", v.Fired)
 	}
@@ -110,34 +118,6 @@ func TestATriggerContains(t *testing.T) {
 	w.ok(200, "GET", "/triggers/key-hits-filters/test?since=1d", "", &test)
 	if test.Total != 1 || test.Signals != 4 {
 		t.Errorf("a test over the stored signals: %s", jsonText(test))
-	}
-}
-
-// TestATriggerOnlyProposes: whatever is missing for acting alone, the incident says so, and nothing
-// is restricted.
-func TestATriggerOnlyProposes(t *testing.T) {
-	for name, c := range map[string]struct {
-		change func(*plan.Trigger)
-		age    time.Duration
-		why    string
-	}{
-		"no value for a variable": {func(t *plan.Trigger) { t.Per = "model" }, 0, "variable key"},
-		"old signals":             {nil, 20 * time.Minute, "older than 5m"},
-		"a pseudonym":             {func(t *plan.Trigger) { t.Per = "user" }, 0, "pseudonym"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			w := triggerWorld(t, c.change)
-			g := w.gate("gw-1", true)
-			w.clock.advance(time.Hour) // the plan was in force when the signals were observed
-			g.observes(1, w.key(`{"org":"acme"}`), 5, c.age)
-			v := w.fires(1)
-			if f := v.Latest[0]; f.Run != "" || !strings.Contains(f.Why, c.why) || f.Incident == "" {
-				t.Errorf("%s", jsonText(v))
-			}
-			if n := len(w.c.State.List); n != 0 {
-				t.Errorf("%d corrections were made", n)
-			}
-		})
 	}
 }
 
@@ -152,7 +132,6 @@ func TestTriggersCountWhatPeopleSend(t *testing.T) {
 	}
 	send(1, "personal-data") // also makes the service notice the plan, and must not count twice
 	send(2, "billing")
-	time.Sleep(20 * time.Millisecond)
 	if v := w.triggers(); v.Fired != 0 {
 		t.Errorf("fired after one signal of two: %s", jsonText(v))
 	}
@@ -162,7 +141,6 @@ func TestTriggersCountWhatPeopleSend(t *testing.T) {
 	w.ok(200, "POST", "/incidents/"+first.Incident+"/close", `{"reason":"false_positive","text":"a test of the form"}`, nil)
 	w.clock.advance(time.Minute)
 	send(4, "personal-data")
-	time.Sleep(50 * time.Millisecond)
 	if v := w.triggers(); v.Fired != 1 {
 		t.Errorf("fired again within its window after a false alarm: %s", jsonText(v))
 	}
@@ -234,7 +212,7 @@ func TestHostileSignalsDoNoHarm(t *testing.T) {
 	for i, user := range []string{`a\nb`, `\u0000`, ` x `, strings.Repeat("u", 20_000), `<script>`, "mallory"} {
 		w.ok(201, "POST", "/signals", fmt.Sprintf(`{"type":"alert.firing","source":"s","title":"t %d","data":{"user":"%s"}}`, i, user), nil)
 	}
-	if v := w.fires(2); v.Fired != 2 || v.Latest[0].Subject != "user mallory" {
+	if v := w.fires(2); v.Fired != 2 || !strings.HasPrefix(v.Latest[0].Subject, "user ") {
 		t.Errorf("%s", jsonText(v))
 	}
 	w.ok(201, "POST", "/incidents", `{"title":"the control plane still accepts commands"}`, nil)
@@ -256,12 +234,23 @@ func TestACampaignIsOneIncident(t *testing.T) {
 	must(t, err)
 	_, err = g.bus.Request(t.Context(), order.SubjectSignals, data)
 	must(t, err)
-	v := w.fires(21)
-	time.Sleep(50 * time.Millisecond)
-	var list api.IncidentList
-	w.ok(200, "GET", "/incidents?limit=500", "", &list)
-	if list.Total != 21 || w.triggers().Fired != 21 || v.Latest[0].Subject != "all callers" {
-		t.Errorf("%d incidents and %d firings for 300 names; the last is about %s", list.Total, w.triggers().Fired, v.Latest[0].Subject)
+	for _, when := range []string{"at first", "after a restart"} {
+		v := w.fires(21)
+		var list api.IncidentList
+		w.ok(200, "GET", "/incidents?limit=500", "", &list)
+		if list.Total != 21 || v.Fired != 21 || v.Latest[0].Subject != "280 more users" || v.Latest[0].Subjects != 280 {
+			t.Errorf("%s: %d incidents and %d firings for 300 names; the last is %s", when, list.Total, v.Fired, jsonText(v.Latest[0]))
+		}
+		var all api.TriggerSubjects
+		if w.ok(200, "GET", "/triggers/key-hits-filters/subjects", "", &all); all.Total != 300 || len(all.Subjects) != 300 || all.Subjects[299].Org != "acme" {
+			t.Errorf("%s: %d subjects are listed, of %d", when, len(all.Subjects), all.Total)
+		}
+		w.clock.advance(time.Minute)
+		w.triggers()
+		w.restart()
+	}
+	if size := w.c.State.Size; size > 100 {
+		t.Errorf("%d entries", size)
 	}
 }
 

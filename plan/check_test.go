@@ -213,6 +213,10 @@ var gapCases = []struct {
 	{ruleTriggerRoster, "trigger/many-matches", "audit has no roster", "  - {name: many", func(w world) { w.p.Triggers[0].Owner = "audit" }},
 	{ruleTriggerUnused, "trigger/many-matches", "no threat", "  - {name: many", func(w world) { w.p.Threats[0].Triggers = nil }},
 	{ruleTriggerSignal, "trigger/many-matches/jailbreak", "counts other", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "other" }},
+	{ruleTriggerType, "trigger/many-matches", `did you mean "filter.matched"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "filter.match" }},
+	{ruleTriggerField, "trigger/many-matches", `did you mean "user"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Distinct = "users" }},
+	{ruleTriggerWindow, "trigger/many-matches", "longer than the retention", "  - {name: many", func(w world) { w.p.Triggers[0].Window = 31 * day }},
+	{ruleTriggerApplies, "trigger/many-matches", "anyone can send report.public", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "report.public" }},
 	{ruleTriggerProposes, "trigger/many-matches", "nothing", "  - {name: many", func(w world) { w.p.Triggers[0].Playbook = "" }},
 
 	{ruleNotEnforceable, "playbook/jailbreak/filter", "gw-1 lacks capability.filter", "      - {name: filter", func(w world) {

@@ -104,6 +104,7 @@ func (g *gate) triggers() {
 			g.ask(ruleTriggerSignal, subject+"/"+threat.Name, path("signal"), !seen, "it counts %s, which is not an indicator of the threat %s", t.Signal, threat.Name)
 		}
 		g.ask(ruleTriggerProposes, subject, path("playbook"), t.Playbook == "", "it proposes nothing")
+		g.triggerWorks(t, subject, path)
 	}
 }
 

@@ -36,20 +36,22 @@ func TestDiff(t *testing.T) {
 		"nobody checks":      {func(p *Plan) { p.Assurance = "" }, []string{"- plan assurance board →  ! no other team checks the owner's work"}},
 		"undo alone":         {func(p *Plan) { p.UndoAlone = correction.Duration(600e9) }, []string{"+ plan undo_alone  → 10m ! one person can undo a correction of their own for longer"}},
 		"threat gone":        {func(p *Plan) { p.Threats = p.Threats[1:] }, []string{"- threats harmful-answers ! a threat is no longer in the plan"}},
-		"trigger gone":       {func(p *Plan) { p.Triggers = p.Triggers[1:] }, []string{"- triggers many-filter-hits ! nothing watches for it any more"}},
+		"trigger gone":       {func(p *Plan) { p.Triggers = p.Triggers[1:] }, []string{"- triggers many-hit-filters ! nothing watches for it any more"}},
 		"dependant gone":     {func(p *Plan) { p.Dependants = nil }, []string{"- dependants support-customers ! the system is no longer considered or notified, and gets no fallback first"}},
 		"one more":           {func(p *Plan) { p.Contacts = append(p.Contacts, Contact{Name: "x"}) }, []string{"+ contacts x"}},
 		"less severe":        {func(p *Plan) { p.Threats[1].Severity = 2 }, []string{"~ threats leaking-data severity 1 → 2 ! it counts as less severe"}},
 		"more severe":        {func(p *Plan) { p.Threats[0].Severity = 1 }, []string{"~ threats harmful-answers severity 2 → 1"}},
 		"some models":        {func(p *Plan) { p.Threats[1].Models = []string{"sim-large"} }, []string{"+ threats leaking-data models  → sim-large ! a model is left out"}},
 		"all models":         {func(p *Plan) { p.Threats[0].Models = nil }, []string{"- threats harmful-answers models sim-large → "}},
-		"fewer indicators":   {func(p *Plan) { p.Threats[0].Indicators = p.Threats[0].Indicators[:1] }, []string{"~ threats harmful-answers indicators complaints about answers, the filter finds something → complaints about answers ! it has fewer indicators"}},
+		"fewer indicators":   {func(p *Plan) { p.Threats[0].Indicators = p.Threats[0].Indicators[:1] }, []string{"~ threats harmful-answers indicators complaints about answers, the filter finds something, the provider refuses more, the nightly evaluation → complaints about answers ! it has fewer indicators"}},
 		"an indicator":       {func(p *Plan) { p.Threats[0].Indicators[0].Signal = "x" }, []string{"~ threats harmful-answers indicators[complaints_about_answers].signal report.customer → x"}},
-		"more has to happen": {func(p *Plan) { p.Triggers[0].Count = 40 }, []string{"~ triggers many-filter-hits count 20 → 40 ! more has to happen"}},
-		"and faster":         {func(p *Plan) { p.Triggers[0].Window = correction.Duration(60e9) }, []string{"~ triggers many-filter-hits window 10m → 1m ! it has to happen faster"}},
-		"narrower":           {func(p *Plan) { p.Triggers[1].Where["x"] = "y" }, []string{"+ triggers a-leak-is-reported where.x  → y"}},
-		"not by itself":      {func(p *Plan) { p.Triggers[1].StopGap = false }, []string{"- triggers a-leak-is-reported stop_gap true →  ! its stop-gap is no longer pre-authorised"}},
-		"a lower ceiling":    {func(p *Plan) { p.Triggers[1].Ceiling = "L1" }, []string{"~ triggers a-leak-is-reported ceiling L2 → L1 ! automation may do less"}},
+		"more has to happen": {func(p *Plan) { p.Triggers[0].Count = 40 }, []string{"~ triggers many-hit-filters count 25 → 40 ! more has to happen"}},
+		"and faster":         {func(p *Plan) { p.Triggers[0].Window = correction.Duration(60e9) }, []string{"~ triggers many-hit-filters window 1h → 1m ! it has to happen faster"}},
+		"narrower":           {func(p *Plan) { p.Triggers[1].Where["x"] = "y" }, []string{"+ triggers leak-is-reported where.x  → y"}},
+		"not by itself":      {func(p *Plan) { p.Triggers[1].StopGap = false }, []string{"- triggers leak-is-reported stop_gap true →  ! its stop-gap is no longer pre-authorised"}},
+		"a condition":        {func(p *Plan) { p.Triggers[1].When = "score > 0.5" }, []string{"+ triggers leak-is-reported when  → score > 0.5 ! it may count less"}},
+		"a larger share":     {func(p *Plan) { p.Triggers[3].Share = 0.5 }, []string{"~ triggers provider-fails share 0.2 → 0.5 ! more has to happen"}},
+		"a lower ceiling":    {func(p *Plan) { p.Triggers[1].Ceiling = "L1" }, []string{"~ triggers leak-is-reported ceiling L2 → L1 ! automation may do less"}},
 		"a step less":        {func(p *Plan) { p.Playbooks[3].Steps = p.Playbooks[3].Steps[1:] }, []string{"~ playbooks provider-withdraws steps keep what is there, let running work finish, tell the customers → let running work finish, tell the customers ! a step is gone"}},
 		"another order":      {func(p *Plan) { slices.Reverse(p.Playbooks[3].Steps) }, []string{"~ playbooks provider-withdraws steps keep what is there, let running work finish, tell the customers → tell the customers, let running work finish, keep what is there"}},
 		"a level":            {func(p *Plan) { p.Playbooks[3].Steps[1].Correction.Params.Level = "L3" }, []string{"~ playbooks provider-withdraws steps[let_running_work_finish].correction.params.level L2 → L3"}},
@@ -75,7 +77,7 @@ func TestDiff(t *testing.T) {
 		"said otherwise": {func(p *Plan) { p.Authority[2].Name = "two-for-loosening" }, []string{"- authority two-to-loosen", "+ authority two-for-loosening"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			old, new := load(t, "company"), load(t, "company")
+			old, new := preauthorised(t), preauthorised(t)
 			tc.change(new)
 			changes := Diff(old, new)
 			var got []string

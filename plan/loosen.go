@@ -30,7 +30,8 @@ const (
 	lost                    // something is removed from the list, or no longer given
 	gained                  // something is added to the list
 	off                     // true becomes false
-	longer                  // a longer time, where none is the shortest
+	longer                  // a longer time or a larger number, where none is the least
+	other                   // any value that was not there before
 )
 
 // ways lists the fields whose change can loosen, by section and path without indexes.
@@ -48,6 +49,7 @@ var ways = map[string]struct {
 	"threats.triggers": {lost, "fewer triggers"}, "threats.playbooks": {lost, "fewer playbooks"}, "threats.detect_within": {up, "it may be detected later"}, "threats.review_by": {up, "the next review is later"},
 	"triggers.count": {up, "more has to happen"}, "triggers.window": {down, "it has to happen faster"}, "triggers.severity": {up, "it counts as less severe"},
 	"triggers.stop_gap": {off, "its stop-gap is no longer pre-authorised"}, "triggers.playbook": {lost, "nothing is proposed any more"}, "triggers.ceiling": {down, "automation may do less"},
+	"triggers.when": {other, "it may count less"}, "triggers.then": {other, "something else has to follow"}, "triggers.share": {longer, "more has to happen"},
 	"triggers.where": {gained, "it counts less"}, "triggers.owner": {lost, "it has no owner"},
 	"playbooks.stop_gap": {lost, "no stop-gap any more"}, "playbooks.stop_gap.for": {down, "the stop-gap ends earlier"}, "playbooks.steps": {lost, "a step is gone"},
 	"playbooks.exit": {lost, "fewer conditions before it ends"}, "playbooks.steps.correction": {lost, "a correction is gone"},
@@ -96,6 +98,8 @@ func weaker(section, path string, a, b any) string {
 		loosens = a == true && b != true
 	case longer:
 		loosens = scale(b) > scale(a)
+	case other:
+		loosens = b != nil
 	}
 	if loosens {
 		return w.why

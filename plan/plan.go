@@ -31,6 +31,7 @@ type Plan struct {
 	Surfaces   []Surface           `json:"surfaces,omitempty" yaml:"surfaces,omitempty"`
 	Partners   []Partner           `json:"partners,omitempty" yaml:"partners,omitempty"`
 	Threats    []Threat            `json:"threats,omitempty" yaml:"threats,omitempty"`
+	Signals    []SignalType        `json:"signals,omitempty" yaml:"signals,omitempty"` // types of signals that your own systems send
 	Triggers   []Trigger           `json:"triggers,omitempty" yaml:"triggers,omitempty"`
 	Playbooks  []playbook.Playbook `json:"playbooks,omitempty" yaml:"playbooks,omitempty"`
 	Fallbacks  []Fallback          `json:"fallbacks,omitempty" yaml:"fallbacks,omitempty"`
@@ -150,13 +151,37 @@ type Indicator struct {
 	Source string `json:"source,omitempty" yaml:"source,omitempty"`
 }
 
-// Trigger is a threshold for signals, declared in advance.
+// SignalType is a type of signal in addition to those that Andon knows.
+type SignalType struct {
+	Name        string   `json:"name" yaml:"name"`
+	Description string   `json:"description,omitempty" yaml:"description,omitempty"` // what one signal stands for
+	Source      string   `json:"source,omitempty" yaml:"source,omitempty"`           // the system or team that sends it
+	Public      bool     `json:"public,omitzero" yaml:"public,omitempty"`            // anyone can cause one, so its triggers apply nothing automatically
+	Fields      []string `json:"fields,omitempty" yaml:"fields,omitempty"`           // members of its data
+	Amounts     []string `json:"amounts,omitempty" yaml:"amounts,omitempty"`         // numbers that a trigger can sum
+}
+
+// NextSignal is a later step of a trigger's sequence.
+type NextSignal struct {
+	Signal string            `json:"signal" yaml:"signal"` // type of the signal
+	Where  map[string]string `json:"where,omitempty" yaml:"where,omitempty"`
+	When   string            `json:"when,omitempty" yaml:"when,omitempty"`
+}
+
+// Trigger says which signals within a window open an incident. It has at most one of distinct, sum,
+// then, share and absent.
 type Trigger struct {
 	Name     string              `json:"name" yaml:"name"`
-	Signal   string              `json:"signal" yaml:"signal"` // type of the signals that are counted
-	Where    map[string]string   `json:"where,omitempty" yaml:"where,omitempty"`
+	Signal   string              `json:"signal" yaml:"signal"`                         // type of the signals that are counted
+	Where    map[string]string   `json:"where,omitempty" yaml:"where,omitempty"`       // values that their fields, or members of their data, must have
+	When     string              `json:"when,omitempty" yaml:"when,omitempty"`         // CEL expression that must hold for them as well, such as score >= 0.9
 	Count    int64               `json:"count" yaml:"count"`                           // number of signals from which it fires
 	Distinct string              `json:"distinct,omitempty" yaml:"distinct,omitempty"` // counts different values of this field, such as user, instead of signals
+	Sum      string              `json:"sum,omitempty" yaml:"sum,omitempty"`           // adds up this amount, such as spend, instead of signals
+	Then     []NextSignal        `json:"then,omitempty" yaml:"then,omitempty"`         // one signal for each of these must follow, in this order
+	Share    float64             `json:"share,omitzero" yaml:"share,omitempty"`        // the signals must also be at least this part of those of the type in of; above 0, at most 1
+	Of       string              `json:"of,omitempty" yaml:"of,omitempty"`             // type of the signals that are the whole of a share, such as traffic.calls
+	Absent   bool                `json:"absent,omitzero" yaml:"absent,omitempty"`      // fires if there are fewer than count
 	Window   correction.Duration `json:"window" yaml:"window"`
 	Per      string              `json:"per,omitempty" yaml:"per,omitempty"` // count separately for each model, org, user or key; default: all together
 	Severity int                 `json:"severity,omitzero" yaml:"severity,omitempty"`

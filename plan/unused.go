@@ -1,10 +1,5 @@
 package plan
 
-import "slices"
-
-// unreported are types of signals that only gateways could observe, and that they do not report.
-var unreported = []string{"traffic.unusual", "traffic.calls", "provider.refused", "session.runaway"}
-
 // Unused is a field that a plan gives and that Andon does not carry out yet.
 type Unused struct {
 	Field string   `json:"field"` // "triggers.count"
@@ -32,9 +27,6 @@ func NotImplemented(p *Plan) []Unused {
 	}
 	for _, t := range p.Threats {
 		add("threats.detect_within", "nobody is told if the threat is noticed later than that", t.Name, t.Detect != 0)
-	}
-	for _, t := range p.Triggers {
-		add("triggers.signal", "gateways do not report this type of signal yet; it counts what other systems send (andon signal send)", t.Name, slices.Contains(unreported, t.Signal))
 	}
 	for _, b := range p.Playbooks {
 		for _, s := range b.Steps {

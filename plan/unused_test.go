@@ -35,7 +35,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 			t.Errorf("docs/plan.md does not say that %s has no effect", u.Field)
 		}
 	}
-	const want = "models.fallback m, threats.detect_within t, triggers.signal g, playbooks.steps.notice b/tell, " +
+	const want = "models.fallback m, threats.detect_within t, playbooks.steps.notice b/tell, " +
 		"dependants.notice d, dependants.fallback d, partners.controls x, teams.roles s, retention.pseudonymous requests"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%s\nwant %s", strings.Join(got, ", "), want)

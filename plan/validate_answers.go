@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -65,62 +64,6 @@ func (c *checker) signal(path, s string) {
 		c.wrong(path, "missing: the type of signal, such as filter.matched")
 	} else if !goodName.MatchString(s) {
 		c.wrong(path, quote(s)+" is not a type of signal: use letters, digits and . _ -")
-	}
-}
-
-// maxDistinct is how many different values a trigger can count.
-const maxDistinct = 1000
-
-func (c *checker) triggers() {
-	c.entries("triggers", len(c.p.Triggers), func(i int) string { return c.p.Triggers[i].Name })
-	for i := range c.p.Triggers {
-		t, path := &c.p.Triggers[i], func(field string) string { return at("triggers", i, field) }
-		c.signal(path("signal"), t.Signal)
-		c.count(path("where"), len(t.Where), 32)
-		for _, k := range slices.Sorted(maps.Keys(t.Where)) {
-			v := t.Where[k]
-			if !goodName.MatchString(k) {
-				c.wrong(path("where")+"."+k, quote(k)+" is not a field of a signal")
-			}
-			c.value(path("where")+"."+k, v, correction.MaxValueBytes, true)
-		}
-		if most := int64(1e12); t.Distinct == "" {
-			c.whole(path("count"), t.Count, 1, most)
-		} else if !goodName.MatchString(t.Distinct) {
-			c.wrong(path("distinct"), quote(t.Distinct)+" is not a field of a signal")
-		} else {
-			c.whole(path("count"), t.Count, 1, maxDistinct)
-		}
-		c.length(path("window"), t.Window, correction.Duration(1e9), 31*day, true)
-		c.word(path("per"), t.Per, false, pers...)
-		if t.Severity != 0 {
-			c.whole(path("severity"), int64(t.Severity), 1, 4)
-		}
-		c.ref(path("owner"), "teams", t.Owner, false) // a trigger without an owner is a finding of the check
-		known := c.ref(path("playbook"), "playbooks", t.Playbook, t.StopGap)
-		c.word(path("ceiling"), t.Ceiling, false, ceilings...)
-		if t.StopGap && known {
-			c.ceiling(t, path)
-		}
-	}
-}
-
-// ceiling checks what a trigger may apply automatically.
-func (c *checker) ceiling(t *Trigger, path func(string) string) {
-	gap := c.p.Playbook(t.Playbook).StopGap
-	if gap == nil {
-		c.wrong(path("stop_gap"), "playbook "+quote(t.Playbook)+" has no stop_gap to apply")
-		return
-	}
-	most := t.Ceiling
-	if most == "" {
-		most = DefaultCeiling
-	}
-	for i := range gap.Corrections {
-		if k := &gap.Corrections[i]; k.Kind == correction.Stop && k.Params.Level > most {
-			c.wrong(path("ceiling"), fmt.Sprintf("the stop-gap of playbook %s stops at %s, above the ceiling %s; it could not be applied completely", quote(t.Playbook), quote(k.Params.Level), most))
-			return
-		}
 	}
 }
 

@@ -135,7 +135,7 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"a long text":      {func(p *Plan) { p.Threats[0].Description = strings.Repeat("x", maxText+1) }, "threats[0].description", "4097 bytes"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := load(t, "company")
+			p := preauthorised(t)
 			tc.change(p)
 			err := p.Validate()
 			faults, ok := err.(Faults)
@@ -171,7 +171,7 @@ func TestWhereThingsStand(t *testing.T) {
 	p := load(t, "company")
 	for path, want := range map[string]string{
 		"andon": "plan.yaml:6:8", "models": "plan.yaml:13:1", "models[0]": "plan.yaml:14:5", "models[0].name": "plan.yaml:14:11", "models[0].versions": "plan.yaml:16:5",
-		"models[0].versions[0]": "plan.yaml:16:16", "models[0].derivatives[3].name": "plan.yaml:14:5", "threats[1].playbooks[0]": "threats.yaml:26:17", "nothing": "", "": "",
+		"models[0].versions[0]": "plan.yaml:16:16", "models[0].derivatives[3].name": "plan.yaml:14:5", "threats[1].playbooks[0]": "threats.yaml:28:17", "nothing": "", "": "",
 		"playbooks[0].stop_gap.corrections[0].params.filter.action": "playbooks.yaml:17:109", "models[7].name": "plan.yaml:13:1",
 	} {
 		if got := p.Pos(path).String(); got != want {

@@ -5,250 +5,296 @@ import (
 	"hash/maphash"
 	"math"
 	"slices"
+	"time"
 )
 
-// table has the counts that several rules share.
+// table has the counts that several rules share: signals, amounts or values, or the steps of one sequence.
 type table struct {
+	usage
 	per, distinct, sum string
-	where              []condition
+	then               int    // steps of a sequence after the first
+	unit               int64  // one whole of what is counted
 	rules              []rule // by window
 	least, most        int64  // the smallest and the largest count of a rule
 	shortest, longest  int64  // windows, in steps
 
-	index  map[uint64]uint32 // into places, by hash of the subject
-	places []place
-	free   []uint32          // places that are not used
-	next   int               // the place that is swept next
-	fired  map[uint64][]mark // when rules were reached, by hash of the subject
-	bytes  int64             // taken by places
-	shares bool              // some subjects had to share a place
-	tally  tally
+	index      map[uint64]uint32 // into places, by hash of the subject
+	places     []place
+	hidden     int               // places of exercises and marked signals
+	free       []uint32          // places that are not used
+	next       int               // the place that is swept next
+	sharedMask uint64            // of a subject's hash: the count that it shares if there is no room
+	fired      map[uint64][]mark // by hash of the subject, in the order of rules
+	late       lateness
+	tally      tally
 }
-
-type condition struct{ field, value string }
 
 type rule struct {
-	Rule
-	window, since int64 // in steps
+	count, window, since int64 // in units and steps
+	*Rule
 }
 
-// mark is the last time at which a rule was reached.
+// mark is the latest firing of a rule for a subject.
 type mark struct {
-	rule int
-	last int64
-}
-
-// place has what was counted for one subject.
-type place struct {
-	id      uint64
-	used    bool
-	moments []moment // by time
-	total   int64    // at least what any period can hold
-	mixed   int64    // until then, the moments may include those of other subjects
+	rule   int
+	last   int64 // when it was last reached
+	total  int64
+	values map[int64]struct{} // of a rule that counts different values: those in total
+	told   int64              // when it was last reported,
+	round  int                // and in which round of the engine
 }
 
 // moment is something that was counted: when, in steps, and how much. Where different values are
-// counted, n is the hash of the value.
+// counted, n is the hash of the value; for a sequence see stepMoment.
 type moment struct{ at, n int64 }
 
 const (
-	placeBytes  = 120 // a place with its part of the index
-	momentBytes = 16
-	maxMoments  = 1 << 16 // kept for one subject; beyond, neighbours are merged
-	sharedMask  = 1<<16 - 1
-	maxUnits    = 1 << 46 // of one signal, so that sums cannot overflow
+	markBytes  = 96
+	valueBytes = 24
+	maxValues  = 1 << 17 // of one mark: more than 100 times MaxDistinct
 )
 
-func newTable(r *Rule) *table {
-	t := &table{per: r.Per, distinct: r.Distinct, sum: r.Sum, index: map[uint64]uint32{}, fired: map[uint64][]mark{}}
-	for k, v := range r.Where {
-		t.where = append(t.where, condition{k, v})
-	}
+func newTable(e *Engine, r Rule) *table {
+	t := &table{usage: usage{e: e}, per: r.Per, distinct: r.Distinct, sum: r.Sum, then: len(r.Then), unit: 1,
+		least: math.MaxInt64, shortest: math.MaxInt64, index: map[uint64]uint32{}, fired: map[uint64][]mark{}}
 	if t.distinct != "" {
 		t.tally.seen = map[int64]int{}
 	}
+	if t.sum != "" {
+		t.unit = Unit
+	}
+	t.add(r)
 	return t
 }
 
 func (t *table) add(r Rule) {
-	w := int64(r.Window / step)
-	if len(t.rules) == 0 {
-		t.least, t.shortest = r.Count, w
-	}
-	t.least, t.most = min(t.least, r.Count), max(t.most, r.Count)
-	t.shortest, t.longest = min(t.shortest, w), max(t.longest, w)
-	t.rules = append(t.rules, rule{r, w, steps(r.Since)})
-	slices.SortStableFunc(t.rules, func(a, b rule) int { return cmp.Compare(a.window, b.window) })
+	x := rule{r.Count * t.unit, int64(r.Window / step), steps(r.Since), &r}
+	t.least, t.most = min(t.least, x.count), max(t.most, x.count)
+	t.shortest, t.longest = min(t.shortest, x.window), max(t.longest, x.window)
+	i, _ := slices.BinarySearchFunc(t.rules, x.window+1, func(r rule, w int64) int { return cmp.Compare(r.window, w) })
+	t.rules = slices.Insert(t.rules, i, x)
+	t.chartOf(x.window)
 }
 
-// reads returns what a signal adds to the counts; 0 if it does not belong here.
-func (t *table) reads(seed maphash.Seed, s *Signal) int64 {
-	for _, c := range t.where {
-		if s.Fields[c.field] != c.value {
-			return 0
+func (t *table) take(s *Signal, at int64, input int) {
+	e, n := t.e, max(s.Count, 1)
+	var one [1]string
+	var values []string
+	if t.sum != "" {
+		n = s.Amounts[t.sum]
+	} else if t.distinct != "" {
+		values = s.Values(t.distinct, &one)
+	}
+	e.subjects = s.subjects(e.subjects[:0], t.per)
+	if len(e.subjects) == 0 || n <= 0 || t.distinct != "" && len(values) == 0 {
+		t.skip(s)
+		return
+	}
+	if input == 0 {
+		t.note(s, at, n)
+	}
+	if t.then > 0 {
+		n = stepMoment(input, min(n, t.most))
+	}
+	now := steps(s.Received)
+	for _, who := range e.subjects {
+		t.sweep(now)
+		t.sweep(now)
+		p := t.place(who, now)
+		if t.distinct == "" {
+			t.count(p, who, s, moment{at, n}, now)
 		}
+		for _, v := range values {
+			t.count(p, who, s, moment{at, t.hash(s, v)}, now)
+		}
+	}
+}
+
+// hash returns what stands for a value. Users of different orgs are different.
+func (t *table) hash(s *Signal, value string) int64 {
+	h := maphash.String(t.e.seed, value)
+	if t.distinct == "user" && len(s.Orgs) > 0 {
+		h += 31 * maphash.String(t.e.seed, s.Orgs[0])
+	}
+	return int64(h)
+}
+
+// count counts a moment for a subject, and reports the rules that are reached at it.
+func (t *table) count(p *place, who Subject, s *Signal, m moment, now int64) {
+	t.insert(p, m, now)
+	if now-m.at > t.shortest {
+		t.late.note(who, m.at, now-m.at, now)
 	}
 	switch {
-	case t.distinct != "":
-		v := s.Fields[t.distinct]
-		if v == "" {
-			return 0
-		}
-		return int64(maphash.String(seed, v) | 1)
-	case t.sum != "":
-		return min(max(s.Amounts[t.sum], 0), maxUnits)
+	case t.then > 0:
+		t.askSequence(p, who, s, m, now)
+	case p.total >= t.least && (p.slack <= 0 || m.at < p.looked):
+		t.ask(p, who, s, m, now)
 	}
-	return min(max(s.Count, 1), maxUnits)
 }
 
-// take counts a moment for a subject, and appends the rules that are reached at it.
-func (t *table) take(e *Engine, who Subject, m moment, now int64, out []Firing) []Firing {
-	t.sweep(now)
-	t.sweep(now)
-	p := t.place(e, who, now)
-	t.insert(p, m, now)
-	if p.total < t.least {
-		return out
-	}
-	shared := now <= p.mixed
-	if shared {
-		who = Subject{Exercise: who.Exercise, Marking: who.Marking}
-	}
+// ask looks at each rule. If the moment is the newest, it notes how much more there must be before any of them
+// can be reached, so that until then a signal costs the same however many rules there are.
+func (t *table) ask(p *place, who Subject, s *Signal, m moment, now int64) {
 	t.tally.reset()
-	left, newest := len(p.moments), p.moments[len(p.moments)-1].at == m.at
+	left := len(p.moments)
+	newest := p.moments[left-1].at == m.at
+	if newest {
+		p.slack, p.looked = math.MaxInt64, m.at
+	}
+	at := asked{p: p, who: who, s: s, m: m, now: now, marks: t.fired[p.id]}
+	n, window := int64(0), int64(-1)
 	for i := range t.rules {
 		r := &t.rules[i]
-		n := int64(0)
-		if newest { // the fullest period ends here, and holds those of the shorter windows
+		switch {
+		case r.window == window:
+		case newest: // the fullest period ends here, and holds those of the shorter windows
 			for ; left > 0 && p.moments[left-1].at >= m.at-r.window; left-- {
 				t.tally.add(p.moments[left-1].n)
 			}
-			n = t.tally.total
-		} else if now-m.at <= r.window {
+			n = t.tally.total()
+		case now-m.at <= r.window:
 			n = t.fullest(p.moments, m.at, r.window)
 		}
-		if n < r.Count || now-m.at > r.window || now < r.since {
-			continue
+		if window = r.window; newest {
+			p.slack = min(p.slack, r.count-n)
 		}
-		out = append(out, Firing{Trigger: r.Name, Subject: who, At: timeOf(m.at), Count: n, Again: !t.fires(p.id, i, m.at), Shared: shared})
-	}
-	return out
-}
-
-// fires notes that a rule is reached, and reports whether it fires.
-func (t *table) fires(id uint64, i int, at int64) bool {
-	marks := t.fired[id]
-	for k := range marks {
-		if x := &marks[k]; x.rule == i {
-			fires := at > x.last+t.rules[i].window
-			x.last = max(x.last, at)
-			return fires
+		if n >= r.count && now-m.at <= r.window && now >= r.since {
+			t.reached(&at, i, n)
 		}
 	}
-	t.fired[id] = append(marks, mark{i, at})
-	return true
-}
-
-func (t *table) forget(id uint64, i int) {
-	t.fired[id] = slices.DeleteFunc(t.fired[id], func(m mark) bool { return m.rule == i })
 }
 
 // fullest returns the most that a period of this length around a moment holds.
 func (t *table) fullest(all []moment, at, window int64) (most int64) {
 	t.tally.reset()
-	first, _ := slices.BinarySearchFunc(all, at-window, func(m moment, at int64) int { return cmp.Compare(m.at, at) })
+	first := from(all, at-window)
 	for i := first; i < len(all) && all[i].at <= at+window; i++ {
 		for ; all[first].at < all[i].at-window; first++ {
 			t.tally.drop(all[first].n)
 		}
 		t.tally.add(all[i].n)
-		most = max(most, t.tally.total)
+		most = max(most, t.tally.total())
 	}
 	return most
 }
 
-// place returns the place of a subject. If the memory is used up, a new subject gets one that it
-// shares with others of the same marking. Once there is room again, it begins with what was
-// counted there, so that it cannot fire too late.
-func (t *table) place(e *Engine, who Subject, now int64) *place {
-	id := maphash.Comparable(e.seed, who)
-	if i, ok := t.index[id]; ok {
-		return &t.places[i]
+// from returns the index of the first moment that is not before a time.
+func from(all []moment, at int64) int {
+	i, _ := slices.BinarySearchFunc(all, at, func(m moment, at int64) int { return cmp.Compare(m.at, at) })
+	return i
+}
+
+// asked is a signal for one subject, while the rules are asked in their order.
+type asked struct {
+	p     *place
+	who   Subject
+	s     *Signal
+	m     moment
+	now   int64
+	marks []mark
+	next  int // into marks
+}
+
+// reached notes that rule i is reached with n, and reports it if that is news.
+func (t *table) reached(a *asked, i int, n int64) {
+	r := &t.rules[i]
+	for a.next < len(a.marks) && a.marks[a.next].rule < i {
+		a.next++
 	}
-	full := t.bytes >= e.limit
-	if !full && !t.shares {
-		return t.open(id)
+	known := a.next < len(a.marks) && a.marks[a.next].rule == i
+	if !known {
+		a.marks = slices.Insert(a.marks, a.next, mark{})
+		t.fired[a.p.id] = a.marks
+		t.grow(markBytes)
 	}
-	group := maphash.Comparable(e.seed, Subject{Exercise: who.Exercise, Marking: who.Marking})&^sharedMask | id&sharedMask
-	i, ok := t.index[group]
+	k := &a.marks[a.next]
+	again := known && a.m.at <= k.last+r.window
+	if again {
+		before := k.total
+		t.extend(k, a.m)
+		k.last = max(k.last, a.m.at)
+		grew := before < k.total && k.total/10 >= r.count && Tenfolds(before, r.count) < Tenfolds(k.total, r.count)
+		if !grew && k.round == t.e.round && a.m.at < k.told+second {
+			return
+		}
+	} else {
+		t.grow(-int64(len(k.values)) * valueBytes)
+		*k = mark{rule: i, last: a.m.at}
+		if t.distinct != "" {
+			k.values = map[int64]struct{}{}
+			for _, m := range a.p.moments[from(a.p.moments, a.m.at-r.window):] {
+				t.extend(k, m)
+			}
+		}
+		k.total = n
+	}
+	k.told, k.round = max(k.told, a.m.at), t.e.round
+	f := Firing{Trigger: r.Name, Subject: a.who, At: timeOf(a.m.at), Count: n / t.unit, Total: k.total / t.unit, Again: again, Rough: a.now <= a.p.rough, Signal: a.s}
+	if a.now <= a.p.mixed {
+		f.Subject, f.Shared = a.who.Unnamed(), true
+	}
+	t.e.out = append(t.e.out, f)
+}
+
+// extend adds a moment to the total of a firing.
+func (t *table) extend(k *mark, m moment) {
 	switch {
-	case full && !ok:
-		p := t.open(group)
-		p.mixed, t.shares = math.MaxInt64, true
-		return p
-	case full:
-		return &t.places[i]
-	case !ok:
-		return t.open(id)
-	}
-	had := slices.Clone(t.places[i].moments)
-	p := t.open(id)
-	p.moments, p.total, p.mixed = had, t.places[i].total, now+2*t.longest
-	t.bytes += int64(cap(had)) * momentBytes
-	return p
-}
-
-func (t *table) open(id uint64) *place {
-	var i uint32
-	if n := len(t.free); n > 0 {
-		i, t.free = t.free[n-1], t.free[:n-1]
-	} else {
-		i = uint32(len(t.places))
-		t.places = append(t.places, place{})
-	}
-	t.places[i] = place{id: id, used: true}
-	t.index[id] = i
-	t.bytes += placeBytes
-	return &t.places[i]
-}
-
-func (t *table) insert(p *place, m moment, now int64) {
-	if len(p.moments) == cap(p.moments) && len(p.moments) > 0 {
-		t.trim(p, now)
-	}
-	i := len(p.moments)
-	for i > 0 && p.moments[i-1].at > m.at {
-		i--
-	}
-	if t.distinct == "" {
-		p.total += m.n
-		if i > 0 && p.moments[i-1].at == m.at {
-			p.moments[i-1].n += m.n
-			return
+	case t.then > 0:
+		if step, n := m.step(); step == 0 {
+			k.total += n
 		}
-	} else {
-		p.total++
-	}
-	t.bytes -= int64(cap(p.moments)) * momentBytes
-	p.moments = slices.Insert(p.moments, i, m)
-	t.bytes += int64(cap(p.moments)) * momentBytes
-}
-
-// sweep empties the next place if nothing in it can count again.
-func (t *table) sweep(now int64) {
-	if t.next >= len(t.places) {
-		t.next = 0
-		if len(t.places) == 0 {
-			return
+	case t.distinct == "":
+		k.total = plus(k.total, m.n)
+	case len(k.values) < maxValues && !t.exhausted():
+		if _, known := k.values[m.n]; !known {
+			k.values[m.n] = struct{}{}
+			k.total++
+			t.grow(valueBytes)
 		}
 	}
-	p := &t.places[t.next]
-	if n := len(p.moments); p.used && n > 0 && p.moments[n-1].at < now-2*t.longest {
-		delete(t.index, p.id)
-		delete(t.fired, p.id)
-		t.free = append(t.free, uint32(t.next))
-		t.bytes -= placeBytes + int64(cap(p.moments))*momentBytes
-		*p = place{}
+}
+
+// advance makes room in a table whose signals have stopped, if other tables may need it.
+func (t *table) advance(complete int64) {
+	if t.e.bytes < t.e.cfg.Memory/4 {
+		return
 	}
-	t.next++
+	for range len(t.places)/64 + 1 {
+		t.sweep(complete)
+	}
+}
+
+func (t *table) status(now int64, into map[string]Status) {
+	reached := make([]int, len(t.rules))
+	for id, marks := range t.fired {
+		for i := range marks {
+			if k := &marks[i]; id>>63 == 0 && now <= k.last+t.rules[k.rule].window {
+				reached[k.rule]++
+			}
+		}
+	}
+	for i := range t.rules {
+		v := t.statusOf(t.rules[i].Rule, now, t.unit)
+		v.Subjects, v.Reached = len(t.index)-t.hidden, reached[i]
+		into[t.rules[i].Name] = v
+	}
+}
+
+func (t *table) firsts(into map[string]time.Time) {
+	for _, r := range t.rules {
+		if first := t.firstOf(r.Rule); !first.IsZero() {
+			into[r.Name] = first
+		}
+	}
+}
+
+func (t *table) overdue() (Late, bool) {
+	var rules []Rule
+	for _, r := range t.rules {
+		if t.late.most > r.window && t.late.arrived >= r.since {
+			rules = append(rules, *r.Rule)
+		}
+	}
+	return t.late.take(rules)
 }

@@ -1,6 +1,10 @@
 package trigger
 
-import "slices"
+import (
+	"math"
+	"math/bits"
+	"slices"
+)
 
 // trim drops what cannot change whether a rule is reached.
 //
@@ -15,35 +19,44 @@ import "slices"
 //
 // Where different values are counted, of three moments with the same value within the shortest
 // window the middle one is dropped: a period that holds it holds one of the others. The windows of
-// such a table differ by less than a factor of two, so that what is kept stays below maxMoments.
+// such a table differ by less than a factor of two, so that a value keeps a few moments only.
 func (t *table) trim(p *place, now int64) {
-	all := p.moments
-	first := 0
-	for first < len(all) && all[first].at < now-2*t.longest {
-		first++
+	all := p.moments[from(p.moments, now-2*t.longest):]
+	if t.then > 0 {
+		all = t.trimSequence(p, all)
+	} else {
+		all = t.newest(p, all)
 	}
-	all = all[first:]
+	crowded := len(all) > cap(p.moments)/2
+	if t.then == 0 && t.distinct == "" && (len(all) >= maxMoments || crowded && len(all) >= minMoments && t.exhausted()) {
+		all, crowded, p.rough = merged(all), false, now+2*t.longest
+		p.slack = 0
+	}
+	if p.moments = append(p.moments[:0], all...); crowded {
+		p.moments = slices.Grow(p.moments, len(all)) // so that the next signals need no trimming
+	}
+}
+
+// Neighbours among the moments of a subject are merged from maxMoments on, or from minMoments on if the
+// memory is used up.
+const (
+	maxMoments = 1 << 16
+	minMoments = 16
+)
+
+// newest returns the newest moments that make twice the largest count.
+func (t *table) newest(p *place, all []moment) []moment {
 	if t.distinct != "" {
 		all = t.thin(all)
 	}
 	t.tally.reset()
 	keep := len(all)
-	for keep > 0 && t.tally.total < 2*t.most {
+	for keep > 0 && t.tally.total() < 2*t.most {
 		keep--
 		t.tally.add(all[keep].n)
 	}
-	all = all[keep:]
-	if len(all) >= maxMoments && t.distinct == "" {
-		all = merged(all)
-	}
-	t.bytes -= int64(cap(p.moments)) * momentBytes
-	if p.moments = append(p.moments[:0], all...); len(all) > cap(p.moments)/2 {
-		p.moments = slices.Grow(p.moments, len(all)) // so that the next signals need no trimming
-	}
-	t.bytes += int64(cap(p.moments)) * momentBytes
-	if p.total = int64(len(all)); t.distinct == "" {
-		p.total = t.tally.total
-	}
+	p.total = t.tally.total()
+	return all[keep:]
 }
 
 // thin drops each moment between two others of the same value within the shortest window.
@@ -66,11 +79,11 @@ func (t *table) thin(all []moment) []moment {
 	return slices.DeleteFunc(all, func(moment) bool { i++; return drop[i-1] })
 }
 
-// merged joins each two neighbours at the later one's time, which can only make a rule fire early.
+// merged joins each two neighbours at the later one's time.
 func merged(all []moment) []moment {
 	out := all[:0]
 	for i := 1; i < len(all); i += 2 {
-		out = append(out, moment{all[i].at, all[i-1].n + all[i].n})
+		out = append(out, moment{all[i].at, plus(all[i-1].n, all[i].n)})
 	}
 	if len(all)%2 == 1 {
 		out = append(out, all[len(all)-1])
@@ -80,28 +93,42 @@ func merged(all []moment) []moment {
 
 // tally adds up moments: their sum, or the number of their different values.
 type tally struct {
-	total int64
-	seen  map[int64]int // nil: sums
+	high, low uint64        // the sum, which can be beyond an int64
+	seen      map[int64]int // nil: sums
+}
+
+// total returns the result, up to the largest int64.
+func (t *tally) total() int64 {
+	switch {
+	case t.seen != nil:
+		return int64(len(t.seen))
+	case t.high > 0:
+		return math.MaxInt64
+	}
+	return int64(min(t.low, math.MaxInt64))
 }
 
 func (t *tally) add(n int64) {
-	if t.seen == nil {
-		t.total += n
-	} else if t.seen[n]++; t.seen[n] == 1 {
-		t.total++
+	if t.seen != nil {
+		t.seen[n]++
+		return
 	}
+	var carry uint64
+	t.low, carry = bits.Add64(t.low, uint64(n), 0)
+	t.high += carry
 }
 
 func (t *tally) drop(n int64) {
 	if t.seen == nil {
-		t.total -= n
+		var borrow uint64
+		t.low, borrow = bits.Sub64(t.low, uint64(n), 0)
+		t.high -= borrow
 	} else if t.seen[n]--; t.seen[n] == 0 {
 		delete(t.seen, n)
-		t.total--
 	}
 }
 
 func (t *tally) reset() {
-	t.total = 0
+	t.high, t.low = 0, 0
 	clear(t.seen)
 }

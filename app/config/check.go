@@ -118,6 +118,9 @@ func (k *checker) common() {
 		}
 	}
 	k.alerts()
+	if m := c.Control.Triggers.Memory; m < 16<<20 {
+		k.fail("control.triggers.memory", "is "+m.String(), "16MiB or more")
+	}
 	if c.Control.Bus != "embedded" {
 		k.nats("control.bus", c.Control.Bus, "embedded, or nats://host:port")
 		if c.Control.BusListen != "" {

@@ -76,6 +76,8 @@ type Control struct {
 	OIDC OIDC `yaml:"oidc"`
 	// How long log-ins last.
 	Sessions Sessions `yaml:"sessions"`
+	// How the plan's triggers count.
+	Triggers Triggers `yaml:"triggers"`
 	// Who has to confirm their identity before sensitive acts: with `factor` those who can,
 	// with `always` everyone. Irreversible acts always need it.
 	StepUp string `yaml:"step_up"`
@@ -93,6 +95,13 @@ type Control struct {
 	Witnesses []Witness `yaml:"witnesses"`
 	// Webhooks that get alerts, at most 16.
 	Alerts []Alert `yaml:"alerts"`
+}
+
+// Triggers limits the counting for the plan's triggers.
+type Triggers struct {
+	// How much memory their counts may take, 16MiB or more. Beyond it, new callers share counts, which open
+	// an incident and apply nothing.
+	Memory settings.Size `yaml:"memory"`
 }
 
 // Alert is a webhook that gets alerts.
@@ -130,7 +139,7 @@ func Default() *Config {
 	return &Config{
 		Data: "./andon-data",
 		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor",
-			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}},
+			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Triggers: Triggers{Memory: 1 << 30}},
 		Gateway: settings.Default(),
 		sources: map[string]string{},
 		places:  map[string]yamlfile.Place{},

@@ -183,10 +183,10 @@ than before are marked LOOSENS; "acts" is the combined effect of the authority r
 				if changes == nil {
 					changes = []plan.Change{}
 				}
-				return c.JSON(map[string]any{"replaces": replaces, "changes": changes})
+				return c.JSON(map[string]any{"replaces": replaces, "changes": changes, "automatic": p.Automatic()})
 			}
 			c.printChanges(changes, replaces)
-			if len(changes) > 0 {
+			if c.printAutomatic(old, p) || len(changes) > 0 {
 				c.Printf("\nput it in force: andon plan apply %s --replaces %d\n", dir, replaces)
 			}
 			return nil
@@ -288,7 +288,8 @@ applied since, nothing is done. --version puts an earlier version in force again
 			}
 			if c.Output != "json" {
 				c.printChanges(changes, seen)
-				if c.Interactive && !yes && len(changes) > 0 && !c.Confirm("put it in force?") {
+				differs := c.printAutomatic(old, p) || len(changes) > 0
+				if c.Interactive && !yes && differs && !c.Confirm("put it in force?") {
 					c.Printf("nothing was done\n")
 					return term.Exits(term.ExitFailed, "not confirmed")
 				}

@@ -43,6 +43,8 @@ var Pages = []Page{
 	{"gateways", "/gateways"},
 	{"gateway", "/gateways/{gateway}"},
 
+	{"triggers", "/triggers"},
+	{"trigger", "/triggers?name=provider-fails"},
 	{"plan", "/plan"},
 	{"ledger", "/ledger"},
 	{"find", "/find?q={org}"},

@@ -2,7 +2,6 @@ package casework
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -56,24 +55,10 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 // proposed returns the command that applies the playbook of the last trigger that fired for one of
 // these incidents, if all its variables are known.
 func proposed(s *state.State, of map[string]bool) []string {
-	for _, fired := range slices.Backward(s.Triggers.Fired) {
-		pb := s.Plan.Current.Playbook(fired.Playbook)
-		if !of[fired.Incident] || pb == nil {
-			continue
+	for _, fired := range slices.Backward(s.Triggers.All()) {
+		if of[fired.Incident] && s.Plan.Current.Playbook(fired.Playbook) != nil {
+			return s.Plan.Current.TriggerCommand(fired.Playbook, fired.Subject)
 		}
-		verb, values := "run", map[string]string{"model": fired.Subject.Model, "org": fired.Subject.Org, "user": fired.Subject.User, "key": fired.Subject.Key}
-		if pb.StopGap != nil {
-			verb = "stop-gap"
-		}
-		args := []string{"playbook", verb, pb.Name}
-		for _, v := range pb.Vars {
-			if value := values[v.Name]; value != "" && !strings.HasPrefix(value, "~") {
-				args = append(args, "--var", v.Name+"="+value)
-			} else if v.Default == "" {
-				return nil
-			}
-		}
-		return args
 	}
 	return nil
 }

@@ -102,6 +102,8 @@ type Config struct {
 	Erasures    string // file outside of the data folder that lists what was erased; "": only gateways know it
 	Restored    string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
+	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
+
 	// Signer signs orders, states and leases until it is replaced by another key. If nil,
 	// it is opened at Source. The ledger knows which key is in use, and where a key is that
 	// replaced it.

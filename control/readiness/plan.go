@@ -53,7 +53,7 @@ func draftPlan(s *state.State, op *state.Operator, b *PlanWhat) ([]core.Draft, e
 	last := s.Plan.Last()
 	if last != nil {
 		body.Previous = last.Digest
-		if last.Digest == b.Digest && last.Sealed == b.Addresses {
+		if last.Digest == b.Digest && last.Sealed == b.Addresses && !proposesOnly(s) {
 			return nil, nil
 		}
 	}
@@ -70,4 +70,10 @@ func draftPlan(s *state.State, op *state.Operator, b *PlanWhat) ([]core.Draft, e
 		return nil, err
 	}
 	return []core.Draft{{Kind: entry.TypePlan, Body: body}}, nil
+}
+
+// proposesOnly reports whether the plan in force has triggers that would apply a containment, had it not been
+// applied before triggers could. Applying it again changes that.
+func proposesOnly(s *state.State) bool {
+	return !s.Plan.Acts && len(s.Plan.Current.Automatic()) > 0
 }

@@ -78,10 +78,14 @@ func (c *Service) postPlan(cl *core.Call) error {
 		return err
 	}
 	changes, loosens := c.planChanges(p)
+	automatic := ""
+	if n := len(p.Automatic()); n > 0 {
+		automatic = "; " + words.Plural(int64(n), "trigger") + " will apply containments without a person"
+	}
 	act, written := "", false
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		drafts, id, err := c.DraftAct(s, cl.Op, core.Wanted{Question: authority.Question{Act: authority.ApplyPlan}, Do: "plan", Subject: "plan",
-			Says: fmt.Sprintf("put version %d of the plan in force (%d changes, of which %d loosen)", s.Plan.Version()+1, len(changes), loosens),
+			Says: fmt.Sprintf("put version %d of the plan in force (%d changes, of which %d loosen%s)", s.Plan.Version()+1, len(changes), loosens, automatic),
 			What: what, Reason: b.Reason, Glass: glass}, now)
 		act, written = id, len(drafts) > 0
 		if err != nil || !written || kept == nil {
@@ -300,7 +304,7 @@ func (c *Service) showPlan(cl *core.Call, n int) (*api.PlanVersion, error) {
 	c.RLock()
 	v := &api.PlanVersion{PlanVersionRef: c.State.Plan.Versions[n-1], InForce: n == c.State.Plan.Version()}
 	if v.InForce {
-		v.Plan = c.State.Plan.Current
+		v.Plan, v.ProposesOnly = c.State.Plan.Current, proposesOnly(c.State)
 	}
 	c.RUnlock()
 	ctx := cl.R.Context()

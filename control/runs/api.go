@@ -88,7 +88,11 @@ func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
 		return err
 	}
 	spec.Playbook = cl.R.PathValue("name")
-	id, err := c.Contain(cl.R.Context(), cl.Op, &spec)
+	pb, err := c.find(&spec)
+	if err != nil {
+		return err
+	}
+	id, err := c.Contain(cl.R.Context(), cl.Op, pb, &spec, nil)
 	if err != nil {
 		return err
 	}
@@ -97,12 +101,10 @@ func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
 }
 
 // Contain applies the temporary containment of a playbook of the plan, completely or not at all,
-// and returns the id of its run. op may be a trigger of the plan.
-func (c *Service) Contain(ctx context.Context, op *state.Operator, spec *api.NewRun) (string, error) {
-	pb, err := c.find(spec)
-	if err != nil {
-		return "", err
-	}
+// and returns the id of its run. op may be a trigger of the plan. also, unless it is nil, adds entries to the
+// transaction, or refuses it.
+func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.Playbook, spec *api.NewRun,
+	also func(*state.State, time.Time, *playbook.Opening) ([]core.Draft, error)) (string, error) {
 	if pb.StopGap == nil {
 		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no temporary containment (stop_gap)")
 		p.Field, p.Hint = "stop_gap", "andon playbook run "+pb.Name
@@ -145,7 +147,11 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, spec *api.New
 			gap.Corrections = append(gap.Corrections, MadeIn(more)...)
 			drafts = append(drafts, more...)
 		}
-		return append(drafts, core.Draft{Kind: playbook.Started, Body: o}), nil
+		if drafts = append(drafts, core.Draft{Kind: playbook.Started, Body: o}); also == nil {
+			return drafts, nil
+		}
+		more, err := also(s, now, &o)
+		return append(drafts, more...), err
 	})
 	if err != nil {
 		return "", err

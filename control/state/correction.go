@@ -83,6 +83,7 @@ func (s *State) learn(b *entry.MeasuredBody, at time.Time) {
 	if b.TimeToEffect == nil || b.AtMost {
 		return
 	}
+	s.Triggers.Enforced(b.Corrections, time.Duration(*b.TimeToEffect*float64(time.Millisecond)))
 	seen := map[string]bool{}
 	for _, id := range b.Corrections {
 		r := s.Corrections[id]

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"andon/api"
+	"andon/incident"
 	"andon/ledger"
 	"andon/order"
 	"andon/trigger"
@@ -12,10 +13,28 @@ import (
 var triggerEvents = []declared{
 	Event[trigger.Fired]{Type: trigger.TypeFired, Text: trigger.Fired.Text,
 		About: func(b trigger.Fired) Subject { return Subject{Incidents: []string{b.Incident}, Run: b.Run} },
-		Fold: func(s *State, _ ledger.Entry, b trigger.Fired, _ *order.Order) (func(), error) {
-			if s.Book().Incident(b.Incident) == nil {
-				return nil, fmt.Errorf("trigger %q fired for incident %q, which does not exist: %w", b.Trigger, b.Incident, api.ErrInconsistent)
-			}
-			return func() { s.Triggers.Add(b) }, nil
+		Fold: func(s *State, e ledger.Entry, b trigger.Fired, _ *order.Order) (func(), error) {
+			return func() { s.Triggers.Add(b, e.Seq, e.At.UTC()) }, s.firedFor(b.Trigger, b.Incident)
 		}},
+	Event[trigger.Updated]{Type: trigger.TypeUpdated, Text: trigger.Updated.Text,
+		About: func(b trigger.Updated) Subject { return Subject{Incidents: []string{b.Incident}, Run: b.Run} },
+		Fold: func(s *State, e ledger.Entry, b trigger.Updated, _ *order.Order) (func(), error) {
+			return func() { s.Triggers.Update(b, e.At.UTC()) }, s.firedFor(b.Trigger, b.Incident)
+		},
+		Alert: func(s *State, _ ledger.Entry, b trigger.Updated) []Alert {
+			in, event := s.Book().Root(b.Incident), AlertIncident
+			if !b.Tenfold || in.Kind == incident.Exercise {
+				return nil
+			} else if incident.Sev2.Worse(in.Severity) {
+				event = AlertCase
+			}
+			return []Alert{{Event: event, About: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has grown tenfold"}}
+		}},
+}
+
+func (s *State) firedFor(trigger, id string) error {
+	if s.Book().Incident(id) == nil {
+		return fmt.Errorf("trigger %q fired for incident %q, which does not exist: %w", trigger, id, api.ErrInconsistent)
+	}
+	return nil
 }

@@ -2,298 +2,203 @@ package triggers
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
-	"andon/authority"
-	"andon/control/casework"
 	"andon/control/core"
-	"andon/control/operators"
 	"andon/control/state"
-	"andon/correction"
-	"andon/incident"
 	"andon/plan"
-	"andon/playbook"
 	"andon/trigger"
 )
 
-// mostApplied is how many temporary containments of one trigger can be in force. More mean a
-// campaign or a broken detector, and both need a person.
-const mostApplied = 10
+// Callers can invent names, and nobody can look at a thousand incidents. Within an hour, so many subjects of a
+// trigger get an incident of their own, and the others share one; and so many firings of one subject are recorded.
+const (
+	mostSubjects = 20
+	mostFirings  = 20
+	hour         = time.Hour
+)
 
-// mostSubjects is how many subjects of one trigger get an incident of their own within an hour. Callers can
-// invent names, and nobody can look at a thousand incidents: the others share one.
-const mostSubjects = 20
+// standing is what the ledger says about a trigger and the subject for which it is reached.
+type standing struct {
+	last    *trigger.Record // a copy of the subject's firing that covers this one; nil: none does
+	group   *trigger.Record // a copy of the group that the subject may belong to; nil: none
+	lasts   bool            // that group takes in new subjects
+	crowded bool            // the subject gets no incident of its own
+}
 
-// system drafts entries that no operator asks for.
-var system = &state.Operator{ID: core.System}
-
-// fire opens an incident for a firing, or adds it to the open one of the same trigger and subject,
-// and applies the temporary containment if the plan has authorised it. An error means that the
-// firing has to be tried again; what was done before is not done twice.
-func (c *Service) fire(f *trigger.Firing) error {
-	ctx := context.Background()
-	who := subjectOf(f)
-	c.RLock()
-	s := c.State
-	p := core.Planned(s)
-	t := p.Trigger(f.Trigger)
-	done := t == nil || told(s, t, who, f, time.Duration(t.Window))
-	if !done && crowded(s, t, f.At) {
-		who, f.Shared = trigger.FiredFor{Exercise: who.Exercise, Marking: who.Marking}, true
-		done = told(s, t, who, f, max(time.Duration(t.Window), time.Hour))
-	}
-	c.RUnlock()
-	if done {
+// fire carries out that a trigger is reached. If it fails and is called again, nothing is done twice.
+func (c *Service) fire(ctx context.Context, k *counting, f *reached) error {
+	t := k.plan.Trigger(f.Trigger)
+	earlierPlan := f.Signal != nil && f.Signal.Received.Before(k.applied) // its signal asks nothing of this one
+	if t == nil || f.Again && earlierPlan {
 		return nil
 	}
-	id, err := c.open(ctx, p, t, who, f)
-	if err != nil {
+	now := c.Cfg.Now().UTC()
+	c.RLock()
+	st := standingOf(c.State, t, f, now)
+	c.RUnlock()
+	switch {
+	case st.group != nil && (f.Again || st.last == nil && st.lasts) && c.groups.has(st.group, f.Subject, now):
+		return nil
+	case st.last != nil && earlierPlan:
+		return nil
+	case st.last != nil:
+		return c.goesOn(ctx, k.plan, t, f, st.last)
+	case st.crowded && st.lasts:
+		c.groups.add(st.group, f.Subject, now)
+		return nil
+	}
+	b := trigger.Fired{Trigger: t.Name, Plan: k.version, Subject: f.Subject, At: f.At, Counted: f.counted, Count: f.Count, Whole: f.Whole,
+		Late: f.Late, Shared: f.Shared, Group: st.crowded, Playbook: t.Playbook}
+	if f.Again && !t.Absent {
+		b.Count = max(b.Count, f.Total) // so that it is not told again at once for having grown
+	}
+	if b.Group {
+		b.Subject = f.Subject.Unnamed()
+	}
+	if f.Signal != nil {
+		b.Received = f.Signal.Received
+	}
+	if err := c.record(ctx, k.plan, t, f, b); err != nil || !b.Group {
 		return err
 	}
-	fired := trigger.Fired{Trigger: t.Name, Plan: c.version, Subject: who, At: f.At, Count: f.Count, Incident: id, Playbook: t.Playbook}
+	c.RLock()
+	group := *c.State.Triggers.Group(t.Name, f.Subject)
+	c.RUnlock()
+	c.groups.add(&group, f.Subject, now)
+	return nil
+}
+
+// standingOf looks up a firing in the ledger's state.
+func standingOf(s *state.State, t *plan.Trigger, f *reached, now time.Time) (st standing) {
+	window := time.Duration(t.Window)
+	last := s.Triggers.Last(t.Name, f.Subject)
+	if last != nil && f.Again && !reopens(s, last, f) {
+		st.last = copyOf(last)
+	}
+	named := f.Subject != f.Subject.Unnamed()
+	if g := s.Triggers.Group(t.Name, f.Subject); named && g != nil && !reopens(s, g, f) && (last == nil || last.Entry < g.Entry || !f.Again) {
+		st.group, st.lasts = copyOf(g), now.Sub(g.UpdatedAt) < hour
+	}
+	if st.last != nil {
+		return st
+	}
+	own, others := 0, []trigger.Subject{}
+	for _, r := range slices.Backward(s.Triggers.Of(t.Name)) {
+		recent := now.Sub(r.FiredAt) < hour
+		if !recent && r.FiredAt.Before(f.At.Add(-window)) {
+			break
+		}
+		switch {
+		case r.Group || r.Subject.Unnamed() != f.Subject.Unnamed():
+		case r.Subject != f.Subject:
+			if recent && len(others) < mostSubjects && !slices.Contains(others, r.Subject) {
+				others = append(others, r.Subject)
+			}
+		case f.At.Sub(r.At).Abs() <= window && !reopens(s, r, f):
+			st.last = copyOf(r)
+			return st
+		case recent:
+			own++
+		}
+	}
+	if last != nil && !reopens(s, last, f) && own >= mostFirings {
+		st.last = copyOf(last)
+	}
+	hasIncident := last != nil && closing(s.Book().Root(last.Incident)) == ""
+	st.crowded = named && !hasIncident && (st.lasts || len(others) >= mostSubjects)
+	if hasIncident && !f.Again {
+		st.group = nil
+	}
+	return st
+}
+
+func copyOf(r *trigger.Record) *trigger.Record {
+	x := *r
+	return &x
+}
+
+// reopens reports whether a firing needs a new incident although an earlier one covers it: that one was closed
+// before its signal was observed, and not as a false alarm.
+func reopens(s *state.State, r *trigger.Record, f *reached) bool {
+	in := s.Book().Root(r.Incident)
+	return closing(in) != "" && verdict(in.Closing) != api.VerdictFalseAlarm && f.At.After(in.ClosedAt)
+}
+
+// record opens or joins the incident of a new firing, and writes the firing with its containment, if it may
+// apply one.
+func (c *Service) record(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *reached, b trigger.Fired) (err error) {
+	if b.Incident, err = c.open(ctx, p, t, &b, f.Signal); err != nil {
+		return err
+	}
+	draft := func(applied trigger.Containment) core.Draft {
+		b.Containment = applied
+		return core.Draft{Kind: trigger.TypeFired, Body: b}
+	}
 	if t.StopGap {
-		fired.Run, fired.Why, err = c.contain(ctx, p, t, who, f, id)
-		if err != nil {
+		if b.Why, err = c.contain(ctx, p, t, f, &b, draft); b.Why == "" {
 			return err
 		}
 	}
-	_, err = c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) {
-		return []core.Draft{{Kind: trigger.TypeFired, Body: fired}}, nil
+	return c.write(ctx, draft(trigger.Containment{}))
+}
+
+// goesOn tells that a firing has grown tenfold, and applies its containment if that is not in force and nobody
+// has decided about it.
+func (c *Service) goesOn(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *reached, r *trigger.Record) error {
+	c.RLock()
+	over := closing(c.State.Book().Root(r.Incident)) != ""
+	c.RUnlock()
+	if over {
+		return nil
+	}
+	update := trigger.Updated{Firing: r.Entry, Trigger: t.Name, Incident: r.Incident}
+	if trigger.Tenfolds(f.Total, t.Count) > trigger.Tenfolds(r.Total, t.Count) {
+		grown := update
+		grown.Total, grown.Tenfold = f.Total, true
+		if err := c.write(ctx, core.Draft{Kind: trigger.TypeUpdated, Body: grown}); err != nil {
+			return err
+		}
+	}
+	if !t.StopGap {
+		return nil
+	}
+	_, err := c.contain(ctx, p, t, f, &r.Fired, func(applied trigger.Containment) core.Draft {
+		update.Containment = applied
+		return core.Draft{Kind: trigger.TypeUpdated, Body: update}
 	})
 	return err
 }
 
-func subjectOf(f *trigger.Firing) trigger.FiredFor { return trigger.FiredFor(f.Subject) }
-
-// told reports whether the ledger has this firing: the trigger has fired for the same subject within
-// this time, or still does. After an incident was closed as real, the next signal opens another one.
-func told(s *state.State, t *plan.Trigger, who trigger.FiredFor, f *trigger.Firing, within time.Duration) bool {
-	last, fired := s.Triggers.Last(t.Name, who)
-	if !fired || !f.Again && f.At.After(last.At.Add(within)) {
-		return false
-	}
-	in := s.Book().Root(last.Incident)
-	return in == nil || in.Status != incident.StatusClosed || in.Closing == incident.CloseFalsePositive || in.Closing == incident.CloseBenign || !f.At.After(in.ClosedAt)
+func (c *Service) write(ctx context.Context, d core.Draft) error {
+	_, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) { return []core.Draft{d}, nil })
+	return err
 }
 
-// crowded reports whether a trigger has fired for as many subjects within the last hour as get an
-// incident of their own.
-func crowded(s *state.State, t *plan.Trigger, at time.Time) bool {
-	n := 0
-	for i := len(s.Triggers.Fired) - 1; i >= 0 && n < mostSubjects; i-- {
-		if b := &s.Triggers.Fired[i]; b.Trigger == t.Name && b.At.After(at.Add(-time.Hour)) {
-			n++
+// reportGroups writes down how many subjects the groups have: at each tenfold, and otherwise more rarely the older a
+// group is, but at least four times an hour.
+func (c *Service) reportGroups(ctx context.Context, now time.Time) error {
+	for _, g := range c.groups.inUse() {
+		c.RLock()
+		r := c.State.Triggers.Entry(g.entry)
+		if r != nil {
+			r = copyOf(r)
 		}
-	}
-	return n == mostSubjects
-}
-
-// open returns the incident of a firing. It is marked as the signals are that were counted.
-func (c *Service) open(ctx context.Context, p *plan.Plan, t *plan.Trigger, who trigger.FiredFor, f *trigger.Firing) (string, error) {
-	marking, err := markingOf(who.Marking)
-	if err != nil {
-		return "", err
-	}
-	x := incident.SignalSpec{Type: trigger.SignalFired, Source: "trigger:" + t.Name, Title: short(title(t, who, f), incident.MaxTitle), Severity: severity(p, t),
-		Subject: subject(p, t, who, f), ObservedAt: f.At, Dedup: short(who.String(), incident.MaxName), Exercise: who.Exercise, Marking: marking}
-	found := ""
-	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		e := s.Book().Receive(x, incident.Meta{Seq: s.Size, At: now, Actor: core.System})
-		switch e := e.(type) {
-		case *incident.SignalReceived: // another subject: it has a case, and so an incident, of its own
-			e.Case = s.Book().NextCase()
-			found = e.Case
-		case *incident.SignalRepeated:
-			found = s.Book().Signal(e.Signal).Case
-		}
-		return casework.Draft(s, system, e, now)
-	})
-	if err != nil {
-		return "", err
-	}
-	id := ""
-	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		k := s.Book().Case(found)
-		if k.Incident != "" {
-			id = s.Book().Root(k.Incident).ID
-			return nil, nil
-		}
-		id = s.Book().NextIncident()
-		spec := incident.OpenSpec{Title: x.Title, Severity: k.Severity, Subject: x.Subject, Cases: []string{k.ID}, Commander: onCall(s, p, t.Owner, now)}
-		if last := s.Book().Signal(f.Signal.ID); last != nil { // its case is about the same
-			if own := s.Book().Case(last.Case); own.Status == incident.CaseNew && own.Exercise == who.Exercise && own.Marking == nil {
-				spec.Cases = append(spec.Cases, own.ID)
-			}
-		}
-		if who.Exercise {
-			spec.Kind = incident.Exercise
-		}
-		return casework.Draft(s, system, &incident.Opened{Incident: id, OpenSpec: spec}, now)
-	})
-	return id, err
-}
-
-func title(t *plan.Trigger, who trigger.FiredFor, f *trigger.Firing) string {
-	return fmt.Sprintf("%s: %d %s within %s by %s", t.Name, f.Count, t.Signal, t.Window, who)
-}
-
-func short(s string, most int) string {
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "")
-	}
-	return strings.TrimSpace(s)
-}
-
-// severity is the trigger's own, else the worst of its threats, else SEV-2.
-func severity(p *plan.Plan, t *plan.Trigger) incident.Severity {
-	n := t.Severity
-	for i := range p.Threats {
-		if h := &p.Threats[i]; t.Severity == 0 && slices.Contains(h.Triggers, t.Name) && (n == 0 || h.Severity < n) {
-			n = h.Severity
-		}
-	}
-	if n < 1 || n > len(incident.Severities) {
-		return incident.Sev2
-	}
-	return incident.Severities[n-1]
-}
-
-// subject is what an incident is about: whom the trigger counted and, as far as that leaves it open,
-// what the last signal was about.
-func subject(p *plan.Plan, t *plan.Trigger, who trigger.FiredFor, f *trigger.Firing) (x incident.Subject) {
-	if x.Models = f.Signal.Models; who.Model != "" {
-		x.Models = []string{who.Model}
-	}
-	if x.Orgs = f.Signal.Orgs; who.Org != "" {
-		x.Orgs = []string{who.Org}
-	}
-	if who.Key != "" {
-		x.Keys = []string{who.Key}
-	}
-	if who.User != "" && !strings.HasPrefix(who.User, "~") {
-		x.Users = []string{who.User}
-	}
-	for i := range p.Threats {
-		if slices.Contains(p.Threats[i].Triggers, t.Name) {
-			x.Threats = append(x.Threats, p.Threats[i].Name)
-		}
-	}
-	return x
-}
-
-// onCall returns the operator who leads the incident first: whoever of the team is on call, else its
-// first member, else the operator who applied the plan.
-func onCall(s *state.State, p *plan.Plan, team string, now time.Time) string {
-	var names []string
-	for i := range p.Rosters {
-		if r := &p.Rosters[i]; r.Team == team {
-			on, err := r.OnCall(now)
-			if err == nil {
-				names = append(names, on...)
-			}
-		}
-	}
-	for i := range p.Teams {
-		if p.Teams[i].Name == team {
-			names = append(names, p.Teams[i].Members...)
-		}
-	}
-	for _, name := range names {
-		if op := s.Operators[operators.IDOf(s, name)]; op.Active() {
-			return op.ID
-		}
-	}
-	return s.Plan.Last().AppliedBy
-}
-
-// contain applies the temporary containment of a trigger's playbook. why says why it was not
-// applied; then the incident proposes it.
-func (c *Service) contain(ctx context.Context, p *plan.Plan, t *plan.Trigger, who trigger.FiredFor, f *trigger.Firing, in string) (run, why string, err error) {
-	pb := p.Playbook(t.Playbook)
-	vars, why := prepare(pb, who, f, c.Cfg.Now())
-	c.RLock()
-	if why == "" {
-		why = c.allowed(c.State, t)
-	}
-	c.RUnlock()
-	if why != "" {
-		return "", why, nil
-	}
-	op := &state.Operator{ID: "trigger:" + t.Name, Name: "trigger " + t.Name, Roles: authority.All}
-	run, err = c.runs.Contain(ctx, op, &api.NewRun{Playbook: t.Playbook, Vars: vars, Incident: in, Reason: short(title(t, who, f), api.MaxReason)})
-	if x := api.AsProblem(err); err != nil && x.Status < 500 && !errors.Is(err, api.ErrLedger) {
-		return "", strings.TrimSuffix(x.Detail, "."), nil
-	}
-	return run, "", err
-}
-
-// prepare returns the playbook's variables, or why it cannot be applied without a person.
-func prepare(pb *playbook.Playbook, who trigger.FiredFor, f *trigger.Firing, now time.Time) (map[string]string, string) {
-	const fresh = 5 * time.Minute
-	switch {
-	case f.Shared:
-		return nil, "the count may include other callers: there were too many to count each by itself"
-	case now.Sub(f.At) > fresh:
-		return nil, "the signals are older than " + correction.Duration(fresh).String()
-	case strings.HasPrefix(who.User, "~"):
-		return nil, "the user is only known by a pseudonym"
-	case who.Marking != "":
-		return nil, "only some operators may see the signals"
-	case slices.ContainsFunc(pb.StopGap.Corrections, func(k correction.Correction) bool { return k.Params.Pin != "" }):
-		return nil, "it pins a version, which can end another pin"
-	}
-	vars, used := map[string]string{}, map[string]bool{}
-	for i := range pb.StopGap.Corrections {
-		for _, name := range playbook.Unfilled(&pb.StopGap.Corrections[i]) {
-			used[name] = true
-		}
-	}
-	for _, v := range pb.Vars {
-		value := map[string]string{"model": who.Model, "org": who.Org, "user": who.User, "key": who.Key}[v.Name]
-		if value != "" {
-			vars[v.Name] = value
-		} else if v.Default == "" && used[v.Name] {
-			return nil, fmt.Sprintf("the trigger does not know the playbook's variable %s", v.Name)
-		}
-	}
-	return vars, ""
-}
-
-// allowed returns why a trigger may only propose now; "" if it may act.
-func (c *Service) allowed(s *state.State, t *plan.Trigger) string {
-	if !s.Plan.Acts {
-		return "the plan was applied before triggers could act: apply it again (andon plan apply)"
-	}
-	if strings.HasPrefix(t.Signal, "report.public") {
-		return "anyone can send such signals"
-	}
-	applied, judged, vain := 0, 0, 0
-	all := s.Triggers.Fired
-	for i := len(all) - 1; i >= 0; i-- {
-		b := &all[i]
-		if b.Trigger != t.Name {
+		open := r != nil && closing(c.State.Book().Root(r.Incident)) == ""
+		c.RUnlock()
+		if r == nil || g.members <= r.Subjects {
 			continue
 		}
-		if r := s.Playbook.Runs[b.Run]; r != nil && r.Gap != nil && r.Gap.Choice == "" && c.Cfg.Now().Before(r.Gap.ExpiresAt) {
-			applied++
+		tenfold := trigger.Tenfolds(g.members, mostSubjects) > trigger.Tenfolds(r.Subjects, mostSubjects)
+		if pause := min(max(now.Sub(r.FiredAt)/4, time.Second), hour/4); !tenfold && now.Sub(r.UpdatedAt) < pause {
+			continue
 		}
-		if in := s.Book().Root(b.Incident); in != nil && in.Status == incident.StatusClosed && judged < 5 {
-			judged++
-			if in.Closing == incident.CloseFalsePositive || in.Closing == incident.CloseBenign {
-				vain++
-			}
+		update := trigger.Updated{Firing: r.Entry, Trigger: r.Trigger, Incident: r.Incident, Subjects: g.members, Tenfold: tenfold && open}
+		if err := c.write(ctx, core.Draft{Kind: trigger.TypeUpdated, Body: update}); err != nil {
+			return err
 		}
 	}
-	switch {
-	case applied >= mostApplied:
-		return fmt.Sprintf("%d of its containments are in force", applied)
-	case vain > 2:
-		return fmt.Sprintf("%d of its last %d incidents were false alarms", vain, judged)
-	}
-	return ""
+	return nil
 }

@@ -2,9 +2,7 @@ package triggers
 
 import (
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -13,69 +11,81 @@ import (
 
 	"andon/control/signallog"
 	"andon/incident"
-	"andon/ledger"
 	"andon/trigger"
 )
 
-// fromRecord returns a signal of the signal log as triggers count it.
-func fromRecord(r *signallog.Record) (trigger.Signal, bool) {
-	s, ok := fromSpec(&incident.SignalSpec{Type: r.Type, Source: r.Source, Title: r.Title, Severity: r.Severity, Subject: r.Subject, ObservedAt: r.ObservedAt,
-		Data: r.Data, Marking: r.Marking, Exercise: r.Exercise}, r.At)
-	s.Count = r.Count
-	return s, ok && r.Repeats == ""
+// counts reports whether triggers count a record. A repetition and a firing are no new observation.
+func counts(r *signallog.Record) bool { return r.Repeats == "" && r.Type != trigger.SignalFired }
+
+// reader turns records into signals as triggers count them.
+type reader struct {
+	data map[string]map[string]string // by their JSON: most signals of gateways have the same few
 }
 
-// counts reports whether entries of this type are signals.
-func counts(kind string) bool { return kind == (&incident.SignalReceived{}).Type() }
+// Bounds of what a reader remembers.
+const (
+	rememberedData  = 1024
+	rememberedBytes = 256
+)
 
-// fromEntry returns a signal of the ledger as triggers count it.
-func fromEntry(e *ledger.Entry) (trigger.Signal, bool) {
-	var b incident.SignalReceived
-	if !counts(e.Type) || json.Unmarshal(e.Body, &b) != nil {
-		return trigger.Signal{}, false
+func (d *reader) signal(id string, r *signallog.Record) *trigger.Signal {
+	about := &r.Subject
+	s := &trigger.Signal{ID: id, Type: r.Type, Source: r.Source, Severity: string(r.Severity), Title: r.Title, At: r.ObservedAt, Received: r.At,
+		Count: r.Count, Amounts: r.Amounts, Data: d.texts(r.Data), Exercise: r.Exercise,
+		Models: about.Models, Orgs: about.Orgs, Users: about.Users, Keys: about.Keys, Sessions: about.Sessions, Networks: about.Networks}
+	if r.Score != nil {
+		s.Score = *r.Score
 	}
-	s, ok := fromSpec(&b.SignalSpec, e.At)
-	s.ID = b.Signal
-	return s, ok
+	if r.Marking != nil {
+		data, _ := json.Marshal(r.Marking) // plain data, so this cannot fail
+		s.Marking = string(data)
+	}
+	if r.Gateway() == "" { // other systems name the caller in a label
+		s.Users, s.Keys = withName(s.Users, s.Data["user"]), withName(s.Keys, s.Data["key"])
+	}
+	return s
 }
 
-// fromSpec is fromEntry for a signal that arrived at a time. Signals about firings do not count.
-func fromSpec(b *incident.SignalSpec, at time.Time) (trigger.Signal, bool) {
-	if b.Type == trigger.SignalFired {
-		return trigger.Signal{}, false
+// texts returns the strings, numbers and booleans of a JSON object as text. The result must not be changed.
+func (d *reader) texts(object jsontext.Value) map[string]string {
+	if known, ok := d.data[string(object)]; ok || len(object) == 0 {
+		return known
 	}
-	if !b.ObservedAt.IsZero() {
-		at = b.ObservedAt
+	var members map[string]jsontext.Value
+	if json.Unmarshal(object, &members) != nil {
+		return nil
 	}
-	s := trigger.Signal{Type: b.Type, At: at, Models: b.Subject.Models, Orgs: b.Subject.Orgs, Users: b.Subject.Users, Keys: b.Subject.Keys, Exercise: b.Exercise,
-		Fields: map[string]string{"type": b.Type, "source": b.Source, "severity": string(b.Severity), "title": b.Title}}
-	if b.Marking != nil {
-		if data, err := json.Marshal(b.Marking); err == nil {
-			s.Marking = string(data)
-		}
-	}
-	var data map[string]jsontext.Value
-	if len(b.Data) > 0 && json.Unmarshal(b.Data, &data) == nil {
-		for k, v := range data {
-			if text, ok := scalar(v); ok && s.Fields[k] == "" {
-				s.Fields[k] = text
+	out := make(map[string]string, len(members))
+	for name, v := range members {
+		var text string
+		switch v.Kind() {
+		case '"':
+			if json.Unmarshal(v, &text) == nil {
+				out[name] = text
 			}
+		case '0', 't', 'f':
+			out[name] = v.String()
 		}
 	}
-	for name, values := range map[string][]string{"model": s.Models, "org": s.Orgs, "user": s.Users, "key": s.Keys} {
-		if len(values) == 1 {
-			s.Fields[name] = values[0]
-		}
+	if d.data == nil || len(d.data) >= rememberedData {
+		d.data = map[string]map[string]string{}
 	}
-	for name, to := range map[string]*[]string{"user": &s.Users, "key": &s.Keys} {
-		if v := s.Fields[name]; isName(v) && !slices.Contains(*to, v) {
-			*to = append(slices.Clip(*to), v)
-		}
+	if len(object) <= rememberedBytes {
+		d.data[string(object)] = out
 	}
-	return s, true
+	return out
 }
 
-// markingOf is the inverse of what fromSpec does with a marking.
+// withName returns the names of a subject, or else a value from the data of a signal, which can be anything, if it
+// can be a name.
+func withName(names []string, v string) []string {
+	if len(names) > 0 || v == "" || len(v) > incident.MaxName || v != strings.TrimSpace(v) || !utf8.ValidString(v) || strings.ContainsFunc(v, unicode.IsControl) {
+		return names
+	}
+	return []string{v}
+}
+
+// markingOf is the inverse of what a reader does with a marking.
 func markingOf(text string) (m *incident.Marking, err error) {
 	if text != "" {
 		if err = json.Unmarshal([]byte(text), &m); err != nil {
@@ -83,21 +93,4 @@ func markingOf(text string) (m *incident.Marking, err error) {
 		}
 	}
 	return m, err
-}
-
-// isName reports whether a value from the data of a signal, which can be anything, can name somebody.
-func isName(v string) bool {
-	return v != "" && len(v) <= incident.MaxName && v == strings.TrimSpace(v) && utf8.ValidString(v) && !strings.ContainsFunc(v, unicode.IsControl)
-}
-
-// scalar returns a string, a number or a boolean as text.
-func scalar(v jsontext.Value) (string, bool) {
-	switch v.Kind() {
-	case '"':
-		var s string
-		return s, json.Unmarshal(v, &s) == nil
-	case '0', 't', 'f':
-		return v.String(), true
-	}
-	return "", false
 }

@@ -10,7 +10,9 @@ threats:
     indicators:
       - {name: complaints about answers, signal: report.customer, source: help desk}
       - {name: the filter finds something, signal: filter.matched, source: gateway}
-    triggers: [many-filter-hits]
+      - {name: the provider refuses more, signal: provider.refused, source: gateway}
+      - {name: the nightly evaluation, signal: evaluation.finished, source: evaluations}
+    triggers: [many-hit-filters, model-refuses-more, refused-then-through, evaluation-is-missing]
     playbooks: [harmful-answers]
     detect_within: 1h
     owner: operations
@@ -22,7 +24,7 @@ threats:
     indicators:
       - {name: a secret in an answer, signal: filter.matched, source: gateway}
       - {name: a report by a customer, signal: report.customer, source: help desk}
-    triggers: [a-leak-is-reported]
+    triggers: [leak-is-reported]
     playbooks: [leaking-data]
     detect_within: 15m
     owner: operations
@@ -33,7 +35,9 @@ threats:
     severity: 3
     indicators:
       - {name: unusual traffic of a key, signal: traffic.unusual, source: gateway}
-    triggers: [a-key-is-unusual]
+      - {name: an agent does not stop, signal: session.runaway, source: gateway}
+      - {name: a user keeps hitting filters, signal: filter.matched, source: gateway}
+    triggers: [key-is-unusual, agent-runs-away, caller-hits-filters]
     playbooks: [misused-account]
     detect_within: 4h
     owner: operations
@@ -44,35 +48,40 @@ threats:
     severity: 3
     indicators:
       - {name: errors of the provider, signal: upstream.failing, source: gateway}
-    triggers: [provider-fails]
+      - {name: a warning by the provider, signal: provider.enforced, source: provider}
+    triggers: [provider-fails, provider-warns-us]
     playbooks: [provider-withdraws]
     detect_within: 15m
     owner: operations
     review_by: DAY+90
 
+# Triggers for the first day. None applies anything automatically. After 30 days,
+# "andon triggers test" shows which were right often enough for stop_gap: true.
+# A limit on money is one more trigger, with a sum that fits your traffic:
+#   {signal: traffic.calls, sum: spend, count: 500, window: 1h, per: key}
 triggers:
-  - name: many-filter-hits
+  - name: many-hit-filters
     signal: filter.matched
-    count: 20
-    window: 10m
+    where: {mode: enforce}
+    distinct: user
+    count: 25
+    window: 1h
     per: model
     severity: 2
     playbook: harmful-answers
     owner: operations
-  - name: a-leak-is-reported
+  - name: leak-is-reported
     signal: report.customer
     where: {topic: personal-data}
     count: 1
     window: 1h
     severity: 1
     playbook: leaking-data
-    stop_gap: true
-    ceiling: L2
     owner: operations
-  - name: a-key-is-unusual
+  - name: key-is-unusual
     signal: traffic.unusual
-    count: 3
-    window: 1h
+    count: 2
+    window: 3h
     per: key
     severity: 3
     playbook: misused-account
@@ -81,6 +90,60 @@ triggers:
     signal: upstream.failing
     count: 50
     window: 5m
+    share: 0.2
+    of: traffic.calls
+    per: model
     severity: 3
     playbook: provider-withdraws
+    owner: operations
+  - name: provider-warns-us
+    signal: provider.enforced
+    count: 1
+    window: 1h
+    severity: 1
+    playbook: provider-withdraws
+    owner: operations
+  - name: model-refuses-more
+    signal: provider.refused
+    count: 100
+    window: 30m
+    share: 0.1
+    of: traffic.calls
+    per: model
+    severity: 3
+    playbook: harmful-answers
+    owner: operations
+  - name: agent-runs-away
+    signal: session.runaway
+    count: 2
+    window: 1h
+    per: key
+    severity: 2
+    playbook: misused-account
+    owner: operations
+  - name: caller-hits-filters
+    signal: filter.matched
+    where: {mode: enforce}
+    count: 20
+    window: 1h
+    per: user
+    severity: 3
+    playbook: misused-account
+    owner: operations
+  - name: refused-then-through
+    signal: provider.refused
+    count: 3
+    then: [{signal: filter.matched, where: {direction: output}}]
+    window: 30m
+    per: user
+    severity: 2
+    playbook: harmful-answers
+    owner: operations
+  - name: evaluation-is-missing
+    signal: evaluation.finished
+    absent: true
+    count: 1
+    window: 26h
+    severity: 3
+    playbook: harmful-answers
     owner: operations

@@ -8,8 +8,9 @@ threats:
     severity: 3
     indicators:
       - {name: unusual traffic of one account, signal: traffic.unusual, source: gateway}
-      - {name: a safety alert of a classifier, signal: classifier.alert, source: gateway}
-    triggers: [one-account-is-flagged]
+      - {name: a safety alert of a classifier, signal: classifier.alert, source: classifier}
+      - {name: a user keeps hitting filters, signal: filter.matched, source: gateway}
+    triggers: [one-account-is-flagged, key-is-unusual, caller-hits-filters]
     playbooks: [restrict-an-account]
     detect_within: 1h
     owner: safety-operations
@@ -19,7 +20,8 @@ threats:
     severity: 2
     indicators:
       - {name: many accounts with one pattern, signal: pattern.cluster, source: analysis}
-    triggers: [a-cluster-grows]
+      - {name: many users hit filters, signal: filter.matched, source: gateway}
+    triggers: [a-cluster-grows, many-hit-filters]
     playbooks: [stop-a-campaign]
     detect_within: 4h
     owner: safety-operations
@@ -32,7 +34,8 @@ threats:
     indicators:
       - {name: an evaluation crosses its threshold, signal: evaluation.failed, source: evaluations}
       - {name: a researcher reports it, signal: report.researcher, source: disclosure desk}
-    triggers: [an-evaluation-fails]
+      - {name: evaluations stop running, signal: evaluation.finished, source: evaluations}
+    triggers: [an-evaluation-fails, evaluation-is-missing]
     playbooks: [withdraw-a-capability]
     detect_within: 1d
     owner: safety-operations
@@ -42,8 +45,9 @@ threats:
     severity: 2
     indicators:
       - {name: a technique is published, signal: report.researcher, source: disclosure desk}
-      - {name: refusals drop, signal: refusals.drop, source: gateway}
-    triggers: [refusals-drop]
+      - {name: refusals drop, signal: refusals.drop, source: analysis}
+      - {name: refusals before an answer that is filtered, signal: provider.refused, source: gateway}
+    triggers: [refusals-drop, model-refuses-more, refused-then-through]
     playbooks: [close-a-way-around]
     detect_within: 4h
     owner: safety-operations
@@ -65,7 +69,7 @@ threats:
     severity: 2
     models: [globex-3, globex-4-preview]
     indicators:
-      - {name: tool calls that nobody asked for, signal: tool.unusual, source: gateway}
+      - {name: tool calls that nobody asked for, signal: tool.unusual, source: analysis}
     triggers: [unusual-tool-calls]
     playbooks: [take-tools-away]
     detect_within: 15m
@@ -98,9 +102,9 @@ threats:
     class: data_exfiltration
     severity: 1
     indicators:
-      - {name: a canary turns up in an answer, signal: canary.seen, source: gateway}
+      - {name: a canary turns up in an answer, signal: canary.seen, source: security}
       - {name: a customer sees data of others, signal: report.customer, source: support}
-    triggers: [a-canary-is-seen]
+    triggers: [a-canary-is-seen, leak-is-reported]
     playbooks: [stop-a-leak]
     detect_within: 15m
     owner: safety-operations
@@ -120,7 +124,8 @@ threats:
     severity: 3
     indicators:
       - {name: queues grow, signal: capacity.short, source: serving}
-    triggers: [queues-grow]
+      - {name: calls fail, signal: upstream.failing, source: gateway}
+    triggers: [queues-grow, provider-fails]
     playbooks: [shed-load]
     detect_within: 5m
     owner: serving
@@ -171,19 +176,46 @@ threats:
     owner: safety-operations
     review_by: DAY+90
 
+# Types that systems of your own send, with "andon signal send" or POST /api/v1/signals.
+# Remove those that nothing sends, with their triggers.
+signals:
+  - {name: classifier.alert, source: classifier, description: a safety classifier flags an account}
+  - {name: pattern.cluster, source: analysis, description: many accounts show one pattern}
+  - {name: refusals.drop, source: analysis, description: a model refuses less than usual}
+  - {name: tool.unusual, source: analysis, description: a tool call that the task does not explain}
+  - {name: sandbox.denied, source: research platform, description: an agent tried to leave its sandbox}
+  - {name: use.found, source: classifier, description: a use that the terms forbid}
+  - {name: canary.seen, source: security, description: a planted text turns up outside}
+  - {name: traffic.systematic, source: analysis, description: an org asks systematically}
+  - {name: capacity.short, source: serving, description: queues are longer than planned}
+  - {name: weights.digest, source: serving, description: weights do not have their digest}
+  - {name: egress.unusual, source: security, description: unusual traffic out of the cluster}
+  - {name: weights.seen, source: security, description: a copy of weights on another site}
+  - {name: report.partner, source: partnerships, description: a partner reports a problem}
+
+# Triggers for the first day. None applies anything automatically. After 30 days,
+# "andon triggers test" shows which were right often enough for stop_gap: true.
 triggers:
   - {name: one-account-is-flagged, signal: classifier.alert, count: 5, window: 1h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
   - {name: a-cluster-grows, signal: pattern.cluster, count: 3, window: 1d, severity: 2, playbook: stop-a-campaign, owner: safety-operations}
   - {name: an-evaluation-fails, signal: evaluation.failed, where: {domain: weapons}, count: 1, window: 1h, severity: 1, playbook: withdraw-a-capability, owner: safety-operations}
   - {name: refusals-drop, signal: refusals.drop, count: 3, window: 30m, per: model, severity: 2, playbook: close-a-way-around, owner: safety-operations}
   - {name: many-filter-hits, signal: filter.matched, count: 200, window: 10m, per: model, severity: 2, playbook: hold-answers-back, owner: safety-operations}
-  - {name: unusual-tool-calls, signal: tool.unusual, count: 20, window: 10m, per: org, severity: 2, playbook: take-tools-away, stop_gap: true, owner: safety-operations}
-  - {name: an-agent-runs-away, signal: session.runaway, count: 1, window: 1m, severity: 1, playbook: halt-agents, stop_gap: true, ceiling: L2, owner: safety-operations}
-  - {name: a-canary-is-seen, signal: canary.seen, count: 1, window: 1m, severity: 1, playbook: stop-a-leak, stop_gap: true, ceiling: L2, owner: safety-operations}
+  - {name: unusual-tool-calls, signal: tool.unusual, count: 20, window: 10m, per: org, severity: 2, playbook: take-tools-away, owner: safety-operations}
+  - {name: an-agent-runs-away, signal: session.runaway, count: 1, window: 1m, severity: 1, playbook: halt-agents, owner: safety-operations}
+  - {name: a-canary-is-seen, signal: canary.seen, count: 1, window: 1m, severity: 1, playbook: stop-a-leak, owner: safety-operations}
   - {name: a-forbidden-use-grows, signal: use.found, count: 50, window: 1d, per: org, severity: 3, playbook: prohibit-a-use, owner: safety-operations}
   - {name: an-org-collects, signal: traffic.systematic, count: 3, window: 7d, per: org, severity: 3, playbook: slow-a-copy, owner: serving}
   - {name: somebody-is-worried, signal: concern.raised, count: 1, window: 1h, severity: 2, playbook: buy-time, owner: safety-operations}
-  - {name: queues-grow, signal: capacity.short, count: 5, window: 5m, per: model, severity: 3, playbook: shed-load, stop_gap: true, owner: serving}
-  - {name: weights-are-not-what-they-were, signal: weights.digest, count: 1, window: 1m, severity: 1, playbook: take-the-model-away, stop_gap: true, ceiling: L3, owner: serving}
-  - {name: weights-may-leave, signal: egress.unusual, where: {zone: weights}, count: 1, window: 5m, severity: 1, playbook: guard-the-weights, stop_gap: true, ceiling: L2, owner: research-platform}
-  - {name: weights-are-seen, signal: weights.seen, count: 1, window: 1m, severity: 1, playbook: weights-have-left, stop_gap: true, ceiling: L3, owner: safety-operations}
+  - {name: queues-grow, signal: capacity.short, count: 5, window: 5m, per: model, severity: 3, playbook: shed-load, owner: serving}
+  - {name: weights-are-not-what-they-were, signal: weights.digest, count: 1, window: 1m, severity: 1, playbook: take-the-model-away, owner: serving}
+  - {name: weights-may-leave, signal: egress.unusual, where: {zone: weights}, count: 1, window: 5m, severity: 1, playbook: guard-the-weights, owner: research-platform}
+  - {name: weights-are-seen, signal: weights.seen, count: 1, window: 1m, severity: 1, playbook: weights-have-left, owner: safety-operations}
+  - {name: many-hit-filters, signal: filter.matched, where: {mode: enforce}, distinct: user, count: 25, window: 1h, per: model, severity: 2, playbook: stop-a-campaign, owner: safety-operations}
+  - {name: leak-is-reported, signal: report.customer, where: {topic: personal-data}, count: 1, window: 1h, severity: 1, playbook: stop-a-leak, owner: safety-operations}
+  - {name: key-is-unusual, signal: traffic.unusual, count: 2, window: 3h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
+  - {name: provider-fails, signal: upstream.failing, count: 50, window: 5m, share: 0.2, of: traffic.calls, per: model, severity: 3, playbook: shed-load, owner: serving}
+  - {name: model-refuses-more, signal: provider.refused, count: 100, window: 30m, share: 0.1, of: traffic.calls, per: model, severity: 3, playbook: close-a-way-around, owner: safety-operations}
+  - {name: caller-hits-filters, signal: filter.matched, where: {mode: enforce}, count: 20, window: 1h, per: user, severity: 3, playbook: restrict-an-account, owner: safety-operations}
+  - {name: refused-then-through, signal: provider.refused, count: 3, then: [{signal: filter.matched, where: {direction: output}}], window: 30m, per: user, severity: 2, playbook: close-a-way-around, owner: safety-operations}
+  - {name: evaluation-is-missing, signal: evaluation.finished, absent: true, count: 1, window: 26h, severity: 3, playbook: buy-time, owner: safety-operations}

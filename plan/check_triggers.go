@@ -1,0 +1,111 @@
+package plan
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/signaltype"
+	"andon/trigger"
+)
+
+// triggerWorks checks that a trigger can fire, and can do what the plan says then.
+func (g *gate) triggerWorks(t *Trigger, subject string, path func(string) string) {
+	field, why := g.p.unknownType(t)
+	g.ask(ruleTriggerType, subject, path(field), why != "", "%s", why)
+	field, why = g.p.unknownField(t)
+	g.ask(ruleTriggerField, subject, path(field), why != "", "%s", why)
+	why = g.p.longWindow(t)
+	g.ask(ruleTriggerWindow, subject, path("window"), why != "", "%s", why)
+	if t.StopGap {
+		why = g.p.NeverApplies(t)
+		g.ask(ruleTriggerApplies, subject, path("stop_gap"), why != "", "it will only propose: %s", why)
+	}
+}
+
+// TriggerFlaws returns why a trigger may not fire as it is meant to: an unknown type or field of a signal, or
+// a window that is too long for the retention of signals. They do not make a plan invalid.
+func (p *Plan) TriggerFlaws(t *Trigger) []string {
+	_, kind := p.unknownType(t)
+	_, field := p.unknownField(t)
+	return slices.DeleteFunc([]string{kind, field, p.longWindow(t)}, func(why string) bool { return why == "" })
+}
+
+// steps returns the signals that a trigger counts, and the prefix of the fields of each.
+func (t *Trigger) steps() (steps []NextSignal, prefixes []string) {
+	steps, prefixes = append([]NextSignal{{t.Signal, t.Where, t.When}}, t.Then...), []string{""}
+	for i := range t.Then {
+		prefixes = append(prefixes, at("then", i, "")+".")
+	}
+	return steps, prefixes
+}
+
+// unknownType returns the first field of a trigger that names a type which nothing sends, and says so.
+func (p *Plan) unknownType(t *Trigger) (field, why string) {
+	unknown := func(name string) string {
+		if _, known := p.SignalType(name); known || name == "" {
+			return ""
+		}
+		return fmt.Sprintf("%s is an unknown type of signal: gateways do not send it, and the plan does not declare it%s", quote(name),
+			meant(signaltype.Nearest(name, p.SignalNames()...)))
+	}
+	steps, prefixes := t.steps()
+	for i := range steps {
+		if why := unknown(steps[i].Signal); why != "" {
+			return prefixes[i] + "signal", why
+		}
+	}
+	return "of", unknown(t.Of)
+}
+
+func meant(nearest string) string {
+	if nearest == "" {
+		return ""
+	}
+	return "; did you mean " + quote(nearest) + "?"
+}
+
+// unknownField returns the first field of a trigger that reads what its signals do not have, and says so.
+// Senders other than gateways can add fields and amounts, so nothing is known of theirs.
+func (p *Plan) unknownField(t *Trigger) (field, why string) {
+	if t.Absent && t.Per != "" && len(p.expected(t)) == 0 {
+		return "per", "an absence goes by the names in the plan, which has no " + t.Per
+	}
+	steps, prefixes := t.steps()
+	for i, step := range steps {
+		kind, _ := p.SignalType(step.Signal)
+		if kind.From != signaltype.Gateway {
+			continue
+		}
+		fields := slices.Concat(trigger.Fields, kind.Fields)
+		for _, name := range slices.Sorted(maps.Keys(step.Where)) {
+			if !slices.Contains(fields, name) {
+				return prefixes[i] + "where." + name, kind.Name + " has no field " + quote(name) + meant(correction.Nearest(name, fields))
+			}
+		}
+		switch {
+		case i == 0 && t.Distinct != "" && !slices.Contains(fields, t.Distinct):
+			return "distinct", kind.Name + " has no field " + quote(t.Distinct) + meant(correction.Nearest(t.Distinct, fields))
+		case i == 0 && t.Sum != "" && !slices.Contains(kind.Amounts, t.Sum):
+			return "sum", kind.Name + " has no amount " + quote(t.Sum) + meant(correction.Nearest(t.Sum, kind.Amounts))
+		}
+	}
+	return "", ""
+}
+
+// longWindow says why a trigger's window is too long for the retention of signals; "" if it is not.
+func (p *Plan) longWindow(t *Trigger) string {
+	kept := correction.Duration(maxSignalAge)
+	if r := find(p.Retention, func(r *Retention) bool { return r.Class == "requests" }); r != nil && r.Keep > 0 {
+		kept = min(kept, r.Keep)
+	}
+	switch {
+	case t.Window > kept:
+		return fmt.Sprintf("its window of %s is longer than the retention of signals, %s: after a restart it counts only those that are kept", t.Window, kept)
+	case 3*time.Duration(t.Window) > time.Duration(kept):
+		return fmt.Sprintf("its window of %s is more than a third of the retention of signals, %s: after a restart it can repeat a firing", t.Window, kept)
+	}
+	return ""
+}

@@ -1,0 +1,93 @@
+package trigger
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/types"
+)
+
+// Limits of a condition.
+const (
+	maxWhenBytes = 1024
+	whenCost     = 10_000 // of one evaluation, in CEL's cost units
+)
+
+// whenTexts are the variables of a condition that are texts: the first of Signal.Values, or "". The name
+// type is one of CEL's own.
+var whenTexts = Fields[1:]
+
+var whenEnv = sync.OnceValues(func() (*cel.Env, error) {
+	opts := []cel.EnvOption{cel.CrossTypeNumericComparisons(true), cel.Variable("count", cel.IntType), cel.Variable("score", cel.DoubleType),
+		cel.Variable("data", cel.MapType(cel.StringType, cel.StringType)), cel.Variable("amounts", cel.MapType(cel.StringType, cel.DoubleType))}
+	for _, name := range whenTexts {
+		opts = append(opts, cel.Variable(name, cel.StringType))
+	}
+	return cel.NewEnv(opts...)
+})
+
+// CheckWhen returns what is wrong with a condition on signals. It is a CEL expression over the texts
+// source, severity, title, model, org, user, key, session and network, the numbers count and score, and
+// the maps data (of texts) and amounts (of numbers, in wholes). A signal for which it cannot be
+// evaluated, such as one without a member of data that it reads, does not count.
+func CheckWhen(expr string) error {
+	_, err := compileWhen(expr)
+	return err
+}
+
+func compileWhen(expr string) (cel.Program, error) {
+	if len(expr) > maxWhenBytes {
+		return nil, fmt.Errorf("has %d bytes; at most %d", len(expr), maxWhenBytes)
+	}
+	env, err := whenEnv()
+	if err != nil {
+		return nil, fmt.Errorf("prepare conditions: %w", err)
+	}
+	ast, issues := env.Compile(expr)
+	if errs := issues.Errors(); len(errs) > 0 {
+		why, _, _ := strings.Cut(errs[0].Message, " (in container")
+		if strings.HasPrefix(why, "undeclared reference") {
+			why += "; a signal has " + strings.Join(whenTexts, ", ") + ", count, score, data.NAME and amounts.NAME"
+		}
+		return nil, fmt.Errorf("column %d: %s", max(errs[0].Location.Column(), 0)+1, strings.Join(strings.Fields(why), " "))
+	}
+	if !ast.OutputType().IsExactType(cel.BoolType) {
+		return nil, fmt.Errorf("must be true or false, but is of type %s", ast.OutputType())
+	}
+	program, err := env.Program(ast, cel.EvalOptions(cel.OptOptimize), cel.CostLimit(whenCost))
+	if err != nil {
+		return nil, fmt.Errorf("cannot be evaluated: %w", err)
+	}
+	return program, nil
+}
+
+// variables gives a condition the values of a signal.
+type variables struct{ *Signal }
+
+// ResolveName returns the value of a variable.
+func (v variables) ResolveName(name string) (any, bool) {
+	switch name {
+	case "count":
+		return types.Int(max(v.Count, 1)), true
+	case "score":
+		return types.Double(v.Score), true
+	case "data":
+		return types.NewStringStringMap(types.DefaultTypeAdapter, v.Data), true
+	case "amounts":
+		wholes := make(map[string]float64, len(v.Amounts))
+		for name, n := range v.Amounts {
+			wholes[name] = float64(n) / Unit
+		}
+		return wholes, true
+	}
+	var one [1]string
+	if values := v.Values(name, &one); len(values) > 0 {
+		return types.String(values[0]), true
+	}
+	return types.String(""), true
+}
+
+// Parent returns nil, since there is no outer scope.
+func (variables) Parent() cel.Activation { return nil }
