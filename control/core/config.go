@@ -18,6 +18,7 @@ import (
 	"andon/api"
 	"andon/bus"
 	"andon/ledger"
+	"andon/measure"
 	"andon/order"
 	"andon/people"
 )
@@ -70,10 +71,13 @@ func NeverSent(a netip.Addr) bool {
 }
 
 // Key returns the secret's bytes.
-func (e *AlertEndpoint) Key() ([]byte, error) {
-	text, ok := strings.CutPrefix(e.Secret, "whsec_")
+func (e *AlertEndpoint) Key() ([]byte, error) { return WebhookKey(e.Secret) }
+
+// WebhookKey returns the bytes of a secret of Standard Webhooks.
+func WebhookKey(secret string) ([]byte, error) {
+	text, ok := strings.CutPrefix(secret, "whsec_")
 	switch {
-	case e.Secret == "":
+	case secret == "":
 		return nil, errors.New("missing: whsec_ and 24 to 64 random bytes in base64, the same as the endpoint has")
 	case !ok:
 		return nil, errors.New("does not begin with whsec_")
@@ -146,6 +150,9 @@ type Config struct {
 	Alerts    []AlertEndpoint // receive alarms and hard stops; optional
 	AlertFile string          // how far each endpoint has received alerts, on a persistent disk; "": each starts at now
 	URL       string          // base of links in alerts; "": the address it listens on
+
+	Webhooks   map[string][][]byte // keys that sign the webhooks of providers, by provider; none: they are refused
+	Thresholds measure.Thresholds  // of the metrics; default measure.DefaultThresholds
 
 	AlertRetry time.Duration // default alertRetry
 	Hearing    time.Duration // default HearingTime

@@ -2,20 +2,26 @@ package intake
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/control/casework"
 	"andon/control/core"
 	"andon/incident"
 )
 
-const maxAlerts = 1000
+const (
+	maxAlerts    = 50_000 // of one message; real ones reach the limit of a body first
+	alertsAtOnce = 1000   // in one transaction, so that no command waits long for the ledger
+)
 
 // alert is an alert of Prometheus and Alertmanager.
 type alert struct {
@@ -30,7 +36,8 @@ type alert struct {
 
 func (c *Service) postAlertmanager(cl *core.Call) error {
 	var m struct {
-		Alerts []jsontext.Value `json:"alerts"`
+		GroupKey string           `json:"groupKey"`
+		Alerts   []jsontext.Value `json:"alerts"`
 	}
 	if err := read(cl, &m); err != nil {
 		return err
@@ -38,7 +45,7 @@ func (c *Service) postAlertmanager(cl *core.Call) error {
 	if m.Alerts == nil {
 		return api.BadField("alerts", "missing: this is no message of Alertmanager's webhook")
 	}
-	return c.alerts(cl, "alertmanager", m.Alerts)
+	return c.alerts(cl, "alertmanager", m.GroupKey, m.Alerts)
 }
 
 func (c *Service) postPrometheus(cl *core.Call) error {
@@ -46,72 +53,62 @@ func (c *Service) postPrometheus(cl *core.Call) error {
 	if err := read(cl, &all); err != nil {
 		return err
 	}
-	return c.alerts(cl, "prometheus", all)
+	return c.alerts(cl, "prometheus", "", all)
 }
 
-// read reads a body that other systems define.
-func read(cl *core.Call, v any) error {
-	data, err := cl.Body()
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(data, v); err != nil {
-		return api.NewProblem("invalid_json", "cannot be read: "+err.Error())
-	}
-	return nil
-}
-
-// alerts makes a signal of each alert that fires. Resolved ones are left out: an alert that fires
-// again later has another start, and so is a new signal.
-func (c *Service) alerts(cl *core.Call, source string, raw []jsontext.Value) error {
+// alerts makes a signal of each alert that fires, and ends those of resolved alerts. Alerts of one
+// group share a case; without a group, those of one name do. After an error the sender repeats the
+// message, and what was stored of it counts as repeated.
+func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Value) error {
 	if len(raw) > maxAlerts {
-		return api.BadField("alerts", fmt.Sprintf("has %d; at most %d", len(raw), maxAlerts))
+		return api.BadField("alerts", fmt.Sprintf("has %d; at most %d. Set max_alerts in the webhook's configuration", len(raw), maxAlerts))
 	}
-	var specs []incident.SignalSpec
-	var at []int // their places in raw
-	wrong := map[int]error{}
+	all, now := make([]casework.Incoming, len(raw)), c.Cfg.Now()
 	for i, one := range raw {
 		var a alert
-		err := json.Unmarshal(one, &a)
-		if err == nil && a.Labels["alertname"] == "" {
-			err = errors.New("labels.alertname is missing")
+		switch err := json.Unmarshal(one, &a, tolerant); {
+		case err != nil:
+			all[i].Err = unreadable(err)
+			if name := a.Labels["alertname"]; name != "" {
+				all[i].Err = api.BadField("", "the alert "+api.Short(name)+" "+api.AsProblem(all[i].Err).Detail)
+			}
+		case a.Labels["alertname"] == "":
+			all[i].Err = api.BadField("labels.alertname", "missing: every alert has this label")
+		default:
+			all[i] = a.signal(source, group, now)
 		}
+	}
+	var got []casework.Received
+	for some := range slices.Chunk(all, alertsAtOnce) {
+		more, err := c.inbox.Receive(cl.R.Context(), cl.Op.ID, some, nil)
 		if err != nil {
-			wrong[len(specs)] = api.BadField("alerts", err.Error())
-		} else if a.Status == "resolved" || !a.EndsAt.IsZero() && a.EndsAt.Before(c.Cfg.Now()) {
-			continue
+			return err
 		}
-		specs, at = append(specs, a.signal(source)), append(at, i)
+		got = append(got, more...)
 	}
-	v, err := c.casework.TakeSignals(cl.R.Context(), cl.Op, specs, wrong)
-	if err != nil {
-		return err
-	}
-	for i := range v.Refused {
-		v.Refused[i].Index = at[v.Refused[i].Index]
+	v := c.inbox.Answer(all, got)
+	if len(v.Refused) > 0 { // neither Alertmanager nor Prometheus shows the body of a success
+		r := v.Refused[0]
+		c.Log.Warn("alerts were refused; the others of their message count", "source", source, "operator", cl.Op.ID, "refused", len(v.Refused), "first", r.Index, "field", r.Field, "why", r.Detail)
 	}
 	return cl.Reply(http.StatusOK, v)
 }
 
-func (a *alert) signal(source string) incident.SignalSpec {
-	name := a.Labels["alertname"]
-	data := map[string]string{}
-	for k, v := range a.Labels {
-		data[k] = v
+func (a *alert) signal(source, group string, now time.Time) casework.Incoming {
+	// Alertmanager keeps the start of an alert until it is resolved. Clients of its API name an alert by
+	// its labels alone, and may leave the start out when they resolve it.
+	dedup := digest(core.Body(a.Labels))
+	if a.Fingerprint != "" {
+		dedup = key(a.Fingerprint + " " + a.StartsAt.UTC().Format(time.RFC3339))
 	}
-	if a.GeneratorURL != "" {
-		data["generator_url"] = a.GeneratorURL
+	// While an alert fires, Prometheus keeps moving its end a few minutes into the future.
+	if a.Status == "resolved" || a.Status == "" && !a.EndsAt.IsZero() && !a.EndsAt.After(now) {
+		return casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Source: source, Dedup: dedup, EndedAt: a.EndsAt}}
 	}
-	x := incident.SignalSpec{Type: "alert.firing", Source: source, Title: oneLine(cmp.Or(a.Annotations["summary"], a.Annotations["title"], name)),
-		Text: fit(cmp.Or(a.Annotations["description"], a.Annotations["message"]), incident.MaxText), Severity: severity(a.Labels["severity"]), Subject: about(a.Labels), ObservedAt: a.StartsAt}
-	key := a.Fingerprint
-	if key == "" { // Prometheus sends none
-		text, _ := json.Marshal(a.Labels, json.Deterministic(true)) // plain data, so this cannot fail
-		key = digest(text)
-	}
-	x.Dedup = fit(key+" "+a.StartsAt.UTC().Format(time.RFC3339), incident.MaxName)
-	if raw, err := json.Marshal(data, json.Deterministic(true)); err == nil && len(raw) <= incident.MaxData {
-		x.Data = raw
-	}
-	return x
+	name, data := a.Labels["alertname"], maps.Clone(a.Labels)
+	data["generator_url"] = a.GeneratorURL
+	return casework.Incoming{SignalSpec: incident.SignalSpec{Type: "alert.firing", Source: source, Dedup: dedup, Group: key(source + " " + cmp.Or(group, name)),
+		Title: cmp.Or(oneLine(a.Annotations["summary"]), oneLine(a.Annotations["title"]), oneLine(name)),
+		Text:  fit(strings.TrimSpace(cmp.Or(a.Annotations["description"], a.Annotations["message"])), incident.MaxText), Data: dataOf(data),
+		Severity: severity(a.Labels["severity"]), Subject: about(a.Labels), ObservedAt: a.StartsAt}}
 }

@@ -3,15 +3,15 @@ package intake
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/control/casework"
 	"andon/control/core"
 	"andon/control/operators"
 	"andon/incident"
@@ -35,72 +35,84 @@ type event struct {
 	} `json:"payload"`
 }
 
-// postPagerDuty answers as PagerDuty does. acknowledge and resolve change nothing: an operator
-// decides about a case.
+// postPagerDuty answers as PagerDuty does. resolve ends the signal, and acknowledge changes nothing.
+// Neither closes a case: an operator decides that.
 func (c *Service) postPagerDuty(cl *core.Call) error {
 	var e event
 	if err := read(cl, &e); err != nil {
-		return invalid(cl, api.AsProblem(err).Detail)
+		return invalid(cl, err)
 	}
-	op, err := c.operators.ByToken(e.RoutingKey, false)
+	op, err := c.operators.ByToken(cmp.Or(e.RoutingKey, cl.R.Header.Get("X-Routing-Key")), false)
 	if err == nil {
 		err = op.May("signal.send")
 	}
 	if err != nil {
-		return invalid(cl, "routing_key: "+api.AsProblem(err).Detail)
+		return invalid(cl, api.BadField("routing_key", api.AsProblem(err).Detail))
 	}
 	if wait := c.operators.Logins.General.Take(op.Via.Cred.ID, c.Cfg.Now()); wait > 0 {
 		cl.W.Header().Set("Retry-After", core.Seconds(wait))
 		return cl.Reply(http.StatusTooManyRequests, api.PagerDutyAnswer{Status: "throttle exceeded", Message: "this token has sent too many events in a short time"})
 	}
-	key := cmp.Or(e.Dedup, digest([]byte(e.Payload.Source+"\x00"+e.Payload.Summary)))
-	done := api.PagerDutyAnswer{Status: "success", Message: "Event processed", Dedup: key}
+	dedup := cmp.Or(e.Dedup, digest([]byte(e.Payload.Source+"\x00"+e.Payload.Summary)))
+	var x *casework.Incoming
 	switch {
-	case e.Action == "acknowledge" || e.Action == "resolve":
-		return cl.Reply(http.StatusAccepted, done)
-	case e.Action != "trigger":
-		return invalid(cl, "event_action must be trigger, acknowledge or resolve")
+	case e.Action != "trigger" && e.Action != "acknowledge" && e.Action != "resolve":
+		err = api.BadField("event_action", "must be trigger, acknowledge or resolve")
+	case e.Action != "trigger" && e.Dedup == "":
+		err = api.BadField("dedup_key", "missing: it says which event to "+e.Action)
+	case e.Action == "resolve":
+		x = &casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Dedup: key(dedup)}}
+	case e.Action == "acknowledge":
 	case e.Payload.Summary == "" || e.Payload.Source == "":
-		return invalid(cl, "payload.summary and payload.source are required")
+		err = api.BadField("payload", "summary and source are required")
+	default:
+		x = &casework.Incoming{SignalSpec: e.signal(key(dedup))}
 	}
-	x := incident.SignalSpec{Type: "alert.firing", Source: fit(cmp.Or(e.Client, e.Payload.Source), incident.MaxName), Title: oneLine(e.Payload.Summary), Severity: severity(e.Payload.Severity), Dedup: fit(key, incident.MaxName)}
-	if at, err := time.Parse(time.RFC3339, e.Payload.Timestamp); err == nil {
-		x.ObservedAt = at
+	if x != nil {
+		_, err = c.receiveOne(context.WithValue(cl.R.Context(), operators.CallerKey{}, op.Via), op.ID, x)
 	}
-	labels := map[string]string{"source": e.Payload.Source, "component": e.Payload.Component, "group": e.Payload.Group, "class": e.Payload.Class}
+	if err != nil {
+		return invalid(cl, err)
+	}
+	return cl.Reply(http.StatusAccepted, api.PagerDutyAnswer{Status: "success", Message: "Event processed", Dedup: dedup})
+}
+
+func (e *event) signal(dedup string) incident.SignalSpec {
+	p := &e.Payload
+	labels := map[string]string{"source": p.Source, "component": p.Component, "group": p.Group, "class": p.Class}
 	var details map[string]jsontext.Value
-	if len(e.Payload.Details) > 0 && json.Unmarshal(e.Payload.Details, &details) == nil {
-		for k, v := range details {
+	if json.Unmarshal(p.Details, &details, tolerant) == nil { // anything but an object has no labels
+		for name, value := range details {
 			var text string
-			if json.Unmarshal(v, &text) == nil {
-				labels[k] = text
+			if json.Unmarshal(value, &text, tolerant) != nil {
+				text = strings.ToValidUTF8(string(value), "\uFFFD")
 			}
+			labels[name] = text
 		}
 	}
-	x.Subject = about(labels)
-	for k, v := range labels {
-		if v == "" {
-			delete(labels, k)
+	x := incident.SignalSpec{Type: "alert.firing", Source: fit(oneLine(cmp.Or(e.Client, p.Source)), incident.MaxName), Title: oneLine(p.Summary),
+		Severity: severity(p.Severity), Dedup: dedup, Subject: about(labels), Data: dataOf(labels)}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} { // a time without a zone counts as now
+		if at, err := time.Parse(layout, p.Timestamp); err == nil {
+			x.ObservedAt = at
 		}
 	}
-	if raw, err := json.Marshal(labels, json.Deterministic(true)); err == nil && len(raw) <= incident.MaxData {
-		x.Data = raw
-	}
-	if _, _, err := c.casework.TakeSignal(context.WithValue(cl.R.Context(), operators.CallerKey{}, op.Via), op, x); err != nil {
-		if p := api.AsProblem(err); p.Status < 500 {
-			return invalid(cl, p.Detail)
-		}
+	return x
+}
+
+// invalid answers a sender's mistake in the form that clients of PagerDuty read. They send again
+// after other errors.
+func invalid(cl *core.Call, err error) error {
+	p := api.AsProblem(err)
+	if p.Status >= 500 {
 		return err
 	}
-	return cl.Reply(http.StatusAccepted, done)
-}
-
-// invalid answers in the form that clients of PagerDuty read.
-func invalid(cl *core.Call, why string) error {
-	return cl.Reply(http.StatusBadRequest, api.PagerDutyAnswer{Status: "invalid event", Message: "Event object is invalid", Errors: []string{why}})
-}
-
-func digest(b []byte) string {
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:16])
+	status, why := http.StatusBadRequest, p.Detail
+	if p.Status == http.StatusRequestEntityTooLarge {
+		status = p.Status
+	}
+	if p.Field != "" {
+		why = p.Field + ": " + why
+	}
+	return cl.Reply(status, api.PagerDutyAnswer{Status: "invalid event", Message: "Event object is invalid", Errors: []string{why}})
 }
