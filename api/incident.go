@@ -88,6 +88,9 @@ type SignalList struct {
 	Total   int      `json:"total"`
 	Signals []Signal `json:"signals"`
 	After   string   `json:"after,omitempty"` // send this value as after to get the next page
+
+	AtLeast  bool      `json:"at_least,omitzero"`  // there may be more than total: at most 1,000 of the signal log are counted, from this page on
+	LogSince time.Time `json:"log_since,omitzero"` // the signal log has nothing from before this time
 }
 
 type SignalOutcomes struct {
@@ -289,11 +292,12 @@ type Signal struct {
 	Count      int               `json:"count"` // how many observations it stands for, plus how often it was received again
 	By         string            `json:"by"`
 	Case       string            `json:"case,omitempty"` // the triage case that looks into it
-	Entry      uint64            `json:"entry"`          // number of the ledger entry
+	Entry      uint64            `json:"entry"`          // number of the ledger entry; 0 for a signal of the signal log
 	Text       string            `json:"text,omitempty"` // not in lists
-	Data       jsontext.Value    `json:"data,omitempty"` // not in lists
+	Data       jsontext.Value    `json:"data,omitempty"` // in lists only if a gateway sent it
 
-	Amounts map[string]float64 `json:"amounts,omitempty"` // not in lists
+	Gateway string             `json:"gateway,omitempty"` // that sent it
+	Amounts map[string]float64 `json:"amounts,omitempty"` // in lists only if a gateway sent it
 	Score   *float64           `json:"score,omitempty"`
 	Request string             `json:"request,omitempty"` // the andon-request-id of the call that it is about
 	Group   string             `json:"group,omitempty"`

@@ -18,7 +18,8 @@ var (
 )
 
 // Describe lists the metrics.
-func (observer) Describe(ch chan<- *prometheus.Desc) {
+func (o observer) Describe(ch chan<- *prometheus.Desc) {
+	o.c.signals.Describe(ch)
 	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descWatchers} {
 		ch <- d
 	}
@@ -27,6 +28,7 @@ func (observer) Describe(ch chan<- *prometheus.Desc) {
 // Collect reads the current values.
 func (o observer) Collect(ch chan<- prometheus.Metric) {
 	c := o.c
+	c.signals.Collect(ch)
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}

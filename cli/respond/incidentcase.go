@@ -19,6 +19,7 @@ import (
 	"andon/cli/term"
 	"andon/incident"
 	"andon/textfile"
+	"andon/words"
 )
 
 func (c *command) signalSendCmd() *cobra.Command {
@@ -107,15 +108,20 @@ func (c *command) dataFile(name string) (jsontext.Value, error) {
 
 func (c *command) signalListCmd() *cobra.Command {
 	q := map[string]*string{}
-	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List signals, newest first", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "HINT", "TIMES", "LAST"}, func(v *api.Signal) []string {
-				return []string{v.ID, term.Dash(v.Case), c.Cut(v.Type, 16), c.Cut(v.Source, 16), c.Titled(v.Title, 36, v.Exercise), term.Dash(v.Severity), strconv.Itoa(v.Count), term.Until(v.LastAt, c.Now())}
-			})
-		},
+	cmd := &cobra.Command{Use: "ls", Aliases: []string{"list"}, Short: "List signals, newest first; traffic.calls only if --type names it", Args: cobra.NoArgs}
+	since := c.sinceFlag(cmd, "only those received after this `time`, such as 2h or yesterday")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		from, err := since()
+		if err != nil {
+			return err
+		}
+		q["since"] = &from
+		return term.List(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "ABOUT", "HINT", "TIMES", "LAST"}, func(v *api.Signal) []string {
+			return []string{v.ID, term.Dash(v.Case), c.Cut(v.Type, 16), c.Cut(v.Source, 16), c.Titled(v.Title, 36, v.Exercise), c.Cut(append(about(v), "-")[0], 22), term.Dash(v.Severity),
+				strconv.Itoa(v.Count), term.Until(v.LastAt, c.Now())}
+		})
 	}
-	filters(cmd, q, "type", "source", "case", "model", "after", "limit")
+	filters(cmd, q, "type", "source", "case", "model", "org", "user", "key", "after", "limit")
 	return cmd
 }
 
@@ -148,10 +154,22 @@ func (c *command) signalShowCmd() *cobra.Command {
 			return term.Show(c.Command, cmd, "/signals/"+url.PathEscape(args[0]), func(v *api.Signal) error {
 				c.Printf("%s  %s  %s  from %s\n%s\nobserved %s, %d times, last %s; sent by %s; case %s; TLP:%s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title,
 					v.ObservedAt.Format(time.RFC3339), v.Count, term.Until(v.LastAt, c.Now()), c.Person(v.By), term.Dash(v.Case), v.TLP)
+				if parts := about(v); parts != nil {
+					c.Printf("about %s\n", strings.Join(parts, "; "))
+				}
+				if v.Score != nil {
+					c.Printf("score %g\n", *v.Score)
+				}
+				for _, name := range slices.Sorted(maps.Keys(v.Amounts)) {
+					c.Printf("%s %s\n", name, strconv.FormatFloat(v.Amounts[name], 'f', -1, 64))
+				}
+				if v.Request != "" {
+					c.Printf("the call: %s\n", words.Command("explain", v.Request))
+				}
 				if v.Text != "" {
 					c.Printf("%s\n", v.Text)
 				}
-				if len(v.Data) > 0 {
+				if len(v.Data) > 0 && v.Gateway == "" { // else the title has it
 					_ = v.Data.Indent()
 					c.Printf("%s\n", v.Data)
 				}

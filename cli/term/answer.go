@@ -63,8 +63,9 @@ func List[T any](c *Command, cmd *cobra.Command, path, member, none string, head
 	}
 	items := []jsontext.Value{}
 	var last struct {
-		Total int    `json:"total"`
-		After string `json:"after"`
+		Total   int    `json:"total"`
+		After   string `json:"after"`
+		AtLeast bool   `json:"at_least"`
 	}
 	if err := cl.Pages(cmd.Context(), path, func(raw jsontext.Value) error {
 		members, these := map[string]jsontext.Value{}, []jsontext.Value{}
@@ -90,7 +91,9 @@ func List[T any](c *Command, cmd *cobra.Command, path, member, none string, head
 		rows = append(rows, row(v))
 	}
 	Table(c.Stdout, rows)
-	if last.After != "" {
+	if last.After != "" && last.AtLeast {
+		c.Printf("more: --after %s\n", last.After)
+	} else if last.After != "" {
 		c.Printf("%d of %d; more: --after %s\n", len(items), last.Total, last.After)
 	}
 	return nil

@@ -23,7 +23,7 @@ type kind struct{ name, command string }
 // kinds are those of each prefix, with the commands that show one.
 var kinds = map[string][]kind{
 	"a-": {{"approval", "approvals"}}, "c-": {{"correction", "corrections"}}, "case-": {{"custody case", "custody"}}, "d-": {{"decision", "decide"}},
-	"e-": {{"evidence", "evidence"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
+	"e-": {{"evidence", "evidence"}}, "g-": {{"signal", "signal"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
 	"op-": {{"operator", "operators"}}, "r-": {{"playbook run", "runs"}}, "s-": {{"signal", "signal"}, {"session", "sessions"}},
 	"t-": {{"triage case", "cases"}, {"API token", "tokens"}}, "v-": {{"review", "pulls"}},
 }

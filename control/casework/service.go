@@ -58,8 +58,10 @@ func (c *Service) Module() core.Module {
 				Doc("sendSignal", "Send a signal. It becomes part of a triage case", "Or up to 10,000, as {\"signals\": [{…}, …]}: the answer is then 200 with {accepted, repeated, refused: [{index, field, detail}]}. What is right counts, and what is wrong is named.").
 				Gives(200, api.SignalTaken{}, "The signal already existed; its count was increased").Gives(201, api.SignalTaken{}),
 			core.Get("/api/v1/signals", "signal.read", c.getSignals).
-				Doc("listSignals", "List signals, newest first").Query("type", "only of this type").Query("source", "only from this source").Query("case", "only of this triage case").
-				Query("model", "only about this model").Query("exercise", "true: only exercises; false: no exercises", "true", "false").Query("after", "the after of the previous page").
+				Doc("listSignals", "List signals, newest first", "Those of the ledger (s-1) and of the signal log (g-1) together. Signals of the type traffic.calls are only listed if type names it.").Query("type", "only of this type").Query("source", "only from this source").Query("case", "only of this triage case").
+				Query("model", "only about this model").Query("org", "only about this organisation").Query("user", "only about this user; gateways name users by their pseudonyms").
+				Query("key", "only about the key with this id").Query("since", "only those received after this time, in RFC 3339").
+				Query("exercise", "true: only exercises; false: no exercises", "true", "false").Query("after", "the after of the previous page").
 				Number("limit", "page size, default 50", 1, 500).Gives(200, api.SignalList{}),
 			core.Get("/api/v1/signals/outcomes", "signal.read", c.getOutcomes).
 				Doc("measureSignals", "Get how often each source was right, without exercises").Gives(200, api.SignalOutcomes{}),

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sort"
 	"strconv"
+	"time"
 
 	"andon/api"
 	"andon/api/openapi"
@@ -92,6 +93,19 @@ func (q Query) Number(name string, without int) int {
 		return n
 	}
 	return without
+}
+
+// Time returns a time in RFC 3339, in UTC; the zero time if it is left out.
+func (q Query) Time(name string) (time.Time, error) {
+	text := q.Get(name)
+	if text == "" {
+		return time.Time{}, nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return at, BadQuery(name, strconv.Quote(api.Short(text))+" is not a time, such as 2026-11-20T12:00:00Z")
+	}
+	return at.UTC(), nil
 }
 
 // Seq returns the number of a ledger entry; nil if it is left out.

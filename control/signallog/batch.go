@@ -2,6 +2,7 @@ package signallog
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -18,7 +19,6 @@ type batchID struct {
 	Lost     int64     `json:"lost,omitzero"` // since that start
 	At       time.Time `json:"at"`
 	Complete time.Time `json:"complete,omitzero"` // zero: an older gateway, which does not say
-	Final    bool      `json:"final,omitzero"`
 }
 
 func (b *batchID) sameStart(o batchID) bool { return b.Gateway == o.Gateway && b.Boot == o.Boot }
@@ -81,29 +81,38 @@ func dated(now time.Time, age int64) time.Time {
 
 // convert dates a batch that arrived at the time now. before is the last one of the same start.
 func convert(b *order.SignalBatch, before batchID, now time.Time) ([]Record, commit) {
-	id := &batchID{Gateway: b.Gateway, Boot: b.Boot, Number: b.Number, Lost: b.Lost, At: now, Final: b.Final}
+	id := &batchID{Gateway: b.Gateway, Boot: b.Boot, Number: b.Number, Lost: b.Lost, At: now}
 	c := commit{At: now, Batch: id}
 	if b.Complete != nil {
 		id.Complete = dated(now, *b.Complete)
 	} else if b.Lost > before.Lost {
 		c.Gaps = append(c.Gaps, Gap{Gateway: b.Gateway, Cause: order.GapBacklog, From: earlier(before.At, now), To: now, Lost: b.Lost - before.Lost})
 	}
-	if before.Number > 0 && b.Number > before.Number+1 { // as after the log came back from a backup
+	expected := before.Number // which a batch without content repeats
+	if len(b.Signals)+len(b.Gaps) > 0 {
+		expected++
+	}
+	if before.Number > 0 && b.Number > expected { // as after the log came back from a backup
 		c.Gaps = append(c.Gaps, Gap{Gateway: b.Gateway, Cause: order.GapDamaged, From: earlier(before.Complete, before.At), To: now})
 	}
 	for _, g := range b.Gaps {
-		c.Gaps = append(c.Gaps, Gap{Gateway: b.Gateway, Type: g.Type, Cause: g.Cause, From: dated(now, max(g.From, g.To)), To: dated(now, min(g.From, g.To)), Lost: g.Lost, Unnamed: g.Unnamed})
+		c.Gaps = append(c.Gaps, Gap{Gateway: b.Gateway, Type: clip(g.Type), Cause: clip(g.Cause), From: dated(now, max(g.From, g.To)), To: dated(now, min(g.From, g.To)), Lost: g.Lost, Unnamed: g.Unnamed})
 	}
 	records, via := make([]Record, len(b.Signals)), viaGateway+b.Gateway
 	for i := range b.Signals {
 		g := &b.Signals[i]
-		records[i] = Record{At: now, Type: g.Type, Source: g.Source, Via: via, ObservedAt: dated(now, g.Age), Count: g.Count, Amounts: g.Amounts, Score: g.Score, Request: g.Request,
-			Subject: incident.Subject{Models: one(g.Model), Orgs: one(g.Org), Users: one(g.User), Keys: one(g.Key)}}
+		records[i] = Record{At: now, Type: clip(g.Type), Source: clip(g.Source), Via: via, ObservedAt: dated(now, g.Age), Count: g.Count, Amounts: g.Amounts, Score: g.Score, Request: g.Request,
+			Subject: incident.Subject{Models: one(g.Model), Orgs: one(g.Org), Users: one(g.User), Keys: one(g.Key), Sessions: one(g.Session)}}
 		if len(g.Data) > 0 {
 			records[i].Data, _ = json.Marshal(g.Data, json.Deterministic(true)) // it was parsed from JSON
 		}
 	}
 	return records, c
+}
+
+// clip bounds a text that summaries keep in memory.
+func clip(text string) string {
+	return strings.ToValidUTF8(text[:min(len(text), incident.MaxName)], "")
 }
 
 func one(value string) []string {

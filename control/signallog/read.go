@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -24,7 +23,7 @@ func (s *Store) parts(f *Filter) (out []part) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for _, g := range s.segments {
-		if g.Last > 0 && f.spans(g.first, g.Last, g.From, g.To) && g.has(f.Types) {
+		if g.Last > 0 && f.spans(g.first, g.Last, g.From, g.To) && g.has(f) {
 			out = append(out, part{filepath.Join(s.dir, g.name()+logSuffix), g.Size, g.Last})
 		}
 	}
@@ -53,25 +52,37 @@ func (s *Store) Replay(ctx context.Context, f Filter, take func(*Record) error) 
 
 // List returns up to limit records that a filter selects, newest first. If ctx ends, it returns what
 // it has found, with the error.
-func (s *Store) List(ctx context.Context, f Filter, limit int) (out []Record, err error) {
-	read := f.reader()
-	for _, p := range slices.Backward(s.parts(&f)) {
-		data, err := readFile(p.path, p.size)
-		if err := cmp.Or(err, ctx.Err()); err != nil {
-			return out, err
+func (s *Store) List(ctx context.Context, f Filter, limit int) ([]Record, error) {
+	found, rest, err := s.Search(ctx, f, limit)
+	if err == nil && rest > 0 && len(found) < limit {
+		err = ctx.Err()
+	}
+	return found, err
+}
+
+// Search is List, but the end of ctx is no error. If it has not read all files, rest is the
+// Filter.Before with which to go on. It reads at least one file, and limit must be positive.
+func (s *Store) Search(ctx context.Context, f Filter, limit int) (found []Record, rest uint64, err error) {
+	read, parts := f.reader(), s.parts(&f)
+	for i, p := range slices.Backward(parts) {
+		if i < len(parts)-1 && ctx.Err() != nil {
+			return found, p.last + 1, nil
 		}
-		for len(data) > 0 && len(out) < limit {
+		data, err := readFile(p.path, p.size)
+		if err != nil {
+			return found, 0, err
+		}
+		for len(data) > 0 {
 			start := bytes.LastIndexByte(data[:len(data)-1], '\n') + 1
 			if r, ok := read(data[start:]); ok {
-				out = append(out, r)
+				if found = append(found, r); len(found) >= limit {
+					return found, r.N, nil
+				}
 			}
 			data = data[:start]
 		}
-		if len(out) >= limit {
-			break
-		}
 	}
-	return out, nil
+	return found, 0, nil
 }
 
 // Get returns the record with this id; nil if the log does not have it, or no longer.
@@ -136,7 +147,7 @@ func (s *Store) Gaps(from, to time.Time) (out []Gap) {
 
 // Tallies returns what came from each source after a time, ordered by type and source. It counts whole
 // files, so up to an hour before that time is included.
-func (s *Store) Tallies(since time.Time) (out []Tally) {
+func (s *Store) Tallies(since time.Time) []Tally {
 	var sum summary
 	s.mu.RLock()
 	for _, g := range s.segments {
@@ -147,10 +158,7 @@ func (s *Store) Tallies(since time.Time) (out []Tally) {
 		}
 	}
 	s.mu.RUnlock()
-	for _, key := range slices.Sorted(maps.Keys(sum.Sources)) {
-		out = append(out, *sum.Sources[key])
-	}
-	return out
+	return sum.sorted()
 }
 
 // Follower reads the log in the order of arrival: first what is stored, then what comes. It

@@ -68,6 +68,7 @@ func (r *Record) Gateway() string {
 // Filter selects records. Members that are not set select all.
 type Filter struct {
 	Types                          []string // any of them
+	Except                         string   // a type that is left out
 	Source, Request, Case          string
 	Model, Org, User, Key, Session string    // the subject has it
 	Since, Until                   time.Time // received after Since, and not after Until
@@ -84,8 +85,8 @@ func (f *Filter) selects(r *Record) bool {
 	is := func(want, got string) bool { return want == "" || want == got }
 	has := func(want string, got []string) bool { return want == "" || slices.Contains(got, want) }
 	x := &r.Subject
-	return (len(f.Types) == 0 || slices.Contains(f.Types, r.Type)) && is(f.Source, r.Source) && is(f.Request, r.Request) && is(f.Case, r.Case) &&
-		has(f.Model, x.Models) && has(f.Org, x.Orgs) && has(f.User, x.Users) && has(f.Key, x.Keys) && (f.Keep == nil || f.Keep(r))
+	return (len(f.Types) == 0 || slices.Contains(f.Types, r.Type)) && (f.Except == "" || r.Type != f.Except) && is(f.Source, r.Source) && is(f.Request, r.Request) && is(f.Case, r.Case) &&
+		has(f.Model, x.Models) && has(f.Org, x.Orgs) && has(f.User, x.Users) && has(f.Key, x.Keys) && has(f.Session, x.Sessions) && (f.Keep == nil || f.Keep(r))
 }
 
 // reader returns a function that parses a line if the filter selects it. Most other lines are
@@ -101,9 +102,10 @@ func (f *Filter) reader() func(line []byte) (Record, bool) {
 		text, _ := jsontext.AppendQuote([]byte(`"type":`), v) // a name that is not UTF-8 fails in selects
 		types = append(types, text)
 	}
+	except, _ := jsontext.AppendQuote([]byte(`"type":`), f.Except)
 	return func(line []byte) (r Record, ok bool) {
 		n, at, rest, ok := splitLine(line)
-		if !ok || !f.spans(n, n, at, at) ||
+		if !ok || !f.spans(n, n, at, at) || f.Except != "" && bytes.HasPrefix(rest, except) ||
 			len(types) > 0 && !slices.ContainsFunc(types, func(t []byte) bool { return bytes.HasPrefix(rest, t) }) ||
 			slices.ContainsFunc(all, func(text []byte) bool { return !bytes.Contains(rest, text) }) {
 			return r, false

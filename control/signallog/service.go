@@ -12,15 +12,19 @@
 package signallog
 
 import (
+	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
+	"andon/api"
 	"andon/bus"
 	"andon/control/core"
 	"andon/control/fleet"
+	"andon/control/state"
 	"andon/order"
 )
 
@@ -29,6 +33,9 @@ type Service struct {
 	*core.Core
 	*Store
 	fleet *fleet.Service
+	began time.Time // by the monotonic clock
+
+	stored, lost atomic.Int64 // observations of gateways since then
 
 	senders struct {
 		sync.Mutex
@@ -41,7 +48,9 @@ type sender struct {
 	storing sync.Mutex // held while a batch is stored
 
 	// Guarded by Service.senders.
-	complete time.Time     // it has delivered all that it observed up to then
+	complete time.Time // it has delivered all that it observed up to then
+	stopped  bool      // and will observe no more
+	heard    time.Time
 	ahead    time.Duration // of its clock, compared with the control plane's
 }
 
@@ -52,14 +61,21 @@ func New(c *core.Core, fleet *fleet.Service) *Service {
 	if err != nil {
 		c.Log.Error("the signal log cannot be opened; triggers do not see stored signals", "error", err)
 	}
-	s := &Service{Core: c, Store: store, fleet: fleet}
+	s := &Service{Core: c, Store: store, fleet: fleet, began: time.Now()}
 	s.senders.of = map[string]*sender{}
 	return s
 }
 
-// Module returns the package's message handler and job.
+// Module returns the package's routes, message handler and job.
 func (c *Service) Module() core.Module {
+	const sinceText = "count from this time on, in RFC 3339; default 30 days ago"
 	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/signals/types", "signal.read", c.getTypes).
+				Doc("listSignalTypes", "List the types of signals: who sends each, what it holds, and how many came").Query("since", sinceText).Gives(200, api.SignalTypeList{}),
+			core.Get("/api/v1/signals/sources", "signal.read", c.getSources).
+				Doc("listSignalSources", "Get who sends signals, how late they come, and what gateways have lost").Query("since", sinceText).Gives(200, api.SignalSources{}),
+		},
 		Bus:  map[string]func(bus.Msg){order.SubjectSignals: c.onSignals},
 		Jobs: []core.Job{{Name: "signal log", Run: c.run}},
 	}
@@ -75,10 +91,34 @@ func (c *Service) run() {
 			return
 		case <-tick.C:
 		}
-		if err := c.Tidy(c.Cfg.Now().Add(-KeptFor)); err != nil && c.Complaints.First("signal log") {
+		if err := c.Tidy(c.Oldest()); err != nil && c.Complaints.First("signal log") {
 			c.Alarm("old signals cannot be deleted or summarised", "error", err)
 		}
+		c.senders.Lock()
+		maps.DeleteFunc(c.senders.of, func(_ string, s *sender) bool { return time.Since(s.heard) > time.Hour })
+		c.senders.Unlock()
 	}
+}
+
+// Oldest returns the time before which signals are deleted: by the plan's rule for requests, else by
+// KeptFor. A clock that jumps ahead deletes nothing early: time counts as passed only as far as the
+// ledger or the running time of this process confirm it.
+func (c *Service) Oldest() time.Time {
+	now := c.Cfg.Now()
+	c.RLock()
+	defer c.RUnlock()
+	r := &c.State.Retention
+	if !r.Doubt.From.IsZero() {
+		now = r.Doubt.From
+	}
+	now = earlier(c.State.Last.Add(state.MaxClockGap+time.Since(c.began)), now)
+	keep := KeptFor
+	if rule := r.Rules["requests"]; rule != nil {
+		if keep = time.Duration(rule.Keeps(now)); keep == 0 { // a new rule, which does not shorten anything yet
+			keep = max(KeptFor, time.Duration(rule.Keep))
+		}
+	}
+	return now.Add(-keep)
 }
 
 // onSignals stores the batch of a gateway, and answers.
@@ -88,7 +128,7 @@ func (c *Service) onSignals(m bus.Msg) {
 		c.Log.Warn("a gateway's signals cannot be read", "error", err)
 		return
 	}
-	if !c.Speaks(m, order.SubjectSignals, b.Gateway) {
+	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || len(b.Boot) > core.MaxPointName || !c.Speaks(m, order.SubjectSignals, b.Gateway) {
 		return
 	}
 	if err := c.Receive(&b); err != nil {
@@ -108,13 +148,20 @@ func (c *Service) Receive(b *order.SignalBatch) error {
 	from := c.sender(b.Gateway)
 	from.storing.Lock()
 	defer from.storing.Unlock()
-	if _, _, err := c.storeBatch(b, now); err != nil {
+	records, gaps, err := c.storeBatch(b, now)
+	if err != nil {
 		return err
+	}
+	for i := range records {
+		c.stored.Add(records[i].Count)
+	}
+	for _, g := range gaps {
+		c.lost.Add(g.Lost)
 	}
 	c.senders.Lock()
 	defer c.senders.Unlock()
 	if b.Complete != nil {
-		from.complete = dated(now, *b.Complete)
+		from.complete, from.stopped = dated(now, *b.Complete), b.Final
 	}
 	if b.Clock != 0 {
 		from.ahead = time.UnixMilli(b.Clock).Sub(now)
@@ -131,6 +178,7 @@ func (c *Service) sender(gateway string) *sender {
 			c.senders.of[gateway] = s
 		}
 	}
+	s.heard = time.Now()
 	return s
 }
 
@@ -152,7 +200,7 @@ func (c *Service) Complete() time.Time {
 		if from == nil {
 			return time.Time{}
 		}
-		if from.complete.Before(complete) {
+		if !from.stopped && from.complete.Before(complete) {
 			complete = from.complete
 		}
 	}

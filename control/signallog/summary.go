@@ -1,6 +1,7 @@
 package signallog
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -33,6 +34,7 @@ type Tally struct {
 	Type    string    `json:"type"`
 	Source  string    `json:"source"`
 	Gateway bool      `json:"gateway,omitzero"` // gateways sent it
+	Marked  bool      `json:"marked,omitzero"`  // only some operators may see one of them
 	Signals int64     `json:"signals"`
 	Count   int64     `json:"count"` // the sum of their counts
 	LastAt  time.Time `json:"last_at"`
@@ -44,10 +46,11 @@ type Tally struct {
 func (t *Tally) Add(o *Tally) {
 	if t.Signals == 0 {
 		t.MinLate, t.MaxLate = o.MinLate, o.MaxLate
+	} else if o.Signals > 0 {
+		t.MinLate, t.MaxLate = min(t.MinLate, o.MinLate), max(t.MaxLate, o.MaxLate)
 	}
-	t.Gateway = t.Gateway || o.Gateway
+	t.Gateway, t.Marked = t.Gateway || o.Gateway, t.Marked || o.Marked
 	t.Signals, t.Count, t.LastAt = t.Signals+o.Signals, signaltype.Sum(t.Count, o.Count), later(t.LastAt, o.LastAt)
-	t.MinLate, t.MaxLate = min(t.MinLate, o.MinLate), max(t.MaxLate, o.MaxLate)
 }
 
 // Gap is a time for which signals are missing.
@@ -77,7 +80,11 @@ func (s *summary) add(records []Record, c *commit) {
 			t = s.tally(r.Type, r.Source)
 		}
 		late := r.At.Sub(r.ObservedAt).Milliseconds()
-		t.Add(&Tally{Gateway: r.Gateway() != "", Signals: 1, Count: r.Count, LastAt: r.At, MinLate: late, MaxLate: late})
+		one := Tally{Gateway: r.Gateway() != "", Marked: r.Marking != nil && r.Marking.Need != nil, Signals: 1, Count: r.Count, LastAt: r.At, MinLate: late, MaxLate: late}
+		if r.Repeats != "" { // it has the time of the first observation
+			one.Signals, one.Count = 0, 1
+		}
+		t.Add(&one)
 	}
 	if b := c.Batch; b != nil {
 		s.Batches = append(slices.DeleteFunc(s.Batches, b.sameStart), *b)
@@ -101,10 +108,18 @@ func (s *summary) tally(kind, source string) *Tally {
 	return s.Sources[key]
 }
 
-// has reports whether the file can hold records of one of these types; of any if none is given.
-func (s *summary) has(types []string) bool {
+// sorted returns the tallies, ordered by type and source.
+func (s *summary) sorted() (out []Tally) {
+	for _, key := range slices.Sorted(maps.Keys(s.Sources)) {
+		out = append(out, *s.Sources[key])
+	}
+	return out
+}
+
+// has reports whether the file can hold records of the types that a filter selects.
+func (s *summary) has(f *Filter) bool {
 	for _, t := range s.Sources {
-		if len(types) == 0 || t.Type == Others || slices.Contains(types, t.Type) {
+		if t.Type == Others || (f.Except == "" || t.Type != f.Except) && (len(f.Types) == 0 || slices.Contains(f.Types, t.Type)) {
 			return true
 		}
 	}

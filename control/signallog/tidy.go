@@ -29,7 +29,7 @@ func (s *Store) Tidy(oldest time.Time) error {
 	err = errors.Join(err, s.trim(closed, dir, oldest))
 	closed, _ = s.closed()
 	for _, g := range closed {
-		if !g.Folded && s.now().Sub(g.To) >= foldAfter && g.has([]string{signaltype.TrafficCalls}) {
+		if !g.Folded && s.now().Sub(g.To) >= foldAfter && g.has(&Filter{Types: []string{signaltype.TrafficCalls}}) {
 			err = errors.Join(err, s.replace(g, dir, foldCalls, true))
 		} else if !g.saved {
 			failed := g.save(dir)
@@ -82,6 +82,7 @@ func (s *Store) trim(closed []*segment, dir string, oldest time.Time) error {
 		total -= g.Size
 		s.mu.Lock()
 		s.segments = s.segments[1:]
+		maps.DeleteFunc(s.batches, func(_ string, all []batchID) bool { return all[len(all)-1].At.Before(oldest) })
 		s.mu.Unlock()
 	}
 	return nil
@@ -143,7 +144,7 @@ func foldCalls(records []Record) []Record {
 			out = append(out, r)
 			continue
 		}
-		r.Subject.Users, r.Request = nil, ""
+		r.Subject.Users, r.Subject.Sessions, r.Request = nil, nil, ""
 		k := key{r.ObservedAt.Unix() / 60, strings.Join(slices.Concat([]string{r.Via, r.Source, string(r.Data)}, r.Subject.Models, []string{""}, r.Subject.Orgs, []string{""}, r.Subject.Keys), "\x00")}
 		i, ok := at[k]
 		if !ok {
