@@ -45,7 +45,7 @@ var requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9]+$`)
 func (v *visit) find() error {
 	text := strings.TrimSpace(v.r.URL.Query().Get("q"))
 	d := &findData{Words: text}
-	o, err := v.summary()
+	o, err := v.counts()
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ type gatewayData struct {
 }
 
 func (v *visit) gateway() error {
-	o, err := v.summary()
+	o, err := v.counts()
 	if err != nil {
 		return err
 	}

@@ -32,8 +32,8 @@ type trafficRow struct {
 // Failing reports whether so many requests fail that somebody has to look: one in twenty.
 func (r *trafficRow) Failing() bool { return r.Failed > 0 && 20*r.Failed >= r.Served+r.Failed }
 
-// hour is the traffic of the last hour in slots of a minute, and that of the last minute in short
-// slots. Short ones for the whole hour would be six times as many numbers from every gateway.
+// hour is the traffic of the last hour in slots of two minutes, and that of the last minute in short
+// slots. Short ones for the whole hour would be twelve times as many numbers from every gateway.
 type hour struct {
 	*api.Traffic
 	minute *api.Traffic
@@ -43,7 +43,7 @@ type hour struct {
 // lastHour returns the traffic of the last hour; nil if the reader may not see it.
 func (v *visit) lastHour() (h *hour, err error) {
 	h = &hour{now: v.Now()}
-	if h.Traffic, err = get[*api.Traffic](v, "/traffic?slot=60"); err == nil {
+	if h.Traffic, err = get[*api.Traffic](v, "/traffic?slot=120"); err == nil {
 		h.minute, err = get[*api.Traffic](v, "/traffic?since="+h.now.Add(-70*time.Second).UTC().Format(time.RFC3339))
 	}
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusForbidden {

@@ -37,7 +37,7 @@ func (v *visit) plan() error {
 	d := &planData{}
 	inForce, err := get[api.PlanVersion](v, "/plan")
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Code == "no_plan" {
-		return v.show("plan", "plan", "Plan", d)
+		return v.showWithSummary("plan", "plan", "Plan", d)
 	} else if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (v *visit) plan() error {
 			d.Waiting = append(d.Waiting, a)
 		}
 	}
-	return v.show("plan", "plan", "Plan", d)
+	return v.showWithSummary("plan", "plan", "Plan", d)
 }
 
 // best returns the correction of a kind that is most certain to work: one that can be enforced,

@@ -187,7 +187,7 @@ func (v *visit) drawRequests(d *requestsData, since time.Time) error {
 	if d.Model != "" {
 		q.Set("model", d.Model)
 	} else if v.Now().Sub(since) <= periods[0].Long {
-		q.Set("slot", "60") // short slots of all models would be many numbers
+		q.Set("slot", "120") // short slots of all models would be many numbers
 	}
 	t, err := get[api.Traffic](v, "/traffic?"+q.Encode())
 	if err != nil {

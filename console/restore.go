@@ -51,12 +51,12 @@ func (v *visit) restore() error { return v.showRestore(earlier(v.r.URL.Query()))
 
 func (v *visit) showRestore(d *restoreData) error {
 	if d.Before == "" && d.Revision == nil {
-		return v.show("restore", "corrections", "Go back to an earlier state", d)
+		return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
 	}
 	would, err := post[api.Restored](v, "/restore", d.ask(true))
 	if p := correctable(err); p != nil {
 		d.Wrong = explained(p)
-		return v.show("restore", "corrections", "Go back to an earlier state", d)
+		return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
 	} else if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (v *visit) showRestore(d *restoreData) error {
 		state = []string{"--revision", strconv.FormatUint(*d.Revision, 10)}
 	}
 	d.Command = words.Command(append([]string{"restore", "--preview"}, state...)...)
-	return v.show("restore", "corrections", "Go back to an earlier state", d)
+	return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
 }
 
 // seenRestore identifies what a restoration would change.

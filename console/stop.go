@@ -198,7 +198,7 @@ func (v *visit) askStop(d stopData) error {
 		for _, m := range list.Models {
 			d.Models = append(d.Models, m.Name)
 		}
-		return v.show("stop-empty", "", "Stop or restrict", d)
+		return v.showWithSummary("stop-empty", "", "Stop or restrict", d)
 	}
 	d.complete()
 	now := v.Now().UTC()

@@ -122,14 +122,28 @@ func post[T any](v *visit, path string, in any) (T, error) {
 // listed is how many corrections, incidents and waiting items of one kind the overview lists.
 const listed = 10
 
-// summary reads the overview, from which every page has its navigation. It does not list all
-// corrections or all that waits.
+// summary reads the overview. It does not list all corrections or all that waits.
 func (v *visit) summary() (*api.Overview, error) {
 	return get[*api.Overview](v, "/overview?brief=true&limit="+strconv.Itoa(listed))
 }
 
-// show writes a page with what surrounds it.
+// counts reads what the navigation needs of the overview: the gateways, and how many corrections and
+// incidents there are. That takes a fraction of the time.
+func (v *visit) counts() (*api.Overview, error) {
+	return get[*api.Overview](v, "/overview?counts=true")
+}
+
+// show writes a page with what surrounds it. Its Overview has only the counts.
 func (v *visit) show(name, nav, title string, data any) error {
+	o, err := v.counts()
+	if err != nil {
+		return err
+	}
+	return v.around(http.StatusOK, name, nav, title, o, data)
+}
+
+// showWithSummary is show for a page that lists parts of the overview.
+func (v *visit) showWithSummary(name, nav, title string, data any) error {
 	o, err := v.summary()
 	if err != nil {
 		return err

@@ -51,6 +51,13 @@ func TestPartsOfManyCorrections(t *testing.T) {
 		}
 	}
 
+	var counts api.Overview
+	w.ok(201, "POST", "/incidents", `{"title":"wrong doses"}`, nil)
+	w.ok(200, "GET", "/overview?counts=true", "", &counts)
+	if counts.InForce != 5 || counts.MoreIncidents != 1 || len(counts.Corrections)+len(counts.Waiting) > 0 {
+		t.Error(jsonText(counts))
+	}
+
 	var by api.RestrictedModels
 	w.ok(200, "GET", "/models/corrections?limit=2", "", &by)
 	if len(by.Models) != 2 || by.Models[0].Total != 4 || ids(by.Models[0].Corrections) != "c-1 c-5" || ids(by.Models[1].Corrections) != "c-2" {

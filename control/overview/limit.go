@@ -25,6 +25,25 @@ func (m *maker) readSome(limit int) (newest []api.Correction, err error) {
 	return last.Corrections, nil
 }
 
+// counts returns an overview for a navigation: the gateways and the number of open incidents.
+func (m *maker) counts() (*api.Overview, error) {
+	if err := m.begin(); err != nil {
+		return nil, err
+	}
+	if err := m.read("/corrections?limit=1", new(api.CorrectionList)); err != nil { // the caller may count them
+		return nil, err
+	}
+	for i := range m.out.Points {
+		m.out.Points[i].Features = nil
+	}
+	var open api.IncidentList
+	if err := m.read("/incidents?open=true&limit=1", &open); err != nil {
+		m.failed("incidents", err)
+	}
+	m.out.MoreIncidents = open.Total
+	return m.out, nil
+}
+
 // shorten keeps the first items of each kind, and counts the others.
 func shorten(o *api.Overview, limit int) {
 	listed := map[string]int{}

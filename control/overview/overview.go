@@ -46,22 +46,27 @@ func Make(read Read, now time.Time) (*api.Overview, error) {
 	return (&maker{read: read, now: now}).make(0)
 }
 
+// begin starts the overview with the gateways.
+func (m *maker) begin() error {
+	var ps api.PointList
+	err := m.read("/points", &ps)
+	m.out = &api.Overview{At: m.now, Revision: ps.Revision, Points: ps.Points, Trouble: ps.Trouble,
+		Waiting: []api.WaitingItem{}, Incidents: []api.OpenIncident{}, OnCall: []string{}, Rosters: []api.OnCallRoster{}}
+	return err
+}
+
 // make is Make. With a limit above 0, it lists only so many corrections, and items of each kind.
 func (m *maker) make(limit int) (_ *api.Overview, err error) {
-	read := m.read
-	var ps api.PointList
-	if err := read("/points", &ps); err != nil {
+	if err := m.begin(); err != nil {
 		return nil, err
 	}
-	out := &api.Overview{At: m.now, Revision: ps.Revision, Points: ps.Points, Trouble: ps.Trouble,
-		Waiting: []api.WaitingItem{}, Incidents: []api.OpenIncident{}, OnCall: []string{}, Rosters: []api.OnCallRoster{}}
-	m.out = out
+	read, out := m.read, m.out
 	var cs api.CorrectionList
 	if limit > 0 {
 		cs.Corrections, err = m.readSome(limit)
 	} else {
 		err = read(standingList, &cs)
-		out.Corrections, out.Revision = cs.Corrections, max(ps.Revision, cs.Revision)
+		out.Corrections, out.Revision = cs.Corrections, max(out.Revision, cs.Revision)
 	}
 	if err != nil {
 		return nil, err
@@ -176,7 +181,7 @@ func (m *maker) incidents() (out []api.WaitingItem, err error) {
 	err = m.read("/incidents?open=true&kind=all", &got)
 	if err == nil && got.After != "" { // newer ones must not hide the worst
 		var worst api.IncidentList
-		err = m.read("/incidents?open=true&severity=SEV-1&after="+got.After, &worst)
+		err = m.read("/incidents?open=true&severity=SEV-1&limit=10&after="+got.After, &worst)
 		got.Incidents = append(got.Incidents, worst.Incidents...)
 		m.out.MoreIncidents = max(0, got.Total-len(got.Incidents))
 	}

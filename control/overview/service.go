@@ -39,7 +39,8 @@ func (c *Service) Module() core.Module {
 			Doc("getOverview", "Get an overview: corrections in force, what waits for people and how to resolve it, open incidents, the gateways, and who is on call",
 				"It only contains what you may read through the individual routes.").
 			Flag("brief", "true: count the gateways that enforce each correction, without listing them").
-			Number("limit", "list only so many corrections, the newest, and so many waiting items of each kind", 1, correctionsMost).Gives(200, api.Overview{}, "The overview"),
+			Number("limit", "list only so many corrections, the newest, and so many waiting items of each kind", 1, correctionsMost).
+			Flag("counts", "true: only the gateways, without their features, and the numbers of corrections in force and of open incidents, without exercises").Gives(200, api.Overview{}, "The overview"),
 	}}
 }
 
@@ -54,7 +55,12 @@ func (c *Service) getOverview(cl *core.Call) error {
 		}
 		return c.read(cl, address, into)
 	}}
-	o, err := m.make(cl.Query().Number("limit", 0))
+	var o *api.Overview
+	if q := cl.Query(); q.Get("counts") == "true" {
+		o, err = m.counts()
+	} else {
+		o, err = m.make(q.Number("limit", 0))
+	}
 	if err != nil {
 		return err
 	}

@@ -88,9 +88,13 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 				by[m.Model] = &order.ModelTraffic{Model: m.Model}
 			}
 			for _, o := range order.Outcomes {
-				if list := *m.Of(o); len(list) == ask.Slots {
+				switch list, sum := *m.Of(o), by[m.Model].Of(o); {
+				case len(list) != ask.Slots:
+				case *sum == nil:
+					*sum = list
+				default:
 					for slot, n := range list {
-						by[m.Model].Add(o, ask.Slots, slot, n)
+						(*sum)[slot] += n
 					}
 				}
 			}
