@@ -1,0 +1,94 @@
+package reports
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/control/core"
+	"andon/control/fleet"
+	"andon/control/state"
+	"andon/report"
+)
+
+func view(s *state.State, r *report.Report) api.Report {
+	k := CaseOf(s, r)
+	return api.Report{ID: r.ID, Kind: r.Kind, Topic: r.Topic, Model: r.Model, Status: string(statusOf(s, k)), Signal: r.Signal, Case: k.ID, ReceivedAt: r.At, Entry: r.Entry}
+}
+
+// getReports lists the reports whose cases the operator may see.
+func (c *Service) getReports(cl *core.Call) error {
+	list, err := c.list(cl.Op, cl.Query())
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) list(op *state.Operator, q core.Query) (api.ReportList, error) {
+	c.RLock()
+	defer c.RUnlock()
+	s, list := c.State, api.ReportList{Reports: []api.Report{}}
+	reader, limit, after := fleet.ReaderOf(s, op), q.Number("limit", 50), s.Reports.Get(q.Get("after"))
+	if after == nil && q.Get("after") != "" {
+		return list, core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not an id of this list")
+	}
+	status, inCase := q.Get("status"), q.Get("case")
+	for _, r := range slices.Backward(s.Reports.All()) {
+		k := CaseOf(s, r)
+		if !s.Book().SeesCase(reader, k) || status != "" && string(statusOf(s, k)) != status || inCase != "" && k.ID != inCase {
+			continue
+		}
+		list.Total++
+		switch {
+		case after != nil && r.Entry >= after.Entry:
+		case len(list.Reports) < limit:
+			list.Reports = append(list.Reports, view(s, r))
+		default:
+			list.After = list.Reports[limit-1].ID
+		}
+	}
+	return list, nil
+}
+
+// getReport answers with a report and those of its personal values that were not erased.
+func (c *Service) getReport(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	c.RLock()
+	s := c.State
+	r := s.Reports.Get(id)
+	if r == nil || !s.Book().SeesCase(fleet.ReaderOf(s, cl.Op), CaseOf(s, r)) {
+		c.RUnlock()
+		return api.NewProblem("not_found", "there is no report "+strconv.Quote(api.Short(id)))
+	}
+	v := view(s, r)
+	c.RUnlock()
+
+	v.Personal = map[string]string{}
+	read := func(field, commitment string) (string, error) {
+		if commitment == "" {
+			return "", nil
+		}
+		value, erased, err := c.Personal(cl.R.Context(), commitment)
+		if erased {
+			v.Erased = append(v.Erased, field)
+		} else {
+			v.Personal[field] = commitment
+		}
+		return value, err
+	}
+	text, err := read("text", r.Words)
+	if err == nil {
+		v.Contact, err = read("contact", r.Contact)
+	}
+	if err == nil && text != "" {
+		var w report.Words
+		w, err = api.Read[report.Words]([]byte(text))
+		v.Text, v.ModelNamed, v.Request = w.Text, w.Model, w.Request
+	}
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}

@@ -1,0 +1,40 @@
+package traffic
+
+import (
+	"context"
+	"time"
+
+	"andon/api"
+	"andon/order"
+)
+
+// Counted is what the gateways' records have of the requests that match a question.
+type Counted struct {
+	Total    int64
+	First    time.Time // when the earliest ended; zero: there is none
+	Answered int       // gateways that have a record and answered
+	Lost     bool      // one of them could not record all requests
+	Missing  []api.MissingRecord
+}
+
+// Count asks the gateways how many recorded requests match. It waits at most two seconds. The caller
+// must not hold mu.
+func (c *Service) Count(ctx context.Context, ask order.RequestsAsk) (v Counted, err error) {
+	ask.Oldest, ask.Limit = true, 1
+	live, missing := c.recording()
+	if len(live) == 0 {
+		return Counted{Missing: missing}, nil
+	}
+	more, err := askRecords(ctx, c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, func(a *order.Requests) answer {
+		if a.Why == "" {
+			v.Answered++
+		}
+		v.Total, v.Lost = v.Total+a.Total, v.Lost || a.Lost > 0
+		if len(a.Requests) > 0 && (v.First.IsZero() || a.Requests[0].At.Before(v.First)) {
+			v.First = a.Requests[0].At
+		}
+		return answer{a.Gateway, a.Why, a.Since, a.Deleted}
+	})
+	v.Missing = append(missing, more...)
+	return v, err
+}
