@@ -166,6 +166,9 @@ func (b *Bus) reconnected() {
 }
 
 func (b *Bus) lost(err error) {
+	if errors.Is(err, nats.ErrPermissionViolation) && strings.Contains(err.Error(), "for Publish") {
+		return // nothing is lost to this client; the server of an older release refuses newer subjects
+	}
 	b.lossErr.Store(&err)
 	select {
 	case b.loss <- struct{}{}:

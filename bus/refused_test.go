@@ -1,0 +1,29 @@
+package bus
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestARefusedMessageIsNoGap: a gateway asks for the whole state after each gap, and the server of an
+// older release refuses its signals again and again.
+func TestARefusedMessageIsNoGap(t *testing.T) {
+	b := newGuarded(t, false).own("gw-1")
+	if !connected(b, patience) {
+		t.Fatal("not connected")
+	}
+	gaps := make(chan error, 2)
+	b.OnGap(func(err error) { gaps <- err })
+	if err := b.Publish("x.newer", nil); err != nil {
+		t.Fatal(err)
+	}
+	if err := b.Flush(t.Context()); err != nil { // its answer comes after the refusal
+		t.Fatal(err)
+	}
+	if _, err := b.Subscribe("x.secret", func(Msg) {}); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-gaps; !strings.Contains(err.Error(), "x.secret") {
+		t.Errorf("the first gap: %v", err)
+	}
+}
