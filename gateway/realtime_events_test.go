@@ -124,6 +124,8 @@ func TestRealtimeClampsModelsAndHostileEvents(t *testing.T) {
 	if e := other.want("session.updated"); !strings.Contains(e, `"max_output_tokens":5`) { // set by the gateway
 		t.Errorf("%s", e)
 	}
+	other.send(`{"type":"response.create"}`)
+	other.text() // so the provider has all that it sent
 	before := len(gotEvents(s))
 	for _, hostile := range []struct{ event, code string }{
 		{`{"type":"session.update","session":{"model":"sim-small"}}`, "model_mismatch"},

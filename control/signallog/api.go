@@ -77,10 +77,17 @@ func (c *Service) getTypes(cl *core.Call) error {
 // triggers or the tallies have. p may be nil.
 func typesOf(p *plan.Plan, tallies []Tally) (all []api.SignalType) {
 	p = cmp.Or(p, new(plan.Plan))
-	for _, t := range signaltype.All() {
-		all = append(all, api.SignalType{Name: t.Name, Known: string(t.From), Sender: t.Sender, Public: t.Public, Says: t.Says, Fields: t.Fields, Amounts: t.Amounts})
+	declared := p.SignalNames()
+	for _, name := range signaltype.Names(declared...) {
+		if !slices.ContainsFunc(all, func(t api.SignalType) bool { return t.Name == name }) { // a plan can add fields to a built-in type
+			t, _ := p.SignalType(name)
+			known := string(t.From)
+			if _, builtIn := signaltype.Find(name); !builtIn {
+				known = "plan"
+			}
+			all = append(all, api.SignalType{Name: name, Known: known, Sender: t.Sender, Public: t.Public, Says: t.Says, Fields: t.Fields, Amounts: t.Amounts})
+		}
 	}
-	var declared []string
 	of := func(name string) *api.SignalType {
 		i := slices.IndexFunc(all, func(t api.SignalType) bool { return t.Name == name })
 		if i < 0 {
