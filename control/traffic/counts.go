@@ -28,7 +28,7 @@ const mostSlots = 360
 // getTraffic counts the requests that have ended.
 func (c *Service) getTraffic(cl *core.Call) error {
 	q, now := cl.Query(), c.Cfg.Now().UTC().Round(0)
-	since, err := sinceOf(q)
+	since, err := q.Time("since")
 	if err != nil {
 		return err
 	}

@@ -103,7 +103,7 @@ func (c *Service) getRequests(cl *core.Call) error {
 		ask.Outcomes = []string{o}
 	}
 	var err error
-	if ask.Since, err = sinceOf(q); err != nil {
+	if ask.Since, err = q.Time("since"); err != nil {
 		return err
 	}
 	if text := q.Get("after"); text != "" {
@@ -122,19 +122,6 @@ func (c *Service) getRequests(cl *core.Call) error {
 	slices.SortFunc(v.Missing, byGateway)
 	c.viewNamed(cl.Op, v)
 	return cl.Reply(http.StatusOK, v)
-}
-
-// sinceOf reads the parameter since; the zero time if it is left out.
-func sinceOf(q core.Query) (time.Time, error) {
-	text := q.Get("since")
-	if text == "" {
-		return time.Time{}, nil
-	}
-	at, err := time.Parse(time.RFC3339, text)
-	if err != nil {
-		return at, core.BadQuery("since", strconv.Quote(api.Short(text))+" is not a time, such as 2026-11-20T12:00:00Z")
-	}
-	return at.UTC(), nil
 }
 
 // place returns the text by which a page continues after a request.
