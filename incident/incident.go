@@ -101,6 +101,9 @@ const maxSubject = 50 // values in each list
 
 func (s *Subject) check(field string) error {
 	for _, l := range s.lists() {
+		if len(*l.values) == 0 { // most are, and bursts of signals pass here
+			continue
+		}
 		if err := lines(field+"."+l.name, *l.values, maxSubject, MaxName); err != nil {
 			return err
 		}

@@ -133,11 +133,19 @@ func (b *Batch) End(source, key string, at time.Time) Placement {
 		return Placement{Logged: -1}
 	}
 	at = earlier(at, b.meta.At)
-	if (s.EndedAt.IsZero() || s.EndedAt.After(b.meta.At)) && !at.Before(s.ObservedAt) {
-		b.write(&incident.SignalEnded{Signal: s.ID, At: at.UTC()})
-		b.change(s).EndedAt = at
+	p := Placement{Case: s.Case, Signal: s.ID, Repeated: true, Logged: -1}
+	if !s.EndedAt.IsZero() && !s.EndedAt.After(b.meta.At) || at.Before(s.ObservedAt) {
+		return p
 	}
-	return Placement{Case: s.Case, Signal: s.ID, Repeated: true, Logged: -1}
+	b.change(s).EndedAt = at
+	if b.spent.entries < EntriesPerHour {
+		b.write(&incident.SignalEnded{Signal: s.ID, At: at.UTC()})
+		return p
+	}
+	// A sender can end a signal and take that back again and again.
+	end := &incident.SignalSpec{Type: s.Type, Source: s.Source, Title: s.Title, Dedup: s.Dedup, Marking: s.Marking, Exercise: s.Exercise, EndedAt: at}
+	p.Logged = b.log(b.target(s.Case), end, s.ID).Logged
+	return p
 }
 
 // endedBefore reports whether x is a new observation after the end of an earlier signal.

@@ -132,6 +132,21 @@ func TestASignalEnds(t *testing.T) {
 	}
 }
 
+func TestASignalThatFlapsIsBounded(t *testing.T) {
+	d, x := newDesk(t), signal("alert", "monitor", "")
+	x.Dedup, x.ObservedAt, x.EndedAt = "k", d.now, d.now.Add(time.Hour)
+	for range 2 * EntriesPerHour {
+		d.wait(time.Millisecond)
+		b := NewBatch(d.book, d.counts, "op-9", d.now)
+		b.Add(&x)
+		b.End("", "k", time.Time{})
+		d.commit(b)
+	}
+	if a := d.activity("t-1"); d.entries > EntriesPerHour || a.Signals != 1 || !a.Quiet(d.now) {
+		t.Errorf("%d entries, %+v", d.entries, a)
+	}
+}
+
 func TestASignalFromTheFutureCountsAsNow(t *testing.T) {
 	d := newDesk(t)
 	x := signal("alert", "monitor", "")

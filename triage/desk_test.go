@@ -106,7 +106,9 @@ func (d *desk) send(all ...incident.SignalSpec) (out []Placement) {
 	d.t.Helper()
 	b := NewBatch(d.book, d.counts, "op-9", d.now)
 	for i := range all {
-		d.must(all[i].Check(d.now))
+		if err := all[i].Check(d.now); err != nil {
+			d.t.Fatal(err)
+		}
 		out = append(out, b.Add(&all[i]))
 	}
 	d.commit(b)

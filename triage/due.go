@@ -63,7 +63,9 @@ func (s *State) Due(x *Situation) (out []Event) {
 func (s *State) news(x *Situation, w *watch) *Told {
 	tally := x.Counts.Of(w.id)
 	subject := w.subject
-	subject.Add(tally.Subject)
+	if !tally.Last.IsZero() {
+		subject.Add(tally.Subject)
+	}
 	signals, reach, changed := w.signals+tally.Signals, reachOf(subject), later(w.changed, tally.Last)
 	var why []string
 	if x.Now.Sub(changed) < staleAfter {

@@ -101,7 +101,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 		for _, id := range f.Cases {
 			if k := b.Case(id); b.SeesCase(r, k) {
 				v.Cases = append(v.Cases, id)
-				v.Signals += len(k.Signals)
+				v.Signals += int(c.Inbox.Counts.Activity(b, k).Signals)
 			}
 		}
 		for _, seq := range f.Entries {
