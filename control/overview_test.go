@@ -177,7 +177,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/incidents": `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"resolved","severity":"SEV-1","next_step":"andon incident close i-1 resolved"}]}`,
 		"/tasks":     `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"due":"2026-11-20T11:00:00Z"}]}`,
 		"/cases":     `{"cases":[{"id":"t-1","title":"t"}]}`,
-		"/mutes":     `{}`, "/signals/outcomes/tasks": `{}`,
+		"/mutes":     `{"mutes":[{"id":"m-1","says":"drift from monitor"}]}`, "/signals/outcomes/tasks": `{"tasks":[{"source":"monitor","type":"drift","judged":10}]}`,
 		"/concerns": `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
 		"/on-call":  `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
 		"/plan":     `{"version":2,"plan":{"review_by":"2026-11-01"}}`,

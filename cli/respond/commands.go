@@ -17,7 +17,7 @@ type command struct{ *term.Command }
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	return slices.Concat(
-		term.In(term.Incidents, slices.Concat(c.incidentCmds(), c.decisionCmds(), c.playbookCmds(), c.evidenceCmds())...),
+		term.In(term.Incidents, slices.Concat(c.incidentCmds(), c.muteCmds(), c.decisionCmds(), c.playbookCmds(), c.evidenceCmds())...),
 		term.In(term.Preparation, c.concernCmds()...),
 	)
 }

@@ -1,6 +1,7 @@
 package respond
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -74,6 +75,9 @@ func (c *command) signalSendCmd() *cobra.Command {
 	f.StringSliceVar(&body.Subject.Orgs, "org", nil, "`organisations` that it is about")
 	f.StringSliceVar(&body.Subject.Users, "user", nil, "`users` that it is about")
 	f.StringSliceVar(&body.Subject.Keys, "key", nil, "`ids` of callers' keys that it is about")
+	f.StringVar(&body.Group, "group", "", "signals of one `group` form one case (default: those with the same type, source and models)")
+	f.Int64Var(&body.Count, "count", 0, "how many alike observations it stands for (default 1)")
+	f.StringVar(&body.Request, "request", "", "`id` of the request that it is about")
 	f.BoolVar(&body.Exercise, "exercise", false, "it is part of an exercise")
 	mark.add(cmd)
 	return cmd
@@ -179,47 +183,57 @@ func (c *command) signalShowCmd() *cobra.Command {
 	}
 }
 
-func (c *command) signalOutcomesCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "outcomes", Short: "Show how often the signals of each source were right", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/signals/outcomes", "outcomes", "", []string{"SOURCE", "TYPE", "SIGNALS", "REPEATS", "CASES", "OPEN", "PROMOTED", "RIGHT", "CLOSED"}, func(o *incident.Outcome) []string {
-				right := "-"
-				if o.Precision != nil {
-					right = fmt.Sprintf("%.0f %%", *o.Precision*100)
-				}
-				var closed []string
-				for _, k := range slices.Sorted(maps.Keys(o.Closed)) {
-					closed = append(closed, fmt.Sprintf("%s %d", k, o.Closed[k]))
-				}
-				return []string{c.Cut(o.Source, 20), c.Cut(o.Type, 20), strconv.Itoa(o.Signals), strconv.Itoa(o.Repeats), strconv.Itoa(o.Cases), strconv.Itoa(o.Open), strconv.Itoa(o.Promoted), right, c.Cut(strings.Join(closed, ", "), 30)}
-			})
-		},
-	}
-}
-
 func (c *command) caseListCmd() *cobra.Command {
 	q := map[string]*string{}
+	var urgent, overdue bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List triage cases, newest first; only open ones unless --status is given", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List triage cases, newest first; only open ones unless --status or --overdue is given", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if *q["status"] == "" {
+			if *q["status"] == "" && !overdue {
 				*q["status"] = "open"
+			}
+			if urgent {
+				q["order"] = new("urgent")
+			}
+			if overdue {
+				q["overdue"] = new("true")
 			}
 			if err := c.Operator(cmd.Context(), "--owner", *q["owner"]); err != nil {
 				return err
 			}
-			return term.List(c.Command, cmd, "/cases?"+encoded(q), "cases", "", []string{"ID", "STATUS", "HINT", "TITLE", "SIGNALS", "OWNER", "BECAME", "OPENED"}, func(v *api.TriageCase) []string {
-				became := v.Incident
-				if became == "" {
-					became = v.Closing
+			head := []string{"ID", "STATUS", "HINT", "TITLE", "KEY", "SIGNALS", "DEADLINE", "RIGHT", "OWNER", "BECAME", "OPENED"}
+			return term.List(c.Command, cmd, "/cases?"+encoded(q), "cases", "", head, func(v *api.TriageCase) []string {
+				status, right := v.Status, ""
+				if v.Mute != "" {
+					status += ", muted"
 				}
-				return []string{v.ID, v.Status, term.Dash(v.Severity), c.Titled(v.Title, 44, v.Exercise), strconv.Itoa(v.Count + v.Repeats), term.Dash(c.Person(v.Owner)), term.Dash(became), term.Until(v.OpenedAt, c.Now())}
+				if v.Precision != nil {
+					right = v.Precision.Says()
+				}
+				return []string{v.ID, status, term.Dash(v.Severity), c.Titled(v.Title, 44, v.Exercise), c.Cut(v.Key.String(), 32), term.Number(int64(v.Count + v.Repeats)), c.deadline(v), term.Dash(right),
+					term.Dash(c.Person(v.Owner)), term.Dash(cmp.Or(v.Incident, v.Closing)), term.Until(v.OpenedAt, c.Now())}
 			})
 		},
 	}
 	filters(cmd, q, "status", "owner", "after", "limit")
+	cmd.Flags().BoolVar(&urgent, "urgent", false, "first what waits for an operator, by severity and deadline")
+	cmd.Flags().BoolVar(&overdue, "overdue", false, "only those that were not looked at within detect_within")
 	return cmd
+}
+
+// deadline says how a case stands against detect_within.
+func (c *command) deadline(v *api.TriageCase) string {
+	switch d := v.Detection; {
+	case d == nil:
+		return "-"
+	case d.Breached && v.LookedAt.IsZero():
+		return "OVERDUE"
+	case d.Breached:
+		return "missed"
+	case v.LookedAt.IsZero():
+		return term.Until(d.Due, c.Now())
+	}
+	return "met"
 }
 
 func (c *command) caseShowCmd() *cobra.Command {
@@ -231,6 +245,42 @@ func (c *command) caseShowCmd() *cobra.Command {
 	}
 }
 
+// printedSignals is how many signals of a case are printed.
+const printedSignals = 10
+
+func (c *command) printCaseFacts(v *api.TriageCase) {
+	row := func(name, value string) { c.Printf("%-9s %s\n", name, value) }
+	if v.Key != nil {
+		row("key", v.Key.String())
+	}
+	if v.Follows != "" {
+		row("follows", v.Follows)
+	}
+	if !v.FirstAt.IsZero() {
+		text := term.Number(int64(v.Count))
+		if v.Repeats > 0 {
+			text += ", repeated " + term.Plural(int64(v.Repeats), "time")
+		}
+		if text += "; the first " + term.Until(v.FirstAt, c.Now()) + ", the last " + term.Until(v.LastAt, c.Now()); v.Quiet {
+			text += "; quiet"
+		}
+		row("signals", text)
+	}
+	if d := v.Detection; d != nil {
+		took := "it has waited "
+		if !v.LookedAt.IsZero() {
+			took = "it took "
+		}
+		row("deadline", c.deadline(v)+": "+d.Within.String()+" from the first signal, for the threat "+d.Threat+"; "+took+term.Span(time.Duration(d.TookMS)*time.Millisecond))
+	}
+	if p := v.Precision; p != nil && p.Judged > 0 {
+		row("source", p.Source+" was right in "+p.Says())
+	}
+	if v.Mute != "" {
+		row("muted", "andon mutes show "+v.Mute)
+	}
+}
+
 // printTriage prints a triage case.
 func (c *command) printTriage(v *api.TriageCase) error {
 	exercise := ""
@@ -238,14 +288,20 @@ func (c *command) printTriage(v *api.TriageCase) error {
 		exercise = "  (exercise)"
 	}
 	c.Printf("%s  %s  %s  %s%s\n", v.ID, strings.ToUpper(v.Status), term.Dash(v.Severity), v.Title, exercise)
-	for _, s := range v.Signals {
+	c.printCaseFacts(v)
+	counted := 0
+	for _, s := range v.Signals[:min(len(v.Signals), printedSignals)] {
 		c.Printf("  %s  %s  %s from %s, %d times, last %s\n", s.ID, s.Title, s.Type, s.Source, s.Count, term.Until(s.LastAt, c.Now()))
+		counted += s.Count
 	}
-	if n := v.Count - len(v.Signals); n > 0 {
-		c.Printf("  … %s more: andon signal ls --case %s\n", term.Plural(int64(n), "signal"), v.ID)
+	all := counted >= v.Count+v.Repeats
+	if !all {
+		c.Printf("  … more: andon signal ls --case %s\n", v.ID)
 	}
 	for _, e := range v.Entries {
-		c.Printf("%s  %-10s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 10), c.Named(e.Text))
+		if all || !strings.HasPrefix(e.Type, "signal.") {
+			c.Printf("%s  %-10s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 10), c.Named(e.Text))
+		}
 	}
 	c.caseNext(v)
 	return nil

@@ -100,7 +100,8 @@ func (c *Inbox) Answer(all []Incoming, got []Received) api.SignalsTaken {
 	c.RLock()
 	planned := core.Planned(c.State)
 	c.RUnlock()
-	known := knownTypes(planned)
+	expected := expectedTypes(planned)
+	known := signaltype.Names(expected...)
 	v := api.SignalsTaken{Refused: []api.SignalRefused{}}
 	var unknown []string
 	var late, early time.Duration
@@ -120,7 +121,7 @@ func (c *Inbox) Answer(all []Incoming, got []Received) api.SignalsTaken {
 		}
 		if !x.Ends && len(unknown) < maxTypeWarnings && !slices.Contains(unknown, x.Type) && !slices.Contains(known, x.Type) {
 			unknown = append(unknown, x.Type)
-			v.Warnings = append(v.Warnings, unknownType(x.Type, known, planned != nil))
+			v.Warnings = append(v.Warnings, unknownType(x.Type, expected))
 		}
 	}
 	v.LateMS, v.EarlyMS = late.Milliseconds(), early.Milliseconds()
@@ -135,12 +136,12 @@ func (c *Inbox) Answer(all []Incoming, got []Received) api.SignalsTaken {
 	return v
 }
 
-// knownTypes returns the built-in types of signals, and those that the plan expects.
-func knownTypes(p *plan.Plan) []string {
-	types := signaltype.Names()
+// expectedTypes returns the types of signals that a plan names, sorted.
+func expectedTypes(p *plan.Plan) []string {
 	if p == nil {
-		return types
+		return nil
 	}
+	types := p.SignalNames()
 	for i := range p.Threats {
 		for _, x := range p.Threats[i].Indicators {
 			types = append(types, x.Signal)
@@ -149,21 +150,24 @@ func knownTypes(p *plan.Plan) []string {
 	for i := range p.Triggers {
 		types = append(types, p.Triggers[i].Signal)
 	}
-	return types
+	slices.Sort(types)
+	return slices.Compact(types)
 }
 
-// unknownType is the warning about a type. The signal counts all the same, since monitors may know
-// more than the plan.
-func unknownType(kind string, known []string, planned bool) api.Warning {
+// unknownType is the warning about a type that is neither built in nor expected. The signal counts all
+// the same, since monitors may know more than the plan.
+func unknownType(kind string, expected []string) api.Warning {
 	text := "the type " + strconv.Quote(api.Short(kind)) + " is not known"
-	if planned {
+	if len(expected) > 0 {
 		text = "no threat or trigger of the plan expects signals of the unknown type " + strconv.Quote(api.Short(kind))
 	}
-	text += "; the signal counts all the same"
-	if near := signaltype.Nearest(kind, known...); near != "" {
+	switch near := signaltype.Nearest(kind, expected...); {
+	case near != "":
 		text += "; did you mean " + strconv.Quote(near) + "?"
-	} else {
+	case len(expected) > 0:
+		text += "; it expects " + strings.Join(fleet.SomeOf(expected, 20), ", ")
+	default:
 		text += "; known types: andon signals types"
 	}
-	return api.Warning{Code: "unknown_type", Field: "type", Detail: text}
+	return api.Warning{Code: "unknown_type", Field: "type", Detail: text + " (the signal counts all the same)"}
 }
