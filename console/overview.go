@@ -47,6 +47,8 @@ func place(t api.WaitingItem) string {
 		return "/reviews"
 	case "triage":
 		return "/stop?case=" + url.QueryEscape(t.ID)
+	case "mute", "detector":
+		return "/triage"
 	case "plan", "on-call":
 		return "/plan"
 	case "ledger":
