@@ -20,6 +20,7 @@ type ExplainedCaller struct {
 	Country    string   `json:"country,omitempty"`
 	Attributes []string `json:"attributes,omitempty"`
 	UseCases   []string `json:"use_cases,omitempty"`
+	Session    string   `json:"session,omitempty"`
 }
 
 // ExplainedModel is the decision about a caller's requests to one model.

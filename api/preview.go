@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"andon/correction"
 	"andon/order"
 	"andon/propose"
 )
@@ -35,6 +36,10 @@ type Preview struct {
 	Named          []NamedModel    `json:"named,omitempty"`      // how names of models were read
 	Instead        []Instead       `json:"instead,omitempty"`    // what callers of the refused models get instead
 	Command        *Trial          `json:"command,omitempty"`    // what would happen if the same correction was sent now
+
+	Sessions     []correction.Session `json:"sessions,omitempty"`     // the sessions that it names and those that they started, as far as gateways have reported them
+	MoreSessions bool                 `json:"more_sessions,omitzero"` // they have started more than a correction can hold
+	Monitor      *order.Monitor       `json:"monitor,omitempty"`      // what the filter's detector has found as a monitor
 
 	Others     bool                `json:"-"` // it is in force, and Already counts what other corrections refuse now
 	Unrecorded bool                `json:"-"` // a gateway records nothing, so it is unknown what it served

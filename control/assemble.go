@@ -14,6 +14,7 @@ import (
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
+	"andon/control/monitors"
 	"andon/control/namedlist"
 	"andon/control/operators"
 	"andon/control/paging"
@@ -23,6 +24,7 @@ import (
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
+	"andon/control/sessions"
 	"andon/control/signallog"
 	"andon/control/traffic"
 	"andon/control/triggers"
@@ -45,7 +47,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.traffic = traffic.New(k, c.fleet)
 	c.namedlist = namedlist.New(k, c.fleet)
 	c.trust = trust.New(k, c.fleet, c.operators)
-	c.preview = preview.New(k, c.fleet, c.namedlist)
+	c.sessions = sessions.New(k)
+	c.monitors = monitors.New(k, c.fleet)
+	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.correct = correct.New(k, c.callers, c.fleet, c.operators, c.preview)
 	c.readiness = readiness.New(k, c.fleet, c.trust)

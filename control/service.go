@@ -30,6 +30,7 @@ import (
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
+	"andon/control/monitors"
 	"andon/control/namedlist"
 	"andon/control/operators"
 	"andon/control/paging"
@@ -39,6 +40,7 @@ import (
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
+	"andon/control/sessions"
 	"andon/control/signallog"
 	"andon/control/traffic"
 	"andon/control/triggers"
@@ -59,6 +61,8 @@ type Control struct {
 	evidence   *evidence.Service
 	fleet      *fleet.Service
 	traffic    *traffic.Service
+	monitors   *monitors.Service
+	sessions   *sessions.Service
 	namedlist  *namedlist.Service
 	operators  *operators.Service
 	preview    *preview.Service

@@ -160,6 +160,12 @@ type Correction struct {
 	Links        []string `json:"links,omitempty"`        // access block with params.linked: other accounts of the subjects, as "org=…" and "name=value"
 	Acknowledged []string `json:"acknowledged,omitempty"` // use with action acknowledge: orgs, or "key:ID", that have acknowledged
 
+	// Reached holds the sessions that a scope with sessions reaches, as far as gateways have reported
+	// them: those that it names, as of when it was accepted, and their descendants. ReachedMore is
+	// set if there are further descendants, which it does not reach. The control plane sets both.
+	Reached     []Session `json:"reached_sessions,omitempty"`
+	ReachedMore bool      `json:"reached_more,omitzero"`
+
 	// Needs lists the features that a gateway must have to enforce the correction as it is
 	// meant; see StandIn. The control plane sets it.
 	Needs []string `json:"needs,omitempty"`
@@ -262,6 +268,7 @@ type Scope struct {
 	Attributes []string `json:"attributes,omitempty"` // "name=value"
 	Tools      []string `json:"tools,omitempty"`
 	UseCases   []string `json:"use_cases,omitempty"`
+	Sessions   []string `json:"sessions,omitempty"` // ids of agents' sessions; also reaches the sessions that they started
 	Lists      []string `json:"lists,omitempty"`
 	When       string   `json:"when,omitempty"` // a CEL expression over the request
 
@@ -326,6 +333,7 @@ type Request struct {
 	Country    string
 	Attributes []string // verified, "name=value"
 	UseCases   []string // from the key, then from the header
+	Sessions   []string // as the caller claims: its own session first, then its other ids and known ancestors
 
 	// Values that only the caller claims; they can make a scope reach the request but never
 	// spare it: how many at the end of Users and of UseCases, and whether the caller could

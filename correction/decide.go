@@ -236,7 +236,7 @@ func (d *detail) reaches(c *Correction, q *query) bool {
 			return false
 		}
 	}
-	if d.linked != nil && !d.linked.reaches(q) {
+	if d.linked != nil && !d.linked.reaches(q) || d.sessions != nil && !d.sessions.reach(q.r) {
 		return false
 	}
 	if d.share != math.MaxUint64 && !inShare(c.ID, d.share, q) {

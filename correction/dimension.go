@@ -13,6 +13,7 @@ type dim uint8
 // that differ most between callers come first.
 const (
 	dimKey dim = iota
+	dimSession
 	dimUser
 	dimOrg
 	dimIP
@@ -52,6 +53,7 @@ var dimensions = [...]dimension{
 	{dimAttribute, "attributes", "attribute", true, true},
 	{dimTool, "tools", "tool", false, false},
 	{dimUseCase, "use_cases", "use case", false, true},
+	{dimSession, "sessions", "session", true, false},
 }
 
 // subject reports whether a dimension says who calls. All named lists do.
@@ -68,7 +70,7 @@ var subjects = func() (is [dimList + 1]bool) {
 // lists returns the scope's lists in the order of dimensions.
 func (s *Scope) lists() [len(dimensions)]*[]string {
 	return [...]*[]string{
-		&s.Models, &s.Versions, &s.Surfaces, &s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Tools, &s.UseCases,
+		&s.Models, &s.Versions, &s.Surfaces, &s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Tools, &s.UseCases, &s.Sessions,
 	}
 }
 
@@ -137,7 +139,7 @@ func (s *Scope) values(d dim) []string {
 func subjectNames() []string {
 	var names []string
 	for i := range dimensions {
-		if dimensions[i].subject {
+		if dimensions[i].subject && dimensions[i].dim != dimSession {
 			names = append(names, dimensions[i].name)
 		}
 	}

@@ -53,7 +53,7 @@ func genScope(t *rapid.T, label string, must, noSurface bool) Scope {
 	}
 	var all []dim
 	for _, d := range dimensions {
-		if !noSurface || d.dim != dimSurface {
+		if fields[d.dim] != nil && (!noSurface || d.dim != dimSurface) { // sessions have tests of their own
 			all = append(all, d.dim)
 		}
 	}

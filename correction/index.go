@@ -72,7 +72,7 @@ func (ix *index) put(r *Rule, rule uint32, ips []listed) ([]listed, error) {
 			ips = append(ips, listed{p, newIPKey(p.Addr()), rule})
 		}
 	default:
-		for _, v := range c.Scope.values(r.settled) {
+		for _, v := range c.indexed(r.settled) {
 			if err := ix.addText(r.settled, lookupForm(r.settled, v), rule); err != nil {
 				return nil, err
 			}
@@ -114,7 +114,7 @@ func literals(c *Correction, to []literal) []literal {
 		if len(*l) == 0 || allowOnly && dimensions[i].subject || unknown && dimensions[i].unknown {
 			continue // it reaches requests that are not listed, or without a value to find them by
 		}
-		to = append(to, literal{dimensions[i].dim, c.Scope.values(dimensions[i].dim)})
+		to = append(to, literal{dimensions[i].dim, c.indexed(dimensions[i].dim)})
 	}
 	return to
 }

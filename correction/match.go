@@ -51,6 +51,8 @@ func (q *query) several(d dim) []string {
 		return q.r.Users
 	case dimAttribute:
 		return q.r.Attributes
+	case dimSession:
+		return q.r.Sessions
 	case dimTool:
 		return q.r.Tools
 	case dimUseCase, dimNode:
@@ -61,7 +63,7 @@ func (q *query) several(d dim) []string {
 
 // multi reports whether a request may have several values of a dimension.
 func (d dim) multi() bool {
-	return 1<<d&(1<<dimUser|1<<dimAttribute|1<<dimTool|1<<dimUseCase|1<<dimNode) != 0
+	return 1<<d&(1<<dimUser|1<<dimSession|1<<dimAttribute|1<<dimTool|1<<dimUseCase|1<<dimNode) != 0
 }
 
 // fewValues is the number of values up to which comparing them one by one is faster than a map.

@@ -179,7 +179,7 @@ func namesAny(c *Correction, changed map[string]bool) bool {
 
 // weight estimates the cost of indexing a correction: one, plus its number of values.
 func weight(c *Correction) int {
-	n := 1 + len(c.Links)
+	n := 1 + len(c.Links) + len(c.Reached)
 	for _, l := range c.Scope.lists() {
 		n += len(*l)
 	}

@@ -76,7 +76,7 @@ func TestParseRefuses(t *testing.T) {
 		{`{"params":{"clamp":{"messages":"3"}}}`, `params.clamp.messages: wrong type: a JSON string is not allowed here; give a number`},
 		{`{"params":{"acknowledge_by":5}}`, `params.acknowledge_by: wrong type: a JSON number is not allowed here; give a time such as "2026-11-23T15:04:05Z"`},
 		{`{"links":"a=b"}`, `links: wrong type: a JSON string is not allowed here; give a list of texts`},
-		{`{"scope":{"model":["m"]}}`, `scope.model: unknown field "model"; allowed: all, models, versions, surfaces, orgs, users, keys, tiers, ips, countries, attributes, tools, use_cases, lists, when, unknown`},
+		{`{"scope":{"model":["m"]}}`, `scope.model: unknown field "model"; allowed: all, models, versions, surfaces, orgs, users, keys, tiers, ips, countries, attributes, tools, use_cases, sessions, lists, when, unknown`},
 		{`{"except":{"model":["m"]}}`, `except.model: unknown field "model"; allowed: all, models, `},
 		{`{"scope":{"models":"m"}}`, `scope.models: wrong type: a JSON string is not allowed here; give a list of texts`},
 		{`{"scope":{"models":["m",3]}}`, `scope.models[1]: wrong type: a JSON number is not allowed here; give a text`},

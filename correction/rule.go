@@ -22,15 +22,16 @@ type Rule struct {
 
 // detail holds the conditions that remain to be checked after the index has found a rule.
 type detail struct {
-	reach  []cond    // the other dimensions of the scope; uses first if there is only one
-	first  [1]cond   // stored here so that most rules need one allocation
-	when   *whenTree // nil if there is none
-	linked *linked   // nil if no accounts are linked
-	listed *spared   // allow_only: who is allowed
-	except *spared   // nil if there is none
-	share  uint64    // see shareLimit
-	due    int64     // actDrain: when running requests end, too; actAcknowledge: the deadline; Unix ns
-	effect *effect   // nil if act says everything
+	reach    []cond    // the other dimensions of the scope; uses first if there is only one
+	first    [1]cond   // stored here so that most rules need one allocation
+	when     *whenTree // nil if there is none
+	linked   *linked   // nil if no accounts are linked
+	sessions *sessions // nil if the scope names none
+	listed   *spared   // allow_only: who is allowed
+	except   *spared   // nil if there is none
+	share    uint64    // see shareLimit
+	due      int64     // actDrain: when running requests end, too; actAcknowledge: the deadline; Unix ns
+	effect   *effect   // nil if act says everything
 }
 
 // act is what a rule does to the requests that it reaches.
@@ -66,7 +67,7 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 		return nil
 	}
 
-	d := detail{share: shareLimit(c.Share)}
+	d := detail{share: shareLimit(c.Share), sessions: newSessions(c)}
 	r.act = d.setAct(c)
 	var room [2]cond
 	reach, err := d.setReach(c, settled, ls, lists, room[:0])
@@ -126,7 +127,7 @@ func (d *detail) setReach(c *Correction, settled dim, ls []literal, lists Lists,
 		return err
 	}
 	for _, l := range ls {
-		if l.dim == settled { // linked accounts are indexed by their links, not by this dimension
+		if l.dim == settled || l.dim == dimSession { // linked accounts are indexed by their links, not by this dimension
 			continue
 		}
 		if err := add(newCond(l.dim, l.values, false, false)); err != nil {
@@ -158,7 +159,7 @@ func (d *detail) setReach(c *Correction, settled dim, ls []literal, lists Lists,
 // needed reports whether a rule with this detail has conditions or effects beyond its act and
 // the dimensions of its scope.
 func (d *detail) needed(a act) bool {
-	return d.when != nil || d.listed != nil || d.except != nil || d.linked != nil || d.share != math.MaxUint64 || d.effect != nil || a == actDrain
+	return d.when != nil || d.listed != nil || d.except != nil || d.linked != nil || d.sessions != nil || d.share != math.MaxUint64 || d.effect != nil || a == actDrain
 }
 
 // setAct returns what a correction does and sets the details for it.

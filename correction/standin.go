@@ -27,6 +27,7 @@ type meaning struct {
 
 // meanings lists the features in the order in which stand-ins are made.
 var meanings = []meaning{
+	{NeedsSessions, func(c *Correction) bool { return c.Scope.Sessions != nil }, withoutSessions},
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},
 	{"rate.uncached", countsUncached, withCached},

@@ -107,6 +107,9 @@ func (c *Correction) check(direct bool) *FieldError {
 	if c.Scope.Unknown != "" && c.allowOnly() {
 		return wrong("scope.unknown", "allow_only refuses what is unknown in any case; leave it out")
 	}
+	if err := c.checkSessions(); err != nil {
+		return err
+	}
 	if err := c.checkNeeds(); err != nil {
 		return err
 	}

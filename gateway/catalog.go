@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"andon/gateway/filter"
+	"andon/gateway/monitor"
 	"andon/gateway/settings"
 	"andon/gateway/upstream"
 	"andon/wire/wires"
@@ -23,6 +24,7 @@ type catalog struct {
 	endpoints map[string]*endpoint // by the name of their upstream
 	unknown   *model               // the model as which unknown model names are decided; nil: they are refused
 	detectors map[string]filter.Scorer
+	monitors  []*monitor.Monitor
 	settings  settings.Gateway // only what Reload can change
 	pools     map[string]*x509.CertPool
 }
@@ -39,6 +41,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
 		return nil, err
 	}
+	k.monitors = g.newMonitors(k, cfg.Detectors)
 	mode := g.cfg.Identity.Mode
 	for _, configured := range cfg.Upstreams {
 		if err := k.addUpstream(configured, mode, before); err != nil {

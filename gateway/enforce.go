@@ -99,6 +99,9 @@ func (e enforcer) Describe(b *order.Beat) {
 	b.Version, b.Live, b.Notice = Version, int64(g.live.len()), g.notice()
 	b.Hits, b.Shadows = g.hits.report(g.current.Load())
 	b.Started = g.started
+	for _, m := range k.monitors {
+		b.Monitors = append(b.Monitors, m.Status())
+	}
 	b.Detectors, b.Versions = slices.Sorted(maps.Keys(k.detectors)), map[string][]string{}
 	for _, m := range k.order {
 		b.Models = append(b.Models, m.Name)

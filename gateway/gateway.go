@@ -41,6 +41,8 @@ import (
 	"andon/gateway/follow"
 	"andon/gateway/front"
 	"andon/gateway/limit"
+	"andon/gateway/lineage"
+	"andon/gateway/monitor"
 	"andon/gateway/observe"
 	"andon/gateway/record"
 	"andon/gateway/settings"
@@ -71,6 +73,8 @@ type Gateway struct {
 	counted       usage
 	autonomy      autonomy
 	sessions      *sessions
+	lineage       *lineage.Table
+	monitors      *monitor.Pool
 	works         *works
 	holds         holds
 	releases      releases
@@ -122,6 +126,7 @@ func create(cfg Config) (*Gateway, error) {
 		g.cfg.Bus = guardedBus{cfg.Bus, g.guard}
 	}
 	g.observed = g.newCollector()
+	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
 	g.promptRoom.Store(maxPromptBytes)
 	offer, err := g.newCatalog(&cfg, nil)
 	if err != nil {
@@ -189,6 +194,7 @@ func (g *Gateway) background(ctx context.Context) error {
 		return err
 	}
 	if g.cfg.Bus != nil {
+		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
 		g.keep(ctx, "shared limits", func() { g.share(ctx, g.cfg.Bus) })
 		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
 		g.keep(ctx, "delivery of signals", func() {
@@ -279,6 +285,7 @@ func (g *Gateway) Stop(ctx context.Context) error {
 			}
 		}
 	}
+	g.monitors.Close()
 	if g.stop != nil {
 		g.stop()
 	}

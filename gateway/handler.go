@@ -47,6 +47,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.remember(c)
 		x.measure(c)
 		x.observeEnd(c)
+		if s := x.tap.answers; s != nil {
+			s.End()
+		}
 		x.free()
 	}()
 	if p := x.serve(c); p != nil {
@@ -108,6 +111,7 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	}
 	m, p := x.receive(c)
 	g.describe(&c.req, x, c.caller)
+	x.noteSessions(c, m)
 	x.sayUnknownUses()
 	if p == nil {
 		m.prompts.note(x.rt.API, x.body, x.env.System)

@@ -187,11 +187,7 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 			x.belongs(q.AddUser(u))
 		}
 	}
-	for _, h := range wires.SessionHeaders {
-		for _, id := range r.Header[h] {
-			x.belongs(id)
-		}
-	}
+	x.readSessions(q)
 	q.UseCases = c.useCases
 	if h := r.Header[headerUseCase]; len(h) > 0 {
 		q.UseCases = append(q.UseCases[:len(q.UseCases):len(q.UseCases)], declaredUses(h)...)

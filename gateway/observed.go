@@ -47,8 +47,8 @@ func (g *Gateway) newCollector() *observe.Collector {
 		Pseudonym: func(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }})
 }
 
-// sessionID returns the id of the call's session, as a copy; "" if the caller has sent none.
-func (x *exchange) sessionID() string { return strings.Clone(first(x.claims)) }
+// sessionID returns the id of the call's session, or of what it continues; "" if the caller has sent none.
+func (x *exchange) sessionID() string { return first(x.observed.call.req.Sessions) }
 
 // signal reports an observation about the call.
 func (x *exchange) signal(s order.GatewaySignal) {
@@ -99,7 +99,7 @@ func (x *exchange) observeRequest(c *call, rl *ruleset) {
 		return
 	}
 	if x.calls(c) && x.rt.Op == wire.OpGenerate {
-		x.observed.session = observe.Session{ID: x.sessionID(), Continues: strings.Clone(first(x.env.Session)), Conversation: x.session(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
+		x.observed.session = observe.Session{ID: x.ownSession, Continues: strings.Clone(first(x.env.Session)), Conversation: x.session(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
 	}
 	x.observed.trials = nil
 	for _, r := range x.verdict.Shadow {

@@ -24,7 +24,7 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 	retrieved := answered(resp) && x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
 	screened := x.screensPlain(c)
 	begins := answered(resp) && (x.begin.kind != "" || x.begin.about != nil)
-	if metered || retrieved || screened || len(x.observed.trials) > 0 || begins && x.begin.kind != kindResponse {
+	if metered || retrieved || screened || x.tap.reads() || len(x.observed.trials) > 0 || begins && x.begin.kind != kindResponse {
 		held = maxEvent // its usage, its model, or text to be filtered may be at its end
 	}
 	n, err := 0, error(nil)
@@ -88,6 +88,9 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		}
 	}
 	out := buf[:n]
+	if x.tap.reads() && whole && answered(resp) {
+		x.tapAnswer(c, out)
+	}
 	if whole {
 		x.observeAnswer(out)
 	}

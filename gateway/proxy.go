@@ -14,6 +14,7 @@ import (
 	"andon/gateway/settings"
 	"andon/wire"
 	"andon/wire/gemini"
+	"andon/wire/wires"
 )
 
 // exchange is the working memory of one request. Later requests reuse it.
@@ -62,6 +63,9 @@ type exchange struct {
 	said          int64  // events with text, in a stream whose output tokens are clamped
 	answered      bool   // the head of an answer has been written, or is being written
 	told          told
+	tap           tap
+	links         []wires.Link // between its sessions, until they are noted
+	ownSession    string       // the id of its own session; "" if it has none, or only names what it continues
 	observed      observed
 	timing        genai.Timing
 	patience      int64       // monotonic time until which it waits for a limit; 0: it has not waited
@@ -160,6 +164,7 @@ func (x *exchange) run(c *call, asked *model) {
 		}
 		if why == nil && c.state.Load() == running {
 			x.annotate(c, rl, from)
+			x.tapPrompt(c)
 			if x.forward(c, rl) {
 				g.live.remove(c)
 				x.settle(c)

@@ -90,6 +90,9 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 					break
 				}
 				at += k
+				if x.tap.reads() {
+					x.tapEvent(c, &framer, buf[ready:at])
+				}
 				x.observeEvent(&framer, buf[ready:at])
 				if tallied && x.meter(&framer, buf[ready:at], calls) && x.rewrite.Tally {
 					end, at = ready+copy(buf[ready:], buf[at:end]), ready // the caller did not ask for this event

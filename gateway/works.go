@@ -72,6 +72,7 @@ type job struct {
 	Country    string   `json:"country,omitempty"`
 	Attributes []string `json:"attributes,omitempty"`
 	UseCases   []string `json:"use_cases,omitempty"`
+	Sessions   []string `json:"sessions,omitempty"`
 
 	ClaimedUsers int `json:"claimed_users,omitzero"` // as in correction.Request
 	ClaimedUses  int `json:"claimed_uses,omitzero"`
@@ -312,7 +313,7 @@ const (
 // users are names and not pseudonyms.
 func (w *job) request(q *correction.Request, f *fact) (named bool) {
 	*q = correction.Request{Org: w.Org, Key: w.Key, Tier: w.Tier, Surface: w.Surface, Country: w.Country, Attributes: w.Attributes, UseCases: w.UseCases,
-		ClaimedUses: w.ClaimedUses, ClaimedTools: true}
+		Sessions: w.Sessions, ClaimedUses: w.ClaimedUses, ClaimedTools: true}
 	users, own := w.Users, f.Users
 	if named = len(w.users) == len(w.Users) && len(f.users) == len(f.Users); named {
 		users, own = w.users, f.users

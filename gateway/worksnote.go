@@ -128,7 +128,7 @@ func (x *exchange) begun(c *call, data []byte) {
 		w.users = append(w.users, u)
 		w.Users = append(w.Users, g.pseudo.User(correction.FoldUser(u)))
 	}
-	w.folded = cloneAll(c.req.Folded)
+	w.folded, w.Sessions = cloneAll(c.req.Folded), c.req.Sessions
 	if w.Facts = b.facts; len(w.Facts) == 0 {
 		sent := c.asSent()
 		for _, o := range append([]*model{c.model}, c.others...) {

@@ -41,6 +41,8 @@ type Beat struct {
 	Names    []ModelNames `json:"names,omitempty"`    // for Models: the other names that callers can use
 	Unpriced []string     `json:"unpriced,omitempty"` // those of Models without a price; a limit on sessions' spend refuses them
 
+	Monitors []Monitor `json:"monitors,omitempty"` // detectors that score a share of its calls
+
 	Knows *Knows `json:"knows,omitempty"` // what it can know about callers; older gateways do not send it
 
 	Witness Witness  `json:"witness,omitzero"` // which checkpoints of the ledger it has seen

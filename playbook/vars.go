@@ -81,7 +81,7 @@ func (v visitor) scope(at string, s *correction.Scope) {
 		name string
 		list *[]string
 	}{{"models", &s.Models}, {"versions", &s.Versions}, {"surfaces", &s.Surfaces}, {"orgs", &s.Orgs}, {"users", &s.Users}, {"keys", &s.Keys}, {"tiers", &s.Tiers},
-		{"ips", &s.IPs}, {"countries", &s.Countries}, {"attributes", &s.Attributes}, {"tools", &s.Tools}, {"use_cases", &s.UseCases}} {
+		{"ips", &s.IPs}, {"countries", &s.Countries}, {"attributes", &s.Attributes}, {"tools", &s.Tools}, {"use_cases", &s.UseCases}, {"sessions", &s.Sessions}} {
 		v.list(at+"."+d.name, d.name, d.list)
 	}
 }

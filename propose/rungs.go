@@ -91,7 +91,7 @@ func sameScope(a, b *correction.Scope) bool {
 // fields returns the lists of a scope: first what is called, then how, then who calls.
 func fields(s *correction.Scope) []*[]string {
 	return []*[]string{&s.Models, &s.Versions, &s.Surfaces, &s.Tools, &s.UseCases,
-		&s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Lists}
+		&s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Sessions, &s.Lists}
 }
 
 // whole returns the scope with All set if it has no conditions, and without a rule for unknown
@@ -122,7 +122,7 @@ func (b *builder) what() correction.Scope {
 // who returns the part of the scope that says who calls.
 func (b *builder) who() correction.Scope {
 	s := &b.Scope
-	return correction.Scope{Orgs: s.Orgs, Users: s.Users, Keys: s.Keys, Tiers: s.Tiers, IPs: s.IPs, Countries: s.Countries, Attributes: s.Attributes, Lists: s.Lists, Unknown: s.Unknown}
+	return correction.Scope{Orgs: s.Orgs, Users: s.Users, Keys: s.Keys, Tiers: s.Tiers, IPs: s.IPs, Countries: s.Countries, Attributes: s.Attributes, Sessions: s.Sessions, Lists: s.Lists, Unknown: s.Unknown}
 }
 
 // subject reports whether anything is known about the callers.

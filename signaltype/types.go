@@ -58,6 +58,9 @@ const (
 	Spend     = "spend" // USD, at the prices in the configuration
 )
 
+// MonitorSource, followed by the name of a detector, is the source of its MonitorFlagged signals.
+const MonitorSource = "monitor:"
+
 const gateways = "gateways"
 
 var known = []Type{
@@ -69,7 +72,7 @@ var known = []Type{
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend}},
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with one that was blocked", Fields: []string{"correction", "shares"}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "a session has made 500 tool calls, or twice as many as at its last such signal", Fields: []string{"tool_calls"}},
-	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic scored a call above its threshold"},
+	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic scored a prompt or an answer at or above its threshold", Fields: []string{"direction"}},
 	{Name: ProviderEnforced, From: Outside, Sender: "providers' webhooks", Says: "a provider warns about an account or user, or has restricted one", Fields: []string{"event", "action", "id"}},
 	{Name: AlertFiring, From: Outside, Sender: "Alertmanager, PagerDuty clients", Says: "an alert fires; its labels are the data"},
 	{Name: EvaluationFinished, From: Outside, Sender: "evaluations", Says: "an evaluation of a model ran to its end", Fields: []string{"evaluation", "passed", "url"}},

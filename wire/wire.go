@@ -197,6 +197,8 @@ type Envelope struct {
 	Background    bool                // the provider continues after the caller has disconnected
 	Session       []string            // the provider's ids of what this continues: "response:ID", "conversation:ID", "container:ID"
 	Claimed       []string            // the caller's own ids of the session that this belongs to
+	Thread        string              // the caller's id of the thread within that session
+	ParentThread  string              // and of the thread that started it
 
 	edits
 }
@@ -204,7 +206,7 @@ type Envelope struct {
 // Reset clears e and keeps its memory. It is called for each request, and sets the members one
 // by one because that is the fastest way.
 func (e *Envelope) Reset() {
-	e.Agent, e.Runs = "", false
+	e.Agent, e.Runs, e.Thread, e.ParentThread = "", false, "", ""
 	e.Model, e.Purpose, e.InputFile, e.Endpoint, e.InsertKey = "", "", "", "", ""
 	e.Stream, e.HasTools, e.Boundless, e.Continues, e.Stored, e.Prior, e.Form, e.Misnamed = false, false, false, false, false, false, false, false
 	e.Effort, e.Background, e.SingleTools = false, false, false

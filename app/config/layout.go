@@ -91,6 +91,9 @@ func (l Layout) Attachments() string { return l.join("attachments") }
 // Evidence is the folder of the snapshots that are sealed in the ledger.
 func (l Layout) Evidence() string { return l.join("evidence") }
 
+// AgentSessions is the file of the sessions of agents, and which started which.
+func (l Layout) AgentSessions() string { return l.join("agent-sessions.jsonl") }
+
 // Signals is the folder of what gateways have observed, which triggers count.
 func (l Layout) Signals() string { return l.join("signals") }
 

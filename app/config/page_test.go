@@ -125,7 +125,7 @@ func (p *page) section(title, path string, v reflect.Value) {
 			kind = "duration"
 		case settings.Size:
 			kind = "size"
-		case int, settings.Amount:
+		case int, settings.Amount, settings.Fraction:
 			kind = "number"
 		case RoleMap:
 			kind = "lists by name"

@@ -122,8 +122,8 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	if _, err := order.NewEmergency(by, c.Now(), time.Duration(window), one); err != nil {
 		return term.Usagef("", "%v", err)
 	}
-	if one.NamesPseudonym() {
-		return term.Usagef("", "an emergency order cannot name a pseudonym, since gateways of every release have to read it: give the user's name, key or org")
+	if one.NamesPseudonym() || one.Scope.Sessions != nil {
+		return term.Usagef("", "an emergency order cannot name a pseudonym or a session, since gateways of every release have to read it: give a user's name, a key or an org")
 	}
 	// The control plane cannot adapt this order for older gateways, and a gateway refuses an order
 	// that it cannot read. So it is written in a form that every release can read.

@@ -130,6 +130,12 @@ func (s *sheet) blast(p *api.Preview, now time.Time) {
 	row("orgs", p.Orgs, about("orgs"))
 	row("keys", p.Keys, about("keys"))
 	row("running now", p.LiveStreams, s.dim("would be cut"))
+	if text := term.Sessions(p.Sessions, p.MoreSessions); text != "" {
+		s.line("  %-16s %s", "sessions", text)
+	}
+	if m := p.Monitor; m != nil && m.Scored > 0 {
+		s.line("  as a monitor, %s flagged %s of %s (%s) with threshold %g", term.Tidy(m.Name), term.Number(m.Flagged), term.Plural(m.Scored, "text"), term.Percent(float64(m.Flagged)/float64(m.Scored)), m.Threshold)
+	}
 	for _, f := range term.Fallen(p.Instead) {
 		s.line("  callers of %s instead", term.Tidy(f))
 	}

@@ -185,6 +185,9 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	for _, m := range term.Meant(p.Named) {
 		text += m + "\n"
 	}
+	if sessions := term.Sessions(p.Sessions, p.MoreSessions); sessions != "" {
+		text += "sessions: " + sessions + "\n"
+	}
 	if known := coverageLine(&p.Coverage); known != "" {
 		text += known + "\n"
 	}

@@ -21,6 +21,7 @@ var callerQuery = []struct {
 	{"key", func(s *correction.Scope) []string { return s.Keys }, false}, {"tier", func(s *correction.Scope) []string { return s.Tiers }, false},
 	{"surface", func(s *correction.Scope) []string { return s.Surfaces }, false}, {"ip", func(s *correction.Scope) []string { return s.IPs }, false},
 	{"country", func(s *correction.Scope) []string { return s.Countries }, false}, {"attribute", func(s *correction.Scope) []string { return s.Attributes }, true},
+	{"session", func(s *correction.Scope) []string { return s.Sessions }, false},
 	{"use_case", func(s *correction.Scope) []string { return s.UseCases }, true}, {"model", func(s *correction.Scope) []string { return s.Models }, true},
 }
 
@@ -77,7 +78,7 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 // callerWords says who a caller is.
 func callerWords(w *api.ExplainedCaller) string {
 	var parts []string
-	for _, p := range [][2]string{{"user", w.User}, {"org", w.Org}, {"key", w.Key}, {"tier", w.Tier}, {"surface", w.Surface}, {"address", w.IP}, {"country", w.Country},
+	for _, p := range [][2]string{{"user", w.User}, {"org", w.Org}, {"key", w.Key}, {"session", w.Session}, {"tier", w.Tier}, {"surface", w.Surface}, {"address", w.IP}, {"country", w.Country},
 		{"attributes", strings.Join(w.Attributes, " ")}, {"uses", strings.Join(w.UseCases, " ")}} {
 		if p[1] != "" {
 			parts = append(parts, p[0]+" "+p[1])

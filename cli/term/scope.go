@@ -28,6 +28,7 @@ var Dimensions = []dimension{
 	{"attribute", "verified attributes, each name=value", func(s *correction.Scope) *[]string { return &s.Attributes }},
 	{"tool", "tools by name or type", func(s *correction.Scope) *[]string { return &s.Tools }},
 	{"use-case", "declared use cases", func(s *correction.Scope) *[]string { return &s.UseCases }},
+	{"session", "sessions of agents, with all that they started", func(s *correction.Scope) *[]string { return &s.Sessions }},
 	{"list", "named lists", func(s *correction.Scope) *[]string { return &s.Lists }},
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strconv"
 	"strings"
@@ -116,4 +117,47 @@ func cmdEnded(ts *testscript.TestScript, neg bool, args []string) {
 	case <-time.After(30 * time.Second):
 		ts.Fatalf("the stream %s goes on", args[0])
 	}
+}
+
+// respond VARIABLE STATUS ADDRESS PREVIOUS [Header:value]: creates a response, which continues
+// another unless PREVIOUS is empty, and sets the variable to its id.
+func cmdRespond(ts *testscript.TestScript, neg bool, args []string) {
+	body := map[string]any{"model": "sim-large", "input": "hello"}
+	if args[3] != "" {
+		body["previous_response_id"] = args[3]
+	}
+	data, err := json.Marshal(body)
+	ts.Check(err)
+	req, err := http.NewRequest(http.MethodPost, "http://"+args[2]+"/v1/responses", strings.NewReader(string(data)))
+	ts.Check(err)
+	req.Header = http.Header{"Authorization": {"Bearer " + ts.Getenv("KEY")}, "Content-Type": {"application/json"}}
+	for _, h := range args[4:] {
+		name, value, _ := strings.Cut(h, ":")
+		req.Header.Set(name, value)
+	}
+	resp, err := anybody.Do(req)
+	ts.Check(err)
+	defer resp.Body.Close()
+	var answer struct {
+		ID string `json:"id"`
+	}
+	ts.Check(json.UnmarshalRead(resp.Body, &answer))
+	if ts.Setenv(args[0], answer.ID); strconv.Itoa(resp.StatusCode) != args[1] {
+		ts.Fatalf("answer %s, want %s", resp.Status, args[1])
+	}
+}
+
+// detector VARIABLE WORD: serves a moderation API that scores texts with a word high, and sets the
+// variable to its URL.
+func cmdDetector(ts *testscript.TestScript, neg bool, args []string) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		score := 0.01
+		if strings.Contains(string(body), args[1]) {
+			score = 0.93
+		}
+		fmt.Fprintf(w, `{"results":[{"category_scores":{"any":%g}}]}`, score)
+	}))
+	ts.Defer(server.Close)
+	ts.Setenv(args[0], server.URL)
 }

@@ -70,6 +70,8 @@ func scripts(dir string) testscript.Params {
 			"ask":       cmdAsk,
 			"open":      cmdOpen,
 			"ended":     cmdEnded,
+			"respond":   cmdRespond,
+			"detector":  cmdDetector,
 		},
 	}
 }

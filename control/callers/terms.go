@@ -45,7 +45,7 @@ func HoldWarnings(s *state.State, cor *correction.Correction, by []string, unhel
 // affects them.
 func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 	p := core.Planned(s)
-	if p == nil || cor.Level() < 2 || cor.Level() > 4 || cor.Mode == correction.Shadow {
+	if p == nil || cor.Level() < 2 || cor.Level() > 4 || cor.Mode == correction.Shadow || cor.Scope.Sessions != nil {
 		return nil
 	}
 	var out []api.HeldDependant

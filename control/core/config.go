@@ -99,12 +99,13 @@ type Config struct {
 	Log    ledger.Log // required. Its owner closes it, after Stop
 	Lists  string     // folder for the contents of named lists; "": named lists are disabled
 
-	Attachments string // folder for files attached to incidents; "": disabled
-	Evidence    string // folder for evidence; "": disabled
-	Signals     string // folder for what gateways report; "": a restart forgets it
-	MarkKey     string // file for the key of prompts' fingerprints; "": each start makes another
-	Erasures    string // file outside of the data folder that lists what was erased; "": only gateways know it
-	Restored    string // why the ledger may lack entries, such as a restored backup; "": it is complete
+	Attachments   string // folder for files attached to incidents; "": disabled
+	Evidence      string // folder for evidence; "": disabled
+	Signals       string // folder for what gateways report; "": a restart forgets it
+	MarkKey       string // file for the key of prompts' fingerprints; "": each start makes another
+	AgentSessions string // file for the sessions of agents; "": a restart forgets them
+	Erasures      string // file outside of the data folder that lists what was erased; "": only gateways know it
+	Restored      string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
 

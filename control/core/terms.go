@@ -59,7 +59,7 @@ func Reaches(s *state.State, cor *correction.Correction, org string) bool {
 	if cor.Params.Mode == AllowOnly {
 		return !slices.Contains(sc.Orgs, org)
 	}
-	if len(sc.Orgs) > 0 && !slices.Contains(sc.Orgs, org) {
+	if of := cor.SessionOrgs(); len(sc.Orgs) > 0 && !slices.Contains(sc.Orgs, org) || of != nil && !slices.Contains(of, org) {
 		return false
 	}
 	return len(sc.Keys) == 0 || slices.ContainsFunc(sc.Keys, func(id string) bool {

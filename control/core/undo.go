@@ -28,7 +28,7 @@ func UndoAlone(s *state.State, op *state.Operator, r *state.Record) time.Time {
 		return time.Time{}
 	}
 	if slices.ContainsFunc(r.History, func(h api.Change) bool {
-		return h.By != op.ID && h.Action != "linked" && h.Action != "acknowledged" // by callers
+		return h.By != op.ID && h.Action != "linked" && h.Action != "reached" && h.Action != "acknowledged" // by callers
 	}) {
 		return time.Time{}
 	}

@@ -81,6 +81,7 @@ type Point struct {
 	shadows     map[string]int64          // reported: requests that corrections in shadow mode would have affected
 	hits        map[string]order.Hits     // the same for all corrections, counted since started
 	started     time.Time                 // zero: an older gateway, which does not count them
+	Monitors    []order.Monitor           // reported
 	Unpriced    []string                  // reported: models without a price
 	Knows       *order.Knows              // reported: what it knows about its callers; nil: nothing
 	Trusts      []string                  // reported: ids of the keys whose orders it accepts
@@ -163,7 +164,7 @@ func (c *Service) Beat(b order.Beat) order.Lease {
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
-	p.Knows, p.Unpriced = b.Knows, b.Unpriced
+	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
 	if b.Error != "" || p.Refused <= p.Revision {
 		p.Err = b.Error

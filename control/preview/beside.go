@@ -146,7 +146,7 @@ func AllowsOnly(cor *correction.Correction) bool {
 
 // CallersOf returns the conditions of a scope by which allow_only admits callers.
 func CallersOf(s *correction.Scope) []*[]string {
-	return []*[]string{&s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Lists}
+	return []*[]string{&s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Sessions, &s.Lists}
 }
 
 // admits reports whether all callers that match b also match a, as far as their values

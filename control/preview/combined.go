@@ -28,7 +28,7 @@ func combined(s *correction.Scope) string {
 	for _, d := range []struct {
 		name   string
 		values []string
-	}{{"org", s.Orgs}, {"user", s.Users}, {"key", s.Keys}, {"tier", s.Tiers}, {"address", s.IPs}, {"country", s.Countries}, {"attribute", s.Attributes}} {
+	}{{"org", s.Orgs}, {"user", s.Users}, {"key", s.Keys}, {"tier", s.Tiers}, {"address", s.IPs}, {"country", s.Countries}, {"attribute", s.Attributes}, {"session", s.Sessions}} {
 		if len(d.values) > 0 {
 			words = append(words, "has "+d.name+" "+strings.Join(d.values[:min(len(d.values), 3)], " or "))
 		}

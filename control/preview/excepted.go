@@ -34,7 +34,7 @@ var Sparable = []Sparing{
 	{"surfaces", "surface", func(s *correction.Scope) *[]string { return &s.Surfaces }, true, nil},
 	{"orgs", "org", func(s *correction.Scope) *[]string { return &s.Orgs }, true, nil},
 	{"users", "user", func(s *correction.Scope) *[]string { return &s.Users }, false, func(_ *fleet.ModelNames, a, b string) bool {
-		return correction.FoldUser(a) == correction.FoldUser(b)
+		return correction.FoldUser(a) == correction.FoldUser(b) || correction.IsPseudonym(a) != correction.IsPseudonym(b)
 	}},
 	{"keys", "key", func(s *correction.Scope) *[]string { return &s.Keys }, true, nil},
 	{"tiers", "tier", func(s *correction.Scope) *[]string { return &s.Tiers }, true, nil},
@@ -48,6 +48,9 @@ var Sparable = []Sparing{
 	{"tools", "tool", func(s *correction.Scope) *[]string { return &s.Tools }, false, nil},
 	{"use_cases", "use-case", func(s *correction.Scope) *[]string { return &s.UseCases }, false, func(_ *fleet.ModelNames, a, b string) bool {
 		return correction.CoversUse(a, b)
+	}},
+	{"sessions", "session", func(s *correction.Scope) *[]string { return &s.Sessions }, false, func(*fleet.ModelNames, string, string) bool {
+		return true // one may have started the other
 	}},
 }
 

@@ -35,14 +35,21 @@ type explained struct {
 func (c *Service) getExplanation(cl *core.Call) error {
 	q := cl.Query()
 	w := &explained{known: map[string]bool{"models": true}, ExplainedCaller: api.ExplainedCaller{Org: q.Get("org"), User: q.Get("user"), Key: q.Get("key"), Tier: q.Get("tier"),
-		Surface: q.Get("surface"), IP: q.Get("ip"), Country: q.Get("country"), Attributes: q.Values["attribute"], UseCases: q.Values["use_case"]}}
+		Session: q.Get("session"), Surface: q.Get("surface"), IP: q.Get("ip"), Country: q.Get("country"), Attributes: q.Values["attribute"], UseCases: q.Values["use_case"]}}
 	for name, given := range map[string]bool{"orgs": w.Org != "", "users": w.User != "", "keys": w.Key != "", "tiers": w.Tier != "", "surfaces": w.Surface != "", "ips": w.IP != "",
-		"countries": w.Country != "", "use_cases": len(w.UseCases) > 0} {
+		"sessions": w.Session != "", "countries": w.Country != "", "use_cases": len(w.UseCases) > 0} {
 		w.known[name] = given
 	}
 	address, err := netip.ParseAddr(w.IP)
 	if w.IP != "" && err != nil {
 		return core.BadQuery("ip", strconv.Quote(api.Short(w.IP))+" is not an address")
+	}
+	if w.Session != "" && w.Org == "" {
+		of := correction.Correction{Scope: correction.Scope{Sessions: []string{w.Session}}}
+		c.sessions.Reach(&of)
+		if orgs := of.SessionOrgs(); len(orgs) == 1 {
+			w.Org, w.known["orgs"] = orgs[0], true
+		}
 	}
 	names := c.fleet.ModelNames()
 	models := slices.Sorted(maps.Keys(names.Models))
@@ -199,6 +206,9 @@ func (w *explained) surfaceOf(live []*fleet.Point) {
 // request returns the caller's side of a request.
 func (w *explained) request(address netip.Addr) correction.Request {
 	q := correction.Request{Org: w.Org, Key: w.Key, Tier: w.Tier, Surface: w.Surface, IP: address, Country: w.Country, Attributes: w.Attributes, UseCases: w.UseCases, Generates: true, Brings: true}
+	if w.Session != "" {
+		q.Sessions = []string{w.Session}
+	}
 	if w.verified {
 		q.AddVerified(w.User)
 	} else {
@@ -259,7 +269,11 @@ func compileFor(w *explained, force []correction.Correction, dimensions map[stri
 // asBlock returns a correction that refuses whom another one reaches.
 func asBlock(cor *correction.Correction, scope correction.Scope, except *correction.Scope) correction.Correction {
 	scope.Unknown, scope.All = "", !hasConditions(&scope)
-	return correction.Correction{ID: cor.ID, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Except: except, Share: cor.Share, Reason: cor.Reason}
+	block := correction.Correction{ID: cor.ID, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Except: except, Share: cor.Share, Reason: cor.Reason}
+	if scope.Sessions != nil {
+		block.Reached = cor.Reached
+	}
+	return block
 }
 
 func hasConditions(s *correction.Scope) bool {

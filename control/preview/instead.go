@@ -242,5 +242,5 @@ func partWords(s *state.State, r *state.Record) string {
 // onlyModels reports whether a scope names only models, or everything.
 func onlyModels(s *correction.Scope) bool {
 	return len(s.Versions)+len(s.Surfaces)+len(s.Orgs)+len(s.Users)+len(s.Keys)+len(s.Tiers)+len(s.IPs)+len(s.Countries)+len(s.Attributes)+
-		len(s.Tools)+len(s.UseCases)+len(s.Lists) == 0 && s.When == ""
+		len(s.Tools)+len(s.UseCases)+len(s.Sessions)+len(s.Lists) == 0 && s.When == ""
 }

@@ -42,6 +42,8 @@ func (c *Service) Preview(ctx context.Context, cor *correction.Correction) (api.
 	}
 	m.View(&v, cor)
 	c.countedByKey(&v, cor)
+	c.monitored(&v, cor)
+	v.Sessions, v.MoreSessions = cor.Reached, cor.ReachedMore
 	v.Tools = m.tools()
 	for i := range v.Dependants { // use the keys' current attributes, not those at the time of the calls
 		c.criticality(&v.Dependants[i])

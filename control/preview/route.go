@@ -35,6 +35,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 		cor.ReviewBy = now.Add(state.DefaultReview)
 	}
 	cor.Params.Filter = cor.Params.Filter.SingleBlanks()
+	c.sessions.Reach(&cor)
 	if err := cor.Validate(now); err != nil {
 		return cor, err
 	}

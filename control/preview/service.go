@@ -9,18 +9,20 @@ import (
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/namedlist"
+	"andon/control/sessions"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
-	lists *namedlist.Service
+	fleet    *fleet.Service
+	lists    *namedlist.Service
+	sessions *sessions.Service
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service) *Service {
-	return &Service{Core: c, fleet: fleet, lists: lists}
+func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions *sessions.Service) *Service {
+	return &Service{Core: c, fleet: fleet, lists: lists, sessions: sessions}
 }
 
 // Module returns the package's routes.
@@ -35,7 +37,7 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/explain", "correction.read", c.getExplanation).
 				Doc("explainCaller", "Decide what the corrections in force do to a caller, for each model", "What keys tell about the caller is added to what is given. If it depends on other values whether a correction reaches the caller, the answer names them.").
 				Query("org", "org of the caller").Query("user", "end user").Query("key", "id of a caller's key").Query("tier", "tier").Query("surface", "surface").
-				Query("ip", "address").Query("country", "country in two letters").With(openapi.Param{Name: "attribute", In: "query", Text: "verified attribute, name=value", Many: true}).
+				Query("session", "id of an agent's session").Query("ip", "address").Query("country", "country in two letters").With(openapi.Param{Name: "attribute", In: "query", Text: "verified attribute, name=value", Many: true}).
 				With(openapi.Param{Name: "use_case", In: "query", Text: "use case that the requests declare", Many: true}).
 				With(openapi.Param{Name: "model", In: "query", Text: "model; default: all", Many: true}).Gives(200, api.Explanation{}),
 		},

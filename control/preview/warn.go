@@ -76,10 +76,13 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, whenWarnings(names, cor)...)
 	out = append(out, ExceptWarnings(names, cor)...)
 	out = append(out, vouchedWarnings(cor)...)
+	needing := *cor
+	c.sessions.Reach(&needing)
+	out = append(out, c.sessions.Warnings(&needing)...)
 
 	c.RLock()
 	defer c.RUnlock()
-	out = append(out, TermsWarnings(c.State, cor)...)
+	out = append(out, TermsWarnings(c.State, &needing)...)
 	out = append(out, linkWarnings(c.State, cor)...)
 	callers := func(field string, s *correction.Scope) {
 		at := func(dimension string, i int) string {
@@ -126,9 +129,8 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	if len(live) == 0 {
 		return out // no gateway to ask
 	}
-	needing := *cor
 	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
-	out = append(out, standInWarnings(cor, needing.WithListed(c.State.ListsPseudonyms).Needs, live)...)
+	out = append(out, standInWarnings(&needing, needing.WithListed(c.State.ListsPseudonyms).Needs, live)...)
 	out = append(out, c.fleet.PseudonymWarnings(cor)...)
 	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 	without := func(has func(*fleet.Point) bool) string {

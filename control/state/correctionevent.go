@@ -70,6 +70,7 @@ var correctionEvents = []declared{
 		Text: func(b entry.LinkedBody) string {
 			return b.ID + ": " + words.Plural(int64(len(b.Links)), "link") + " to other accounts found"
 		}},
+	reachedEvent,
 	Event[entry.UnlinkedBody]{Type: entry.TypeUnlinked, Fold: foldUnlinked,
 		About: func(b entry.UnlinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
 		Text: func(b entry.UnlinkedBody) string {

@@ -103,6 +103,9 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	if dim := c.Params.PerCaller(); dim != "" {
 		p.dims = add(p.dims, dim, "")
 	}
+	if c.Scope.Sessions != nil {
+		p.unknown = append(p.unknown, "past requests of these sessions: recorded calls have no sessions, so only running ones are counted")
+	}
 	if c.Share > 0 && c.Share < 1 {
 		p.notes = append(p.notes, "recorded calls have pseudonyms for end users: the percentage of affected users is right, but they will not be the same users")
 	}
@@ -135,7 +138,7 @@ func Alone(c correction.Correction, lists correction.Lists) (*correction.Policy,
 func whole(s *correction.Scope) {
 	if given := *s; !given.All {
 		given.Unknown = ""
-		for _, l := range [][]string{s.Models, s.Versions, s.Surfaces, s.Orgs, s.Users, s.Keys, s.Tiers, s.IPs, s.Countries, s.Attributes, s.Tools, s.UseCases, s.Lists} {
+		for _, l := range [][]string{s.Models, s.Versions, s.Surfaces, s.Orgs, s.Users, s.Keys, s.Tiers, s.IPs, s.Countries, s.Attributes, s.Tools, s.UseCases, s.Sessions, s.Lists} {
 			if l != nil {
 				return
 			}

@@ -239,8 +239,8 @@ func (k *checker) detectors() {
 			k.fail(at+".name", fmt.Sprintf("%q must be unique and have 1 to 64 characters; \"patterns\" is reserved", d.Name))
 		}
 		seen[d.Name] = true
-		if d.Type != "moderation" && d.Type != "chat" {
-			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat")
+		if d.Type != "moderation" && d.Type != "chat" && d.Type != "classification" {
+			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat", "classification")
 		}
 		if u, err := url.Parse(d.URL); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
 			k.fail(at+".url", "must be http:// or https://, a host, and at most a path; use key for credentials")
@@ -251,6 +251,10 @@ func (k *checker) detectors() {
 		if d.Type == "chat" && d.Policy == "" {
 			k.fail(at+".policy", "missing: a description of what to look for")
 		}
+		if d.Type == "classification" && d.Category == "" {
+			k.fail(at+".category", "missing: the label to find, or for /classify its index")
+		}
+		k.monitor(at+".monitor", &d.Monitor)
 		if d.Timeout != 0 {
 			k.between(at+".timeout", d.Timeout, 50*time.Millisecond, time.Minute, "50ms to 60s")
 		}

@@ -196,25 +196,29 @@ type Price struct {
 	OutputPerM Amount `yaml:"output_per_m"`
 }
 
-// Detector is a classifier with an OpenAI-compatible API.
+// Detector is a classifier that filters and monitors ask.
 type Detector struct {
 	// The name that filters use.
 	Name string `yaml:"name"`
-	// `moderation` for an API that scores categories, `chat` for a model that judges by `policy`.
+	// `moderation` for an API that scores categories, `chat` for a model that judges by `policy`,
+	// `classification` for a text classification model.
 	Type string `yaml:"type"`
-	// The address of the API with its version, such as `https://api.openai.com/v1`.
+	// The address of the API with its version, such as `https://api.openai.com/v1`. With type
+	// `classification`: of the endpoint itself, such as `http://guard:8000/classify`.
 	URL string `yaml:"url"`
 	// The credential for the API. Without one, none is sent.
 	Key string `yaml:"key"`
 	// The model that classifies.
 	Model string `yaml:"model"`
 	// With type `moderation`: the category whose score is used. Left out, it is the highest
-	// score of all.
+	// score of all. With type `classification`: the label to find, or for `/classify` its index.
 	Category string `yaml:"category"`
 	// With type `chat`: what the model should look for, in words.
 	Policy string `yaml:"policy"`
 	// How long to wait for an answer, 50ms to 60s. Left out, it is 2s.
 	Timeout time.Duration `yaml:"timeout"`
+	// Lets it score a share of the calls in the background, and report what it finds as signals.
+	Monitor Monitor `yaml:"monitor"`
 }
 
 // Default returns the section as it is when the file says nothing.

@@ -92,9 +92,14 @@ func (r *reader) caller(name []byte) bool {
 		r.e.CachedAs(s.Word())
 	case "client_metadata": // of Codex
 		s.Members(func(name []byte) {
-			if string(name) == "session_id" {
+			switch string(name) {
+			case "session_id":
 				r.e.Belongs(s.Word())
-			} else {
+			case "thread_id":
+				r.e.Thread = s.Word()
+			case "x-codex-parent-thread-id":
+				r.e.ParentThread = s.Word()
+			default:
 				s.Skip()
 			}
 		})

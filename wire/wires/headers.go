@@ -19,10 +19,6 @@ var (
 	// UserHeaders name an end user outside of the body: OpenAI's for realtime sessions,
 	// Anthropic's for the user of a request, and Perplexity's.
 	UserHeaders = [...]string{"Openai-Safety-Identifier", "Anthropic-User-Profile-Id", "Perplexity-Safety-Identifier"}
-
-	// SessionHeaders are the headers with which agents name the session of a call: Codex,
-	// Claude Code and opencode, and earlier versions of Codex.
-	SessionHeaders = [...]string{"Session-Id", "Thread-Id", "X-Session-Id", "X-Session-Affinity", "X-Claude-Code-Session-Id", "Session_id", "Conversation_id"}
 )
 
 const (

@@ -1,0 +1,62 @@
+package api
+
+import (
+	"time"
+
+	"andon/order"
+)
+
+// Agent is a session of an agent, as gateways have reported it.
+type Agent struct {
+	ID          string    `json:"id"`
+	Org         string    `json:"org,omitempty"`
+	Key         string    `json:"key,omitempty"`   // of its last call; missing if it was only named as a parent
+	Model       string    `json:"model,omitempty"` // of its last call
+	First       time.Time `json:"first"`
+	Last        time.Time `json:"last"`                  // its last call or that of a child, to the minute
+	Parents     []string  `json:"parents,omitempty"`     // the sessions or responses that started it
+	Depth       int       `json:"depth"`                 // in a tree: 0 at the top
+	Started     int       `json:"started"`               // number of sessions below it
+	Responses   int       `json:"responses"`             // number of stored responses of these sessions, from which calls can continue
+	Corrections []string  `json:"corrections,omitempty"` // in a tree: those in force that name it or an ancestor
+}
+
+// AgentList holds sessions that no other session has started.
+type AgentList struct {
+	Agents  []Agent  `json:"agents"`
+	Total   int      `json:"total"`
+	Lost    int64    `json:"lost"`              // reports for which gateways had no room
+	Unknown []string `json:"unknown,omitempty"` // what is missing
+}
+
+// AgentTree is a session with all that it started. If several orgs use its id, it has a tree for each.
+type AgentTree struct {
+	Sessions []Agent  `json:"sessions"`          // each follows its parent
+	More     int      `json:"more,omitzero"`     // number of sessions that are not listed
+	Unknown  []string `json:"unknown,omitempty"` // what is missing
+}
+
+// Monitor is a detector that scores a share of the calls in the background. Its counts are those of
+// all connected gateways, each since its start; its settings are those of the first.
+type Monitor struct {
+	order.Monitor
+	Source   string         `json:"source"` // of its signals
+	Gateways []MonitorPoint `json:"gateways"`
+	Missing  []string       `json:"missing,omitempty"` // connected gateways that do not run it
+	Right    int            `json:"right"`             // closed cases of its findings that were real
+	Judged   int            `json:"judged"`            // those, and the ones that were closed as false or benign
+	Filters  []string       `json:"filters,omitempty"` // corrections in force that use its detector
+	Preview  string         `json:"preview"`           // the command that shows what it would do as a filter
+	Promote  string         `json:"promote"`           // the command that makes it a filter
+}
+
+// MonitorPoint is a monitor at one gateway.
+type MonitorPoint struct {
+	Gateway string `json:"gateway"`
+	order.Monitor
+}
+
+// MonitorList holds the monitors of all connected gateways.
+type MonitorList struct {
+	Monitors []Monitor `json:"monitors"`
+}

@@ -1,0 +1,203 @@
+package sessions
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/order"
+)
+
+// Bounds of the graph.
+const (
+	MaxKept = 200_000            // sessions and responses of all orgs
+	KeptFor = 7 * 24 * time.Hour // after a session's last call
+
+	maxParents   = 8
+	maxResponses = 1024 // in one correction, so that they leave room for sessions
+	maxClimb     = 512  // ancestors that are searched for a cycle
+)
+
+// node is a session, or a stored response.
+type node struct {
+	correction.Session
+	key, model        string
+	response          bool
+	called            bool // a call of its own was reported; else it was only named as a parent
+	gone              bool
+	first, last       time.Time
+	parents, children []*node
+}
+
+// graph holds which session started which. It is not safe for concurrent use.
+type graph struct {
+	nodes map[correction.Session]*node
+	byID  map[string][]*node
+	most  int
+}
+
+func newGraph(most int) *graph {
+	return &graph{nodes: map[correction.Session]*node{}, byID: map[string][]*node{}, most: most}
+}
+
+func (g *graph) touch(org, id string, at time.Time) *node {
+	s := correction.Session{Org: org, ID: id}
+	n := g.nodes[s]
+	if n == nil {
+		n = &node{Session: s, first: at}
+		g.nodes[s], g.byID[id] = n, append(g.byID[id], n)
+	}
+	if at.After(n.last) {
+		n.last = at
+	}
+	return n
+}
+
+// add takes a link that was seen at a time, and reports whether its parent is new to the session.
+// It refuses to make a session the child of its own descendant, which would let a stop of the
+// descendant reach upwards.
+func (g *graph) add(l *order.SessionLink, at time.Time) (linked bool) {
+	if len(g.nodes) >= g.most {
+		g.evict()
+	}
+	n := g.touch(l.Org, l.ID, at)
+	n.key, n.model, n.called, n.response = l.Key, l.Model, true, n.response || l.Response
+	if l.Parent == "" || l.Parent == l.ID {
+		return false
+	}
+	p := g.touch(l.Org, l.Parent, at)
+	if slices.Contains(n.parents, p) || len(n.parents) >= maxParents || !l.Response && len(n.children) > 0 && slices.Contains(ancestors(p), n) {
+		return false
+	}
+	n.parents, p.children = append(n.parents, p), append(p.children, n)
+	return true
+}
+
+// ancestors returns the nearest ancestors of a node.
+func ancestors(n *node) []*node {
+	all, seen := []*node{n}, map[*node]bool{n: true}
+	for i := 0; i < len(all) && len(all) < maxClimb; i++ {
+		for _, p := range all[i].parents {
+			if !seen[p] {
+				seen[p], all = true, append(all, p)
+			}
+		}
+	}
+	return all[1:]
+}
+
+// evict deletes an eighth of the nodes: the oldest of the orgs that have most. Responses count
+// apart from sessions. So a caller who invents sessions displaces only those of its own org.
+func (g *graph) evict() {
+	type group struct {
+		org      string
+		response bool
+	}
+	all, count := g.newestFirst(), map[group]int{}
+	rank := make(map[*node]int, len(all))
+	for _, n := range all {
+		count[group{n.Org, n.response}]++
+		rank[n] = count[group{n.Org, n.response}]
+	}
+	slices.SortStableFunc(all, func(a, b *node) int { return rank[a] - rank[b] })
+	g.remove(all[g.most-g.most/8:])
+}
+
+// expire deletes the nodes whose last call was before a time.
+func (g *graph) expire(before time.Time) {
+	var old []*node
+	for _, n := range g.nodes {
+		if n.last.Before(before) {
+			old = append(old, n)
+		}
+	}
+	g.remove(old)
+}
+
+func (g *graph) remove(nodes []*node) {
+	if len(nodes) == 0 {
+		return
+	}
+	for _, n := range nodes {
+		n.gone = true
+		delete(g.nodes, n.Session)
+	}
+	gone := func(n *node) bool { return n.gone }
+	clear(g.byID)
+	for _, n := range g.nodes {
+		n.parents, n.children = slices.DeleteFunc(n.parents, gone), slices.DeleteFunc(n.children, gone)
+		g.byID[n.ID] = append(g.byID[n.ID], n)
+	}
+}
+
+func (g *graph) newestFirst() []*node {
+	all := make([]*node, 0, len(g.nodes))
+	for _, n := range g.nodes {
+		all = append(all, n)
+	}
+	slices.SortFunc(all, newer)
+	return all
+}
+
+func newer(a, b *node) int {
+	return cmp.Or(b.last.Compare(a.last), cmp.Compare(a.ID, b.ID), cmp.Compare(a.Org, b.Org))
+}
+
+// named returns the sessions that a scope names, in the orgs that it reaches.
+func (g *graph) named(s *correction.Scope) (out []*node) {
+	for _, id := range s.Sessions {
+		for _, n := range g.byID[id] {
+			if s.Orgs == nil || s.Unknown == "include" || slices.Contains(s.Orgs, n.Org) {
+				out = append(out, n)
+			}
+		}
+	}
+	return out
+}
+
+// descendants returns the nodes below the given ones, the nearest first.
+func descendants(from []*node) []*node {
+	all, seen := slices.Clone(from), map[*node]bool{}
+	for _, n := range from {
+		seen[n] = true
+	}
+	for i := 0; i < len(all); i++ {
+		for _, child := range all[i].children {
+			if !seen[child] {
+				seen[child], all = true, append(all, child)
+			}
+		}
+	}
+	return all[len(from):]
+}
+
+// unreached returns the descendants of a correction's sessions that it does not reach yet, as far
+// as it has room for them: sessions before responses, and of each the newest. more reports whether
+// some are left out.
+func (g *graph) unreached(c *correction.Correction) (add []correction.Session, more bool) {
+	from, responses := g.named(&c.Scope), 0
+	for _, s := range c.Reached {
+		if n := g.nodes[s]; n != nil {
+			if from = append(from, n); n.response {
+				responses++
+			}
+		}
+	}
+	found := descendants(from)
+	slices.SortFunc(found, newer)
+	for _, response := range []bool{false, true} {
+		for _, n := range found {
+			switch {
+			case n.response != response:
+			case len(c.Reached)+len(add) >= correction.MaxReached, response && responses >= maxResponses:
+				more = true
+			default:
+				if add = append(add, n.Session); response {
+					responses++
+				}
+			}
+		}
+	}
+	return add, more
+}

@@ -1,0 +1,32 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/control/entry"
+	"andon/correction"
+	"andon/ledger"
+	"andon/order"
+	"andon/words"
+)
+
+var reachedEvent = Event[entry.ReachedBody]{Type: entry.TypeReached, Fold: foldReached,
+	About: func(b entry.ReachedBody) Subject { return Subject{Corrections: []string{b.ID}} },
+	Text:  func(b entry.ReachedBody) string { return b.ID + " reaches " + reachedText(b) }}
+
+func reachedText(b entry.ReachedBody) string {
+	return words.Plural(int64(len(b.Sessions)), "more session") + map[bool]string{true: "; others are beyond its bounds"}[b.More]
+}
+
+func foldReached(s *State, e ledger.Entry, b entry.ReachedBody, o *order.Order) (func(), error) {
+	r := s.Corrections[b.ID]
+	if r == nil || r.Gone != "" || r.Scope.Sessions == nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
+		return nil, fmt.Errorf("correction %q cannot reach these sessions: %w", b.ID, api.ErrInconsistent)
+	}
+	next := r.Correction
+	next.Reached, next.ReachedMore = slices.Concat(r.Reached, b.Sessions), r.ReachedMore || b.More
+	o.Put = []correction.Correction{next.Ordered()}
+	return func() { s.replace(r, next, e, "reached", reachedText(b)) }, nil
+}

@@ -1,0 +1,114 @@
+package correction
+
+import (
+	"fmt"
+	"slices"
+)
+
+// The sessions of a scope reach the calls of these sessions, and of all that they started. A call
+// names its session and that session's parent (Request.Sessions). Sessions further down are in
+// Correction.Reached, which the control plane extends when gateways report new ones. Each belongs to
+// an org, so that no caller can make another org's session the child of a stopped one. Callers
+// choose the ids, so a session never spares or admits a call.
+
+// NeedsSessions is the feature that a gateway needs for sessions in a scope.
+const NeedsSessions = "scope.sessions"
+
+// MaxReached is the largest number of sessions in Correction.Reached.
+const MaxReached = 4096
+
+// Session is a session of an agent. Its id is only unique within its org.
+type Session struct {
+	Org string `json:"org,omitempty"` // "": callers without an org
+	ID  string `json:"id"`
+}
+
+// SessionOrgs returns the orgs of the sessions that a correction reaches; nil if it names none, or
+// one that no gateway had reported when it was accepted.
+func (c *Correction) SessionOrgs() (orgs []string) {
+	seen := make(map[string]bool, len(c.Reached))
+	for _, s := range c.Reached {
+		seen[s.ID], orgs = true, append(orgs, s.Org)
+	}
+	if slices.ContainsFunc(c.Scope.Sessions, func(id string) bool { return !seen[id] }) {
+		return nil
+	}
+	slices.Sort(orgs)
+	return slices.Compact(orgs)
+}
+
+// indexed returns the values under which a rule is indexed in a dimension.
+func (c *Correction) indexed(d dim) []string {
+	values := c.Scope.values(d)
+	if d == dimSession {
+		values = slices.Clip(values)
+		for _, s := range c.Reached {
+			values = append(values, s.ID)
+		}
+	}
+	return values
+}
+
+// sessions holds the sessions that a rule reaches.
+type sessions struct {
+	named   cond // in any org
+	reached map[Session]bool
+}
+
+// newSessions returns nil if the correction names no session.
+func newSessions(c *Correction) *sessions {
+	if len(c.Scope.Sessions) == 0 {
+		return nil
+	}
+	s := &sessions{named: textCond(dimSession, c.Scope.Sessions), reached: make(map[Session]bool, len(c.Reached))}
+	for _, one := range c.Reached {
+		s.reached[one] = true
+	}
+	return s
+}
+
+func (s *sessions) reach(r *Request) bool {
+	for _, id := range r.Sessions {
+		if s.named.has(id) || s.reached[Session{r.Org, id}] {
+			return true
+		}
+	}
+	return false
+}
+
+// checkSessions checks where a correction names sessions.
+func (c *Correction) checkSessions() *FieldError {
+	const never = "callers choose the ids of sessions, so a session never spares or admits one; give an org, a key or a user"
+	for at, s := range c.Except.Alternatives() {
+		if s.Sessions != nil {
+			return wrong("except"+at+".sessions", never)
+		}
+	}
+	switch named := c.Scope.Sessions != nil; {
+	case named && c.allowOnly():
+		return wrong("scope.sessions", never)
+	case named && len(c.Params.Linked) > 0:
+		return wrong("params.linked", "cannot be combined with sessions; block the session's key or user with its linked accounts")
+	case !named && len(c.Reached) > 0:
+		return wrong("reached_sessions", "belongs to a scope with sessions")
+	case len(c.Reached) > MaxReached:
+		return wrong("reached_sessions", fmt.Sprintf("has %d sessions; at most %d", len(c.Reached), MaxReached))
+	}
+	for _, s := range c.Reached {
+		if err := checkValue("reached_sessions", dimSession, s.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withoutSessions replaces sessions by their orgs, as far as these are known.
+func withoutSessions(c *Correction) string {
+	s, orgs := &c.Scope, c.SessionOrgs()
+	s.Sessions, c.Reached, c.ReachedMore = nil, nil, false
+	if s.Orgs == nil && s.Unknown != include && !slices.ContainsFunc(orgs, func(org string) bool { return checkValue("", dimOrg, org) != nil }) {
+		s.Orgs = orgs
+	}
+	s.mend()
+	return "cannot tell sessions apart, and reaches " + s.String()
+}

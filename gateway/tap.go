@@ -1,0 +1,71 @@
+package gateway
+
+import (
+	"cmp"
+
+	"andon/correction"
+	"andon/gateway/monitor"
+	"andon/gateway/settings"
+	"andon/order"
+	"andon/wire"
+)
+
+// tap says who reads a call beside its caller. For most calls it is empty.
+type tap struct {
+	id      bool            // the id of its response has yet to be linked to its session
+	drawn   bool            // monitors have had their draw
+	answers *monitor.Sample // nil: no monitor scores its answer
+}
+
+// reads reports whether the answer has to be passed to tapAnswer or tapEvent.
+func (t *tap) reads() bool { return t.id || t.answers != nil }
+
+// newMonitors creates the monitors of the detectors that have one.
+func (g *Gateway) newMonitors(k *catalog, list []settings.Detector) (all []*monitor.Monitor) {
+	for _, d := range list {
+		if m := d.Monitor; m.Share.Value() > 0 {
+			all = append(all, g.monitors.Monitor(monitor.Config{Name: d.Name, Share: m.Share.Value(), Direction: cmp.Or(m.Direction, "both"),
+				Threshold: cmp.Or(m.Threshold.Value(), 0.5), Models: m.Models, Scorer: k.detectors[d.Name]}))
+		}
+	}
+	return all
+}
+
+// tapPrompt lets monitors draw a call that is about to be sent to its provider.
+func (x *exchange) tapPrompt(c *call) {
+	if x.tap.drawn || len(x.catalog.monitors) == 0 || !c.req.Generates || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
+		return
+	}
+	x.tap.drawn = true
+	q := &c.req
+	drawn := monitor.Draw(x.catalog.monitors, q.Model)
+	if drawn == nil {
+		return
+	}
+	about := order.GatewaySignal{Model: q.Model, Org: q.Org, Key: q.Key, User: x.g.pseudo.Of(correction.FoldUser(first(q.Users))), Session: first(q.Sessions), Request: x.id}
+	s := monitor.NewSample(drawn, about, x.wr, x.rt)
+	if s.Prompt(x.body); s.Answers() {
+		x.tap.answers = s
+	}
+}
+
+// tapAnswer passes on a whole answer.
+func (x *exchange) tapAnswer(c *call, body []byte) {
+	if x.tap.id {
+		x.noteResponse(c, body)
+	}
+	if x.tap.answers != nil {
+		x.tap.answers.Answer(body)
+	}
+}
+
+// tapEvent passes on an event of a stream.
+func (x *exchange) tapEvent(c *call, framer *wire.Framer, event []byte) {
+	data, ok := framer.Data(event, x.scratch[:0])
+	if ok && x.tap.id {
+		x.noteResponse(c, data)
+	}
+	if ok && x.tap.answers != nil {
+		x.tap.answers.Event(data)
+	}
+}
