@@ -14,6 +14,7 @@ import (
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
+	"andon/control/measures"
 	"andon/control/monitors"
 	"andon/control/namedlist"
 	"andon/control/operators"
@@ -21,6 +22,7 @@ import (
 	"andon/control/preview"
 	"andon/control/readiness"
 	"andon/control/reconcile"
+	"andon/control/reports"
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
@@ -55,6 +57,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.intake = intake.New(k, c.casework, c.operators)
+	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
+	c.measures = measures.New(k, c.traffic)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.runs, c.signals)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)

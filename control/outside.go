@@ -2,9 +2,11 @@ package control
 
 import (
 	"crypto/x509"
+	"net/http"
 
 	"andon/api"
 	"andon/control/operators"
+	"andon/control/reports"
 	"andon/order"
 )
 
@@ -58,3 +60,9 @@ func (c *Control) OrderKey() order.PublicKey { return c.trust.OrderKey() }
 
 // Anchor returns the oldest key from which gateways can be led to the current one.
 func (c *Control) Anchor() order.PublicKey { return c.trust.Anchor() }
+
+// Reports returns the store behind the public report form.
+func (c *Control) Reports() *reports.Service { return c.reports }
+
+// Source returns the address or network that a request comes from, behind the trusted proxies.
+func (c *Control) Source(r *http.Request) string { return c.operators.Logins.Source(r) }

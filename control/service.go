@@ -30,6 +30,7 @@ import (
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
+	"andon/control/measures"
 	"andon/control/monitors"
 	"andon/control/namedlist"
 	"andon/control/operators"
@@ -37,6 +38,7 @@ import (
 	"andon/control/preview"
 	"andon/control/readiness"
 	"andon/control/reconcile"
+	"andon/control/reports"
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
@@ -72,6 +74,8 @@ type Control struct {
 	runs       *runs.Service
 	triggers   *triggers.Service
 	intake     *intake.Service
+	reports    *reports.Service
+	measures   *measures.Service
 	sealing    *sealing.Service
 	signals    *signallog.Service
 	trust      *trust.Service
