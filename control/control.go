@@ -55,7 +55,7 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.readAll(context.Background()); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}
-	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}); err != nil { // first, since the following calls may raise alarms
+	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}
 	if err := c.trust.OpenSigner(); err != nil {
