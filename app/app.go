@@ -67,6 +67,7 @@ type App struct {
 	server  *bus.Server
 	bus     *bus.Bus // the control plane's connection
 	control *control.Control
+	reports string   // address of the report form; "": it is not served
 	missing *missing // set while the control plane could not be started; nil: it runs, or is not wanted
 	gateway *gateway.Gateway
 	sim     *sim.Sim
@@ -193,7 +194,8 @@ func (a *App) explain(err error) error {
 		return err
 	}
 	for _, p := range []struct{ path, addr string }{
-		{"control.listen", a.cfg.Control.Listen}, {"control.bus_listen", a.cfg.Control.BusListen}, {"gateway.listen", a.cfg.Gateway.Listen},
+		{"control.listen", a.cfg.Control.Listen}, {"control.bus_listen", a.cfg.Control.BusListen}, {"control.reports.listen", a.cfg.Control.Reports.Listen},
+		{"gateway.listen", a.cfg.Gateway.Listen},
 		{"gateway.admin", a.cfg.Gateway.Admin}, {"sim.listen", a.cfg.Sim.Listen},
 	} {
 		if p.addr != "" && sameAddress(p.addr, op.Addr.String()) {

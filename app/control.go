@@ -67,6 +67,7 @@ func (a *App) startControl(ctx context.Context) error {
 	}
 	cc.Restored, cc.Erasures = restored, a.cfg.ErasuresFile()
 	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
+	cc.Webhooks, cc.Thresholds = a.cfg.Control.Webhooks.Keys(), a.cfg.Control.Thresholds.Limits()
 	for _, w := range a.cfg.Control.Witnesses {
 		cc.Witnesses = append(cc.Witnesses, core.OutsideWitness{URL: w.URL, Key: w.Key})
 	}
@@ -96,7 +97,10 @@ func (a *App) startControl(ctx context.Context) error {
 	}
 	a.readmit()
 	a.onStop("control plane", c.Stop)
-	return c.Start(ctx)
+	if err := c.Start(ctx); err != nil {
+		return err
+	}
+	return a.startReports(ctx)
 }
 
 // startBus starts the embedded bus, or connects to the external one.

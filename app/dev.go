@@ -29,6 +29,7 @@ type DevFile struct {
 	Gateway       string `json:"gateway"`
 	Admin         string `json:"admin"`
 	Sim           string `json:"sim"`
+	Reports       string `json:"reports"` // the public report form
 	OperatorToken string `json:"operator_token"`
 	Console       string `json:"console"` // logs in any browser on this machine, as long as `make run` runs
 	CallerKey     string `json:"caller_key"`
@@ -67,6 +68,9 @@ func Dev(ctx context.Context, cfg *config.Config, out io.Writer) error {
 func devConfig(cfg *config.Config) error {
 	if cfg.Sim.Listen == "" {
 		cfg.Sim.Listen = "127.0.0.1:8082"
+	}
+	if !cfg.Given("control.reports.listen") && cfg.Control.Reports.Listen == "" {
+		cfg.Control.Reports.Listen = "127.0.0.1:0" // any free port, so that no second installation fails on it
 	}
 	g := &cfg.Gateway
 	if len(g.Upstreams) == 0 && len(g.Models) == 0 {
@@ -124,6 +128,7 @@ func (a *App) awaitReady(ctx context.Context) error {
 // writeDev adds the addresses and the operator token to d and writes dev.json.
 func (a *App) writeDev(d *DevFile) error {
 	d.Control, d.Gateway, d.Admin, d.Sim, d.OperatorToken = a.ControlURL(), a.GatewayURL(), a.AdminURL(), a.SimURL(), a.OperatorToken
+	d.Reports = a.ReportsURL()
 	d.Console = a.ControlURL() + a.control.LocalLink(firstOperator, true)
 	data, err := json.Marshal(d, jsontext.WithIndent("  "))
 	if err != nil {
@@ -159,6 +164,7 @@ func (a *App) printDev(out io.Writer, d *DevFile) {
   control         %s
   admin           %s
   sim             %s
+  report form     %s
   operator token  %s
   caller key      %s
 
@@ -172,5 +178,5 @@ see what is in force
   %s status
 
 Ctrl-C ends it.
-`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, self, self)
+`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, self, self)
 }

@@ -114,6 +114,9 @@ func (a *App) printControl(out io.Writer) {
 		return
 	}
 	fmt.Fprintf(out, "control   %s\n", a.ControlURL())
+	if a.reports != "" {
+		fmt.Fprintf(out, "reports   %s\n", a.reports)
+	}
 	fmt.Fprintf(out, "operator token in %s\n", a.cfg.Layout().OperatorToken())
 	if a.cfg.Control.TLS.Mode == "auto" {
 		fmt.Fprintf(out, "certificate of its authority, for --ca, in %s\n", a.cfg.Layout().CA()+".crt")

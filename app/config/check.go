@@ -47,9 +47,9 @@ func (c *Config) where(path string) yamlfile.Position {
 func (c *Config) Check() error {
 	k := &checker{c: c}
 	k.common()
-	k.distinct("control.listen", "control.bus_listen")
+	k.distinct("control.listen", "control.bus_listen", "control.reports.listen")
 	k.distinct("gateway.listen", "gateway.admin")
-	k.protected("control.tls", "control.bus_tls", "gateway.tls", "gateway.admin_tls")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls")
 	return errors.Join(k.errs...)
 }
 
@@ -58,8 +58,8 @@ func (c *Config) CheckServe() error {
 	k := &checker{c: c}
 	k.common()
 	k.served()
-	k.distinct("control.listen", "gateway.listen", "gateway.admin", "sim.listen", "control.bus_listen")
-	k.protected("control.tls", "control.bus_tls", "gateway.tls", "gateway.admin_tls", "sim.tls")
+	k.distinct("control.listen", "gateway.listen", "gateway.admin", "sim.listen", "control.bus_listen", "control.reports.listen")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "sim.tls")
 	if c.Gateway.Join != "" {
 		k.fail("gateway.join", "has no meaning with the control plane in the same process; it is for andon gateway")
 	}
@@ -73,8 +73,8 @@ func (c *Config) CheckControl() error {
 	if c.Control.Bus == "embedded" && c.Control.BusListen == "" {
 		k.fail("control.bus_listen", "no gateway can reach the embedded bus: give an address, such as 0.0.0.0:4222")
 	}
-	k.distinct("control.listen", "control.bus_listen")
-	k.protected("control.tls", "control.bus_tls")
+	k.distinct("control.listen", "control.bus_listen", "control.reports.listen")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls")
 	return errors.Join(k.errs...)
 }
 
@@ -118,6 +118,7 @@ func (k *checker) common() {
 		}
 	}
 	k.alerts()
+	k.intake()
 	if m := c.Control.Triggers.Memory; m < 16<<20 {
 		k.fail("control.triggers.memory", "is "+m.String(), "16MiB or more")
 	}
@@ -197,7 +198,7 @@ func (k *checker) address(path, addr string, required bool) {
 // never conflicts.
 func (k *checker) distinct(paths ...string) {
 	all := map[string]string{
-		"control.listen": k.c.Control.Listen, "control.bus_listen": k.c.Control.BusListen,
+		"control.listen": k.c.Control.Listen, "control.bus_listen": k.c.Control.BusListen, "control.reports.listen": k.c.Control.Reports.Listen,
 		"gateway.listen": k.c.Gateway.Listen, "gateway.admin": k.c.Gateway.Admin, "sim.listen": k.c.Sim.Listen,
 	}
 	used := map[string]string{}

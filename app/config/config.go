@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"andon/gateway/settings"
+	"andon/measure"
 	"andon/yamlfile"
 )
 
@@ -95,6 +96,12 @@ type Control struct {
 	Witnesses []Witness `yaml:"witnesses"`
 	// Webhooks that get alerts, at most 16.
 	Alerts []Alert `yaml:"alerts"`
+	// The secrets with which providers sign their safety webhooks.
+	Webhooks Webhooks `yaml:"webhooks"`
+	// The public report form for users and researchers.
+	Reports Reports `yaml:"reports"`
+	// The thresholds of `andon metrics`.
+	Thresholds Thresholds `yaml:"thresholds"`
 }
 
 // Triggers limits the counting for the plan's triggers.
@@ -139,7 +146,7 @@ func Default() *Config {
 	return &Config{
 		Data: "./andon-data",
 		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor",
-			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Triggers: Triggers{Memory: 1 << 30}},
+			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30}},
 		Gateway: settings.Default(),
 		sources: map[string]string{},
 		places:  map[string]yamlfile.Place{},

@@ -18,6 +18,11 @@ func (c *Config) trim() {
 	for i := range c.Control.Alerts {
 		c.Control.Alerts[i].Secret = strings.TrimSpace(c.Control.Alerts[i].Secret)
 	}
+	for _, secrets := range c.Control.Webhooks.byProvider() {
+		for i := range secrets {
+			secrets[i] = strings.TrimSpace(secrets[i])
+		}
+	}
 	for i := range c.Gateway.Upstreams {
 		c.Gateway.Upstreams[i].Key = strings.TrimSpace(c.Gateway.Upstreams[i].Key)
 	}

@@ -32,7 +32,7 @@ func Redact(path, value string) string {
 	if value == "" {
 		return ""
 	}
-	if path == "control.token" || path == "control.oidc.client_secret" || path == "gateway.join" || path == "gateway.pseudonym_key" || alertSecret(path) || (strings.HasPrefix(path, "gateway.upstreams") || strings.HasPrefix(path, "gateway.detectors")) && strings.HasSuffix(path, ".key") {
+	if path == "control.token" || path == "control.oidc.client_secret" || path == "gateway.join" || path == "gateway.pseudonym_key" || alertSecret(path) || webhookSecrets(path) || (strings.HasPrefix(path, "gateway.upstreams") || strings.HasPrefix(path, "gateway.detectors")) && strings.HasSuffix(path, ".key") {
 		return hidden
 	}
 	if strings.Contains(value, "://") {
@@ -187,6 +187,9 @@ func shown(path string, f reflect.Value) any {
 	case []string:
 		if x == nil {
 			return []string{}
+		}
+		if webhookSecrets(path) {
+			return slices.Repeat([]string{hidden}, len(x))
 		}
 		return x
 	case RoleMap:

@@ -16,6 +16,8 @@ func (c *Config) listener(path string) (*settings.TLS, string, string) {
 		return &c.Control.TLS, "control.listen", c.Control.Listen
 	case "control.bus_tls":
 		return &c.Control.BusTLS, "control.bus_listen", c.Control.BusListen
+	case "control.reports.tls":
+		return &c.Control.Reports.TLS, "control.reports.listen", c.Control.Reports.Listen
 	case "gateway.tls":
 		return &c.Gateway.TLS, "gateway.listen", c.Gateway.Listen
 	case "gateway.admin_tls":
