@@ -33,6 +33,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				x.settle(c)
 				x.settleShadows(c)
 				x.remember(c)
+				x.measure(c)
 				x.observeEnd(c)
 			})
 			if abort != nil {
