@@ -66,10 +66,8 @@ func proposed(s *state.State, of map[string]bool) []string {
 // apart returns the stops and blocks of the last day that belong to no incident, and restrict
 // what in is about; the newest first.
 func apart(s *state.State, in *incident.Incident, now time.Time) (out []incident.Apart) {
-	for _, r := range slices.Backward(s.List) {
-		if now.Sub(r.History[0].At) > 24*time.Hour {
-			break
-		}
+	first, _ := slices.BinarySearchFunc(s.List, now.Add(-24*time.Hour), func(r *state.Record, t time.Time) int { return r.Created().Compare(t) })
+	for _, r := range slices.Backward(s.List[first:]) {
 		about := func(scope, subject []string) bool {
 			return slices.ContainsFunc(scope, func(v string) bool { return slices.Contains(subject, v) })
 		}
