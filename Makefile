@@ -31,7 +31,7 @@ test-packages: ## installs the deb, a clone and the image's files on clean roots
 shots: ## pictures of every page of the console, dark, light and on a phone, into shots/
 	@sh .ci/want.sh chromium=chromium
 	@rm -rf shots && mkdir shots
-	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -count=1 -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./app
+	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./app
 	@ls shots | wc -l | sed 's/$$/ pictures in shots/'
 
 suites: ## the providers' own SDK test suites, directly and through a gateway; takes minutes
