@@ -62,6 +62,7 @@ type Knows struct {
 	Countries bool   `json:"countries,omitempty"` // it can find the country of an address
 	Surface   string `json:"surface,omitempty"`   // the surface of its callers, unless their key names another
 	Requests  bool   `json:"requests,omitempty"`  // it answers RequestsAsk and TrafficAsk
+	Related   bool   `json:"related,omitempty"`   // it answers TraitsAsk, LikeAsk and NameAsk
 
 	Pseudonyms string `json:"pseudonyms,omitempty"` // id of the key with which it makes pseudonyms
 }

@@ -110,6 +110,9 @@ type Record struct {
 	Requests int `yaml:"requests"`
 	// How long calls are remembered, 1m to 744h.
 	Keep time.Duration `yaml:"keep"`
+	// Make no fingerprints of prompts. Then a search for related callers compares neither prompts
+	// nor the tools that were called.
+	NoFingerprints bool `yaml:"no_fingerprints"`
 }
 
 // Upstream is a provider, or any server with the API of one.

@@ -1,0 +1,151 @@
+package order
+
+import "time"
+
+// The subjects on which the control plane finds related callers. Gateways of earlier releases do
+// not use them; see Knows.Related.
+const (
+	SubjectTraits     = "andon.traits"      // control → gateways, request TraitsAsk → Traits
+	SubjectLike       = "andon.like"        // control → gateways, request LikeAsk → Likeness
+	SubjectName       = "andon.name"        // control → gateways, request NameAsk → Name
+	SubjectTraitTerms = "andon.trait-terms" // gateway → control, request TraitTermsAsk → TraitTerms
+)
+
+// The kinds of traits.
+const (
+	TraitFilter  = "filter"  // a filter that matched, or the category of a provider's refusal
+	TraitPrompt  = "prompt"  // a prompt with passages in common
+	TraitTools   = "tools"   // the tools offered, or the last five called
+	TraitNetwork = "network" // the /24 of an IPv4 address, the /48 of an IPv6 address
+	TraitAccount = "account" // the org, or a verified attribute
+	TraitUse     = "use"     // a declared use, or the model with the settings of the request
+)
+
+// TraitKinds lists the kinds of traits.
+var TraitKinds = []string{TraitFilter, TraitPrompt, TraitTools, TraitNetwork, TraitAccount, TraitUse}
+
+// OrgTrait begins the value of the trait that is a caller's org.
+const OrgTrait = "org="
+
+// Limits of the questions about related callers. Gateways ignore what is beyond them.
+const (
+	RareTrait       = 20      // a trait that more callers have is common
+	MaxLikeSubjects = 200     // requests, and callers, in a TraitsAsk or its answer
+	MaxLikeTraits   = 256     // in a LikeAsk
+	MaxLikeMarks    = 64      // in a LikeAsk
+	MaxLikeText     = 1 << 16 // bytes
+	MaxLikeCallers  = 100_000 // in one Likeness
+)
+
+// Trait is something that callers can have in common.
+type Trait struct {
+	Kind  string `json:"kind"`
+	Value string `json:"value,omitempty"` // has no prompt, no end user's name and no address
+}
+
+// CallerRef names callers. A member that is empty matches every value.
+type CallerRef struct {
+	Org  string `json:"org,omitempty"`
+	Key  string `json:"key,omitempty"`
+	User string `json:"user,omitempty"` // a pseudonym with its ~; in a question also a name
+}
+
+// KnownCaller is what a gateway knows about one org, key and user.
+type KnownCaller struct {
+	CallerRef `json:",inline"`
+	ID        uint64    `json:"id,string"` // the same on all gateways
+	First     time.Time `json:"first"`
+	Last      time.Time `json:"last"`
+	Requests  int64     `json:"requests"`
+	NotServed int64     `json:"not_served,omitzero"` // refused, cut or failed
+
+	Traits  []Trait  `json:"traits,omitempty"`   // in Traits
+	InForce []string `json:"in_force,omitempty"` // in Traits: the corrections on callers that reach it now
+	Shares  []int    `json:"shares,omitempty"`   // in Likeness: positions in LikeAsk.Traits
+	Places  int      `json:"places,omitzero"`    // in Likeness: in how many of 32 places a prompt agrees; 0: none is alike
+}
+
+// Marks are fingerprints of prompts under one key.
+type Marks struct {
+	Key   string `json:"key"`
+	Marks []byte `json:"marks"` // 32 bytes each
+}
+
+// TraitsAsk asks what is known about some requests and callers.
+type TraitsAsk struct {
+	Requests   []string    `json:"requests,omitempty"`
+	Callers    []CallerRef `json:"callers,omitempty"`
+	IDs        []uint64    `json:"ids,omitempty"`        // of callers
+	Correction string      `json:"correction,omitempty"` // also the callers that it reaches
+	Since      time.Time   `json:"since"`                // leaves out traits that callers had only before
+	Prompts    bool        `json:"prompts,omitzero"`     // also the marks of their prompts
+	Common     bool        `json:"common,omitzero"`      // keep the places that an application's own text fills
+}
+
+// Traits answers a TraitsAsk.
+type Traits struct {
+	Gateway string        `json:"gateway"`
+	Callers []KnownCaller `json:"callers,omitempty"`
+	More    bool          `json:"more,omitzero"` // there are more callers than MaxLikeSubjects
+	Prompts []Marks       `json:"prompts,omitempty"`
+	AppText bool          `json:"app_text,omitzero"` // places were left out that an application's own text fills
+}
+
+// LikeAsk asks which callers have some traits, or have sent a similar prompt.
+type LikeAsk struct {
+	Traits  []Trait   `json:"traits,omitempty"`
+	Prompts []Marks   `json:"prompts,omitempty"`
+	Text    string    `json:"text,omitempty"` // a prompt, which is not stored
+	Since   time.Time `json:"since"`
+	Common  bool      `json:"common,omitzero"`  // also list callers that have only common traits; those of filters are always listed
+	Except  string    `json:"except,omitempty"` // leave out the callers that this correction reaches
+	After   uint64    `json:"after,string"`     // only list callers with a greater id
+}
+
+// Likeness answers a LikeAsk.
+type Likeness struct {
+	Gateway      string        `json:"gateway"`
+	Why          string        `json:"why,omitempty"`          // why it has no answer
+	Since        time.Time     `json:"since,omitzero"`         // from when on it knows all traits
+	PromptsSince time.Time     `json:"prompts_since,omitzero"` // the same for the prompts that it compared; missing: it compared none
+	Known        int64         `json:"known"`                  // callers since LikeAsk.Since
+	Counts       []int64       `json:"counts,omitempty"`       // how many of them have each of LikeAsk.Traits
+	Callers      []KnownCaller `json:"callers,omitempty"`      // by id
+	More         bool          `json:"more,omitzero"`          // ask again after the last of them
+	TooShort     bool          `json:"too_short,omitzero"`     // LikeAsk.Text has no fingerprint
+	OtherKeys    bool          `json:"other_keys,omitzero"`    // it holds prompts under a key for which the question has no marks
+	Lost         int64         `json:"lost,omitzero"`          // calls since its start of which it kept nothing
+	Unmarked     int64         `json:"unmarked,omitzero"`      // calls since its start whose prompts it did not read; 0 if all were before LikeAsk.Since
+}
+
+// NameAsk asks for the name behind a pseudonym.
+type NameAsk struct {
+	User string `json:"user"`
+}
+
+// Name answers a NameAsk.
+type Name struct {
+	Gateway string   `json:"gateway"`
+	Name    string   `json:"name,omitempty"` // "": it does not know it
+	Orgs    []string `json:"orgs,omitempty"` // for which the user has called
+}
+
+// TraitTermsAsk asks how traits are to be kept.
+type TraitTermsAsk struct {
+	Gateway string `json:"gateway"`
+	Have    string `json:"have,omitempty"` // the version that it has applied
+}
+
+// TraitTerms answers a TraitTermsAsk. If the gateway has this version, it holds nothing else.
+type TraitTerms struct {
+	Version string       `json:"version"`
+	MarkKey []byte       `json:"mark_key,omitempty"`    // the secret for new fingerprints; it changes every week
+	Keep    int64        `json:"keep_seconds,omitzero"` // how long traits are kept; 0: until there is no room
+	Erased  []ErasedUser `json:"erased,omitempty"`
+}
+
+// ErasedUser says that gateways have to delete what they knew about a user at some time.
+type ErasedUser struct {
+	User string    `json:"user"` // a pseudonym
+	At   time.Time `json:"at"`
+}
