@@ -23,6 +23,7 @@ type Correction struct {
 	Held         []string      `json:"held,omitempty"`            // stops that were made with this one, to give dependent systems their fallback first; they are extended, ratified and lifted with it
 	With         string        `json:"with,omitempty"`            // the stop that this one was made with (see held), while that is in force
 	Linked       *Links        `json:"linked,omitempty"`          // how linked accounts were found
+	Displaced    int           `json:"displaced,omitempty"`       // in the week after a block: new callers that share a rare trait with the blocked ones
 	Warnings     []Warning     `json:"warnings,omitempty"`        // only in the answer that created it
 	Named        []NamedModel  `json:"named,omitempty"`           // only in the answer that created it: how names of models were read
 	Instead      []Instead     `json:"instead,omitempty"`         // only in the answer that created it: what callers of the refused models get instead

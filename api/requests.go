@@ -17,6 +17,7 @@ type RequestList struct {
 	Corrections []Correction            `json:"corrections"`    // those that the requests on this page name
 	Lost        int64                   `json:"lost,omitempty"` // number of requests that gateways could not record, since their start
 	Missing     []MissingRecord         `json:"missing"`        // what the answer lacks
+	Like        *Likeness               `json:"like,omitempty"` // only of a search for related callers, which lists callers by how close they are, and no requests
 }
 
 // MissingRecord says which of a gateway's requests an answer lacks.

@@ -8,6 +8,7 @@ import (
 	"andon/bus"
 	"andon/control/core"
 	"andon/control/overview"
+	"andon/control/related"
 	"andon/order"
 )
 
@@ -20,6 +21,7 @@ func (c *Control) allModules() []core.Module {
 		c.signals.Module(),
 		c.traffic.Module(),
 		c.namedlist.Module(),
+		related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals).Module(),
 		c.trust.Module(),
 		c.preview.Module(),
 		c.callers.Module(),

@@ -18,17 +18,18 @@ import (
 type Service struct {
 	*core.Core
 	pseudonymKeys
-	audit    *audit.Service
-	Points   map[string]*Point
-	ordered  []*Point                   // the same by name, see Arrange
-	trackers map[uint64]*tracker        // effects that are not complete, by revision
-	names    atomic.Pointer[ModelNames] // nil: must be computed again
-	syncs    stateCache
+	audit     *audit.Service
+	Points    map[string]*Point
+	ordered   []*Point                   // the same by name, see Arrange
+	trackers  map[uint64]*tracker        // effects that are not complete, by revision
+	names     atomic.Pointer[ModelNames] // nil: must be computed again
+	displaced map[string]int             // by correction, see NoteDisplaced
+	syncs     stateCache
 }
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
-	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}}
+	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, displaced: map[string]int{}}
 	s.pseudonymKeys = pseudonymKeys{c, s}
 	return s
 }

@@ -71,7 +71,10 @@ var Actions = map[string]authority.Set{
 	"dependant.read": authority.All,
 
 	"personal.erase": authority.SetOf(authority.Auditor),
-	"witness.read":   Readers,
+	"user.unmask":    Readers, "user.erase": Readers, // the rules for the act unmask decide
+	"request.search_prompts": Actors | authority.SetOf(authority.Auditor),
+
+	"witness.read": Readers,
 
 	"state.restore": Actors,
 

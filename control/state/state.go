@@ -22,6 +22,7 @@ import (
 	"andon/api"
 	"andon/control/certs"
 	"andon/control/concern"
+	"andon/control/disclosure"
 	"andon/control/entry"
 	"andon/control/signing"
 	"andon/custody"
@@ -186,4 +187,6 @@ type parts struct {
 	Measures  measure.Book
 	Retention retentionState
 	Restored  restoredState
+
+	Disclosures disclosure.Log
 }

@@ -3,7 +3,6 @@ package traffic
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,13 +28,18 @@ const shownCallers = 100
 // recording returns the live gateways that answer questions about recorded requests, and why the
 // others do not.
 func (c *Service) recording() (live []string, missing []api.MissingRecord) {
+	return c.answering(func(k *order.Knows) bool { return k.Requests })
+}
+
+// answering is recording for another kind of question.
+func (c *Service) answering(answers func(*order.Knows) bool) (live []string, missing []api.MissingRecord) {
 	c.RLock()
 	defer c.RUnlock()
 	now := c.Cfg.Now()
 	missing = []api.MissingRecord{}
 	for name, p := range c.fleet.Points {
 		switch {
-		case now.Before(p.Lease) && p.Knows != nil && p.Knows.Requests:
+		case now.Before(p.Lease) && p.Knows != nil && answers(p.Knows):
 			live = append(live, name)
 		case now.Before(p.Lease):
 			missing = append(missing, api.MissingRecord{Gateway: name, Why: "it runs an earlier release, which does not answer this"})
@@ -90,8 +94,8 @@ func askRecords[T any](ctx context.Context, c *Service, within time.Duration, su
 
 func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) }
 
-// getRequests lists recorded requests of all gateways.
-func (c *Service) getRequests(cl *core.Call) error {
+// Requests returns the recorded requests of all gateways that a call of RequestsRoute asks for.
+func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	q := cl.Query()
 	limit := q.Number("limit", 50)
 	ask := order.RequestsAsk{Model: q.Get("model"), Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction"), Oldest: q.Get("order") == "oldest", Limit: limit + 1}
@@ -104,24 +108,24 @@ func (c *Service) getRequests(cl *core.Call) error {
 	}
 	var err error
 	if ask.Since, err = q.Time("since"); err != nil {
-		return err
+		return nil, err
 	}
 	if text := q.Get("after"); text != "" {
 		if ask.After, err = readPlace(text); err != nil {
-			return core.BadQuery("after", strconv.Quote(api.Short(text))+" is not the next of a page of this list")
+			return nil, core.BadQuery("after", strconv.Quote(api.Short(text))+" is not the next of a page of this list")
 		}
 	}
 	live, missing := c.recording()
 	m := merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
 	more, err := askRecords(cl.R.Context(), c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, m.add)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	v := m.page(&ask, limit)
 	v.Missing = append(missing, more...)
 	slices.SortFunc(v.Missing, byGateway)
 	c.viewNamed(cl.Op, v)
-	return cl.Reply(http.StatusOK, v)
+	return v, nil
 }
 
 // place returns the text by which a page continues after a request.

@@ -27,16 +27,6 @@ func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c,
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.Get("/api/v1/requests", "request.explain", c.getRequests).
-			Doc("listRequests", "List requests that have ended, and who made them", "Gateways keep the facts of their latest requests, under pseudonyms and without prompts and answers. Without `since`, the answer has all of them.").
-			With(text("model", "only those that called this model")).With(text("org", "only of this organisation")).
-			With(text("who", "only of this key or end user, by pseudonym or name; or the request with this id")).
-			Query("outcome", "only those that ended in this way; not_served means refused, cut or failed", append(slices.Clone(order.Outcomes), notServed)...).
-			Query("correction", "only those that this correction affected, or would have in shadow mode").
-			Query("since", "only those that ended at or after this time, such as 2026-11-20T12:00:00Z").
-			Query("order", "default: newest first", "newest", "oldest").
-			Query("after", "the next of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
-			Gives(200, api.RequestList{}),
 		core.Get("/api/v1/traffic", "request.explain", c.getTraffic).
 			Doc("getTraffic", "Count the requests that have ended, by model, outcome and time").
 			With(text("model", "only those that called this model")).
@@ -44,6 +34,21 @@ func (c *Service) Module() core.Module {
 			Number("slot", "length of a slot in seconds: 10 (for the last hour) or a multiple of 60; default: by the length of the period", 10, 3600).
 			Gives(200, api.Traffic{}),
 	}}
+}
+
+// RequestsRoute describes the list of requests. Package related serves it, since it records
+// look-ups by name.
+func RequestsRoute(serve func(*core.Call) error) core.Route {
+	return core.Get("/api/v1/requests", "request.explain", serve).
+		Doc("listRequests", "List requests that have ended, and who made them", "Gateways keep the facts of their latest requests, under pseudonyms and without prompts and answers. Without `since`, the answer has all of them.").
+		With(text("model", "only those that called this model")).With(text("org", "only of this organisation")).
+		With(text("who", "only of this key or end user, by pseudonym or name; or the request with this id. A look-up by name is recorded in the ledger")).
+		Query("outcome", "only those that ended in this way; not_served means refused, cut or failed", append(slices.Clone(order.Outcomes), notServed)...).
+		Query("correction", "only those that this correction affected, or would have in shadow mode").
+		Query("since", "only those that ended at or after this time, such as 2026-11-20T12:00:00Z").
+		Query("order", "default: newest first", "newest", "oldest").
+		Query("after", "the next of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
+		Gives(200, api.RequestList{})
 }
 
 // text is a query parameter that is compared with names of others: they can have any characters.

@@ -1,0 +1,66 @@
+package namedlist
+
+import (
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/control/core"
+	"andon/control/entry"
+	"andon/correction"
+	named "andon/list"
+)
+
+// Content is a list that the control plane has put together itself.
+type Content struct {
+	Name, Dimension string
+	Entries         []string
+}
+
+// Free returns an error unless a new list can have this name.
+func (c *Service) Free(name string) error {
+	if err := checkListName(name); err != nil {
+		return err
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if c.State.Lists[name] != nil {
+		return api.BadField("name", "a list "+name+" exists already; choose another name")
+	}
+	return nil
+}
+
+// Create makes new lists. It makes none if one of their names is taken.
+func (c *Service) Create(cl *core.Call, reason string, lists ...Content) error {
+	before := c.RevisionNow()
+	if err := c.create(cl, reason, lists); err != nil {
+		return err
+	}
+	c.fleet.Settle(cl.R.Context(), before)
+	return nil
+}
+
+func (c *Service) create(cl *core.Call, reason string, lists []Content) error {
+	release, err := c.takeTurn()
+	if err != nil {
+		return err
+	}
+	defer release()
+	for _, l := range lists {
+		if err := c.Free(l.Name); err != nil {
+			return err
+		}
+	}
+	for _, l := range lists {
+		set, report, err := named.Load(l.Dimension, strings.NewReader(strings.Join(l.Entries, "\n")), named.Options{Format: named.Format{Lines: true}})
+		if err != nil {
+			return uploadProblem(err)
+		}
+		b := entry.ListBody{Action: "loaded", Reason: reason, Names: int64(report.Entries), Added: int64(report.Added)}
+		b.List.Pseudonyms = l.Dimension == "users" && slices.ContainsFunc(l.Entries, correction.IsPseudonym)
+		if _, err := c.changeList(cl, l.Name, set, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,233 @@
+package related
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/control/core"
+	"andon/control/fleet"
+	"andon/control/signallog"
+	"andon/control/state"
+	"andon/correction"
+	"andon/incident"
+	"andon/order"
+	"andon/signaltype"
+)
+
+// subject is what a question is about, in the terms of gateways.
+type subject struct {
+	asks      []order.TraitsAsk // the first that finds a caller counts
+	traits    []order.Trait     // known without them
+	block     string            // the correction, if it blocks callers: these are left out of the answer
+	blockedAt time.Time
+	found     int // callers that gateways know
+}
+
+const likeWhat = "a request (r-…), a signal (g-… or s-…), a case (t-…), an incident (i-…), a correction (c-…), a key (k-…) or a user's pseudonym (~…)"
+
+func unknown(what, id string) error {
+	return api.NewProblem("not_found", "there is no "+what+" "+strconv.Quote(api.Short(id)))
+}
+
+// resolve returns what an id stands for, as far as an operator may see it.
+func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (subject, error) {
+	var n named
+	kind, _, _ := strings.Cut(id, "-")
+	switch {
+	case id == "":
+		return subject{}, nil
+	case correction.IsPseudonym(id):
+		n.add(&incident.Subject{Users: []string{id}}, "", "")
+	case kind == "r":
+		n.requests = []string{id}
+	case kind == "k":
+		n.add(&incident.Subject{Keys: []string{id}}, "", "")
+	case kind == "c":
+		c.RLock()
+		defer c.RUnlock()
+		if r := c.State.Corrections[id]; r != nil {
+			return ofCorrection(r), nil
+		}
+		return subject{}, unknown("correction", id)
+	case kind == "g":
+		r, err := c.signals.Get(id)
+		if err != nil {
+			return subject{}, err
+		}
+		if r == nil || !c.sees(op)(r) {
+			return subject{}, unknown("signal", id)
+		}
+		n.add(&r.Subject, r.Source, r.Request)
+	case kind == "s", kind == "t", kind == "i":
+		more, err := c.inLedger(op, id, &n)
+		for _, f := range more {
+			if err == nil {
+				err = c.inLog(ctx, op, f, &n)
+			}
+		}
+		if err != nil {
+			return subject{}, err
+		}
+	default:
+		return subject{}, api.BadField("like", strconv.Quote(api.Short(id))+" is not "+likeWhat)
+	}
+	about := n.subject(kind == "t" || kind == "i")
+	if len(about.asks)+len(about.traits) == 0 {
+		return about, api.BadField("like", id+" names no request, user, key, organisation or filter, so there is nothing to compare")
+	}
+	return about, nil
+}
+
+// ofCorrection returns the calls that a filter has matched, or the callers that another correction
+// reaches.
+func ofCorrection(r *state.Record) subject {
+	if r.Params.Filter != nil {
+		return subject{traits: []order.Trait{{Kind: order.TraitFilter, Value: r.ID}}}
+	}
+	about := subject{asks: []order.TraitsAsk{{Correction: r.ID}}}
+	if blocksCallers(&r.Correction) {
+		about.block, about.blockedAt = r.ID, r.Created()
+	}
+	return about
+}
+
+// named collects whom signals and incidents name.
+type named struct {
+	requests []string
+	callers  []order.CallerRef
+	orgs     []order.CallerRef
+	filters  []order.Trait
+}
+
+func put[T comparable](list *[]T, v T) {
+	if len(*list) < order.MaxLikeSubjects && !slices.Contains(*list, v) {
+		*list = append(*list, v)
+	}
+}
+
+func (n *named) add(s *incident.Subject, source, request string) {
+	if request != "" {
+		put(&n.requests, request)
+	}
+	if id, ok := strings.CutPrefix(source, "filter:"); ok {
+		put(&n.filters, order.Trait{Kind: order.TraitFilter, Value: id})
+	}
+	for _, user := range s.Users {
+		put(&n.callers, order.CallerRef{Org: only(s.Orgs), User: user})
+	}
+	if len(s.Users) == 0 { // else the key is that of their application
+		for _, key := range s.Keys {
+			put(&n.callers, order.CallerRef{Key: key})
+		}
+	}
+	for _, org := range s.Orgs {
+		put(&n.orgs, order.CallerRef{Org: org})
+	}
+}
+
+// subject returns the narrowest of what was named, and the wider in case gateways no longer know
+// it. A case or an incident is about callers rather than about single requests.
+func (n *named) subject(several bool) subject {
+	about := subject{traits: n.filters}
+	if len(n.requests) > 0 && !(several && len(n.callers) > 0) {
+		about.asks = append(about.asks, order.TraitsAsk{Requests: n.requests})
+	}
+	if len(n.callers) > 0 {
+		about.asks = append(about.asks, order.TraitsAsk{Callers: n.callers})
+	}
+	if len(about.asks) == 0 && len(n.orgs) > 0 {
+		about.asks = append(about.asks, order.TraitsAsk{Callers: n.orgs})
+	}
+	return about
+}
+
+// lookBack is how long before an incident was opened the signals of gateways may belong to it.
+const lookBack = time.Hour
+
+// inLedger adds whom a signal, case or incident of the ledger names, and returns which signals of
+// the log belong to it.
+func (c *Service) inLedger(op *state.Operator, id string, n *named) (more []signallog.Filter, err error) {
+	c.RLock()
+	defer c.RUnlock()
+	book, reader := c.State.Book(), fleet.ReaderOf(c.State, op)
+	addSignal := func(s *incident.Signal) bool {
+		seen := s != nil && book.SeesSignal(reader, s)
+		if seen {
+			n.add(&s.Subject, s.Source, s.Request)
+		}
+		return seen
+	}
+	addCase := func(k *incident.Case) bool {
+		if k == nil || !book.SeesCase(reader, k) {
+			return false
+		}
+		for _, signal := range slices.Backward(k.Signals) {
+			addSignal(book.Signal(signal))
+		}
+		more = append(more, signallog.Filter{Case: k.ID, Since: k.OpenedAt})
+		return true
+	}
+	switch id[0] {
+	case 's':
+		if !addSignal(book.Signal(id)) {
+			return nil, unknown("signal", id)
+		}
+	case 't':
+		if !addCase(book.Case(id)) {
+			return nil, unknown("case", id)
+		}
+	default:
+		root := book.Root(id)
+		if root == nil || !book.Sees(reader, root) || !book.Sees(reader, book.Incident(id)) {
+			return nil, unknown("incident", id)
+		}
+		for _, in := range book.Family(root.ID) {
+			if !book.Sees(reader, in) {
+				continue
+			}
+			n.add(&in.Subject, "", "")
+			for _, k := range in.Cases {
+				addCase(book.Case(k))
+			}
+			for _, l := range in.Corrections {
+				if r := c.State.Corrections[l.ID]; r != nil && r.Params.Filter != nil {
+					n.add(&incident.Subject{}, "filter:"+r.ID, "")
+				} else if r != nil && r.Params.Mode != core.AllowOnly {
+					n.add(&incident.Subject{Orgs: r.Scope.Orgs, Users: r.Scope.Users, Keys: r.Scope.Keys}, "", "")
+				}
+			}
+		}
+		if len(n.callers) == 0 { // as for a trigger that counts by model
+			for _, model := range root.Subject.Models {
+				more = append(more, signallog.Filter{Types: []string{signaltype.FilterMatched, signaltype.ProviderRefused}, Model: model, Org: only(root.Subject.Orgs),
+					Since: root.OpenedAt.Add(-lookBack), Until: root.ClosedAt})
+			}
+		}
+	}
+	return more[:min(len(more), mostFilters)], nil
+}
+
+// mostFilters bounds how often the signal log is read for one question.
+const mostFilters = 16
+
+// inLog adds whom the latest signals of the log name.
+func (c *Service) inLog(ctx context.Context, op *state.Operator, f signallog.Filter, n *named) error {
+	f.Keep = c.sees(op)
+	records, err := c.signals.List(ctx, f, 5*order.MaxLikeSubjects)
+	for i := range records {
+		n.add(&records[i].Subject, records[i].Source, records[i].Request)
+	}
+	return err
+}
+
+// sees returns whether an operator may see a signal of the log.
+func (c *Service) sees(op *state.Operator) func(*signallog.Record) bool {
+	c.RLock()
+	defer c.RUnlock()
+	reader := fleet.ReaderOf(c.State, op)
+	return func(r *signallog.Record) bool { return r.Marking == nil || r.Marking.Allows(reader) }
+}
