@@ -17,7 +17,7 @@ type command struct{ *term.Command }
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	return slices.Concat(
-		term.In(term.Incidents, c.recoveredCmds()...),
+		term.In(term.Incidents, append(c.recoveredCmds(), c.unmaskCmd())...),
 		term.In(term.Ledger, slices.Concat([]*cobra.Command{c.ledgerCmd(), c.emergencyCmd(), c.custodyCmd()}, c.exchangeCmds(), c.retentionCmds(), c.backupCmds())...),
 	)
 }

@@ -48,7 +48,7 @@ incident, decision, run, review, approval request or legal hold needs is not era
 	f.StringVar(&class, "class", "", "only of this class: requests, incidents, evidence, prompts, concerns or accounts")
 	f.StringVar(&state, "state", "", "only in this state: due, notice, held or kept")
 	f.IntVar(&limit, "limit", 100, "maximum number of results, 1 to 500")
-	cmd.AddCommand(c.retentionHoldCmd(), c.retentionReleaseCmd(), c.retentionClockCmd())
+	cmd.AddCommand(c.retentionHoldCmd(), c.retentionReleaseCmd(), c.retentionClockCmd(), c.retentionEraseCmd())
 	return []*cobra.Command{cmd}
 }
 

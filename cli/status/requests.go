@@ -18,16 +18,27 @@ import (
 func (c *command) requestsCmd() *cobra.Command {
 	var model, org, outcome, correction, since string
 	var oldest, callers bool
+	var like likeFlags
 	limit := 50
 	cmd := &cobra.Command{
 		Use: "requests [WHO]", Short: "Requests that have ended, the newest first, and who made them",
 		Long: `Requests that have ended, the newest first, as the gateways have recorded them: without
 prompts and answers, and with pseudonyms instead of users. WHO is a key, a user's
-pseudonym or name, or the id of one request.`,
+pseudonym or name, or the id of one request. A look-up by name is recorded in the ledger.
+
+With --like, it lists the callers that have something in common with a request, a signal
+or an incident: a filter's match, passages of a prompt, tools, the network, an attribute
+of the account, or a use. --make-list turns them into a named list, which one block reaches.`,
 		Example: `  andon requests k-17 --outcome not_served
-  andon requests --correction c-1 --callers`,
+  andon requests --correction c-1 --callers
+  andon requests --like i-7 --by prompt,network --since 24h
+  andon requests --like i-7 --make-list campaign --reason "accounts of one campaign"`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			related, err := like.asked(cmd, args)
+			if err != nil {
+				return err
+			}
 			q := url.Values{"limit": {strconv.Itoa(limit)}}
 			for name, value := range map[string]string{"model": model, "org": org, "outcome": strings.ReplaceAll(outcome, " ", "_"), "correction": correction, "who": strings.Join(args, "")} {
 				if value != "" {
@@ -43,6 +54,12 @@ pseudonym or name, or the id of one request.`,
 					return err
 				}
 				q.Set("since", at.UTC().Format(time.RFC3339))
+			}
+			if related {
+				if like.Org, like.Since = org, q.Get("since"); cmd.Flags().Changed("limit") {
+					like.Limit = limit
+				}
+				return c.searchLike(cmd, &like, since)
 			}
 			return term.Show(c.Command, cmd, "/requests?"+q.Encode(), func(l *api.RequestList) error {
 				if callers {
@@ -60,10 +77,11 @@ pseudonym or name, or the id of one request.`,
 	f.StringVar(&org, "org", "", "only of this organisation")
 	f.StringVar(&outcome, "outcome", "", "only "+term.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
 	f.StringVar(&correction, "correction", "", "only those that this correction affected, or would have in shadow mode")
-	f.StringVar(&since, "since", "", "only those that ended since this time, such as 2h or \"yesterday 18:00\"")
+	f.StringVar(&since, "since", "", "only those that ended since this time, such as 2h or \"yesterday 18:00\" (with --like, default: 7d)")
 	f.BoolVar(&oldest, "oldest", false, "the oldest first")
 	f.BoolVar(&callers, "callers", false, "list who made them")
 	f.IntVar(&limit, "limit", limit, "how many, up to 500")
+	like.add(cmd)
 	return cmd
 }
 
@@ -83,6 +101,7 @@ func (c *command) printRequests(l *api.RequestList) {
 	}
 	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
 	c.PrintNext(term.QuoteAll([]string{"explain", l.Requests[max(affected, 0)].ID}))
+	c.Printf("who else: %s\n", term.QuoteAll([]string{"requests", "--like", l.Requests[max(affected, 0)].ID}))
 	c.blockBusiest(l)
 }
 

@@ -340,6 +340,9 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 		}
 		row("hits", text+"; counted since "+h.Since.Format(time.RFC3339))
 	}
+	if v.Displaced > 0 {
+		row("came back", term.Plural(int64(v.Displaced), "new caller")+" with a rare trait of the blocked: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
+	}
 	row("revision", strconv.FormatUint(v.Revision, 10))
 	if v.TimeToEffect != nil {
 		name := "in effect"

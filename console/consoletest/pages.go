@@ -38,6 +38,8 @@ var Pages = []Page{
 	{"decision", "/decisions/{decision}?option=1"},
 
 	{"requests", "/requests?id={request}"},
+	{"related", "/related?like={request}&common=true"},
+	{"related-block", "/related/block"},
 	{"models", "/models"},
 	{"model", "/models/{model}"},
 	{"gateways", "/gateways"},
