@@ -11,6 +11,7 @@ type entry struct {
 // navigation lists the entries, from the top.
 var navigation = []entry{
 	{"overview", "Overview", "/", "o"},
+	{"triage", "Triage", "/triage", "t"},
 	{"incidents", "Incidents", "/incidents", "i"},
 	{"corrections", "Corrections", "/corrections", "c"},
 
@@ -41,6 +42,11 @@ func routes() map[string]func(*visit) error {
 		"POST /reviews/{id}":               (*visit).postReview,
 		"GET /approvals/{id}":              (*visit).approval,
 		"POST /approvals/{id}":             (*visit).postApproval,
+		"GET /triage":                      (*visit).triage,
+		"GET /triage/{id}":                 (*visit).triageCase,
+		"POST /triage/{id}/{act}":          (*visit).postCaseAct,
+		"POST /triage/reviews":             (*visit).postDetectorReview,
+		"POST /mutes/{id}/end":             (*visit).postUnmute,
 		"GET /incidents":                   (*visit).incidents,
 		"POST /incidents":                  (*visit).postIncident,
 		"GET /incidents/{id}":              (*visit).incident,

@@ -32,6 +32,9 @@ var Pages = []Page{
 	{"holds", "/holds"},
 	{"reviews", "/reviews"},
 
+	{"triage", "/triage"},
+	{"case", "/triage/{case}"},
+	{"case-mute", "/triage/{case}?do=mute"},
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},
