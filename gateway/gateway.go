@@ -46,6 +46,7 @@ import (
 	"andon/gateway/observe"
 	"andon/gateway/record"
 	"andon/gateway/settings"
+	"andon/gateway/trait"
 	"andon/guard"
 	"andon/order"
 )
@@ -81,6 +82,7 @@ type Gateway struct {
 	decisions     decisions
 	pseudo        *record.Pseudonyms
 	recorder      *record.Recorder // nil: nothing is recorded
+	traits        *trait.Store     // nil if recorder is
 	metrics       *metrics
 	agent         *follow.Agent // follows the control plane
 	acknowledging turns
@@ -182,7 +184,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if g.cfg.Bus != nil {
-		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.listenUsage, g.listenWorks} {
+		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.listenUsage, g.listenWorks, g.listenRelated} {
 			if err := listen(g.cfg.Bus); err != nil {
 				g.stop()
 				return err
@@ -196,6 +198,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	if g.cfg.Bus != nil {
 		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
 		g.keep(ctx, "shared limits", func() { g.share(ctx, g.cfg.Bus) })
+		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
 		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
 		g.keep(ctx, "delivery of signals", func() {
 			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
@@ -205,6 +208,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	}
 	g.keep(ctx, "usage counts", func() { g.account(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
+	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
 	g.keep(ctx, "background jobs at providers", func() { g.tendWorks(ctx) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil

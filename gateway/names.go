@@ -126,7 +126,7 @@ func (g *Gateway) named(signed []order.Emergency) []order.Emergency {
 
 // knowsOfCallers returns which properties of callers this gateway can determine.
 func (g *Gateway) knowsOfCallers() *order.Knows {
-	return &order.Knows{Identity: g.cfg.Identity.Mode, Countries: g.geo.knows() || g.cfg.CountryHeader != "", Surface: g.cfg.Surface, Requests: true}
+	return &order.Knows{Identity: g.cfg.Identity.Mode, Countries: g.geo.knows() || g.cfg.CountryHeader != "", Surface: g.cfg.Surface, Requests: true, Related: true}
 }
 
 // unpriced lists the models without a configured price.

@@ -26,6 +26,7 @@ func (g *Gateway) startRecord() {
 	if g.cfg.Record.Requests > 0 {
 		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
 			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot}, g.pseudo)
+		g.traits = g.newTraits()
 	}
 }
 
@@ -145,6 +146,7 @@ func (x *exchange) remember(c *call) {
 		r.OtherDerivatives[i] = c.others[i].derivative
 	}
 	x.g.recorder.Add(&r)
+	x.noteTraits(c, &r)
 }
 
 // outcome returns how the call ended.
