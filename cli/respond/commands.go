@@ -18,6 +18,7 @@ func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	return slices.Concat(
 		term.In(term.Incidents, slices.Concat(c.incidentCmds(), c.muteCmds(), c.decisionCmds(), c.playbookCmds(), c.evidenceCmds())...),
+		term.In(term.Incidents, c.reportsCmd()),
 		term.In(term.Preparation, c.concernCmds()...),
 	)
 }
