@@ -23,6 +23,8 @@ func (c *Control) allModules() []core.Module {
 		c.namedlist.Module(),
 		related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals).Module(),
 		c.trust.Module(),
+		c.sessions.Module(),
+		c.monitors.Module(),
 		c.preview.Module(),
 		c.callers.Module(),
 		c.correct.Module(),
