@@ -33,6 +33,8 @@ func (c *Control) allModules() []core.Module {
 		c.runs.Module(),
 		c.triggers.Module(),
 		c.intake.Module(),
+		c.reports.Module(),
+		c.measures.Module(),
 		c.decide.Module(),
 		c.sealing.Module(),
 		c.evidence.Module(),
