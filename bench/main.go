@@ -65,6 +65,7 @@ var rows = []row{
 	{"stop", stopRow},
 	{"stop10k", stop10kRow},
 	{"block", blockRow},
+	{"trigger", triggerRow},
 	{"filter", filterRow},
 	{"preview", previewRow},
 	{"list", listRow},

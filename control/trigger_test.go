@@ -116,7 +116,7 @@ func TestATriggerContains(t *testing.T) {
 	}
 	var test api.TriggerTest
 	w.ok(200, "GET", "/triggers/key-hits-filters/test?since=1d", "", &test)
-	if test.Total != 1 || test.Signals != 4 {
+	if test.Total != 1 || test.Signals != 9 {
 		t.Errorf("a test over the stored signals: %s", jsonText(test))
 	}
 }

@@ -92,7 +92,7 @@ func (c *command) printPlan(p *plan.Plan) {
 	list("models", rows)
 	rows = [][]string{{"THREAT", "SEVERITY", "CLASS", "TRIGGERS", "PLAYBOOKS", "REVIEW"}}
 	for _, t := range p.Threats {
-		rows = append(rows, []string{t.Name, strconv.Itoa(t.Severity), term.Dash(t.Class), term.Dash(few(t.Triggers)), term.Dash(few(t.Playbooks)), t.ReviewBy.String()})
+		rows = append(rows, []string{t.Name, strconv.Itoa(t.Severity), term.Dash(t.Class), term.Dash(first(t.Triggers, 1)), term.Dash(few(t.Playbooks)), t.ReviewBy.String()})
 	}
 	list("threats", rows)
 	rows = [][]string{{"PLAYBOOK", "STOP-GAP", "STEPS", "TESTED"}}
@@ -134,8 +134,10 @@ func (c *command) printPlan(p *plan.Plan) {
 }
 
 // few returns the first two names, and the number of the others.
-func few(names []string) string {
-	const most = 2
+func few(names []string) string { return first(names, 2) }
+
+// first returns so many names, and how many more there are.
+func first(names []string, most int) string {
 	if len(names) > most {
 		return strings.Join(names[:most], " ") + " +" + strconv.Itoa(len(names)-most)
 	}

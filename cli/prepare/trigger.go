@@ -21,6 +21,7 @@ func (c *command) triggerCmds() []*cobra.Command {
 	}
 	show := &cobra.Command{
 		Use: "show NAME", Short: "Show what a trigger knows, and its firings with the time of each step", Args: cobra.ExactArgs(1),
+		Example: "  andon triggers show provider-fails",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/triggers/"+url.PathEscape(args[0]), c.printTrigger)
 		},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
 	"time"
@@ -149,7 +150,7 @@ func (b *backtest) run(ctx context.Context, reader incident.Reader, down []perio
 		}
 		if readable(s) {
 			if !s.Received.Before(b.from) {
-				signals[s.Type]++
+				signals[s.Type] += int(min(max(s.Count, 1), math.MaxInt32))
 			}
 			b.take(engine.Take(s))
 		}
