@@ -91,13 +91,13 @@ func BenchmarkTake(b *testing.B) {
 			for range seconds * perSecond {
 				take()
 			}
-			heap := heapBytes() - before
+			heap, counted := heapBytes()-before, float64(e.Bytes())
 			b.ReportAllocs()
 			for b.Loop() {
 				take()
 			}
 			b.ReportMetric(heap/users, "heap-B/user")
-			b.ReportMetric(float64(e.Bytes())/users, "counted-B/user")
+			b.ReportMetric(counted/users, "counted-B/user")
 			b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)*perSecond*100, "%core")
 		})
 	}

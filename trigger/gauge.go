@@ -1,7 +1,6 @@
 package trigger
 
 import (
-	"cmp"
 	"container/heap"
 	"math"
 	"math/bits"
@@ -18,9 +17,9 @@ type gauge struct {
 	usage
 	rule          Rule
 	window, since int64
-	share         uint64 // in millionths
-	asked         int64  // the last second that was asked
-	series        map[Subject]*series
+	share         uint64             // in millionths
+	asked         int64              // the last second that was asked
+	series        map[uint64]*series // by hash of the subject
 	due           dueFirst
 	gaps          [][2]int64 // the first and the last second whose window overlaps a gap
 	late          lateness
@@ -56,8 +55,8 @@ const (
 func secondOf(steps int64) int64 { return (steps + second - 1) / second }
 
 func newGauge(e *Engine, r Rule) *gauge {
-	g := &gauge{usage: usage{e: e, first: steps(r.First)}, rule: r, window: secondOf(int64(r.Window / step)), since: secondOf(steps(r.Since)),
-		share: uint64(math.Round(r.Share * Unit)), series: map[Subject]*series{}}
+	g := &gauge{usage: usage{e: e, per: slices.Index(pers[:], r.Per), first: steps(r.First)}, rule: r, window: secondOf(int64(r.Window / step)), since: secondOf(steps(r.Since)),
+		share: uint64(math.Round(r.Share * Unit)), series: map[uint64]*series{}}
 	g.chartOf(int64(r.Window / step))
 	if r.Absent {
 		expected := Signal{Models: r.Names, Orgs: r.Names}
@@ -71,7 +70,7 @@ func newGauge(e *Engine, r Rule) *gauge {
 
 func (g *gauge) open(who Subject) *series {
 	x := &series{who: who, next: never}
-	g.series[who] = x
+	g.series[g.e.id(who)] = x
 	heap.Push(&g.due, x)
 	g.grow(seriesBytes)
 	return x
@@ -100,8 +99,8 @@ func (g *gauge) gap(from, to int64) {
 }
 
 func (g *gauge) take(s *Signal, at int64, input int) {
-	e, now := g.e, steps(s.Received)
-	if e.subjects = s.subjects(e.subjects[:0], g.rule.Per); len(e.subjects) == 0 {
+	about, now := g.e.subjects(s, g.per), steps(s.Received)
+	if len(about.subjects) == 0 {
 		if input == 0 {
 			g.skip(s)
 		}
@@ -115,12 +114,12 @@ func (g *gauge) take(s *Signal, at int64, input int) {
 			g.lookAtAll()
 		}
 	}
-	for _, who := range e.subjects {
+	for i, who := range about.subjects {
 		if b.second <= g.asked+1-g.window { // no window that is still to be asked holds it
 			if b.part > 0 && !g.rule.Absent {
 				g.late.note(who, at, math.MaxInt64, now)
 			}
-		} else if x := g.seriesOf(who, b, now); x != nil {
+		} else if x := g.seriesOf(who, about.ids[i], b, now); x != nil {
 			g.insert(x, b)
 		}
 	}
@@ -128,8 +127,8 @@ func (g *gauge) take(s *Signal, at int64, input int) {
 
 // seriesOf returns the series in which a bucket counts; nil if in none. Without room, the parts of new
 // subjects are pooled, and the pool is reached by its count alone.
-func (g *gauge) seriesOf(who Subject, b bucket, now int64) *series {
-	x := g.series[who]
+func (g *gauge) seriesOf(who Subject, id uint64, b bucket, now int64) *series {
+	x := g.series[id]
 	switch {
 	case x != nil || g.rule.Absent:
 		return x
@@ -142,7 +141,7 @@ func (g *gauge) seriesOf(who Subject, b bucket, now int64) *series {
 	if g.shared = now; b.part == 0 {
 		return nil
 	}
-	if x = g.series[who.Unnamed()]; x == nil {
+	if x = g.series[g.e.id(who.Unnamed())]; x == nil {
 		x = g.open(who.Unnamed())
 		x.pooled = true
 	}
@@ -150,11 +149,14 @@ func (g *gauge) seriesOf(who Subject, b bucket, now int64) *series {
 }
 
 func (g *gauge) insert(x *series, b bucket) {
-	i, found := slices.BinarySearchFunc(x.buckets, b.second, func(b bucket, t int64) int { return cmp.Compare(b.second, t) })
+	i := len(x.buckets)
+	for i > 0 && x.buckets[i-1].second >= b.second { // most signals are of the last seconds
+		i--
+	}
 	if i < x.in {
 		x.part, x.whole = x.part+b.part, x.whole+b.whole
 	}
-	if found {
+	if i < len(x.buckets) && x.buckets[i].second == b.second {
 		x.buckets[i].part += b.part
 		x.buckets[i].whole += b.whole
 	} else {
@@ -174,7 +176,7 @@ func (g *gauge) advance(complete int64) {
 		g.look(x, x.next)
 		if len(x.buckets) == 0 && x.next == never && !g.rule.Absent {
 			heap.Pop(&g.due)
-			delete(g.series, x.who)
+			delete(g.series, g.e.id(x.who))
 			g.grow(-seriesBytes)
 		} else {
 			heap.Fix(&g.due, 0)

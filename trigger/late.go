@@ -89,7 +89,7 @@ func (l Late) Look(cfg Config, read Reader) ([]Firing, error) {
 	s := sorter{from: max(l.from-2*longest, 0), until: l.to + longest, most: cmp.Or(cfg.times, lookSignals)}
 	for more := true; more; {
 		var next []stored
-		if next, more, err = s.next(read, func(x *Signal) bool { return e.Reads(x.Type) && l.about(x, e) }); err != nil {
+		if next, more, err = s.next(read, func(x *Signal) bool { return e.Reads(x.Type) && l.about(x) }); err != nil {
 			return nil, err
 		}
 		for _, x := range next {
@@ -108,9 +108,8 @@ func (l Late) Look(cfg Config, read Reader) ([]Firing, error) {
 }
 
 // about reports whether a signal is about one of the subjects of the late ones.
-func (l *Late) about(s *Signal, e *Engine) bool {
-	e.subjects = s.subjects(e.subjects[:0], l.rules[0].Per)
-	return l.subjects == nil || slices.ContainsFunc(e.subjects, func(who Subject) bool {
+func (l *Late) about(s *Signal) bool {
+	return l.subjects == nil || slices.ContainsFunc(s.subjects(nil, l.rules[0].Per), func(who Subject) bool {
 		_, ok := l.subjects[who]
 		return ok
 	})

@@ -44,13 +44,14 @@ func (e *Engine) Firsts() map[string]time.Time {
 // usage is what each counter notes about its signals and its memory.
 type usage struct {
 	e       *Engine
+	per     int // index into pers
 	bytes   int64
 	shared  int64 // when a subject last had to share a count
 	first   int64 // when the first signal was observed; 0: never
 	skipped int64
 
 	charts  map[int64]*chart // by window
-	pending moment           // not in the charts yet: at is a second
+	pending [4]moment        // the last seconds, which are not in the charts yet
 }
 
 func (u *usage) grow(bytes int64) {
@@ -58,10 +59,10 @@ func (u *usage) grow(bytes int64) {
 	u.e.bytes += bytes
 }
 
-// full reports whether there is no room for a new subject. A quarter of the memory is left for those that
+// full reports whether there is no room for a new subject. An eighth of the memory is left for those that
 // are counted already, and for shared counts.
 func (u *usage) full() bool {
-	room := u.e.cfg.Memory / 4 * 3
+	room := u.e.cfg.Memory / 8 * 7
 	return u.e.bytes >= room || u.bytes >= room/2
 }
 
@@ -85,24 +86,25 @@ func (u *usage) note(s *Signal, at, n int64) {
 	if u.first == 0 {
 		u.first = max(at, steps(s.Received)-maxFirstAge, 1)
 	}
-	if at/second != u.pending.at {
-		u.flush()
-		u.pending.at = at / second
+	m := &u.pending[at/second%int64(len(u.pending))]
+	if m.at != at/second {
+		u.flush(m)
+		m.at = at / second
 	}
-	u.pending.n = plus(u.pending.n, n)
+	m.n = plus(m.n, n)
 }
 
 // maxFirstAge is how long before its arrival a first signal counts as observed at most. Otherwise one with a
 // wrong date would begin an absence that is long over.
 const maxFirstAge = 3600 * second
 
-func (u *usage) flush() {
-	if u.pending.n > 0 {
+func (u *usage) flush(m *moment) {
+	if m.n > 0 {
 		for _, c := range u.charts {
-			c.add(u.pending)
+			c.add(*m)
 		}
 	}
-	u.pending.n = 0
+	m.n = 0
 }
 
 // chartOf makes sure that there is a chart for a window.
@@ -125,7 +127,9 @@ func (u *usage) firstOf(r *Rule) time.Time {
 
 // statusOf returns the part of a rule's status that all counters have. unit is one whole of what it counts.
 func (u *usage) statusOf(r *Rule, now, unit int64) Status {
-	u.flush()
+	for i := range u.pending {
+		u.flush(&u.pending[i])
+	}
 	window := int64(r.Window / step)
 	c := u.charts[window]
 	from, to := (now-window)/second/c.width, now/second/c.width

@@ -11,22 +11,22 @@ import (
 // table has the counts that several rules share: signals, amounts or values, or the steps of one sequence.
 type table struct {
 	usage
-	per, distinct, sum string
-	then               int    // steps of a sequence after the first
-	unit               int64  // one whole of what is counted
-	rules              []rule // by window
-	least, most        int64  // the smallest and the largest count of a rule
-	shortest, longest  int64  // windows, in steps
+	distinct, sum     string
+	then              int    // steps of a sequence after the first
+	unit              int64  // one whole of what is counted
+	rules             []rule // by window
+	least, most       int64  // the smallest and the largest count of a rule
+	shortest, longest int64  // windows, in steps
 
-	index      map[uint64]uint32 // into places, by hash of the subject
-	places     []place
-	hidden     int               // places of exercises and marked signals
-	free       []uint32          // places that are not used
-	next       int               // the place that is swept next
-	sharedMask uint64            // of a subject's hash: the count that it shares if there is no room
-	fired      map[uint64][]mark // by hash of the subject, in the order of rules
-	late       lateness
-	tally      tally
+	index         index
+	places        []place
+	hidden        int               // places of exercises and marked signals
+	free          []uint32          // places that are not used
+	next          int               // the place that is swept next
+	sharedMask    uint64            // of a subject's hash: the count that it shares if there is no room
+	fired         map[uint64][]mark // by hash of the subject, in the order of rules
+	late          lateness
+	tally, before tally // room for sums
 }
 
 type rule struct {
@@ -55,10 +55,10 @@ const (
 )
 
 func newTable(e *Engine, r Rule) *table {
-	t := &table{usage: usage{e: e}, per: r.Per, distinct: r.Distinct, sum: r.Sum, then: len(r.Then), unit: 1,
-		least: math.MaxInt64, shortest: math.MaxInt64, index: map[uint64]uint32{}, fired: map[uint64][]mark{}}
+	t := &table{usage: usage{e: e, per: slices.Index(pers[:], r.Per)}, distinct: r.Distinct, sum: r.Sum, then: len(r.Then), unit: 1,
+		least: math.MaxInt64, shortest: math.MaxInt64, fired: map[uint64][]mark{}}
 	if t.distinct != "" {
-		t.tally.seen = map[int64]int{}
+		t.tally.seen, t.before.seen = map[int64]int{}, map[int64]int{}
 	}
 	if t.sum != "" {
 		t.unit = Unit
@@ -77,7 +77,7 @@ func (t *table) add(r Rule) {
 }
 
 func (t *table) take(s *Signal, at int64, input int) {
-	e, n := t.e, max(s.Count, 1)
+	about, n := t.e.subjects(s, t.per), max(s.Count, 1)
 	var one [1]string
 	var values []string
 	if t.sum != "" {
@@ -85,8 +85,7 @@ func (t *table) take(s *Signal, at int64, input int) {
 	} else if t.distinct != "" {
 		values = s.Values(t.distinct, &one)
 	}
-	e.subjects = s.subjects(e.subjects[:0], t.per)
-	if len(e.subjects) == 0 || n <= 0 || t.distinct != "" && len(values) == 0 {
+	if len(about.subjects) == 0 || n <= 0 || t.distinct != "" && len(values) == 0 {
 		t.skip(s)
 		return
 	}
@@ -97,10 +96,10 @@ func (t *table) take(s *Signal, at int64, input int) {
 		n = stepMoment(input, min(n, t.most))
 	}
 	now := steps(s.Received)
-	for _, who := range e.subjects {
+	for i, who := range about.subjects {
 		t.sweep(now)
 		t.sweep(now)
-		p := t.place(who, now)
+		p := t.place(who, about.ids[i], now)
 		if t.distinct == "" {
 			t.count(p, who, s, moment{at, n}, now)
 		}
@@ -133,33 +132,40 @@ func (t *table) count(p *place, who Subject, s *Signal, m moment, now int64) {
 	}
 }
 
-// ask looks at each rule. If the moment is the newest, it notes how much more there must be before any of them
-// can be reached, so that until then a signal costs the same however many rules there are.
+// ask looks at each rule, and notes how much more there must be before any of them can be reached, so that until
+// then a signal costs the same however many rules there are.
+//
+// A period around the moment holds at most what the one that ends at it holds, and all that is newer. Only if that
+// leaves the answer open are the periods compared.
 func (t *table) ask(p *place, who Subject, s *Signal, m moment, now int64) {
-	t.tally.reset()
-	left := len(p.moments)
-	newest := p.moments[left-1].at == m.at
-	if newest {
-		p.slack, p.looked = math.MaxInt64, m.at
+	left, newer := len(p.moments), int64(0)
+	for ; p.moments[left-1].at > m.at; left-- {
+		if t.distinct == "" {
+			newer = plus(newer, p.moments[left-1].n)
+		} else {
+			newer++
+		}
 	}
+	t.before.reset()
+	p.slack, p.looked = math.MaxInt64, m.at
 	at := asked{p: p, who: who, s: s, m: m, now: now, marks: t.fired[p.id]}
-	n, window := int64(0), int64(-1)
+	var least, fullest int64 // of the periods of one window; fullest is 0 until it is needed
 	for i := range t.rules {
 		r := &t.rules[i]
-		switch {
-		case r.window == window:
-		case newest: // the fullest period ends here, and holds those of the shorter windows
+		if i == 0 || r.window != t.rules[i-1].window {
 			for ; left > 0 && p.moments[left-1].at >= m.at-r.window; left-- {
-				t.tally.add(p.moments[left-1].n)
+				t.before.add(p.moments[left-1].n)
 			}
-			n = t.tally.total()
-		case now-m.at <= r.window:
-			n = t.fullest(p.moments, m.at, r.window)
+			least, fullest = t.before.total(), 0
 		}
-		if window = r.window; newest {
-			p.slack = min(p.slack, r.count-n)
+		most := plus(least, newer)
+		if p.slack = min(p.slack, r.count-most); most < r.count || now-m.at > r.window || now < r.since {
+			continue
 		}
-		if n >= r.count && now-m.at <= r.window && now >= r.since {
+		if least < r.count && fullest == 0 {
+			fullest = t.fullest(p.moments, m.at, r.window)
+		}
+		if n := max(least, fullest); n >= r.count {
 			t.reached(&at, i, n)
 		}
 	}
@@ -276,7 +282,7 @@ func (t *table) status(now int64, into map[string]Status) {
 	}
 	for i := range t.rules {
 		v := t.statusOf(t.rules[i].Rule, now, t.unit)
-		v.Subjects, v.Reached = len(t.index)-t.hidden, reached[i]
+		v.Subjects, v.Reached = t.index.len-t.hidden, reached[i]
 		into[t.rules[i].Name] = v
 	}
 }

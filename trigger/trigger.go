@@ -24,6 +24,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math/bits"
+	"slices"
 	"time"
 )
 
@@ -32,7 +33,7 @@ type Firing struct {
 	Trigger string
 	Subject Subject
 	At      time.Time // when the signal was observed that reached it; for a share or an absence, the end of the window
-	Count   int64     // what the window holds; of a sum, in wholes. With Again, at least that
+	Count   int64     // what a window around that time holds, at least; of a sum, in wholes
 	Whole   int64     // of a share: the signals of which Count is a part
 	Total   int64     // Count when it fired, and all that was added at signals that reached it again
 	Again   bool      // it goes on: it was reached for this subject within one window before. See Engine.AskAgain
@@ -64,13 +65,13 @@ type Engine struct {
 	bytes    int64 // taken by all counters
 	round    int   // how often AskAgain was called
 
-	subjects []Subject // room for those of one signal
-	out      []Firing
+	about [len(pers)]about // of the signal that is being taken
+	out   []Firing
 }
 
 // New returns an engine for these rules. Rules that count the same by the same subject share their
 // counts, so that a signal costs little more with a thousand of them. The error names a rule whose
-// condition is wrong.
+// condition or Per is wrong.
 func New(cfg Config, rules []Rule) (*Engine, error) {
 	cfg.Memory = cmp.Or(cfg.Memory, DefaultMemory)
 	e := &Engine{cfg: cfg, routes: map[string]*routes{}, gauges: map[string]*gauge{}, seed: maphash.MakeSeed()}
@@ -88,6 +89,9 @@ func New(cfg Config, rules []Rule) (*Engine, error) {
 
 // add adds a rule to the table that counts the same, or to a counter of its own.
 func (e *Engine) add(r Rule, tables map[string]*table) error {
+	if !slices.Contains(pers[:], r.Per) {
+		return fmt.Errorf("cannot count per %q", r.Per)
+	}
 	var c counter
 	var u *usage
 	matches := append([]Match{r.Match}, r.Then...)
@@ -132,9 +136,43 @@ func (r *Rule) counts() string {
 func (e *Engine) Take(s *Signal) []Firing {
 	e.out = e.out[:0]
 	if r := e.routes[s.Type]; r != nil {
+		for i := range e.about {
+			e.about[i].known = false
+		}
 		r.send(s)
 	}
 	return e.out
+}
+
+// pers are the values of Rule.Per.
+var pers = [...]string{"", "model", "org", "user", "key"}
+
+// about is whom a signal is about, for one of pers.
+type about struct {
+	known    bool
+	subjects []Subject
+	ids      []uint64
+}
+
+// subjects returns whom the signal that is being taken is about. per is an index into pers.
+func (e *Engine) subjects(s *Signal, per int) *about {
+	a := &e.about[per]
+	if !a.known {
+		a.known, a.subjects, a.ids = true, s.subjects(a.subjects[:0], pers[per]), a.ids[:0]
+		for _, who := range a.subjects {
+			a.ids = append(a.ids, e.id(who))
+		}
+	}
+	return a
+}
+
+// id returns the hash of a subject. Its highest bit is set for exercises and marked signals.
+func (e *Engine) id(who Subject) uint64 {
+	id := maphash.Comparable(e.seed, who) >> 1
+	if who.Exercise || who.Marking != "" {
+		id |= 1 << 63
+	}
+	return id
 }
 
 // Reads reports whether a rule counts signals of a type.

@@ -27,14 +27,15 @@ func (t *table) trim(p *place, now int64) {
 	} else {
 		all = t.newest(p, all)
 	}
-	crowded := len(all) > cap(p.moments)/2
+	crowded := len(all) > cap(p.moments)*7/8 || len(all) == cap(p.moments)
 	if t.then == 0 && t.distinct == "" && (len(all) >= maxMoments || crowded && len(all) >= minMoments && t.exhausted()) {
 		all, crowded, p.rough = merged(all), false, now+2*t.longest
 		p.slack = 0
 	}
-	if p.moments = append(p.moments[:0], all...); crowded {
-		p.moments = slices.Grow(p.moments, len(all)) // so that the next signals need no trimming
+	if room := len(all) + len(all)/4 + 2; crowded || room < cap(p.moments)/2 { // so that the next signals need no trimming
+		p.moments = make([]moment, 0, room)
 	}
+	p.moments = append(p.moments[:0], all...)
 }
 
 // Neighbours among the moments of a subject are merged from maxMoments on, or from minMoments on if the
