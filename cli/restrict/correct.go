@@ -225,6 +225,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 	}
 	err = c.Settle(ctx, cl, v.ID, sent, wait, o)
 	if c.Output != "json" {
+		if sessions := term.Sessions(v.Reached, v.ReachedMore); sessions != "" {
+			c.Printf("sessions: %s\n", sessions)
+		}
 		for _, f := range c.Fallbacks(ctx, cl, d, v.Instead) {
 			c.Printf("callers of %s instead; --fallback none refuses them\n", f)
 		}

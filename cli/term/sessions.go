@@ -2,6 +2,7 @@ package term
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"andon/correction"
@@ -12,8 +13,13 @@ import (
 func Sessions(reached []correction.Session, more bool) string {
 	const shown = 10
 	var ids []string
+	several := slices.ContainsFunc(reached, func(s correction.Session) bool { return s.Org != reached[0].Org })
 	for _, s := range reached[:min(len(reached), shown)] {
-		ids = append(ids, Tidy(Shorten(s.ID, 80)))
+		id := Shorten(s.ID, 80)
+		if several {
+			id += " (" + Shorten(Dash(s.Org), 40) + ")"
+		}
+		ids = append(ids, Tidy(id))
 	}
 	text := strings.Join(ids, ", ")
 	if n := len(reached) - shown; n > 0 {
