@@ -372,21 +372,3 @@ func TestARestorationTellsNobodyOfAnIncident(t *testing.T) {
 		t.Fatal(n)
 	}
 }
-
-// Repeated searches for earlier states are limited, so that they do not use up the
-// processor.
-func TestEarlierStatesAreLookedForInTurn(t *testing.T) {
-	w := newWorld(t, nil)
-	for range operators.MaxPasts {
-		w.c.operators.Logins.Past <- struct{}{}
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	if _, err := w.c.correct.Past(ctx, &api.Restore{Revision: new(uint64)}); err == nil {
-		t.Fatal("as many at once as anybody asks for")
-	}
-	<-w.c.operators.Logins.Past
-	if _, err := w.c.correct.Past(t.Context(), &api.Restore{Revision: new(uint64)}); err != nil || len(w.c.operators.Logins.Past) != operators.MaxPasts-1 {
-		t.Fatal(err, len(w.c.operators.Logins.Past))
-	}
-}

@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/control/past"
 	"andon/control/state"
 	"andon/ledger"
 )
@@ -46,6 +47,7 @@ func TestAReleasedLedgerReplays(t *testing.T) {
 		must(t, json.Unmarshal(lines.Bytes(), &l))
 		ledgers++
 		s := state.New()
+		was := []*past.State{present(s)}
 		for range l.Entries {
 			if !lines.Scan() {
 				t.Fatal("the file ends within a ledger")
@@ -66,10 +68,12 @@ func TestAReleasedLedgerReplays(t *testing.T) {
 			if text := s.Tell(entry).Text; strings.TrimSpace(text) == "" || strings.Contains(text, e.Type) || rawJSON.MatchString(text) {
 				t.Errorf("%s: entry %d (%s) says %q", l.Ledger, e.Seq, e.Type, text)
 			}
+			was = append(was, present(s))
 			if err := openIsKnown(s); err != nil {
 				t.Fatalf("%s: after entry %d (%s): %v", l.Ledger, e.Seq, e.Type, err)
 			}
 		}
+		remembers(t, s, was)
 		if head := hex.EncodeToString(s.Head[:]); s.Revision != l.Revision || head != l.Head {
 			t.Errorf("%s: revision %d with hash %s, and it was %d with %s", l.Ledger, s.Revision, head, l.Revision, l.Head)
 		}

@@ -172,7 +172,7 @@ func TestWayBackLeadsThere(t *testing.T) {
 			points = append(points, replay())
 		}
 		then := rapid.SampledFrom(points).Draw(t, "back to")
-		b, ended := correct.WayBack(s, then, now)
+		b, ended := correct.WayBack(s, s.Past.At(then.Size), now)
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) > 0 {
 			fold(entry.TypeRestored, b)
 		}

@@ -1,10 +1,8 @@
 package correct
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -19,14 +17,9 @@ import (
 	"andon/control/entry"
 	"andon/control/fleet"
 	"andon/control/namedlist"
+	"andon/control/past"
 	"andon/control/state"
 	"andon/correction"
-	"andon/ledger"
-)
-
-// How long a request waits while other earlier states are being computed.
-const (
-	pastWait = 30 * time.Second
 )
 
 // InForce returns the active and scheduled corrections as operators set them, without what
@@ -52,69 +45,46 @@ func InForceDigest(cs map[string]correction.Correction) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Past replays the ledger up to the requested state.
-func (c *Service) Past(ctx context.Context, ask *api.Restore) (*state.State, error) {
+// Past returns the requested earlier state.
+func (c *Service) Past(ask *api.Restore) (*past.State, error) {
 	c.RLock()
-	size, current := c.State.Size, c.State.Revision
-	c.RUnlock()
-	select { // limited, since it reads the whole ledger
-	case c.operators.Logins.Past <- struct{}{}:
-		defer func() { <-c.operators.Logins.Past }()
-	case <-time.After(pastWait):
-		return nil, api.NewProblem("unavailable", "too many requests for earlier states; try again")
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	to := size
+	defer c.RUnlock()
+	s := c.State
 	switch {
 	case ask.Revision != nil:
-		if *ask.Revision > current {
-			return nil, api.BadField("revision", fmt.Sprintf("%d does not exist yet; the current one is %d", *ask.Revision, current))
+		if *ask.Revision > s.Revision {
+			return nil, api.BadField("revision", fmt.Sprintf("%d does not exist yet; the current one is %d", *ask.Revision, s.Revision))
 		}
+		size, ok := s.Past.SizeOf(*ask.Revision)
+		if !ok { // after a restore, revisions continue above the lost ones
+			return nil, api.BadField("revision", fmt.Sprintf("%d is not in the ledger: it was lost before a restore from backup", *ask.Revision))
+		}
+		return s.Past.At(size), nil
 	case ask.Before != "":
-		seq, err := c.firstOf(ask.Before)
+		seq, err := firstOf(s, ask.Before)
 		if err != nil {
 			return nil, err
 		}
-		to = seq
-	default:
-		if ask.At.After(c.Cfg.Now()) {
-			return nil, api.BadField("at", "is in the future")
-		}
+		return s.Past.At(seq), nil
+	case ask.At.After(c.Cfg.Now()):
+		return nil, api.BadField("at", "is in the future")
+	case ask.At.IsZero():
+		return s.Past.At(s.Size), nil
 	}
-	s, done := state.New(), errors.New("there")
-	err := c.Cfg.Log.Read(ctx, 0, to, func(e ledger.Entry) error {
-		if ask.Revision == nil && !ask.At.IsZero() && e.At.After(ask.At) {
-			return done
-		}
-		if ask.Revision != nil && s.Revision == *ask.Revision {
-			return done
-		}
-		_, err := s.Fold(e)
-		return err
-	})
-	if err != nil && !errors.Is(err, done) {
-		return nil, fmt.Errorf("%w: read earlier state: %w", api.ErrLedger, err)
-	}
-	if ask.Revision != nil && s.Revision != *ask.Revision { // after a restore, revisions continue above the lost ones
-		return nil, api.BadField("revision", fmt.Sprintf("%d is not in the ledger: it was lost before a restore from backup", *ask.Revision))
-	}
-	return s, nil
+	return s.Past.At(s.Past.SizeAt(ask.At)), nil
 }
 
 // firstOf returns the entry that created a correction, or an incident's first correction.
-func (c *Service) firstOf(name string) (uint64, error) {
-	c.RLock()
-	defer c.RUnlock()
-	if r := c.State.Corrections[name]; r != nil {
+func firstOf(s *state.State, name string) (uint64, error) {
+	if r := s.Corrections[name]; r != nil {
 		seq := r.History[0].Entry
 		for _, id := range r.Held { // applied with it, and written before it
-			seq = min(seq, c.State.Corrections[id].History[0].Entry)
+			seq = min(seq, s.Corrections[id].History[0].Entry)
 		}
 		return seq, nil
 	}
-	for _, r := range c.State.List {
-		if name != "" && (r.Incident == name || c.State.Book().IncidentOf(r.ID) == name) { // its dependent systems' corrections come first in the list
+	for _, r := range s.List {
+		if name != "" && (r.Incident == name || s.Book().IncidentOf(r.ID) == name) { // its dependent systems' corrections come first in the list
 			return r.History[0].Entry, nil
 		}
 	}
@@ -123,9 +93,12 @@ func (c *Service) firstOf(name string) (uint64, error) {
 
 // WayBack returns the changes from s back to the state then, and the corrections that have
 // expired since, which are not applied again.
-func WayBack(s *state.State, then *state.State, now time.Time) (entry.RestoredBody, []string) {
+func WayBack(s *state.State, then *past.State, now time.Time) (entry.RestoredBody, []string) {
 	b := entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
-	was, is := InForce(then, then.Last), InForce(s, now)
+	was, is := map[string]correction.Correction{}, InForce(s, now)
+	for id, c := range then.Corrections {
+		was[id] = asSet(c)
+	}
 	var ended []string
 	for _, r := range s.List {
 		old, stood := was[r.ID]
@@ -210,15 +183,15 @@ func restoreLines(s *state.State, ids []string, cs []correction.Correction) []ap
 
 // leftAlone lists other differences that a restore does not change: those of lists and
 // keys.
-func leftAlone(s *state.State, then *state.State) []string {
+func leftAlone(s *state.State, then *past.State) []string {
 	out := []string{}
 	for _, k := range s.KeyList {
-		if old := then.Keys[k.ID]; old != nil && old.RevokedAt.IsZero() && !k.RevokedAt.IsZero() {
+		if then.Keys[k.ID] && !k.RevokedAt.IsZero() {
 			out = append(out, "key "+k.ID+" was revoked and stays revoked")
 		}
 	}
 	for name, l := range s.Lists {
-		if old := then.Lists[name]; old == nil || old.Digest != l.Digest {
+		if then.Lists[name] != l.Digest {
 			out = append(out, "list "+name+" has changed since then")
 		}
 	}
@@ -249,7 +222,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	if err != nil {
 		return err
 	}
-	then, err := c.Past(cl.R.Context(), &ask)
+	then, err := c.Past(&ask)
 	if err != nil {
 		return err
 	}

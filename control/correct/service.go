@@ -10,7 +10,6 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/fleet"
-	"andon/control/operators"
 	"andon/control/preview"
 	"andon/openc2"
 	"andon/order"
@@ -19,15 +18,14 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	callers   *callers.Service
-	fleet     *fleet.Service
-	operators *operators.Service
-	preview   *preview.Service
+	callers *callers.Service
+	fleet   *fleet.Service
+	preview *preview.Service
 }
 
 // New returns the service.
-func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, operators *operators.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, callers: callers, fleet: fleet, operators: operators, preview: preview}
+func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, callers: callers, fleet: fleet, preview: preview}
 }
 
 // Module returns the package's routes, clock, message handlers and actions.

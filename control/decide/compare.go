@@ -154,7 +154,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 	}
 	lifts := slices.Clone(o.Lift)
 	if o.Restore != nil {
-		then, err := c.correct.Past(ctx, &api.Restore{Revision: o.Restore.Revision, At: o.Restore.At, Before: o.Restore.Before})
+		then, err := c.correct.Past(&api.Restore{Revision: o.Restore.Revision, At: o.Restore.At, Before: o.Restore.Before})
 		if note(err); err == nil {
 			c.RLock()
 			back, _ := correct.WayBack(c.State, then, c.Early())

@@ -17,6 +17,7 @@ import (
 	"andon/control/core"
 	"andon/control/correct"
 	"andon/control/entry"
+	"andon/control/past"
 	"andon/control/runs"
 	"andon/control/state"
 	"andon/correction"
@@ -196,7 +197,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 	if len(ask.Criteria) > 0 && !o.Tightens() {
 		return api.BadField("criteria", "only allowed for options that apply a correction")
 	}
-	var then *state.State
+	var then *past.State
 	for i := range o.Apply { // slow checks come before the command, which holds a lock
 		c.RLock()
 		cor := asOption(c.State, &opened, &o, o.Apply[i], c.Cfg.Now().UTC().Round(0))
@@ -207,7 +208,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 		w.Shares = append(w.Shares, c.correct.ShareFirst(ctx, cl.Op, &cor, glass))
 	}
 	if r := o.Restore; r != nil {
-		if then, err = c.correct.Past(ctx, &api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
+		if then, err = c.correct.Past(&api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
 			return underField(err, fmt.Sprintf("options[%d].restore.", ask.Option-1))
 		}
 	}

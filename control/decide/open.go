@@ -1,7 +1,6 @@
 package decide
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -56,7 +55,7 @@ func (c *Service) postDecision(cl *core.Call, ask api.NewDecision) error {
 	if len(d.Options) > incident.MaxOptions { // check before each option is examined
 		return api.BadField("options", fmt.Sprintf("%d, including those for the threat and doing nothing; at most %d", len(d.Options), incident.MaxOptions))
 	}
-	if err := c.settleOptions(cl.R.Context(), d, now); err != nil {
+	if err := c.settleOptions(d, now); err != nil {
 		return err
 	}
 	if d.Default, err = defaultOf(d, ask.Default); err != nil {
@@ -160,7 +159,7 @@ func (c *Service) ladderFor(d *incident.DecisionOpened, k propose.Case, vars map
 
 // settleOptions fills in what options refer to, and checks each as when it is carried out,
 // except for the operator's authority.
-func (c *Service) settleOptions(ctx context.Context, d *incident.DecisionOpened, now time.Time) error {
+func (c *Service) settleOptions(d *incident.DecisionOpened, now time.Time) error {
 	corrections := 0
 	for i := range d.Options {
 		o, field := &d.Options[i], fmt.Sprintf("options[%d].", i)
@@ -211,7 +210,7 @@ func (c *Service) settleOptions(ctx context.Context, d *incident.DecisionOpened,
 			if n != 1 {
 				return api.BadField(field+"restore", "give exactly one of revision, at and before", "revision", "at", "before")
 			}
-			if _, err := c.correct.Past(ctx, &api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
+			if _, err := c.correct.Past(&api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
 				return underField(err, field+"restore.")
 			}
 		}

@@ -330,8 +330,3 @@ func (c *Service) Readmit(name string) (id, token string, err error) {
 	}
 	return id, token, nil
 }
-
-// How many earlier states are computed at the same time.
-const (
-	MaxPasts = 2
-)

@@ -77,7 +77,6 @@ type Logins struct {
 	tighten  people.Meter
 	forAll   chan struct{}
 	forKnown chan struct{}
-	Past     chan struct{} // limits how many earlier states are computed at the same time, see correct.Service.Past
 
 	setting sync.Mutex // held from writing a password's file until its ledger entry
 
@@ -108,7 +107,7 @@ func (c *Service) OpenLogins(actions []string) error {
 		Renewals: people.Meter{PerSecond: 0.2, Burst: 30, Room: throttleRoom},
 		General:  people.Meter{PerSecond: requestsPerSecond, Burst: requestsAtOnce, Room: throttleRoom},
 		tighten:  people.Meter{PerSecond: requestsPerSecond, Burst: requestsAtOnce, Room: throttleRoom},
-		forAll:   make(chan struct{}, lanesForAll), forKnown: make(chan struct{}, lanesForKnown), Past: make(chan struct{}, MaxPasts),
+		forAll:   make(chan struct{}, lanesForAll), forKnown: make(chan struct{}, lanesForKnown),
 		known: map[string]bool{}, used: map[string]time.Time{}, Polls: map[string]int{},
 	}
 	d.actions = actions

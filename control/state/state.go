@@ -24,6 +24,7 @@ import (
 	"andon/control/concern"
 	"andon/control/disclosure"
 	"andon/control/entry"
+	"andon/control/past"
 	"andon/control/signing"
 	"andon/custody"
 	"andon/guard"
@@ -69,6 +70,7 @@ type State struct {
 	CaseNumbers                                    incident.Numbering
 
 	Open Open
+	Past past.Versions
 
 	parts // state of each subject
 }
@@ -107,6 +109,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 	s.Authority.carriedOut(e, o)
 	s.follow(e, about)
 	s.Restored.see(e)
+	s.remember(e, o)
 	s.Size, s.Last = e.Seq+1, e.At
 	return o, nil
 }
