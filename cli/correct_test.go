@@ -151,7 +151,7 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"stpo", "x", "--reason", "r"}, "try: andon stop"},
 		{[]string{"-o", "text", "stpo", "--reason", "r"}, `unknown command "stpo"`},
 		{[]string{"keys", "revok"}, "try: andon keys revoke"},
-		{[]string{"points", "remov"}, "try: andon points remove"},
+		{[]string{"points", "remov"}, "try: andon gateways remove"},
 		{[]string{"explain"}, "andon explain user=mallory"},
 		{[]string{"status", "-o", "xml"}, "-o text or -o json"},
 		{[]string{"keys", "create"}, "--org acme"},
@@ -201,7 +201,7 @@ func TestPendingIsExitFourAndNamesThePoint(t *testing.T) {
 	// A stale gateway does not delay the result of the others.
 	some := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
 		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":2,"enforcing":1,"stale":1,"points":[{"name":"gw-1","state":"synced"},{"name":"gw-2","state":"stale"}]}}`)
-	some.run(t, "stop", "sim-large", "--reason", "r").want(t, 4, "gw-2  stale  its lease has run out", "not everywhere: gw-2 (stale)", "andon points remove gw-2")
+	some.run(t, "stop", "sim-large", "--reason", "r").want(t, 4, "gw-2  stale  its lease has run out", "not everywhere: gw-2 (stale)", "andon gateways remove gw-2")
 	if n := len(some.sent("GET /corrections/c-1")); n != 1 {
 		t.Errorf("asked %d times: waiting for a stale point helps nobody", n)
 	}

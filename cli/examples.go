@@ -20,8 +20,8 @@ andon list add banned u-17 u-18 --reason "abuse report 7"
 andon list remove banned u-17 --stay-off --reason "cleared by hand"
 andon list rm banned --reason "no longer used"
 andon list show banned
-andon points remove gw-2
-andon points revoke gw-2 --reason "the machine was lost"
+andon gateways remove gw-2
+andon gateways revoke gw-2 --reason "the machine was lost"
 andon approve a-3
 andon decline a-3 --reason "wait for the probe"
 andon approvals show a-3

@@ -81,7 +81,7 @@ func (c *command) evidenceListCmd() *cobra.Command {
 			if state != "" {
 				q.Set("state", state)
 			}
-			rows := [][]string{{"ID", "STATE", "AT", "INCIDENT", "MODELS", "POINTS", "SIZE", "REASON"}}
+			rows := [][]string{{"ID", "STATE", "AT", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
 			for {
 				var page struct {
 					Evidence []jsontext.Value `json:"evidence"`

@@ -192,7 +192,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 
 func (c *command) pointsCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "points", Short: "The gateways: state, revision, lease", Args: term.NoneBelow,
+		Use: "gateways", Short: "The gateways: state, revision, lease", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/points", func(ps *api.PointList) error {
 				c.printPoints(c.Stdout, ps.Points, ps.Revision)

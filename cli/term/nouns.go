@@ -15,10 +15,10 @@ import (
 )
 
 // lists are the commands that list something themselves, without a subcommand ls.
-var lists = []string{"acknowledgements", "approvals", "authority", "corrections", "dependants", "holds", "kinds", "links", "models", "on-call", "points", "policy", "pulls", "requests", "retention", "use-cases", "works"}
+var lists = []string{"acknowledgements", "approvals", "authority", "corrections", "dependants", "gateways", "holds", "kinds", "links", "models", "on-call", "policy", "pulls", "requests", "retention", "use-cases", "works"}
 
 // alsoCalled are further names of commands that list something; those of a plural have the singular.
-var alsoCalled = map[string][]string{"concern": {"concerns"}, "join-token": {"join-tokens"}, "list": {"lists"}, "playbook": {"playbooks"}, "points": {"gateways"}}
+var alsoCalled = map[string][]string{"concern": {"concerns"}, "join-token": {"join-tokens"}, "list": {"lists"}, "playbook": {"playbooks"}, "gateways": {"points", "point"}}
 
 // listedBy names the subcommand that ls stands for, in nouns of which there is only one at a time.
 var listedBy = map[string]string{"ca": "show", "plan": "versions"}

@@ -123,7 +123,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		says, late := w.Says()
 		out = append(out, api.WaitingItem{Kind: "backup", Late: late, Says: says})
 		if len(l.Awaited) > 0 {
-			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon points", Route: "GET /api/v1/points"})
+			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon gateways", Route: "GET /api/v1/points"})
 		}
 	}
 	for _, k := range l.Kept {

@@ -214,7 +214,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 // gateways are gateways in trouble.
 func (m *maker) gateways() (out []api.WaitingItem) {
 	for _, p := range m.out.Points {
-		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Do: "andon points", Route: "GET /api/v1/points"}
+		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Do: "andon gateways", Route: "GET /api/v1/points"}
 		switch {
 		case p.Foreign:
 			t.Says, t.Late = p.Name+" enforces corrections that this control plane does not know; if this does not change, the control plane's data folder is new or an old copy, and you can restore them from a backup", true

@@ -140,7 +140,7 @@ func (c *Service) vetRung(r *Rung, points []playbook.Point, now time.Time) error
 	if lacks := playbook.Lacks(&r.Correction, points); len(lacks) > 0 {
 		p := api.NewProblem("not_enforceable", fmt.Sprintf("%s has a correction (%s) that cannot be enforced: %s", r.What, playbook.CorrectionWords(&r.Correction), strings.Join(lacks, "; ")))
 		p.Field = r.At
-		p.Hint = "change the playbook, or give the gateway what it lacks (andon points)"
+		p.Hint = "change the playbook, or give the gateway what it lacks (andon gateways)"
 		return p
 	}
 	return nil

@@ -198,7 +198,7 @@ func (c *Service) doWithdrawCA(s *state.State, _ *state.Operator, what jsontext.
 	gateways, tokens := depending(s, b.Authority, now)
 	if len(gateways)+len(tokens) > 0 && !b.CutOff {
 		p := api.NewProblem("ca_in_use", fmt.Sprintf("%d still depend on %s and would have to join again: %s", len(gateways)+len(tokens), entry.ShortPrint(b.Authority), entry.FewNames(append(gateways, tokens...))))
-		p.Hint = "wait until they have renewed (andon ca show), revoke those that are gone (andon points revoke), or cut them off: --cut-off"
+		p.Hint = "wait until they have renewed (andon ca show), revoke those that are gone (andon gateways revoke), or cut them off: --cut-off"
 		return nil, p
 	}
 	w.CutOff = gateways
