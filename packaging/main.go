@@ -20,6 +20,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/app/setup"
 	"andon/cli"
 )
@@ -154,7 +156,7 @@ func (r *release) build(chosen []platform, key string) error {
 // modules, so the deb and the rpm have that.
 func (r *release) platform(p platform) (programs []string, err error) {
 	if p != (platform{runtime.GOOS, runtime.GOARCH}) { // make check vets for this one
-		if err := r.vet(p); err != nil {
+		if err := r.vet(p, "./cmd/andon"); err != nil {
 			return nil, err
 		}
 	}
@@ -201,15 +203,40 @@ func (r *release) compile(p platform, program, tags string) error {
 	return show(cmd)
 }
 
-// vet checks the program's own packages as they are compiled for a platform.
-func (r *release) vet(p platform) error {
-	list := exec.Command(goTool(), "list", "-deps", "-f", `{{if and .Module .Module.Main}}{{.ImportPath}}{{end}}`, "./cmd/andon")
+// vet checks the packages of the main module that a program consists of, as they are compiled for
+// a platform. It leaves out their tests, whose dependencies take longer to compile than the program,
+// and it compiles with the flags of the build, which can then reuse the result.
+func (r *release) vet(p platform, program string) error {
+	list := exec.Command(goTool(), "list", "-deps", "-f", `{{if and .Module .Module.Main}}{{.Dir}}{{end}}`, program)
 	list.Env = environment(p)
 	out, err := list.Output()
 	if err != nil {
 		return err
 	}
-	cmd := exec.Command(goTool(), append([]string{"vet"}, strings.Fields(string(out))...)...)
+	var dirs []string
+	deleted := map[string]string{}
+	for line := range strings.Lines(string(out)) {
+		dir := strings.TrimSpace(line)
+		files, err := os.ReadDir(dir)
+		if err != nil {
+			return err
+		}
+		dirs = append(dirs, dir)
+		for _, f := range files {
+			if strings.HasSuffix(f.Name(), "_test.go") {
+				deleted[filepath.Join(dir, f.Name())] = ""
+			}
+		}
+	}
+	data, err := json.Marshal(map[string]any{"Replace": deleted})
+	if err != nil {
+		return err
+	}
+	overlay := filepath.Join(r.parts, "without-tests.json")
+	if err := os.WriteFile(overlay, data, 0o644); err != nil {
+		return err
+	}
+	cmd := exec.Command(goTool(), append([]string{"vet", "-trimpath", "-overlay", overlay}, dirs...)...)
 	cmd.Env = environment(p)
 	return show(cmd)
 }

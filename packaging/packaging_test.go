@@ -215,3 +215,23 @@ func TestSumsAreThoseOfTheFiles(t *testing.T) {
 		t.Errorf("a signature without a key: %v", err)
 	}
 }
+
+func TestVetChecksTheProgramWithoutItsTests(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write := func(name, text string) {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("go.mod", "module small\n\ngo 1.26\n")
+	write("small.go", "package small\n")
+	write("small_test.go", "package small\n\nimport _ \"missing\"\n")
+	write("small_windows.go", "package small\n\nfunc F(n int) int { n = n; return n }\n")
+	r := &release{parts: t.TempDir()}
+	if err := r.vet(platform{"darwin", "arm64"}, "."); err != nil {
+		t.Error(err)
+	}
+	if err := r.vet(platform{"windows", "amd64"}, "."); err == nil {
+		t.Error("an assignment to itself passes")
+	}
+}
