@@ -289,3 +289,25 @@ func TestWhoIsBlockedHearsThatFirst(t *testing.T) {
 		t.Errorf("another user: %d %s", a.status, a.body)
 	}
 }
+
+// The message has the word that the operator typed; the member kind has that of the API.
+func TestARefusalNamesTheCommand(t *testing.T) {
+	s, p := startSim(t), newPlane(t)
+	g := p.start(s, nil)
+	for _, c := range []struct{ command, kind, params string }{
+		{"block", "access", `{"mode":"block"}`},
+		{"disable", "capability", `{"disable":["system_prompt"]}`},
+		{"clamp", "capability", `{"clamp":{"context_tokens":1}}`},
+		{"filter", "capability", `{"filter":{"direction":"input","detector":"patterns","patterns":["copper"],"action":"block"}}`},
+		{"limit", "rate", `{"metric":"requests","limit":1,"window":"1h"}`},
+	} {
+		id := p.apply(1, `{"kind":"`+c.kind+`","params":`+c.params+`,"scope":{"orgs":["acme"]},"reason":"r"}`)
+		const body = `{"model":"sim-large","messages":[{"role":"system","content":"be brief"},{"role":"user","content":"one copper coin and two of zinc"}]}`
+		send(t, g, "/v1/chat/completions", body) // uses up the limit
+		a := send(t, g, "/v1/chat/completions", body)
+		if !strings.Contains(a.body, "Refused by correction "+id+" ("+c.command+": ") || !strings.Contains(a.body, `"kind":"`+c.kind+`"`) {
+			t.Errorf("%s: %s", c.command, a.body)
+		}
+		p.lift(1, id)
+	}
+}

@@ -58,7 +58,7 @@ func (p *Problem) Message() string {
 		}
 	}
 	if p.CorrectionID != "" {
-		what := p.Kind
+		what := firstOf(p.Command, p.Kind)
 		if p.Scope != "" {
 			what = join(what, ": ", bound(p.Scope, shortText))
 		}

@@ -267,6 +267,7 @@ type Problem struct {
 	CorrectionID string
 	Corrections  []string // all corrections that led to the decision
 	Kind         string
+	Command      string // that makes such a correction, such as "block"; the message has it instead of Kind
 	Scope        string // human-readable scope, public part only
 	Reason       string // the public reason
 	ReviewBy     time.Time
