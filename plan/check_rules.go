@@ -135,7 +135,7 @@ var rules = []Rule{
 
 	{ruleDirect, Blocking, "No surface bypasses all gateways", "put a gateway in between (route: gateway), or agree controls with a partner (route: partner)", nil},
 	{ruleUnknownGateway, Blocking, "Each surface's gateways are known to the control plane", "start the gateway, or correct its name in the surface", needsServer},
-	{ruleStaleGateway, Blocking, "Each surface's gateways hold a lease and follow orders", "see andon points, and repair the gateway", needsServer},
+	{ruleStaleGateway, Blocking, "Each surface's gateways hold a lease and follow orders", "see andon gateways, and repair the gateway", needsServer},
 	{rulePartnerControls, Blocking, "Each partner can carry out corrections", "agree with the partner which kinds it carries out, and list them in controls", nil},
 	{rulePartnerWithin, Warning, "Each partner has agreed how soon it acts", "agree a time with the partner, and write it to within", nil},
 	{ruleNoInternal, Warning, "Each model's internal use goes through a surface", "add the surface by which your own people and systems use the model (internal: true)", nil},
@@ -143,7 +143,7 @@ var rules = []Rule{
 	{ruleUnservedModel, Warning, "Each model with a gateway surface is served by a gateway", "correct the name, or configure the model at the gateways of its surfaces", needsServer},
 	{ruleDerivative, Warning, "Each derivative is known to the gateways", "configure the derivative at the gateways, so that a correction on its model reaches it", needsServer},
 	{ruleVersion, Warning, "Each version that gateways serve is in the plan", "add the version to the model", needsServer},
-	{ruleUnplannedPoint, Warning, "Each gateway belongs to a surface", "add the gateway to the surface that it serves, or remove it (andon points)", needsServer},
+	{ruleUnplannedPoint, Warning, "Each gateway belongs to a surface", "add the gateway to the surface that it serves, or remove it (andon gateways)", needsServer},
 	{ruleUnknownCallers, Warning, "Callers are known: a correction for one org can reach it", "let callers use keys, or identities with an org", needsTraffic},
 
 	{ruleNoPlaybook, Blocking, "Each threat has a playbook", "write a playbook for it, and name it in playbooks", nil},

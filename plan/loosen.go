@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/authority"
@@ -240,7 +239,7 @@ func compare(a, b authority.Answer, act authority.Act) (out []Change) {
 func caseWords(q authority.Question) string {
 	s := "severity " + strconv.Itoa(q.Severity)
 	if q.Kind != "" {
-		s = strings.TrimSpace(q.Kind+" "+q.Level) + ", " + s
+		s = commandOf(q) + ", " + s
 	}
 	if q.Share != nil && *q.Share > 0 {
 		over := ""

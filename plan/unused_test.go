@@ -19,6 +19,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 		Threats:    []Threat{{Name: "t", Detect: 1}, {Name: "u"}},
 		Triggers:   []Trigger{{Name: "g", Signal: "traffic.unusual"}, {Name: "h", Signal: "filter.matched", Playbook: "b", StopGap: true}},
 		Playbooks:  []playbook.Playbook{{Name: "b", Steps: []playbook.Step{{Name: "tell", Notice: &playbook.Notice{}}, {Name: "wait"}}}},
+		Contacts:   []Contact{{Name: "c", Channels: []Channel{{Kind: "webhook"}}}},
 		Partners:   []Partner{{Name: "x", Controls: []string{"stop"}}},
 		Teams:      []Team{{Name: "s", Roles: authority.Roles}},
 		Dependants: []Dependant{{Name: "d", Notice: 1, Fallback: "f"}, {Name: "e", Fallback: "f", HoldDown: true}},
@@ -35,7 +36,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 			t.Errorf("docs/plan.md does not say that %s has no effect", u.Field)
 		}
 	}
-	const want = "models.fallback m, threats.detect_within t, playbooks.steps.notice b/tell, " +
+	const want = "models.fallback m, playbooks.steps.notice b/tell, contacts.channels c, " +
 		"dependants.notice d, dependants.fallback d, partners.controls x, teams.roles s, retention.pseudonymous requests"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%s\nwant %s", strings.Join(got, ", "), want)

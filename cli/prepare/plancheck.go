@@ -193,7 +193,7 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	if len(r.Together) > 0 {
 		c.Printf("\nWhere several rules of authority apply:\n")
 		for _, t := range r.Together {
-			c.Wrapped("  ", "    ", fmt.Sprintf("%s (%s): %s", t.Act, t.Case, t.Says))
+			c.Wrapped("  ", "    ", fmt.Sprintf("%s (such as: %s): %s", t.Act, t.Case, t.Says))
 		}
 	}
 	c.printUnused(r.NotImplemented)
