@@ -92,6 +92,8 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 		}
 	}
 	f.run(t, "incident", "open", "x", "--type", "complaint").want(t, 2, "try: andon incident open --help")
+	f.run(t, "gateway", "ls").want(t, 2, "try: andon gateways\n")
+	f.run(t, "emergency", "sign", "stop", "sim-large").want(t, 2, "takes only flags", "usage: andon emergency sign")
 }
 
 func TestAConfigurationAloneMeansServe(t *testing.T) {

@@ -68,4 +68,4 @@ func (v *visit) gateway() error {
 func (d *gatewayData) Behind() int { return int(d.Desired - min(d.Desired, d.Revision)) }
 
 // Remove returns the command that takes the gateway off the list.
-func (d *gatewayData) Remove() string { return words.Command("points", "remove", d.Name) }
+func (d *gatewayData) Remove() string { return words.Command("gateways", "remove", d.Name) }

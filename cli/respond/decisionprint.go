@@ -222,7 +222,7 @@ func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) 
 		how = ", with break-glass"
 	}
 	text := fmt.Sprintf("option %d, %s, by %s %s%s", m.Option, optionTitle(d, m.Option), c.Person(m.By), term.Until(m.At, c.Now()), how)
-	if d.Run == "" {
+	if d.Run == "" && len(m.Takes.Rules) > 0 {
 		text += fmt.Sprintf(" (entry %d; rule %s)", m.Entry, strings.Join(m.Takes.Rules, ", "))
 	}
 	row("decided", text)

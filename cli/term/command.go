@@ -9,6 +9,7 @@ package term
 import (
 	"bufio"
 	"context"
+	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -120,6 +121,7 @@ func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
 	root.SetFlagErrorFunc(c.wrongFlag)
 	root.AddCommand(cmds...)
 	nameEmpty(root)
+	explainArguments(root)
 	c.readIDs(root)
 	c.addNouns(root)
 	c.addFirstPage(root)
@@ -171,11 +173,30 @@ func Exactly(n int) cobra.PositionalArgs {
 	}
 }
 
+// explainArguments makes commands that take no arguments answer one as NoneBelow does. Cobra's own
+// check calls it an unknown command.
+func explainArguments(cmd *cobra.Command) {
+	if check := cmd.Args; check != nil {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			err := check(cmd, args)
+			if u := (*UsageError)(nil); err != nil && !errors.As(err, &u) && strings.HasPrefix(err.Error(), "unknown command") {
+				return NoneBelow(cmd, args)
+			}
+			return err
+		}
+	}
+	for _, sub := range cmd.Commands() {
+		explainArguments(sub)
+	}
+}
+
 // NoneBelow allows no arguments. Its error suggests subcommands with a similar name.
 func NoneBelow(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
 		return nil
+	case cmd.CommandPath() == "andon gateway": // it starts one
+		return Usagef("andon gateways", "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
 	case !cmd.HasAvailableSubCommands(): // it cannot be a misspelt subcommand
 		return Usagef(Usage(cmd), "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
 	}

@@ -82,14 +82,14 @@ func alertIncident(s *State, e ledger.Entry, b incident.Event) (out []Alert) {
 }
 
 // alertDecision alerts about a decision that has to be made, until it is.
-func alertDecision(s *State, e ledger.Entry, b incident.DecisionEvent) []Alert {
+func alertDecision(s *State, _ ledger.Entry, b incident.DecisionEvent) []Alert {
 	id, _ := b.Of()
 	d := s.Decision.All.Get(id)
 	if s.exercises(d.Incident) {
 		return nil
 	}
-	if e.Type == incident.TypeDecisionMade {
-		return []Alert{{Event: AlertDecision, Text: id + " was decided by " + s.NameOf(e.Actor), Key: id, Over: true}}
+	if made, ok := b.(*incident.DecisionMadeBody); ok {
+		return []Alert{{Event: AlertDecision, Text: id + " was decided by " + s.NameOf(made.By), Key: id, Over: true}}
 	}
 	text := id + " has to be decided" + until(d.Deadline)
 	if d.Incident != "" {
