@@ -94,6 +94,7 @@ andon ledger prove 812 -f entry-812.proof
 andon operators passwd
 andon login anna --server https://andon.example.com:7070
 andon retention release lh-1 --reason "settled"
+andon retention erase-user u-17 --reason "asked for erasure"
 andon operators rm lead-1 --reason "left the company"
 andon concern status --receipt 7Q2M-RKXP
 andon concern reply --receipt 7Q2M-RKXP --text "it happened again"
