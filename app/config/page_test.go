@@ -127,6 +127,8 @@ func (p *page) section(title, path string, v reflect.Value) {
 			kind = "size"
 		case int, settings.Amount, settings.Fraction:
 			kind = "number"
+		case bool:
+			kind = "`true` or `false`"
 		case RoleMap:
 			kind = "lists by name"
 		default:

@@ -48,6 +48,12 @@ func set(v reflect.Value, text string) error {
 			return fmt.Errorf("%q is not a whole number of 0 or more", text)
 		}
 		*p = int(n)
+	case *bool:
+		yes, err := strconv.ParseBool(strings.TrimSpace(text))
+		if err != nil {
+			return fmt.Errorf("%q is neither true nor false", text)
+		}
+		*p = yes
 	case encoding.TextUnmarshaler:
 		return p.UnmarshalText([]byte(text))
 	default:
