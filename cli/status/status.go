@@ -310,6 +310,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 		}
 	}
 	row("reaches", v.Reaches())
+	row("sessions", term.Sessions(v.Reached, v.ReachedMore))
 	row("reason", v.Reason)
 	row("public reason", v.PublicReason)
 	row("legal order", v.LegalOrder)
