@@ -94,8 +94,8 @@ const (
 	enqueue = 4                     // attempts to add a call to them
 	gather  = 50 * time.Millisecond // between two looks at the queue
 
-	// The budget for reading bodies. A unit takes about 4 ns, so that perSecond is 2 % of a processor.
-	perSecond = 5 << 20  // for each processor
+	// The budget for reading bodies. A unit takes about 7 ns, so that perSecond is 2 % of a processor.
+	perSecond = 3 << 20  // for each processor
 	burst     = 24 << 20 // the most that is saved up
 	reserve   = 4 << 20  // of it, only for flagged calls
 	maxBody   = 4 << 20  // bytes; larger bodies are not read
