@@ -1,0 +1,29 @@
+package console
+
+import (
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/order"
+)
+
+func TestThePageAboutRelatedCallers(t *testing.T) {
+	device := api.Shared{Trait: order.Trait{Kind: "account", Value: "device=<b>7"}, Callers: 2, Links: true}
+	network := api.Shared{Trait: order.Trait{Kind: "network", Value: "203.0.~70/24"}, Callers: 900, AtLeast: true}
+	who := order.RequestCaller{Org: "acme", User: "~00112233445566aa", Requests: 38, NotServed: 3, Last: night}
+	a := traffic()
+	a["/requests/like"] = api.RequestList{Callers: []order.RequestCaller{who}, CallerCount: 12, Missing: []api.MissingRecord{{Gateway: "gw-3", Why: "it runs an earlier release"}},
+		Like: &api.Likeness{Like: "c-1", Others: 12, Known: 900, Traits: []api.Shared{device, network}, Notes: []string{"gw-1 has skipped some prompts"},
+			Gateways: []api.GatewaySpan{{Gateway: "gw-1", Since: night.Add(-time.Hour)}},
+			Callers:  []api.RelatedCaller{{RequestCaller: who, First: night, Displaced: true, Shares: []api.Shared{device, network}, InForce: []string{"c-2"}}}}}
+	says(t, a.page(t, "/related?like=c-1&by=account,network"), "12 other callers like c-1", "new since the block account: device=<b>7", "3 not served c-2", "and 11 other callers",
+		"too common to link callers 900+", "Without all requests of gw-3", "has skipped some prompts", "gw-1 knows callers since", "Make a list and block", "Show the name",
+		"andon requests --like c-1 --since 7d --by account,network")
+	a["/requests/like"] = api.NewProblem("not_found", "no gateway has a record of request r-1")
+	says(t, a.page(t, "/related?like=r-1"), "gateway has a record of request r-1")
+
+	requests, share := int64(40), 0.25
+	a["/lists/campaign"], a["/corrections/preview"] = api.List{Name: "campaign", Dimension: "users", Entries: 12}, api.Preview{Requests: &requests, ShareOfTraffic: &share, Users: &requests}
+	says(t, a.page(t, "/related/block?list=campaign&org=acme"), "campaign: 12 entries of users", "40 recorded requests, 25", "Block them", "andon block --list campaign org=acme --preview")
+}
