@@ -23,13 +23,13 @@ type Service struct {
 	ordered   []*Point                   // the same by name, see Arrange
 	trackers  map[uint64]*tracker        // effects that are not complete, by revision
 	names     atomic.Pointer[ModelNames] // nil: must be computed again
-	displaced map[string]int             // by correction, see NoteDisplaced
+	Displaced map[string]int             // by block: how many callers have come back under another name; package related sets it
 	syncs     stateCache
 }
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
-	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, displaced: map[string]int{}}
+	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}}
 	s.pseudonymKeys = pseudonymKeys{c, s}
 	return s
 }

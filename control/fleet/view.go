@@ -22,7 +22,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
 	v.Exercise = c.State.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
-	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.displaced[r.ID]
+	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
 	if c.State.InCustody(r.ID, "ratified") == nil { // the custody case has approvals of its own
 		v.Ratification = viewRatification(Leads(c.State, r).Ruling)
 	}

@@ -111,7 +111,7 @@ func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) erro
 		}
 		b.told = told
 	}
-	defer func() { c.fleet.NoteDisplaced(id, len(b.told)) }()
+	defer func() { c.show(id, len(b.told)) }()
 	w, found, err := c.find(ctx, question{like: id, by: order.TraitKinds, onlyTelling: true, since: about.blockedAt.Add(-watchedFor), within: answerTime}, about)
 	if err != nil {
 		return err
@@ -138,6 +138,15 @@ func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) erro
 		b.told[m.CallerRef] = true
 	}
 	return nil
+}
+
+// show has views of a block say how many callers have come back.
+func (c *Service) show(block string, callers int) {
+	if callers > 0 {
+		c.Lock()
+		defer c.Unlock()
+		c.fleet.Displaced[block] = callers
+	}
 }
 
 // some returns a list of one value; none for "".
