@@ -162,7 +162,7 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 		c.Printf("if a gateway has a fallback for the model, callers get the fallback; --fallback none refuses them\n")
 	}
 	c.Printf("signed by %s, accepted until %s\n", signer.Public().ID(), em.NotAfter.Format(time.RFC3339))
-	c.Printf("next: andon emergency send %s --to http://GATEWAY_ADMIN\n", e.file)
+	c.Printf("next, with --to and the admin addresses of gateways that do not run in this folder: %s\n", term.QuoteAll([]string{"emergency", "send", e.file}))
 	return nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
-	"github.com/goccy/go-yaml"
 	"github.com/spf13/cobra"
 
 	"andon/api"
@@ -312,7 +311,7 @@ type imported struct {
 }
 
 func (c *command) printImport(v *imported, out string) error {
-	text, err := yaml.JSONToYAML([]byte(`{"playbooks":[` + string(v.Playbook) + `]}`))
+	text, err := playbookYAML(v.Playbook)
 	if err != nil {
 		return fmt.Errorf("write the playbook: %w", err)
 	}
