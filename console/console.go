@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/klauspost/compress/gzhttp"
@@ -20,6 +21,9 @@ var static embed.FS
 
 //go:embed pages
 var pages embed.FS
+
+// shared are the templates that every page can use.
+var shared = []string{"pages/layout.html", "pages/parts.html", "pages/traffic.html", "pages/steps.html"}
 
 // Config describes a console.
 type Config struct {
@@ -44,10 +48,10 @@ func New(c Config) (http.Handler, error) {
 		return nil, err
 	}
 	for _, name := range names {
-		if name == "pages/layout.html" || name == "pages/parts.html" || name == "pages/traffic.html" {
+		if slices.Contains(shared, name) {
 			continue
 		}
-		t, err := template.New("layout.html").Funcs(s.functions()).Funcs(s.more()).Funcs(s.trafficFunctions()).ParseFS(pages, "pages/layout.html", "pages/parts.html", "pages/traffic.html", name)
+		t, err := template.New("layout.html").Funcs(s.functions()).Funcs(s.more()).Funcs(s.trafficFunctions()).ParseFS(pages, slices.Concat(shared, []string{name})...)
 		if err != nil {
 			return nil, fmt.Errorf("read %s: %w", name, err)
 		}

@@ -53,6 +53,7 @@ func viewDecision(r api.DecisionRecord, pick int) *decisionData {
 }
 
 // decisionsOf returns the decisions of an incident: the open ones in full, and the others.
+// The choices of playbooks are shown with their runs.
 func (v *visit) decisionsOf(id string) (open []*decisionData, decided []api.DecisionLine, err error) {
 	list, err := get[api.DecisionList](v, "/decisions?incident="+url.QueryEscape(id))
 	if err != nil {
@@ -64,11 +65,6 @@ func (v *visit) decisionsOf(id string) (open []*decisionData, decided []api.Deci
 			ids = append(ids, line.ID)
 		} else {
 			decided = append(decided, line)
-		}
-	}
-	for _, x := range list.Choices {
-		if x.Incident == id {
-			ids = append(ids, x.ID)
 		}
 	}
 	for _, id := range ids {
@@ -90,6 +86,9 @@ func (v *visit) showDecision(pick int, form incidentForm) error {
 	r, err := get[api.DecisionRecord](v, "/decisions/"+url.PathEscape(v.r.PathValue("id")))
 	if err != nil {
 		return err
+	}
+	if r.Run != "" { // only the playbook says what its options put in force
+		return v.goTo("/runs/" + r.Run)
 	}
 	d := viewDecision(r, pick)
 	d.Alone, d.Form = true, form

@@ -37,6 +37,7 @@ var ids = []struct {
 	{regexp.MustCompile(`^i-[0-9]+$`), "incident", "/incidents/"},
 	{regexp.MustCompile(`^a-[0-9]+$`), "approval", "/approvals/"},
 	{regexp.MustCompile(`^d-[0-9]+$`), "decision", "/decisions/"},
+	{regexp.MustCompile(`^r-[0-9]+$`), "run", "/runs/"},
 }
 
 var requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9]+$`)

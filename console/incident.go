@@ -22,8 +22,11 @@ type incidentData struct {
 	Timeline  api.TimelinePage
 	Decisions []*decisionData    // open ones
 	Decided   []api.DecisionLine // the newest first
-	Reports   []api.TriageCase   // the latest, with their signals
-	More      []string           // ids of earlier ones
+	Runs      []*runData
+	Proposed  []offer          // playbooks that a trigger or the plan proposes
+	Playbooks []offer          // the others
+	Reports   []api.TriageCase // the latest, with their signals
+	More      []string         // ids of earlier ones
 	Sealed    []api.EvidenceView
 	People    []string // names of operators
 	Form      incidentForm
@@ -58,6 +61,9 @@ func (v *visit) showIncident(form incidentForm) error {
 	if d.Decisions, d.Decided, err = v.decisionsOf(i.ID); err != nil {
 		return err
 	}
+	if d.Runs, err = v.runsOf(i.ID); err != nil {
+		return err
+	}
 	last := max(0, len(i.Cases)-reportsShown)
 	d.More = i.Cases[:last]
 	for _, k := range i.Cases[last:] {
@@ -74,6 +80,9 @@ func (v *visit) showIncident(form incidentForm) error {
 	d.Sealed = sealed.Evidence
 	if !i.ClosedAt.IsZero() {
 		return v.show("incident", "incidents", i.Title, d)
+	}
+	if d.Proposed, d.Playbooks, err = v.offers(&i, d.Runs); err != nil {
+		return err
 	}
 	for _, name := range v.operators() {
 		d.People = append(d.People, name)

@@ -32,6 +32,8 @@ func place(t api.WaitingItem) string {
 		return strings.TrimPrefix(t.Route, "GET /api/v1") + "#tasks"
 	case "decision":
 		return "/decisions/" + t.ID
+	case "run":
+		return "/runs/" + t.ID
 	case "gateway":
 		return "/gateways/" + t.ID
 	case "lapsed":

@@ -157,15 +157,18 @@ func (c *command) postRun(cmd *cobra.Command, path string, body any) error {
 }
 
 func (c *command) runsListCmd() *cobra.Command {
-	var state string
+	var state, incident string
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List runs, newest first, and what operators have to do", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			path := "/runs"
+			q := url.Values{}
 			if state != "" {
-				path += "?state=" + url.QueryEscape(state)
+				q.Set("state", state)
 			}
-			return term.Show(c.Command, cmd, path, func(list *api.RunList) error {
+			if incident != "" {
+				q.Set("incident", incident)
+			}
+			return term.Show(c.Command, cmd, strings.TrimSuffix("/runs?"+q.Encode(), "?"), func(list *api.RunList) error {
 				if len(list.Runs) == 0 {
 					c.Printf("no runs; the playbooks are in: andon playbook ls\n")
 					return nil
@@ -185,6 +188,7 @@ func (c *command) runsListCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&state, "state", "", "only in this state: live, running, paused, ended or aborted")
+	cmd.Flags().StringVar(&incident, "incident", "", "only those of this incident")
 	return cmd
 }
 

@@ -39,6 +39,9 @@ var Pages = []Page{
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},
 	{"decision", "/decisions/{decision}?option=1"},
+	{"playbook", "/playbooks/misused-account?incident={incident}&do=stop-gap&var.key=k-7"},
+	{"run", "/runs/{run}"},
+	{"run-choice", "/runs/{run}?choice=replace"},
 
 	{"requests", "/requests?id={request}"},
 	{"related", "/related?like={request}&common=true"},

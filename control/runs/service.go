@@ -45,7 +45,8 @@ func (c *Service) Module() core.Module {
 			core.PostBody("/api/v1/runs", "run.start", c.postRun).
 				Doc("startRun", "Start a playbook").Gives(201, api.Run{}, "The run"),
 			core.Get("/api/v1/runs", "run.read", c.getRuns).
-				Doc("listRuns", "List runs, newest first, with the steps that operators have to do").Query("state", "only in this state; live: those that are not over", playbook.Running, playbook.OnHold, playbook.Over, playbook.CutShort, "live").Query("after", "continue after this id").Number("limit", "page size, default 50", 1, 500).
+				Doc("listRuns", "List runs, newest first, with the steps that operators have to do").Query("state", "only in this state; live: those that are not over", playbook.Running, playbook.OnHold, playbook.Over, playbook.CutShort, "live").
+				Query("incident", "only those of this incident, and of those that were merged into it").Query("after", "continue after this id").Number("limit", "page size, default 50", 1, 500).
 				Gives(200, api.RunList{}),
 			core.Get("/api/v1/runs/{id}", "run.read", c.getRun).
 				Doc("getRun", "Get a run").Gives(200, api.Run{}),

@@ -139,19 +139,27 @@ func (c *Service) getRun(cl *core.Call) error {
 // getRuns lists runs, newest first.
 func (c *Service) getRuns(cl *core.Call) error {
 	q := cl.Query()
-	out, err := c.listRuns(cl.Op, q.Get("state"), q.Get("after"), q.Number("limit", 50))
+	out, err := c.listRuns(cl.Op, q.Get("state"), q.Get("incident"), q.Get("after"), q.Number("limit", 50))
 	if err != nil {
 		return err
 	}
 	return cl.Reply(http.StatusOK, out)
 }
 
-func (c *Service) listRuns(op *state.Operator, want, after string, limit int) (api.RunList, error) {
+func (c *Service) listRuns(op *state.Operator, want, incident, after string, limit int) (api.RunList, error) {
 	out := api.RunList{Runs: []api.Run{}, Pending: []api.RunPending{}}
 	c.RLock()
 	defer c.RUnlock()
 	list := c.State.Playbook.List
 	from := len(list)
+	listed := func(r *playbook.Run) bool {
+		if incident != "" && r.Incident != incident {
+			if in := c.State.Book().Root(r.Incident); in == nil || in.ID != incident {
+				return false
+			}
+		}
+		return casework.Sees(c.State, op, r)
+	}
 	if after != "" {
 		n := c.State.Playbook.Numbers.Place(state.Number(after, "r-"))
 		if n < 1 || n > len(list) {
@@ -163,7 +171,7 @@ func (c *Service) listRuns(op *state.Operator, want, after string, limit int) (a
 	}
 	for _, id := range slices.Backward(list[:from]) {
 		r := c.State.Playbook.Runs[id]
-		if want != "" && r.State != want && !(want == "live" && r.Live()) || !casework.Sees(c.State, op, r) {
+		if want != "" && r.State != want && !(want == "live" && r.Live()) || !listed(r) {
 			continue
 		}
 		if len(out.Runs) == limit {
@@ -174,7 +182,7 @@ func (c *Service) listRuns(op *state.Operator, want, after string, limit int) (a
 	}
 	now := c.Cfg.Now()
 	for _, id := range c.State.Open[state.OpenRun].IDs() {
-		if r := c.State.Playbook.Runs[id]; casework.Sees(c.State, op, r) {
+		if r := c.State.Playbook.Runs[id]; listed(r) {
 			out.Pending = append(out.Pending, c.Pending(r, now)...)
 		}
 	}

@@ -1,0 +1,78 @@
+package app
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"andon/api"
+)
+
+// TestAPlaybookInTheBrowser works through the playbook that the plan proposes for an incident. Each
+// restriction is shown with its reach before it is put in force.
+func TestAPlaybookInTheBrowser(t *testing.T) {
+	in := install(t)
+	lead := in.team(nil, map[string]string{"oncall-1": "responder"})["lead-1"]
+	in.expect("a call", 200, in.d.CallerKey, "sim-large")
+	in.recorded("model=sim-large", 1)
+	in.command(lead, "POST", "/incidents", `{"title":"Wrong doses","subject":{"models":["sim-large"],"threats":["harmful-answers"]}}`, nil)
+	in.command(lead, "POST", "/incidents", `{"title":"Something else"}`, nil)
+	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("lead-1", false))
+	confirms := func(reason, button string) {
+		t.Helper()
+		b.types("#why", reason)
+		b.clicks(button)
+	}
+
+	b.open("/incidents/i-1")
+	b.reads("The plan's answer to harmful-answers")
+	b.clicks("Contain it for 2h")
+	b.reads("a text by which the answers are recognised")
+	b.types("#var-pattern", "milligrams")
+	b.clicks("Show what it reaches")
+	b.reads("Counted on 1 of 1 gateway")
+	b.clicks("Contain it for 2h")
+
+	b.reads("Decide what follows")
+	b.clicks("Keep it longer")
+	b.reads("this decision comes again")
+	confirms("we are still looking", "Keep it longer")
+	b.reads("Decide what follows")
+	b.clicks("Start the playbook")
+	b.reads("An operator has to confirm it first")
+	confirms("there are more reports", "Start the playbook")
+
+	b.reads("without a decision: refuse new sessions")
+	b.open("/decisions/r-2.2") // as alerts name it
+	b.reads("Run r-2 of harmful-answers")
+	b.clicks("Stop the model")
+	b.reads("An operator has to confirm it first")
+	confirms("the filter misses words", "Stop the model")
+	b.reads("step 4 of 6")
+	in.expect("a call before the confirmation", 200, in.d.CallerKey, "sim-large")
+	b.clicks("Show what it reaches")
+	b.reads("recorded request")
+	confirms("it is needed", "Confirm “stop”")
+
+	b.reads("step 5 of 6")
+	b.types(".steps input[name=reason]", "the status page says it")
+	b.clicks("Done")
+	b.reads("step 6 of 6")
+	b.types(".steps input[name=reason]", "they know already")
+	b.do(chromedp.Click(chromedp.CSS("button[value=skip]"))) // not "Skip to content"
+	b.reads("Skipped by lead-1. they know already")
+
+	var list api.RunList
+	in.command(lead, "GET", "/runs?incident=i-1", "", &list)
+	if len(list.Runs) != 2 || list.Runs[1].StopGap.Extended != 1 || list.Runs[0].Steps[3].Correction == "" || list.Runs[0].Steps[4].Note != "the status page says it" {
+		t.Errorf("the runs of i-1: %+v", list.Runs)
+	}
+	b.open("/runs/r-2?step=stop") // a link that is out of date
+	b.reads("The run does not wait for that now")
+	b.open("/incidents/i-2")
+	b.reads("Start a playbook")
+	if says := b.says(); strings.Contains(says, "Playbook “") || strings.Contains(says, "Proposed playbook") {
+		t.Errorf("another incident has a run or a proposal: %s", says)
+	}
+}

@@ -1,0 +1,212 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/playbook"
+)
+
+// runsShown is how many runs the page of an incident has.
+const runsShown = 10
+
+// runData is a run of a playbook, on its own page or on that of its incident.
+type runData struct {
+	api.Run
+	Alone bool         // on a page of its own
+	Form  incidentForm // its Act is the name of a step or the number of a criterion; "run" for the whole run
+}
+
+func (d *runData) exercise() bool { return d.Exercise }
+
+// Live reports whether the run is under way or paused.
+func (d *runData) Live() bool { return d.State == playbook.Running || d.State == playbook.OnHold }
+
+// Resumable reports whether the run is paused, or a step waits for an operator with another role.
+func (d *runData) Resumable() bool {
+	return slices.ContainsFunc(d.Pending, func(p api.RunPending) bool { return p.Do == "resume" })
+}
+
+// Progress says how far the run is: "step 3 of 5".
+func (d *runData) Progress() string {
+	at := slices.IndexFunc(d.Steps, func(s api.RunStepState) bool { return !settled(&s) })
+	switch {
+	case d.State != playbook.Running:
+		return d.State
+	case d.StopGap != nil:
+		return "temporary containment"
+	case at < 0:
+		return "no step is left"
+	}
+	return "step " + strconv.Itoa(at+1) + " of " + strconv.Itoa(len(d.Steps))
+}
+
+func settled(s *api.RunStepState) bool {
+	return s.State == playbook.Done || s.State == playbook.Skipped || s.State == playbook.Passed
+}
+
+// stepRow is a step with what a person has to do for it.
+type stepRow struct {
+	api.RunStepState
+	Do      string // as in api.RunPending; "": nothing
+	Current bool
+}
+
+// Rows returns the steps.
+func (d *runData) Rows() []stepRow {
+	out := make([]stepRow, len(d.Steps))
+	for i, s := range d.Steps {
+		out[i] = stepRow{RunStepState: s, Current: d.State == playbook.Running && (s.State == playbook.Ready || s.State == playbook.Failed)}
+		if at := slices.IndexFunc(d.Pending, func(p api.RunPending) bool { return p.Step == s.Name }); at >= 0 {
+			out[i].Do = d.Pending[at].Do
+		}
+	}
+	return out
+}
+
+// Gap says what a choice about a temporary containment does.
+func (*runData) Gap(choice string) string {
+	return cmp.Or(map[string]string{playbook.Extend: "Keep it longer", playbook.Replace: "Start the playbook", playbook.LetGo: "Let it end"}[choice], choice)
+}
+
+// runOn is a run on a page that knows its reader.
+type runOn struct {
+	*runData
+	Page *page
+}
+
+// On returns the run for the template that shows it.
+func (d *runData) On(p *page) runOn { return runOn{d, p} }
+
+// runsOf returns the latest runs of an incident, those under way first.
+func (v *visit) runsOf(id string) ([]*runData, error) {
+	list, err := get[api.RunList](v, "/runs?limit="+strconv.Itoa(runsShown)+"&incident="+url.QueryEscape(id))
+	var live, over []*runData
+	for _, r := range list.Runs {
+		if d := (&runData{Run: r}); d.Live() {
+			live = append(live, d)
+		} else {
+			over = append(over, d)
+		}
+	}
+	return append(live, over...), err
+}
+
+// run shows a run. With step or choice, it shows what confirming or choosing that does.
+func (v *visit) run() error { return v.showRun(v.r.URL.Query(), incidentForm{}) }
+
+func (v *visit) showRun(q url.Values, form incidentForm) error {
+	r, err := get[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id")))
+	if err != nil {
+		return err
+	}
+	d := &runData{Run: r, Alone: true, Form: form}
+	if q.Has("step") || q.Has("choice") {
+		if act := d.pending(q); act != nil {
+			act.Form = form
+			return v.showRunAct(d, act, q)
+		}
+		d.Form.Wrong = cmp.Or(form.Wrong, "The run does not wait for that now. Nothing was changed.")
+	}
+	return v.show("run", "incidents", "Playbook "+r.Playbook, d)
+}
+
+// pending returns the confirmation or the choice that q asks for; nil unless the run waits for it.
+func (d *runData) pending(q url.Values) *playbookAct {
+	step, choice := q.Get("step"), q.Get("choice")
+	at := slices.IndexFunc(d.Pending, func(p api.RunPending) bool { return p.Step == step })
+	if at < 0 {
+		return nil
+	}
+	p := &d.Pending[at]
+	a := &playbookAct{Says: p.What, Action: "/runs/" + d.ID, Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"runs", p.Do, d.ID}}
+	offered := func(s api.RunStepState) bool { return s.Name == step && slices.Contains(s.Options, choice) }
+	switch {
+	case p.Do == "confirm":
+		a.Title, a.args = "Confirm “"+step+"”", append(a.args, step)
+		a.picks = func(s *playbook.Step) bool { return s.Name == step }
+	case p.Do != "decide":
+		return nil
+	case slices.ContainsFunc(d.Steps, offered):
+		a.Title, a.args = capital(choice), append(a.args, step, choice)
+		a.picks = func(s *playbook.Step) bool {
+			return s.If != nil && s.If.Step == step && slices.Contains(s.If.Is, choice)
+		}
+	case d.StopGap != nil && slices.Contains(d.StopGap.Options, choice):
+		a.Title, a.args = d.Gap(choice), append(a.args, choice)
+		a.Says = "The temporary containment of " + d.Playbook + " (" + strings.Join(d.StopGap.Corrections, ", ") + ") "
+		switch choice {
+		case playbook.Extend:
+			a.Says, a.For = a.Says+"stays in force, and this decision comes again.", d.StopGap.For.String()
+		case playbook.Replace:
+			a.Says, a.picks = a.Says+"is extended once more, and the steps begin in your name.", everyStep
+		default:
+			a.Says += "ends at " + d.StopGap.ExpiresAt.UTC().Format("15:04 UTC on 2 January") + ". Nothing takes its place."
+		}
+	default:
+		return nil
+	}
+	return a
+}
+
+// place returns the address at which people work on the run.
+func (d *runData) place() string {
+	if d.Incident != "" {
+		return "/incidents/" + url.PathEscape(d.Incident) + "#" + d.ID
+	}
+	return "/runs/" + d.ID
+}
+
+// showRunAct shows what a confirmation or a choice puts in force.
+func (v *visit) showRunAct(d *runData, a *playbookAct, q url.Values) error {
+	switch {
+	case a.picks == nil:
+	case d.Changed || d.Plan == 0:
+		a.Unknown = true
+	default:
+		book, err := get[api.PlaybookView](v, "/playbooks/"+url.PathEscape(d.Playbook))
+		if err != nil {
+			return err
+		}
+		if err := v.foresee(a, &book.Playbook, &d.Run, varsOf(q)); err != nil {
+			return err
+		}
+	}
+	return v.show("playbook", "incidents", a.Title, a)
+}
+
+// postRun does what a form of a run asks for.
+func (v *visit) postRun() error {
+	if err := v.r.ParseForm(); err != nil {
+		return problem("invalid_field", "the form could not be read")
+	}
+	f := v.r.PostForm
+	do, text := f.Get("do"), strings.TrimSpace(f.Get("reason"))
+	var body any
+	switch do {
+	case "confirm":
+		body = api.RunStep{Step: f.Get("step"), Note: text}
+	case "decide":
+		body = api.RunDecision{Step: f.Get("step"), Choice: f.Get("choice"), Reason: text, For: strings.TrimSpace(f.Get("for")), Vars: varsOf(f)}
+	case "done", "skip", "retry":
+		body = api.RunStep{Step: f.Get("id"), Reason: text}
+	case "met":
+		n, _ := strconv.Atoi(f.Get("id")) // the API refuses 0
+		body = api.RunStep{Criterion: n, Note: text}
+	case "pause", "resume", "abort", "end":
+		body = api.RunStep{Reason: text}
+	default:
+		return v.showRun(nil, incidentForm{Wrong: "Choose what to do."})
+	}
+	r, err := post[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, body)
+	if p := correctable(err); p != nil {
+		return v.showRun(f, incidentForm{cmp.Or(f.Get("id"), "run"), f, "Nothing was changed: " + explained(p)})
+	} else if err != nil {
+		return err
+	}
+	return v.goTo((&runData{Run: r}).place())
+}
