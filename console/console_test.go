@@ -1,6 +1,7 @@
 package console
 
 import (
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -99,6 +100,21 @@ func TestTextCannotReorderAPage(t *testing.T) {
 	} {
 		if got := string(visible([]byte(page))); got != want {
 			t.Errorf("%q becomes %q, want %q", page, got, want)
+		}
+	}
+}
+
+// TestNoFieldHidesAPropertyOfItsForm guards against fields that replace form.id and the like in
+// scripts. A live page would then replace the form, with the text and the focus in it.
+func TestNoFieldHidesAPropertyOfItsForm(t *testing.T) {
+	names, err := fs.Glob(pages, "pages/*.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+	hides := regexp.MustCompile(` name="(id|action|method|children|attributes)"`)
+	for _, name := range names {
+		if text, err := pages.ReadFile(name); err != nil || hides.Match(text) {
+			t.Errorf("%s has%s (%v)", name, hides.Find(text), err)
 		}
 	}
 }

@@ -53,7 +53,7 @@ var incidentActs = map[string]incidentAct{
 		return incident.RoleChange{Role: incident.Role(f.Get("role")), Operator: f.Get("operator"), End: f.Get("end") != "", Text: f.Get("text")}, nil
 	}},
 	"tasks": {part: "tasks", body: func(_ *api.Incident, f url.Values, now time.Time) (any, error) {
-		x := incident.TaskChange{ID: f.Get("id"), Text: f.Get("text"), Owner: f.Get("owner"), Status: f.Get("status"), Reason: f.Get("reason")}
+		x := incident.TaskChange{ID: f.Get("item"), Text: f.Get("text"), Owner: f.Get("owner"), Status: f.Get("status"), Reason: f.Get("reason")}
 		if f.Get("due") != "" {
 			d, err := correction.ParseDuration(f.Get("due"))
 			if err != nil {
@@ -64,7 +64,7 @@ var incidentActs = map[string]incidentAct{
 		return x, nil
 	}},
 	"hypotheses": {part: "causes", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		x := incident.HypothesisChange{ID: f.Get("id"), Text: f.Get("text"), Status: f.Get("status"), Reason: f.Get("reason")}
+		x := incident.HypothesisChange{ID: f.Get("item"), Text: f.Get("text"), Status: f.Get("status"), Reason: f.Get("reason")}
 		if p := strings.TrimSpace(strings.TrimSuffix(f.Get("confidence"), "%")); p != "" {
 			n, err := strconv.ParseFloat(p, 64)
 			if err != nil {

@@ -169,7 +169,7 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 		x := consequence{What: what, When: when}
 		if c != nil {
 			p, err := post[api.Preview](v, "/corrections/preview", api.NewCorrection{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except,
-Mode: c.Mode, Share: c.Share, Fallback: c.Fallback, Reason: cmp.Or(c.Reason, "preview")})
+				Mode: c.Mode, Share: c.Share, Fallback: c.Fallback, Reason: cmp.Or(c.Reason, "preview")})
 			if wrong := correctable(err); wrong != nil {
 				x.When = "It cannot be applied: " + explained(wrong)
 			} else if err != nil {

@@ -193,9 +193,9 @@ func (v *visit) postRun() error {
 	case "decide":
 		body = api.RunDecision{Step: f.Get("step"), Choice: f.Get("choice"), Reason: text, For: strings.TrimSpace(f.Get("for")), Vars: varsOf(f)}
 	case "done", "skip", "retry":
-		body = api.RunStep{Step: f.Get("id"), Reason: text}
+		body = api.RunStep{Step: f.Get("item"), Reason: text}
 	case "met":
-		n, _ := strconv.Atoi(f.Get("id")) // the API refuses 0
+		n, _ := strconv.Atoi(f.Get("item")) // the API refuses 0
 		body = api.RunStep{Criterion: n, Note: text}
 	case "pause", "resume", "abort", "end":
 		body = api.RunStep{Reason: text}
@@ -204,7 +204,7 @@ func (v *visit) postRun() error {
 	}
 	r, err := post[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, body)
 	if p := correctable(err); p != nil {
-		return v.showRun(f, incidentForm{cmp.Or(f.Get("id"), "run"), f, "Nothing was changed: " + explained(p)})
+		return v.showRun(f, incidentForm{cmp.Or(f.Get("item"), "run"), f, "Nothing was changed: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

@@ -147,7 +147,7 @@
 
   // guard returns what must stay of a part in which the reader writes: the forms with their text and
   // the version that was read, so that the rest goes on; or all of it, if the new page lacks one.
-  const purpose = (form) => form.getAttribute("action") + "/" + (at("input[name=id]", form)?.value ?? "");
+  const purpose = (form) => form.getAttribute("action") + "/" + (at("input[name=item]", form)?.value ?? "");
   let pairs = 0;
   const guard = (part, fresh) => {
     const forms = all("form", part).filter(writing), twins = forms.map((form) => all("form", fresh).filter((twin) => purpose(twin) === purpose(form)));
