@@ -40,16 +40,32 @@ type hour struct {
 	now    time.Time
 }
 
+// chartAge is how many seconds old the counts of a small chart may be. A chart leaves out the last slot,
+// which is the only one that still changes.
+const chartAge = "60"
+
 // lastHour returns the traffic of the last hour; nil if the reader may not see it.
 func (v *visit) lastHour() (h *hour, err error) {
 	h = &hour{now: v.Now()}
-	if h.Traffic, err = get[*api.Traffic](v, "/traffic?slot=120"); err == nil {
+	if h.Traffic, err = get[*api.Traffic](v, "/traffic?slot=120&max_age="+chartAge); err == nil {
 		h.minute, err = get[*api.Traffic](v, "/traffic?since="+h.now.Add(-70*time.Second).UTC().Format(time.RFC3339))
 	}
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusForbidden {
 		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
-	return h, err
+	for _, m := range h.minute.Models { // whose first requests are newer than the counts of the hour
+		if of(h.Traffic, m.Model).Sum() == 0 {
+			h.Models = append(h.Models, order.ModelTraffic{Model: m.Model})
+		}
+	}
+	for _, m := range h.minute.Missing {
+		if !slices.ContainsFunc(h.Missing, func(known api.MissingRecord) bool { return known.Gateway == m.Gateway }) {
+			h.Missing = append(h.Missing, m)
+		}
+	}
+	return h, nil
 }
 
 // row returns the row for a model; without requests, its chart is empty.
@@ -187,6 +203,7 @@ func (v *visit) modelTraffic(d *modelData, since time.Time) error {
 	}
 	q.Set("outcome", "not_served")
 	q.Set("limit", "10")
+	q.Set("brief", "true")
 	list, err := get[api.RequestList](v, "/requests?"+q.Encode())
 	if err != nil {
 		return err

@@ -134,7 +134,11 @@ func (v *visit) requests() error {
 	d := &requestsData{Periods: periods, requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: strings.TrimSpace(q.Get("who")), Outcome: q.Get("outcome"), Correction: q.Get("correction"), After: q.Get("after")}}
 	var since time.Time
 	d.Since, since = periodOf(q.Get("since"), now)
-	list, err := get[api.RequestList](v, "/requests?"+d.ask(since).Encode())
+	ask := d.ask(since)
+	if q.Get("id") != "" { // the page then names who else did the same
+		ask.Set("brief", "true")
+	}
+	list, err := get[api.RequestList](v, "/requests?"+ask.Encode())
 	if err != nil {
 		return err
 	}
@@ -188,6 +192,7 @@ func (v *visit) drawRequests(d *requestsData, since time.Time) error {
 		q.Set("model", d.Model)
 	} else if v.Now().Sub(since) <= periods[0].Long {
 		q.Set("slot", "120") // short slots of all models would be many numbers
+		q.Set("max_age", chartAge)
 	}
 	t, err := get[api.Traffic](v, "/traffic?"+q.Encode())
 	if err != nil {

@@ -135,7 +135,7 @@ func (v *visit) counts() (*api.Overview, error) {
 
 // show writes a page with what surrounds it. Its Overview has only the counts.
 func (v *visit) show(name, nav, title string, data any) error {
-	o, err := v.counts()
+	o, err := get[*api.Overview](v, "/overview?counts=true&brief=true")
 	if err != nil {
 		return err
 	}

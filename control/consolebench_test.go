@@ -61,7 +61,7 @@ func BenchmarkConsoleLarge(b *testing.B) {
 			first, cpu := time.Now(), cpuTime(b)
 			for b.Loop() {
 				for i := 0; i < 21 && (i < 1 || time.Since(first) < 5*time.Second); i++ {
-					l.ahead.Add(int64(2 * time.Second)) // so that counts of traffic are never those of the last page
+					l.ahead.Add(int64(2 * time.Second)) // so that the counts of the last minute are never those of the last page
 					began := time.Now()
 					status, _, err := consoletest.Read(b.Context(), client, base+path)
 					if took = append(took, time.Since(began)); err != nil || (status == http.StatusOK) == (p.Name == "missing") {

@@ -44,6 +44,21 @@ func (m *maker) counts() (*api.Overview, error) {
 	return m.out, nil
 }
 
+// nameModelsOnce leaves out the features of gateways, and lists each model only for the first gateway
+// that serves it. In a large fleet, these are most of a short overview.
+func nameModelsOnce(points []api.Point) {
+	named := map[string]bool{}
+	for i := range points {
+		var first []string
+		for _, name := range points[i].Models {
+			if !named[name] {
+				first, named[name] = append(first, name), true
+			}
+		}
+		points[i].Models, points[i].Features = first, nil
+	}
+}
+
 // shorten keeps the first items of each kind, and counts the others.
 func shorten(o *api.Overview, limit int) {
 	listed := map[string]int{}

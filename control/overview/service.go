@@ -38,7 +38,7 @@ func (c *Service) Module() core.Module {
 		core.Get("/api/v1/overview", "point.read", c.getOverview).
 			Doc("getOverview", "Get an overview: corrections in force, what waits for people and how to resolve it, open incidents, the gateways, and who is on call",
 				"It only contains what you may read through the individual routes.").
-			Flag("brief", "true: count the gateways that enforce each correction, without listing them").
+			Flag("brief", "true: count the gateways that enforce each correction, without listing them. With limit or counts, gateways are listed without features, and each model only for the first that serves it").
 			Number("limit", "list only so many corrections, the newest, and so many waiting items of each kind", 1, correctionsMost).
 			Flag("counts", "true: only the gateways, without their features, and the numbers of corrections in force and of open incidents, without exercises").Gives(200, api.Overview{}, "The overview"),
 	}}
@@ -56,13 +56,17 @@ func (c *Service) getOverview(cl *core.Call) error {
 		return c.read(cl, address, into)
 	}}
 	var o *api.Overview
-	if q := cl.Query(); q.Get("counts") == "true" {
+	q := cl.Query()
+	if q.Get("counts") == "true" {
 		o, err = m.counts()
 	} else {
 		o, err = m.make(q.Number("limit", 0))
 	}
 	if err != nil {
 		return err
+	}
+	if brief && (q.Get("counts") == "true" || q.Has("limit")) {
+		nameModelsOnce(o.Points)
 	}
 	o.InForce = c.inForce()
 	return cl.Reply(http.StatusOK, o)

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/control/fleet"
 	"andon/correction"
 	"andon/order"
 )
@@ -59,13 +60,9 @@ func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merg
 	if err != nil {
 		return m, err
 	}
-	for _, data := range c.fleet.GatherWithin(ctx, Time, order.SubjectLive, ask, c.fleet.LivePoints()) {
-		var p order.Preview
-		if err := json.Unmarshal(data, &p); err != nil {
-			c.Log.Warn("a gateway's preview cannot be read", "error", err)
-			continue
-		}
-		m.Add(&p)
+	answers := c.fleet.GatherWithin(ctx, Time, order.SubjectLive, ask, c.fleet.LivePoints())
+	for _, p := range fleet.Decoded[order.Preview](c.Log, order.SubjectLive, answers) {
+		m.Add(p)
 	}
 	return m, nil
 }

@@ -122,9 +122,9 @@ func (c *Service) traffic(ctx context.Context) *plan.Traffic {
 	}
 	t := &plan.Traffic{Peaks: []plan.Peak{}, Unknown: []plan.Unknown{}}
 	peaks, unknown := map[string]int64{}, map[string]int64{}
-	for _, data := range c.fleet.GatherWithin(ctx, trafficTime, order.SubjectLive, ask, c.fleet.LivePoints()) {
-		var p order.Preview
-		if err := json.Unmarshal(data, &p); err != nil || p.Recorded <= 0 {
+	answers := c.fleet.GatherWithin(ctx, trafficTime, order.SubjectLive, ask, c.fleet.LivePoints())
+	for _, p := range fleet.Decoded[order.Preview](c.Log, order.SubjectLive, answers) {
+		if p.Recorded <= 0 {
 			continue
 		}
 		t.Requests += p.Recorded

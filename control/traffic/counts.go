@@ -50,7 +50,8 @@ func (c *Service) getTraffic(cl *core.Call) error {
 	if ask.Slots = int(now.Sub(ask.Since)/width) + 1; ask.Slots > order.MaxTrafficSlots {
 		return core.BadQuery("slot", fmt.Sprintf("slots of %s are too short for this period: there can be at most %d", width, order.MaxTrafficSlots))
 	}
-	v, err := c.recent.get(ask, now, func() (*api.Traffic, error) { return c.count(context.WithoutCancel(cl.R.Context()), &ask) })
+	age := max(kept, time.Duration(q.Number("max_age", 0))*time.Second)
+	v, err := c.recent.get(ask, now, age, func() (*api.Traffic, error) { return c.count(context.WithoutCancel(cl.R.Context()), &ask) })
 	if err != nil {
 		return err
 	}

@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/control/core"
+	"andon/control/fleet"
 	"andon/control/state"
 	"andon/order"
 )
@@ -70,12 +72,7 @@ func askRecords[T any](ctx context.Context, c *Service, within time.Duration, su
 	}
 	var missing []api.MissingRecord
 	answered := map[string]bool{}
-	for _, data := range c.fleet.GatherWithin(ctx, within, subject, ask, len(live)) {
-		v := new(T)
-		if err := json.Unmarshal(data, v); err != nil {
-			c.Log.Warn("a gateway's answer about recorded requests cannot be read", "error", err)
-			continue
-		}
+	for _, v := range fleet.Decoded[T](c.Log, subject, c.fleet.GatherWithin(ctx, within, subject, ask, len(live))) {
 		a := add(v)
 		answered[a.gateway] = true
 		if a.why != "" {
@@ -116,16 +113,63 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 		}
 	}
 	live, missing := c.recording()
-	m := merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
-	more, err := askRecords(cl.R.Context(), c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, m.add)
+	m, err := gatherPage(ask, len(live), func(ask *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
+		if q.Get("brief") != "true" || ask.Who != "" { // whether a look-up is recorded depends on the callers
+			return askRecords(cl.R.Context(), c, requestsTime, order.SubjectRequests, ask, live, ask.Since, add)
+		}
+		return askRecords(cl.R.Context(), c, requestsTime, order.SubjectRequests, ask, live, ask.Since, func(a *withoutCallers) answer {
+			a.Distinct = 0
+			return add(&a.Requests)
+		})
+	})
 	if err != nil {
 		return nil, err
 	}
-	v := m.page(&ask, limit)
-	v.Missing = append(missing, more...)
+	v := m.page(limit)
+	v.Missing = append(missing, v.Missing...)
 	slices.SortFunc(v.Missing, byGateway)
 	c.viewNamed(cl.Op, v)
 	return v, nil
+}
+
+// withoutCallers is an answer whose callers are skipped. They are most of it.
+type withoutCallers struct {
+	order.Requests
+	Callers jsontext.Value `json:"callers"`
+}
+
+// gatherPage returns the first ask.Limit requests of all gateways, or more, in order. In a large
+// fleet each gateway has few of them, so it is first asked for little more than its share. Only if one
+// of them may have more are all asked again, for a whole page.
+func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsAsk, func(*order.Requests) answer) ([]api.MissingRecord, error)) (*merged, error) {
+	whole := ask.Limit
+	if share := 5 + 2*whole/max(gateways, 1); 2*share <= whole {
+		ask.Limit = share
+	}
+	compare := func(a, b order.RecordedRequest) int {
+		if ask.Oldest {
+			return a.Place().Compare(b.Place())
+		}
+		return b.Place().Compare(a.Place())
+	}
+	for ; ; ask.Limit = whole {
+		m := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
+		var ends []order.RecordedRequest // after which a gateway may have more
+		missing, err := round(&ask, func(a *order.Requests) answer {
+			if len(a.Requests) >= ask.Limit {
+				ends = append(ends, slices.MaxFunc(a.Requests, compare))
+			}
+			return m.add(a)
+		})
+		m.Missing = missing
+		slices.SortFunc(m.Requests, compare)
+		onPage := func(r order.RecordedRequest) bool {
+			return len(m.Requests) < whole || compare(r, m.Requests[whole-1]) < 0
+		}
+		if err != nil || ask.Limit == whole || !slices.ContainsFunc(ends, onPage) {
+			return m, err
+		}
+	}
 }
 
 // place returns the text by which a page continues after a request.
@@ -173,14 +217,8 @@ func (m *merged) add(a *order.Requests) answer {
 }
 
 // page returns the answer with at most limit requests.
-func (m *merged) page(ask *order.RequestsAsk, limit int) *api.RequestList {
+func (m *merged) page(limit int) *api.RequestList {
 	v := &m.RequestList
-	slices.SortFunc(v.Requests, func(a, b order.RecordedRequest) int {
-		if ask.Oldest {
-			return a.Place().Compare(b.Place())
-		}
-		return b.Place().Compare(a.Place())
-	})
 	if len(v.Requests) > limit {
 		v.Requests = v.Requests[:limit]
 		v.Next = place(v.Requests[limit-1].Place())

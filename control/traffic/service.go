@@ -1,7 +1,7 @@
 // Package traffic tells operators what became of requests: it lists them, with who made them, and
 // counts them over time. Gateways record both. The package asks them when an operator wants to
 // know, merges their answers, and says which gateways are missing. It stores nothing, except the
-// latest counts for two seconds.
+// latest counts for two seconds, or as long as max_age allows.
 package traffic
 
 import (
@@ -32,6 +32,7 @@ func (c *Service) Module() core.Module {
 			With(text("model", "only those that called this model")).
 			Query("since", "the beginning, such as 2026-11-20T12:00:00Z; default: an hour ago").
 			Number("slot", "length of a slot in seconds: 10 (for the last hour) or a multiple of 60; default: by the length of the period", 10, 3600).
+			Number("max_age", "how many seconds old the counts of the last slot, which is not over, may be; default 2", 2, int(keptLongest.Seconds())).
 			Gives(200, api.Traffic{}),
 	}}
 }
@@ -46,6 +47,7 @@ func RequestsRoute(serve func(*core.Call) error) core.Route {
 		Query("outcome", "only those that ended in this way; not_served means refused, cut or failed", append(slices.Clone(order.Outcomes), notServed)...).
 		Query("correction", "only those that this correction affected, or would have in shadow mode").
 		Query("since", "only those that ended at or after this time, such as 2026-11-20T12:00:00Z").
+		Flag("brief", "true: without the callers, unless who is given").
 		Query("order", "default: newest first", "newest", "oldest").
 		Query("after", "the next of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
 		Gives(200, api.RequestList{})
