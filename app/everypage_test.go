@@ -66,6 +66,12 @@ func (in *installation) night(say wording) map[string]string {
 	post("/decisions", `{"question":%s,"incident":"i-1","within":"1h","options":[{"title":%s,"lift":["c-2"]},{"title":"Block globex, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"it asked for doses"}]}]}`,
 		say("Does the stop stay?", incident.MaxTitle), say("Lift it", incident.MaxTitle))
 	post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["project zebra"],"action":"hold"}},"scope":{"models":["sim-large"]},"reason":"a leak"}`)
+	for _, source := range []string{"billing", "help-desk"} {
+		post("/signals", `{"type":"misuse","source":%s,"severity":"SEV-4","title":%s,"subject":{"orgs":[%s]},"observed_at":%s}`, source, say("More calls than usual", incident.MaxTitle), org,
+			time.Now().AddDate(0, 0, -8).UTC().Format(time.RFC3339)) // a type of signal can be muted after a week
+	}
+	post("/mutes", `{"case":"t-3","for":"2h","reason":%s}`, say("a planned load test", api.MaxReason))
+	in.command(in.a.OperatorToken, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
 	post("/playbooks/misused-account/stop-gap", `{"incident":"i-1","vars":{"key":"k-7"},"reason":%s}`, reason)
 	post("/runs", `{"incident":"i-1","reason":"to find the cause","inline":{"name":"wrong-doses","exit":[%s],"steps":[{"name":"ask the provider","task":{"do":%s}},
 		{"name":"how far","after":["start"],"decision":{"question":"Is the stop enough?","options":["yes","no"],"default":"no","within":"30m"}},{"name":"wait for answers","wait":"1h"}]}}`,
@@ -74,7 +80,7 @@ func (in *installation) night(say wording) map[string]string {
 	in.recorded("correction=c-1", 1)
 	in.hold("project zebra " + say("starts when?", 1000))
 	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1"}
+		"correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "mild": "t-2"}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.

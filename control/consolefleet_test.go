@@ -32,7 +32,7 @@ type large struct {
 // largeThings are what its pages are about.
 var largeThings = map[string]string{
 	"model": "model-0", "org": "org-7", "gateway": "gw-7", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
-	"correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001",
+	"correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "mild": "t-9981",
 }
 
 func newLarge(b *testing.B) *large {
@@ -77,6 +77,7 @@ func newLarge(b *testing.B) *large {
 	l.ok(202, "POST", "/corrections/c-10001/lift", `{"reason":"a load test"}`, nil)
 	l.ok(201, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-9981","within":"24h","options":[{"title":"lift it","lift":["c-11001"]}]}`, nil)
 	l.ok(201, "POST", "/playbooks/misused-account/stop-gap", `{"incident":"i-9981","vars":{"key":"k-7"},"reason":"misuse"}`, nil)
+	l.ok(201, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
 	l.connect(100, models)
 	return l
 }
@@ -95,7 +96,7 @@ func (w *world) connect(gateways int, models []string) {
 		w.t.Cleanup(g.bus.Close)
 		for _, subject := range []string{order.SubjectTraffic, order.SubjectRequests, order.SubjectLive, order.SubjectExplain} {
 			_, err = g.bus.Subscribe(subject, func(m bus.Msg) {
-				made, _ := answers.LoadOrStore(subject+string(m.Data), sync.OnceValue(func() []byte { return core.Body(busyAnswer(w.t, m, models)) }))
+				made, _ := answers.LoadOrStore(fmt.Sprint(i == 0, subject, string(m.Data)), sync.OnceValue(func() []byte { return core.Body(busyAnswer(w.t, m, models, i == 0)) }))
 				rest := made.(func() []byte)()[len(`{"gateway":"`):]
 				m.Respond(append([]byte(`{"gateway":"`+g.name), rest...))
 			})
@@ -107,8 +108,9 @@ func (w *world) connect(gateways int, models []string) {
 	}
 }
 
-// busyAnswer returns what such a gateway answers, without its name.
-func busyAnswer(tb testing.TB, m bus.Msg, models []string) any {
+// busyAnswer returns what such a gateway answers, without its name. Only the first one has the request
+// that is asked for by its id.
+func busyAnswer(tb testing.TB, m bus.Msg, models []string, first bool) any {
 	const orgs = 20
 	now := time.Now().UTC()
 	read := func(into any) {
@@ -139,7 +141,10 @@ func busyAnswer(tb testing.TB, m bus.Msg, models []string) any {
 		read(&ask)
 		a, callers := order.Requests{Total: 100_000, Distinct: orgs}, orgs
 		if strings.HasPrefix(ask.Who, "r-") {
-			ask.Limit, callers = 1, 1
+			if !first {
+				return order.Requests{}
+			}
+			a, ask.Limit, callers = order.Requests{Total: 1, Distinct: 1}, 1, 1
 		}
 		for i := range ask.Limit {
 			a.Requests = append(a.Requests, order.RecordedRequest{ID: fmt.Sprintf("r-0a1b2c3d-%d", i+1), At: now.Add(-time.Duration(i) * time.Second), Model: models[0], Org: "org-7", Key: "k-7",

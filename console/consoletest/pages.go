@@ -34,7 +34,7 @@ var Pages = []Page{
 
 	{"triage", "/triage"},
 	{"case", "/triage/{case}"},
-	{"case-mute", "/triage/{case}?do=mute"},
+	{"case-mute", "/triage/{mild}?do=mute"},
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},
@@ -45,7 +45,7 @@ var Pages = []Page{
 
 	{"requests", "/requests?id={request}"},
 	{"related", "/related?like={request}&common=true"},
-	{"related-block", "/related/block"},
+	{"related-block", "/related/block?list=campaign&org={org}"},
 	{"models", "/models"},
 	{"model", "/models/{model}"},
 	{"gateways", "/gateways"},
