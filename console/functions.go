@@ -24,6 +24,7 @@ func (s *site) more() template.FuncMap {
 		"left":       func(t time.Time) string { return words.Span(t.Sub(s.Now())) },
 		"lasted":     func(from, to time.Time) string { return words.Span(to.Sub(from)) },
 		"overdue":    func(t time.Time) bool { return past(t, s.Now()) },
+		"near":       func(t time.Time) bool { return !t.IsZero() && t.Sub(s.Now()) < time.Hour },
 		"command":    words.Command,
 		"both":       both,
 		"anyOf":      words.Either,

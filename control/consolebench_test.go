@@ -99,7 +99,7 @@ func (w *world) openConsoles(b *testing.B, incident string) {
 	for b.Loop() {
 		alone := idle(2 * time.Second)
 		stop := consoletest.Watch(b.Context(), client, base, consoletest.Watched(incident), 50)
-		b.ReportMetric(idle(20*time.Second)-alone, "cores") // each page is read again within this time
+		b.ReportMetric(idle(20*time.Second)-alone, "cores") // the consoles are spread evenly over their periods
 		must(b, stop())
 		b.ReportMetric(firstPage(b, base, "/", client)/1000, "KB-first-page")
 	}

@@ -92,7 +92,7 @@ func (w *watcher) open(base, path string) error {
 		}
 		w.fail(fmt.Errorf("the event stream has ended: %s, %v", stream.Status, lines.Err()))
 	})
-	seconds := "20"
+	seconds := "60"
 	if m := pageEvery.FindSubmatch(page); m != nil {
 		seconds = string(m[1])
 	}

@@ -189,7 +189,7 @@
     add(news, "button", text, "b go").addEventListener("click", () => { main.focus({ preventScroll: true }); renew(true); });
   };
 
-  // The page is read again after an event, and now and then, since times on it pass.
+  // The page is read again after an event, and each minute or as often as it says, since times on it pass.
   let heard = Date.now(), seen = Date.now(), read = Date.now(), due = 0, took = 0, busy = false, again = false;
   // What is to be confirmed stays as it was read, and so does the answer to a form, with its text.
   // For these, a cheap page tells that the control plane is there, and has the navigation.
@@ -226,7 +226,7 @@
   };
   document.addEventListener("htmx:sse:after:message", (e) => {
     hear();
-    if (e.detail.message.event !== "beat" || heard - read > 1000 * (at("[data-every]")?.dataset.every || 20)) soon();
+    if (e.detail.message.event !== "beat" || heard - read > 1000 * (at("[data-every]")?.dataset.every || 60)) soon();
   });
   document.addEventListener("htmx:sse:after:connection", soon); // what happened since the page was made
   document.addEventListener("visibilitychange", () => { if (!document.hidden) { seen = Date.now(); soon(); } });
