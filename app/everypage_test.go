@@ -71,7 +71,9 @@ func (in *installation) night(say wording) map[string]string {
 			time.Now().AddDate(0, 0, -8).UTC().Format(time.RFC3339)) // a type of signal can be muted after a week
 	}
 	post("/mutes", `{"case":"t-3","for":"2h","reason":%s}`, say("a planned load test", api.MaxReason))
-	in.command(in.a.OperatorToken, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
+	if status, _, answer := in.do("PUT", in.a.ControlURL()+"/api/v1/lists/campaign?dimension=users&reason=related", in.a.OperatorToken, "alice\n", "Content-Type", "text/plain"); status != http.StatusCreated {
+		in.t.Fatal(status, answer)
+	}
 	post("/playbooks/misused-account/stop-gap", `{"incident":"i-1","vars":{"key":"k-7"},"reason":%s}`, reason)
 	post("/runs", `{"incident":"i-1","reason":"to find the cause","inline":{"name":"wrong-doses","exit":[%s],"steps":[{"name":"ask the provider","task":{"do":%s}},
 		{"name":"how far","after":["start"],"decision":{"question":"Is the stop enough?","options":["yes","no"],"default":"no","within":"30m"}},{"name":"wait for answers","wait":"1h"}]}}`,
