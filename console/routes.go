@@ -36,6 +36,7 @@ func routes() map[string]func(*visit) error {
 		"POST /corrections/{id}/lift":      (*visit).postLift,
 		"GET /corrections/{id}/ratify":     (*visit).ratify,
 		"POST /corrections/{id}/ratify":    (*visit).postRatify,
+		"GET /reports":                     (*visit).reports,
 		"GET /holds":                       (*visit).holds,
 		"POST /holds/{id}":                 (*visit).postHold,
 		"GET /reviews":                     (*visit).reviews,

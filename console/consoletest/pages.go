@@ -35,6 +35,7 @@ var Pages = []Page{
 	{"triage", "/triage"},
 	{"case", "/triage/{case}"},
 	{"case-mute", "/triage/{mild}?do=mute"},
+	{"reports", "/reports"},
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},
