@@ -43,6 +43,7 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	}
 	since := c.AppliedAt.UTC()
 	q := url.Values{"correction": {c.ID}, "outcome": {"refused"}, "order": {"oldest"}, "limit": {"1"}, "since": {since.Format(time.RFC3339Nano)}}
+	q.Set("brief", "true")
 	list, err := get[api.RequestList](v, "/requests?"+q.Encode())
 	if x := (*client.Problem)(nil); errors.As(err, &x) && x.Status == http.StatusForbidden {
 		return p, nil

@@ -25,7 +25,8 @@ func (c *Service) Count(ctx context.Context, ask order.RequestsAsk) (v Counted, 
 	if len(live) == 0 {
 		return Counted{Missing: missing}, nil
 	}
-	more, err := askRecords(ctx, c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, func(a *order.Requests) answer {
+	more, err := askRecords(ctx, c, requestsTime, order.SubjectRequests, &ask, live, ask.Since, func(short *withoutCallers) answer {
+		a := &short.Requests
 		if a.Why == "" {
 			v.Answered++
 		}
