@@ -21,6 +21,11 @@ import (
 	"andon/gateway/record"
 )
 
+// membership joins a control plane, and renews the certificate of a gateway that has joined.
+type membership struct{ *App }
+
+func (a *App) membership() membership { return membership{a} }
+
 // Times for a gateway that joins a control plane.
 const (
 	joinTime   = 15 * time.Second // for one request
@@ -32,7 +37,7 @@ const (
 // joinNow makes sure that the gateway has its own credentials, if it has a join token or has
 // joined before. If a new token fails, the gateway keeps using the credentials it has: a bad
 // token must not stop it from enforcing.
-func (a *App) joinNow(ctx context.Context) error {
+func (a membership) joinNow(ctx context.Context) error {
 	c := &a.cfg.Gateway
 	name := a.cfg.JoinedAs()
 	var token credential.Token
@@ -74,7 +79,7 @@ func (a *App) joinNow(ctx context.Context) error {
 
 // take applies the grant's values to settings that the configuration leaves out, and adds its
 // keys to the trusted ones.
-func (a *App) take(g credential.Grant) {
+func (a membership) take(g credential.Grant) {
 	c := &a.cfg.Gateway
 	if c.Bus == "" {
 		c.Bus = g.Bus
@@ -94,7 +99,7 @@ func (a *App) take(g credential.Grant) {
 
 // join exchanges a join token for credentials. It retries while the control plane cannot be
 // reached, until ctx ends. A refusal is final.
-func (a *App) join(ctx context.Context, dir string, t credential.Token) (*credential.Joined, error) {
+func (a membership) join(ctx context.Context, dir string, t credential.Token) (*credential.Joined, error) {
 	key, err := credential.OpenKey(dir)
 	if err != nil {
 		return nil, err
@@ -134,7 +139,7 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 
 // keepJoined renews the gateway's certificate before it expires, or when the installation's
 // authority is replaced. It returns when ctx ends.
-func (a *App) keepJoined(ctx context.Context) {
+func (a membership) keepJoined(ctx context.Context) {
 	said := ""
 	for {
 		cert, _ := a.joined.Certificate() // never fails after joining
@@ -173,7 +178,7 @@ func (a *App) keepJoined(ctx context.Context) {
 // heed fetches the list of authorities that may sign the control plane's certificate, and keeps
 // it. moves reports whether the gateway can get a certificate from another authority than its
 // current one.
-func (a *App) heed(ctx context.Context) (moves bool, err error) {
+func (a membership) heed(ctx context.Context) (moves bool, err error) {
 	var now struct {
 		Authorities string `json:"authorities"`
 		Issuer      string `json:"issuer"`
@@ -187,7 +192,7 @@ func (a *App) heed(ctx context.Context) (moves bool, err error) {
 	return now.Issuer != a.joined.Issuer() && slices.Contains(a.joined.Knows(), now.Issuer), nil
 }
 
-func (a *App) renew(ctx context.Context) error {
+func (a membership) renew(ctx context.Context) error {
 	g := a.joined.Grant()
 	body, err := json.Marshal(map[string][]string{"knows": a.joined.Knows()})
 	if err != nil {
@@ -211,7 +216,7 @@ func refusesUs(err error) bool {
 }
 
 // wayBack adds advice to an error that means that the gateway cannot connect any more.
-func (a *App) wayBack(err error) error {
+func (a membership) wayBack(err error) error {
 	if !refusesUs(err) {
 		return err
 	}

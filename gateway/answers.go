@@ -20,7 +20,7 @@ import (
 // names. If neither is known, or the answer names an unknown model or is too long to be read,
 // it covers every model of the provider. All of them are added to c.others, so that a later
 // order ends the call.
-func (x *exchange) retrieved(c *call, data []byte, whole bool) *reason {
+func (x jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 	g := x.g
 	var of []*model
 	add := func(m *model) {
@@ -74,7 +74,7 @@ func (x *exchange) retrieved(c *call, data []byte, whole bool) *reason {
 
 // named lists the models that an answer names as its authors. told reports whether these are
 // all: in the results of a batch, every line with an answer names its model.
-func (x *exchange) named(data []byte, whole bool) (names []string, told bool) {
+func (x jobStage) named(data []byte, whole bool) (names []string, told bool) {
 	var o wire.Outcome
 	switch x.rt.Object {
 	case "file", "generated_file", "artifact":

@@ -108,7 +108,7 @@ func onlySession(r *correction.Rule) bool {
 
 // enter counts the call in its sessions. It returns why the call is refused, and the name of
 // the model that may serve instead.
-func (x *exchange) enter(c *call, rl *ruleset) (*reason, string) {
+func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	x.acct.call = c
 	x.leave(false) // ends an earlier attempt of this call
 	x.acct.outcome, x.acct.tied, x.usage, x.counted = wire.Outcome{}, [3]string{}, wire.Usage{}, 0
@@ -135,7 +135,7 @@ func (x *exchange) enter(c *call, rl *ruleset) (*reason, string) {
 	price := c.model.price
 	expected := 0.0
 	if price != nil {
-		in, total := x.estimate("total_tokens")
+		in, total := x.limits().estimate("total_tokens")
 		expected = price.of(in, total-in)
 		x.acct.input = in
 	}
@@ -179,7 +179,7 @@ func (x *exchange) enter(c *call, rl *ruleset) (*reason, string) {
 		x.acct.work = append(x.acct.work, w)
 	}
 	x.acct.price = price
-	x.shadowed(c, would)
+	x.limits().shadowed(c, would)
 	g.autonomy.timed.Add(present(end) - present(c.end.Swap(end)))
 	return nil, ""
 }
@@ -254,7 +254,7 @@ func (t *autonomy) sweep(mono int64) {
 
 // follow reads from an answer, or from the data of one event, what its session counts. It adds
 // the answer's ids to the session, so that calls which continue from them count there.
-func (x *exchange) follow(data []byte) {
+func (x sessionStage) follow(data []byte) {
 	o := &x.acct.outcome
 	x.wr.Outcome(x.rt, data, o)
 	if len(x.acct.work) == 0 {
@@ -271,7 +271,7 @@ func (x *exchange) follow(data []byte) {
 
 // leave ends the call's part in its sessions. If counted is false, the call did not reach the
 // provider, and its step and its spend are taken back.
-func (x *exchange) leave(counted bool) {
+func (x sessionStage) leave(counted bool) {
 	if c := x.acct.call; c != nil {
 		x.g.autonomy.timed.Add(-present(c.end.Swap(nil)))
 	}
@@ -305,7 +305,7 @@ func (x *exchange) leave(counted bool) {
 
 // used returns the tokens that the call has used, estimated where the provider has not
 // reported them.
-func (x *exchange) used() (input, output int64) {
+func (x sessionStage) used() (input, output int64) {
 	if input = x.usage.Input; input == 0 {
 		input = x.acct.input
 	}

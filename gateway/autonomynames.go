@@ -9,7 +9,7 @@ import (
 
 // sessions returns the sessions in which a call counts, and begins one if there are none. It
 // reports false if there is no memory for another session.
-func (x *exchange) sessions(c *call, mono int64) (works []work, ok bool) {
+func (x sessionStage) sessions(c *call, mono int64) (works []work, ok bool) {
 	t, e := &x.g.autonomy, &x.env
 	add := func(a *agency, parallel bool) {
 		if !slices.ContainsFunc(works, func(w work) bool { return w.of == a }) {

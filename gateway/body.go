@@ -22,7 +22,7 @@ func (x *exchange) read() *wire.Problem {
 	if n > limit {
 		return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes")
 	}
-	packed, p := x.encoding()
+	packed, p := x.provider().encoding()
 	if p != nil {
 		return p
 	}

@@ -21,7 +21,7 @@ import (
 var newBound = []string{"api.openai.com", ".api.openai.com", ".openai.azure.com", ".cognitiveservices.azure.com", ".services.ai.azure.com"}
 
 // oldBound reports whether the bound is sent to a model's provider as max_tokens.
-func (g *Gateway) oldBound(m *model) bool {
+func (g accounts) oldBound(m *model) bool {
 	if old, ok := g.bounds.Load(m); ok {
 		return old.(bool)
 	}
@@ -37,7 +37,7 @@ func (g *Gateway) oldBound(m *model) bool {
 // rebound reports whether the call has to be repeated with the other name for the bound: the
 // provider names max_completion_tokens in a refusal, or its answer exceeds the bound. The
 // choice is remembered for the model. A call is repeated once.
-func (x *exchange) rebound(c *call, resp *http.Response, body []byte, whole bool) bool {
+func (x limitStage) rebound(c *call, resp *http.Response, body []byte, whole bool) bool {
 	if x.rewrite.OutputTokens == 0 || !x.env.Unbounded || !whole {
 		return false
 	}
@@ -57,7 +57,7 @@ func (x *exchange) rebound(c *call, resp *http.Response, body []byte, whole bool
 
 // bound is how many output tokens the provider of a chat was allowed, for all choices
 // together. It is false if there is no bound.
-func (x *exchange) bound() (int64, bool) {
+func (x limitStage) bound() (int64, bool) {
 	n := x.rewrite.OutputTokens
 	if n == 0 || x.rt.API != openai.Chat {
 		return 0, false
@@ -74,7 +74,7 @@ func (x *exchange) bound() (int64, bool) {
 const slack = 16
 
 // beyond reports whether a complete answer exceeds the bound that its provider was given.
-func (x *exchange) beyond(body []byte) bool {
+func (x limitStage) beyond(body []byte) bool {
 	most, ok := x.bound()
 	if !ok {
 		return false
@@ -85,7 +85,7 @@ func (x *exchange) beyond(body []byte) bool {
 }
 
 // says counts the events of a stream that hold text. Each is at least one token.
-func (x *exchange) says(framer *wire.Framer, event []byte) int64 {
+func (x limitStage) says(framer *wire.Framer, event []byte) int64 {
 	if data, ok := framer.Data(event, x.scratch[:0]); ok {
 		var room [4]wire.Piece
 		var scratch []byte
@@ -97,7 +97,7 @@ func (x *exchange) says(framer *wire.Framer, event []byte) int64 {
 }
 
 // unheld is why an answer is refused or ended that exceeds a clamp on its tokens.
-func (x *exchange) unheld() *reason {
+func (x limitStage) unheld() *reason {
 	return &reason{ruleset: x.under, refused: slices.Clone(x.verdict.Clamps),
 		detail: "The tokens of an answer are limited for now, and the provider of this model exceeds the limit that was set."}
 }

@@ -22,7 +22,7 @@ func distinct(metric string) bool { return metric == "distinct_users" || metric 
 // each user whom the caller names. A request without the value that the limit counts by is
 // counted by its key, else by its org: so leaving the value out does not evade the limit, and
 // does not use up what other callers have. Requests without any of these share one bucket.
-func (g *Gateway) bucketsOf(c *correction.Correction, q *correction.Request) (all []bucket) {
+func (g accounts) bucketsOf(c *correction.Correction, q *correction.Request) (all []bucket) {
 	switch {
 	case c.Params.Per == "user":
 		for _, u := range countedUsers(q) {
@@ -111,7 +111,7 @@ func appOf(q *correction.Request) string {
 }
 
 // takeAll reserves in every bucket or in none, and appends the reservations to to.
-func (g *Gateway) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int64, a limit.Ask, r *correction.Rule, input int64) ([]grant, limit.Denial, bool) {
+func (g accounts) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int64, a limit.Ask, r *correction.Rule, input int64) ([]grant, limit.Denial, bool) {
 	before := len(to)
 	for _, b := range buckets {
 		a.Value = b.value

@@ -13,7 +13,7 @@ import (
 
 // change returns the changes that the corrections in force require. It is empty where the
 // request already complies.
-func (x *exchange) change() wire.Change {
+func (x limitStage) change() wire.Change {
 	v, e := &x.verdict, &x.env
 	ch := without(v)
 	if n := v.OutputTokens; n > 0 && (e.MaxTokens == 0 || e.MaxTokens > n || e.Advice > max(n, wire.MinThinking)) && x.rt.Op == wire.OpGenerate {
@@ -43,7 +43,7 @@ func unchanged(ch *wire.Change) bool {
 }
 
 // changed lists the ids of the corrections that change this request.
-func (x *exchange) changed() (ids []string) {
+func (x limitStage) changed() (ids []string) {
 	v := &x.verdict
 	if len(v.Clamps) == 0 && len(v.Strips) == 0 && len(v.Pins) == 0 && len(x.redacted) == 0 {
 		return nil
@@ -66,7 +66,7 @@ func (x *exchange) changed() (ids []string) {
 
 // outgoing returns the body for the provider. If Azure's path named the model and the
 // provider's path does not, the model is added to the body.
-func (x *exchange) outgoing(c *call) ([]byte, error) {
+func (x limitStage) outgoing(c *call) ([]byte, error) {
 	body, err := x.changedBody(c)
 	if err == nil && x.rt.Deployed && x.env.ModelAt.End == 0 && !x.env.Form && c.model.host.Translates(x.r.URL.Path) {
 		body = withModel(body, c.model.UpstreamModel)
@@ -91,7 +91,7 @@ func withModel(body []byte, model string) []byte {
 
 // changedBody returns the body for the provider: the bytes that were decided on, in which only
 // the model's name, clamped values and removed parts differ.
-func (x *exchange) changedBody(c *call) ([]byte, error) {
+func (x limitStage) changedBody(c *call) ([]byte, error) {
 	x.rewrite = x.change()
 	x.rewrite.For = c.model.UpstreamModel
 	if x.env.Tally.Set() && x.metered() {
@@ -111,7 +111,7 @@ func (x *exchange) changedBody(c *call) ([]byte, error) {
 
 // unfit is why a request is refused that cannot be changed in a way that its provider would
 // accept.
-func (x *exchange) unfit(rl *ruleset, err error) *reason {
+func (x limitStage) unfit(rl *ruleset, err error) *reason {
 	v := &x.verdict
 	switch {
 	case errors.Is(err, wire.ErrKept): // the request needs what is switched off
@@ -135,7 +135,7 @@ var clampedWords = struct{ temperature, bound, reasoning [][]byte }{
 // models take no temperature, and some bounds have a minimum. The caller did not send that
 // value and would not understand the provider's message. It is nil if the provider refused for
 // another reason.
-func (x *exchange) misfit(body []byte) *reason {
+func (x limitStage) misfit(body []byte) *reason {
 	names := func(words [][]byte) bool {
 		return slices.ContainsFunc(words, func(w []byte) bool { return bytes.Contains(body, w) })
 	}

@@ -34,12 +34,12 @@ func (d *decisions) find(id string) *order.Decision {
 
 // record stores what was done to a call. If a fallback answers, the decision also names the
 // model that the caller asked for and the corrections that refused it.
-func (g *Gateway) record(x *exchange, c *call, action string, status int, ids []string) {
+func (g observer) record(x *exchange, c *call, action string, status int, ids []string) {
 	g.recordWhy(x, c, action, status, ids, "")
 }
 
 // recordWhy is record with the reason that the caller was given.
-func (g *Gateway) recordWhy(x *exchange, c *call, action string, status int, ids []string, why string) {
+func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids []string, why string) {
 	d := &order.Decision{RequestID: x.id, Gateway: g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
 		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
 		Action: action, Status: status, Corrections: ids}

@@ -43,7 +43,7 @@ func (e *encoded) Read(p []byte) (int, error) {
 }
 
 // encoding returns a decoder for the body; nil if the body is not compressed.
-func (x *exchange) encoding() (*encoded, *wire.Problem) {
+func (x providerStage) encoding() (*encoded, *wire.Problem) {
 	given := x.r.Header["Content-Encoding"]
 	if len(given) == 0 || len(given) == 1 && (given[0] == "" || strings.EqualFold(given[0], "identity")) || x.r.ContentLength == 0 {
 		return nil, nil

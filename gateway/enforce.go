@@ -134,7 +134,7 @@ func (g *Gateway) listenQuestions(b Bus) error {
 		}
 		d := g.decisions.find(q.RequestID)
 		if d == nil {
-			d = g.recalled(q.RequestID)
+			d = g.observer().recalled(q.RequestID)
 		}
 		if d == nil && q.All {
 			d = &order.Decision{Gateway: g.cfg.Name}
@@ -157,9 +157,9 @@ func (g *Gateway) listenQuestions(b Bus) error {
 	}); err != nil {
 		return err
 	}
-	if err := g.listenRecorded(b); err != nil {
+	if err := g.observer().listenRecorded(b); err != nil {
 		return err
 	}
-	_, err := b.Subscribe(order.Named(order.SubjectSnapshot, g.cfg.Name), g.snapshot)
+	_, err := b.Subscribe(order.Named(order.SubjectSnapshot, g.cfg.Name), g.snapshots().snapshot)
 	return err
 }

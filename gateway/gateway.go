@@ -127,7 +127,7 @@ func create(cfg Config) (*Gateway, error) {
 	if cfg.Bus != nil {
 		g.cfg.Bus = guardedBus{cfg.Bus, g.guard}
 	}
-	g.observed = g.newCollector()
+	g.observed = g.observer().newCollector()
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
 	g.promptRoom.Store(maxPromptBytes)
 	offer, err := g.newCatalog(&cfg, nil)
@@ -136,7 +136,7 @@ func create(cfg Config) (*Gateway, error) {
 	}
 	g.offer.Store(offer)
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
-	g.startRecord()
+	g.observer().startRecord()
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
@@ -146,8 +146,8 @@ func create(cfg Config) (*Gateway, error) {
 	if err := g.openGeo(); err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
 	}
-	g.openWorks()
-	g.openUsage()
+	g.jobRunner().openWorks()
+	g.accounts().openUsage()
 	g.metrics = newMetrics(g)
 	a.Resume(g.resume)
 	return g, nil
@@ -184,7 +184,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if g.cfg.Bus != nil {
-		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.listenUsage, g.listenWorks, g.listenRelated} {
+		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.accounts().listenUsage, g.jobRunner().listenWorks, g.observer().listenRelated} {
 			if err := listen(g.cfg.Bus); err != nil {
 				g.stop()
 				return err
@@ -196,9 +196,9 @@ func (g *Gateway) background(ctx context.Context) error {
 		return err
 	}
 	if g.cfg.Bus != nil {
-		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
-		g.keep(ctx, "shared limits", func() { g.share(ctx, g.cfg.Bus) })
-		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
+		g.keep(ctx, "sessions of agents", func() { g.observer().reportSessions(ctx) })
+		g.keep(ctx, "shared limits", func() { g.accounts().share(ctx, g.cfg.Bus) })
+		g.keep(ctx, "terms for traits", func() { g.observer().followTraitTerms(ctx) })
 		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
 		g.keep(ctx, "delivery of signals", func() {
 			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
@@ -206,10 +206,10 @@ func (g *Gateway) background(ctx context.Context) error {
 			})
 		})
 	}
-	g.keep(ctx, "usage counts", func() { g.account(ctx) })
+	g.keep(ctx, "usage counts", func() { g.accounts().account(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
-	g.keep(ctx, "background jobs at providers", func() { g.tendWorks(ctx) })
+	g.keep(ctx, "background jobs at providers", func() { g.jobRunner().tendWorks(ctx) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
 }

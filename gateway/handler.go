@@ -29,12 +29,12 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			abort := x.gaveUp(c, p)
 			g.live.remove(c)
 			g.guard.Do("end of a request", func() {
-				x.uncount()
+				x.jobs().uncount()
 				x.settle(c)
-				x.settleShadows(c)
-				x.remember(c)
-				x.measure(c)
-				x.observeEnd(c)
+				x.limits().settleShadows(c)
+				x.signals().remember(c)
+				x.signals().measure(c)
+				x.signals().observeEnd(c)
 			})
 			if abort != nil {
 				panic(abort)
@@ -42,12 +42,12 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		g.live.remove(c)
-		x.uncount()
+		x.jobs().uncount()
 		x.settle(c)
-		x.settleShadows(c)
-		x.remember(c)
-		x.measure(c)
-		x.observeEnd(c)
+		x.limits().settleShadows(c)
+		x.signals().remember(c)
+		x.signals().measure(c)
+		x.signals().observeEnd(c)
 		if s := x.tap.answers; s != nil {
 			s.End()
 		}
@@ -112,11 +112,11 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	}
 	m, p := x.receive(c)
 	g.describe(&c.req, x, c.caller)
-	x.noteSessions(c, m)
+	x.agents().noteSessions(c, m)
 	x.sayUnknownUses()
 	if p == nil {
 		m.prompts.note(x.rt.API, x.body, x.env.System)
-		p = x.begins(c, m)
+		p = x.jobs().begins(c, m)
 	}
 	if p != nil {
 		if why := x.shutOut(c, rl); why != nil {

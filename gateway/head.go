@@ -19,7 +19,7 @@ const roomy = 4 << 10
 
 // appendHead appends the head of the request to the provider; n is the length of the body, -1 if
 // it has none.
-func (x *exchange) appendHead(b []byte, c *call, n int) []byte {
+func (x providerStage) appendHead(b []byte, c *call, n int) []byte {
 	m, r := c.model, x.r
 	if cap(b) < roomy {
 		b = make([]byte, 0, roomy)
@@ -80,7 +80,7 @@ func listed(named []string, k string) bool {
 
 // copyHead copies the head of the provider's answer to the caller, without what concerns only
 // the provider's connection or address; n is the length of the body, -1 if it is not known.
-func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
+func (x providerStage) copyHead(c *call, resp *http.Response, n int64) {
 	x.answered, x.told.status = true, resp.StatusCode
 	h := x.w.Header()
 	named := resp.Header["Connection"]
@@ -95,7 +95,7 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 		if is, absolute := addressed(k); is {
 			if at, ok := x.here(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {
-					at = x.sealUpload(c, at)
+					at = x.jobs().sealUpload(c, at)
 				}
 				h[k] = []string{at}
 			}
@@ -103,7 +103,7 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 		}
 		h[k] = vs
 	}
-	x.rateHeaders(h)
+	x.limits().rateHeaders(h)
 	if h["Content-Type"] == nil {
 		h["Content-Type"] = nil // keeps net/http from guessing one
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // replace replaces the call's body and parses it.
-func (x *exchange) replace(body []byte) error {
+func (x filterStage) replace(body []byte) error {
 	x.body = slices.Clone(body)
 	if err := x.wr.Read(x.rt, x.body, &x.env); err != nil {
 		return err
@@ -24,7 +24,7 @@ func (x *exchange) replace(body []byte) error {
 // history completes the reason why a filter refuses a request: it tells the caller if the
 // match is only in earlier turns, since clients send those with every call, and each would be
 // refused.
-func (x *exchange) history(rl *ruleset, rule *correction.Rule, why *reason) *reason {
+func (x filterStage) history(rl *ruleset, rule *correction.Rule, why *reason) *reason {
 	set := rl.screens.rules[rule.Correction].rule.Set
 	if set == nil || why.detail != "" {
 		return why
@@ -50,7 +50,7 @@ func (x *exchange) history(rl *ruleset, rule *correction.Rule, why *reason) *rea
 
 // mend removes signed thinking from the conversation if a filter has redacted it in an earlier
 // answer: the provider refuses signed text that was changed.
-func (x *exchange) mend() {
+func (x filterStage) mend() {
 	if !x.g.redacts.Load() || x.env.Form || !bytes.Contains(x.body, []byte(filter.Marker)) {
 		return
 	}

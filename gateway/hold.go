@@ -118,7 +118,7 @@ func (g *Gateway) holding(c *correction.Correction) bool {
 
 // reachedBy reports whether a filter applies to the call under the active policy: its
 // percentage or its lists may have changed.
-func (x *exchange) reachedBy(c *call, id string) bool {
+func (x filterStage) reachedBy(c *call, id string) bool {
 	rl, q := x.g.current.Load(), c.req
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
@@ -130,7 +130,7 @@ func (x *exchange) reachedBy(c *call, id string) bool {
 // await blocks until a person has decided on the call, or the filter that holds it no longer
 // applies. The call is refused if there is no decision within holdFor, or no way to ask for
 // one.
-func (x *exchange) await(c *call, rule *correction.Rule, direction string, excerpt []byte) verdictOnHold {
+func (x filterStage) await(c *call, rule *correction.Rule, direction string, excerpt []byte) verdictOnHold {
 	g := x.g
 	if g.cfg.Bus == nil {
 		return holdRefused
@@ -142,7 +142,7 @@ func (x *exchange) await(c *call, rule *correction.Rule, direction string, excer
 	defer g.holds.leave(id)
 	now := time.Now()
 	hold := order.Hold{ID: id, Gateway: g.cfg.Name, RequestID: x.id, Correction: rule.Correction.ID, Direction: direction,
-		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
+		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.observer().userOf(c),
 		Excerpt: printableText(excerpt, mostShown)}
 	data, err := encode(hold)
 	if err != nil {

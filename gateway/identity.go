@@ -180,14 +180,14 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 	q.AddVerified(c.user)
 	x.claims = append(x.claims[:0], e.Claimed...)
 	for _, u := range e.Users {
-		x.belongs(q.AddUser(strings.Clone(u)))
+		x.agents().belongs(q.AddUser(strings.Clone(u)))
 	}
 	for _, h := range wires.UserHeaders {
 		for _, u := range r.Header[h] {
-			x.belongs(q.AddUser(u))
+			x.agents().belongs(q.AddUser(u))
 		}
 	}
-	x.readSessions(q)
+	x.agents().readSessions(q)
 	q.UseCases = c.useCases
 	if h := r.Header[headerUseCase]; len(h) > 0 {
 		q.UseCases = append(q.UseCases[:len(q.UseCases):len(q.UseCases)], declaredUses(h)...)

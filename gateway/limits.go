@@ -54,8 +54,8 @@ const counting = "\x00counting tokens"
 // If several gateways share a limit and this one has used its part of the current round, a
 // call that would fit waits for the next round: some milliseconds, and at most longestShare,
 // whatever happens on the bus.
-func (x *exchange) admit(c *call, rl *ruleset) (*reason, string) {
-	if why, fallback := x.enter(c, rl); why != nil {
+func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
+	if why, fallback := x.agents().enter(c, rl); why != nil {
 		return why, fallback
 	}
 	x.acct.limits, x.acct.req = x.verdict.Limits, &c.req
@@ -120,7 +120,7 @@ const smallBound = 4096
 // boundAnswer limits the output tokens of the answer to what the limits on tokens leave. For a
 // request without a maximum it does so only if little is left, since some models refuse larger
 // values.
-func (x *exchange) boundAnswer(now int64) {
+func (x limitStage) boundAnswer(now int64) {
 	if x.rt.Op != wire.OpGenerate {
 		return
 	}
@@ -145,7 +145,7 @@ func (x *exchange) boundAnswer(now int64) {
 	}
 }
 
-func (x *exchange) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
+func (x limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
 	c.retryAfter = no.RetryAfter()
 	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: held(rule, no)}, fallbackOf(rule)
 }
@@ -169,7 +169,7 @@ func fallbackOf(rule *correction.Rule) string {
 
 // reserve reserves under all limits or under none. It returns a rule whose limit the call
 // exceeds, and when all of the limits would have capacity; a nil rule means success.
-func (x *exchange) reserve(c *call, mono int64, last bool) (*correction.Rule, limit.Denial) {
+func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, limit.Denial) {
 	now := x.g.limits.Now(mono)
 	for i, r := range x.verdict.Limits {
 		if x.spares(r) {
@@ -177,7 +177,7 @@ func (x *exchange) reserve(c *call, mono int64, last bool) (*correction.Rule, li
 		}
 		buckets, spec, ask, in := x.ask(r, &c.req)
 		ask.Last = last
-		grants, no, ok := x.g.takeAll(x.grants, buckets, spec, now, ask, r, in)
+		grants, no, ok := x.g.accounts().takeAll(x.grants, buckets, spec, now, ask, r, in)
 		if !ok {
 			no = within(no, spec)
 			for i := range x.grants {
@@ -214,7 +214,7 @@ func within(no limit.Denial, of limit.Spec) limit.Denial {
 
 // spares reports whether a call uses nothing of what a rate rule counts, such as one that
 // counts tokens or uploads a file.
-func (x *exchange) spares(r *correction.Rule) bool {
+func (x limitStage) spares(r *correction.Rule) bool {
 	switch x.rt.Op {
 	case wire.OpCountTokens, wire.OpFile, wire.OpListModels, wire.OpGetModel, wire.OpFineTune, wire.OpAccount:
 		return tokens(r.Correction.Params.Metric)
@@ -235,11 +235,11 @@ func tokens(metric string) bool {
 
 // ask returns the buckets in which a call counts under a rate rule, the limit, what to
 // reserve, and the estimated input tokens.
-func (x *exchange) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Spec, limit.Ask, int64) {
+func (x limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Spec, limit.Ask, int64) {
 	p := &r.Correction.Params
 	in, n := x.estimate(p.Metric)
 	a := limit.Ask{N: n, AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
-	buckets := x.g.bucketsOf(r.Correction, q)
+	buckets := x.g.accounts().bucketsOf(r.Correction, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {
 		for i := range buckets {
 			buckets[i].key.Value += counting
@@ -250,7 +250,7 @@ func (x *exchange) ask(r *correction.Rule, q *correction.Request) ([]bucket, lim
 
 // estimate returns what a call is expected to count: its input tokens, and the value for the
 // metric.
-func (x *exchange) estimate(metric string) (input, n int64) {
+func (x limitStage) estimate(metric string) (input, n int64) {
 	input = x.env.InputTokens(len(x.body))
 	output := int64(unboundedAsks)
 	if x.env.MaxTokens > 0 {
@@ -306,7 +306,7 @@ func (g *grant) settle(now int64, u wire.Usage, events, toolCalls int64) {
 }
 
 // metered reports whether the usage of this call's answer counts for a correction.
-func (x *exchange) metered() bool {
+func (x limitStage) metered() bool {
 	if len(x.acct.work) > 0 {
 		return true
 	}
@@ -320,16 +320,16 @@ func (x *exchange) metered() bool {
 
 // tallies reports whether the usage of this call's answer is read: if it counts for a
 // correction, if calls are recorded, since previews of limits replay them, and if they become signals.
-func (x *exchange) tallies(c *call, metered bool) bool {
+func (x limitStage) tallies(c *call, metered bool) bool {
 	return metered || x.g.recorder != nil || x.g.observed != nil || len(c.shadowed) > 0
 }
 
 // calls reports whether the answer may call tools.
-func (x *exchange) calls(c *call) bool { return c.req.Features&correction.Tools != 0 }
+func (x limitStage) calls(c *call) bool { return c.req.Features&correction.Tools != 0 }
 
 // shadow counts what corrections in shadow mode would have done. A limit in shadow mode is
 // counted like a real one, but refuses nothing.
-func (x *exchange) shadow(c *call, rl *ruleset) {
+func (x limitStage) shadow(c *call, rl *ruleset) {
 	now := x.g.limits.Now(x.g.clock.Mono())
 	var ids []string
 	for _, r := range x.verdict.Shadow {
@@ -343,7 +343,7 @@ func (x *exchange) shadow(c *call, rl *ruleset) {
 			buckets, spec, ask, in := x.ask(r, &c.req)
 			ask.Last = true
 			ok := false
-			if c.shadowed, _, ok = x.g.takeAll(c.shadowed, buckets, spec, now, ask, r, in); ok {
+			if c.shadowed, _, ok = x.g.accounts().takeAll(c.shadowed, buckets, spec, now, ask, r, in); ok {
 				continue
 			}
 		}
@@ -353,7 +353,7 @@ func (x *exchange) shadow(c *call, rl *ruleset) {
 }
 
 // forgetShadows returns what shadow limits have reserved for a call that is decided again.
-func (x *exchange) forgetShadows(c *call) {
+func (x limitStage) forgetShadows(c *call) {
 	now := x.g.limits.Now(x.g.clock.Mono())
 	for i := range c.shadowed {
 		c.shadowed[i].Free(now)
@@ -362,7 +362,7 @@ func (x *exchange) forgetShadows(c *call) {
 }
 
 // settleShadows settles what shadow limits have reserved for a call that has ended.
-func (x *exchange) settleShadows(c *call) {
+func (x limitStage) settleShadows(c *call) {
 	if len(c.shadowed) == 0 {
 		return
 	}
@@ -378,10 +378,10 @@ func (x *exchange) settleShadows(c *call) {
 
 // shadowed records that the shadow corrections with these ids would have refused or changed
 // the call.
-func (x *exchange) shadowed(c *call, ids []string) {
+func (x limitStage) shadowed(c *call, ids []string) {
 	if len(ids) > 0 {
 		x.g.metrics.shadow.Add(float64(len(ids)))
-		x.g.record(x, c, "shadow", http.StatusOK, ids)
+		x.g.observer().record(x.exchange, c, "shadow", http.StatusOK, ids)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 // readSessions adds the sessions that a call names, and their known ancestors, to its request.
-func (x *exchange) readSessions(q *correction.Request) {
+func (x sessionStage) readSessions(q *correction.Request) {
 	var h wires.SessionHeaders
 	if !h.Read(x.r.Header) && len(x.claims)+len(x.env.Session)+len(x.env.Thread)+len(x.env.ParentThread) == 0 {
 		return
@@ -36,7 +36,7 @@ func (x *exchange) readSessions(q *correction.Request) {
 
 // noteSessions reports the call's sessions. Those of refused calls count, too: a session that a
 // stopped one has started may start further ones.
-func (x *exchange) noteSessions(c *call, m *model) {
+func (x sessionStage) noteSessions(c *call, m *model) {
 	for _, l := range x.links {
 		s := order.SessionLink{Org: c.req.Org, ID: l.ID, Parent: l.Parent, Key: c.req.Key}
 		if m != nil {
@@ -50,7 +50,7 @@ func (x *exchange) noteSessions(c *call, m *model) {
 
 // noteResponse links a stored response to the call's session, so that calls which continue from it
 // belong to that session. data is the answer, or one of its events.
-func (x *exchange) noteResponse(c *call, data []byte) {
+func (x sessionStage) noteResponse(c *call, data []byte) {
 	var o wire.Outcome
 	if x.wr.Outcome(x.rt, data, &o); o.ID != "" {
 		x.tap.id = false
@@ -59,7 +59,7 @@ func (x *exchange) noteResponse(c *call, data []byte) {
 }
 
 // reportSessions sends the control plane what calls say about their sessions.
-func (g *Gateway) reportSessions(ctx context.Context) {
+func (g observer) reportSessions(ctx context.Context) {
 	g.lineage.Run(ctx, g.cfg.Name, func(ctx context.Context, data []byte) error {
 		_, err := g.cfg.Bus.Request(ctx, order.SubjectSessions, data)
 		return err

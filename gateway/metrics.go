@@ -102,7 +102,7 @@ func (m *metrics) refused(kind string) { m.refusals[kind].Inc() }
 var errorTypes = [...]string{record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "client_gone", record.Failed: "provider_failed"}
 
 // measure counts a call for output or embeddings that has ended, if it was decided.
-func (x *exchange) measure(c *call) {
+func (x signalStage) measure(c *call) {
 	if c.asked == nil || x.rt.Upgrade || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpEmbed {
 		return
 	}

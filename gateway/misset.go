@@ -18,7 +18,7 @@ const codeKeyRefused = "upstream_key_refused"
 
 // misset returns the error that the caller gets instead of such an answer; nil if the answer is
 // for the caller. body is the answer's text, or its beginning.
-func (x *exchange) misset(c *call, resp *http.Response, body []byte) *wire.Problem {
+func (x providerStage) misset(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
 	case x.ownKey(c) && keyRefused(resp.StatusCode, body):
@@ -41,11 +41,11 @@ func (x *exchange) misset(c *call, resp *http.Response, body []byte) *wire.Probl
 }
 
 // tellOperator reports what is wrong with the configuration of the provider that was asked.
-func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer string) {
+func (x providerStage) tellOperator(c *call, resp *http.Response, wrong, answer string) {
 	if c.model.key != "" {
 		answer = strings.ReplaceAll(answer, bareKey(c.model.key), "[redacted]")
 	}
-	x.upstreamFailed(c)
+	x.signals().upstreamFailed(c)
 	x.g.log.Warn("upstream "+wrong, "request", x.id, "upstream", c.model.Upstream, "status", resp.StatusCode, "answer", printable(answer))
 	text := "upstream " + c.model.Upstream + " " + wrong + " (status " + strconv.Itoa(resp.StatusCode) + ")"
 	if was := c.model.from.wrong.Swap(&text); was == nil || *was != text {
@@ -54,7 +54,7 @@ func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer stri
 }
 
 // worked takes back what tellOperator has reported, since the provider has answered a call.
-func (x *exchange) worked(c *call, resp *http.Response) {
+func (x providerStage) worked(c *call, resp *http.Response) {
 	if from := c.model.from; from.wrong.Load() != nil && answered(resp) && !x.webPage(resp) {
 		from.wrong.Store(nil)
 		x.g.agent.Announce()
@@ -63,7 +63,9 @@ func (x *exchange) worked(c *call, resp *http.Response) {
 
 // ownKey reports whether the provider got this gateway's credential, or none, and not one of the
 // caller.
-func (x *exchange) ownKey(c *call) bool { return c.model.key != "" || x.g.cfg.Identity.Mode == "keys" }
+func (x providerStage) ownKey(c *call) bool {
+	return c.model.key != "" || x.g.cfg.Identity.Mode == "keys"
+}
 
 // aboutRequest lists texts in a provider's refusal with status 403 which show that it is about the
 // request: its text, or an object that it names.
@@ -88,7 +90,7 @@ func keyRefused(status int, body []byte) bool {
 }
 
 // webPage reports whether an answer is a web page where the API has none.
-func (x *exchange) webPage(resp *http.Response) bool {
+func (x providerStage) webPage(resp *http.Response) bool {
 	const page = "text/html"
 	kind := resp.Header.Get("Content-Type")
 	if len(kind) < len(page) || !strings.EqualFold(kind[:len(page)], page) {

@@ -39,7 +39,7 @@ type shadowFilter struct {
 }
 
 // newCollector returns the collector of signals; nil if there is no control plane to send them to.
-func (g *Gateway) newCollector() *observe.Collector {
+func (g observer) newCollector() *observe.Collector {
 	if g.cfg.Bus == nil {
 		return nil
 	}
@@ -48,17 +48,17 @@ func (g *Gateway) newCollector() *observe.Collector {
 }
 
 // sessionID returns the id of the call's session, or of what it continues; "" if the caller has sent none.
-func (x *exchange) sessionID() string { return first(x.observed.call.req.Sessions) }
+func (x signalStage) sessionID() string { return first(x.observed.call.req.Sessions) }
 
 // signal reports an observation about the call.
-func (x *exchange) signal(s order.GatewaySignal) {
+func (x signalStage) signal(s order.GatewaySignal) {
 	q := &x.observed.call.req
 	s.Model, s.Org, s.Key, s.Session, s.Request = q.Model, q.Org, q.Key, x.sessionID(), x.id
 	x.g.observed.AddFor(first(q.Users), s)
 }
 
 // matched reports a filter's match: once for a call, and in a realtime session each time.
-func (x *exchange) matched(r *correction.Rule, hit *filter.Hit) {
+func (x signalStage) matched(r *correction.Rule, hit *filter.Hit) {
 	if x.g.observed == nil || r == nil || r.Filter() == nil || !hit.Matched() {
 		return
 	}
@@ -81,25 +81,25 @@ func (x *exchange) matched(r *correction.Rule, hit *filter.Hit) {
 }
 
 // observe reports the match of a filter that has redacted a text, if the decision is about one.
-func (g *Gateway) observe(x *exchange, d *order.Decision, id string) {
+func (g observer) observe(x *exchange, d *order.Decision, id string) {
 	r := ruleOf(&x.verdict, id)
 	if r == nil && x.answer.verdict != nil {
 		r = ruleOf(x.answer.verdict, id)
 	}
 	if r != nil && r.Filter() != nil && r.Filter().Action == "redact" && (d.Action == order.ActionClamped || slices.Contains(x.redacted, id)) {
-		x.matched(r, &filter.Hit{Cause: filter.Pattern, Input: !slices.Contains(x.answer.redacted, id)})
+		x.signals().matched(r, &filter.Hit{Cause: filter.Pattern, Input: !slices.Contains(x.answer.redacted, id)})
 	}
 }
 
 // observeRequest notes the session of a call that is admitted. It runs the patterns of filters in
 // shadow mode on the request, and notes those for the answer. Their classifiers are not asked, since
 // the call would have to wait.
-func (x *exchange) observeRequest(c *call, rl *ruleset) {
+func (x signalStage) observeRequest(c *call, rl *ruleset) {
 	if x.g.observed == nil {
 		return
 	}
-	if x.calls(c) && x.rt.Op == wire.OpGenerate {
-		x.observed.session = observe.Session{ID: x.ownSession, Continues: strings.Clone(first(x.env.Session)), Conversation: x.session(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
+	if x.limits().calls(c) && x.rt.Op == wire.OpGenerate {
+		x.observed.session = observe.Session{ID: x.ownSession, Continues: strings.Clone(first(x.env.Session)), Conversation: x.agents().session(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
 	}
 	x.observed.trials = nil
 	for _, r := range x.verdict.Shadow {
@@ -117,7 +117,7 @@ func (x *exchange) observeRequest(c *call, rl *ruleset) {
 }
 
 // observeAnswer looks at a whole answer or error, or at an event of a realtime session.
-func (x *exchange) observeAnswer(data []byte) {
+func (x signalStage) observeAnswer(data []byte) {
 	for i := range x.observed.trials {
 		if t := &x.observed.trials[i]; t.Guard.Finds(x.wr, x.rt, false, data) {
 			x.matched(t.rule, &filter.Hit{Cause: filter.Pattern})
@@ -129,7 +129,7 @@ func (x *exchange) observeAnswer(data []byte) {
 }
 
 // observeEvent looks at one whole event of a stream.
-func (x *exchange) observeEvent(framer *wire.Framer, event []byte) {
+func (x signalStage) observeEvent(framer *wire.Framer, event []byte) {
 	x.tryEvent(event)
 	if x.g.observed != nil && x.wr.Troubled(event) {
 		if data, ok := framer.Data(event, x.scratch[:0]); ok {
@@ -138,7 +138,7 @@ func (x *exchange) observeEvent(framer *wire.Framer, event []byte) {
 	}
 }
 
-func (x *exchange) tryEvent(event []byte) {
+func (x signalStage) tryEvent(event []byte) {
 	for i := range x.observed.trials {
 		if t := &x.observed.trials[i]; t.Event(x.wr, x.rt, event) {
 			x.matched(t.rule, &filter.Hit{Cause: filter.Pattern})
@@ -147,7 +147,7 @@ func (x *exchange) tryEvent(event []byte) {
 }
 
 // troubled reports a provider's refusal, and notes its failure.
-func (x *exchange) troubled(data []byte) {
+func (x signalStage) troubled(data []byte) {
 	if x.rt.Answers { // it happened when the stored answer was made
 		return
 	}
@@ -162,7 +162,7 @@ func (x *exchange) troubled(data []byte) {
 }
 
 // upstreamFailed counts a call that its provider did not answer properly.
-func (x *exchange) upstreamFailed(*call) {
+func (x signalStage) upstreamFailed(*call) {
 	x.g.metrics.upstreamErrors.Inc()
 	x.observed.failed = "broke_off"
 }
@@ -171,7 +171,7 @@ func (x *exchange) upstreamFailed(*call) {
 var outcomeNames = [...]string{record.Served: "served", record.Fallback: "fallback", record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "broken", record.Failed: "failed"}
 
 // observeEnd reports a call that has ended, if it was decided.
-func (x *exchange) observeEnd(c *call) {
+func (x signalStage) observeEnd(c *call) {
 	if x.g.observed == nil || c.asked == nil {
 		return
 	}

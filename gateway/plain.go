@@ -20,9 +20,9 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 	x.grow(32 << 10)
 	buf := x.buf[:cap(x.buf)]
 	held := len(buf)
-	metered := answered(resp) && x.metered()
+	metered := answered(resp) && x.limits().metered()
 	retrieved := answered(resp) && x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
-	screened := x.screensPlain(c)
+	screened := x.filters().screensPlain(c)
 	begins := answered(resp) && (x.begin.kind != "" || x.begin.about != nil)
 	if metered || retrieved || screened || x.tap.reads() || len(x.observed.trials) > 0 || begins && x.begin.kind != kindResponse {
 		held = maxEvent // its usage, its model, or text to be filtered may be at its end
@@ -35,7 +35,7 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		}
 		var k int
 		if k, err = resp.Body.Read(buf[n:]); k > 0 {
-			x.heard()
+			x.provider().heard()
 		}
 		n += k
 	}
@@ -46,12 +46,12 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		if c.state.Load() != running || !c.state.CompareAndSwap(running, done) {
 			return false
 		}
-		x.upstreamFailed(c)
+		x.signals().upstreamFailed(c)
 		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
 			Detail: "the provider broke off in the middle of its answer", Retry: true})
 		return true
 	}
-	if p := x.misset(c, resp, buf[:n]); p != nil {
+	if p := x.provider().misset(c, resp, buf[:n]); p != nil {
 		conn.Close()
 		if !c.state.CompareAndSwap(running, done) {
 			return false
@@ -59,11 +59,11 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		x.fail(p)
 		return true
 	}
-	if x.rebound(c, resp, buf[:n], whole) { // the call is repeated
+	if x.limits().rebound(c, resp, buf[:n], whole) { // the call is repeated
 		conn.Release(resp)
 		return false
 	}
-	if why := x.misfit(buf[:n]); why != nil {
+	if why := x.limits().misfit(buf[:n]); why != nil {
 		conn.Release(resp)
 		return x.deny(c, why, "")
 	}
@@ -72,16 +72,16 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		conn.Release(resp)
 		return false
 	}
-	if whole && answered(resp) && x.beyond(buf[:n]) {
+	if whole && answered(resp) && x.limits().beyond(buf[:n]) {
 		conn.Release(resp)
 		x.wr.Usage(x.rt, buf[:n], &x.usage)
-		return x.deny(c, x.unheld(), "")
+		return x.deny(c, x.limits().unheld(), "")
 	}
 	if begins && (whole || x.begin.kind == kindResponse) {
-		x.note(c, buf[:n])
+		x.jobs().note(c, buf[:n])
 	}
 	if retrieved && n > 0 {
-		why := x.retrieved(c, buf[:n], whole)
+		why := x.jobs().retrieved(c, buf[:n], whole)
 		if why != nil {
 			conn.Close()
 			return x.deny(c, why, "")
@@ -89,19 +89,19 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 	}
 	out := buf[:n]
 	if x.tap.reads() && whole && answered(resp) {
-		x.tapAnswer(c, out)
+		x.signals().tapAnswer(c, out)
 	}
 	if whole {
-		x.observeAnswer(out)
+		x.signals().observeAnswer(out)
 	}
-	if screened || x.screensPlain(c) { // a filter may have come into force meanwhile
+	if screened || x.filters().screensPlain(c) { // a filter may have come into force meanwhile
 		if !whole {
 			conn.Close()
 			return x.deny(c, &reason{status: http.StatusBadGateway, code: "answer_too_large", detail: "this answer is too large for the filters in force"}, "")
 		}
 		var why *reason
 		var fallback string
-		if out, why, fallback = x.screenPlain(c, buf[:n]); why != nil {
+		if out, why, fallback = x.filters().screenPlain(c, buf[:n]); why != nil {
 			conn.Close()
 			if hit := x.answer.hit; answered(resp) && hit != nil && hit.Cause == filter.Unreadable {
 				why = &answerUnreadable
@@ -122,27 +122,27 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 			return false
 		}
 		conn.Release(resp)
-		if x.tallies(c, metered) && answered(resp) {
-			if metered || x.calls(c) {
-				x.follow(buf[:n])
+		if x.limits().tallies(c, metered) && answered(resp) {
+			if metered || x.limits().calls(c) {
+				x.agents().follow(buf[:n])
 			}
 			if !x.wr.Usage(x.rt, buf[:n], &x.usage) {
 				x.estimated(n)
 			}
 		}
 		if ids := x.answer.redacted; len(ids) > 0 {
-			x.g.record(x, c, order.ActionClamped, http.StatusOK, ids)
+			x.g.observer().record(x, c, order.ActionClamped, http.StatusOK, ids)
 		}
-		x.copyHead(c, resp, int64(len(out)))
+		x.provider().copyHead(c, resp, int64(len(out)))
 		x.w.Write(out)
 		x.g.metrics.outcome(x, "ok")
 		return true
 	}
 	// Too large to hold in memory: from here on, ending the call breaks the connection.
-	x.copyHead(c, resp, resp.ContentLength)
+	x.provider().copyHead(c, resp, resp.ContentLength)
 	defer conn.Close()
 	var last tail
-	tallied := x.tallies(c, metered) && answered(resp)
+	tallied := x.limits().tallies(c, metered) && answered(resp)
 	for {
 		if tallied {
 			x.estimated(n)
@@ -174,13 +174,13 @@ func (x *exchange) brokenPlain(c *call) {
 	switch c.state.Load() {
 	case cut:
 		p := x.g.problem(c, c.why.Load())
-		x.g.recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
+		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
 		x.g.metrics.outcome(x, "cut")
 	case gone:
 		x.g.metrics.outcome(x, "client_gone")
 	default:
 		x.told.ended = record.Failed
-		x.upstreamFailed(c)
+		x.signals().upstreamFailed(c)
 		x.g.metrics.outcome(x, "broken")
 	}
 }
@@ -189,7 +189,7 @@ func (x *exchange) brokenPlain(c *call) {
 // response, which has no text yet, counts as much as was reserved for it.
 func (x *exchange) estimated(n int) {
 	if x.begin.kind == kindBackground && x.begin.work != nil {
-		_, x.counted = x.estimate("output_tokens")
+		_, x.counted = x.limits().estimate("output_tokens")
 		return
 	}
 	if x.rt.Op == wire.OpGenerate {

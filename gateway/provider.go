@@ -52,7 +52,7 @@ func (why *reason) upstream() bool { return strings.HasPrefix(why.code, "upstrea
 // expect starts the time limit within which the provider has to begin its answer. After it,
 // the call is ended, and the model's fallback serves it if there is one. Calls that start
 // background jobs have a limit of their own: see exchange.hold.
-func (x *exchange) expect(c *call) {
+func (x providerStage) expect(c *call) {
 	x.heard()
 	if within := c.model.host.AnswerWithin; within > 0 && !c.model.account {
 		x.due = time.AfterFunc(within, func() {
@@ -64,7 +64,7 @@ func (x *exchange) expect(c *call) {
 }
 
 // heard stops that time limit: the provider has begun to answer, or the call has ended.
-func (x *exchange) heard() {
+func (x providerStage) heard() {
 	if x.due != nil {
 		x.due.Stop()
 		x.due = nil
@@ -72,10 +72,10 @@ func (x *exchange) heard() {
 }
 
 // failed answers a call whose provider has failed.
-func (x *exchange) failed(c *call, why *reason) {
+func (x providerStage) failed(c *call, why *reason) {
 	c.state.CompareAndSwap(running, done)
 	x.told.ended = record.Failed
-	x.upstreamFailed(c)
+	x.signals().upstreamFailed(c)
 	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", why.detail)
 	p := x.g.problem(c, why)
 	p.Title, p.Retry = "Upstream failed", why.status >= http.StatusInternalServerError
@@ -86,16 +86,16 @@ func (x *exchange) failed(c *call, why *reason) {
 // provider, which may take seconds. Nothing was sent, and the call is decided again.
 var errMoved = errors.New("decided under an earlier ruleset")
 
-// exchange sends the request and receives the head of the answer. It uses an idle connection
+// roundTrip sends the request and receives the head of the answer. It uses an idle connection
 // if there is one, and tries once more with a new one if that turns out to be closed: the
 // provider has not seen the request then.
-func (x *exchange) exchange(c *call, rl *ruleset, body []byte) (*upstream.Conn, *http.Response, error) {
+func (x providerStage) roundTrip(c *call, rl *ruleset, body []byte) (*upstream.Conn, *http.Response, error) {
 	for try := 0; ; try++ {
 		conn, err := x.connect(c, try > 0)
 		if err != nil {
 			return nil, nil, err
 		}
-		if !x.hold(c, conn) {
+		if !x.jobs().hold(c, conn) {
 			conn.Close()
 			return nil, nil, errCut
 		}
@@ -118,7 +118,7 @@ func (x *exchange) exchange(c *call, rl *ruleset, body []byte) (*upstream.Conn, 
 
 // connect returns an idle connection, or opens one unless the call is ended meanwhile. fresh
 // demands a new one.
-func (x *exchange) connect(c *call, fresh bool) (*upstream.Conn, error) {
+func (x providerStage) connect(c *call, fresh bool) (*upstream.Conn, error) {
 	if !fresh {
 		if conn := c.model.host.Kept(); conn != nil {
 			return conn, nil

@@ -121,7 +121,7 @@ func (x *exchange) run(c *call, asked *model) {
 	for hop := 0; ; hop++ {
 		c.model = m
 		m.describe(&c.req)
-		c.req.Continues = x.goesOn(c)
+		c.req.Continues = x.agents().goesOn(c)
 		c.told, c.sink = false, nil
 		x.answer = screened{} // text withheld from an earlier attempt is dropped
 		c.state.Store(running)
@@ -146,25 +146,25 @@ func (x *exchange) run(c *call, asked *model) {
 			continue
 		}
 		if why == nil {
-			if why, fallback = x.screenInput(c, rl); c.state.Load() != running {
+			if why, fallback = x.filters().screenInput(c, rl); c.state.Load() != running {
 				why = nil // ended while filters ran: it is decided again
 			}
 		}
 		if why == nil && x.under != nil && c.state.Load() == running {
-			why, fallback = x.admit(c, rl)
+			why, fallback = x.limits().admit(c, rl)
 		}
 		if why == nil && (g.current.Load() != rl || x.under == nil) && c.state.Load() == running {
 			// The call has waited, and was not sent yet: it is decided again under the new
 			// order.
 			g.live.remove(c)
 			x.release()
-			x.forgetShadows(c)
+			x.limits().forgetShadows(c)
 			hop--
 			continue
 		}
 		if why == nil && c.state.Load() == running {
 			x.annotate(c, rl, from)
-			x.tapPrompt(c)
+			x.signals().tapPrompt(c)
 			if x.forward(c, rl) {
 				g.live.remove(c)
 				x.settle(c)
@@ -227,7 +227,7 @@ func (x *exchange) run(c *call, asked *model) {
 			asked.describe(&c.req)
 		}
 		if why.upstream() {
-			x.failed(c, why)
+			x.provider().failed(c, why)
 			return
 		}
 		x.refuse(c, why)
@@ -261,7 +261,7 @@ func (x *exchange) decide(c *call, rl *ruleset) (*reason, string) {
 		}
 	}
 	x.place.inherit(rl, now, &c.req, &x.verdict)
-	if len(c.others) > 0 && !x.several() { // the requests of a batch are decided and counted one by one
+	if len(c.others) > 0 && !x.jobs().several() { // the requests of a batch are decided and counted one by one
 		if refused := c.decideOthers(rl, now, false, &x.verdict); refused != nil {
 			return &reason{ruleset: rl, refused: refused, detail: needed(&x.env, refused)}, ""
 		}
@@ -280,12 +280,12 @@ func (x *exchange) decide(c *call, rl *ruleset) (*reason, string) {
 		return why, ""
 	}
 	if x.rt.Op == wire.OpGenerate {
-		x.admitted(c)
+		x.agents().admitted(c)
 	}
 	if len(x.verdict.Shadow) > 0 {
-		x.shadow(c, rl)
+		x.limits().shadow(c, rl)
 	}
-	x.observeRequest(c, rl)
+	x.signals().observeRequest(c, rl)
 	return nil, ""
 }
 
@@ -326,7 +326,7 @@ func staleReason(rl *ruleset) *reason {
 // annotate sets the response headers that tell the caller what was decided, and records it.
 func (x *exchange) annotate(c *call, rl *ruleset, from string) {
 	x.told.by = nil // of an attempt that did not reach the caller
-	x.oldBound = x.verdict.OutputTokens > 0 && x.env.Unbounded && x.g.oldBound(c.model)
+	x.oldBound = x.verdict.OutputTokens > 0 && x.env.Unbounded && x.g.accounts().oldBound(c.model)
 	x.thinks = x.verdict.ReasoningTokens != 0 && x.env.Quiet && x.rt.Op == wire.OpGenerate && gemini.Thinks(c.model.UpstreamModel)
 	h := x.w.Header()
 	h["Andon-Revision"] = rl.header
@@ -346,14 +346,14 @@ func (x *exchange) annotate(c *call, rl *ruleset, from string) {
 	for _, r := range x.verdict.Acknowledge {
 		h["Andon-Acknowledge"] = append(h["Andon-Acknowledge"], r.Correction.ID+"; by="+r.Correction.Params.AcknowledgeBy.UTC().Format(time.RFC3339))
 	}
-	ids := x.changed()
+	ids := x.limits().changed()
 	if len(ids) > 0 {
 		h["Andon-Corrections"] = []string{strings.Join(ids, ", ")}
 	}
 	if from != "" {
-		x.g.record(x, c, "fallback", http.StatusOK, ids)
+		x.g.observer().record(x, c, "fallback", http.StatusOK, ids)
 	} else if len(ids) > 0 {
-		x.g.record(x, c, "clamped", http.StatusOK, ids)
+		x.g.observer().record(x, c, "clamped", http.StatusOK, ids)
 	}
 }
 
@@ -364,22 +364,22 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 	if x.rt.Upgrade {
 		return x.realtime(c, rl)
 	}
-	body, err := x.outgoing(c)
+	body, err := x.limits().outgoing(c)
 	if x.unused = err != nil; err != nil {
-		return x.deny(c, x.unfit(rl, err), "")
+		return x.deny(c, x.limits().unfit(rl, err), "")
 	}
 	x.noteSent(c)
 	x.timing.Sent = time.Since(c.began)
-	x.head = x.appendHead(x.head[:0], c, len(body))
-	x.expect(c)
-	defer x.heard()
+	x.head = x.provider().appendHead(x.head[:0], c, len(body))
+	x.provider().expect(c)
+	defer x.provider().heard()
 	if w, ok := x.w.(interface{ OnDepart(func()) }); ok {
 		w.OnDepart(c.depart)
 		defer w.OnDepart(nil)
 	} else {
 		defer context.AfterFunc(x.r.Context(), c.depart)()
 	}
-	conn, resp, err := x.exchange(c, rl, body)
+	conn, resp, err := x.provider().roundTrip(c, rl, body)
 	if err != nil {
 		if err == errMoved || c.state.Load() != running {
 			return false
@@ -387,13 +387,13 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		if !c.state.CompareAndSwap(running, done) {
 			return false
 		}
-		x.upstreamFailed(c)
+		x.signals().upstreamFailed(c)
 		x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_unreachable", Title: "Upstream failed",
 			Detail: "the provider could not be reached, or broke off before it answered", Retry: true})
 		return true
 	}
-	if x.redirects(resp) {
+	if x.provider().redirects(resp) {
 		conn.Close()
 		if x.begin.timer != nil {
 			x.begin.timer.Stop()
@@ -401,10 +401,10 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		if !c.state.CompareAndSwap(running, done) {
 			return false
 		}
-		x.fail(x.redirected(c, resp))
+		x.fail(x.provider().redirected(c, resp))
 		return true
 	}
-	x.worked(c, resp)
+	x.provider().worked(c, resp)
 	if x.begin.detached {
 		defer x.begin.timer.Stop()
 		if x.streams(resp) {
@@ -437,7 +437,7 @@ func (x *exchange) settle(c *call) {
 		return
 	}
 	x.acct.outcome.ToolCalls = max(x.acct.outcome.ToolCalls, x.usage.Tools)
-	x.leave(true)
+	x.agents().leave(true)
 	if len(x.grants) == 0 {
 		return
 	}
@@ -450,7 +450,7 @@ func (x *exchange) settle(c *call) {
 
 // release returns what was reserved under limits for an attempt that did not reach its caller.
 func (x *exchange) release() {
-	x.leave(false)
+	x.agents().leave(false)
 	if len(x.grants) == 0 {
 		return
 	}

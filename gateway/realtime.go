@@ -133,7 +133,7 @@ func (x *exchange) inside(rl *ruleset) *reason {
 // between them until it ends. It returns what forward returns.
 func (x *exchange) realtime(c *call, rl *ruleset) bool {
 	x.rt.SSE = true // so that filters can process the events like those of a stream
-	if broken := x.guard(c, x.under, &x.verdict); broken != nil {
+	if broken := x.filters().guard(c, x.under, &x.verdict); broken != nil {
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
 	stop := context.AfterFunc(x.r.Context(), c.depart)
@@ -150,24 +150,24 @@ func (x *exchange) realtime(c *call, rl *ruleset) bool {
 		if errors.Is(err, errMoved) || !c.state.CompareAndSwap(running, done) {
 			return false
 		}
-		if d.refused != nil && x.redirects(d.refused) {
-			x.fail(x.redirected(c, d.refused))
+		if d.refused != nil && x.provider().redirects(d.refused) {
+			x.fail(x.provider().redirected(c, d.refused))
 			return true
 		}
 		if d.refused != nil {
-			if p := x.misset(c, d.refused, d.body); p != nil {
+			if p := x.provider().misset(c, d.refused, d.body); p != nil {
 				x.fail(p)
 				return true
 			}
 		}
 		if d.refused != nil && d.refused.StatusCode >= 300 {
 			x.unused = refusedUnused(d.refused.StatusCode, d.body)
-			x.copyHead(c, d.refused, int64(len(d.body)))
+			x.provider().copyHead(c, d.refused, int64(len(d.body)))
 			x.w.Write(d.body)
 			x.g.metrics.outcome(x, "ok")
 			return true
 		}
-		x.upstreamFailed(c)
+		x.signals().upstreamFailed(c)
 		x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_unreachable", Title: "Upstream failed",
 			Detail: "the provider could not be reached or did not open a session", Retry: true})
@@ -177,7 +177,7 @@ func (x *exchange) realtime(c *call, rl *ruleset) bool {
 		up.CloseNow()
 		return false
 	}
-	x.copyHead(c, resp, -1)
+	x.provider().copyHead(c, resp, -1)
 	t := &taken{ResponseWriter: x.w}
 	var protocols []string
 	if p := up.Subprotocol(); p != "" {
@@ -235,7 +235,7 @@ func (d *dialling) RoundTrip(r *http.Request) (*http.Response, error) {
 	if x.g.current.Load() != d.rl {
 		return nil, errMoved
 	}
-	x.head = x.appendHead(x.head[:0], c, -1)
+	x.head = x.provider().appendHead(x.head[:0], c, -1)
 	x.head = x.head[:len(x.head)-len("\r\n")]
 	for _, k := range [...]string{"Connection", "Upgrade", "Sec-WebSocket-Version", "Sec-WebSocket-Key", "Sec-WebSocket-Protocol"} {
 		if v := r.Header.Get(k); v != "" {

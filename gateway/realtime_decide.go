@@ -51,7 +51,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 		return nil, p
 	}
 	if len(s.redacted) > 0 {
-		s.x.g.record(s.x, c, order.ActionClamped, http.StatusOK, s.redacted)
+		s.x.g.observer().record(s.x, c, order.ActionClamped, http.StatusOK, s.redacted)
 	}
 	c.asked.prompts.note(s.x.rt.API, data, e.System)
 	if c.state.Load() == running {
@@ -119,7 +119,7 @@ func (s *socket) problem(why *reason) *wire.Problem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.x.g.problem(s.c, why)
-	s.x.g.record(s.x, s.c, action(p), p.Status, p.Corrections)
+	s.x.g.observer().record(s.x, s.c, action(p), p.Status, p.Corrections)
 	return p
 }
 
@@ -324,24 +324,24 @@ func (s *socket) look(rl *ruleset, data []byte) ([]byte, *reason) {
 		waiting := &call{req: s.c.req} // the call's own means to wait belong to the other goroutine
 		s.mu.Unlock()
 		if hit.Cause == filter.Unreadable {
-			return nil, x.found(rl, rule, hit)
+			return nil, x.filters().found(rl, rule, hit)
 		}
-		if !x.released(waiting, rl, rule, data) {
-			switch x.await(waiting, rule, "input", x.excerpt(rl, rule, data, true)) {
+		if !x.filters().released(waiting, rl, rule, data) {
+			switch x.filters().await(waiting, rule, "input", x.filters().excerpt(rl, rule, data, true)) {
 			case holdRefused:
-				return nil, x.found(rl, rule, hit)
+				return nil, x.filters().found(rl, rule, hit)
 			case holdLapsed:
 				s.mu.Lock()
 				s.under = nil // to be decided again
 				s.mu.Unlock()
 				return data, nil
 			}
-			x.letPass(waiting, rule.Correction, x.request(data))
+			x.filters().letPass(waiting, rule.Correction, x.filters().request(data))
 		}
 	}
 	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, data)
 	if hit != nil {
-		return nil, x.found(rl, ruleOf(&s.verdict, hit.ID), hit)
+		return nil, x.filters().found(rl, ruleOf(&s.verdict, hit.ID), hit)
 	}
 	if len(out) == len(data) && &out[0] == &data[0] {
 		return data, nil

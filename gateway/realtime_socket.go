@@ -122,7 +122,7 @@ func (s *socket) fromProvider() error {
 		if err != nil {
 			var closed websocket.CloseError
 			if errors.As(err, &closed) && s.x.answer.filtered() && s.c.state.Load() == running {
-				s.x.finish(s.c, nil)
+				s.x.filters().finish(s.c, nil)
 				if why := s.release(); why != nil {
 					s.c.mark(cut, why)
 				}
@@ -146,12 +146,12 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	var e openai.ServerEvent
 	known := kind == websocket.MessageText && openai.ReadServerEvent(data, &e)
 	if known {
-		x.observeAnswer(data)
+		x.signals().observeAnswer(data)
 	}
 	s.mu.Lock()
 	if x.answer.under != x.g.current.Load() || s.stale {
 		s.stale = false
-		x.reguard(c)
+		x.filters().reguard(c)
 	}
 	filtered := x.answer.filtered()
 	var why *reason
@@ -170,7 +170,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 		return nil
 	case filtered:
 		x.scratch = appendEvent(x.scratch[:0], data)
-		x.write(c, x.scratch)
+		x.filters().write(c, x.scratch)
 		x.scratch = keep(x.scratch)
 	default:
 		x.answer.out = appendEvent(x.answer.out, data) // after events that were withheld until now
@@ -198,11 +198,11 @@ func appendEvent(b, data []byte) []byte {
 func (s *socket) release() *reason {
 	x := s.x
 	s.mu.Lock()
-	x.tellRedacted(s.c)
+	x.filters().tellRedacted(s.c)
 	s.mu.Unlock()
 	if out := x.answer.out; len(out) > 0 {
 		framer := wire.NewFramer(x.rt)
-		x.each(out, func(event []byte) {
+		x.filters().each(out, func(event []byte) {
 			if data, ok := framer.Data(event, nil); ok {
 				s.send(websocket.MessageText, data)
 			}
@@ -210,7 +210,7 @@ func (s *socket) release() *reason {
 		x.answer.out = x.answer.out[:0]
 	}
 	if hit := x.answer.hit; hit != nil {
-		return x.found(x.answer.under, x.answer.hitter, hit)
+		return x.filters().found(x.answer.under, x.answer.hitter, hit)
 	}
 	return nil
 }
@@ -306,7 +306,7 @@ func (s *socket) end(err error) {
 			return
 		}
 		x.told.ended = record.Failed
-		x.upstreamFailed(c)
+		x.signals().upstreamFailed(c)
 		x.g.log.Warn("upstream broke off a realtime session", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		x.g.metrics.outcome(x, "broken")
 		s.lastEvents(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed", Detail: "the provider closed the session unexpectedly", RequestID: x.id, Retry: true})
@@ -321,7 +321,7 @@ func (s *socket) end(err error) {
 		s.lastEvents(p)
 		x.g.metrics.outcome(x, "cut")
 		s.mu.Lock() // the client's side may still refuse events
-		x.g.recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
+		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
 		s.mu.Unlock()
 	}
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // startRecord sets up the pseudonyms and the recording of calls.
-func (g *Gateway) startRecord() {
+func (g observer) startRecord() {
 	g.pseudo = g.newPseudonyms()
 	if g.cfg.Record.Requests > 0 {
 		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
@@ -32,7 +32,7 @@ func (g *Gateway) startRecord() {
 
 // newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared
 // secret.
-func (g *Gateway) newPseudonyms() *record.Pseudonyms {
+func (g observer) newPseudonyms() *record.Pseudonyms {
 	if g.cfg.Pseudonyms != nil {
 		return g.cfg.Pseudonyms
 	}
@@ -58,7 +58,7 @@ func Pseudonyms(secret []byte, trust order.Trust) *record.Pseudonyms {
 
 // userOf returns the pseudonym of a call's first user without its "~", the same for all
 // spellings of the name; "" if it has no user.
-func (g *Gateway) userOf(c *call) string {
+func (g observer) userOf(c *call) string {
 	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
 }
 
@@ -120,7 +120,7 @@ func merged(a, b []string) []string {
 }
 
 // remember records a call that has ended, if it was decided.
-func (x *exchange) remember(c *call) {
+func (x signalStage) remember(c *call) {
 	if c.asked == nil || x.g.recorder == nil {
 		return
 	}
@@ -150,7 +150,7 @@ func (x *exchange) remember(c *call) {
 }
 
 // outcome returns how the call ended.
-func (x *exchange) outcome(c *call) record.Outcome {
+func (x signalStage) outcome(c *call) record.Outcome {
 	switch state := c.state.Load(); {
 	case c.refusedAs == order.ActionLimited:
 		return record.Limited

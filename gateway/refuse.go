@@ -35,7 +35,7 @@ func (x *exchange) refuse(c *call, why *reason) {
 	delete(h, "Andon-Fallback-From")
 	delete(h, "Andon-Model")
 	c.refusedAs = action(p)
-	x.g.recordWhy(x, c, c.refusedAs, p.Status, p.Corrections, p.Detail)
+	x.g.observer().recordWhy(x, c, c.refusedAs, p.Status, p.Corrections, p.Detail)
 	x.g.metrics.refused(p.Kind)
 	x.linkRefused(c, why)
 	x.fail(p)
@@ -82,7 +82,7 @@ func (x *exchange) fail(p *wire.Problem) {
 	if len(p.Corrections) > 0 {
 		h["Andon-Corrections"] = []string{strings.Join(p.Corrections, ", ")}
 	}
-	x.rateHeaders(h)
+	x.limits().rateHeaders(h)
 	if p.Status == http.StatusUnauthorized {
 		h["Www-Authenticate"] = []string{`Bearer realm="andon"`}
 	}

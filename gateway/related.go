@@ -16,7 +16,7 @@ import (
 )
 
 // newTraits returns the store of what callers have in common.
-func (g *Gateway) newTraits() *trait.Store {
+func (g observer) newTraits() *trait.Store {
 	r := g.cfg.Record
 	cfg := trait.Config{Requests: max(r.Requests, record.MinRequests), Dir: filepath.Join(g.cfg.Data, "traits"), Pseudonyms: g.pseudo, Log: g.log, Now: time.Now,
 		Recorded: g.recorder.Request, Reaching: g.reaching}
@@ -27,7 +27,7 @@ func (g *Gateway) newTraits() *trait.Store {
 }
 
 // noteTraits passes a call that has ended to the store of traits.
-func (x *exchange) noteTraits(c *call, r *record.Call) {
+func (x signalStage) noteTraits(c *call, r *record.Call) {
 	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Category: x.observed.refused, NotServed: r.Outcome == record.Failed}
 	x.observed.mu.Lock()
 	t.Filters = x.observed.matched
@@ -43,7 +43,7 @@ func (x *exchange) noteTraits(c *call, r *record.Call) {
 }
 
 // reaching returns the corrections on callers that reach a request now; on any model if it names none.
-func (g *Gateway) reaching(q *correction.Request) (ids []string) {
+func (g observer) reaching(q *correction.Request) (ids []string) {
 	rl := g.current.Load()
 	if rl == nil {
 		return nil
@@ -67,7 +67,7 @@ func (g *Gateway) reaching(q *correction.Request) (ids []string) {
 }
 
 // listenRelated answers the control plane's questions about related callers.
-func (g *Gateway) listenRelated(b Bus) error {
+func (g observer) listenRelated(b Bus) error {
 	return errors.Join(
 		answers(b, order.SubjectTraits, func(q *order.TraitsAsk) any {
 			a := g.traits.Traits(q)
@@ -87,7 +87,7 @@ func (g *Gateway) listenRelated(b Bus) error {
 }
 
 // followTraitTerms asks the control plane how traits are to be kept, until ctx ends.
-func (g *Gateway) followTraitTerms(ctx context.Context) {
+func (g observer) followTraitTerms(ctx context.Context) {
 	g.traits.Follow(ctx, g.cfg.Name, func(ctx context.Context, data []byte) ([]byte, error) {
 		return g.cfg.Bus.Request(ctx, order.SubjectTraitTerms, data)
 	})

@@ -35,25 +35,25 @@ const (
 // sessionNames returns the keys under which releases for this session are stored; none if the
 // caller is unknown. The first message identifies a session only if the session has begun: a
 // call without earlier turns begins a new one, even if the text is the same.
-func (x *exchange) sessionNames(c *call, by *correction.Correction, begun bool) (names []uint64) {
+func (x filterStage) sessionNames(c *call, by *correction.Correction, begun bool) (names []uint64) {
 	switch {
 	case !c.verified():
 		return nil
 	case x.rt.Upgrade: // the connection is the session
-		return []uint64{x.claimed(c, by.ID+"\x00call", x.id)}
+		return []uint64{x.agents().claimed(c, by.ID+"\x00call", x.id)}
 	}
 	for _, id := range x.claims {
-		names = append(names, x.claimed(c, by.ID, id))
+		names = append(names, x.agents().claimed(c, by.ID, id))
 	}
 	if first := x.env.First; begun && len(first) > 0 {
-		names = append(names, x.claimed(c, by.ID+"\x00first", string(first)))
+		names = append(names, x.agents().claimed(c, by.ID+"\x00first", string(first)))
 	}
 	return names
 }
 
 // released reports whether the filter matches nothing in a request but texts that a person has
 // let pass in this session.
-func (x *exchange) released(c *call, rl *ruleset, rule *correction.Rule, body []byte) bool {
+func (x filterStage) released(c *call, rl *ruleset, rule *correction.Rule, body []byte) bool {
 	r := &x.g.releases
 	known := r.texts(x.sessionNames(c, rule.Correction, x.env.Prior))
 	if len(known) == 0 {
@@ -68,12 +68,12 @@ func (x *exchange) released(c *call, rl *ruleset, rule *correction.Rule, body []
 }
 
 // letPass stores that a person has let these texts pass a filter.
-func (x *exchange) letPass(c *call, by *correction.Correction, texts *filter.Texts) {
+func (x filterStage) letPass(c *call, by *correction.Correction, texts *filter.Texts) {
 	x.g.releases.add(x.sessionNames(c, by, true), texts.Sums())
 }
 
 // request returns the texts of a request.
-func (x *exchange) request(body []byte) *filter.Texts {
+func (x filterStage) request(body []byte) *filter.Texts {
 	t := filter.NewTexts(x.g.releases.seed, x.wr, x.rt)
 	t.Input(body)
 	return t

@@ -180,8 +180,8 @@ func ruleOf(v *correction.Verdict, id string) *correction.Rule {
 // screenInput runs the filters on the request. It returns why the call is refused, and the
 // name of the model that may serve instead. It may change the request (redaction), or wait for
 // a person's decision.
-func (x *exchange) screenInput(c *call, rl *ruleset) (*reason, string) {
-	if why := x.decideRequests(c, rl); why != nil {
+func (x filterStage) screenInput(c *call, rl *ruleset) (*reason, string) {
+	if why := x.jobs().decideRequests(c, rl); why != nil {
 		return why, ""
 	}
 	if c.model.account && c.req.Brings && !c.req.Generates {
@@ -211,7 +211,7 @@ func (x *exchange) screenInput(c *call, rl *ruleset) (*reason, string) {
 			return x.found(rl, rule, hit), ""
 		}
 		if !x.released(c, rl, rule, x.body) {
-			x.matched(rule, hit)
+			x.signals().matched(rule, hit)
 			switch x.await(c, rule, "input", x.excerpt(rl, rule, x.body, true)) {
 			case holdRefused:
 				return x.history(rl, rule, x.found(rl, rule, hit)), ""
@@ -249,7 +249,7 @@ func (x *exchange) screenInput(c *call, rl *ruleset) (*reason, string) {
 
 // tell adds the filters of all models of the provider, for a call that stores texts there
 // without naming a model.
-func (x *exchange) tell(c *call, rl *ruleset) {
+func (x filterStage) tell(c *call, rl *ruleset) {
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
 	for _, m := range x.catalog.order {
@@ -268,7 +268,7 @@ func (x *exchange) tell(c *call, rl *ruleset) {
 }
 
 // instead returns the model that a filter sends the call to; "" if it refuses the call.
-func (x *exchange) instead(c *call, rule *correction.Rule, hit *filter.Hit) string {
+func (x filterStage) instead(c *call, rule *correction.Rule, hit *filter.Hit) string {
 	if hit.Action != filter.Reroute {
 		return ""
 	}
@@ -283,7 +283,7 @@ func (x *exchange) instead(c *call, rule *correction.Rule, hit *filter.Hit) stri
 }
 
 // found returns the reason for a filter's match. It does not quote the text.
-func (x *exchange) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
+func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
 	case filter.Tool:
@@ -294,14 +294,14 @@ func (x *exchange) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *r
 		why.detail = "A content filter that is in force for now could not check this text: its classifier failed."
 		x.g.log.Warn("a classifier failed, and its filter refuses the call", "request", x.id, "correction", hit.ID, "error", hit.Err)
 	}
-	x.matched(rule, hit)
+	x.signals().matched(rule, hit)
 	x.g.metrics.filtered.WithLabelValues(string(hit.Cause)).Inc()
 	return why
 }
 
 // excerpt returns the text around the match, for the person who decides: at most mostShown
 // bytes.
-func (x *exchange) excerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) []byte {
+func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) []byte {
 	texts, ok := x.wr.(wire.Texts)
 	if !ok {
 		return nil
@@ -335,7 +335,7 @@ func (x *exchange) excerpt(rl *ruleset, rule *correction.Rule, data []byte, inpu
 
 // screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,
 // or why it is withheld and the model that may serve instead.
-func (x *exchange) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
+func (x filterStage) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
 	rl, v := x.again(c)
 	p, broken := rl.guards(v, false)
 	if broken != nil {
@@ -356,7 +356,7 @@ func (x *exchange) screenPlain(c *call, body []byte) (out []byte, why *reason, f
 		if hit.Cause == filter.Unreadable {
 			return nil, x.found(rl, rule, hit), ""
 		}
-		x.matched(rule, hit)
+		x.signals().matched(rule, hit)
 		switch x.await(c, rule, "output", x.excerpt(rl, rule, body, false)) {
 		case holdRefused:
 			return nil, x.found(rl, rule, hit), ""
@@ -387,7 +387,7 @@ func (x *exchange) screenPlain(c *call, body []byte) (out []byte, why *reason, f
 
 // screensPlain reports whether an answer has to be complete before any of it is sent, because
 // filters check it.
-func (x *exchange) screensPlain(c *call) bool {
+func (x filterStage) screensPlain(c *call) bool {
 	rl, v := x.again(c)
 	p, broken := rl.guards(v, false)
 	return broken != nil || !p.none()

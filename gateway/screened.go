@@ -32,7 +32,7 @@ func (a *screened) filtered() bool { return a.hold != nil || a.main != nil || a.
 
 // guard starts the filters on the answer, or replaces them if other rules apply now. If one of
 // them does not work, it returns its rule.
-func (x *exchange) guard(c *call, rl *ruleset, v *correction.Verdict) *correction.Rule {
+func (x filterStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correction.Rule {
 	a := &x.answer
 	p, broken := rl.guards(v, false)
 	if broken != nil {
@@ -66,7 +66,7 @@ var errNoFilter = errors.New("the filter cannot be built")
 
 // again decides a call that is being answered under the active policy, if that has changed. A
 // sweep ends calls that the new policy forbids; filters of the new policy apply from here on.
-func (x *exchange) again(c *call) (*ruleset, *correction.Verdict) {
+func (x filterStage) again(c *call) (*ruleset, *correction.Verdict) {
 	rl := x.g.current.Load()
 	if rl == x.under {
 		return rl, &x.verdict
@@ -81,7 +81,7 @@ func (x *exchange) again(c *call) (*ruleset, *correction.Verdict) {
 }
 
 // reguard filters a stream under the active policy.
-func (x *exchange) reguard(c *call) {
+func (x filterStage) reguard(c *call) {
 	rl, v := x.again(c)
 	if broken := x.guard(c, rl, v); broken != nil {
 		a := &x.answer
@@ -90,7 +90,7 @@ func (x *exchange) reguard(c *call) {
 }
 
 // write runs the filters on one whole event, and adds what may be sent to answer.out.
-func (x *exchange) write(c *call, event []byte) {
+func (x filterStage) write(c *call, event []byte) {
 	a := &x.answer
 	if a.hit != nil {
 		return
@@ -108,7 +108,7 @@ func (x *exchange) write(c *call, event []byte) {
 	x.writeMain(c, event)
 }
 
-func (x *exchange) writeMain(c *call, event []byte) {
+func (x filterStage) writeMain(c *call, event []byte) {
 	a := &x.answer
 	if a.hit != nil || len(event) == 0 {
 		return
@@ -124,21 +124,21 @@ func (x *exchange) writeMain(c *call, event []byte) {
 
 // tellRedacted records the filters that have redacted the streamed answer and were not recorded
 // yet. A filter whose match ends the answer is recorded with the end.
-func (x *exchange) tellRedacted(c *call) {
+func (x filterStage) tellRedacted(c *call) {
 	a := &x.answer
 	if a.main == nil || len(a.main.Redacted()) == len(a.redacted) {
 		return
 	}
 	for _, id := range a.main.Redacted()[len(a.redacted):] {
 		if a.redacted = append(a.redacted, id); a.hit == nil || a.hit.ID != id {
-			x.g.record(x, c, order.ActionClamped, http.StatusOK, []string{id})
+			x.g.observer().record(x.exchange, c, order.ActionClamped, http.StatusOK, []string{id})
 		}
 	}
 }
 
 // emit takes what one of the two filters lets pass, and its match if there is one. held says
 // which filter it was.
-func (x *exchange) emit(c *call, held bool, out []byte, hit *filter.Hit) {
+func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	a := &x.answer
 	if !held {
 		a.out = append(a.out, out...)
@@ -157,7 +157,7 @@ func (x *exchange) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	rule := ruleOf(a.verdict, hit.ID)
 	end := holdRefused
 	if hit.Cause != filter.Unreadable {
-		x.matched(rule, hit)
+		x.signals().matched(rule, hit)
 		end = x.await(c, rule, "output", x.heldExcerpt())
 	}
 	waits := a.held
@@ -181,7 +181,7 @@ func (x *exchange) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 }
 
 // heldExcerpt returns the text of the waiting events.
-func (x *exchange) heldExcerpt() []byte {
+func (x filterStage) heldExcerpt() []byte {
 	texts, ok := x.wr.(wire.Texts)
 	if !ok {
 		return nil
@@ -199,7 +199,7 @@ func (x *exchange) heldExcerpt() []byte {
 }
 
 // each calls fn for each event in a sequence of whole events.
-func (x *exchange) each(events []byte, fn func([]byte)) {
+func (x filterStage) each(events []byte, fn func([]byte)) {
 	framer := wire.NewFramer(x.rt)
 	for len(events) > 0 {
 		n := framer.Frame(events)
@@ -212,7 +212,7 @@ func (x *exchange) each(events []byte, fn func([]byte)) {
 }
 
 // settleHold waits for the classifiers whose matches a person decides on.
-func (x *exchange) settleHold(c *call) {
+func (x filterStage) settleHold(c *call) {
 	a := &x.answer
 	for a.hold != nil && a.hit == nil && a.hold.Waiting() {
 		ctx, stop := c.wait(x.r.Context())
@@ -228,7 +228,7 @@ func (x *exchange) settleHold(c *call) {
 }
 
 // judge waits for the other classifiers, unless the call ends.
-func (x *exchange) judge(c *call) {
+func (x filterStage) judge(c *call) {
 	a := &x.answer
 	for a.hit == nil && a.main.Waiting() {
 		ctx, stop := c.wait(x.r.Context())
@@ -244,14 +244,14 @@ func (x *exchange) judge(c *call) {
 }
 
 // left marks the call as ended by its client, if the client has disconnected.
-func (x *exchange) left(c *call) {
+func (x filterStage) left(c *call) {
 	if x.r.Context().Err() != nil {
 		c.depart()
 	}
 }
 
 // finish handles the end of the stream: it checks the rest and lets the last events pass.
-func (x *exchange) finish(c *call, rest []byte) {
+func (x filterStage) finish(c *call, rest []byte) {
 	a := &x.answer
 	if len(rest) > 0 {
 		x.write(c, rest)

@@ -32,7 +32,7 @@ func (s *sessions) add(h uint64)        { s.slots[h%uint64(len(s.slots))].Store(
 func (s *sessions) known(h uint64) bool { return s.slots[h%uint64(len(s.slots))].Load() == h }
 
 // belongs adds a session id that the caller has sent.
-func (x *exchange) belongs(id string) {
+func (x sessionStage) belongs(id string) {
 	if id != "" && len(x.claims) < mostSessions && !slices.Contains(x.claims, id) {
 		x.claims = append(x.claims, id)
 	}
@@ -45,7 +45,7 @@ const fingerprinted = 4 << 10
 // session returns the hash of a conversation: of its caller, the model that is decided on, and
 // its first message. A conversation that a fallback has begun does not count as one of the
 // model that it replaced.
-func (x *exchange) session(c *call) uint64 {
+func (x sessionStage) session(c *call) uint64 {
 	if x.fingerprint != 0 && x.fingerprinted == c.model {
 		return x.fingerprint
 	}
@@ -65,7 +65,7 @@ func (x *exchange) session(c *call) uint64 {
 
 // claimed returns the hash of a session id that the caller has sent. on is where the id is
 // valid: a model or a provider.
-func (x *exchange) claimed(c *call, on, id string) uint64 {
+func (x sessionStage) claimed(c *call, on, id string) uint64 {
 	var h maphash.Hash
 	h.SetSeed(x.g.sessions.seed)
 	h.WriteString("id")
@@ -92,13 +92,13 @@ func (c *call) verified() bool { return c.req.Key != "" || c.req.Org != "" }
 // sufficient if the provider stores conversations and refuses unknown ids (OpenAI's responses,
 // Gemini's interactions). Otherwise this gateway must have admitted the conversation or the
 // caller's session id before.
-func (x *exchange) goesOn(c *call) bool {
+func (x sessionStage) goesOn(c *call) bool {
 	return x.env.Continues && wires.KeepsAnswers(x.rt) || x.env.Prior && x.g.sessions.known(x.session(c)) || x.resumes(c)
 }
 
 // resumes reports whether the caller has used one of the call's session ids on this model
 // before. It is false for calls that start background jobs: those always count as new.
-func (x *exchange) resumes(c *call) bool {
+func (x sessionStage) resumes(c *call) bool {
 	if len(x.claims) == 0 || !c.verified() || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpCountTokens {
 		return false
 	}
@@ -111,7 +111,7 @@ func (x *exchange) resumes(c *call) bool {
 }
 
 // admitted stores the session of a call that may generate.
-func (x *exchange) admitted(c *call) {
+func (x sessionStage) admitted(c *call) {
 	if x.verdict.NoneNew {
 		return // it continues a known session
 	}

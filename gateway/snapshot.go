@@ -22,7 +22,7 @@ import (
 
 // snapshot answers a request of the control plane for evidence. It does not answer if the
 // request is not signed, is for another gateway, or is old: snapshots can contain prompts.
-func (g *Gateway) snapshot(m bus.Msg) {
+func (g snapshots) snapshot(m bus.Msg) {
 	q, err := order.OpenSnapshotAsk(m.Data, g.agent.Trust())
 	now, _ := g.clock.Span()
 	fresh := q.At.UnixNano() >= now.Early-int64(order.SnapshotFresh) && q.At.UnixNano() <= now.Late+int64(order.SnapshotFresh)
@@ -57,7 +57,7 @@ func (g *Gateway) snapshot(m bus.Msg) {
 }
 
 // evidence collects the snapshot.
-func (g *Gateway) evidence(q *order.SnapshotAsk) *order.Snapshot {
+func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
 	_, mono := g.clock.Span()
 	s := &order.Snapshot{Gateway: g.cfg.Name, Boot: g.boot, Version: Version, At: time.Now().UTC(), Stale: g.lease.Over(mono), Missing: []order.SnapshotGap{}}
 	s.LeaseMS = g.lease.Left(mono).Milliseconds()
@@ -127,7 +127,7 @@ func (g *Gateway) evidence(q *order.SnapshotAsk) *order.Snapshot {
 	return s
 }
 
-func (g *Gateway) captured(x *capture, wanted func(string) bool) *order.Captured {
+func (g snapshots) captured(x *capture, wanted func(string) bool) *order.Captured {
 	c := &order.Captured{At: x.at.UTC(), Revision: x.after, Stale: x.stale, InFlight: g.inFlight(x.flight, wanted)}
 	if x.before != nil {
 		c.Before = x.before.revision
@@ -137,14 +137,14 @@ func (g *Gateway) captured(x *capture, wanted func(string) bool) *order.Captured
 }
 
 // flying counts the running calls.
-func (g *Gateway) flying(wanted func(string) bool) []order.InFlight {
+func (g snapshots) flying(wanted func(string) bool) []order.InFlight {
 	f, now := make(flight, g.places()), time.Now()
 	g.live.all(func(c *call) { f.count(c, now) })
 	return g.inFlight(f.lines(), wanted)
 }
 
 // ruled describes a ruleset, and those of its corrections that can apply to the wanted models.
-func (g *Gateway) ruled(rl *stood, wanted func(string) bool, missing *[]order.SnapshotGap) order.SnapshotRuling {
+func (g snapshots) ruled(rl *stood, wanted func(string) bool, missing *[]order.SnapshotGap) order.SnapshotRuling {
 	out := order.SnapshotRuling{Revision: rl.revision, Head: rl.head, IssuedAt: rl.issued, Rules: rl.len(), Emergencies: rl.extra, Corrections: []order.SnapshotCorrection{}}
 	h := sha256.New()
 	more := 0
@@ -206,7 +206,7 @@ func digestOf(v any, what string, missing *[]order.SnapshotGap) string {
 }
 
 // served returns the configuration of the wanted models, without keys.
-func (g *Gateway) served(wanted func(string) bool, missing *[]order.SnapshotGap) []order.SnapshotModel {
+func (g snapshots) served(wanted func(string) bool, missing *[]order.SnapshotGap) []order.SnapshotModel {
 	out := []order.SnapshotModel{}
 	for _, m := range g.catalog().order {
 		if !wanted(m.as) && !wanted(m.Name) {
@@ -236,7 +236,7 @@ type detectorFacts struct {
 }
 
 // detects returns the classifiers that filters can use, without keys.
-func (g *Gateway) detects(missing *[]order.SnapshotGap) []order.SnapshotDetector {
+func (g snapshots) detects(missing *[]order.SnapshotGap) []order.SnapshotDetector {
 	out := []order.SnapshotDetector{}
 	for _, d := range g.catalog().settings.Detectors {
 		facts := detectorFacts{d.Name, d.Type, d.URL, d.Model, d.Category, d.Policy, d.Timeout.Milliseconds()}
@@ -246,7 +246,7 @@ func (g *Gateway) detects(missing *[]order.SnapshotGap) []order.SnapshotDetector
 }
 
 // used returns the limits that can apply to the wanted models, with their usage.
-func (g *Gateway) used(rl *stood, wanted func(string) bool, now int64) []order.SnapshotLimit {
+func (g snapshots) used(rl *stood, wanted func(string) bool, now int64) []order.SnapshotLimit {
 	out := []order.SnapshotLimit{}
 	if rl == nil {
 		return out
@@ -276,7 +276,7 @@ func (g *Gateway) used(rl *stood, wanted func(string) bool, now int64) []order.S
 }
 
 // masked returns the value that a bucket counts by, with pseudonyms for users and addresses.
-func (g *Gateway) masked(per string, b limit.Bucket) string {
+func (g snapshots) masked(per string, b limit.Bucket) string {
 	if value, ok := strings.CutSuffix(b.Value, counting); ok {
 		b.Value = value
 		return strings.TrimSpace(g.masked(per, b) + " (calls that count tokens)")

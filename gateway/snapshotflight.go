@@ -14,7 +14,7 @@ import (
 type flight [][flightStates][len(order.FlightAges) + 1]int32
 
 // places is the length of a flight.
-func (g *Gateway) places() int { return len(g.catalog().placed) + 1 }
+func (g snapshots) places() int { return len(g.catalog().placed) + 1 }
 
 // flightStates are the states of a call that is in the registry: running, cut, gone.
 const flightStates = 3
@@ -69,7 +69,7 @@ func (f flight) lines() (out []flown) {
 
 // inFlight returns the counts with the names of the wanted models. Routes that name no model
 // are always included, since they may concern any.
-func (g *Gateway) inFlight(lines []flown, wanted func(string) bool) []order.InFlight {
+func (g snapshots) inFlight(lines []flown, wanted func(string) bool) []order.InFlight {
 	out, placed := []order.InFlight{}, g.catalog().placed
 	for _, l := range lines {
 		x := order.InFlight{State: flightNames[l.state]}

@@ -29,7 +29,7 @@ func (x *exchange) streams(resp *http.Response) bool {
 	}
 	const events = "text/event-stream"
 	kind := resp.Header.Get("Content-Type")
-	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) || x.rt.Stream && !x.rt.SSE && !x.webPage(resp)
+	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) || x.rt.Stream && !x.rt.SSE && !x.provider().webPage(resp)
 }
 
 // answered reports whether the provider's status is a success.
@@ -53,18 +53,18 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 	if cap(x.buf) < streamBuffer || cap(x.buf) > 2*streamBuffer {
 		x.buf = make([]byte, streamBuffer)
 	}
-	if x.called = nil; x.recordsCalls(c) {
+	if x.called = nil; x.filters().recordsCalls(c) {
 		x.called = &noCalls
 	}
-	if broken := x.guard(c, x.under, &x.verdict); broken != nil {
+	if broken := x.filters().guard(c, x.under, &x.verdict); broken != nil {
 		conn.Close()
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
 	buf := x.buf[:cap(x.buf)]
 	framer := wire.NewFramer(x.rt)
-	metered := x.metered()
-	tallied, calls := x.tallies(c, metered), metered || x.calls(c)
-	most, bounded := x.bound()
+	metered := x.limits().metered()
+	tallied, calls := x.limits().tallies(c, metered), metered || x.limits().calls(c)
+	most, bounded := x.limits().bound()
 	x.said = 0
 	flusher, _ := x.w.(http.Flusher)
 	held, sent := 0, false // bytes of an incomplete event at the start of buf; whether any event went out
@@ -73,11 +73,11 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 	for {
 		n, err := resp.Body.Read(buf[held:])
 		if n > 0 {
-			x.heard()
+			x.provider().heard()
 		}
 		filtered := x.answer.filtered()
 		if x.answer.under != x.g.current.Load() {
-			x.reguard(c)
+			x.filters().reguard(c)
 			filtered = filtered || x.answer.filtered()
 		}
 		before := framer
@@ -91,27 +91,27 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 				}
 				at += k
 				if x.tap.reads() {
-					x.tapEvent(c, &framer, buf[ready:at])
+					x.signals().tapEvent(c, &framer, buf[ready:at])
 				}
-				x.observeEvent(&framer, buf[ready:at])
+				x.signals().observeEvent(&framer, buf[ready:at])
 				if tallied && x.meter(&framer, buf[ready:at], calls) && x.rewrite.Tally {
 					end, at = ready+copy(buf[ready:], buf[at:end]), ready // the caller did not ask for this event
 					continue
 				}
-				if bounded && x.says(&framer, buf[ready:at]) > most {
+				if bounded && x.limits().says(&framer, buf[ready:at]) > most {
 					x.g.bounds.Store(c.model, true)
 					if !sent {
 						conn.Close()
-						return x.deny(c, x.unheld(), "")
+						return x.deny(c, x.limits().unheld(), "")
 					}
-					c.mark(cut, x.unheld())
+					c.mark(cut, x.limits().unheld())
 					return x.broken(c, conn, &stands, sent, nil)
 				}
 				if x.called != nil && filter.MayCall(buf[ready:at]) {
-					x.recordCalls(c, &framer, buf[ready:at])
+					x.filters().recordCalls(c, &framer, buf[ready:at])
 				}
 				if x.begin.kind != "" && x.begin.work == nil {
-					x.noteEvent(c, &framer, buf[ready:at])
+					x.jobs().noteEvent(c, &framer, buf[ready:at])
 				}
 				if x.rt.Answers && !known {
 					var why *reason
@@ -128,14 +128,14 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 					x.answer.out = append(x.answer.out, buf[:ready]...)
 				}
 				if filtered {
-					x.write(c, buf[ready:at])
+					x.filters().write(c, buf[ready:at])
 				}
 				ready = at
 			}
 			out := buf[:ready]
 			if filtered {
 				out = x.answer.out
-				x.tellRedacted(c)
+				x.filters().tellRedacted(c)
 			}
 			if len(out) > 0 {
 				if x.pass(c, resp, flusher, out, !sent) {
@@ -158,8 +158,8 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 			}
 		}
 		if err == io.EOF && filtered && x.answer.hit == nil && c.state.Load() == running {
-			x.finish(c, buf[:held])
-			x.tellRedacted(c)
+			x.filters().finish(c, buf[:held])
+			x.filters().tellRedacted(c)
 			held = 0
 			if out := x.answer.out; len(out) > 0 && x.pass(c, resp, flusher, out, !sent) {
 				sent = true
@@ -167,7 +167,7 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 			x.answer.out = x.answer.out[:0]
 		}
 		if hit := x.answer.hit; hit != nil && c.state.Load() == running {
-			why := x.found(x.answer.under, x.answer.hitter, hit)
+			why := x.filters().found(x.answer.under, x.answer.hitter, hit)
 			if hit.Cause == filter.Unreadable && hit.Err == nil {
 				why = &answerUnreadable
 			}
@@ -176,7 +176,7 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 			why.swept = why.swept || hit.Cause == filter.Tool && ruleOf(&x.verdict, hit.ID) == nil
 			if !sent {
 				conn.Close()
-				return x.deny(c, why, x.instead(c, x.answer.hitter, hit))
+				return x.deny(c, why, x.filters().instead(c, x.answer.hitter, hit))
 			}
 			c.mark(cut, why)
 			return x.broken(c, conn, &stands, sent, nil)
@@ -186,12 +186,12 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 		}
 		if err == io.EOF && c.state.CompareAndSwap(running, done) {
 			conn.Release(resp)
-			x.over()
+			x.jobs().over()
 			if x.usage.Output > 0 {
 				x.counted = 0 // the provider has reported it
 			}
 			if !sent {
-				x.copyHead(c, resp, -1)
+				x.provider().copyHead(c, resp, -1)
 			}
 			x.w.Write(buf[:held])
 			x.g.metrics.outcome(x, "ok")
@@ -208,9 +208,9 @@ func (x *exchange) first(c *call, framer *wire.Framer, event []byte) (bool, *rea
 	if !ok {
 		return false, nil
 	}
-	why := x.retrieved(c, data, true)
+	why := x.jobs().retrieved(c, data, true)
 	if why == nil {
-		x.reguard(c)
+		x.filters().reguard(c)
 	}
 	return true, why
 }
@@ -231,7 +231,7 @@ func (x *exchange) pass(c *call, resp *http.Response, flusher http.Flusher, even
 		return false
 	}
 	if first {
-		x.copyHead(c, resp, -1)
+		x.provider().copyHead(c, resp, -1)
 		x.keepOnly() // until now the call could be repeated
 		c.calls.Store(x.called)
 		x.timing.First = time.Since(c.began)
@@ -258,7 +258,7 @@ func (x *exchange) broken(c *call, conn *upstream.Conn, framer *wire.Framer, sen
 		if !c.state.CompareAndSwap(running, done) {
 			return false
 		}
-		x.upstreamFailed(c)
+		x.signals().upstreamFailed(c)
 		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
 			Detail: "the provider broke off before the first event of its stream", Retry: true})
 		return true
@@ -266,7 +266,7 @@ func (x *exchange) broken(c *call, conn *upstream.Conn, framer *wire.Framer, sen
 		// The provider broke off: so the caller's connection is broken off, too.
 		conn.Close()
 		x.told.ended = record.Failed
-		x.upstreamFailed(c)
+		x.signals().upstreamFailed(c)
 		x.g.log.Warn("upstream broke off in mid-stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		panic(http.ErrAbortHandler)
 	case c.state.Load() == gone:
@@ -299,7 +299,7 @@ func (x *exchange) broken(c *call, conn *upstream.Conn, framer *wire.Framer, sen
 		x.w.Write(x.head) // sent together with the end when the handler returns
 	}
 	x.g.metrics.outcome(x, "cut")
-	x.g.recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
+	x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
 	if x.rt.Breaks {
 		x.w.(http.Flusher).Flush() // what a sweep could not write without blocking
 		time.Sleep(afterEnd)       // some clients drop what they have not read when a stream breaks off
@@ -336,7 +336,7 @@ func (x *exchange) meter(framer *wire.Framer, event []byte, calls bool) (alone b
 	}
 	x.counted++
 	if calls {
-		x.follow(data)
+		x.agents().follow(data)
 	}
 	return false
 }

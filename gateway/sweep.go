@@ -40,7 +40,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	now, mono := g.clock.Span()
 	stale := g.lease.Over(mono)
 	workers := make([]sweeper, min(runtime.GOMAXPROCS(0), len(g.live.shards)))
-	places := g.places()
+	places := g.snapshots().places()
 	var next atomic.Int32
 	var wg guard.Group
 	for i := range workers {

@@ -21,7 +21,7 @@ type tap struct {
 func (t *tap) reads() bool { return t.id || t.answers != nil }
 
 // newMonitors creates the monitors of the detectors that have one.
-func (g *Gateway) newMonitors(k *catalog, list []settings.Detector) (all []*monitor.Monitor) {
+func (g observer) newMonitors(k *catalog, list []settings.Detector) (all []*monitor.Monitor) {
 	for _, d := range list {
 		if m := d.Monitor; m.Share.Value() > 0 {
 			all = append(all, g.monitors.Monitor(monitor.Config{Name: d.Name, Share: m.Share.Value(), Direction: cmp.Or(m.Direction, "both"),
@@ -32,7 +32,7 @@ func (g *Gateway) newMonitors(k *catalog, list []settings.Detector) (all []*moni
 }
 
 // tapPrompt lets monitors draw a call that is about to be sent to its provider.
-func (x *exchange) tapPrompt(c *call) {
+func (x signalStage) tapPrompt(c *call) {
 	if x.tap.drawn || len(x.catalog.monitors) == 0 || !c.req.Generates || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
 		return
 	}
@@ -50,9 +50,9 @@ func (x *exchange) tapPrompt(c *call) {
 }
 
 // tapAnswer passes on a whole answer.
-func (x *exchange) tapAnswer(c *call, body []byte) {
+func (x signalStage) tapAnswer(c *call, body []byte) {
 	if x.tap.id {
-		x.noteResponse(c, body)
+		x.agents().noteResponse(c, body)
 	}
 	if x.tap.answers != nil {
 		x.tap.answers.Answer(body)
@@ -60,10 +60,10 @@ func (x *exchange) tapAnswer(c *call, body []byte) {
 }
 
 // tapEvent passes on an event of a stream.
-func (x *exchange) tapEvent(c *call, framer *wire.Framer, event []byte) {
+func (x signalStage) tapEvent(c *call, framer *wire.Framer, event []byte) {
 	data, ok := framer.Data(event, x.scratch[:0])
 	if ok && x.tap.id {
-		x.noteResponse(c, data)
+		x.agents().noteResponse(c, data)
 	}
 	if ok && x.tap.answers != nil {
 		x.tap.answers.Event(data)

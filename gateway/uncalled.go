@@ -26,14 +26,14 @@ import (
 var noCalls filter.Calls
 
 // recordsCalls reports whether the stream has to record which tools the answer calls.
-func (x *exchange) recordsCalls(c *call) bool {
+func (x filterStage) recordsCalls(c *call) bool {
 	q := c.asSent()
 	return q.Generates && q.Features&correction.FunctionTools != 0 && x.rt.Op == wire.OpGenerate && x.begin.kind != kindBackground
 }
 
 // recordCalls records the tool calls that begin in an event of the stream. If the ruleset has
 // changed since the stream looked, it changes the stream's filters, too.
-func (x *exchange) recordCalls(c *call, framer *wire.Framer, event []byte) {
+func (x filterStage) recordCalls(c *call, framer *wire.Framer, event []byte) {
 	data, ok := framer.Data(event, nil)
 	if !ok {
 		return

@@ -50,7 +50,7 @@ const (
 )
 
 // openUsage restores the counts that this gateway stored before it restarted.
-func (g *Gateway) openUsage() {
+func (g accounts) openUsage() {
 	u := &g.counted
 	u.path, u.every = g.cfg.Data, keepEvery
 	g.autonomy.seed = g.sessions.seed
@@ -73,7 +73,7 @@ func (g *Gateway) openUsage() {
 }
 
 // keepUsage writes the counts to disk. No request waits for it.
-func (g *Gateway) keepUsage() {
+func (g accounts) keepUsage() {
 	u := &g.counted
 	if !g.limits.Changed() {
 		return
@@ -103,7 +103,7 @@ func (g *Gateway) keepUsage() {
 
 // account stores the counts regularly, and ends the calls of sessions that have run for too
 // long.
-func (g *Gateway) account(ctx context.Context) {
+func (g accounts) account(ctx context.Context) {
 	t := time.NewTicker(watchEvery)
 	defer t.Stop()
 	next, swept := time.Now().Add(keepEvery), time.Now()
@@ -114,7 +114,7 @@ func (g *Gateway) account(ctx context.Context) {
 			return
 		case <-t.C:
 		}
-		g.autonomy.watch(g)
+		g.autonomy.watch(g.Gateway)
 		now := time.Now()
 		if now.After(next) {
 			g.keepUsage()
@@ -128,7 +128,7 @@ func (g *Gateway) account(ctx context.Context) {
 }
 
 // listenUsage subscribes to the counts of the other gateways.
-func (g *Gateway) listenUsage(b Bus) error {
+func (g accounts) listenUsage(b Bus) error {
 	u := &g.counted
 	u.inbox = make(chan order.Usage, usageInbox)
 	u.fleet = limit.NewFleet(g.limits, g.cfg.Name, g.boot, g.clock.Mono())
@@ -169,7 +169,7 @@ const mostOwn = 1 << 14
 // share exchanges counts with the other gateways. It sends changes every 10 ms while a call
 // waits for this gateway's part of a limit, every 100 ms while anything is counted, and
 // otherwise every second.
-func (g *Gateway) share(ctx context.Context, b Bus) {
+func (g accounts) share(ctx context.Context, b Bus) {
 	u := &g.counted
 	g.tell(b, u.fleet.Hello())
 	t := time.NewTimer(0)
@@ -202,7 +202,7 @@ func (g *Gateway) share(ctx context.Context, b Bus) {
 
 // passed expires the counts that left their windows while the gateway was down. It does so
 // when the control plane's clock has told how long that was.
-func (g *Gateway) passed(mono int64) {
+func (g accounts) passed(mono int64) {
 	u := &g.counted
 	if u.kept == 0 {
 		return
@@ -213,7 +213,7 @@ func (g *Gateway) passed(mono int64) {
 	}
 }
 
-func (g *Gateway) tell(b Bus, w limit.Word) {
+func (g accounts) tell(b Bus, w limit.Word) {
 	m := order.Usage{Gateway: w.Gateway, Boot: w.Boot, To: w.To, Ask: w.Ask, All: w.All, Round: w.Round, Prev: w.Prev, Part: w.Part, Parts: w.Parts,
 		Buckets: make([]order.UsageBucket, len(w.Counts))}
 	for i, c := range w.Counts {

@@ -13,7 +13,7 @@ import (
 // which pace themselves by them also respect corrections. For each header, the limit with less
 // capacity left counts. It changes nothing if the API has no such headers, or no rate
 // correction applies to the call.
-func (x *exchange) rateHeaders(h http.Header) {
+func (x limitStage) rateHeaders(h http.Header) {
 	if len(x.acct.limits) == 0 || x.wr == nil {
 		return
 	}

@@ -32,7 +32,7 @@ type beginning struct {
 
 // begins determines what the call may start, and reads the requests of a batch. It returns a
 // problem if it cannot read them.
-func (x *exchange) begins(c *call, m *model) *wire.Problem {
+func (x jobStage) begins(c *call, m *model) *wire.Problem {
 	b := &x.begin
 	if x.rt.Object != "" && x.rt.ID != "" {
 		b.about = x.g.works.find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
@@ -79,7 +79,7 @@ func (x *exchange) begins(c *call, m *model) *wire.Problem {
 
 // batch determines the requests of a batch: from its own lines, or from a file that was
 // uploaded through this gateway. If it does not know the file, the batch may request anything.
-func (x *exchange) batch(c *call, m *model) *wire.Problem {
+func (x jobStage) batch(c *call, m *model) *wire.Problem {
 	b := &x.begin
 	if x.env.InputFile == "" && x.rt.Body == wire.BodyJSON && x.wr.Traits().BatchInBody {
 		if p := x.lines(c, m, x.body); p != nil || len(b.facts) > 0 {
@@ -99,7 +99,7 @@ func (x *exchange) batch(c *call, m *model) *wire.Problem {
 
 // unknown adds facts for a batch whose requests are unknown: it may request anything of any
 // model that it can reach.
-func (x *exchange) unknown(c *call, m *model) *wire.Problem {
+func (x jobStage) unknown(c *call, m *model) *wire.Problem {
 	b := &x.begin
 	of := c.others
 	if !m.account {
@@ -120,7 +120,7 @@ const unseen = wire.StoredPrompt | correction.StoredConversations | correction.R
 	correction.Batch
 
 // take adds the facts of another work to this one.
-func (x *exchange) take(c *call, facts []fact) {
+func (x jobStage) take(c *call, facts []fact) {
 	b := &x.begin
 	for _, f := range facts {
 		f.model = x.catalog.modelOf(&f)
@@ -154,7 +154,7 @@ func (f *fact) of(m *model) {
 }
 
 // lines reads the requests of a batch.
-func (x *exchange) lines(c *call, m *model, data []byte) *wire.Problem {
+func (x jobStage) lines(c *call, m *model, data []byte) *wire.Problem {
 	b := &x.begin
 	b.lines = true
 	if m.account {
@@ -188,7 +188,7 @@ func (x *exchange) lines(c *call, m *model, data []byte) *wire.Problem {
 
 // lineModel returns the model that a line asks for. Names in a batch are sent unchanged: so
 // the name must be the one that the provider uses.
-func (x *exchange) lineModel(m *model, l wire.Line, e *wire.Envelope) (*model, *wire.Problem) {
+func (x jobStage) lineModel(m *model, l wire.Line, e *wire.Envelope) (*model, *wire.Problem) {
 	if !m.account && x.rt.ModelIn == wire.ModelInPath {
 		return m, nil
 	}
@@ -205,7 +205,7 @@ func lineProblem(n int, p *wire.Problem) *wire.Problem {
 }
 
 // lineRequest fills q with what a line is decided by.
-func (x *exchange) lineRequest(q *correction.Request, c *call, l *wire.Line, e *wire.Envelope, m *model) {
+func (x jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *wire.Envelope, m *model) {
 	users, folded, sent := append(q.Users[:0], c.req.Users...), append(q.Folded[:0], c.req.Folded...), append(q.Sent[:0], c.req.Sent...)
 	*q = c.req
 	q.Users, q.Folded, q.Sent = users, folded, sent
@@ -226,7 +226,7 @@ func (x *exchange) lineRequest(q *correction.Request, c *call, l *wire.Line, e *
 }
 
 // gather adds a request to the facts.
-func (x *exchange) gather(c *call, q *correction.Request, m *model) {
+func (x jobStage) gather(c *call, q *correction.Request, m *model) {
 	b := &x.begin
 	own, folded := q.Users[len(c.req.Users):], q.Folded[len(c.req.Folded):]
 	i := slices.IndexFunc(b.facts, func(f fact) bool {

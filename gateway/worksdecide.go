@@ -22,7 +22,7 @@ var errRefused = errors.New("refused")
 // decideRequests decides each request of a batch as if it had been sent alone. Batches are not
 // changed: so a request that would have to be changed is refused. It returns why the batch is
 // refused.
-func (x *exchange) decideRequests(c *call, rl *ruleset) (why *reason) {
+func (x jobStage) decideRequests(c *call, rl *ruleset) (why *reason) {
 	b := &x.begin
 	if !x.several() {
 		return nil
@@ -49,12 +49,12 @@ func (x *exchange) decideRequests(c *call, rl *ruleset) (why *reason) {
 
 // several reports whether the requests of the call are decided one by one. Then the other
 // models in the call need no decision of their own.
-func (x *exchange) several() bool {
+func (x jobStage) several() bool {
 	return x.begin.lines || x.rt.Op == wire.OpBatch && len(x.begin.facts) > 0
 }
 
 // decideLines decides the lines in the body, and runs the filters on prompts on them.
-func (x *exchange) decideLines(c *call, rl *ruleset) (why *reason) {
+func (x jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 	data := x.body
 	if x.rt.Op == wire.OpFile {
 		data = x.body[x.env.FileAt.Start:x.env.FileAt.End]
@@ -106,7 +106,7 @@ func (why *reason) at(n int) *reason {
 }
 
 // refuses returns why a request of a batch cannot be sent unchanged; nil if it can.
-func (x *exchange) refuses(rl *ruleset, m *model, q *correction.Request, v *correction.Verdict) *reason {
+func (x jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *correction.Verdict) *reason {
 	one := func(r *correction.Rule) *reason { return &reason{ruleset: rl, refused: []*correction.Rule{r}} }
 	switch {
 	case !v.Allowed():
@@ -143,7 +143,7 @@ func beyond(q *correction.Request, v *correction.Verdict) bool {
 
 // screenLine runs the filters on prompts on one line. No one is asked about a line, and none
 // is changed: every match refuses the batch.
-func (x *exchange) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wire.Line, body []byte) *reason {
+func (x jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wire.Line, body []byte) *reason {
 	for _, r := range v.Filters {
 		x.begin.looked(r.Correction.ID)
 	}
@@ -159,7 +159,7 @@ func (x *exchange) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wi
 	for _, g := range [...]*filter.Guard{p.hold, p.main} {
 		out, hit, redacted := g.Input(ctx, x.wr, l.Route, body)
 		if hit != nil {
-			return x.found(rl, ruleOf(v, hit.ID), hit)
+			return x.filters().found(rl, ruleOf(v, hit.ID), hit)
 		}
 		if !bytes.Equal(out, body) {
 			for _, r := range v.Filters {
@@ -183,7 +183,7 @@ func (b *beginning) looked(id string) {
 
 // decideFact decides requests of which only facts are stored: the lines of a file that was
 // uploaded earlier. Filters that did not check the file then refuse the batch.
-func (x *exchange) decideFact(c *call, rl *ruleset, f *fact) *reason {
+func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	if x.rt.Op != wire.OpBatch {
 		return nil // a stored file uses nothing
 	}
@@ -232,7 +232,7 @@ func (x *exchange) decideFact(c *call, rl *ruleset, f *fact) *reason {
 // count reserves under the rate corrections what the requests of a batch use. They count by
 // estimate when the batch is created, since it is unknown when the provider runs them. A batch
 // with unknown requests cannot be counted, and is refused.
-func (x *exchange) count(c *call, rl *ruleset, q *correction.Request, v *correction.Verdict, f *fact) *reason {
+func (x jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correction.Verdict, f *fact) *reason {
 	for _, r := range v.Limits {
 		p := &r.Correction.Params
 		a := limit.Ask{N: f.N}
@@ -251,7 +251,7 @@ func (x *exchange) count(c *call, rl *ruleset, q *correction.Request, v *correct
 		if f.Unknown {
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A limit is in force for now, and this gateway does not know the requests of this batch: upload its file again through this gateway."}
 		}
-		grants, no, ok := x.takeShared(c, x.g.bucketsOf(r.Correction, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
+		grants, no, ok := x.takeShared(c, x.g.accounts().bucketsOf(r.Correction, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
 		if !ok {
 			c.retryAfter = no.RetryAfter()
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no)}
@@ -263,13 +263,13 @@ func (x *exchange) count(c *call, rl *ruleset, q *correction.Request, v *correct
 
 // takeShared reserves in buckets. If several gateways share the limit, it waits for this
 // gateway's part, as admit does.
-func (x *exchange) takeShared(c *call, buckets []bucket, spec limit.Spec, a limit.Ask, r *correction.Rule) (grants []grant, no limit.Denial, ok bool) {
+func (x jobStage) takeShared(c *call, buckets []bucket, spec limit.Spec, a limit.Ask, r *correction.Rule) (grants []grant, no limit.Denial, ok bool) {
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
 	for until := x.g.clock.Mono() + int64(longestShare); ; {
 		mono := x.g.clock.Mono()
 		a.Last = mono >= until
-		if grants, no, ok = x.g.takeAll(nil, buckets, spec, x.g.limits.Now(mono), a, r, 0); ok || !no.Share || a.Last {
+		if grants, no, ok = x.g.accounts().takeAll(nil, buckets, spec, x.g.limits.Now(mono), a, r, 0); ok || !no.Share || a.Last {
 			return grants, no, ok
 		}
 		select {
@@ -281,7 +281,7 @@ func (x *exchange) takeShared(c *call, buckets []bucket, spec limit.Spec, a limi
 }
 
 // uncount returns what was reserved for a batch that is not created after all.
-func (x *exchange) uncount() {
+func (x jobStage) uncount() {
 	b := &x.begin
 	if len(b.counted) == 0 {
 		return
@@ -294,7 +294,7 @@ func (x *exchange) uncount() {
 }
 
 // keepCount makes the reservations of a batch final when its provider has accepted it.
-func (x *exchange) keepCount() {
+func (x jobStage) keepCount() {
 	b := &x.begin
 	if len(b.counted) == 0 {
 		return

@@ -47,7 +47,7 @@ type goneWork struct {
 }
 
 // openWorks reads the stored works. It logs and skips lines that it cannot read.
-func (g *Gateway) openWorks() {
+func (g jobRunner) openWorks() {
 	s := newWorks()
 	g.works = s
 	d := &s.disk

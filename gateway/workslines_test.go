@@ -273,7 +273,7 @@ func FuzzKeptWorks(f *testing.F) {
 			t.Fatal(err)
 		}
 		g := &Gateway{cfg: Config{Data: dir}, log: quiet}
-		g.openWorks()
+		g.jobRunner().openWorks()
 		a := g.works.answer(&order.WorksAsk{})
 		for _, w := range g.works.open() {
 			g.works.change(w, func() { w.State = order.WorkEnded })
@@ -284,7 +284,7 @@ func FuzzKeptWorks(f *testing.F) {
 		g.works.disk.compact(g.works)
 		g.works.disk.close()
 		h := &Gateway{cfg: Config{Data: dir}, log: quiet}
-		h.openWorks()
+		h.jobRunner().openWorks()
 		if b := h.works.answer(&order.WorksAsk{}); b.Total != a.Total {
 			t.Fatalf("%d were kept of %d", b.Total, a.Total)
 		}
@@ -296,7 +296,7 @@ func FuzzKeptWorks(f *testing.F) {
 func TestWorksAreBounded(t *testing.T) {
 	dir := t.TempDir()
 	g := &Gateway{cfg: Config{Data: dir}, log: quiet}
-	g.openWorks()
+	g.jobRunner().openWorks()
 	s := g.works
 	add := func(i int, state string) *job {
 		w := &job{Work: order.Work{ID: "b-" + string(rune('0'+i%10)) + time.Duration(i).String(), Kind: kindBatch, Upstream: "sim", State: state}}
@@ -323,7 +323,7 @@ func TestWorksAreBounded(t *testing.T) {
 	}
 	s.disk.close()
 	h := &Gateway{cfg: Config{Data: dir}, log: quiet}
-	h.openWorks()
+	h.jobRunner().openWorks()
 	if len(h.works.byID) != mostWorks || h.works.running != 1 || h.works.find("sim", running.ID).Attempts != 4999 {
 		t.Errorf("%d are known after a restart, %d run", len(h.works.byID), h.works.running)
 	}

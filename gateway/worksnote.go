@@ -102,7 +102,7 @@ func (w *job) stateOf(status string) string {
 }
 
 // begun stores what the call has started, according to its answer or the answer's first event.
-func (x *exchange) begun(c *call, data []byte) {
+func (x jobStage) begun(c *call, data []byte) {
 	b := &x.begin
 	var a begunAnswer
 	id := ""
@@ -178,7 +178,7 @@ func cloneAll(list []string) (out []string) {
 
 // paths returns where the provider reports the state of what has started, and where it can be
 // cancelled; "" if the provider's API documents no such call.
-func (x *exchange) paths(id, thread, query string) (read, cancel string) {
+func (x jobStage) paths(id, thread, query string) (read, cancel string) {
 	header := func(name string) string {
 		if t := x.wr.Traits(); strings.EqualFold(name, t.VersionHeader) {
 			return t.Version
@@ -205,7 +205,7 @@ func (x *exchange) paths(id, thread, query string) (read, cancel string) {
 }
 
 // seen updates the work that the call asked about or ended.
-func (x *exchange) seen(data []byte) {
+func (x jobStage) seen(data []byte) {
 	w := x.begin.about
 	if x.r.Method == "DELETE" {
 		x.g.works.forget(w)
@@ -263,7 +263,7 @@ const beginTime = 2 * time.Minute
 
 // hold gives the call its connection, so that the call can be interrupted, unless it has to
 // wait for the answer (beginning.detached). It reports false if the call was ended meanwhile.
-func (x *exchange) hold(c *call, conn *upstream.Conn) bool {
+func (x jobStage) hold(c *call, conn *upstream.Conn) bool {
 	if !x.begin.detached {
 		return c.hold(conn)
 	}
@@ -275,7 +275,7 @@ func (x *exchange) hold(c *call, conn *upstream.Conn) bool {
 }
 
 // note stores what a complete answer says about works.
-func (x *exchange) note(c *call, data []byte) {
+func (x jobStage) note(c *call, data []byte) {
 	if x.begin.about != nil {
 		x.seen(data)
 	}
@@ -285,14 +285,14 @@ func (x *exchange) note(c *call, data []byte) {
 }
 
 // noteEvent stores what the first event of a stream says about the work that has started.
-func (x *exchange) noteEvent(c *call, framer *wire.Framer, event []byte) {
+func (x jobStage) noteEvent(c *call, framer *wire.Framer, event []byte) {
 	if data, ok := framer.Data(event, x.scratch[:0]); ok {
 		x.begun(c, data)
 	}
 }
 
 // over marks a background response as ended if the caller has received it to its end.
-func (x *exchange) over() {
+func (x jobStage) over() {
 	if w := x.begin.work; w != nil && w.Kind == kindBackground {
 		x.g.works.change(w, func() {
 			if !w.over() {

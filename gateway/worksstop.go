@@ -28,7 +28,7 @@ const (
 
 // tendWorks decides on the running works whenever the active policy changes, cancels what is
 // forbidden, stores works on disk and reports their changes. No request waits for it.
-func (g *Gateway) tendWorks(ctx context.Context) {
+func (g jobRunner) tendWorks(ctx context.Context) {
 	s := g.works
 	t := time.NewTicker(tendEvery)
 	defer t.Stop()
@@ -60,7 +60,7 @@ func (g *Gateway) tendWorks(ctx context.Context) {
 }
 
 // judgeWorks decides every running work, in the same way as a running call.
-func (g *Gateway) judgeWorks(rl *ruleset, now correction.Span) {
+func (g jobRunner) judgeWorks(rl *ruleset, now correction.Span) {
 	s := g.works
 	for _, w := range s.open() {
 		rule := g.forbidsWork(rl, w, now)
@@ -89,14 +89,14 @@ func (g *Gateway) judgeWorks(rl *ruleset, now correction.Span) {
 
 // forbidsWork returns the rule that forbids one of the requests that a work makes; nil if
 // there is none.
-func (g *Gateway) forbidsWork(rl *ruleset, w *job, now correction.Span) *correction.Rule {
+func (g jobRunner) forbidsWork(rl *ruleset, w *job, now correction.Span) *correction.Rule {
 	var q correction.Request
 	var v correction.Verdict
 	for i := range w.Facts {
 		f := &w.Facts[i]
 		policy := rl.policy
 		if !w.request(&q, f) {
-			policy = g.works.policy(g, rl)
+			policy = g.works.policy(g.Gateway, rl)
 		}
 		if f.Unknown {
 			q.Features = 0 // it is unknown whether it uses them, and a running work is not cancelled for that
@@ -125,9 +125,9 @@ func (s *works) policy(g *Gateway, rl *ruleset) *correction.Policy {
 	masked := false
 	rl.policy.Each(func(r *correction.Rule) bool {
 		c := *r.Correction
-		c.Scope.Users = g.mask(c.Scope.Users, &masked)
+		c.Scope.Users = g.jobRunner().mask(c.Scope.Users, &masked)
 		c.Except = c.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) {
-			s.Users = g.mask(s.Users, &masked)
+			s.Users = g.jobRunner().mask(s.Users, &masked)
 			return s, true
 		})
 		all = append(all, c)
@@ -145,7 +145,7 @@ func (s *works) policy(g *Gateway, rl *ruleset) *correction.Policy {
 	return p
 }
 
-func (g *Gateway) mask(users []string, masked *bool) []string {
+func (g jobRunner) mask(users []string, masked *bool) []string {
 	if len(users) == 0 {
 		return users
 	}
@@ -159,7 +159,7 @@ func (g *Gateway) mask(users []string, masked *bool) []string {
 
 // cancelWorks starts the cancellations that are due, and asks about those that the provider is
 // still processing.
-func (g *Gateway) cancelWorks(ctx context.Context) {
+func (g jobRunner) cancelWorks(ctx context.Context) {
 	s, now := g.works, time.Now()
 	var due []*job
 	s.mu.Lock()
@@ -191,7 +191,7 @@ func (g *Gateway) cancelWorks(ctx context.Context) {
 }
 
 // cancelWork asks the provider once to cancel a work.
-func (g *Gateway) cancelWork(ctx context.Context, w *job) {
+func (g jobRunner) cancelWork(ctx context.Context, w *job) {
 	s := g.works
 	s.mu.Lock()
 	told, n, by := w.Stop == order.StopCancelled, w.Attempts+1, w.Correction
@@ -259,7 +259,7 @@ func cancelResult(status int, err error) string {
 }
 
 // askWork sends a request about a work to its provider, with this gateway's credentials.
-func (g *Gateway) askWork(ctx context.Context, w *job, method, path string) (status int, a begunAnswer, err error) {
+func (g jobRunner) askWork(ctx context.Context, w *job, method, path string) (status int, a begunAnswer, err error) {
 	k := g.catalog()
 	u, host := k.endpoints[w.Upstream], k.hosts[w.Upstream]
 	if u == nil {
@@ -331,7 +331,7 @@ func exchangeWork(ctx context.Context, conn *upstream.Conn, head []byte) (status
 }
 
 // listenWorks answers the control plane's questions about works.
-func (g *Gateway) listenWorks(b Bus) error {
+func (g jobRunner) listenWorks(b Bus) error {
 	_, err := b.Subscribe(order.SubjectWorks, func(m bus.Msg) {
 		var q order.WorksAsk
 		if json.Unmarshal(m.Data, &q) != nil {
@@ -347,7 +347,7 @@ func (g *Gateway) listenWorks(b Bus) error {
 }
 
 // tellWorks publishes the changes of works on the bus.
-func (g *Gateway) tellWorks() {
+func (g jobRunner) tellWorks() {
 	list := g.works.told(order.MaxWorks)
 	if len(list) == 0 || g.cfg.Bus == nil {
 		return

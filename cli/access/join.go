@@ -10,11 +10,11 @@ import (
 	"andon/cli/term"
 )
 
-func (c *command) joinCmds() []*cobra.Command {
+func (c trustCommand) joinCmds() []*cobra.Command {
 	return []*cobra.Command{term.Group("join-token", "One-time tokens with which gateways join", c.joinAddCmd(), c.joinListCmd(), c.joinRevokeCmd())}
 }
 
-func (c *command) joinAddCmd() *cobra.Command {
+func (c trustCommand) joinAddCmd() *cobra.Command {
 	var gateway, control, expires string
 	var hosts []string
 	cmd := &cobra.Command{
@@ -50,7 +50,7 @@ func (c *command) joinAddCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) joinListCmd() *cobra.Command {
+func (c trustCommand) joinListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the join tokens, without their secrets", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -61,7 +61,7 @@ func (c *command) joinListCmd() *cobra.Command {
 	}
 }
 
-func (c *command) joinRevokeCmd() *cobra.Command {
+func (c trustCommand) joinRevokeCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "revoke ID", Short: "Revoke an unused join token", Args: term.Exactly(1),

@@ -19,7 +19,7 @@ import (
 	"andon/textfile"
 )
 
-func (c *command) decisionCmds() []*cobra.Command {
+func (c decisionCommand) decisionCmds() []*cobra.Command {
 	cmd := term.Group("decide", "Decisions: compare options, choose one before a deadline, record why",
 		c.decisionOpenCmd(), c.decisionListCmd(), c.decisionShowCmd(), c.decisionCompareCmd(), c.decisionDoCmd(), c.dissentCmd(), c.criteriaCmd())
 	cmd.Aliases = []string{"decision", "decisions"}
@@ -35,7 +35,7 @@ const maxOptionsFile = 1 << 20
 
 // optionsFrom reads the body of a decision from a file, or from standard input for "-". It is a
 // list of options, or an object as in the API.
-func (c *command) optionsFrom(name string) (map[string]jsontext.Value, error) {
+func (c decisionCommand) optionsFrom(name string) (map[string]jsontext.Value, error) {
 	from := c.Stdin
 	if name != "-" {
 		f, err := os.Open(name)
@@ -68,7 +68,7 @@ func (c *command) optionsFrom(name string) (map[string]jsontext.Value, error) {
 	return body, nil
 }
 
-func (c *command) decisionOpenCmd() *cobra.Command {
+func (c decisionCommand) decisionOpenCmd() *cobra.Command {
 	var threat, inc, options, within, standing, known, missing, waiting string
 	var models, values []string
 	cmd := &cobra.Command{
@@ -138,7 +138,7 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 }
 
 // decisionSent sends a command about a decision and prints the decision.
-func (c *command) decisionSent(cmd *cobra.Command, path string, body any, after func(*api.DecisionRecord) string) error {
+func (c decisionCommand) decisionSent(cmd *cobra.Command, path string, body any, after func(*api.DecisionRecord) string) error {
 	method := http.MethodPost
 	if body == nil {
 		method = http.MethodGet
@@ -156,7 +156,7 @@ func (c *command) decisionSent(cmd *cobra.Command, path string, body any, after 
 
 func decisionPath(id, rest string) string { return "/decisions/" + url.PathEscape(id) + rest }
 
-func (c *command) decisionShowCmd() *cobra.Command {
+func (c decisionCommand) decisionShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a decision: its options or, once decided, the outcome", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -165,7 +165,7 @@ func (c *command) decisionShowCmd() *cobra.Command {
 	}
 }
 
-func (c *command) decisionCompareCmd() *cobra.Command {
+func (c decisionCommand) decisionCompareCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "compare ID", Short: "Compare the options again, with current traffic, speed, terms and authority rules", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -183,7 +183,7 @@ func optionNumber(what, text string) (int, error) {
 	return n, nil
 }
 
-func (c *command) decisionDoCmd() *cobra.Command {
+func (c decisionCommand) decisionDoCmd() *cobra.Command {
 	var reason, narrower, broader, review, wait string
 	var criteria []string
 	var glass bool
@@ -256,7 +256,7 @@ and r-3 is its temporary containment (stop-gap).`,
 }
 
 // decide sends a choice and waits until the corrections that it applied are enforced.
-func (c *command) decide(cmd *cobra.Command, path string, body any, limit time.Duration) error {
+func (c decisionCommand) decide(cmd *cobra.Command, path string, body any, limit time.Duration) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
@@ -292,7 +292,7 @@ func (c *command) decide(cmd *cobra.Command, path string, body any, limit time.D
 	return late
 }
 
-func (c *command) dissentCmd() *cobra.Command {
+func (c decisionCommand) dissentCmd() *cobra.Command {
 	var prefer int
 	cmd := &cobra.Command{
 		Use: "dissent ID [TEXT]", Short: "Record your dissent, before or after a decision; it is kept permanently", Args: cobra.RangeArgs(1, 2),
@@ -315,7 +315,7 @@ func (c *command) dissentCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) criteriaCmd() *cobra.Command {
+func (c decisionCommand) criteriaCmd() *cobra.Command {
 	var evidence string
 	var unmet bool
 	cmd := &cobra.Command{
@@ -350,7 +350,7 @@ func (c *command) criteriaCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) showCriteria(cmd *cobra.Command, id string) error {
+func (c decisionCommand) showCriteria(cmd *cobra.Command, id string) error {
 	var d api.DecisionRecord
 	if err := c.Fetch(cmd, decisionPath(id, ""), &d); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"andon/incident"
 )
 
-func (c *command) decisionListCmd() *cobra.Command {
+func (c decisionCommand) decisionListCmd() *cobra.Command {
 	var state, inc string
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List decisions, newest first, and those that playbook runs need", Args: term.NoneBelow,
@@ -39,7 +39,7 @@ func (c *command) decisionListCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) printDecisions(list *api.DecisionList) error {
+func (c decisionCommand) printDecisions(list *api.DecisionList) error {
 	if len(list.Decisions)+len(list.Choices) == 0 {
 		c.Printf("no decisions\nto open one: andon decide open --help\n")
 		return nil
@@ -93,7 +93,7 @@ func or(s, without string) string {
 
 // printQuestion prints a decision: the deadline, the options with what each needs, and the
 // command to decide; or, once it is decided, the outcome.
-func (c *command) printQuestion(d *api.DecisionRecord) error {
+func (c decisionCommand) printQuestion(d *api.DecisionRecord) error {
 	state := strings.ToUpper(d.State)
 	if d.Overdue != "" {
 		state = "OVERDUE"
@@ -165,7 +165,7 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 }
 
 // printAround prints what is in force on the same matter, and the other open decisions about it.
-func (c *command) printAround(d *api.DecisionRecord, row func(name, text string)) {
+func (c decisionCommand) printAround(d *api.DecisionRecord, row func(name, text string)) {
 	for i, x := range d.Now {
 		name := ""
 		if i == 0 {
@@ -187,7 +187,7 @@ func (c *command) printAround(d *api.DecisionRecord, row func(name, text string)
 }
 
 // printOutcome prints what an option changes about what is in force.
-func (c *command) printOutcome(x *api.DecisionOutcome) {
+func (c decisionCommand) printOutcome(x *api.DecisionOutcome) {
 	line := func(text string, list []string) {
 		if len(list) > 0 {
 			c.Wrapped("  ", "    ", text+strings.Join(list, ", "))
@@ -207,7 +207,7 @@ func optionTitle(d *api.DecisionRecord, n int) string {
 }
 
 // printMade prints who decided, under which rule, and the result.
-func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) {
+func (c decisionCommand) printMade(d *api.DecisionRecord, row func(name, text string)) {
 	m := d.Decided
 	if m == nil {
 		return
@@ -243,7 +243,7 @@ func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) 
 }
 
 // printChoices prints the options of a decision in a playbook run, and the steps that follow each.
-func (c *command) printChoices(d *api.DecisionRecord) {
+func (c decisionCommand) printChoices(d *api.DecisionRecord) {
 	for _, o := range d.Options {
 		mark := " "
 		if d.Decided != nil && d.Decided.Option == o.N {
@@ -260,7 +260,7 @@ func (c *command) printChoices(d *api.DecisionRecord) {
 }
 
 // printOptions prints a table of the options, then the details of each.
-func (c *command) printOptions(d *api.DecisionRecord) {
+func (c decisionCommand) printOptions(d *api.DecisionRecord) {
 	if d.Run != "" {
 		c.printChoices(d)
 		return
@@ -383,7 +383,7 @@ func takesWords(t *incident.Takes) string {
 	return "one person"
 }
 
-func (c *command) printCriteria(d *api.DecisionRecord) {
+func (c decisionCommand) printCriteria(d *api.DecisionRecord) {
 	for i, k := range d.Criteria {
 		mark, text := "[ ]", k.Text
 		if !k.MetAt.IsZero() {

@@ -12,7 +12,7 @@ import (
 	"andon/incident"
 )
 
-func (c *command) signalEvaluationCmd() *cobra.Command {
+func (c signalCommand) signalEvaluationCmd() *cobra.Command {
 	var body api.Evaluation
 	var score, least, most, severity string
 	var check bool

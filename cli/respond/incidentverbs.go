@@ -207,7 +207,7 @@ func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
 			}
 			send := func() error {
 				if name == "cases" {
-					return c.caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
+					return c.signals().caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
 				}
 				return c.incidentAct(cmd, http.MethodPost, path, body, func(in *api.Incident) string { return undo(in.ID, in.Next) })
 			}

@@ -14,13 +14,13 @@ import (
 	"andon/cli/term"
 )
 
-func (c *command) reportsCmd() *cobra.Command {
+func (c reportCommand) reportsCmd() *cobra.Command {
 	cmd := term.Group("reports", "Reports of users and researchers, from the public form", c.reportListCmd(), c.reportShowCmd(), c.reportEraseCmd())
 	cmd.Long = "Reports that users and researchers have sent through the public form (control.reports.listen).\nEach is part of a triage case, and its reporter's status follows that case."
 	return cmd
 }
 
-func (c *command) reportListCmd() *cobra.Command {
+func (c reportCommand) reportListCmd() *cobra.Command {
 	q := map[string]*string{}
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List reports, newest first", Args: cobra.NoArgs,
@@ -36,7 +36,7 @@ func (c *command) reportListCmd() *cobra.Command {
 	return cmd
 }
 
-func (c *command) reportShowCmd() *cobra.Command {
+func (c reportCommand) reportShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a report with its text and contact", Args: term.Exactly(1),
 		Example: "  andon reports show rp-482019375561",
@@ -69,7 +69,7 @@ func (c *command) reportShowCmd() *cobra.Command {
 	}
 }
 
-func (c *command) reportEraseCmd() *cobra.Command {
+func (c reportCommand) reportEraseCmd() *cobra.Command {
 	var reason string
 	var onlyContact bool
 	cmd := &cobra.Command{

@@ -76,9 +76,9 @@ func (c *Command) Reach() (*Client, error) {
 	var err error
 	if c.dev == "" {
 		if base == "" {
-			base, from = c.lastLogin(), "the last login"
+			base, from = lastLogin(c), "the last login"
 		}
-		if kept, err = c.loginAt(base); err != nil && c.token == "" && c.Getenv("ANDON_TOKEN") == "" {
+		if kept, err = loginAt(c, base); err != nil && c.token == "" && c.Getenv("ANDON_TOKEN") == "" {
 			return nil, err
 		}
 		base = cmp.Or(kept.Server, base)
