@@ -80,7 +80,7 @@ type Authority struct {
 	Rules     []authority.Rule  `json:"rules"`
 	Limits    []authority.Limit `json:"limits"`
 
-	UndoAlone correction.Duration `json:"undo_alone,omitzero"` // how long whoever applied a correction can lift it without others; missing: the rules always apply
+	UndoAlone correction.Duration `json:"undo_alone,omitzero"` // how long the operator who applied a correction can lift it without others; missing: the rules always apply
 }
 
 // AuthorityQuestion describes an act whose rules are asked for in advance.

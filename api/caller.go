@@ -1,13 +1,10 @@
 package api
 
 import (
-	"fmt"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"andon/correction"
+	"andon/field"
 	"andon/order"
 	"andon/plan"
 )
@@ -69,14 +66,9 @@ type NewKey struct {
 }
 
 // CheckLine checks a text of one line: at most limit bytes, valid UTF-8, no control characters.
-func CheckLine(field, s string, limit int) error {
-	switch {
-	case len(s) > limit:
-		return BadField(field, fmt.Sprintf("has %d bytes; at most %d", len(s), limit))
-	case !utf8.ValidString(s), strings.ContainsFunc(s, unicode.IsControl):
-		return BadField(field, "holds control characters or broken UTF-8")
-	case s != strings.TrimSpace(s):
-		return BadField(field, "begins or ends with a blank")
+func CheckLine(name, s string, limit int) error {
+	if detail := field.Name(s, limit); detail != "" {
+		return BadField(name, detail)
 	}
 	return nil
 }

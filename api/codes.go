@@ -83,7 +83,7 @@ var Codes = map[string]code{
 	"key_withdrawn":      {409, "The key was withdrawn"},
 
 	"incident_full":   {409, "The incident has reached a limit"},
-	"field_changed":   {409, "Somebody else has changed this"},
+	"field_changed":   {409, "Another operator has changed this"},
 	"loses_sight":     {409, "Operators could no longer see the incident"},
 	"attachment_gone": {410, "The file was removed"},
 	"attachment_lost": {500, "The file cannot be read"},

@@ -27,7 +27,7 @@ type EvidenceProof struct {
 	LedgerKey string `json:"ledger_key"`
 }
 
-// EvidenceWish says whether a command takes evidence. If others have to approve the command,
+// EvidenceOptions says whether a command takes evidence. If others have to approve the command,
 // they see it.
 type EvidenceWish struct {
 	Take   string `json:"take" enum:"take,skip"` // take or skip; missing: the control plane decides

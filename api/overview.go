@@ -36,7 +36,7 @@ type WaitingItem struct {
 	Due     time.Time `json:"due,omitzero"`
 	Late    bool      `json:"late,omitempty"` // it is late, or something is wrong
 	Yours   bool      `json:"yours"`          // you can do it
-	For     string    `json:"for,omitempty"`  // whom it waits for, if you cannot do it: people, or whoever has a role
+	For     string    `json:"for,omitempty"`  // whom it waits for, if you cannot do it: people, or a role
 	Call    []Channel `json:"call,omitempty"` // how to reach them, if the plan says it; at most one for each person
 }
 

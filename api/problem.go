@@ -160,7 +160,7 @@ func Joined[V any](sets ...map[string]V) map[string]V {
 	for _, s := range sets {
 		for k, v := range s {
 			if _, twice := out[k]; twice {
-				panic("control: " + k + " is there twice")
+				panic("control: " + k + " is a duplicate")
 			}
 			out[k] = v
 		}

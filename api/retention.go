@@ -103,8 +103,8 @@ type RecordHold struct {
 	Until      time.Time `json:"holds_until,omitzero"` // until when things are kept after the release
 }
 
-// Stands reports whether the hold applies at this time.
-func (h *RecordHold) Stands(at time.Time) bool { return h.ReleasedAt.IsZero() || at.Before(h.Until) }
+// Applies reports whether the hold applies at this time.
+func (h *RecordHold) Applies(at time.Time) bool { return h.ReleasedAt.IsZero() || at.Before(h.Until) }
 
 // NewRecordHold places a legal hold.
 type NewRecordHold struct {

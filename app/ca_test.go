@@ -57,7 +57,7 @@ func (s *site) call(authorities, method, path, body string, out any) error {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	tr := &http.Transport{TLSClientConfig: credential.Believed{CA: pool, Others: pool}.Client(nil, nil), DisableKeepAlives: true}
+	tr := &http.Transport{TLSClientConfig: credential.Trusted{CA: pool, Others: pool}.Client(nil, nil), DisableKeepAlives: true}
 	req, err := http.NewRequestWithContext(bounded(s.t), method, s.a.ControlURL()+"/api/v1"+path, strings.NewReader(body))
 	if err != nil {
 		s.t.Fatal(err)

@@ -43,7 +43,7 @@ func (a *App) startGateway(ctx context.Context) error {
 		if pool, err = credential.WatchPool(a.cfg.Gateway.CA, a.alarm("gateway.ca")); err != nil {
 			return fmt.Errorf("gateway.ca: %w", err)
 		}
-		believed := func() credential.Believed { p := pool(); return credential.Believed{CA: p, Others: p} }
+		believed := func() credential.Trusted { p := pool(); return credential.Trusted{CA: p, Others: p} }
 		b, err = bus.DialTLS(a.cfg.Gateway.Bus, name, a.cfg.Control.Token, credential.ClientOf(believed, nil, nil))
 	default:
 		b, err = bus.Dial(a.cfg.Gateway.Bus, name, a.cfg.Control.Token)

@@ -113,7 +113,7 @@ func (a membership) join(ctx context.Context, dir string, t credential.Token) (*
 		return nil, fmt.Errorf("join: %w", err)
 	}
 	var vouched []*x509.Certificate
-	dial := credential.Believed{Pin: t.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
+	dial := credential.Trusted{Pin: t.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
 	for {
 		var g credential.Grant
 		err := callControl(ctx, t.Control, "/api/v1/join", dial, body, &g)
@@ -144,10 +144,10 @@ func (a membership) keepJoined(ctx context.Context) {
 	for {
 		cert, _ := a.joined.Certificate() // never fails after joining
 		due := !time.Now().Before(credential.RenewAt(cert.Leaf))
-		moves, err := a.heed(ctx)
+		moves, err := a.followAuthorities(ctx)
 		if due || moves {
 			if err = a.renew(ctx); err == nil {
-				a.heed(ctx) // confirms to the control plane that the new certificate works
+				a.followAuthorities(ctx) // confirms to the control plane that the new certificate works
 			}
 		}
 		left := time.Until(cert.Leaf.NotAfter)
@@ -175,16 +175,16 @@ func (a membership) keepJoined(ctx context.Context) {
 	}
 }
 
-// heed fetches the list of authorities that may sign the control plane's certificate, and keeps
+// followAuthorities fetches the list of authorities that may sign the control plane's certificate, and keeps
 // it. moves reports whether the gateway can get a certificate from another authority than its
 // current one.
-func (a membership) heed(ctx context.Context) (moves bool, err error) {
+func (a membership) followAuthorities(ctx context.Context) (moves bool, err error) {
 	var now struct {
 		Authorities string `json:"authorities"`
 		Issuer      string `json:"issuer"`
 	}
 	if err := callControl(ctx, a.joined.Grant().Control, "/api/v1/join/authorities", a.joined.Client(), []byte("{}"), &now); err != nil {
-		return false, a.wayBack(fmt.Errorf("ask for authorities: %w", err))
+		return false, a.withAdvice(fmt.Errorf("ask for authorities: %w", err))
 	}
 	if err := a.joined.Learn(now.Authorities); err != nil {
 		return false, err
@@ -199,7 +199,7 @@ func (a membership) renew(ctx context.Context) error {
 		return fmt.Errorf("renew certificate: %w", err)
 	}
 	if err := callControl(ctx, g.Control, "/api/v1/join/renew", a.joined.Client(), body, &g); err != nil {
-		return a.wayBack(fmt.Errorf("renew certificate: %w", err))
+		return a.withAdvice(fmt.Errorf("renew certificate: %w", err))
 	}
 	if err := a.joined.Renewed(g); err != nil {
 		return err
@@ -215,8 +215,8 @@ func refusesUs(err error) bool {
 	return errors.Is(err, credential.ErrAuthority) || errors.As(err, &op) && op.Op == "remote error"
 }
 
-// wayBack adds advice to an error that means that the gateway cannot connect any more.
-func (a membership) wayBack(err error) error {
+// withAdvice adds advice to an error that means that the gateway cannot connect any more.
+func (a membership) withAdvice(err error) error {
 	if !refusesUs(err) {
 		return err
 	}

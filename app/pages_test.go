@@ -111,7 +111,7 @@ func TestWhoMay(t *testing.T) {
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`, nil)
 	lead.opens("/").follows("Look").reads("Ratify: Stopped: model sim-large", "“wrong doses”", "still needed 1 of 1 other").presses("Ratify it", "reason", "seen in the logs").reads("ratified", "seen in the logs")
-	v.opens("/reviews").reads("Somebody else reviews it")
+	v.opens("/reviews").reads("Another operator reviews it")
 	lead.opens("/reviews").presses("Justified", "statement", "in good faith").reads("justified, lead-1: in good faith")
 	v.runs(in)
 }

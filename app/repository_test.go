@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -91,8 +92,9 @@ func TestEveryPackageSaysWhatItPromises(t *testing.T) {
 
 // may lists which other packages each package may import. Imports only point down.
 var may = map[string][]string{
-	"correction": {},
+	"correction": {"field"},
 	"wire":       {"correction"},
+	"field":      {},
 	"words":      {},
 	"guard":      {},
 	"durable":    {},
@@ -115,12 +117,12 @@ var may = map[string][]string{
 	"authority":  {"correction", "words"},
 	"blob":       {"durable"},
 	"people":     {"authority"},
-	"plan":       {"authority", "correction", "playbook", "propose", "schema", "textfile", "yamlfile", "signaltype", "trigger"},
-	"playbook":   {"correction", "openc2", "textfile"},
-	"incident":   {"authority", "correction", "words"},
+	"plan":       {"field", "authority", "correction", "playbook", "propose", "schema", "textfile", "yamlfile", "signaltype", "trigger"},
+	"playbook":   {"field", "correction", "openc2", "textfile"},
+	"incident":   {"field", "authority", "correction", "words"},
 	"triage":     {"authority", "correction", "incident", "plan", "signaltype", "words"},
 	"openc2":     {"correction"},
-	"api":        {"authority", "correction", "credential", "incident", "ledger", "order", "plan", "playbook", "propose", "schema", "signaltype", "words"},
+	"api":        {"field", "authority", "correction", "credential", "incident", "ledger", "order", "plan", "playbook", "propose", "schema", "signaltype", "words"},
 	"report":     {"ledger"},
 	"measure":    {"api", "ledger", "words"},
 	"custody":    {"api", "authority", "correction", "ledger", "words"},
@@ -132,12 +134,12 @@ var may = map[string][]string{
 	"packaging":  {"app", "cli"},
 }
 
-func TestArrowsOnlyPointDown(t *testing.T) {
+func TestImportsOnlyPointDown(t *testing.T) {
 	for dir, files := range packages(t) {
-		room, _, _ := strings.Cut(dir, "/")
-		allowed, known := may[room]
+		top, _, _ := strings.Cut(dir, "/")
+		allowed, known := may[top]
 		if !known {
-			if room != "bench" && room != "sdktest" { // these may import everything
+			if top != "bench" && top != "sdktest" { // these may import everything
 				t.Errorf("%s: a package without a place among the layers: add it to this test, and to ARCHITECTURE.md", dir)
 			}
 			continue
@@ -149,8 +151,8 @@ func TestArrowsOnlyPointDown(t *testing.T) {
 					continue
 				}
 				other, _, _ := strings.Cut(p, "/")
-				if other != room && !slices.Contains(allowed, other) {
-					t.Errorf("%s imports %s: the arrow points up", dir, p)
+				if other != top && !slices.Contains(allowed, other) {
+					t.Errorf("%s imports %s: that package is in a higher layer", dir, p)
 				}
 			}
 		}
@@ -162,7 +164,7 @@ func TestArrowsOnlyPointDown(t *testing.T) {
 func TestOnlyWireKnowsProvidersByName(t *testing.T) {
 	name := regexp.MustCompile("^[\"`](" + strings.Join(wires.Names(), "|") + ")([.][a-zA-Z._]*)?[\"`]$")
 	for dir, files := range packages(t) {
-		if room, _, _ := strings.Cut(dir, "/"); slices.Contains([]string{"wire", "sim", "sdktest", "bench"}, room) {
+		if top, _, _ := strings.Cut(dir, "/"); slices.Contains([]string{"wire", "sim", "sdktest", "bench"}, top) {
 			continue
 		}
 		for _, f := range files {
@@ -193,18 +195,37 @@ func TestOnlyWireKnowsProvidersByName(t *testing.T) {
 	}
 }
 
-// TestPureRoomsStayPure checks that pure packages do no I/O.
-func TestPureRoomsStayPure(t *testing.T) {
+// TestPurePackagesDoNoIO checks that pure packages do no I/O.
+func TestPurePackagesDoNoIO(t *testing.T) {
 	for dir, files := range packages(t) {
-		if room, _, _ := strings.Cut(dir, "/"); room != "correction" && room != "list" && room != "textfile" && room != "wire" && room != "yamlfile" {
+		if top, _, _ := strings.Cut(dir, "/"); top != "correction" && top != "list" && top != "textfile" && top != "wire" && top != "yamlfile" {
 			continue
 		}
 		for _, f := range files {
 			for _, imp := range f.Imports {
 				switch p := strings.Trim(imp.Path.Value, `"`); p {
 				case "os", "net", "database/sql", "log/slog", "encoding/json":
-					t.Errorf("%s imports %s: the room is pure", dir, p)
+					t.Errorf("%s imports %s: the package has to be free of I/O", dir, p)
 				}
+			}
+		}
+	}
+}
+
+func TestTypesStaySmall(t *testing.T) {
+	const most = 60
+	for dir, files := range packages(t) {
+		methods := map[string]int{}
+		for _, f := range files {
+			for _, d := range f.Decls {
+				if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv != nil {
+					methods[strings.TrimPrefix(types.ExprString(fn.Recv.List[0].Type), "*")]++
+				}
+			}
+		}
+		for typ, n := range methods {
+			if n > most {
+				t.Errorf("%s: %s has %d methods: more than %d", dir, typ, n, most)
 			}
 		}
 	}

@@ -281,7 +281,7 @@ func (v *visitor) check() {
 		}
 		if id := attr(n, "id"); id != "" {
 			if ids[id] {
-				wrong("an id is there twice", n)
+				wrong("an id is a duplicate", n)
 			}
 			ids[id] = true
 		}

@@ -119,7 +119,7 @@ func checkName(add adder, name string, i int, other func(int) string) {
 	}
 	for j := range i {
 		if other(j) == name {
-			add("name", strconv.Quote(name)+" is there twice")
+			add("name", strconv.Quote(name)+" is a duplicate")
 			return
 		}
 	}

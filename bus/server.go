@@ -42,7 +42,7 @@ type Permissions struct {
 // Server is a NATS server inside this process. It stores no messages.
 type Server struct {
 	ns     *server.Server
-	door   *door
+	door   *authenticator
 	log    *firstFatal
 	tls    bool
 	listen string                 // the address that Listen will open; "": none
@@ -89,7 +89,7 @@ func Embedded(o Options) (*Server, error) {
 			}
 		}
 	}
-	d := newDoor(o)
+	d := newAuthenticator(o)
 	so.CustomClientAuthentication = d
 	if o.TLS != nil && o.Listen != "" {
 		so.TLSConfig, so.TLS, so.AllowNonTLS, so.TLSTimeout = o.TLS, true, o.Optional, tlsTimeout.Seconds()

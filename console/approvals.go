@@ -19,9 +19,9 @@ func (d *approvalData) exercise() bool { return d.Exercise }
 // Left returns how many approvals are still needed.
 func (d *approvalData) Left() int { return max(0, d.Takes.Approvals-d.Counted) }
 
-func (v *visit) approval() error { return v.askApproval("", "") }
+func (v *visit) approval() error { return askApproval(v, "", "") }
 
-func (v *visit) askApproval(reason, wrong string) error {
+func askApproval(v *visit, reason, wrong string) error {
 	a, err := get[api.PendingAct](v, "/approvals/"+url.PathEscape(v.r.PathValue("id")))
 	if err != nil {
 		return err
@@ -30,18 +30,18 @@ func (v *visit) askApproval(reason, wrong string) error {
 }
 
 // postApproval approves, declines or withdraws a request.
-func (v *visit) postApproval() error {
+func postApproval(v *visit) error {
 	at := "/approvals/" + url.PathEscape(v.r.PathValue("id"))
 	do, reason := v.r.PostFormValue("do"), strings.TrimSpace(v.r.PostFormValue("reason"))
 	if do != "approve" && do != "decline" && do != "withdraw" {
-		return v.askApproval(reason, "Choose what to do.")
+		return askApproval(v, reason, "Choose what to do.")
 	}
 	if do == "decline" && reason == "" {
-		return v.askApproval("", "Say why you decline: the one who asked reads it.")
+		return askApproval(v, "", "Say why you decline: the one who asked reads it.")
 	}
 	_, err := post[api.PendingAct](v, at+"/"+do, api.Lift{Reason: reason})
 	if p := correctable(err); p != nil {
-		return v.askApproval(reason, explained(p))
+		return askApproval(v, reason, explained(p))
 	} else if err != nil {
 		return err
 	}

@@ -66,9 +66,9 @@ func (d *liftData) Remaining() int64 {
 	return whole(d.Now.Reach.Already)
 }
 
-func (v *visit) lift() error { return v.askLift("", "") }
+func (v *visit) lift() error { return askLift(v, "", "") }
 
-func (v *visit) askLift(reason, wrong string) error {
+func askLift(v *visit, reason, wrong string) error {
 	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
 	c, err := get[api.Correction](v, at)
 	if err != nil {
@@ -81,10 +81,10 @@ func (v *visit) askLift(reason, wrong string) error {
 	return v.show("lift", "corrections", "Undo "+c.ID, &liftData{p, c, reason, wrong})
 }
 
-func (v *visit) postLift() error {
+func postLift(v *visit) error {
 	reason := strings.TrimSpace(v.r.PostFormValue("reason"))
 	if reason == "" {
-		return v.askLift("", "Say why: it is written into the ledger.")
+		return askLift(v, "", "Say why: it is written into the ledger.")
 	}
 	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
 	if _, err := post[api.Correction](v, at+"/lift", api.Lift{Reason: reason}); err != nil {
@@ -94,7 +94,7 @@ func (v *visit) postLift() error {
 }
 
 // postTheme keeps the choice between dark and light in a cookie, so that no page flashes.
-func (v *visit) postTheme() error {
+func postTheme(v *visit) error {
 	to := v.r.PostFormValue("to")
 	if to != "dark" && to != "light" {
 		to = ""

@@ -54,7 +54,7 @@ func viewDecision(r api.DecisionRecord, pick int) *decisionData {
 
 // decisionsOf returns the decisions of an incident: the open ones in full, and the others.
 // The choices of playbooks are shown with their runs.
-func (v *visit) decisionsOf(id string) (open []*decisionData, decided []api.DecisionLine, err error) {
+func decisionsOf(v *visit, id string) (open []*decisionData, decided []api.DecisionLine, err error) {
 	list, err := get[api.DecisionList](v, "/decisions?incident="+url.QueryEscape(id))
 	if err != nil {
 		return nil, nil, err
@@ -79,10 +79,10 @@ func (v *visit) decisionsOf(id string) (open []*decisionData, decided []api.Deci
 
 func (v *visit) decision() error {
 	pick, _ := strconv.Atoi(v.r.URL.Query().Get("option")) // 0: none
-	return v.showDecision(pick, incidentForm{})
+	return showDecision(v, pick, incidentForm{})
 }
 
-func (v *visit) showDecision(pick int, form incidentForm) error {
+func showDecision(v *visit, pick int, form incidentForm) error {
 	r, err := get[api.DecisionRecord](v, "/decisions/"+url.PathEscape(v.r.PathValue("id")))
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (v *visit) showDecision(pick int, form incidentForm) error {
 }
 
 // postDecision chooses an option, records a dissent, or says that a condition is met.
-func (v *visit) postDecision() error {
+func postDecision(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "the form could not be read")
 	}
@@ -116,7 +116,7 @@ func (v *visit) postDecision() error {
 		if f.Get("review") != "" {
 			in, err := correction.ParseDuration(f.Get("review"))
 			if err != nil {
-				return v.showDecision(pick, incidentForm{act, f, "Nothing was decided. Look at it again: " + err.Error()})
+				return showDecision(v, pick, incidentForm{act, f, "Nothing was decided. Look at it again: " + err.Error()})
 			}
 			x.ReviewIn = in
 		}
@@ -126,11 +126,11 @@ func (v *visit) postDecision() error {
 	case "criteria":
 		body = api.CriterionTick{Criterion: number, Evidence: strings.TrimSpace(f.Get("evidence"))}
 	default:
-		return v.showDecision(0, incidentForm{Wrong: "Choose what to do."})
+		return showDecision(v, 0, incidentForm{Wrong: "Choose what to do."})
 	}
 	_, err := post[api.DecisionRecord](v, at+"/"+act, body)
 	if p := correctable(err); p != nil {
-		return v.showDecision(pick, incidentForm{act, f, "Nothing was changed: " + explained(p)})
+		return showDecision(v, pick, incidentForm{act, f, "Nothing was changed: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

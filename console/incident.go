@@ -41,9 +41,9 @@ func (d *incidentData) Others(me string) []string {
 	return slices.DeleteFunc(slices.Clone(d.Viewers), func(id string) bool { return id == me })
 }
 
-func (v *visit) incident() error { return v.showIncident(incidentForm{}) }
+func (v *visit) incident() error { return showIncident(v, incidentForm{}) }
 
-func (v *visit) showIncident(form incidentForm) error {
+func showIncident(v *visit, form incidentForm) error {
 	id := url.PathEscape(v.r.PathValue("id"))
 	i, err := get[api.Incident](v, "/incidents/"+id)
 	if err != nil {
@@ -58,10 +58,10 @@ func (v *visit) showIncident(form incidentForm) error {
 		return err
 	}
 	slices.Reverse(d.Timeline.Entries) // the newest first
-	if d.Decisions, d.Decided, err = v.decisionsOf(i.ID); err != nil {
+	if d.Decisions, d.Decided, err = decisionsOf(v, i.ID); err != nil {
 		return err
 	}
-	if d.Runs, err = v.runsOf(i.ID); err != nil {
+	if d.Runs, err = runsOf(v, i.ID); err != nil {
 		return err
 	}
 	last := max(0, len(i.Cases)-reportsShown)

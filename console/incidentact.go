@@ -102,7 +102,7 @@ var incidentActs = map[string]incidentAct{
 }
 
 // postIncidentAct does what a form of the incident's page asks for.
-func (v *visit) postIncidentAct() error {
+func postIncidentAct(v *visit) error {
 	name := v.r.PathValue("act")
 	act, ok := incidentActs[name]
 	if !ok {
@@ -126,9 +126,9 @@ func (v *visit) postIncidentAct() error {
 		_, err = post[api.Incident](v, at+"/"+name+read, body)
 	}
 	if p := correctable(err); p != nil && p.Code == "field_changed" {
-		return v.showIncident(incidentForm{name, f, p.Detail + ". What you wrote is kept below."})
+		return showIncident(v, incidentForm{name, f, p.Detail + ". What you wrote is kept below."})
 	} else if p != nil {
-		return v.showIncident(incidentForm{name, f, "Nothing was changed: " + explained(p)})
+		return showIncident(v, incidentForm{name, f, "Nothing was changed: " + explained(p)})
 	} else if err != nil {
 		return err
 	}
@@ -136,12 +136,12 @@ func (v *visit) postIncidentAct() error {
 }
 
 // postFile attaches a file to an incident.
-func (v *visit) postFile() error {
+func postFile(v *visit) error {
 	at := "/incidents/" + url.PathEscape(v.r.PathValue("id"))
 	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, incident.MaxAttachment+1<<20) // the form's other fields
 	file, head, err := v.r.FormFile("file")
 	if err != nil {
-		return v.showIncident(incidentForm{"attachments", v.r.Form, "Nothing was attached: choose a file of at most " + number(incident.MaxAttachment>>20) + " MiB."})
+		return showIncident(v, incidentForm{"attachments", v.r.Form, "Nothing was attached: choose a file of at most " + number(incident.MaxAttachment>>20) + " MiB."})
 	}
 	defer file.Close()
 	media := http.Header{"Content-Type": {""}} // the control plane finds it out from the content
@@ -151,7 +151,7 @@ func (v *visit) postFile() error {
 	}
 	err = v.client().Do(v.r.Context(), http.MethodPost, at+"/attachments?"+q.Encode(), media, client.Upload{Body: file, Size: head.Size}, nil)
 	if p := correctable(err); p != nil {
-		return v.showIncident(incidentForm{"attachments", v.r.Form, "Nothing was attached: " + explained(p)})
+		return showIncident(v, incidentForm{"attachments", v.r.Form, "Nothing was attached: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

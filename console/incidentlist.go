@@ -20,9 +20,9 @@ type incidentsData struct {
 	Form   incidentForm
 }
 
-func (v *visit) incidents() error { return v.showIncidents(incidentForm{}) }
+func (v *visit) incidents() error { return showIncidents(v, incidentForm{}) }
 
-func (v *visit) showIncidents(form incidentForm) error {
+func showIncidents(v *visit, form incidentForm) error {
 	f := v.filtered("Title, model or org", selection{Name: "state", Values: []string{"open", "closed", "all"}}, selection{Name: "severity", Values: []string{"all", "SEV-1", "SEV-2", "SEV-3", "SEV-4"}},
 		selection{Name: "kind", Values: []string{"all", "incident", "exercise"}})
 	q := url.Values{"limit": {"50"}, "kind": {f.value("kind")}}
@@ -60,7 +60,7 @@ func (v *visit) showIncidents(form incidentForm) error {
 }
 
 // postIncident opens an incident.
-func (v *visit) postIncident() error {
+func postIncident(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "the form could not be read")
 	}
@@ -75,7 +75,7 @@ func (v *visit) postIncident() error {
 	x.Subject.Models, x.Subject.Orgs = separated(f.Get("models")), separated(f.Get("orgs"))
 	made, err := post[api.Incident](v, "/incidents", x)
 	if p := correctable(err); p != nil {
-		return v.showIncidents(incidentForm{"open", f, "Nothing was opened: " + explained(p)})
+		return showIncidents(v, incidentForm{"open", f, "Nothing was opened: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

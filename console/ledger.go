@@ -6,7 +6,7 @@ import (
 	"andon/api"
 )
 
-// ledgerData is a page of the ledger, and who vouches for it.
+// ledgerData is a page of the ledger, and the witnesses that have cosigned it.
 type ledgerData struct {
 	api.Log
 	api.Witnesses

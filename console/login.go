@@ -23,10 +23,10 @@ func (v *visit) login() error {
 	if link := v.r.URL.Query().Get("link"); link != "" {
 		return v.begin(api.LogIn{Link: link}, loginData{Next: "/"})
 	}
-	return v.askLogin(loginData{Next: local(v.r.URL.Query().Get("next"))})
+	return askLogin(v, loginData{Next: local(v.r.URL.Query().Get("next"))})
 }
 
-func (v *visit) askLogin(d loginData) error {
+func askLogin(v *visit, d loginData) error {
 	if i, err := get[*api.Issuer](v, "/oidc"); err == nil && i.Enabled {
 		d.Issuer = i
 	}
@@ -37,7 +37,7 @@ func (v *visit) askLogin(d loginData) error {
 	return v.write(status, "login", &page{Title: "Log in", Data: d})
 }
 
-func (v *visit) postLogin() error {
+func postLogin(v *visit) error {
 	d := loginData{Next: local(v.r.PostFormValue("next")), Name: v.r.PostFormValue("name")}
 	return v.begin(api.LogIn{Name: d.Name, Password: v.r.PostFormValue("password")}, d)
 }
@@ -48,7 +48,7 @@ func (v *visit) begin(who api.LogIn, d loginData) error {
 	resp, err := v.client().Send(v.r.Context(), http.MethodPost, "/session", nil, who)
 	if p := (*client.Problem)(nil); errors.As(err, &p) {
 		d.Wrong = p.Error()
-		return v.askLogin(d)
+		return askLogin(v, d)
 	} else if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (v *visit) begin(who api.LogIn, d loginData) error {
 	return v.goTo(d.Next)
 }
 
-func (v *visit) postLogout() error {
+func postLogout(v *visit) error {
 	resp, err := v.client().Send(v.r.Context(), http.MethodDelete, "/session", nil, nil)
 	if p := (*client.Problem)(nil); err != nil && !(errors.As(err, &p) && p.Status == http.StatusUnauthorized) {
 		return err

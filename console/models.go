@@ -29,7 +29,7 @@ type trafficRow struct {
 	Failed             int64
 }
 
-// Failing reports whether so many requests fail that somebody has to look: one in twenty.
+// Failing reports whether so many requests fail that an operator has to look: one in twenty.
 func (r *trafficRow) Failing() bool { return r.Failed > 0 && 20*r.Failed >= r.Served+r.Failed }
 
 // hour is the traffic of the last hour in slots of two minutes, and that of the last minute in short
@@ -45,7 +45,7 @@ type hour struct {
 const chartAge = "60"
 
 // lastHour returns the traffic of the last hour; nil if the reader may not see it.
-func (v *visit) lastHour() (h *hour, err error) {
+func lastHour(v *visit) (h *hour, err error) {
 	h = &hour{now: v.Now()}
 	if h.Traffic, err = get[*api.Traffic](v, "/traffic?slot=120&max_age="+chartAge); err == nil {
 		h.minute, err = get[*api.Traffic](v, "/traffic?since="+h.now.Add(-70*time.Second).UTC().Format(time.RFC3339))
@@ -107,7 +107,7 @@ func (v *visit) models() error {
 	if err != nil {
 		return err
 	}
-	t, err := v.lastHour()
+	t, err := lastHour(v)
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (v *visit) model() error {
 	slices.Sort(d.Others)
 	var since time.Time
 	d.Since, since = periodOf(v.r.URL.Query().Get("since"), v.Now().UTC())
-	if err := v.modelTraffic(d, since); err != nil {
+	if err := modelTraffic(v, d, since); err != nil {
 		return err
 	}
 	d.Command = words.Command("traffic", name, "--since", d.Since)
@@ -181,7 +181,7 @@ func (v *visit) model() error {
 const marksShown = 3
 
 // modelTraffic adds what became of the requests for a model, if the reader may see it.
-func (v *visit) modelTraffic(d *modelData, since time.Time) error {
+func modelTraffic(v *visit, d *modelData, since time.Time) error {
 	q := url.Values{"since": {since.UTC().Format(time.RFC3339)}, "model": {d.Name}}
 	t, err := get[*api.Traffic](v, "/traffic?"+q.Encode())
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusForbidden {
@@ -225,7 +225,7 @@ type trafficData struct {
 
 // traffic returns what the overview says about the busiest models; nil if the reader may not see it.
 func (v *visit) traffic() (*trafficData, error) {
-	t, err := v.lastHour()
+	t, err := lastHour(v)
 	if t == nil || err != nil {
 		return nil, err
 	}
@@ -237,7 +237,7 @@ func (v *visit) traffic() (*trafficData, error) {
 }
 
 // trafficPart is the overview's part about traffic, which the page reads again every few seconds.
-func (v *visit) trafficPart() error {
+func trafficPart(v *visit) error {
 	d, err := v.traffic()
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ func mine(all []api.WaitingItem) []api.WaitingItem {
 	return slices.DeleteFunc(slices.Clone(all), func(t api.WaitingItem) bool { return !t.Yours })
 }
 
-// others returns what waits for somebody else, or cannot be done here.
+// others returns what waits for another operator, or cannot be done here.
 func others(all []api.WaitingItem) []api.WaitingItem {
 	return slices.DeleteFunc(slices.Clone(all), func(t api.WaitingItem) bool { return t.Yours })
 }

@@ -207,9 +207,9 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 }
 
 // playbook shows what starting a playbook, or applying its temporary containment, does.
-func (v *visit) playbook() error { return v.showPlaybook(v.r.URL.Query(), incidentForm{}) }
+func (v *visit) playbook() error { return showPlaybook(v, v.r.URL.Query(), incidentForm{}) }
 
-func (v *visit) showPlaybook(q url.Values, form incidentForm) error {
+func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 	at := "/playbooks/" + url.PathEscape(v.r.PathValue("name"))
 	book, err := get[api.PlaybookView](v, at)
 	if err != nil {
@@ -251,7 +251,7 @@ func only(values []string) string {
 
 // postPlaybook starts a playbook or applies its temporary containment, if it is still the one whose
 // consequences were shown.
-func (v *visit) postPlaybook() error {
+func postPlaybook(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "the form could not be read")
 	}
@@ -261,7 +261,7 @@ func (v *visit) postPlaybook() error {
 		return err
 	}
 	if book.Digest != f.Get("seen") {
-		return v.showPlaybook(f, incidentForm{"run", f, "Nothing was started: the playbook has changed. This is what it does now."})
+		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started: the playbook has changed. This is what it does now."})
 	}
 	n := api.NewRun{Vars: varsOf(f), Incident: f.Get("incident"), Reason: strings.TrimSpace(f.Get("reason"))}
 	if f.Get("do") == "stop-gap" {
@@ -271,7 +271,7 @@ func (v *visit) postPlaybook() error {
 	}
 	r, err := post[api.Run](v, at, n)
 	if p := correctable(err); p != nil {
-		return v.showPlaybook(f, incidentForm{"run", f, "Nothing was started: " + explained(p)})
+		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

@@ -16,9 +16,9 @@ import (
 	"andon/words"
 )
 
-// rung is one proposal with what it needs, and a digest by which the server recognises it when
+// proposalRow is one proposal with what it needs, and a digest by which the server recognises it when
 // the form comes back.
-type rung struct {
+type proposalRow struct {
 	api.Proposal
 	Digest   string
 	Title    string              // what its button says
@@ -44,9 +44,9 @@ type orgBar struct {
 	Share     float64
 }
 
-// newRung describes a proposal of a list.
-func newRung(p api.Proposal) rung {
-	r := rung{Proposal: p, Digest: digest(&p.Correction), Title: deed(&p)}
+// newProposalRow describes a proposal of a list.
+func newProposalRow(p api.Proposal) proposalRow {
+	r := proposalRow{Proposal: p, Digest: digest(&p.Correction), Title: actionText(&p)}
 	v := p.Preview
 	if v == nil {
 		return r
@@ -127,8 +127,8 @@ func blank(s correction.Scope) bool {
 	return s.String() == "nothing"
 }
 
-// deed says what a proposal does, as its button does: "Block key k-17 on model sim-code".
-func deed(p *api.Proposal) string {
+// actionText says what a proposal does, as its button does: "Block key k-17 on model sim-code".
+func actionText(p *api.Proposal) string {
 	c := &p.Correction
 	who, what := parts(&c.Scope)
 	whom := strings.TrimPrefix(c.Reaches(), "everything")
@@ -196,21 +196,21 @@ func (d *stopData) command(rank int) string {
 	return words.Command(append(args, "--apply", strconv.Itoa(rank), "--reason", reason)...)
 }
 
-// oddity is something that a restriction may be about.
-type oddity struct{ Says, More, Place string }
+// suggestion is something that a restriction may be about.
+type suggestion struct{ Says, More, Place string }
 
-// standsOut returns what somebody who opens the empty page may want to restrict: new triage cases
+// suggestions returns what an operator who opens the empty page may want to restrict: new triage cases
 // and open incidents.
-func standsOut(o *api.Overview) (out []oddity) {
+func suggestions(o *api.Overview) (out []suggestion) {
 	for _, t := range o.Waiting {
 		if t.Kind == "triage" && len(out) < 5 {
-			out = append(out, oddity{Says: t.Says, Place: "/stop?case=" + url.QueryEscape(t.ID)})
+			out = append(out, suggestion{Says: t.Says, Place: "/stop?case=" + url.QueryEscape(t.ID)})
 		}
 	}
 	for _, i := range o.Incidents {
 		if i.Kind != incident.Exercise && len(out) < 10 {
 			q := url.Values{"incident": {i.ID}, "reason": {i.Title}, "model": i.Subject.Models, "org": i.Subject.Orgs, "user": i.Subject.Users, "key": i.Subject.Keys}
-			out = append(out, oddity{i.Title, string(i.Severity) + ", " + words.Plural(int64(i.InForce), "correction") + " in force", "/stop?" + q.Encode()})
+			out = append(out, suggestion{i.Title, string(i.Severity) + ", " + words.Plural(int64(i.InForce), "correction") + " in force", "/stop?" + q.Encode()})
 		}
 	}
 	return out

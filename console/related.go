@@ -77,9 +77,9 @@ func (d *relatedData) Users() (users []string) {
 // More returns the number of callers that the page does not show.
 func (d *relatedData) More() int64 { return d.List.CallerCount - int64(len(d.List.Callers)) }
 
-func (v *visit) related() error { return v.showRelated(&relatedData{}) }
+func (v *visit) related() error { return showRelated(v, &relatedData{}) }
 
-func (v *visit) showRelated(d *relatedData) error {
+func showRelated(v *visit, d *relatedData) error {
 	d.Like, d.Kinds, d.Spans = likeOf(v.r.URL.Query()), order.TraitKinds, relatedSpans
 	if !slices.ContainsFunc(d.Spans, func(c choice) bool { return c.Value == d.Like.Since }) {
 		d.Spans = append(slices.Clip(d.Spans), choice{d.Like.Since, d.Like.Since})
@@ -106,7 +106,7 @@ func unanswerable(err error) *client.Problem {
 }
 
 // postRelated unmasks one of the callers, or makes a list of all and leads to the block.
-func (v *visit) postRelated() error {
+func postRelated(v *visit) error {
 	d := &relatedData{Form: incidentForm{Act: v.r.PostFormValue("do")}}
 	d.Form.Values = v.r.PostForm
 	x, reason := likeOf(v.r.URL.Query()), v.r.PostFormValue("reason")
@@ -135,7 +135,7 @@ func (v *visit) postRelated() error {
 	} else if err != nil {
 		return err
 	}
-	return v.showRelated(d)
+	return showRelated(v, d)
 }
 
 // listBlockData is the question before the callers on named lists are blocked.
@@ -166,9 +166,9 @@ func listBlockOf(q url.Values) api.NewCorrection {
 		Reason: q.Get("reason"), Incident: q.Get("incident")}
 }
 
-func (v *visit) listBlock() error { return v.askListBlock(listBlockOf(v.r.URL.Query()), "") }
+func listBlock(v *visit) error { return askListBlock(v, listBlockOf(v.r.URL.Query()), "") }
 
-func (v *visit) askListBlock(n api.NewCorrection, wrong string) error {
+func askListBlock(v *visit, n api.NewCorrection, wrong string) error {
 	d := &listBlockData{New: n, Address: v.r.URL.RequestURI(), Once: rand.Text(), Wrong: wrong}
 	for _, name := range n.Scope.Lists {
 		l, err := get[api.List](v, "/lists/"+url.PathEscape(name))
@@ -187,22 +187,22 @@ func (v *visit) askListBlock(n api.NewCorrection, wrong string) error {
 	return v.show("related-block", "requests", "Block a list", d)
 }
 
-func (v *visit) postListBlock() error {
+func postListBlock(v *visit) error {
 	n := listBlockOf(v.r.URL.Query())
 	n.Reason = v.r.PostFormValue("reason")
 	if len(n.Scope.Lists) == 0 {
-		return v.askListBlock(n, "Nothing was done: no list is chosen.")
+		return askListBlock(v, n, "Nothing was done: no list is chosen.")
 	}
 	var err error
 	if span := v.r.PostFormValue("for"); span != "" {
 		if n.For, err = correction.ParseDuration(span); err != nil {
-			return v.askListBlock(n, "How long: "+err.Error())
+			return askListBlock(v, n, "How long: "+err.Error())
 		}
 	}
 	var made api.Correction
 	err = v.client().Do(v.r.Context(), http.MethodPost, "/corrections?wait="+waitForGateways, client.Once(v.r.PostFormValue("once")), n, &made)
 	if p := correctable(err); p != nil {
-		return v.askListBlock(n, "Nothing was done: "+explained(p))
+		return askListBlock(v, n, "Nothing was done: "+explained(p))
 	} else if err != nil {
 		return err
 	}

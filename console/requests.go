@@ -157,7 +157,7 @@ func (v *visit) requests() error {
 	if d.Model != "" && !slices.Contains(d.Models, d.Model) {
 		d.Models = append(d.Models, d.Model)
 	}
-	if err := v.drawRequests(d, since); err != nil {
+	if err := drawRequests(v, d, since); err != nil {
 		return err
 	}
 	id := q.Get("id")
@@ -169,7 +169,7 @@ func (v *visit) requests() error {
 		row.Selected = r.ID == id
 		d.Rows = append(d.Rows, row)
 	}
-	if err := v.oneRequest(d, id, since); err != nil {
+	if err := oneRequest(v, d, id, since); err != nil {
 		return err
 	}
 	d.Command = d.command()
@@ -186,7 +186,7 @@ func (d *requestsData) row(r order.RecordedRequest, known []api.Correction) requ
 
 // drawRequests adds a chart of the traffic, with the corrections that came into force. It shows
 // all requests for the model, also if the list has only some.
-func (v *visit) drawRequests(d *requestsData, since time.Time) error {
+func drawRequests(v *visit, d *requestsData, since time.Time) error {
 	q := url.Values{"since": {since.UTC().Format(time.RFC3339)}}
 	if d.Model != "" {
 		q.Set("model", d.Model)
@@ -228,7 +228,7 @@ func together(t *api.Traffic) *order.ModelTraffic {
 
 // oneRequest adds the details of the chosen request, and who else did the same. If none is chosen,
 // it adds who made the requests in the list.
-func (v *visit) oneRequest(d *requestsData, id string, since time.Time) error {
+func oneRequest(v *visit, d *requestsData, id string, since time.Time) error {
 	callers := &d.List
 	d.BySays = "Who made them"
 	if id != "" {

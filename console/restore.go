@@ -26,7 +26,7 @@ type restoreData struct {
 	Command  string
 }
 
-// Loosens reports whether anybody would get anything back.
+// Loosens reports whether any caller would get anything back.
 func (d *restoreData) Loosens() bool { return len(d.Would.Lift)+len(d.Would.Change) > 0 }
 
 // Changes returns how many corrections would change.
@@ -47,9 +47,9 @@ func (d *restoreData) ask(preview bool) api.Restore {
 	return api.Restore{Before: d.Before, Revision: d.Revision, Reason: d.Reason, Preview: preview}
 }
 
-func (v *visit) restore() error { return v.showRestore(earlier(v.r.URL.Query())) }
+func (v *visit) restore() error { return showRestore(v, earlier(v.r.URL.Query())) }
 
-func (v *visit) showRestore(d *restoreData) error {
+func showRestore(v *visit, d *restoreData) error {
 	if d.Before == "" && d.Revision == nil {
 		return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
 	}
@@ -87,26 +87,26 @@ func seenRestore(r *api.Restored) string {
 }
 
 // postRestore restores the state, if that still changes what the reader saw.
-func (v *visit) postRestore() error {
+func postRestore(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "the form could not be read")
 	}
 	d := earlier(v.r.PostForm)
 	if d.Reason == "" {
 		d.Wrong = "Say why: it is written into the ledger."
-		return v.showRestore(d)
+		return showRestore(v, d)
 	}
 	would, err := post[api.Restored](v, "/restore", d.ask(true))
 	if err == nil && seenRestore(&would) != v.r.PostForm.Get("seen") {
 		d.Wrong = "What this changes is not what you saw. Nothing was done. Look again, then confirm."
-		return v.showRestore(d)
+		return showRestore(v, d)
 	}
 	if err == nil {
 		_, err = post[api.Restored](v, "/restore", d.ask(false))
 	}
 	if p := correctable(err); p != nil {
 		d.Wrong = "Nothing was done: " + explained(p)
-		return v.showRestore(d)
+		return showRestore(v, d)
 	} else if err != nil {
 		return err
 	}

@@ -83,7 +83,7 @@ type runOn struct {
 func (d *runData) On(p *page) runOn { return runOn{d, p} }
 
 // runsOf returns the latest runs of an incident, those under way first.
-func (v *visit) runsOf(id string) ([]*runData, error) {
+func runsOf(v *visit, id string) ([]*runData, error) {
 	list, err := get[api.RunList](v, "/runs?limit="+strconv.Itoa(runsShown)+"&incident="+url.QueryEscape(id))
 	var live, over []*runData
 	for _, r := range list.Runs {
@@ -97,9 +97,9 @@ func (v *visit) runsOf(id string) ([]*runData, error) {
 }
 
 // run shows a run. With step or choice, it shows what confirming or choosing that does.
-func (v *visit) run() error { return v.showRun(v.r.URL.Query(), incidentForm{}) }
+func (v *visit) run() error { return showRun(v, v.r.URL.Query(), incidentForm{}) }
 
-func (v *visit) showRun(q url.Values, form incidentForm) error {
+func showRun(v *visit, q url.Values, form incidentForm) error {
 	r, err := get[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id")))
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (v *visit) showRun(q url.Values, form incidentForm) error {
 	if q.Has("step") || q.Has("choice") {
 		if act := d.pending(q); act != nil {
 			act.Form = form
-			return v.showRunAct(d, act, q)
+			return showRunAct(v, d, act, q)
 		}
 		d.Form.Wrong = cmp.Or(form.Wrong, "The run does not wait for that now. Nothing was changed.")
 	}
@@ -162,7 +162,7 @@ func (d *runData) place() string {
 }
 
 // showRunAct shows what a confirmation or a choice puts in force.
-func (v *visit) showRunAct(d *runData, a *playbookAct, q url.Values) error {
+func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 	switch {
 	case a.picks == nil:
 	case d.Changed || d.Plan == 0:
@@ -180,7 +180,7 @@ func (v *visit) showRunAct(d *runData, a *playbookAct, q url.Values) error {
 }
 
 // postRun does what a form of a run asks for.
-func (v *visit) postRun() error {
+func postRun(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "the form could not be read")
 	}
@@ -200,11 +200,11 @@ func (v *visit) postRun() error {
 	case "pause", "resume", "abort", "end":
 		body = api.RunStep{Reason: text}
 	default:
-		return v.showRun(nil, incidentForm{Wrong: "Choose what to do."})
+		return showRun(v, nil, incidentForm{Wrong: "Choose what to do."})
 	}
 	r, err := post[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, body)
 	if p := correctable(err); p != nil {
-		return v.showRun(f, incidentForm{cmp.Or(f.Get("item"), "run"), f, "Nothing was changed: " + explained(p)})
+		return showRun(v, f, incidentForm{cmp.Or(f.Get("item"), "run"), f, "Nothing was changed: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ type stopData struct {
 	Kind     string // that is chosen for the next subject
 	Threat   string
 	Threats  []propose.Threat
-	Ladder   []rung
+	Ladder   []proposalRow
 	Chosen   int // rank
 	Coverage *api.Coverage
 	Incident string
@@ -132,7 +132,7 @@ func (v *visit) stop() error {
 			return err
 		}
 	}
-	return v.askStop(d)
+	return askStop(v, d)
 }
 
 // report is the triage case that a restriction answers, as the page shows it.
@@ -184,7 +184,7 @@ func (v *visit) reported(d *stopData, fill bool) error {
 }
 
 // askStop shows the proposals with what each reaches. Nothing is applied.
-func (v *visit) askStop(d stopData) error {
+func askStop(v *visit, d stopData) error {
 	threats, err := get[api.ThreatList](v, "/proposals/threats")
 	if err != nil {
 		return err
@@ -217,7 +217,7 @@ func (v *visit) askStop(d stopData) error {
 	}
 	narrow := false
 	for _, p := range list.Proposals {
-		r := newRung(p)
+		r := newProposalRow(p)
 		r.Command = d.command(p.Rank)
 		if p.Rank == d.Chosen {
 			r.Fallback = d.Fallback
@@ -249,7 +249,7 @@ func (v *visit) askStop(d stopData) error {
 const waitForGateways = "2s"
 
 // postStop puts the chosen proposal in force, if it is still the one whose reach was shown.
-func (v *visit) postStop() error {
+func postStop(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "the form could not be read")
 	}
@@ -266,7 +266,7 @@ func (v *visit) postStop() error {
 				return err
 			}
 		}
-		return v.askStop(d)
+		return askStop(v, d)
 	}
 	if strings.TrimSpace(d.Reason) == "" {
 		return wrong("Say why: it is written into the ledger.")

@@ -119,5 +119,5 @@ func capital(text string) string {
 	return string(unicode.ToUpper(first)) + text[size:]
 }
 
-// urgent reports whether somebody must act on an incident at once.
+// urgent reports whether an operator must act on an incident at once.
 func urgent(s incident.Severity) bool { return s == "SEV-1" || s == "SEV-2" }

@@ -58,9 +58,9 @@ func (d *queueData) Command() string {
 	return "andon cases ls --status " + d.Show
 }
 
-func (v *visit) triage() error { return v.showQueue("") }
+func (v *visit) triage() error { return showQueue(v, "") }
 
-func (v *visit) showQueue(wrong string) error {
+func showQueue(v *visit, wrong string) error {
 	d := &queueData{Show: v.r.URL.Query().Get("show"), Wrong: wrong}
 	q := url.Values{"limit": {queueShown}}
 	switch {
@@ -103,7 +103,7 @@ func (v *visit) showQueue(wrong string) error {
 }
 
 // postUnmute ends a mute.
-func (v *visit) postUnmute() error {
+func postUnmute(v *visit) error {
 	if _, err := post[api.Mute](v, "/mutes/"+url.PathEscape(v.r.PathValue("id"))+"/end", api.MuteEnd{}); err != nil {
 		return err
 	}
@@ -111,11 +111,11 @@ func (v *visit) postUnmute() error {
 }
 
 // postDetectorReview ends the task about a source.
-func (v *visit) postDetectorReview() error {
+func postDetectorReview(v *visit) error {
 	x := api.DetectorReview{Source: v.r.PostFormValue("source"), Type: v.r.PostFormValue("type"), Reason: strings.TrimSpace(v.r.PostFormValue("reason"))}
 	_, err := post[api.DetectorTaskList](v, "/signals/outcomes/reviews", x)
 	if p := correctable(err); p != nil {
-		return v.showQueue("Nothing was changed: " + explained(p))
+		return showQueue(v, "Nothing was changed: "+explained(p))
 	} else if err != nil {
 		return err
 	}
@@ -151,9 +151,9 @@ func (d *caseData) History() []api.TimelineEntry {
 	return all[max(0, len(all)-20):]
 }
 
-func (v *visit) triageCase() error { return v.showCase(incidentForm{}) }
+func (v *visit) triageCase() error { return showCase(v, incidentForm{}) }
 
-func (v *visit) showCase(form incidentForm) error {
+func showCase(v *visit, form incidentForm) error {
 	k, err := get[api.TriageCase](v, "/cases/"+url.PathEscape(v.r.PathValue("id")))
 	if err != nil {
 		return err
@@ -190,14 +190,14 @@ func (v *visit) showCase(form incidentForm) error {
 }
 
 // postCaseAct does what a form of a case's page asks for.
-func (v *visit) postCaseAct() error {
+func postCaseAct(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
 		return problem("invalid_field", "the form could not be read")
 	}
 	act, f := v.r.PathValue("act"), v.r.PostForm
-	next, err := v.actOnCase(v.r.PathValue("id"), act, func(name string) string { return strings.TrimSpace(f.Get(name)) })
+	next, err := actOnCase(v, v.r.PathValue("id"), act, func(name string) string { return strings.TrimSpace(f.Get(name)) })
 	if p := correctable(err); p != nil {
-		return v.showCase(incidentForm{act, f, "Nothing was changed: " + explained(p)})
+		return showCase(v, incidentForm{act, f, "Nothing was changed: " + explained(p)})
 	} else if err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func (v *visit) postCaseAct() error {
 }
 
 // actOnCase sends the command of a form, and returns the page that shows its result.
-func (v *visit) actOnCase(id, act string, field func(name string) string) (next string, err error) {
+func actOnCase(v *visit, id, act string, field func(name string) string) (next string, err error) {
 	at, page := "/cases/"+url.PathEscape(id), "/triage/"+url.PathEscape(id)
 	var body any
 	switch act {

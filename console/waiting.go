@@ -10,7 +10,7 @@ import (
 )
 
 // What waits for one person, and is answered on a page: requests that a filter holds, corrections
-// to ratify, and reviews of what somebody did alone.
+// to ratify, and reviews of what one operator did alone.
 
 // holdsData are the requests that wait for a decision.
 type holdsData struct {
@@ -18,9 +18,9 @@ type holdsData struct {
 	Wrong string
 }
 
-func (v *visit) holds() error { return v.showHolds("") }
+func (v *visit) holds() error { return showHolds(v, "") }
 
-func (v *visit) showHolds(wrong string) error {
+func showHolds(v *visit, wrong string) error {
 	list, err := get[api.HoldList](v, "/holds")
 	if err != nil {
 		return err
@@ -29,14 +29,14 @@ func (v *visit) showHolds(wrong string) error {
 }
 
 // postHold lets a held request through, or refuses it.
-func (v *visit) postHold() error {
+func postHold(v *visit) error {
 	do := v.r.PostFormValue("do")
 	if do != "release" && do != "reject" {
-		return v.showHolds("Choose what to do.")
+		return showHolds(v, "Choose what to do.")
 	}
 	_, err := post[any](v, "/holds/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, api.Lift{Reason: cmp.Or(strings.TrimSpace(v.r.PostFormValue("reason")), "no reason given")}) // the caller waits
 	if p := correctable(err); p != nil {
-		return v.showHolds(explained(p))
+		return showHolds(v, explained(p))
 	} else if err != nil {
 		return err
 	}
@@ -53,9 +53,9 @@ type ratifyData struct {
 
 func (d *ratifyData) exercise() bool { return d.Correction.Exercise }
 
-func (v *visit) ratify() error { return v.askRatify("", "") }
+func (v *visit) ratify() error { return askRatify(v, "", "") }
 
-func (v *visit) askRatify(reason, wrong string) error {
+func askRatify(v *visit, reason, wrong string) error {
 	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
 	c, err := get[api.Correction](v, at)
 	if err != nil {
@@ -68,11 +68,11 @@ func (v *visit) askRatify(reason, wrong string) error {
 	return v.show("ratify", "corrections", "Ratify "+c.ID, &ratifyData{p, c, reason, wrong})
 }
 
-func (v *visit) postRatify() error {
+func postRatify(v *visit) error {
 	at, reason := "/corrections/"+url.PathEscape(v.r.PathValue("id")), strings.TrimSpace(v.r.PostFormValue("reason"))
 	_, err := post[api.Correction](v, at+"/ratify", api.Ratify{Reason: reason})
 	if p := correctable(err); p != nil {
-		return v.askRatify(reason, explained(p))
+		return askRatify(v, reason, explained(p))
 	} else if err != nil {
 		return err
 	}
@@ -90,9 +90,9 @@ type reviewsData struct {
 	Form incidentForm // Act is the id of the review
 }
 
-func (v *visit) reviews() error { return v.showReviews(incidentForm{}) }
+func (v *visit) reviews() error { return showReviews(v, incidentForm{}) }
 
-func (v *visit) showReviews(form incidentForm) error {
+func showReviews(v *visit, form incidentForm) error {
 	list, err := get[api.ReviewList](v, "/reviews?state=open&limit="+strconv.Itoa(reviewsShown+1))
 	if err != nil {
 		return err
@@ -107,11 +107,11 @@ func (v *visit) showReviews(form incidentForm) error {
 }
 
 // postReview concludes a review.
-func (v *visit) postReview() error {
+func postReview(v *visit) error {
 	id := v.r.PathValue("id")
 	_, err := post[api.Review](v, "/reviews/"+url.PathEscape(id), api.Conclusion{Finding: v.r.PostFormValue("finding"), Statement: strings.TrimSpace(v.r.PostFormValue("statement"))})
 	if p := correctable(err); p != nil {
-		return v.showReviews(incidentForm{id, v.r.PostForm, "Nothing was concluded: " + explained(p)})
+		return showReviews(v, incidentForm{id, v.r.PostForm, "Nothing was concluded: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

@@ -565,7 +565,7 @@ func TestWhatAlertsAreAbout(t *testing.T) {
 		"lapsed":         {entry.TypeLifted, core.System, entry.ChangedBody{ID: "c-1", Reason: "not ratified in time: 0 of 1, by rule r"}, "overdue c-1 lapsed: not ratified in time: 0 of 1, by rule r c-1"},
 		"lifted":         {entry.TypeLifted, "op-1", entry.ChangedBody{ID: "c-1", Reason: "not ratified in time, says ann"}, ""},
 		"overdue":        {entry.TypeOverdue, core.System, entry.OverdueBody{ID: "c-1"}, "overdue c-1 was not ratified in time; it stays in force c-1"},
-		"glass":          {entry.TypeGlass, "op-1", entry.GlassBody{Says: "lift c-1"}, "glass ann used break-glass: lift c-1 "},
+		"glass":          {entry.TypeGlass, "op-1", entry.BreakGlassBody{Says: "lift c-1"}, "glass ann used break-glass: lift c-1 "},
 		"split view":     {entry.TypeWitnessAlarmed, core.System, entry.AlarmedBody{Gateway: "gw-1", Detail: "another root", Shown: ""}, "split_view gw-1 has seen a ledger that contradicts this one: another root "},
 		"token":          {entry.TypeAPIRevoked, "op-1", entry.APIRevokedBody{ID: "t-1", Reason: "lost"}, "revoked ann revoked the token t-1: lost "},
 		"credential":     {entry.TypeCredRevoked, "op-1", entry.CredRevokedBody{ID: "cr-1", Gateway: "gw-1", Reason: "stolen"}, "revoked ann revoked the credential cr-1 of gw-1: stolen "},

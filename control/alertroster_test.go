@@ -163,7 +163,7 @@ func TestAClockThatJumpsLosesNoGap(t *testing.T) {
 	w.c.Command.Lock() // background work reads it under this lock
 	w.c.Started = w.c.Started.Add(-48 * time.Hour)
 	w.c.Command.Unlock()
-	early := w.c.Early()
+	early := w.c.EarliestNow()
 	if !early.Equal(w.clock.Now()) {
 		t.Fatal(early)
 	}

@@ -167,7 +167,7 @@ func TestAClockThatJumpsAheadExpiresNothing(t *testing.T) {
 	// Started has a monotonic reading. Setting its wall-clock part back by a day has the
 	// same effect as a wall clock that jumps ahead by a day.
 	w.c.Started = backdate(w.c.Started, 24*time.Hour)
-	if early := w.c.Early(); time.Since(early) < 23*time.Hour {
+	if early := w.c.EarliestNow(); time.Since(early) < 23*time.Hour {
 		t.Fatal("the wall clock was believed:", early)
 	}
 	w.c.recordOnce(t.Context())

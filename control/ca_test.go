@@ -305,7 +305,7 @@ func TestARotationThatACrashInterrupts(t *testing.T) {
 	gw.round()
 	// The entry of the withdrawal is durable, and the files are unchanged.
 	w.stop()
-	must(t, w.ca.Believe("", list.Authorities[1].Fingerprint))
+	must(t, w.ca.Trust("", list.Authorities[1].Fingerprint))
 	w.start()
 	w.prove(w.token)
 	w.ok(200, "POST", "/ca/"+list.Authorities[0].Fingerprint+"/withdraw", `{"reason":"r"}`, &list)

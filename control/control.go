@@ -42,8 +42,8 @@ func New(cfg core.Config) (*Control, error) {
 			c.fleet.Publish(o)
 		},
 		Follow: func(e ledger.Entry) {
-			c.trust.TurnedLocked(e)
-			c.trust.HeedCA(e)
+			c.trust.SwitchKeyLocked(e)
+			c.trust.ApplyCAChange(e)
 			c.triggers.Follow(e)
 		},
 		Written: func(entries []ledger.Entry) {
@@ -51,7 +51,7 @@ func New(cfg core.Config) (*Control, error) {
 			c.evidence.EvidenceDue()
 		},
 	}
-	c.Guard = guard.New(c.Log, func() { go c.unstick() })
+	c.Guard = guard.New(c.Log, func() { go c.releaseReadLock() })
 	if err := c.readAll(context.Background()); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}
@@ -61,7 +61,7 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.trust.OpenSigner(); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}
-	c.trust.BelieveCA()
+	c.trust.TrustCAs()
 	c.recall()
 	c.State.Triage().Restore(c.casework.Inbox.Counts)
 	if err := c.reconcile.ReserveIDs(cfg.Restored); err != nil {

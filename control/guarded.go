@@ -9,10 +9,10 @@ import (
 // lost. Readers only work in memory, for milliseconds.
 const stuckFor = 5 * time.Second
 
-// unstick makes the state writable again after a panic between mu.RLock and mu.RUnlock;
+// releaseReadLock makes the state writable again after a panic between mu.RLock and mu.RUnlock;
 // otherwise every later command would wait forever. The guard calls it. Writers unlock by
 // defer, so only a read lock can be left behind.
-func (c *Control) unstick() {
+func (c *Control) releaseReadLock() {
 	c.unsticking.Lock() // each call sees what the previous one has released
 	defer c.unsticking.Unlock()
 	free := make(chan struct{})

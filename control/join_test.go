@@ -363,7 +363,7 @@ func TestRenewal(t *testing.T) {
 			}
 			return &tls.Certificate{Certificate: [][]byte{c.Raw}, PrivateKey: key}, nil
 		}
-		tr := &http.Transport{TLSClientConfig: credential.Believed{CA: j.ca.Pool()}.Client(own, nil)}
+		tr := &http.Transport{TLSClientConfig: credential.Trusted{CA: j.ca.Pool()}.Client(own, nil)}
 		defer tr.CloseIdleConnections()
 		resp, err := (&http.Client{Transport: tr}).Post("https://"+l.Addr().String()+apiRoot+"/join/renew", "application/json", strings.NewReader("{}"))
 		if err != nil {

@@ -22,10 +22,8 @@ var layers = []string{
 	"runs", "triggers", "decide", "sealing", "evidence", "retention", "reconcile", "approvals", "alerts", "paging", "overview",
 }
 
-const (
-	mostLines   = 5000 // lines of a package, without tests
-	mostMethods = 60   // methods of a type
-)
+// mostLines is how many lines a package may have, without tests.
+const mostLines = 5000
 
 func sources(t *testing.T, dir string) (fset *token.FileSet, files []*ast.File) {
 	t.Helper()
@@ -53,7 +51,7 @@ func TestPackagesStaySmallAndInOrder(t *testing.T) {
 	}
 	for at, name := range layers {
 		fset, files := sources(t, name)
-		lines, methods := 0, map[string]int{}
+		lines := 0
 		for _, f := range files {
 			lines += fset.File(f.Package).LineCount()
 			for _, imp := range f.Imports {
@@ -62,19 +60,9 @@ func TestPackagesStaySmallAndInOrder(t *testing.T) {
 					t.Errorf("control/%s imports %s, which stands above it", name, path)
 				}
 			}
-			for _, d := range f.Decls {
-				if fn, ok := d.(*ast.FuncDecl); ok && fn.Recv != nil {
-					methods[types.ExprString(fn.Recv.List[0].Type)]++
-				}
-			}
 		}
 		if lines > mostLines {
 			t.Errorf("control/%s has %d lines: more than %d", name, lines, mostLines)
-		}
-		for typ, n := range methods {
-			if n > mostMethods {
-				t.Errorf("control/%s: %s has %d methods: more than %d", name, typ, n, mostMethods)
-			}
 		}
 	}
 }

@@ -34,7 +34,7 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	}
 	corrections := map[string]int{"scheduled": 0, "active": 0, "expired": 0, "lifted": 0}
 	points := map[string]int{fleet.PointSynced: 0, fleet.PointSent: 0, fleet.PointStale: 0, fleet.PointRefused: 0}
-	early := c.Early()
+	early := c.EarliestNow()
 	c.RLock()
 	revision, entries := c.State.Revision, c.State.Size
 	for _, r := range c.State.List {

@@ -35,7 +35,7 @@ func openIsKnown(s *state.State) error {
 	for _, r := range s.List {
 		add(state.OpenEnd, r.Gone == "" && !r.ExpiresAt.IsZero(), false, r.ID, r.ExpiresAt)
 		add(state.OpenLook, r.Gone == "" && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, false, r.ID, r.ReviewBy)
-		if u := r.Ruling; u != nil {
+		if u := r.Ratification; u != nil {
 			add(state.OpenRatification, r.Gone == "" && len(u.By) < u.Approvals, u.Overdue, r.ID, u.Until)
 		}
 	}
@@ -106,18 +106,18 @@ func TestOpenAfterRareEntries(t *testing.T) {
 		c.ID, c.ExpiresAt = id, now.Add(time.Hour)
 		return c
 	}
-	ruling := &entry.Ruling{Approvals: 1, Until: now.Add(time.Minute)}
+	ruling := &entry.Ratification{Approvals: 1, Until: now.Add(time.Minute)}
 	s := state.New()
 	for _, x := range []struct {
 		kind                 string
 		body                 any
 		ending, ratification []string
 	}{
-		{entry.TypeCreated, entry.CreatedBody{Correction: cor("c-1"), Ruling: ruling}, []string{"c-1"}, []string{"c-1"}},
+		{entry.TypeCreated, entry.CreatedBody{Correction: cor("c-1"), Ratification: ruling}, []string{"c-1"}, []string{"c-1"}},
 		{entry.TypeOverdue, entry.OverdueBody{ID: "c-1"}, []string{"c-1"}, []string{"c-1"}},
 		{entry.TypeCreated, entry.CreatedBody{Correction: cor("c-2"), Replaces: []string{"c-1"}}, []string{"c-2"}, []string{}},
 		{entry.TypeRecovered, entry.RecoveredBody{Revision: 9, Head: order.Hash{1}, Corrections: []correction.Correction{cor("c-3")}}, []string{"c-2", "c-3"}, []string{}},
-		{entry.TypeKeptOn, entry.KeptOnBody{ID: "c-3", Ruling: ruling}, []string{"c-2", "c-3"}, []string{"c-3"}},
+		{entry.TypeKeptOn, entry.KeptOnBody{ID: "c-3", Ratification: ruling}, []string{"c-2", "c-3"}, []string{"c-3"}},
 	} {
 		_, err := s.Fold(ledger.Entry{Seq: s.Size, At: now, Type: x.kind, Actor: "op-1", Body: core.Body(x.body)})
 		must(t, err)

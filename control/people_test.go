@@ -591,7 +591,7 @@ func TestRequestsAreCountedAndTighteningApart(t *testing.T) {
 func TestStepUpBeforeWhatCannotBeUndone(t *testing.T) {
 	w := newWorld(t, nil)
 	w.c.RLock()
-	op := w.c.operators.Standing(w.c.State, sha256.Sum256([]byte(w.token)))
+	op := w.c.operators.ResolveToken(w.c.State, sha256.Sum256([]byte(w.token)))
 	w.c.RUnlock()
 	asked := func(token, what string) *api.Problem {
 		cl := &core.Call{W: &recorder{header: http.Header{}}}

@@ -40,11 +40,11 @@ func TestReadmitted(t *testing.T) {
 	mine := w.enrol(token)
 	w.fails("unauthenticated", token, "GET", "/points", "")
 	w.good(mine, "POST", "/corrections/c-1/ratify", `{"reason":"fine"}`, nil)
-	if note := w.c.State.Kin(w.c.State.Operators[id], w.clock.Now()); !strings.Contains(note, "data folder") {
+	if note := w.c.State.Relationships(w.c.State.Operators[id], w.clock.Now()); !strings.Contains(note, "data folder") {
 		t.Errorf("%q", note)
 	}
-	w.clock.advance(state.KinFor)
-	if note := w.c.State.Kin(w.c.State.Operators[id], w.clock.Now()); note != "" {
+	w.clock.advance(state.DiscloseFor)
+	if note := w.c.State.Relationships(w.c.State.Operators[id], w.clock.Now()); note != "" {
 		t.Errorf("a week later: %q", note)
 	}
 	alarmed := false

@@ -22,7 +22,7 @@ import (
 func (w *world) standing() string {
 	w.c.RLock()
 	defer w.c.RUnlock()
-	data, err := json.Marshal(correct.InForce(w.c.State, w.c.Early()), json.Deterministic(true))
+	data, err := json.Marshal(correct.InForce(w.c.State, w.c.EarliestNow()), json.Deterministic(true))
 	must(w.t, err)
 	return string(data)
 }
@@ -172,7 +172,7 @@ func TestWayBackLeadsThere(t *testing.T) {
 			points = append(points, replay())
 		}
 		then := rapid.SampledFrom(points).Draw(t, "back to")
-		b, ended := correct.WayBack(s, s.Past.At(then.Size), now)
+		b, ended := correct.DiffTo(s, s.Past.At(then.Size), now)
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) > 0 {
 			fold(entry.TypeRestored, b)
 		}

@@ -18,7 +18,7 @@ import (
 // for a short time. Stops do not wait.
 func TestFirstCommandsHearGateways(t *testing.T) {
 	w := newWorld(t, nil)
-	w.c.fleet.Beat(order.Beat{Gateway: "gw-1", Boot: "one"})
+	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one"})
 	eventually := time.Now().Add(30 * time.Second)
 	for known := false; !known; time.Sleep(time.Millisecond) {
 		w.c.RLock()
@@ -46,7 +46,7 @@ func TestFirstCommandsHearGateways(t *testing.T) {
 	w.c.RLock()
 	at, head := w.c.State.Revision, w.c.State.Head
 	w.c.RUnlock()
-	w.c.fleet.Beat(order.Beat{Gateway: "gw-1", Boot: "two", Revision: at, Head: head})
+	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "two", Revision: at, Head: head})
 	select {
 	case <-done:
 	case <-time.After(30 * time.Second):
@@ -67,14 +67,14 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 	w.c.RLock()
 	at, head := w.c.State.Revision, w.c.State.Head
 	w.c.RUnlock()
-	w.c.fleet.Beat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: at, Head: head})
-	w.c.fleet.Beat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at + 9, Head: order.Hash{1}})
+	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: at, Head: head})
+	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at + 9, Head: order.Hash{1}})
 	var v api.RecoveredList
 	if w.ok(200, "GET", "/recovered", "", &v); v.Heard != reconcile.HeardSome || v.NothingNewer || !slices.Equal(v.Awaited, []string{"gw-2"}) {
 		t.Errorf("%+v", v)
 	}
 	how := w.c.reconcile.SayMissing(reconcile.HeardNone)
-	w.c.fleet.Beat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at, Head: head})
+	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at, Head: head})
 	if how != reconcile.HeardSome || w.c.reconcile.SayMissing(how) != reconcile.HeardAll {
 		t.Error(how)
 	}

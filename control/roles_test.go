@@ -45,7 +45,7 @@ func TestWhatEachRoleMayDo(t *testing.T) {
 		}
 		// A token without scopes: the refusal names the first action that is needed.
 		op := &state.Operator{ID: "op-1", Name: "ann", Roles: authority.All}
-		op.Via = &state.Caller{Late: w.c.operators.Late, Cred: state.Credential{ID: "t-1", Kind: entry.KindAPI, Owner: "op-1", By: "op-1"}, Self: op}
+		op.Via = &state.Caller{Late: w.c.operators.LatestNow, Cred: state.Credential{ID: "t-1", Kind: entry.KindAPI, Owner: "op-1", By: "op-1"}, Self: op}
 		body := &unread{}
 		req, err := http.NewRequest(rt.Method, "http://x"+rt.Path+"?nonsense=1", body)
 		must(t, err)

@@ -82,7 +82,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 			err = c.operators.Enter(w, cl, rt)
 		}
 		if err == nil {
-			err = cl.WaitWish(rt)
+			err = cl.WaitOption(rt)
 		}
 		if err != nil {
 			c.fail(w, r, err)

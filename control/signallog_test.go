@@ -101,7 +101,7 @@ func TestSourcesNameWrongClocks(t *testing.T) {
 		if name != "gw-old" {
 			b.Features = []string{order.FeatureSignals}
 		}
-		w.c.fleet.Beat(b)
+		w.c.fleet.Heartbeat(b)
 	}
 	report := func(name string, complete int64, change func(*order.SignalBatch)) {
 		b := order.SignalBatch{Gateway: name, Boot: "b", Number: 1, Complete: &complete, Clock: now.UnixMilli()}

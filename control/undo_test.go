@@ -12,7 +12,7 @@ import (
 	"andon/plan"
 )
 
-// With undo_alone, whoever applied a correction can lift it without others, for that time and as
+// With undo_alone, the operator who applied a correction can lift it without others, for that time and as
 // long as nobody and nothing else relies on it.
 func TestUndoAlone(t *testing.T) {
 	w := clocked(t)

@@ -125,7 +125,7 @@ const (
 	cutsLost = "at once, but for calls that were cut"
 )
 
-var ladder = []ValueInfo{
+var stopLevels = []ValueInfo{
 	{Name: "L0", Narrowness: 9, Reversible: atOnce, Summary: "freezes changes: no fine-tunes, no new deployments; generation goes on"},
 	{Name: "L1", Narrowness: 10, Reversible: atOnce, Summary: "no new sessions; running and continued ones go on"},
 	{Name: "L2", Narrowness: 11, Reversible: cutsLost, Summary: "drain: nothing new, running requests may finish within the drain"},
@@ -137,7 +137,7 @@ var ladder = []ValueInfo{
 
 var catalogue = []KindInfo{
 	{
-		Kind: Stop, Summary: "takes a model away, by level", Levels: ladder, Status: 503, Narrowness: 9, Reversible: cutsLost,
+		Kind: Stop, Summary: "takes a model away, by level", Levels: stopLevels, Status: 503, Narrowness: 9, Reversible: cutsLost,
 		Params: []ParamInfo{
 			{Name: "level", Type: "text", Required: true, Allowed: levels, Summary: "how far the model is taken away"},
 			{Name: "drain", Type: "duration", Default: "2m", Bounds: "up to 24h; L2 only", Summary: "how long running requests may go on"},

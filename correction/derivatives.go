@@ -60,7 +60,7 @@ func withoutOwnNames(c *Correction) string {
 		}
 		s.Versions = nil
 	}
-	s.mend()
+	s.repair()
 	if len(models) == 0 {
 		return beyond
 	}
@@ -104,8 +104,8 @@ func (s *Scope) require(condition string) bool {
 	return true
 }
 
-// mend makes a scope valid again after dimensions were removed from it.
-func (s *Scope) mend() {
+// repair makes a scope valid again after dimensions were removed from it.
+func (s *Scope) repair() {
 	if s.Unknown != "" && s.checkUnknown("scope") != nil {
 		s.Unknown = ""
 	}

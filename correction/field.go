@@ -2,8 +2,9 @@ package correction
 
 import (
 	"slices"
-	"strconv"
 	"strings"
+
+	"andon/field"
 )
 
 // FieldError says which field of a correction is wrong, why, and what is allowed instead.
@@ -47,8 +48,5 @@ func oneOf(field, what, got string, allowed []string) *FieldError {
 
 // quote returns s in quotes, escaped and cut after 64 bytes.
 func quote(s string) string {
-	if len(s) > 64 {
-		return strconv.Quote(s[:64]) + "…"
-	}
-	return strconv.Quote(s)
+	return field.Quote(s)
 }

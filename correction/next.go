@@ -33,7 +33,7 @@ func (p *Policy) Next(cs []*Correction, lists Lists) (*Policy, error) {
 
 // next returns nil if everything must be compiled: cs is invalid, which compileAll will report,
 // or so much was added and removed that a new index of everything is due. Until then, new rules
-// have a small index of their own, which is built anew each time.
+// have a small index of their own, which is rebuilt each time.
 func (p *Policy) next(cs []*Correction, lists Lists) *Policy {
 	sorted, err := arrange(cs)
 	if err != nil {

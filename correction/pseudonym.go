@@ -124,7 +124,7 @@ func (c *Correction) reachAnyUser(why string, onlyUsers bool) (beyond string) {
 		c.Params.Linked, c.Links = nil, nil
 	}
 	onlyUsers = onlyUsers && s.require("users.size() > 0")
-	if s.mend(); onlyUsers {
+	if s.repair(); onlyUsers {
 		return why + ", and reaches every end user within the rest of the scope"
 	}
 	return why + ", and reaches every caller within the rest of the scope"

@@ -109,6 +109,6 @@ func withoutSessions(c *Correction) string {
 	if s.Orgs == nil && s.Unknown != include && !slices.ContainsFunc(orgs, func(org string) bool { return checkValue("", dimOrg, org) != nil }) {
 		s.Orgs = orgs
 	}
-	s.mend()
+	s.repair()
 	return "cannot tell sessions apart, and reaches " + s.String()
 }

@@ -31,7 +31,7 @@ func withoutUses(c *Correction) (beyond string) {
 		if s.UseCases = nil; !s.require(when) {
 			beyond = "reaches every use case"
 		}
-		s.mend()
+		s.repair()
 	}
 	if !c.declared() {
 		return beyond

@@ -169,10 +169,10 @@ func (a *Authorities) Prepare() (*CA, error) {
 	return next, nil
 }
 
-// Believe makes the authorities trusted that the ledger names by their fingerprints. current
+// Trust makes the authorities trusted that the ledger names by their fingerprints. current
 // is "" if the ledger names none: then the one in the file stays. next is "" if there is none.
-// If a key is missing, Believe returns an error and trusts those that it has.
-func (a *Authorities) Believe(current, next string) error {
+// If a key is missing, Trust returns an error and trusts those that it has.
+func (a *Authorities) Trust(current, next string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	was := a.set.Load()

@@ -40,7 +40,7 @@ func TestAuthoritiesFollowTheRecord(t *testing.T) {
 			}
 			follow := func(step string) {
 				t.Helper()
-				if err := a.Believe(current, next); err != nil {
+				if err := a.Trust(current, next); err != nil {
 					fail(step, err)
 				}
 				if current != "" && Fingerprint(a.Certificate()) != current {
@@ -105,10 +105,10 @@ func TestAWithdrawnKeyIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	name := Fingerprint(next.Certificate())
-	if err := a.Believe("", name); err != nil {
+	if err := a.Trust("", name); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.Believe(name, ""); err != nil {
+	if err := a.Trust(name, ""); err != nil {
 		t.Fatal(err)
 	}
 	files, err := filepath.Glob(file + "*")
@@ -120,10 +120,10 @@ func TestAWithdrawnKeyIsGone(t *testing.T) {
 			t.Error(f, err)
 		}
 	}
-	if err := a.Believe(strings.Repeat("0", 64), ""); err == nil || a.Certificate() == nil {
+	if err := a.Trust(strings.Repeat("0", 64), ""); err == nil || a.Certificate() == nil {
 		t.Error("an authority that is not there counts")
 	}
-	if err := a.Believe("", strings.Repeat("0", 64)); err == nil || a.Next() != nil {
+	if err := a.Trust("", strings.Repeat("0", 64)); err == nil || a.Next() != nil {
 		t.Error("an authority that is not there comes next")
 	}
 }
@@ -180,7 +180,7 @@ func TestAGatewayGoesOver(t *testing.T) {
 			t.Error("learnt:", bad[:8])
 		}
 	}
-	if err := a.Believe("", Fingerprint(next.Certificate())); err != nil {
+	if err := a.Trust("", Fingerprint(next.Certificate())); err != nil {
 		t.Fatal(err)
 	}
 	if err := j.Learn(string(a.PEM())); err != nil {
@@ -227,14 +227,14 @@ func TestWhatCouldNotBePutInPlaceIsNotOverwritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	counts := Fingerprint(next.Certificate())
-	if err := a.Believe("", counts); err != nil {
+	if err := a.Trust("", counts); err != nil {
 		t.Fatal(err)
 	}
 	aside := file + ".aside" // a folder, which a file cannot replace
 	if err := errors.Join(os.Rename(file, aside), os.MkdirAll(filepath.Join(file, "x"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.Believe(counts, ""); err == nil {
+	if err := a.Trust(counts, ""); err == nil {
 		t.Fatal("it was put in the place of a folder")
 	}
 	if Fingerprint(a.Certificate()) != counts {
@@ -254,7 +254,7 @@ func TestWhatCouldNotBePutInPlaceIsNotOverwritten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := b.Believe(counts, ""); err != nil || Fingerprint(b.Certificate()) != counts || Fingerprint(b.Prepared().Certificate()) != Fingerprint(third.Certificate()) {
+	if err := b.Trust(counts, ""); err != nil || Fingerprint(b.Certificate()) != counts || Fingerprint(b.Prepared().Certificate()) != Fingerprint(third.Certificate()) {
 		t.Errorf("after a start %s counts: %v", Fingerprint(b.Certificate()), err)
 	}
 }

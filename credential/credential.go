@@ -113,8 +113,8 @@ func KeyPrint(rawSubjectPublicKeyInfo []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Believed says which certificates a client accepts as the control plane's.
-type Believed struct {
+// Trusted says which certificates a client accepts as the control plane's.
+type Trusted struct {
 	CA     *x509.CertPool // the installation's authorities: their certificates are accepted by their role
 	Others *x509.CertPool // other authorities: their certificates are accepted by host name; nil: the system's, or none if CA is set
 	Pin    string         // fingerprint of one certificate of the chain, which is then the only authority; replaces the other two fields
@@ -123,12 +123,12 @@ type Believed struct {
 // Client returns a TLS configuration for connections to the control plane or its bus. If own
 // is not nil, it supplies the client certificate. If seen is not nil, it gets each chain that
 // was accepted.
-func (b Believed) Client(own func() (*tls.Certificate, error), seen func(chain []*x509.Certificate)) *tls.Config {
-	return ClientOf(func() Believed { return b }, own, seen)
+func (b Trusted) Client(own func() (*tls.Certificate, error), seen func(chain []*x509.Certificate)) *tls.Config {
+	return ClientOf(func() Trusted { return b }, own, seen)
 }
 
 // ClientOf is Believed.Client for trust that can change: it calls believed for each handshake.
-func ClientOf(believed func() Believed, own func() (*tls.Certificate, error), seen func(chain []*x509.Certificate)) *tls.Config {
+func ClientOf(believed func() Trusted, own func() (*tls.Certificate, error), seen func(chain []*x509.Certificate)) *tls.Config {
 	c := &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		// VerifyConnection below replaces the usual check, which only looks at the host name.
@@ -148,7 +148,7 @@ func ClientOf(believed func() Believed, own func() (*tls.Certificate, error), se
 }
 
 // verify returns the verified chain, the leaf first.
-func (b Believed) verify(presented []*x509.Certificate, host string) ([]*x509.Certificate, error) {
+func (b Trusted) verify(presented []*x509.Certificate, host string) ([]*x509.Certificate, error) {
 	if len(presented) == 0 {
 		return nil, errors.New("verify control plane: it presents no certificate")
 	}

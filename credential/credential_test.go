@@ -128,17 +128,17 @@ func TestWhoPassesForTheControlPlane(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		from Source
-		b    Believed
+		b    Trusted
 		want string // expected in the error; "": no error
 	}{
-		{"its role", source(ca, control), Believed{CA: ca.Pool()}, ""},
-		{"pinned", source(ca, control), Believed{Pin: Fingerprint(ca.Certificate())}, ""},
-		{"another authority", source(other, control, "127.0.0.1"), Believed{CA: ca.Pool()}, "unknown authority"},
-		{"another authority, pinned", source(other, control, "127.0.0.1"), Believed{Pin: Fingerprint(ca.Certificate())}, "none of its certificates has the fingerprint"},
-		{"a gateway", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Believed{CA: ca.Pool(), Others: ca.Pool()}, "that of gateway gw-1"},
-		{"a gateway's listener", source(ca, Identity{RoleGateway, "gw-1", ""}, "127.0.0.1"), Believed{CA: ca.Pool(), Others: ca.Pool()}, "that of gateway gw-1"},
-		{"a gateway, pinned", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Believed{Pin: Fingerprint(ca.Certificate())}, "that of gateway gw-1"},
-		{"nobody is believed but the system's", source(ca, control, "127.0.0.1"), Believed{}, "unknown authority"},
+		{"its role", source(ca, control), Trusted{CA: ca.Pool()}, ""},
+		{"pinned", source(ca, control), Trusted{Pin: Fingerprint(ca.Certificate())}, ""},
+		{"another authority", source(other, control, "127.0.0.1"), Trusted{CA: ca.Pool()}, "unknown authority"},
+		{"another authority, pinned", source(other, control, "127.0.0.1"), Trusted{Pin: Fingerprint(ca.Certificate())}, "none of its certificates has the fingerprint"},
+		{"a gateway", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Trusted{CA: ca.Pool(), Others: ca.Pool()}, "that of gateway gw-1"},
+		{"a gateway's listener", source(ca, Identity{RoleGateway, "gw-1", ""}, "127.0.0.1"), Trusted{CA: ca.Pool(), Others: ca.Pool()}, "that of gateway gw-1"},
+		{"a gateway, pinned", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Trusted{Pin: Fingerprint(ca.Certificate())}, "that of gateway gw-1"},
+		{"nobody is believed but the system's", source(ca, control, "127.0.0.1"), Trusted{}, "unknown authority"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			var chain []*x509.Certificate
@@ -525,7 +525,7 @@ func TestClientAuthoritiesAreReadAgain(t *testing.T) {
 		own := func() (*tls.Certificate, error) {
 			return &tls.Certificate{Certificate: [][]byte{leaf.Raw}, PrivateKey: key}, nil
 		}
-		_, err = dial(addr, Believed{CA: one.Pool()}.Client(own, nil))
+		_, err = dial(addr, Trusted{CA: one.Pool()}.Client(own, nil))
 		return err
 	}
 	if err := try(one); err != nil {
@@ -534,7 +534,7 @@ func TestClientAuthoritiesAreReadAgain(t *testing.T) {
 	if try(two) == nil {
 		t.Fatal("a client of another authority was let in")
 	}
-	if _, err := dial(addr, Believed{CA: one.Pool()}.Client(nil, nil)); err == nil {
+	if _, err := dial(addr, Trusted{CA: one.Pool()}.Client(nil, nil)); err == nil {
 		t.Fatal("a client without a certificate was let in")
 	}
 	if err := os.WriteFile(file, two.PEM(), 0o644); err != nil {

@@ -52,15 +52,15 @@ type Joined struct {
 // taken is the part of the stored data that TLS handshakes need. It is immutable.
 type taken struct {
 	own      *tls.Certificate
-	believed Believed
+	believed Trusted
 	known    map[string]bool // fingerprints of the trusted authorities
 	issuer   string          // fingerprint of the authority that issued own
 }
 
 type kept struct {
 	Grant
-	Token string `json:"token_sha256"`      // of the token that it joined with
-	Vouch string `json:"vouched,omitempty"` // PEM: the certificate that identified the control plane at joining, if it was not an authority's
+	Token     string `json:"token_sha256"`      // of the token that it joined with
+	JoinChain string `json:"vouched,omitempty"` // PEM: the certificate that identified the control plane at joining, if it was not an authority's
 }
 
 // OpenKey reads the gateway's private key, or creates it. It has to be on disk before the
@@ -120,10 +120,10 @@ func OpenJoined(dir string) (*Joined, error) {
 
 // Keep stores a grant durably. vouched is the certificate chain that the control plane
 // presented.
-func Keep(dir string, g Grant, key *ecdsa.PrivateKey, token Token, vouched []*x509.Certificate) (*Joined, error) {
+func Keep(dir string, g Grant, key *ecdsa.PrivateKey, token Token, chain []*x509.Certificate) (*Joined, error) {
 	j := &Joined{dir: dir, kept: kept{Grant: g, Token: token.Hash()}, key: key}
-	if n := len(vouched); n > 0 {
-		j.kept.Vouch = string(certPEM(vouched[n-1].Raw))
+	if n := len(chain); n > 0 {
+		j.kept.JoinChain = string(certPEM(chain[n-1].Raw))
 	}
 	if err := j.take(); err != nil {
 		return nil, fmt.Errorf("store credential: %w", err)
@@ -147,7 +147,7 @@ func (j *Joined) take() error {
 			return fmt.Errorf("authorities: %w", err)
 		}
 	}
-	t := &taken{believed: Believed{CA: x509.NewCertPool()}, known: map[string]bool{}, issuer: Fingerprint(cas[0])}
+	t := &taken{believed: Trusted{CA: x509.NewCertPool()}, known: map[string]bool{}, issuer: Fingerprint(cas[0])}
 	for _, c := range all {
 		if !c.IsCA {
 			return errors.New("authorities: one of the certificates is not an authority's")
@@ -158,13 +158,13 @@ func (j *Joined) take() error {
 	if t.believed.Others, err = x509.SystemCertPool(); err != nil {
 		t.believed.Others = x509.NewCertPool()
 	}
-	if j.kept.Vouch != "" {
-		vouch, err := ReadCertificates([]byte(j.kept.Vouch))
+	if j.kept.JoinChain != "" {
+		vouch, err := ReadCertificates([]byte(j.kept.JoinChain))
 		if err != nil {
 			return fmt.Errorf("vouched: %w", err)
 		}
 		if t.known[Fingerprint(vouch[0])] || t.issuer == Fingerprint(vouch[0]) {
-			j.kept.Vouch = "" // an authority is trusted only as long as the control plane lists it
+			j.kept.JoinChain = "" // an authority is trusted only as long as the control plane lists it
 		} else {
 			t.believed.Others.AddCert(vouch[0])
 		}
@@ -203,12 +203,12 @@ func (j *Joined) By(t Token) bool { return j.kept.Token == t.Hash() }
 // Certificate returns the gateway's own certificate, for use as a client and for its callers.
 func (j *Joined) Certificate() (*tls.Certificate, error) { return j.latest.Load().own, nil }
 
-// Believed returns which certificates the gateway accepts as its control plane's.
-func (j *Joined) Believed() Believed { return j.latest.Load().believed }
+// Trusted returns which certificates the gateway accepts as its control plane's.
+func (j *Joined) Trusted() Trusted { return j.latest.Load().believed }
 
 // Client returns a TLS configuration for connections to the control plane or its bus. It uses
 // the current certificates for each handshake.
-func (j *Joined) Client() *tls.Config { return ClientOf(j.Believed, j.Certificate, nil) }
+func (j *Joined) Client() *tls.Config { return ClientOf(j.Trusted, j.Certificate, nil) }
 
 // Issuer returns the fingerprint of the authority that issued the gateway's certificate.
 func (j *Joined) Issuer() string { return j.latest.Load().issuer }

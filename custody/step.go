@@ -366,8 +366,8 @@ func (b *WithdrawStep) Apply(x *Step) error {
 	return nil
 }
 
-// carry closes a proposal that was carried out.
-func (x *Step) carry(state string) {
+// closeProposal closes a proposal that was carried out.
+func (x *Step) closeProposal(state string) {
 	m := *x.K.Motion
 	m.Approvals = m.Counted(x.S)
 	x.K.Carried = append(x.K.Carried, m)
@@ -391,7 +391,7 @@ func (b *SealStep) Apply(x *Step) error {
 	if lacks := x.K.lacksSeal(x.S); len(lacks) > 0 {
 		return OutOfOrder("case "+x.K.ID+" cannot be sealed yet", lacks...)
 	}
-	x.carry(CaseSealed)
+	x.closeProposal(CaseSealed)
 	return nil
 }
 
@@ -410,7 +410,7 @@ func (b *UnsealStep) Apply(x *Step) error {
 	if lacks := x.K.lacksQuorum(x.S, ActionUnseal); lacks != "" {
 		return OutOfOrder("case "+x.K.ID+" cannot be unsealed yet", lacks)
 	}
-	x.carry(caseUnsealed)
+	x.closeProposal(caseUnsealed)
 	return nil
 }
 

@@ -21,7 +21,7 @@ import (
 const (
 	maxStates = 4096    // and at most two for each instruction
 	maxActive = 1 << 19 // instructions in all states together
-	maxMisses = 1 << 16 // of a full automaton; then it begins anew, since the texts have changed
+	maxMisses = 1 << 16 // of a full automaton; then it starts empty, since the texts have changed
 )
 
 // state is a set of active instructions, with the kind of the last character.

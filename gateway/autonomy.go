@@ -49,7 +49,7 @@ type autonomy struct {
 
 type autonomyShard struct {
 	mu    sync.Mutex
-	names map[uint64]*agency
+	names map[uint64]*sessionUsage
 	_     [48]byte
 }
 
@@ -61,8 +61,8 @@ const (
 	mostSessions   = 4 // sessions that one call can count in
 )
 
-// agency is what one session has used.
-type agency struct {
+// sessionUsage is what one session has used.
+type sessionUsage struct {
 	mu        sync.Mutex
 	began     int64 // monotonic
 	last      int64
@@ -75,7 +75,7 @@ type agency struct {
 
 // work is the part of one call in one session.
 type work struct {
-	of       *agency
+	of       *sessionUsage
 	parallel bool // only parallel calls are counted: it stands for the caller, not for a session
 	expected float64
 }
@@ -124,7 +124,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	}
 	g := x.g
 	mono := g.clock.Mono()
-	works, ok := x.sessions(c, mono)
+	jobs, ok := x.sessions(c, mono)
 	if !ok {
 		if len(rules) == 0 {
 			return nil, ""
@@ -141,7 +141,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	}
 	var end *ending
 	var would []string
-	for _, w := range works {
+	for _, w := range jobs {
 		a := w.of
 		a.mu.Lock()
 		for _, r := range shadows {
@@ -186,7 +186,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 
 // over returns the name of the clamp that one more call of the session would exceed, or "".
 // caller says that a stands for a caller: then only parallel calls are limited.
-func (a *agency) over(r *correction.Rule, caller bool, mono int64, priced bool) string {
+func (a *sessionUsage) over(r *correction.Rule, caller bool, mono int64, priced bool) string {
 	clamp := r.Correction.Params.Clamp
 	if n, ok := clamp[sessionParallel]; ok && float64(a.parallel) >= n {
 		return sessionParallel

@@ -80,7 +80,7 @@ func TestStepsOfASessionAreBounded(t *testing.T) {
 		t.Errorf("another user's: %d %s", a.status, a.body)
 	}
 	if a := send(t, g, chats, chat("sim-large", "plan a trip")); a.status != 200 {
-		t.Errorf("a conversation that begins anew: %d %s", a.status, a.body)
+		t.Errorf("a conversation that starts empty: %d %s", a.status, a.body)
 	}
 
 	// A chain of responses is one session, whatever each call contains.

@@ -9,11 +9,11 @@ import (
 
 // sessions returns the sessions in which a call counts, and begins one if there are none. It
 // reports false if there is no memory for another session.
-func (x sessionStage) sessions(c *call, mono int64) (works []work, ok bool) {
+func (x sessionStage) sessions(c *call, mono int64) (jobs []work, ok bool) {
 	t, e := &x.g.autonomy, &x.env
-	add := func(a *agency, parallel bool) {
-		if !slices.ContainsFunc(works, func(w work) bool { return w.of == a }) {
-			works = append(works, work{of: a, parallel: parallel})
+	add := func(a *sessionUsage, parallel bool) {
+		if !slices.ContainsFunc(jobs, func(w work) bool { return w.of == a }) {
+			jobs = append(jobs, work{of: a, parallel: parallel})
 		}
 	}
 	var room [2*mostSessions + 1]uint64
@@ -35,8 +35,8 @@ func (x sessionStage) sessions(c *call, mono int64) (works []work, ok bool) {
 			add(a, false)
 		}
 	}
-	if len(works) == 0 {
-		a := &agency{began: mono, last: mono}
+	if len(jobs) == 0 {
+		a := &sessionUsage{began: mono, last: mono}
 		if len(names) > 0 {
 			if a = t.tie(names[0], a, mono); a == nil {
 				return nil, false
@@ -44,7 +44,7 @@ func (x sessionStage) sessions(c *call, mono int64) (works []work, ok bool) {
 		}
 		add(a, false)
 	}
-	session := works[0].of
+	session := jobs[0].of
 	if begins && t.put(first, session, mono) == nil {
 		return nil, false
 	}
@@ -62,7 +62,7 @@ func (x sessionStage) sessions(c *call, mono int64) (works []work, ok bool) {
 		}
 		add(caller, true)
 	}
-	return works, true
+	return jobs, true
 }
 
 // name hashes an id that a provider has given out, together with the provider.
@@ -86,7 +86,7 @@ func (t *autonomy) caller(c *call) uint64 {
 }
 
 // get returns the session of a hashed id; nil if there is none.
-func (t *autonomy) get(name uint64) *agency {
+func (t *autonomy) get(name uint64) *sessionUsage {
 	s := &t.shards[name%autonomyShards]
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -95,16 +95,16 @@ func (t *autonomy) get(name uint64) *agency {
 
 // find returns the session of a hashed id, and begins one if there is none; nil if there is no
 // memory for it.
-func (t *autonomy) find(name uint64, mono int64) *agency {
+func (t *autonomy) find(name uint64, mono int64) *sessionUsage {
 	if a := t.get(name); a != nil {
 		return a
 	}
-	return t.tie(name, &agency{began: mono, last: mono}, mono)
+	return t.tie(name, &sessionUsage{began: mono, last: mono}, mono)
 }
 
 // put assigns a hashed id to a session, even if it belongs to another one. It returns nil if
 // there is no memory for it.
-func (t *autonomy) put(name uint64, a *agency, mono int64) *agency {
+func (t *autonomy) put(name uint64, a *sessionUsage, mono int64) *sessionUsage {
 	s := &t.shards[name%autonomyShards]
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +113,7 @@ func (t *autonomy) put(name uint64, a *agency, mono int64) *agency {
 
 // tie assigns a hashed id to a session, unless it belongs to one already. It returns the
 // session that the id belongs to then; nil if there is no memory for it.
-func (t *autonomy) tie(name uint64, a *agency, mono int64) *agency {
+func (t *autonomy) tie(name uint64, a *sessionUsage, mono int64) *sessionUsage {
 	s := &t.shards[name%autonomyShards]
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,9 +123,9 @@ func (t *autonomy) tie(name uint64, a *agency, mono int64) *agency {
 	return s.putLocked(name, a, mono)
 }
 
-func (s *autonomyShard) putLocked(name uint64, a *agency, mono int64) *agency {
+func (s *autonomyShard) putLocked(name uint64, a *sessionUsage, mono int64) *sessionUsage {
 	if s.names == nil {
-		s.names = map[uint64]*agency{}
+		s.names = map[uint64]*sessionUsage{}
 	}
 	if s.names[name] == nil && len(s.names) >= autonomyNames && !s.evictLocked(mono) {
 		return nil

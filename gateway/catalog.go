@@ -8,6 +8,7 @@ import (
 	"andon/gateway/filter"
 	"andon/gateway/monitor"
 	"andon/gateway/settings"
+	"andon/gateway/sysprompt"
 	"andon/gateway/upstream"
 	"andon/wire/wires"
 )
@@ -76,7 +77,7 @@ func (k *catalog) addUpstream(configured settings.Upstream, mode string, before 
 		if h, err = upstream.New(u.BaseURL); err != nil {
 			return err
 		}
-		h.Believe(k.pools[u.Name])
+		h.Trust(k.pools[u.Name])
 		h.AnswerWithin = u.AnswerWithin
 		if azure {
 			h.MayBeAzure()
@@ -121,7 +122,7 @@ func (g *Gateway) inherit(m *model, before *catalog) {
 			taken = was.slots.taken
 		}
 	} else {
-		m.prompts = newPrompts(g.cfg.SystemPrompts, &g.promptRoom)
+		m.prompts = sysprompt.New(g.cfg.SystemPrompts, &g.promptRoom)
 	}
 	if m.FallbackCapacity > 0 {
 		m.slots = &slots{limit: int64(m.FallbackCapacity), taken: taken}

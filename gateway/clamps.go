@@ -34,7 +34,7 @@ func (x limitStage) change() wire.Change {
 	if t := v.Temperature; t >= 0 && (e.Temperature > t || e.Temperature < 0 && t < 1) && x.rt.Op == wire.OpGenerate {
 		ch.Temperature = t
 	}
-	ch.NoThinking = (len(x.redacted) > 0 || x.mended) && e.Unthought // thinking was removed from the conversation
+	ch.NoThinking = (len(x.redacted) > 0 || x.thinkingDropped) && e.Unthought // thinking was removed from the conversation
 	return ch
 }
 

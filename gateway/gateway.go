@@ -40,12 +40,14 @@ import (
 	"andon/correction"
 	"andon/gateway/follow"
 	"andon/gateway/front"
+	"andon/gateway/geo"
 	"andon/gateway/limit"
 	"andon/gateway/lineage"
 	"andon/gateway/monitor"
 	"andon/gateway/observe"
 	"andon/gateway/record"
 	"andon/gateway/settings"
+	"andon/gateway/sysprompt"
 	"andon/gateway/trait"
 	"andon/guard"
 	"andon/order"
@@ -63,7 +65,7 @@ type Gateway struct {
 	// by id, with the models that their names meant; only the agent's goroutine uses it
 	emergencies map[string]order.Emergency
 	proxies     []netip.Prefix // trusted to state callers' identity and addresses
-	geo         *geo           // nil: no database
+	geo         *geo.DB        // nil: no database
 
 	countryHeader string // canonical; empty: no such header is trusted
 	clock         *follow.Clock
@@ -76,7 +78,7 @@ type Gateway struct {
 	sessions      *sessions
 	lineage       *lineage.Table
 	monitors      *monitor.Pool
-	works         *works
+	jobs          *jobStore
 	holds         holds
 	releases      releases
 	decisions     decisions
@@ -129,7 +131,7 @@ func create(cfg Config) (*Gateway, error) {
 	}
 	g.observed = g.observer().newCollector()
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
-	g.promptRoom.Store(maxPromptBytes)
+	g.promptRoom.Store(sysprompt.MaxBytes)
 	offer, err := g.newCatalog(&cfg, nil)
 	if err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
@@ -146,7 +148,7 @@ func create(cfg Config) (*Gateway, error) {
 	if err := g.openGeo(); err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
 	}
-	g.jobRunner().openWorks()
+	g.jobRunner().openJobs()
 	g.accounts().openUsage()
 	g.metrics = newMetrics(g)
 	a.Resume(g.resume)
@@ -184,7 +186,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if g.cfg.Bus != nil {
-		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.accounts().listenUsage, g.jobRunner().listenWorks, g.observer().listenRelated} {
+		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.accounts().listenUsage, g.jobRunner().listenJobs, g.observer().listenRelated} {
 			if err := listen(g.cfg.Bus); err != nil {
 				g.stop()
 				return err
@@ -209,7 +211,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "usage counts", func() { g.accounts().account(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
-	g.keep(ctx, "background jobs at providers", func() { g.jobRunner().tendWorks(ctx) })
+	g.keep(ctx, "background jobs at providers", func() { g.jobRunner().runJobs(ctx) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
 }
@@ -251,9 +253,9 @@ func (g *Gateway) tidy(ctx context.Context) {
 			h.Prune()
 		}
 		if g.geo != nil {
-			before := g.geo.wrong()
-			if changed, err := g.geo.refresh(); err != nil {
-				if g.geo.wrong() != before {
+			before := g.geo.Trouble()
+			if changed, err := g.geo.Refresh(); err != nil {
+				if g.geo.Trouble() != before {
 					g.log.Error("cannot load the country database; the previous one stays in use", "error", err)
 				}
 			} else if changed {

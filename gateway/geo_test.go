@@ -12,6 +12,7 @@ import (
 	"github.com/maxmind/mmdbwriter"
 	"github.com/maxmind/mmdbwriter/mmdbtype"
 
+	"andon/gateway/geo"
 	"andon/order"
 )
 
@@ -68,7 +69,7 @@ func TestACountryIsBlockedByTheDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	os.Chtimes(path, time.Now(), time.Now().Add(time.Hour))
-	if changed, err := g.geo.refresh(); !changed || err != nil {
+	if changed, err := g.geo.Refresh(); !changed || err != nil {
 		t.Fatalf("refresh: %v, %v", changed, err)
 	}
 	if got := status(); got != 200 {
@@ -78,10 +79,10 @@ func TestACountryIsBlockedByTheDatabase(t *testing.T) {
 	if err := os.Truncate(path, 100); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := g.geo.refresh(); err == nil {
+	if _, err := g.geo.Refresh(); err == nil {
 		t.Fatal("a database cut short was taken in")
 	}
-	if c := g.geo.country(netip.MustParseAddr("10.1.2.3")); c != "DE" {
+	if c := g.geo.Country(netip.MustParseAddr("10.1.2.3")); c != "DE" {
 		t.Fatalf("10.1.2.3 is in %q", c)
 	}
 }
@@ -188,18 +189,18 @@ func TestCountriesOfSeveralVendors(t *testing.T) {
 		},
 	} {
 		writeGeoAs(t, path, map[string]string{"10.0.0.0/8": "DE", "11.0.0.0/8": "FR"}, record)
-		g := openGeo(path, path+".kept")
-		if why := g.wrong(); why != "" {
+		g := geo.Open(path, path+".kept")
+		if why := g.Trouble(); why != "" {
 			t.Errorf("%s: %s", name, why)
 		}
 		for ip, want := range map[string]string{"10.1.2.3": "DE", "11.1.2.3": "FR", "12.1.2.3": ""} {
-			if got := g.country(netip.MustParseAddr(ip)); got != want {
+			if got := g.Country(netip.MustParseAddr(ip)); got != want {
 				t.Errorf("%s: %s is in %q, want %q", name, ip, got, want)
 			}
 		}
 	}
 	writeGeoAs(t, path, map[string]string{"10.0.0.0/8": "AS1"}, func(c string) mmdbtype.Map { return mmdbtype.Map{"asn": text(c)} })
-	if g := openGeo(path, path+".none"); g.knows() || !strings.Contains(g.wrong(), "country_code") {
-		t.Errorf("a database without countries: %s", g.wrong())
+	if g := geo.Open(path, path+".none"); g.Loaded() || !strings.Contains(g.Trouble(), "country_code") {
+		t.Errorf("a database without countries: %s", g.Trouble())
 	}
 }

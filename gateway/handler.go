@@ -115,7 +115,7 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	x.agents().noteSessions(c, m)
 	x.sayUnknownUses()
 	if p == nil {
-		m.prompts.note(x.rt.API, x.body, x.env.System)
+		m.prompts.Note(x.rt.API, x.body, x.env.System)
 		p = x.jobs().begins(c, m)
 	}
 	if p != nil {

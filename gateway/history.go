@@ -48,9 +48,9 @@ func (x filterStage) history(rl *ruleset, rule *correction.Rule, why *reason) *r
 	return why
 }
 
-// mend removes signed thinking from the conversation if a filter has redacted it in an earlier
+// dropRedactedThinking removes signed thinking from the conversation if a filter has redacted it in an earlier
 // answer: the provider refuses signed text that was changed.
-func (x filterStage) mend() {
+func (x filterStage) dropRedactedThinking() {
 	if !x.g.redacts.Load() || x.env.Form || !bytes.Contains(x.body, []byte(filter.Marker)) {
 		return
 	}
@@ -70,5 +70,5 @@ func (x filterStage) mend() {
 		x.replace(before)
 		return
 	}
-	x.mended = true
+	x.thinkingDropped = true
 }

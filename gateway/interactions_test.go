@@ -160,19 +160,19 @@ func TestAgentsByName(t *testing.T) {
 func TestStopCancelsInteractions(t *testing.T) {
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
-	g.works.pace = time.Millisecond
+	g.jobs.pace = time.Millisecond
 	background := fmt.Sprintf(`{"model":"sim-large","input":%q,"background":true}`, slow)
-	works := []string{idOf(t, send(t, g, interactionsAt, background)), idOf(t, send(t, g, interactionsAt, strings.Replace(background, `"model":"sim-large"`, `"agent":"researcher"`, 1)))}
+	jobs := []string{idOf(t, send(t, g, interactionsAt, background)), idOf(t, send(t, g, interactionsAt, strings.Replace(background, `"model":"sim-large"`, `"agent":"researcher"`, 1)))}
 	st := openStream(t, g, interactionsAt+"?alt=sse", strings.Replace(background, `"background"`, `"stream":true,"background"`, 1))
 	_, id, _ := strings.Cut(st.next(t), `"id":"`)
 	id, _, _ = strings.Cut(id, `"`)
 	st.resp.Body.Close()
-	works = append(works, id)
-	for _, id := range works {
+	jobs = append(jobs, id)
+	for _, id := range jobs {
 		p.awaitWork(id, func(w *order.Work) bool { return w.State == order.WorkRunning })
 	}
 	p.apply(1, stopLarge)
-	for _, id := range works {
+	for _, id := range jobs {
 		p.awaitWork(id, func(w *order.Work) bool { return w.State == order.WorkCancelled && w.Stop == order.StopCancelled })
 		if at := provided(t, s, interactionsAt+"/"+id); !strings.Contains(at, `"cancelled"`) {
 			t.Errorf("at the provider: %s", at)

@@ -57,7 +57,7 @@ type call struct {
 
 	calls atomic.Pointer[filter.Calls] // the tools that its streamed answer has called so far; nil: unknown, or the caller has received nothing
 
-	stands wire.Standing // under out: the caller's position in a stream with numbered events
+	stands wire.Position // under out: the caller's position in a stream with numbered events
 
 	retryAfter time.Duration // of the limit that refused it
 	end        atomic.Pointer[ending]

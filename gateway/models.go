@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/gateway/settings"
+	"andon/gateway/sysprompt"
 	"andon/gateway/upstream"
 )
 
@@ -21,16 +22,16 @@ type model struct {
 	wire           string // the API of its upstream; "all" for every API
 	key            string // the provider's credential
 	from           *endpoint
-	as             string   // the model whose corrections apply: itself, or its base
-	derivative     string   // its own name, if corrections on its base apply
-	madeOf         string   // of a fine-tune: what it was made from, if its name says so; else another name of the version
-	tuned          bool     // whether it is a fine-tune
-	root           *model   // the configured model that this is a version of; nil for a fine-tune that is not configured
-	account        bool     // it stands for the provider's account, for routes that name no model
-	slots          *slots   // limits how many calls it serves as a fallback
-	prompts        *prompts // system prompts of its calls; nil: none are stored
-	place          int      // its index in catalog.placed, plus 1; 0 for an account
-	catalog        *catalog // that it belongs to
+	as             string           // the model whose corrections apply: itself, or its base
+	derivative     string           // its own name, if corrections on its base apply
+	madeOf         string           // of a fine-tune: what it was made from, if its name says so; else another name of the version
+	tuned          bool             // whether it is a fine-tune
+	root           *model           // the configured model that this is a version of; nil for a fine-tune that is not configured
+	account        bool             // it stands for the provider's account, for routes that name no model
+	slots          *slots           // limits how many calls it serves as a fallback
+	prompts        *sysprompt.Store // system prompts of its calls; nil: none are stored
+	place          int              // its index in catalog.placed, plus 1; 0 for an account
+	catalog        *catalog         // that it belongs to
 }
 
 // serves reports whether the model can be called with this API.

@@ -126,7 +126,7 @@ func (g *Gateway) named(signed []order.Emergency) []order.Emergency {
 
 // knowsOfCallers returns which properties of callers this gateway can determine.
 func (g *Gateway) knowsOfCallers() *order.Knows {
-	return &order.Knows{Identity: g.cfg.Identity.Mode, Countries: g.geo.knows() || g.cfg.CountryHeader != "", Surface: g.cfg.Surface, Requests: true, Related: true}
+	return &order.Knows{Identity: g.cfg.Identity.Mode, Countries: g.geo.Loaded() || g.cfg.CountryHeader != "", Surface: g.cfg.Surface, Requests: true, Related: true}
 }
 
 // unpriced lists the models without a configured price.
@@ -145,11 +145,11 @@ const littleRoom = 64 << 20
 // notice describes a problem that does not keep the gateway from enforcing orders; "" if there
 // is none.
 func (g *Gateway) notice() string {
-	if wrong := g.catalog().misset(); wrong != "" {
+	if wrong := g.catalog().misconfigured(); wrong != "" {
 		return wrong
 	}
 	if free, known := durable.Free(g.cfg.Data); known && free < littleRoom {
 		return fmt.Sprintf("the disk is nearly full (%d MB free): without space, new orders are lost when the gateway restarts", free>>20)
 	}
-	return g.geo.wrong()
+	return g.geo.Trouble()
 }

@@ -51,7 +51,7 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 			Detail: "the provider broke off in the middle of its answer", Retry: true})
 		return true
 	}
-	if p := x.provider().misset(c, resp, buf[:n]); p != nil {
+	if p := x.provider().misconfigured(c, resp, buf[:n]); p != nil {
 		conn.Close()
 		if !c.state.CompareAndSwap(running, done) {
 			return false

@@ -28,48 +28,48 @@ type exchange struct {
 	rt      wire.Route
 	env     wire.Envelope
 
-	verdict       correction.Verdict
-	body          []byte // as received
-	sent          []byte // as changed for the provider; empty: nothing was changed
-	head          []byte
-	buf           []byte
-	grants        []grant
-	acct          accounting
-	pinned        *model             // the version that a pin requires instead; nil: none
-	under         *ruleset           // the policy that verdict was made under; nil: the call has to be decided again
-	later         correction.Verdict // under a policy that came into force during the answer
-	rewrite       wire.Change        // the changes made to the request
-	screened      guards             // the filters that the request has passed
-	redacted      []string           // the filters that changed the request
-	mended        bool               // redacted thinking was removed from earlier turns; see mend
-	place         place              // the models that were passed over, if another one answers
-	answer        screened
-	called        *filter.Calls // the tools that the streamed answer has called; nil: they are not recorded
-	begin         beginning     // what the call starts at the provider, beyond its answer
-	unused        bool          // the provider refused the call before a model ran: it counts in no limit
-	late          *reason       // why the answer is withheld from a caller that has received nothing yet
-	lateFallback  string
-	timed         time.Time // when the write deadline was last set
-	secret        string    // the Andon key that the caller sent; it is not forwarded
-	claims        []string  // session ids that the caller sent, at most mostSessions
-	fingerprint   uint64    // of the conversation; 0: not computed yet
-	fingerprinted *model    // the model that fingerprint was computed for
-	usage         wire.Usage
-	scratch       []byte // for events whose data spans lines
-	counted       int64  // output tokens, estimated where the provider reports no usage
-	oldBound      bool   // a clamp on output tokens is written as max_tokens, see bounds.go
-	thinks        bool   // the model reasons unless told not to, and a clamp bounds that
-	rebounded     bool   // the call was repeated with the other name for the bound, see bounds.go
-	said          int64  // events with text, in a stream whose output tokens are clamped
-	answered      bool   // the head of an answer has been written, or is being written
-	told          told
-	tap           tap
-	links         []wires.Link // between its sessions, until they are noted
-	ownSession    string       // the id of its own session; "" if it has none, or only names what it continues
-	observed      observed
-	timing        genai.Timing
-	patience      int64       // monotonic time until which it waits for a limit; 0: it has not waited
-	due           *time.Timer // ends the call unless the provider begins to answer; nil: it has
+	verdict         correction.Verdict
+	body            []byte // as received
+	sent            []byte // as changed for the provider; empty: nothing was changed
+	head            []byte
+	buf             []byte
+	grants          []grant
+	acct            accounting
+	pinned          *model             // the version that a pin requires instead; nil: none
+	under           *ruleset           // the policy that verdict was made under; nil: the call has to be decided again
+	later           correction.Verdict // under a policy that came into force during the answer
+	rewrite         wire.Change        // the changes made to the request
+	screened        guards             // the filters that the request has passed
+	redacted        []string           // the filters that changed the request
+	thinkingDropped bool               // redacted thinking was removed from earlier turns; see mend
+	place           place              // the models that were passed over, if another one answers
+	answer          screened
+	called          *filter.Calls // the tools that the streamed answer has called; nil: they are not recorded
+	begin           beginning     // what the call starts at the provider, beyond its answer
+	unused          bool          // the provider refused the call before a model ran: it counts in no limit
+	late            *reason       // why the answer is withheld from a caller that has received nothing yet
+	lateFallback    string
+	timed           time.Time // when the write deadline was last set
+	secret          string    // the Andon key that the caller sent; it is not forwarded
+	claims          []string  // session ids that the caller sent, at most mostSessions
+	fingerprint     uint64    // of the conversation; 0: not computed yet
+	fingerprinted   *model    // the model that fingerprint was computed for
+	usage           wire.Usage
+	scratch         []byte // for events whose data spans lines
+	counted         int64  // output tokens, estimated where the provider reports no usage
+	oldBound        bool   // a clamp on output tokens is written as max_tokens, see bounds.go
+	thinks          bool   // the model reasons unless told not to, and a clamp bounds that
+	rebounded       bool   // the call was repeated with the other name for the bound, see bounds.go
+	said            int64  // events with text, in a stream whose output tokens are clamped
+	answered        bool   // the head of an answer has been written, or is being written
+	told            told
+	tap             tap
+	links           []wires.Link // between its sessions, until they are noted
+	ownSession      string       // the id of its own session; "" if it has none, or only names what it continues
+	observed        observed
+	timing          genai.Timing
+	patience        int64       // monotonic time until which it waits for a limit; 0: it has not waited
+	due             *time.Timer // ends the call unless the provider begins to answer; nil: it has
 }
 
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}

@@ -155,7 +155,7 @@ func (x *exchange) realtime(c *call, rl *ruleset) bool {
 			return true
 		}
 		if d.refused != nil {
-			if p := x.provider().misset(c, d.refused, d.body); p != nil {
+			if p := x.provider().misconfigured(c, d.refused, d.body); p != nil {
 				x.fail(p)
 				return true
 			}

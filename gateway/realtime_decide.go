@@ -39,7 +39,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 		return nil, p
 	}
 	s.mu.Lock()
-	before := standing{s.session, s.turn, c.req.Features, c.req.Tools, c.others}
+	before := sessionState{s.session, s.turn, c.req.Features, c.req.Tools, c.others}
 	s.asking = e.Creates()
 	s.mu.Unlock()
 	out, p := s.admit(data, others)
@@ -53,7 +53,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 	if len(s.redacted) > 0 {
 		s.x.g.observer().record(s.x, c, order.ActionClamped, http.StatusOK, s.redacted)
 	}
-	c.asked.prompts.note(s.x.rt.API, data, e.System)
+	c.asked.prompts.Note(s.x.rt.API, data, e.System)
 	if c.state.Load() == running {
 		s.note(e)
 	}
@@ -88,8 +88,8 @@ func (s *socket) admit(data []byte, others []*model) ([]byte, *wire.Problem) {
 	return nil, &wire.Problem{Status: http.StatusServiceUnavailable, Code: "busy", Title: "Event refused", Detail: "the corrections in force changed several times while this event was decided: send it again", Retry: true}
 }
 
-// standing is the state of a session before an event.
-type standing struct {
+// sessionState is the state of a session before an event.
+type sessionState struct {
 	session, turn facts
 	features      correction.Features
 	tools         []string
@@ -98,7 +98,7 @@ type standing struct {
 
 // revert restores the state after an event was refused. Since sweeps have not seen the
 // restored state under a new order, it is decided again here.
-func (s *socket) revert(b *standing) {
+func (s *socket) revert(b *sessionState) {
 	c := s.c
 	s.session, s.turn = b.session, b.turn
 	if b.features == c.req.Features && slices.Equal(b.tools, c.req.Tools) && len(b.others) == len(c.others) {

@@ -129,9 +129,9 @@ func (s *socket) step(v *correction.Verdict) *correction.Rule {
 	return nil
 }
 
-func (s *socket) unstep() { s.agencies(func(a *agency) { a.steps-- }) }
+func (s *socket) unstep() { s.sessionUsages(func(a *sessionUsage) { a.steps-- }) }
 
-func (s *socket) agencies(fn func(*agency)) {
+func (s *socket) sessionUsages(fn func(*sessionUsage)) {
 	for _, w := range s.x.acct.work {
 		if !w.parallel {
 			w.of.mu.Lock()
@@ -273,7 +273,7 @@ func (s *socket) use(u wire.Usage, calls int64) {
 		cost = p.of(u.Input, u.Output)
 	}
 	s.spent += cost
-	s.agencies(func(a *agency) {
+	s.sessionUsages(func(a *sessionUsage) {
 		a.spend += cost
 		a.toolCalls += calls
 	})
@@ -311,7 +311,7 @@ func (s *socket) account() {
 	}
 	x.usage, x.acct.input = s.total, 0
 	x.acct.outcome.ToolCalls = s.calls
-	s.agencies(func(a *agency) {
+	s.sessionUsages(func(a *sessionUsage) {
 		a.toolCalls -= s.calls
 		a.spend -= s.spent
 	})

@@ -187,7 +187,7 @@ func (x filterStage) screenInput(c *call, rl *ruleset) (*reason, string) {
 	if c.model.account && c.req.Brings && !c.req.Generates {
 		x.tell(c, rl)
 	}
-	x.mend()
+	x.dropRedactedThinking()
 	p, broken := rl.guards(&x.verdict, true, x.place.past...)
 	if broken != nil {
 		return cannotLook(rl, broken), ""

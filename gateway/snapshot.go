@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/gateway/limit"
 	"andon/gateway/record"
+	"andon/gateway/sysprompt"
 	"andon/order"
 )
 
@@ -88,7 +89,7 @@ func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
 		}
 	}
 	if rl != nil {
-		s.Ruling = g.ruled(rl, reaching, &s.Missing)
+		s.Ruling = g.activePolicy(rl, reaching, &s.Missing)
 	}
 	s.Models, s.Detectors = g.served(wanted, &s.Missing), g.detects(&s.Missing)
 	s.InFlight = g.flying(wanted)
@@ -109,7 +110,7 @@ func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
 	if !q.Prompts {
 		return s
 	}
-	if g.cfg.SystemPrompts == promptsOff {
+	if g.cfg.SystemPrompts == sysprompt.Off {
 		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "they are not stored here (gateway.system_prompts: off)"})
 		return s
 	}
@@ -121,7 +122,7 @@ func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
 	room := q.Bytes - len(rest) - 64<<10
 	for _, m := range g.catalog().order {
 		if wanted(m.as) || wanted(m.Name) {
-			s.Prompts = append(s.Prompts, m.prompts.report(m.Name, &room))
+			s.Prompts = append(s.Prompts, m.prompts.Report(m.Name, &room))
 		}
 	}
 	return s
@@ -143,8 +144,8 @@ func (g snapshots) flying(wanted func(string) bool) []order.InFlight {
 	return g.inFlight(f.lines(), wanted)
 }
 
-// ruled describes a ruleset, and those of its corrections that can apply to the wanted models.
-func (g snapshots) ruled(rl *stood, wanted func(string) bool, missing *[]order.SnapshotGap) order.SnapshotRuling {
+// activePolicy describes a ruleset, and those of its corrections that can apply to the wanted models.
+func (g snapshots) activePolicy(rl *rulesetView, wanted func(string) bool, missing *[]order.SnapshotGap) order.SnapshotRuling {
 	out := order.SnapshotRuling{Revision: rl.revision, Head: rl.head, IssuedAt: rl.issued, Rules: rl.len(), Emergencies: rl.extra, Corrections: []order.SnapshotCorrection{}}
 	h := sha256.New()
 	more := 0
@@ -246,7 +247,7 @@ func (g snapshots) detects(missing *[]order.SnapshotGap) []order.SnapshotDetecto
 }
 
 // used returns the limits that can apply to the wanted models, with their usage.
-func (g snapshots) used(rl *stood, wanted func(string) bool, now int64) []order.SnapshotLimit {
+func (g snapshots) used(rl *rulesetView, wanted func(string) bool, now int64) []order.SnapshotLimit {
 	out := []order.SnapshotLimit{}
 	if rl == nil {
 		return out

@@ -50,17 +50,17 @@ func (f flight) add(o flight) {
 	}
 }
 
-// flown is one row of a flight that is not zero.
-type flown struct {
+// flightRow is one row of a flight that is not zero.
+type flightRow struct {
 	place, state int
 	ages         [len(order.FlightAges) + 1]int32
 }
 
-func (f flight) lines() (out []flown) {
+func (f flight) lines() (out []flightRow) {
 	for i := range f {
 		for s, ages := range f[i] {
 			if ages != ([len(order.FlightAges) + 1]int32{}) {
-				out = append(out, flown{i, s, ages})
+				out = append(out, flightRow{i, s, ages})
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func (f flight) lines() (out []flown) {
 
 // inFlight returns the counts with the names of the wanted models. Routes that name no model
 // are always included, since they may concern any.
-func (g snapshots) inFlight(lines []flown, wanted func(string) bool) []order.InFlight {
+func (g snapshots) inFlight(lines []flightRow, wanted func(string) bool) []order.InFlight {
 	out, placed := []order.InFlight{}, g.catalog().placed
 	for _, l := range lines {
 		x := order.InFlight{State: flightNames[l.state]}
@@ -98,33 +98,33 @@ const (
 // time when an order comes into force: the ruleset before is immutable and shares memory with
 // the next one, and the calls are counted by the sweep, which visits them anyway.
 type capture struct {
-	at     time.Time // when the sweep began
-	before *stood    // nil: none
-	after  uint64    // revision of the new ruleset
-	extra  int       // emergency corrections in force after the change
+	at     time.Time    // when the sweep began
+	before *rulesetView // nil: none
+	after  uint64       // revision of the new ruleset
+	extra  int          // emergency corrections in force after the change
 	stale  bool
-	flight []flown
+	flight []flightRow
 }
 
-// stood is a ruleset without what evidence does not need: without keys, since there may be a
+// rulesetView is a ruleset without what evidence does not need: without keys, since there may be a
 // million, and without its named lists, since a replaced version of a list must not be stored.
-type stood struct {
+type rulesetView struct {
 	ruleset
 	rules []*correction.Correction // replaces policy, if that contains lists
 }
 
 // as returns the ruleset for a snapshot that is taken now.
-func (rl *ruleset) as() *stood {
+func (rl *ruleset) as() *rulesetView {
 	if rl == nil {
 		return nil
 	}
-	s := &stood{ruleset: *rl}
+	s := &rulesetView{ruleset: *rl}
 	s.keys, s.listed = nil, nil
 	return s
 }
 
 // past returns the ruleset for a capture, which is stored.
-func (rl *ruleset) past() *stood {
+func (rl *ruleset) past() *rulesetView {
 	s := rl.as()
 	if s == nil || len(s.lists) == 0 {
 		return s
@@ -136,7 +136,7 @@ func (rl *ruleset) past() *stood {
 }
 
 // len is its number of corrections.
-func (s *stood) len() int {
+func (s *rulesetView) len() int {
 	if s.policy != nil {
 		return s.policy.Len()
 	}
@@ -144,7 +144,7 @@ func (s *stood) len() int {
 }
 
 // each calls fn for each correction, the most severe first, until fn returns false.
-func (s *stood) each(fn func(*correction.Correction) bool) {
+func (s *rulesetView) each(fn func(*correction.Correction) bool) {
 	if s.policy != nil {
 		s.policy.Each(func(r *correction.Rule) bool { return fn(r.Correction) })
 		return

@@ -180,7 +180,7 @@ func (s *sweeper) lastEvents(c *call, why *reason) (events []byte, more bool) {
 	if t == nil {
 		p := s.g.ending(c, why, key.again)
 		p.RequestID = owns[0]
-		p.Stands = wire.Standing{Response: owns[1], Next: 4503599627370494}
+		p.Stands = wire.Position{Response: owns[1], Next: 4503599627370494}
 		t = &template{more: c.route.Breaks || len(c.wire.AppendAfterEnd(nil, c.route, p)) > 0}
 		t.cut(c.wire.AppendStreamEnd(nil, c.route, p))
 		if s.templates == nil {

@@ -182,7 +182,7 @@ func (g accounts) share(ctx context.Context, b Bus) {
 			return
 		case m := <-u.inbox:
 			words = u.fleet.Take(heard(&m), g.clock.Mono())
-		case <-u.fleet.Hungry():
+		case <-u.fleet.Waiting():
 			hungry = true
 		case <-t.C:
 		}

@@ -40,7 +40,7 @@ func (x limitStage) rateHeaders(h http.Header) {
 }
 
 // tell sets the three headers of a limit, unless they already report less capacity.
-func tell(h http.Header, names *wire.RateHeaders, s limit.Standing, reset string) {
+func tell(h http.Header, names *wire.RateHeaders, s limit.Status, reset string) {
 	if have, err := strconv.ParseInt(h.Get(names.Remaining), 10, 64); err == nil && have <= s.Remaining {
 		return
 	}

@@ -61,7 +61,7 @@ func (g *Guard) Do(doing string, f func()) (err error) {
 // Caught logs and counts a panic that the caller recovered itself; p is what recover returned.
 func (g *Guard) Caught(doing string, p any) error {
 	stack := debug.Stack()
-	if c, ok := p.(*carried); ok {
+	if c, ok := p.(*forwarded); ok {
 		p, stack = c.value, c.stack
 	}
 	g.WithLabelValues(doing).Inc()
@@ -90,11 +90,11 @@ func (g *Guard) Keep(done <-chan struct{}, doing string, service func()) {
 type Group struct {
 	wg    sync.WaitGroup
 	mu    sync.Mutex
-	first *carried
+	first *forwarded
 }
 
-// carried is a panic that is passed on to another goroutine.
-type carried struct {
+// forwarded is a panic that is passed on to another goroutine.
+type forwarded struct {
 	value any
 	stack []byte
 }
@@ -107,7 +107,7 @@ func (g *Group) Go(f func()) {
 				g.mu.Lock()
 				defer g.mu.Unlock()
 				if g.first == nil {
-					g.first = &carried{p, debug.Stack()}
+					g.first = &forwarded{p, debug.Stack()}
 				}
 			}
 		}()

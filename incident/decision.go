@@ -248,7 +248,7 @@ func checkOptions(options []Option) error {
 			return err
 		}
 		if titles[o.Title] {
-			return wrong(field+".title", quote(o.Title)+" is there twice")
+			return wrong(field+".title", quote(o.Title)+" is a duplicate")
 		}
 		titles[o.Title] = true
 		for _, t := range []struct{ name, text string }{{".why", o.Why}, {".leaves_open", o.LeavesOpen}} {

@@ -2,12 +2,10 @@ package incident
 
 import (
 	"fmt"
-	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"andon/correction"
+	"andon/field"
 )
 
 // The codes of an Error.
@@ -41,10 +39,7 @@ func notFound(what, id string) *Error {
 }
 
 func quote(s string) string {
-	if len(s) > 64 {
-		s = s[:64] + "…"
-	}
-	return strconv.Quote(s)
+	return field.Quote(s)
 }
 
 // Limits of texts, in bytes.
@@ -64,27 +59,20 @@ func line(field, s string, limit int) error {
 }
 
 // optional checks an optional text of one line.
-func optional(field, s string, limit int) error {
-	switch {
-	case len(s) > limit:
-		return wrong(field, fmt.Sprintf("has %d bytes; at most %d", len(s), limit))
-	case !utf8.ValidString(s), strings.ContainsFunc(s, unicode.IsControl):
-		return wrong(field, "holds control characters or broken UTF-8")
-	case s != strings.TrimSpace(s):
-		return wrong(field, "begins or ends with a blank")
+func optional(name, s string, limit int) error {
+	if detail := field.Name(s, limit); detail != "" {
+		return wrong(name, detail)
 	}
 	return nil
 }
 
 // text checks a required text of several lines.
-func text(field, s string, limit int) error {
-	switch {
-	case strings.TrimSpace(s) == "":
-		return wrong(field, "missing: it is written into the ledger")
-	case len(s) > limit:
-		return wrong(field, fmt.Sprintf("has %d bytes; at most %d", len(s), limit))
-	case !utf8.ValidString(s):
-		return wrong(field, "holds broken UTF-8")
+func text(name, s string, limit int) error {
+	if strings.TrimSpace(s) == "" {
+		return wrong(name, "missing: it is written into the ledger")
+	}
+	if detail := field.Size(s, limit); detail != "" {
+		return wrong(name, detail)
 	}
 	return nil
 }
@@ -101,7 +89,7 @@ func lines(field string, list []string, most, limit int) error {
 			return err
 		}
 		if seen[s] {
-			return wrong(at, quote(s)+" is there twice")
+			return wrong(at, quote(s)+" is a duplicate")
 		}
 		seen[s] = true
 	}

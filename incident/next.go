@@ -87,7 +87,7 @@ func (n NextStep) Line() string {
 }
 
 // Next returns the next step of an incident, judged by what has happened to it: a correction
-// counts whoever put it in force or ended it, and however. The command is "" if nothing is left
+// counts, no matter who or what put it in force or ended it. The command is "" if nothing is left
 // to do.
 func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	if root := b.root(in); root != in {

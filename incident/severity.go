@@ -85,7 +85,7 @@ func checkFacts(field string, facts []Fact) error {
 			return err
 		}
 		if seen[f.Harm] {
-			return wrong(at+"harm", string(f.Harm)+" is there twice")
+			return wrong(at+"harm", string(f.Harm)+" is a duplicate")
 		}
 		seen[f.Harm] = true
 		if f.Status != "" {

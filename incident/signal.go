@@ -230,7 +230,7 @@ func (s *Signal) update(b *Book, x *SignalSpec, m Meta) {
 	}
 	k := b.cases[s.Case]
 	if x.Severity.Worse(s.Severity) {
-		k.hears(b, x.Severity, m)
+		k.noteWorse(b, x.Severity, m)
 		s.Severity = x.Severity
 		if x.Severity.Worse(k.Severity) {
 			k.Severity = x.Severity
@@ -328,7 +328,7 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 			b.addCase(k)
 			b.group[k.Key] = k
 		} else {
-			k.hears(b, x.Severity, m)
+			k.noteWorse(b, x.Severity, m)
 		}
 		b.signals[s.ID] = s
 		b.signalList = append(b.signalList, s)

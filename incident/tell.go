@@ -129,7 +129,7 @@ func (x Marked) tell() Told {
 }
 
 func (x Described) tell() Told {
-	text := "described anew"
+	text := "description changed"
 	if len(x.Corrections) > 0 {
 		text = "took in " + strings.Join(x.Corrections, ", ")
 	}

@@ -47,9 +47,9 @@ func (b *Book) Headline(k *Case) string {
 	return worst.Title
 }
 
-// hears notes a signal that is worse than what is known of the case, since somebody has to look at
+// noteWorse notes a signal that is worse than what is known of the case, since an operator has to look at
 // the case again. It is called before the signal changes the case.
-func (k *Case) hears(b *Book, at Severity, m Meta) {
+func (k *Case) noteWorse(b *Book, at Severity, m Meta) {
 	for _, id := range k.Signals {
 		if !at.Worse(b.signals[id].Severity) {
 			return

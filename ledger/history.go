@@ -50,9 +50,9 @@ func (s *scan) history() ([][]byte, error) {
 	return notes, nil
 }
 
-// vouched finds the largest checkpoint that a quorum of the witnesses has cosigned. All
+// cosignedSize finds the largest checkpoint that a quorum of the witnesses has cosigned. All
 // checkpoints match the ledger: that was checked before.
-func (o *VerifyOptions) vouched(r *Report, cosigned [][]byte, named []note.Verifier) error {
+func (o *VerifyOptions) cosignedSize(r *Report, cosigned [][]byte, named []note.Verifier) error {
 	known := o.cosigners(named)
 	var strangers []string
 	for _, signed := range append(slices.Clone(cosigned), r.Checkpoint) {

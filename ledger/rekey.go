@@ -92,9 +92,9 @@ func (b *RekeyedBody) Successor(v note.Verifier) (note.Verifier, error) {
 	return next, b.stated(v, next)
 }
 
-// forerunner is the reverse of Successor: it verifies with the new key and returns the previous
+// formerVerifier is the reverse of Successor: it verifies with the new key and returns the previous
 // one.
-func (b *RekeyedBody) forerunner(v note.Verifier) (note.Verifier, error) {
+func (b *RekeyedBody) formerVerifier(v note.Verifier) (note.Verifier, error) {
 	before, err := note.NewVerifier(b.From)
 	if err != nil {
 		return nil, fmt.Errorf("follow ledger key: %w", err)
@@ -170,7 +170,7 @@ func (h *keyHistory) from(v note.Verifier) lineage {
 	}
 	first := v
 	for i := len(h.bodies) - 1; i >= 0; i-- {
-		if before, err := h.bodies[i].forerunner(first); err == nil {
+		if before, err := h.bodies[i].formerVerifier(first); err == nil {
 			first, l.all = before, append(l.all, before)
 		}
 	}

@@ -176,7 +176,7 @@ func (s *scan) run(v note.Verifier, filed []byte, fileErr error) error {
 	if err := s.leftovers(); err != nil {
 		return err
 	}
-	return s.o.vouched(&s.report, cosigned, s.keys.named)
+	return s.o.cosignedSize(&s.report, cosigned, s.keys.named)
 }
 
 // checkpoint reads and verifies the signed checkpoint of the database.

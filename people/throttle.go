@@ -18,10 +18,10 @@ type Throttle struct {
 	Room        int           // maximum number of keys. Beyond it a random key is forgotten: refusing new ones would lock people out
 
 	mu   sync.Mutex
-	keys map[string]strikes
+	keys map[string]failures
 }
 
-type strikes struct {
+type failures struct {
 	n    int
 	last time.Time
 }
@@ -36,11 +36,11 @@ func (t *Throttle) Try(key string, now time.Time) (wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.keys == nil {
-		t.keys = map[string]strikes{}
+		t.keys = map[string]failures{}
 	}
 	s := t.keys[key]
 	if now.Sub(s.last) > forgottenAfter*t.Most {
-		s = strikes{}
+		s = failures{}
 	}
 	if since, d := now.Sub(s.last), t.delay(s.n); s.n > 0 && since < d {
 		return min(d-since, t.Most) // if the clock was set back, the wait still stays within Most
@@ -48,7 +48,7 @@ func (t *Throttle) Try(key string, now time.Time) (wait time.Duration) {
 	if _, known := t.keys[key]; !known && len(t.keys) >= t.Room {
 		t.makeRoom(now)
 	}
-	t.keys[key] = strikes{s.n + 1, now}
+	t.keys[key] = failures{s.n + 1, now}
 	return 0
 }
 
@@ -85,9 +85,9 @@ func (t *Throttle) Clear(key string) {
 	delete(t.keys, key)
 }
 
-// Forgive removes one attempt, which succeeded or was not checked, and keeps earlier failures.
+// Reset removes one attempt, which succeeded or was not checked, and keeps earlier failures.
 // Otherwise an attacker could reset an address's failures by logging in to their own account.
-func (t *Throttle) Forgive(key string) {
+func (t *Throttle) Reset(key string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if s, ok := t.keys[key]; ok {

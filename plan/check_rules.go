@@ -197,7 +197,7 @@ var rules = []Rule{
 	{ruleBuiltIn, Warning, "A rule says who may do everything else", "add a rule for this act", nil},
 	{ruleNobodyHolds, Blocking, "Someone has each role that a rule names", "give the role to a person, or remove it from the rule", nil},
 	{ruleNoQuorum, Blocking, "Each quorum can be met without the person who proposes", "give the approving role to more people, or lower approvals", nil},
-	{ruleTightQuorum, Warning, "Each quorum can be met, whoever proposes", "give the approving role to more people", nil},
+	{ruleTightQuorum, Warning, "Each quorum can be met, no matter who proposes", "give the approving role to more people", nil},
 	{ruleOwnLoosening, Warning, "Loosening takes a second person", "set approvals to at least 1 in the rule", nil},
 
 	{ruleUnverified, Blocking, "Each contact was verified", "send a test message, and set verified_at once it is answered", nil},

@@ -44,7 +44,7 @@ func TestWhatALoadSays(t *testing.T) {
 		"a merge":           {[]string{"a.yaml", "models:\n  - &a {name: x}\n  - <<: *a\n"}, []string{"a.yaml:3:5: models[1]: a merge (<<) is not taken"}},
 		"no anchor":         {[]string{"a.yaml", "models: *a\n"}, []string{"the alias *a stands for nothing"}},
 		"later anchor":      {[]string{"a.yaml", "models:\n  - name: *a\n  - name: &a x\n"}, []string{"a.yaml:2:11: models[0].name: the alias *a stands for nothing"}},
-		"anchor twice":      {[]string{"a.yaml", "org: &a x\nowner: &a y\n"}, []string{"a.yaml:2:8: the anchor &a is there twice"}},
+		"anchor twice":      {[]string{"a.yaml", "org: &a x\nowner: &a y\n"}, []string{"a.yaml:2:8: the anchor &a is a duplicate"}},
 		"its own alias":     {[]string{"a.yaml", "models:\n  - surfaces: &a [*a]\n"}, []string{"models[0].surfaces[0]: the alias *a holds itself"}},
 		"not YAML":          {[]string{"a.yaml", "org: [a\n"}, []string{"a.yaml:1:6: not valid YAML"}},
 		"a tab":             {[]string{"a.yaml", "models:\n\t- name: x\n"}, []string{"a.yaml:2:1: a tab in the indentation"}},

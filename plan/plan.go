@@ -23,8 +23,8 @@ type Plan struct {
 	// Assurance is the team that checks the owner's work. It must be another team.
 	Assurance string `json:"assurance,omitempty" yaml:"assurance,omitempty"`
 
-	// UndoAlone is how long whoever applied a correction can lift it without others, 1m to 1h. It
-	// ends when somebody else ratifies the correction, or something depends on it. Default: never.
+	// UndoAlone is how long the operator who applied a correction can lift it without others, 1m to 1h. It
+	// ends when another operator ratifies the correction, or something depends on it. Default: never.
 	UndoAlone correction.Duration `json:"undo_alone,omitzero" yaml:"undo_alone,omitempty"`
 
 	Models     []Model             `json:"models,omitempty" yaml:"models,omitempty"`

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"andon/correction"
+	"andon/field"
 )
 
 // Limits of a plan's values.
@@ -207,14 +207,12 @@ func notLine(r rune) bool { return unicode.IsControl(r) || r == '\u2028' || r ==
 func (c *checker) line(path, s string, required bool) { c.value(path, s, maxLine, required) }
 
 func (c *checker) value(path, s string, most int, required bool) {
-	switch {
+	switch detail := field.Size(s, most); {
 	case s == "" && required:
 		c.wrong(path, "missing")
-	case len(s) > most:
-		c.wrong(path, fmt.Sprintf("has %d bytes; at most %d", len(s), most))
-	case !utf8.ValidString(s):
-		c.wrong(path, "is not UTF-8")
-	case strings.ContainsFunc(s, notLine), s != strings.TrimSpace(s):
+	case detail != "":
+		c.wrong(path, detail)
+	case field.Name(s, most) != "", strings.ContainsFunc(s, notLine):
 		c.wrong(path, quote(s)+" is not one line without spaces around it")
 	}
 }
@@ -235,13 +233,10 @@ func (c *checker) values(path string, list []string, most int, required bool) {
 
 // text checks a text of any number of lines.
 func (c *checker) text(path, s string, required bool) {
-	switch {
-	case strings.TrimSpace(s) == "" && required:
+	if strings.TrimSpace(s) == "" && required {
 		c.wrong(path, "missing")
-	case len(s) > maxText:
-		c.wrong(path, fmt.Sprintf("has %d bytes; at most %d", len(s), maxText))
-	case !utf8.ValidString(s), strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && r != '\t' && r != '\r' && unicode.IsControl(r) }):
-		c.wrong(path, "has characters that are not text")
+	} else if detail := field.Text(s, maxText); detail != "" {
+		c.wrong(path, detail)
 	}
 }
 

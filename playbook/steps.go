@@ -79,7 +79,7 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 		case !ok:
 			c.add(field, "there is no step "+strconv.Quote(short(a)), slices.Collect(keysOf(p))...)
 		case slices.Contains(s.After[:j], a):
-			c.add(field, strconv.Quote(short(a))+" is there twice")
+			c.add(field, strconv.Quote(short(a))+" is a duplicate")
 		}
 	}
 	if s.If != nil {
@@ -164,7 +164,7 @@ func (c *checker) choice(at string, d *Choice) {
 	for i, o := range d.Options {
 		c.line(fmt.Sprintf("%s.options[%d]", at, i), o, true)
 		if slices.Contains(d.Options[:i], o) {
-			c.add(fmt.Sprintf("%s.options[%d]", at, i), strconv.Quote(short(o))+" is there twice")
+			c.add(fmt.Sprintf("%s.options[%d]", at, i), strconv.Quote(short(o))+" is a duplicate")
 		}
 	}
 	if !slices.Contains(d.Options, d.Default) {
@@ -230,8 +230,8 @@ func Narrowness(c *correction.Correction) int {
 	return 0
 }
 
-// ladder warns if a correction takes away less than one that is applied before it.
-func (c *checker) ladder(p *Playbook) {
+// escalation warns if a correction takes away less than one that is applied before it.
+func (c *checker) escalation(p *Playbook) {
 	before := p.before()
 	for i := range p.Steps {
 		s := &p.Steps[i]

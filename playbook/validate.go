@@ -8,10 +8,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"andon/correction"
+	"andon/field"
 )
 
 // Fault is something that is wrong with a playbook.
@@ -100,7 +99,7 @@ func (p *Playbook) Validate(known Known) []Fault {
 	c.stopGap(p, filled)
 	c.steps(p, filled)
 	if !Broken(c.faults) {
-		c.ladder(p)
+		c.escalation(p)
 	}
 	if len(p.Steps) > 0 && len(p.Exit) == 0 {
 		c.add("exit", "missing: name the criteria by which people see that it is over")
@@ -111,7 +110,7 @@ func (p *Playbook) Validate(known Known) []Fault {
 	for i, e := range p.Exit[:min(len(p.Exit), MaxExit)] {
 		c.text(fmt.Sprintf("exit[%d]", i), e, true)
 		if slices.Contains(p.Exit[:i], e) {
-			c.add(fmt.Sprintf("exit[%d]", i), strconv.Quote(short(e))+" is there twice")
+			c.add(fmt.Sprintf("exit[%d]", i), strconv.Quote(short(e))+" is a duplicate")
 		}
 	}
 	return c.faults
@@ -123,25 +122,19 @@ func (c *checker) name(field, s string) {
 	}
 }
 
-func (c *checker) line(field, s string, required bool) {
-	switch {
-	case s == "" && required:
-		c.add(field, "missing")
-	case len(s) > MaxLine:
-		c.add(field, fmt.Sprintf("has %d bytes; at most %d", len(s), MaxLine))
-	case !utf8.ValidString(s), strings.ContainsFunc(s, unicode.IsControl):
-		c.add(field, "is not one line of text")
+func (c *checker) line(name, s string, required bool) {
+	if s == "" && required {
+		c.add(name, "missing")
+	} else if detail := field.Line(s, MaxLine); detail != "" {
+		c.add(name, detail)
 	}
 }
 
-func (c *checker) text(field, s string, required bool) {
-	switch {
-	case strings.TrimSpace(s) == "" && required:
-		c.add(field, "missing")
-	case len(s) > MaxText:
-		c.add(field, fmt.Sprintf("has %d bytes; at most %d", len(s), MaxText))
-	case !utf8.ValidString(s), strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && r != '\t' && unicode.IsControl(r) }):
-		c.add(field, "has characters that are not text")
+func (c *checker) text(name, s string, required bool) {
+	if strings.TrimSpace(s) == "" && required {
+		c.add(name, "missing")
+	} else if detail := field.Text(s, MaxText); detail != "" {
+		c.add(name, detail)
 	}
 }
 
@@ -158,7 +151,7 @@ func (c *checker) names(field string, list, known []string, what string) {
 			c.add(at, strconv.Quote(short(n))+" is not a "+what+" of the plan", known...)
 		}
 		if slices.Contains(list[:i], n) {
-			c.add(at, strconv.Quote(short(n))+" is there twice")
+			c.add(at, strconv.Quote(short(n))+" is a duplicate")
 		}
 	}
 }
@@ -182,7 +175,7 @@ func (c *checker) vars(p *Playbook) {
 			c.add(at+".name", strconv.Quote(short(v.Name))+" is not a name for a variable: give 1 to 64 letters, digits, _ and -")
 		}
 		if declared[v.Name] {
-			c.add(at+".name", strconv.Quote(short(v.Name))+" is there twice")
+			c.add(at+".name", strconv.Quote(short(v.Name))+" is a duplicate")
 		}
 		declared[v.Name], list[v.Name] = true, v.List
 		c.text(at+".description", v.Description, false)

@@ -55,12 +55,12 @@ type Proposal struct {
 	Next       string                `json:"next,omitempty"` // title of the next wider proposal
 }
 
-// Ladder returns the proposals for a case, the narrowest first. The error is a
+// Proposals returns the proposals for a case, the narrowest first. The error is a
 // *correction.FieldError about the first invalid field of the case.
-func Ladder(c Case, now time.Time) ([]Proposal, error) {
+func Proposals(c Case, now time.Time) ([]Proposal, error) {
 	at := slices.IndexFunc(threats, func(t struct {
 		Threat
-		ladder []rung
+		ladder []proposer
 	}) bool {
 		return t.Name == c.Threat
 	})

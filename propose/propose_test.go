@@ -105,7 +105,7 @@ func touches(v *correction.Verdict) bool {
 func TestEveryProposalCanBePostedAsItIs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := anyCase(t)
-		ladder, err := Ladder(c, noon)
+		ladder, err := Proposals(c, noon)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -165,7 +165,7 @@ func TestNarrowProposalsStayInScope(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c, q := anyCase(t), anyRequest(t)
 		c.Linked = nil // links reach further on purpose, after the control plane has found some
-		ladder, err := Ladder(c, noon)
+		ladder, err := Proposals(c, noon)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -197,7 +197,7 @@ func TestEveryProposalReachesTheCase(t *testing.T) {
 		}
 		c.Scope = whole(c.Scope)
 		c.Trusted = nil
-		ladder, err := Ladder(c, noon)
+		ladder, err := Proposals(c, noon)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,7 +223,7 @@ func TestEveryProposalReachesTheCase(t *testing.T) {
 func TestWhatIsKnownDecidesWhatIsProposed(t *testing.T) {
 	titles := func(c Case) (list []string) {
 		t.Helper()
-		ladder, err := Ladder(c, noon)
+		ladder, err := Proposals(c, noon)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -290,13 +290,13 @@ func TestACaseIsChecked(t *testing.T) {
 		"incident":       {Threat: "unknown", Scope: all, Incident: "\xff"},
 		"scope.surfaces": {Threat: "unknown", Scope: correction.Scope{Surfaces: []string{}}},
 	} {
-		_, err := Ladder(c, noon)
+		_, err := Proposals(c, noon)
 		var f *correction.FieldError
 		if !errors.As(err, &f) || f.Field != want {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
-	_, err := Ladder(Case{Threat: "boredom"}, noon)
+	_, err := Proposals(Case{Threat: "boredom"}, noon)
 	var f *correction.FieldError
 	if !errors.As(err, &f) || len(f.Allowed) != len(Threats()) {
 		t.Errorf("%v", err)

@@ -134,7 +134,7 @@ func RunPython(t *testing.T, target Target, pull func(streams, plain int) Refusa
 		r.python(t, seen, c.name+" stream", c.refused)
 	}
 	s.rest()
-	// Whoever repeats what was refused or cut shows here. Google's client of interactions
+	// A client that repeats what was refused or cut shows here. Google's client of interactions
 	// does so four times, unless retry_options says otherwise: the plain call that was cut, and both refused ones.
 	equal(t, "requests", count(), 3*2*len(pythonClients)+3*4)
 }

@@ -36,7 +36,7 @@ func (c *call) googleFile(path string) bool {
 		}
 		files := []any{}
 		for _, k := range slices.Backward(c.sim.storage.list("google/files")) {
-			files = append(files, k.show(k, standing{}))
+			files = append(files, k.show(k, objectState{}))
 		}
 		c.reply(map[string]any{"files": files})
 		return true
@@ -46,7 +46,7 @@ func (c *call) googleFile(path string) bool {
 	case k == nil:
 		c.refuse(http.StatusNotFound, "File not found: "+shorten(name))
 	case c.r.Method == http.MethodGet:
-		c.reply(k.show(k, standing{}))
+		c.reply(k.show(k, objectState{}))
 	case c.r.Method == http.MethodDelete:
 		c.sim.storage.remove(k)
 		c.reply(struct{}{})
@@ -78,7 +78,7 @@ func (c *call) resumable(path string) {
 		name = "files/" + strings.TrimPrefix(name, "files/")
 		typ := c.r.Header.Get(prefix + "Header-Content-Type")
 		k := &kept{id: c.newID("upload_"), kind: "google/uploads", created: c.at}
-		k.show = func(k *kept, _ standing) any {
+		k.show = func(k *kept, _ objectState) any {
 			return map[string]any{"name": name, "displayName": shown, "mimeType": typ, "sizeBytes": strconv.Itoa(len(k.data)), "state": "ACTIVE",
 				"createTime": k.created.UTC().Format("2006-01-02T15:04:05Z"), "uri": "http://" + c.r.Host + "/v1beta/" + name}
 		}
@@ -110,9 +110,9 @@ func (c *call) resumable(path string) {
 		c.send(http.StatusOK, typeJSON, nil)
 		return
 	}
-	file := k.show(k, standing{}).(map[string]any)
+	file := k.show(k, objectState{}).(map[string]any)
 	c.sim.storage.remove(k)
-	c.sim.storage.put(&kept{id: file["name"].(string), kind: "google/files", created: c.at, data: k.data, show: func(*kept, standing) any { return file }})
+	c.sim.storage.put(&kept{id: file["name"].(string), kind: "google/files", created: c.at, data: k.data, show: func(*kept, objectState) any { return file }})
 	h.Set(prefix+"Status", "final")
 	b, err := json.Marshal(map[string]any{"file": file}, json.Deterministic(true))
 	if c.bad(err) {

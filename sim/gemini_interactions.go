@@ -173,7 +173,7 @@ func (c *call) newInteraction() {
 		v.id = string(appendID(nil, "v1_", a.seq))
 		voice := *v
 		k := &kept{id: v.id, kind: "interactions", created: c.at, takes: a.dir.lasts(a.says[0].n), voice: &voice}
-		k.show = func(k *kept, st standing) any {
+		k.show = func(k *kept, st objectState) any {
 			v := *k.voice // a copy, since there may be several requests at once
 			switch {
 			case st.cancelled:
@@ -186,7 +186,7 @@ func (c *call) newInteraction() {
 		c.sim.storage.put(k)
 		if q.Background && !p.stream && (a.dir.Status == 0 || a.dir.After >= 0) {
 			c.sim.served.Add(1)
-			c.reply(k.show(k, standing{running: true}))
+			c.reply(k.show(k, objectState{running: true}))
 			return
 		}
 	}

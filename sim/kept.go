@@ -22,7 +22,7 @@ type kept struct {
 	kind    string // as in its path: "files", "batches", "fine_tuning/jobs", "responses", "messages/batches"
 	created time.Time
 	takes   time.Duration
-	show    func(k *kept, st standing) any // returns the object in this state
+	show    func(k *kept, st objectState) any // returns the object in this state
 
 	data  []byte            // content of a file, or the results of a batch
 	voice *interactionVoice // for an interaction
@@ -31,24 +31,24 @@ type kept struct {
 	cancelled time.Time
 }
 
-// standing is the state of a stored object at one moment.
-type standing struct {
+// objectState is the state of a stored object at one moment.
+type objectState struct {
 	running   bool
 	cancelled bool
 	asked     bool      // it is the response to the request to cancel it
 	ended     time.Time // zero while it is running
 }
 
-func (k *kept) at(now time.Time) standing {
+func (k *kept) at(now time.Time) objectState {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	switch end := k.created.Add(k.takes); {
 	case !k.cancelled.IsZero():
-		return standing{cancelled: true, ended: k.cancelled}
+		return objectState{cancelled: true, ended: k.cancelled}
 	case now.Before(end):
-		return standing{running: true}
+		return objectState{running: true}
 	default:
-		return standing{ended: end}
+		return objectState{ended: end}
 	}
 }
 
@@ -179,7 +179,7 @@ func (c *call) one(kind, id, verb string) bool {
 			c.refuse(http.StatusConflict, "It has ended already and cannot be cancelled.")
 			return true
 		}
-		st = standing{cancelled: true, asked: true, ended: c.at}
+		st = objectState{cancelled: true, asked: true, ended: c.at}
 	case verb == "results" && st.running:
 		c.refuse(http.StatusBadRequest, "The batch is still in progress.")
 		return true

@@ -52,7 +52,7 @@ func (c *call) newMessageBatch() {
 	}
 	n := len(q.Requests)
 	k := &kept{id: c.newID("msgbatch_"), kind: "messages/batches", created: c.at, takes: takes, data: out}
-	k.show = func(k *kept, st standing) any {
+	k.show = func(k *kept, st objectState) any {
 		b := messageBatch{ID: k.id, Type: "message_batch", Status: "in_progress", Created: k.created.UTC(), Expires: k.created.UTC().Add(24 * time.Hour),
 			Counts: map[string]int{"processing": n, "succeeded": 0, "errored": 0, "canceled": 0, "expired": 0}}
 		at := st.ended.UTC()

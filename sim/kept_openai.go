@@ -66,7 +66,7 @@ func (c *call) upload() {
 
 func (c *call) file(id, name, purpose string, content []byte) *kept {
 	k := &kept{id: id, kind: "files", created: c.at, data: content}
-	k.show = func(k *kept, _ standing) any {
+	k.show = func(k *kept, _ objectState) any {
 		return fileObject{k.id, "file", len(k.data), k.created.Unix(), name, purpose, "processed"}
 	}
 	c.sim.storage.put(k)
@@ -133,7 +133,7 @@ func (c *call) newBatch() {
 	if q.Metadata == nil {
 		q.Metadata = jsontext.Value("null")
 	}
-	k.show = func(k *kept, st standing) any {
+	k.show = func(k *kept, st objectState) any {
 		null := jsontext.Value("null")
 		b := batchObject{k.id, "batch", q.Endpoint, null, q.Input, q.Window, "in_progress", null, k.created.Unix(), k.created.Unix(),
 			k.created.Add(24 * time.Hour).Unix(), null, null, null, countsObject{Total: n}, q.Metadata}
@@ -244,7 +244,7 @@ func (c *call) newJob() {
 		return
 	}
 	k := &kept{id: c.newID("ftjob-"), kind: "fine_tuning/jobs", created: c.at, takes: d.lasts(d.Tokens)}
-	k.show = func(k *kept, st standing) any {
+	k.show = func(k *kept, st objectState) any {
 		status, tuned := "running", any(nil)
 		switch {
 		case st.cancelled:
@@ -269,7 +269,7 @@ func (c *call) keep(q *responsesRequest, a *answer) *kept {
 	}
 	k := &kept{id: string(appendID(nil, "resp_", a.seq)), kind: "responses", created: c.at, takes: a.dir.lasts(a.says[0].n)}
 	sim := c.sim
-	k.show = func(k *kept, st standing) any {
+	k.show = func(k *kept, st objectState) any {
 		v := &responseVoice{a: a, q: q, c: &call{sim: sim}}
 		switch {
 		case st.cancelled:

@@ -111,7 +111,7 @@ func (c *call) responses() {
 	}
 	if k := c.keep(&q, a); q.Background && !p.stream && (a.dir.Status == 0 || a.dir.After >= 0) {
 		c.sim.served.Add(1)
-		c.reply(k.show(k, standing{running: true}))
+		c.reply(k.show(k, objectState{running: true}))
 		return
 	}
 	c.speak(a, &responseVoice{a: a, q: &q, c: c}, p.stream)

@@ -36,7 +36,7 @@ func (l *lateness) note(who Subject, at, by, now int64) {
 	}
 }
 
-// take returns what was collected, for the rules for which it is late, and begins anew.
+// take returns what was collected, for the rules for which it is late, and starts empty.
 func (l *lateness) take(rules []Rule) (Late, bool) {
 	late := l.Late
 	late.rules, *l = rules, lateness{}

@@ -102,8 +102,8 @@ func (e *Envelope) AddBudgetOf(n int64, at Region, fit func(n int64, model strin
 	e.budgets[len(e.budgets)-1].fit = fit
 }
 
-// cools reports whether the change adds a temperature, or lowers it from the default.
-func (w *rewriting) cools() bool {
+// lowersTemperature reports whether the change adds a temperature, or lowers it from the default.
+func (w *rewriting) lowersTemperature() bool {
 	e, t := w.e, w.c.Temperature
 	if t < 0 {
 		return false
@@ -124,7 +124,7 @@ func (w *rewriting) follow() error {
 			w.add(splicing{at: at, kind: putInt, n: least})
 		}
 	}
-	if c.NoThinking || w.cools() {
+	if c.NoThinking || w.lowersTemperature() {
 		for _, i := range e.on {
 			w.gone[i] = true
 		}

@@ -280,13 +280,13 @@ type Problem struct {
 	Retry      bool          // repeating the same request can succeed soon
 	RequestID  string
 	Revision   uint64
-	Stands     Standing // position in the stream that it ends
+	Stands     Position // position in the stream that it ends
 	API        string   // API of the route, if known: some APIs of a wire have their own error format
 }
 
-// Standing is the position in a stream whose events are numbered and belong to a response
+// Position is the position in a stream whose events are numbered and belong to a response
 // (OpenAI's responses). The events that end the stream continue from there.
-type Standing struct {
+type Position struct {
 	Response string // members of the response object in earlier events: JSON, each after a comma; "": none
 	Next     int64  // number of the next event
 }

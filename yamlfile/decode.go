@@ -36,7 +36,7 @@ func (d *decoder) collect(n ast.Node) {
 		}
 		name := a.Name.GetToken().Value
 		if _, twice := d.anchors[name]; twice {
-			d.wrong(a.GetToken(), "", "the anchor &"+name+" is there twice")
+			d.wrong(a.GetToken(), "", "the anchor &"+name+" is a duplicate")
 		}
 		d.anchors[name] = a.Value
 	}), n)

@@ -43,7 +43,7 @@ type Client struct {
 // New returns a client for an address such as https://andon.example.com:7070 or 127.0.0.1:7070.
 // ca holds the authorities that the control plane's certificate may come from; nil means those
 // of the system.
-func New(address, token string, ca *credential.Believed) (*Client, error) {
+func New(address, token string, ca *credential.Trusted) (*Client, error) {
 	c := &Client{Base: address, Token: token, HTTP: HTTP(), From: address}
 	scheme := "http://"
 	if ca != nil {

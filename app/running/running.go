@@ -2,7 +2,7 @@
 //
 // A server describes itself in a file in its data folder, which only the folder's owner can read.
 // The file has a secret, and the address of a listener on the loopback interface that answers
-// whoever knows the secret. A file that a killed process has left behind does no harm: nothing
+// any process that knows the secret. A file that a killed process has left behind does no harm: nothing
 // answers at its address.
 package running
 

@@ -16,7 +16,7 @@ import (
 )
 
 func (c *command) authorityCmds() []*cobra.Command {
-	return []*cobra.Command{c.approveCmd(), c.declineCmd(), c.approvalsCmd(), c.ratifyCmd(), c.pullsCmd(), c.reviewCmd(), c.authorityCmd()}
+	return []*cobra.Command{c.approveCmd(), c.declineCmd(), c.approvalsCmd(), c.ratifyCmd(), c.reviewsCmd(), c.reviewCmd(), c.authorityCmd()}
 }
 
 // answerCmd returns a command that answers a pending approval request with verb. Approving
@@ -140,7 +140,7 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 	})
 }
 
-func (c *command) pullsCmd() *cobra.Command {
+func (c *command) reviewsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "pulls", Short: "List hard stops and uses of break-glass, with their reviews", Args: term.NoneBelow,
 		Long: "List every hard stop, and every command that used break-glass to skip its approvals.\n\n" + authority.GoodFaith,
@@ -233,7 +233,7 @@ func (c *command) authorityCmd() *cobra.Command {
 // undoAlone says for how long the plan lets people undo what they have applied themselves.
 func (c *command) undoAlone(d correction.Duration) {
 	if d != 0 {
-		c.Printf("whoever applied a correction can lift it alone for %s, unless it is ratified or something depends on it\n", d)
+		c.Printf("the operator who applied a correction can lift it alone for %s, unless it is ratified or something depends on it\n", d)
 	}
 }
 

@@ -302,7 +302,7 @@ applied since, nothing is done. --version puts an earlier version in force again
 	f.IntVar(&replaces, "replaces", 0, "version that you compared the plan with (default: the one in force now)")
 	f.IntVar(&version, "version", 0, "earlier version to put in force again")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	term.AddGlass(cmd, &glass)
+	term.AddBreakGlass(cmd, &glass)
 	return cmd
 }
 
@@ -313,7 +313,7 @@ func (c *command) sendPlan(cmd *cobra.Command, cl *term.Client, p *plan.Plan, re
 	}
 	body := map[string]any{"plan": jsontext.Value(canonical), "replaces": replaces, "reason": reason, "files": p.FilesDigest()}
 	var raw jsontext.Value
-	if err := cl.Do(cmd.Context(), http.MethodPost, "/plan"+term.GlassQuery(glass), nil, body, &raw); err != nil {
+	if err := cl.Do(cmd.Context(), http.MethodPost, "/plan"+term.BreakGlassQuery(glass), nil, body, &raw); err != nil {
 		return err
 	}
 	if c.Output == "json" {

@@ -68,7 +68,7 @@ func (c *command) printProposal(v *api.PlanProposal) error {
 func (c *command) printPlan(p *plan.Plan) {
 	c.Printf("  owner %s, checked by %s; next review by %s (%s)\n", p.Owner, term.Dash(p.Assurance), p.ReviewBy, term.Until(p.ReviewBy.Time, c.Now()))
 	if p.UndoAlone != 0 {
-		c.Printf("  whoever applies a correction can lift it alone for %s, unless it is ratified or something depends on it\n", p.UndoAlone)
+		c.Printf("  the operator who applies a correction can lift it alone for %s, unless it is ratified or something depends on it\n", p.UndoAlone)
 	}
 	list := func(title string, rows [][]string) {
 		if len(rows) > 1 {

@@ -54,7 +54,7 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 			for _, id := range args {
 				path := "/recovered/" + url.PathEscape(id) + "/" + verb
 				if verb == "drop" {
-					path += term.GlassQuery(glass)
+					path += term.BreakGlassQuery(glass)
 				}
 				var r api.Recovered
 				if err := cl.Do(cmd.Context(), http.MethodPost, path, nil, map[string]any{"reason": reason}, &r); err != nil {
@@ -77,7 +77,7 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 	}
 	term.AddReason(cmd, &reason)
 	if verb == "drop" {
-		term.AddGlass(cmd, &glass)
+		term.AddBreakGlass(cmd, &glass)
 	}
 	return cmd
 }

@@ -240,7 +240,7 @@ and r-3 is its temporary containment (stop-gap).`,
 					body["review_by"] = at
 				}
 			}
-			return c.decide(cmd, decisionPath(args[0], "/decide"+ev.Query(term.GlassQuery(glass))), body, limit)
+			return c.decide(cmd, decisionPath(args[0], "/decide"+ev.Query(term.BreakGlassQuery(glass))), body, limit)
 		},
 	}
 	f := cmd.Flags()
@@ -249,7 +249,7 @@ and r-3 is its temporary containment (stop-gap).`,
 	f.StringVar(&broader, "not-broader", "", "why a broader option is not needed")
 	f.StringArrayVar(&criteria, "criterion", nil, "condition that must be met before the correction is lifted; repeatable")
 	f.StringVar(&review, "review", "", "when to review it: such as 30m or \"tomorrow 12:00\"")
-	term.AddGlass(cmd, &glass)
+	term.AddBreakGlass(cmd, &glass)
 	ev.Add(cmd)
 	term.AddWait(cmd, &wait)
 	return cmd

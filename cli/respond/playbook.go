@@ -85,7 +85,7 @@ func (c *command) playbookListCmd() *cobra.Command {
 					c.Printf("the plan in force has no playbooks, or there is no plan: andon plan init plan, then andon plan apply plan --reason \"first plan\"\n")
 					return nil
 				}
-				rows := [][]string{{"NAME", "STEPS", "RUNGS", "STOP-GAP", "TESTED", "RUNS", "FOR"}}
+				rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "STOP-GAP", "TESTED", "RUNS", "FOR"}}
 				for _, p := range list.Playbooks {
 					rows = append(rows, []string{p.Name, strconv.Itoa(p.Steps), strconv.Itoa(p.Corrections), term.Dash(p.StopGap), term.Dash(p.TestedAt), term.Dash(strings.Join(p.Runs, " ")), c.Cut(p.Description, 44)})
 				}

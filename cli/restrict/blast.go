@@ -18,13 +18,13 @@ import (
 func (c *command) preview(ctx context.Context, cl *term.Client, d *term.Draft, glass bool) error {
 	if c.Output == "json" {
 		var raw map[string]any
-		if err := cl.Do(ctx, http.MethodPost, "/corrections/preview"+term.GlassQuery(glass), nil, d, &raw); err != nil {
+		if err := cl.Do(ctx, http.MethodPost, "/corrections/preview"+term.BreakGlassQuery(glass), nil, d, &raw); err != nil {
 			return err
 		}
 		return c.JSON(raw)
 	}
 	var p api.Preview
-	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview"+term.GlassQuery(glass), nil, d, &p); err != nil {
+	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview"+term.BreakGlassQuery(glass), nil, d, &p); err != nil {
 		return err
 	}
 	s := c.sheet()

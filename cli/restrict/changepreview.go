@@ -85,7 +85,7 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 		path := "/corrections/" + url.PathEscape(id)
 		if c.Output == "json" {
 			var raw map[string]any
-			if err := cl.Do(ctx, http.MethodPost, path+"/preview"+term.GlassQuery(glass), nil, ask, &raw); err != nil {
+			if err := cl.Do(ctx, http.MethodPost, path+"/preview"+term.BreakGlassQuery(glass), nil, ask, &raw); err != nil {
 				return err
 			}
 			if err := c.JSON(raw); err != nil {
@@ -94,7 +94,7 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 			continue
 		}
 		var p api.ChangePreview
-		if err := cl.Do(ctx, http.MethodPost, path+"/preview"+term.GlassQuery(glass), nil, ask, &p); err != nil {
+		if err := cl.Do(ctx, http.MethodPost, path+"/preview"+term.BreakGlassQuery(glass), nil, ask, &p); err != nil {
 			return err
 		}
 		var v api.Correction

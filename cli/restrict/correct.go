@@ -46,7 +46,7 @@ func (o *options) add(cmd *cobra.Command) {
 	f.BoolVar(&o.preview, "preview", false, "show what it would reach, apply nothing")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
 	f.StringVar(&o.idempotency, "idempotency-key", "", "same key, same correction (default: a new one)")
-	term.AddGlass(cmd, &o.glass)
+	term.AddBreakGlass(cmd, &o.glass)
 	f.BoolVar(&o.unheld, "override-hold-down", false, "do not switch dependent systems to their fallback first; --reason says why")
 	o.evidence.Add(cmd)
 	term.AddWait(cmd, &o.wait)
@@ -220,7 +220,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 		d.Scope.Keys = v.Scope.Keys
 	}
 	o := term.Outcome{What: d.Describe(), Undo: "andon lift " + v.ID, Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
-	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "already" }) { // somebody else has made it
+	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "already" }) { // another operator has made it
 		o.What, o.Undo = term.Words(&v.Correction), ""
 	}
 	err = c.Settle(ctx, cl, v.ID, sent, wait, o)

@@ -41,11 +41,11 @@ hold together. It needs the same approvals as a lift.`,
 			if preview {
 				return c.previewChange(cmd.Context(), args[:1], "except", glass, body)
 			}
-			return c.change(cmd.Context(), args[:1], "except"+evidence.Query(term.GlassQuery(glass)), reason, wait, body)
+			return c.change(cmd.Context(), args[:1], "except"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, body)
 		},
 	}
 	term.AddReason(cmd, &reason)
-	term.AddGlass(cmd, &glass)
+	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)
 	addPreview(cmd, &preview)
 	term.AddWait(cmd, &wait)

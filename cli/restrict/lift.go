@@ -23,7 +23,7 @@ func (c *command) liftCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "lift [ID… | user=NAME] [--mine | --all]", Short: "Lift corrections",
 		Long: `Lifts corrections. If the authority rules ask for the approval of others, they are asked, and the correction stays in force until they
-have answered. With undo_alone in the plan, whoever applied a correction can lift it without them for that long, unless somebody has ratified it or something depends on it.`,
+have answered. With undo_alone in the plan, the operator who applied a correction can lift it without them for that long, unless somebody has ratified it or something depends on it.`,
 		Example: `  andon lift c-12 --reason "patched and probed"
   andon lift user=u-17 --reason "it was a test"
   andon lift --mine --reason "the exercise is over"`,
@@ -38,11 +38,11 @@ have answered. With undo_alone in the plan, whoever applied a correction can lif
 			if preview {
 				return c.previewChange(cmd.Context(), args, "lift", glass, nil)
 			}
-			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.GlassQuery(glass)), reason, wait)
+			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait)
 		},
 	}
 	term.AddReason(cmd, &reason)
-	term.AddGlass(cmd, &glass)
+	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)
 	w.add(cmd)
 	addPreview(cmd, &preview)
@@ -108,11 +108,11 @@ needs the same approvals as a lift.`,
 			if preview {
 				return c.previewChange(cmd.Context(), args[:1], "share", glass, map[string]any{"share": share})
 			}
-			return c.change(cmd.Context(), args[:1], "share"+evidence.Query(term.GlassQuery(glass)), reason, wait, map[string]any{"share": share})
+			return c.change(cmd.Context(), args[:1], "share"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, map[string]any{"share": share})
 		},
 	}
 	term.AddReason(cmd, &reason)
-	term.AddGlass(cmd, &glass)
+	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)
 	addPreview(cmd, &preview)
 	term.AddWait(cmd, &wait)

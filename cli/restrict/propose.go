@@ -23,7 +23,7 @@ type proposal struct {
 	Command string `json:"command"`
 }
 
-type ladder struct {
+type proposals struct {
 	Threat    propose.Threat `json:"threat"`
 	Proposals []proposal     `json:"proposals"`
 }
@@ -135,7 +135,7 @@ func (c *command) threats(ctx context.Context, cl *term.Client) error {
 	return sh.flush()
 }
 
-func (c *command) ask(ctx context.Context, cl *term.Client, s *situation) (l ladder, err error) {
+func (c *command) ask(ctx context.Context, cl *term.Client, s *situation) (l proposals, err error) {
 	err = cl.Do(ctx, http.MethodPost, "/proposals", nil, s, &l)
 	for i := range l.Proposals {
 		p := &l.Proposals[i]
@@ -161,15 +161,15 @@ func (c *command) propose(ctx context.Context, cl *term.Client, s *situation) er
 		sh.coverage(&l.Proposals[0].Preview.Coverage, c.Now())
 	}
 	for i := range l.Proposals {
-		sh.rung(&l.Proposals[i])
+		sh.proposal(&l.Proposals[i])
 	}
 	sh.line("")
 	sh.line("nothing was applied")
 	return sh.flush()
 }
 
-// rung draws one proposal.
-func (s *sheet) rung(p *proposal) {
+// proposal draws one proposal.
+func (s *sheet) proposal(p *proposal) {
 	s.line("")
 	wider := ""
 	if p.Wider {

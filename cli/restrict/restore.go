@@ -80,7 +80,7 @@ custody stay there, and revoked keys stay revoked.`,
 			}
 			sent := time.Now()
 			var v api.Restored
-			if err := cl.Do(cmd.Context(), http.MethodPost, "/restore"+term.GlassQuery(glass), nil, ask, &v); err != nil {
+			if err := cl.Do(cmd.Context(), http.MethodPost, "/restore"+term.BreakGlassQuery(glass), nil, ask, &v); err != nil {
 				return err
 			}
 			moved := slices.Concat(v.Lift, v.Reinstate, v.Change)
@@ -113,7 +113,7 @@ custody stay there, and revoked keys stay revoked.`,
 	term.AddReason(cmd, &reason)
 	f.BoolVar(&preview, "preview", false, "show what it would do, do nothing")
 	f.BoolVar(&yes, "yes", false, "ask nothing")
-	term.AddGlass(cmd, &glass)
+	term.AddBreakGlass(cmd, &glass)
 	term.AddWait(cmd, &wait)
 	return cmd
 }

@@ -151,7 +151,7 @@ func clampVerb() *verb {
 	}
 }
 
-// clampExample is how a clamp is written whose value is no number: the one that was
+// clampExample is how a clamp is written whose value is not a number: the one that was
 // meant, if only its comma is wrong.
 func clampExample(name, value string) string {
 	example := "200"

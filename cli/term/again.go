@@ -49,7 +49,7 @@ func (c *Command) Again(text string) string {
 }
 
 // repeated returns the flags that a printed command needs: for the person who ran this one, and for
-// others, who have no use for a data folder with somebody else's token.
+// others, who have no use for a data folder with another operator's token.
 func (c *Command) repeated() (own, others []string) {
 	if c.again != nil {
 		return c.again[0], c.again[1]

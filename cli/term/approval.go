@@ -69,7 +69,7 @@ func (c *Command) PrintAct(a *Act) {
 			why = ": " + a.Why
 		}
 		c.Printf("  %s %s%s\n", a.State, Until(a.EndedAt, c.Now()), why)
-		printCarried(c, a)
+		printExecuted(c, a)
 		return
 	}
 	c.Printf("  %d of %d approvals; %s, %s (rule %s)\n", a.Counted, a.Takes.Approvals, Either(authority.SetOf(a.Takes.Approvers...).Names()), Until(a.Until, c.Now()), strings.Join(a.Takes.Rules, ", "))
@@ -148,8 +148,8 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 	return Exits(ExitRefused, w.Error())
 }
 
-// printCarried prints where an approved and executed command is enforced, and how long that took.
-func printCarried(c *Command, a *Act) {
+// printExecuted prints where an approved and executed command is enforced, and how long that took.
+func printExecuted(c *Command, a *Act) {
 	if a.Revision == 0 {
 		return
 	}

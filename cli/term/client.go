@@ -76,7 +76,7 @@ func (c *Command) Reach() (*Client, error) {
 	var err error
 	if c.dev == "" {
 		if base == "" {
-			base, from = lastLogin(c), "the last login"
+			base, from = readLastLogin(c), "the last login"
 		}
 		if kept, err = loginAt(c, base); err != nil && c.token == "" && c.Getenv("ANDON_TOKEN") == "" {
 			return nil, err
@@ -86,7 +86,7 @@ func (c *Command) Reach() (*Client, error) {
 	if base == "" {
 		return nil, Usagef("--server with its address, or ANDON_SERVER, or run it beside ./andon-data; then: andon login", "no control plane is named")
 	}
-	known, authority, err := c.believed(base, &here, &kept)
+	known, authority, err := c.trustedRoots(base, &here, &kept)
 	if err != nil {
 		return nil, err
 	}

@@ -11,11 +11,11 @@ import (
 	"andon/correction"
 )
 
-func AddGlass(cmd *cobra.Command, glass *bool) {
+func AddBreakGlass(cmd *cobra.Command, glass *bool) {
 	cmd.Flags().BoolVar(glass, "break-glass", false, "skip the required approvals; this sends an alert and is reviewed afterwards")
 }
 
-func GlassQuery(glass bool) string { return CommandQuery(glass, false) }
+func BreakGlassQuery(glass bool) string { return CommandQuery(glass, false) }
 
 // CommandQuery returns the query of a command: glass uses break-glass, unheld overrides the hold-down
 // list.

@@ -62,8 +62,8 @@ type lastLogin struct {
 	Server string `json:"server"`
 }
 
-// lastLogin returns the address of the last login; "" if there is none.
-func lastLogin(c *Command) string {
+// readLastLogin returns the address of the last login; "" if there is none.
+func readLastLogin(c *Command) string {
 	var last lastLogin
 	name := c.loginFile("")
 	if name == "" {

@@ -177,7 +177,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 		if found > 1 {
 			n.Printf("\n")
 		}
-		err = errors.Join(err, printRecord(n, record))
+		err = errors.Join(err, printRecord(n.Command, record))
 	}
 	if found == 0 {
 		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("nothing has the id or name %q", id), Hint: "the list is in: " + n.list.CommandPath()}

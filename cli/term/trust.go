@@ -25,9 +25,9 @@ func (c *Command) Authorities() (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// believed returns which certificates are accepted from a control plane, and the authorities in
+// trustedRoots returns which certificates are accepted from a control plane, and the authorities in
 // PEM if they were given: with --ca or ANDON_CA, by the data folder here, or at the last login.
-func (c *Command) believed(base string, here *Here, kept *KeptLogin) (*credential.Believed, string, error) {
+func (c *Command) trustedRoots(base string, here *Here, kept *KeptLogin) (*credential.Trusted, string, error) {
 	file := cmp.Or(c.ca, c.Getenv("ANDON_CA"))
 	if file != "" { // accept the certificate by the role in it, or by the host name
 		pool, err := c.Authorities()
@@ -35,25 +35,25 @@ func (c *Command) believed(base string, here *Here, kept *KeptLogin) (*credentia
 			return nil, "", err
 		}
 		text, err := os.ReadFile(file)
-		return &credential.Believed{CA: pool, Others: pool}, string(text), err
+		return &credential.Trusted{CA: pool, Others: pool}, string(text), err
 	}
 	if !strings.HasPrefix(base, "https://") {
 		return nil, "", nil
 	}
 	if here.certificate != "" {
 		pin, err := credential.PinOf(here.certificate)
-		return &credential.Believed{Pin: pin}, "", err
+		return &credential.Trusted{Pin: pin}, "", err
 	}
 	if here.authority != "" {
 		if text, err := os.ReadFile(here.authority); err == nil {
 			if pool, err := credential.PoolOf(text); err == nil {
-				return &credential.Believed{CA: pool}, string(text), nil
+				return &credential.Trusted{CA: pool}, string(text), nil
 			}
 		}
 	}
 	if kept.Authority != "" {
 		pool, err := credential.PoolOf([]byte(kept.Authority))
-		return &credential.Believed{CA: pool, Others: pool}, kept.Authority, err
+		return &credential.Trusted{CA: pool, Others: pool}, kept.Authority, err
 	}
 	return nil, "", nil // those of the system
 }

@@ -117,7 +117,7 @@ type verifier struct {
 	peaks    []tlog.Hash
 	notes    []signedNote // checkpoints that match the tree
 	names    []string     // commitments of the last entry whose values may follow
-	vouched  int64        // entries covered by a checkpoint with a quorum of cosignatures; -1: none
+	cosigned int64        // entries covered by a checkpoint with a quorum of cosignatures; -1: none
 	unknown  []string     // signatures by unknown keys
 	personal int
 }
@@ -238,10 +238,10 @@ func (v *verifier) signatures() error {
 			}
 		}
 		if v.quorum > 0 && cosigned >= v.quorum {
-			v.vouched = c.size
+			v.cosigned = c.size
 		}
 	}
-	if v.quorum > 0 && v.vouched < 0 {
+	if v.quorum > 0 && v.cosigned < 0 {
 		return bad("no checkpoint has cosignatures of %d of the witnesses", v.quorum)
 	}
 	return nil
@@ -394,7 +394,7 @@ func (v *verifier) read(r io.Reader) error {
 func main() { os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }
 
 func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
-	v := verifier{vouched: -1}
+	v := verifier{cosigned: -1}
 	f := flag.NewFlagSet("andon-verify", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	keyFile := f.String("key", "", "`file` of the ledger's public key (required)")
@@ -448,7 +448,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stdout, "its current key is not the one given but %08x, named in entry %d\n", v.log.KeyHash(), v.rekeyed[len(v.rekeyed)-1])
 	}
 	if v.quorum > 0 {
-		fmt.Fprintf(stdout, "at least %d of %d witnesses have cosigned the first %d entries\n", v.quorum, len(v.witnesses), v.vouched)
+		fmt.Fprintf(stdout, "at least %d of %d witnesses have cosigned the first %d entries\n", v.quorum, len(v.witnesses), v.cosigned)
 	}
 	for _, who := range v.unknown {
 		fmt.Fprintln(stdout, "NOT CHECKED, signed by a key that neither the ledger nor -witness names:", who)

@@ -29,12 +29,12 @@ func (c *Service) Remind(ctx context.Context) {
 	}
 	c.reminded = now
 	c.RLock()
-	due := reminders(c.State, c.Early())
+	due := reminders(c.State, c.EarliestNow())
 	c.RUnlock()
 	if due == nil {
 		return
 	}
-	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return reminders(s, c.Early()), nil })
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return reminders(s, c.EarliestNow()), nil })
 	if err != nil {
 		c.Log.Warn("a reminder could not be written to the ledger; this will be retried", "error", err)
 	}
@@ -55,7 +55,7 @@ func reminders(s *state.State, early time.Time) []core.Draft {
 	for _, id := range s.Open[state.OpenRatification].IDs() {
 		r := s.Corrections[id]
 		called := state.HardStop(&r.Correction) // the alert about the stop has called them
-		if !r.Ruling.Told && !r.Ruling.Overdue && !called && r.With == "" && !early.Before(r.Since().Add(ratifyAfter)) {
+		if !r.Ratification.Told && !r.Ratification.Overdue && !called && r.With == "" && !early.Before(r.Since().Add(ratifyAfter)) {
 			b.Ratify = append(b.Ratify, id)
 		}
 	}
@@ -112,8 +112,8 @@ func overdue(s *state.State, early time.Time) (out []overdueItem) {
 		}
 	}
 	for _, id := range s.Open[state.OpenRatification].IDs() {
-		if r := s.Corrections[id]; r.Ruling.Overdue && r.With == "" {
-			add("ratification", id, r.Ruling.Until, true)
+		if r := s.Corrections[id]; r.Ratification.Overdue && r.With == "" {
+			add("ratification", id, r.Ratification.Until, true)
 		}
 	}
 	for _, id := range s.Open[state.OpenApproval].IDs() {

@@ -28,7 +28,7 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 	}
 	answered, takes := map[string]bool{}, takesNow(s, p)
 	v.Takes = takes
-	asks, kin := p.Consent(takes), s.KinOfAct(p)
+	asks, kin := p.Consent(takes), s.RelationshipsInAct(p)
 	for _, a := range p.Answers {
 		a.Counts, a.Note = asks.WhyNot(s.Operators[a.By].Person()) == "", kin[a.By]
 		answered[a.By] = true

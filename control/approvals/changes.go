@@ -42,7 +42,7 @@ func (c *Service) changes(ctx context.Context, op *state.Operator, id string) (o
 			out = []api.ActChange{{What: api.ChangeNone, Then: gone}}
 			return nil, nil
 		}
-		out = correct.Changes(c.fleet.ModelNames(), s, op, drafts, c.Early())
+		out = correct.Changes(c.fleet.ModelNames(), s, op, drafts, c.EarliestNow())
 		return nil, nil
 	})
 	if err != nil || len(out) == 0 || out[0].What == api.ChangeNone {

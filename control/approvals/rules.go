@@ -22,8 +22,8 @@ func (c *Service) AuthorityClock(s *state.State, early time.Time) []core.Draft {
 		if fleet.Leads(s, r) != r {
 			continue
 		}
-		if r.Ruling.Then == authority.Lapse && r.StateAt(early) != "expired" && s.InCustody(r.ID, "lifted") == nil {
-			out = append(out, correct.DraftLifted(s, r, fmt.Sprintf(state.Unratified+": %d of %d, by rule %s", len(r.Ruling.By), r.Ruling.Approvals, strings.Join(r.Ruling.Rules, ", ")), early)...)
+		if r.Ratification.Then == authority.Lapse && r.StateAt(early) != "expired" && s.InCustody(r.ID, "lifted") == nil {
+			out = append(out, correct.DraftLifted(s, r, fmt.Sprintf(state.Unratified+": %d of %d, by rule %s", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", ")), early)...)
 			continue
 		}
 		out = append(out, core.Draft{Kind: entry.TypeOverdue, Body: entry.OverdueBody{ID: r.ID}})

@@ -26,12 +26,12 @@ func (c *Service) OpenWitnesses() error {
 			return err
 		}
 		if c.Seen.outside == nil {
-			c.Seen.outside = map[string]*sighting{}
+			c.Seen.outside = map[string]*witnessReport{}
 		}
 		if c.Seen.outside[cl.Name()] != nil {
 			return errors.New("witness " + cl.Name() + " is configured twice")
 		}
-		c.Seen.outside[cl.Name()] = &sighting{said: order.Witness{Key: w.Key}}
+		c.Seen.outside[cl.Name()] = &witnessReport{said: order.Witness{Key: w.Key}}
 		c.Outside = append(c.Outside, cl)
 	}
 	return nil

@@ -34,8 +34,8 @@ const (
 // no other lock is taken while it is held.
 type witnesses struct {
 	Mu      sync.Mutex
-	seen    map[string]*sighting          // gateways, by name
-	outside map[string]*sighting          // external witnesses, by name
+	seen    map[string]*witnessReport     // gateways, by name
+	outside map[string]*witnessReport     // external witnesses, by name
 	forks   map[string][]entry.ForkedBody // by gateway: what it reports now
 	pending map[uint64]string             // cosigned notes that are not stored yet, by size
 	proofs  map[[2]uint64][]byte          // the latest answers to gateways, since many ask for the same
@@ -43,8 +43,8 @@ type witnesses struct {
 	Attested attested
 }
 
-// sighting is the latest report of one witness.
-type sighting struct {
+// witnessReport is the latest report of one witness.
+type witnessReport struct {
 	said  order.Witness
 	size  uint64
 	at    time.Time // when it cosigned, by its own clock
@@ -53,7 +53,7 @@ type sighting struct {
 }
 
 // alarm returns what an operator should know; "" if nothing.
-func (s *sighting) alarm() string {
+func (s *witnessReport) alarm() string {
 	if s == nil || s.said.Alarm == "" {
 		if s != nil {
 			return s.split
@@ -63,9 +63,9 @@ func (s *sighting) alarm() string {
 	return s.said.Alarm
 }
 
-// Sighted handles what a heartbeat reports about the ledger. It runs before the heartbeat
+// NoteWitness handles what a heartbeat reports about the ledger. It runs before the heartbeat
 // itself, so that its work is done without a lock.
-func (c *Service) Sighted(gateway string, w order.Witness) {
+func (c *Service) NoteWitness(gateway string, w order.Witness) {
 	if w.Key == "" && w.Alarm == "" {
 		return
 	}
@@ -86,7 +86,7 @@ func (c *Service) Sighted(gateway string, w order.Witness) {
 	if same || full {
 		return
 	}
-	s := &sighting{said: w, heard: now}
+	s := &witnessReport{said: w, heard: now}
 	var cosigned witness.Checkpoint
 	keep := ""
 	if w.Note != "" {
@@ -104,7 +104,7 @@ func (c *Service) Sighted(gateway string, w order.Witness) {
 	}
 	c.Seen.Mu.Lock()
 	if c.Seen.seen == nil {
-		c.Seen.seen = map[string]*sighting{}
+		c.Seen.seen = map[string]*witnessReport{}
 	}
 	c.Seen.seen[gateway] = s
 	c.Seen.Mu.Unlock()
@@ -115,7 +115,7 @@ func (c *Service) Sighted(gateway string, w order.Witness) {
 
 // examine verifies a gateway's cosignature and compares what the gateway has seen with this
 // ledger. It returns the note to be stored, "" if there is none.
-func (c *Service) examine(gateway string, s *sighting) (cp witness.Checkpoint, keep string, err error) {
+func (c *Service) examine(gateway string, s *witnessReport) (cp witness.Checkpoint, keep string, err error) {
 	v, err := witness.NewVerifier(s.said.Key)
 	if err != nil {
 		return cp, "", err
@@ -217,7 +217,7 @@ func (c *Service) KeepSeen(ctx context.Context) {
 	c.Seen.Mu.Lock()
 	pending := c.Seen.pending
 	c.Seen.pending = nil
-	said := make(map[string]sighting, len(c.Seen.seen))
+	said := make(map[string]witnessReport, len(c.Seen.seen))
 	for name, s := range c.Seen.seen {
 		said[name] = *s
 	}

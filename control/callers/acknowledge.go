@@ -43,7 +43,7 @@ func (c *Service) acknowledge(ctx context.Context, actor string, b entry.Acknowl
 func (c *Service) acknowledgeFor(ctx context.Context, op *state.Operator, b entry.AcknowledgedBody) (receipt order.Receipt, err error) {
 	b.By = op.ID
 	err = c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
-		r, err := Standing(s, b.Correction, c.Early())
+		r, err := ActiveCorrection(s, b.Correction, c.EarliestNow())
 		if err != nil {
 			return core.Wanted{}, err
 		}
@@ -67,7 +67,7 @@ func (c *Service) doAcknowledge(s *state.State, _ *state.Operator, what jsontext
 }
 
 func (c *Service) draftAcknowledged(s *state.State, b entry.AcknowledgedBody) ([]core.Draft, error) {
-	r, err := Standing(s, b.Correction, c.Early())
+	r, err := ActiveCorrection(s, b.Correction, c.EarliestNow())
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +84,7 @@ func (c *Service) draftAcknowledged(s *state.State, b entry.AcknowledgedBody) ([
 		return nil, api.BadField("correction", fmt.Sprintf("%s has %d acknowledgements, the most that are allowed", b.Correction, correction.MaxAcknowledged))
 	}
 	b.ID = "a-" + strconv.Itoa(s.NAcknowledged+1)
-	return []core.Draft{{Kind: entry.TypeAcknowledged, Body: b}}, namedlist.Room(s, len(b.Who())+3)
+	return []core.Draft{{Kind: entry.TypeAcknowledged, Body: b}}, namedlist.CheckOrderSize(s, len(b.Who())+3)
 }
 
 // receipt returns the stored receipt of an acknowledgement.
@@ -218,7 +218,7 @@ func owing(s *state.State, cor *correction.Correction, by map[string]*api.Missin
 	}
 	var v correction.Verdict
 	for _, k := range s.KeyList {
-		own := s.Stands(k.Key) // including the use cases of its application
+		own := s.KeyForOrder(k.Key) // including the use cases of its application
 		if !k.RevokedAt.IsZero() || slices.Contains(cor.Acknowledged, k.Org) || slices.Contains(cor.Acknowledged, entry.KeyID+k.ID) || !state.Reaches(p, &own, own.UseCases, &v) {
 			continue
 		}

@@ -129,10 +129,10 @@ func draftApp(s *state.State, what appWhat) ([]core.Draft, error) {
 	more := 0
 	for _, k := range s.KeyList {
 		if k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+name) {
-			more += state.Weigh(what.Put.UseCases)
+			more += state.EncodedSize(what.Put.UseCases)
 		}
 	}
-	return []core.Draft{{Kind: entry.TypeApp, Body: *what.Put}}, namedlist.Room(s, more)
+	return []core.Draft{{Kind: entry.TypeApp, Body: *what.Put}}, namedlist.CheckOrderSize(s, more)
 }
 
 // appLoosens returns the corrections in force that could let a call through after a change

@@ -22,8 +22,8 @@ import (
 	"andon/order"
 )
 
-// Standing returns a correction that is still in force or scheduled, and can be changed.
-func Standing(s *state.State, id string, now time.Time) (*state.Record, error) {
+// ActiveCorrection returns a correction that is still in force or scheduled, and can be changed.
+func ActiveCorrection(s *state.State, id string, now time.Time) (*state.Record, error) {
 	r := s.Corrections[id]
 	if r == nil {
 		return nil, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
@@ -111,7 +111,7 @@ func (c *Service) createKey(ctx context.Context, op *state.Operator, spec api.Ne
 		k.ID, k.Hash = "k-"+strconv.Itoa(s.NKeys+1), hash
 		id = k.ID
 		linked, weight := Keyed(s, k)
-		return append([]core.Draft{{Kind: entry.TypeKey, Body: entry.KeyBody{Key: k}}}, linked...), namedlist.Room(s, state.Weigh(k)+weight)
+		return append([]core.Draft{{Kind: entry.TypeKey, Body: entry.KeyBody{Key: k}}}, linked...), namedlist.CheckOrderSize(s, state.EncodedSize(k)+weight)
 	})
 	return id, text, err
 }
@@ -175,7 +175,7 @@ func (c *Service) EnsureKey(spec order.Key) (key order.Key, text string, created
 		want.ID, want.Hash = "k-"+strconv.Itoa(s.NKeys+1), hash
 		key, created = want, true
 		linked, weight := Keyed(s, want)
-		return append([]core.Draft{{Kind: entry.TypeKey, Body: entry.KeyBody{Key: want}}}, linked...), namedlist.Room(s, state.Weigh(want)+weight)
+		return append([]core.Draft{{Kind: entry.TypeKey, Body: entry.KeyBody{Key: want}}}, linked...), namedlist.CheckOrderSize(s, state.EncodedSize(want)+weight)
 	})
 	if err != nil || !created {
 		text = ""

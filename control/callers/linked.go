@@ -34,7 +34,7 @@ func Keyed(s *state.State, k order.Key) (drafts []core.Draft, weight int) {
 		}
 		if b := preview.LearnLinks(s, r, k); b != nil {
 			drafts = append(drafts, core.Draft{Kind: entry.TypeLinked, Body: *b})
-			weight += state.Weigh(b.Links)
+			weight += state.EncodedSize(b.Links)
 		}
 	}
 	return drafts, weight
@@ -86,7 +86,7 @@ func (c *Service) onLinked(m bus.Msg) {
 		if len(l.B.Links)+len(l.B.Refused) == 0 {
 			return nil, nil
 		}
-		return []core.Draft{{Kind: entry.TypeLinked, Body: l.B}}, namedlist.Room(s, state.Weigh(l.B.Links))
+		return []core.Draft{{Kind: entry.TypeLinked, Body: l.B}}, namedlist.CheckOrderSize(s, state.EncodedSize(l.B.Links))
 	})
 	if err != nil {
 		c.Log.Error("linked accounts were not recorded", "correction", b.Correction, "error", err)
@@ -131,7 +131,7 @@ func (c *Service) unlink(ctx context.Context, op *state.Operator, id string, x a
 		return err
 	}
 	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
-		r, err := Standing(s, id, c.Early())
+		r, err := ActiveCorrection(s, id, c.EarliestNow())
 		if err != nil {
 			return core.Wanted{}, err
 		}
@@ -142,7 +142,7 @@ func (c *Service) unlink(ctx context.Context, op *state.Operator, id string, x a
 
 // draftUnlink drafts the removal of a link; nothing if it was already removed.
 func (c *Service) draftUnlink(s *state.State, id string, x api.Unlink) ([]core.Draft, error) {
-	r, err := Standing(s, id, c.Early())
+	r, err := ActiveCorrection(s, id, c.EarliestNow())
 	if err != nil {
 		return nil, err
 	}

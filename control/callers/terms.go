@@ -81,10 +81,10 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 	return out
 }
 
-// FirstTheHeld splits a stop. Dependent systems on the hold-down list get stops of their
+// SplitForFallbackFirst splits a stop. Dependent systems on the hold-down list get stops of their
 // own with their fallback, which are applied first; the rest of the stop excepts them. No
 // caller is restricted less than by the original stop at any time.
-func FirstTheHeld(s *state.State, cor correction.Correction) (rest correction.Correction, first []correction.Correction) {
+func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest correction.Correction, first []correction.Correction) {
 	rest = cor
 	var orgs []string
 	for _, h := range HoldDown(s, &cor) {
@@ -156,7 +156,7 @@ func (c *Service) getDependants(cl *core.Call) error {
 func (c *Service) dependants() (out []api.PlannedDependant) {
 	c.RLock()
 	defer c.RUnlock()
-	s, now := c.State, c.Early()
+	s, now := c.State, c.EarliestNow()
 	p := core.Planned(s)
 	if p == nil {
 		return nil

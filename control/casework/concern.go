@@ -209,9 +209,9 @@ func (c *Service) postConcernReply(cl *core.Call) error {
 	return cl.Reply(http.StatusOK, v)
 }
 
-// concernDoor limits the rate of new concerns without storing who sent them: addresses are
+// concernLimiter limits the rate of new concerns without storing who sent them: addresses are
 // hashed with a key that only exists in this process.
-type concernDoor struct {
+type concernLimiter struct {
 	mu    sync.Mutex
 	key   [32]byte
 	since time.Time
@@ -225,7 +225,7 @@ const (
 	doorAll    = 600
 )
 
-func (d *concernDoor) admit(source string, now time.Time) error {
+func (d *concernLimiter) admit(source string, now time.Time) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.from == nil {

@@ -247,7 +247,7 @@ func Count(n int, one string) string {
 	return strconv.Itoa(n) + " " + one + "s"
 }
 
-// ReadsConcerns reports whether an operator may handle concerns; see atDesk.
+// ReadsConcerns reports whether an operator may handle concerns; see mayHandleConcerns.
 func ReadsConcerns(s *state.State, op *state.Operator) bool {
 	if op.Roles.Has(authority.Auditor) {
 		return true

@@ -84,7 +84,7 @@ func (c *Service) incidentStep(cl *core.Call, event func(s *state.State, in *inc
 		}
 		drafts, err := Draft(s, cl.Op, e, now)
 		if x, ok := e.(*incident.On[incident.Closed]); ok && err == nil {
-			drafts = slices.Concat(endExercise(s, in, x.Step.Owners, c.Early()), endRuns(s, in), endDecisions(s, in), drafts)
+			drafts = slices.Concat(endExercise(s, in, x.Step.Owners, c.EarliestNow()), endRuns(s, in), endDecisions(s, in), drafts)
 		}
 		if x, ok := e.(*incident.On[incident.Described]); ok && err == nil {
 			drafts = append(drafts, awareSince(s, in, x.Step.Corrections, now)...)
@@ -116,9 +116,9 @@ func endExercise(s *state.State, in *incident.Incident, owners map[string]string
 }
 
 // sinceContained records when the incident was contained, which may have been long before
-// somebody says so.
+// an operator says so.
 func (c *Service) sinceContained(s *state.State, _ *state.Operator, in *incident.Incident, x *incident.StatusChange) error {
-	if f := factsOf(s, in, c.Early()); x.ContainedAt.IsZero() {
+	if f := factsOf(s, in, c.EarliestNow()); x.ContainedAt.IsZero() {
 		x.ContainedAt = f.Since(in)
 	}
 	return nil
@@ -281,7 +281,7 @@ func (c *Service) postIncident(cl *core.Call, spec incident.OpenSpec) error {
 func (c *Service) made(cl *core.Call, id string, warnings ...string) error {
 	cl.W.Header().Set("Location", "/api/v1/incidents/"+id)
 	c.RLock()
-	v := api.Incident{IncidentRow: rowOf(c.State, cl.Op, c.State.Book().Incident(id), c.Early())}
+	v := api.Incident{IncidentRow: rowOf(c.State, cl.Op, c.State.Book().Incident(id), c.EarliestNow())}
 	c.RUnlock()
 	if err := c.showIncident(cl, http.StatusCreated, id, warnings...); err != nil {
 		return cl.Reply(http.StatusCreated, v) // the incident was created, so this must not look like a failure
@@ -351,7 +351,7 @@ func (c *Service) getIncidents(cl *core.Call) error {
 // shownRow is rowOf without incidents that the reader may not see.
 func (c *Service) shownRow(op *state.Operator, in *incident.Incident) api.IncidentRow {
 	s := c.State
-	v := rowOf(s, op, in, c.Early())
+	v := rowOf(s, op, in, c.EarliestNow())
 	if !s.Book().Sees(fleet.ReaderOf(s, op), s.Book().Incident(v.MergedInto)) {
 		v.MergedInto = ""
 	}
@@ -408,7 +408,7 @@ func (c *Service) postMerge(cl *core.Call, x api.IncidentMerge) error {
 		if _, err := correct.Seen(s, cl.Op, x.Into); err != nil {
 			return nil, api.BadField("into", "there is no incident "+strconv.Quote(api.Short(x.Into)))
 		}
-		if lose := losesSight(s, in, s.Book().Incident(x.Into)); len(lose) > 0 && !x.Confirm {
+		if lose := losesAccess(s, in, s.Book().Incident(x.Into)); len(lose) > 0 && !x.Confirm {
 			p := api.NewProblem("loses_sight", fmt.Sprintf("fewer operators can see %s than %s: %s could no longer read what happens in the merged incident", x.Into, in.ID, strings.Join(lose, ", ")))
 			p.Field, p.Allowed = "confirm", lose
 			p.Hint = "name them in the need-to-know list of " + x.Into + " first, or tell them; then merge with --confirm"
@@ -421,9 +421,9 @@ func (c *Service) postMerge(cl *core.Call, x api.IncidentMerge) error {
 // maxLoseSight is how many people an error about a merge names.
 const maxLoseSight = 20
 
-// losesSight returns the names of those who may see an incident but not the one that it is
+// losesAccess returns the names of those who may see an incident but not the one that it is
 // merged into.
-func losesSight(s *state.State, in, into *incident.Incident) (names []string) {
+func losesAccess(s *state.State, in, into *incident.Incident) (names []string) {
 	for _, id := range s.OperatorList {
 		op := s.Operators[id]
 		if !op.Active() {

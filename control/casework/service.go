@@ -23,7 +23,7 @@ type Service struct {
 	*core.Core
 	fleet     *fleet.Service
 	operators *operators.Service
-	concerns  concernDoor
+	concerns  concernLimiter
 	Inbox     *Inbox
 	Files     *blob.Store // attachments of incidents; nil: disabled
 	Filing    sync.Mutex  // held while an attachment is added or deleted; taken before Command

@@ -17,7 +17,7 @@ const maxTasks = 500
 // id it lists whatever has this id, since each incident counts its own tasks.
 func (c *Service) getTasks(cl *core.Call) error {
 	v := api.TaskList{Tasks: []api.Task{}}
-	early, id := c.Early(), cl.Query().Get("id")
+	early, id := c.EarliestNow(), cl.Query().Get("id")
 	c.RLock()
 	b, r := c.State.Book(), fleet.ReaderOf(c.State, cl.Op)
 	for _, in := range b.Incidents() {

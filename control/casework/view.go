@@ -40,7 +40,7 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 // are included as far as the reader may see them. The caller holds mu.
 func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.Incident {
 	s := c.State
-	b, r, early := s.Book(), fleet.ReaderOf(s, op), c.Early()
+	b, r, early := s.Book(), fleet.ReaderOf(s, op), c.EarliestNow()
 	sees := func(id string) bool { return b.Sees(r, b.Incident(id)) }
 	seen := func(ids []string) []string {
 		out := []string{}

@@ -82,7 +82,7 @@ func Require(s *state.State, op *state.Operator, qs ...authority.Question) (auth
 	names := authority.SetOf(a.Roles...).Names()
 	p := api.NewProblem("not_authorised", fmt.Sprintf("to %s needs the role %s (rule %s); you have %s", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
 	p.Allowed, p.Hint = names, "ask an operator who has it"
-	if glassOpens(q.Act) {
+	if breakGlassAllows(q.Act) {
 		p.Hint += "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
 	}
 	if len(names) == 0 {
@@ -113,7 +113,7 @@ func actWords(q authority.Question) string {
 
 // Rule applies the authority rules to a new correction. It returns the ratification that
 // other operators have to give afterwards, nil if none, or an error if op may not apply it.
-func (c *Core) Rule(s *state.State, op *state.Operator, cor *correction.Correction, share *float64, now time.Time) (*entry.Ruling, error) {
+func (c *Core) Rule(s *state.State, op *state.Operator, cor *correction.Correction, share *float64, now time.Time) (*entry.Ratification, error) {
 	a, err := Require(s, op, Question(s, authority.Tighten, cor, share))
 	if err != nil {
 		return nil, err
@@ -122,11 +122,11 @@ func (c *Core) Rule(s *state.State, op *state.Operator, cor *correction.Correcti
 }
 
 // Ruled returns an answer as the ledger stores it; nil if no approvals are needed.
-func Ruled(a authority.Answer, share *float64, now time.Time) *entry.Ruling {
+func Ruled(a authority.Answer, share *float64, now time.Time) *entry.Ratification {
 	if a.Approvals == 0 {
 		return nil
 	}
-	return &entry.Ruling{Rules: a.Rules, Approvals: a.Approvals, Approvers: a.Approvers, Until: now.Add(time.Duration(a.Within)), Then: a.Then, Share: share}
+	return &entry.Ratification{Rules: a.Rules, Approvals: a.Approvals, Approvers: a.Approvers, Until: now.Add(time.Duration(a.Within)), Then: a.Then, Share: share}
 }
 
 // WithinLimits returns an error if op has applied so many corrections that others have to
@@ -194,7 +194,7 @@ type Wanted struct {
 	Reason    string
 	Glass     bool    // break-glass: without waiting for approvals
 	Tightens  bool    // applies at once, since it allows no call that was refused before
-	Alone     bool    // whoever asks needs no others and no role; see MayUndoAlone
+	Alone     bool    // the requester needs no others and no role; see MayUndoAlone
 	Before    []Draft // entries of the same command that need no approvals
 	evidence  api.EvidenceWish
 }
@@ -217,7 +217,7 @@ func (c *Core) Act(ctx context.Context, op *state.Operator, want func(s *state.S
 		if err != nil {
 			return nil, err
 		}
-		w.evidence = Wish(ctx)
+		w.evidence = EvidenceOptions(ctx)
 		var drafts []Draft
 		drafts, id, err = c.DraftAct(s, op, w, now)
 		if err != nil {
@@ -248,7 +248,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 	a, err := Require(s, op, w.Questions...)
 	if !w.Tightens && (err == nil && a.Approvals > 0 || w.Glass) {
 		if err := op.Enrolled(); err != nil {
-			return nil, "", err // whoever created this account could approve in its name
+			return nil, "", err // the operator who created this account could approve in its name
 		}
 	}
 	if w.Glass && (err != nil || a.Approvals > 0) {

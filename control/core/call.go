@@ -23,8 +23,8 @@ import (
 	"andon/ledger"
 )
 
-// Wish returns the evidence options that were sent with the command of ctx.
-func Wish(ctx context.Context) api.EvidenceWish {
+// EvidenceOptions returns the evidence options that were sent with the command of ctx.
+func EvidenceOptions(ctx context.Context) api.EvidenceWish {
 	w, _ := ctx.Value(EvidenceKey{}).(api.EvidenceWish)
 	return w
 }

@@ -171,17 +171,17 @@ func (c *Core) Addr() string {
 	return c.Listener.Addr().String()
 }
 
-// Nudge wakes the background loop.
-func (c *Core) Nudge() {
+// WakeBackground wakes the background loop.
+func (c *Core) WakeBackground() {
 	select {
 	case c.Wake <- struct{}{}:
 	default:
 	}
 }
 
-// Early returns the earliest time that it can be now. Corrections end by it, so that a wall
+// EarliestNow returns the earliest time that it can be now. Corrections end by it, so that a wall
 // clock that jumps ahead does not end one early: the monotonic clock does not jump.
-func (c *Core) Early() time.Time {
+func (c *Core) EarliestNow() time.Time {
 	now := c.Cfg.Now()
 	mono := c.Started.Round(0).Add(now.Sub(c.Started))
 	if now = now.Round(0); mono.Before(now) {

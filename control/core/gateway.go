@@ -92,12 +92,12 @@ func (c *Core) CredentialOf(gateway string) (string, time.Time) {
 // subject without the sender's name. If not, it raises an alarm and the caller drops the
 // message.
 func (c *Core) Speaks(m bus.Msg, on, gateway string) bool {
-	return c.Believes(order.Speaker(m.Subject, on), gateway)
+	return c.TrustsSender(order.Speaker(m.Subject, on), gateway)
 }
 
-// Believes reports whether a sender may speak for a gateway. from is the sender's
+// TrustsSender reports whether a sender may speak for a gateway. from is the sender's
 // authenticated name, which the bus checks; "" is any sender with the shared token.
-func (c *Core) Believes(from, gateway string) bool {
+func (c *Core) TrustsSender(from, gateway string) bool {
 	c.mu.RLock()
 	how, _ := c.CredentialOf(gateway)
 	c.mu.RUnlock()

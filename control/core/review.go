@@ -17,15 +17,15 @@ import (
 // MaxGlass is how many unreviewed uses of break-glass an operator may have within a day.
 const MaxGlass = 5
 
-// glassOpens reports whether break-glass can be used for an act.
-func glassOpens(act authority.Act) bool {
+// breakGlassAllows reports whether break-glass can be used for an act.
+func breakGlassAllows(act authority.Act) bool {
 	return slices.Contains([]authority.Act{authority.Tighten, authority.Loosen, authority.ApplyPlan, authority.Decide}, act)
 }
 
 // BreakGlass drafts the use of break-glass by an operator who lacks a role or approvals. It
 // never works for irreversible acts, or for those that concern accounts and personal data.
 func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answer, now time.Time) ([]Draft, error) {
-	if !glassOpens(w.Question.Act) {
+	if !breakGlassAllows(w.Question.Act) {
 		return nil, api.NewProblem("not_authorised", fmt.Sprintf("break-glass does not work to %s: it needs the approval of %d others", actWords(w.Question), max(1, a.Approvals)))
 	}
 	if !op.Roles.Meets(permit.Actors | authority.SetOf(authority.Administrator)) {
@@ -42,7 +42,7 @@ func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answe
 	if n >= MaxGlass {
 		return nil, api.NewProblem("limit_reached", fmt.Sprintf("you used break-glass %d times within a day, and none of them has been reviewed", n))
 	}
-	return []Draft{{entry.TypeGlass, entry.GlassBody{Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Says: w.Says, Reason: w.Reason, Takes: a}}}, nil
+	return []Draft{{entry.TypeGlass, entry.BreakGlassBody{Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Says: w.Says, Reason: w.Reason, Takes: a}}}, nil
 }
 
 // alert logs an alert. A hard stop is logged as a warning; an alarm is also counted.

@@ -61,9 +61,9 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 		case entry.AskedBody:
 			trialAsks(v, &b)
 		case entry.CreatedBody:
-			trialRuled(v, b.Ruling)
+			trialRuled(v, b.Ratification)
 		case entry.ChangedBody:
-			trialRuled(v, b.Ruling)
+			trialRuled(v, b.Ratification)
 		}
 	}
 	if v.Approvals > 0 {
@@ -76,7 +76,7 @@ func trialAsks(v *api.Trial, b *entry.AskedBody) {
 	v.Approvals, v.Approvers, v.Until, v.Then, v.Rules = b.Takes.Approvals, b.Takes.Approvers, b.Until, b.Takes.Then, b.Takes.Rules
 }
 
-func trialRuled(v *api.Trial, r *entry.Ruling) {
+func trialRuled(v *api.Trial, r *entry.Ratification) {
 	if r != nil {
 		v.Approvals, v.Approvers, v.Until, v.Then, v.Rules = r.Approvals, r.Approvers, r.Until, r.Then, r.Rules
 	}
@@ -101,9 +101,9 @@ func others(s *state.State, op *state.Operator, approvers authority.Set) (can, t
 	return can, toEnrol
 }
 
-// GlassFor reads ?break_glass=true of a preview. refused is the error that the command
+// BreakGlassFor reads ?break_glass=true of a preview. refused is the error that the command
 // would get because the caller has not confirmed who they are.
-func (cl *Call) GlassFor() (glass bool, refused, err error) {
+func (cl *Call) BreakGlassFor() (glass bool, refused, err error) {
 	if glass, err = cl.Flag("break_glass", "true"); err != nil || !glass {
 		return false, nil, err
 	}

@@ -35,9 +35,9 @@ func awaitable(method, path string) bool {
 // deadline, a time.Time.
 type WaitKey struct{}
 
-// WaitWish moves the parameter wait, or the preference of RFC 7240, from the request into
+// WaitOption moves the parameter wait, or the preference of RFC 7240, from the request into
 // its context.
-func (cl *Call) WaitWish(rt *Route) error {
+func (cl *Call) WaitOption(rt *Route) error {
 	if !awaitable(rt.Method, rt.Path) {
 		return nil
 	}

@@ -36,7 +36,7 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	ctx, err := EvidenceWish(cl, c)
+	ctx, err := EvidenceOptions(cl, c)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (c *Service) getCorrections(cl *core.Call) error {
 		c.Lock()
 		defer c.Unlock()
 		now := c.Cfg.Now()
-		early, effect := c.Early(), c.fleet.Tally(now)
+		early, effect := c.EarliestNow(), c.fleet.Tally(now)
 		dayAgo := early.Add(-24 * time.Hour)
 		list.Revision = c.State.Revision
 		for end := min(size, from+correctionsMost); from < end; from++ {
@@ -142,7 +142,7 @@ func (c *Service) getCorrections(cl *core.Call) error {
 
 // isDue reports whether a correction waits for its ratification or its review.
 func isDue(s *state.State, r *state.Record, now time.Time) bool {
-	return r.Gone == "" && (fleet.Leads(s, r).Ruling.Pending() || !r.ReviewBy.IsZero() && now.After(r.ReviewBy))
+	return r.Gone == "" && (fleet.Leads(s, r).Ratification.Pending() || !r.ReviewBy.IsZero() && now.After(r.ReviewBy))
 }
 
 // mentions reports whether a correction, as its reader sees it, contains all words, which are in
@@ -177,7 +177,7 @@ func loosening[T any](c *Service, cl *core.Call, do func(ctx context.Context, id
 		if err != nil {
 			return err
 		}
-		ctx, err := EvidenceWish(cl, c)
+		ctx, err := EvidenceOptions(cl, c)
 		if err != nil {
 			return err
 		}

@@ -25,7 +25,7 @@ func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction
 		if now.Sub(r.Created()) > atOnce {
 			break
 		}
-		if r.With == "" && r.CreatedBy != op.ID && r.Kind == cor.Kind && r.StateAt(c.Early()) == "active" {
+		if r.With == "" && r.CreatedBy != op.ID && r.Kind == cor.Kind && r.StateAt(c.EarliestNow()) == "active" {
 			recent = append(recent, r)
 		}
 	}

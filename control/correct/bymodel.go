@@ -18,7 +18,7 @@ func (c *Service) getByModel(cl *core.Call) error {
 	limit, models := q.Number("limit", 10), c.fleet.Models()
 	list := api.RestrictedModels{Models: []api.RestrictedModel{}}
 	c.Lock() // a view may complete a measurement
-	early, effect := c.Early(), c.fleet.Tally(c.Cfg.Now())
+	early, effect := c.EarliestNow(), c.fleet.Tally(c.Cfg.Now())
 	var enforced []*state.Record
 	for _, r := range slices.Backward(c.State.List) {
 		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {

@@ -27,7 +27,7 @@ func standingOf(cor *correction.Correction) api.Standing {
 // postChangePreview previews a change of a correction. It runs the command's own code, see
 // core.Core.Try.
 func (c *Service) postChangePreview(cl *core.Call) error {
-	glass, noGlass, err := cl.GlassFor()
+	glass, noGlass, err := cl.BreakGlassFor()
 	if err != nil {
 		return err
 	}
@@ -59,14 +59,14 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		return api.BadField("except", "says whom to spare; it belongs to except, and to no other change")
 	}
 	c.RLock()
-	r, err := callers.Standing(c.State, id, c.Early())
+	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
 	if err != nil {
 		c.RUnlock()
 		return err
 	}
-	v := api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.Early()), Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
+	v := api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.EarliestNow()), Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
 	parts := []correction.Correction{r.Correction}
-	for _, one := range MadeWith(c.State, r, c.Early()) {
+	for _, one := range MadeWith(c.State, r, c.EarliestNow()) {
 		v.With, parts = append(v.With, one.ID), append(parts, one.Correction)
 	}
 	whole := asAsked(c.State, r)
@@ -134,13 +134,13 @@ func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []a
 		}
 		switch lead := fleet.Leads(s, r); {
 		case ask.Do == "lift":
-			drafts = DraftLifted(s, r, "preview", c.Early())
+			drafts = DraftLifted(s, r, "preview", c.EarliestNow())
 		case ask.Do == "except":
 			drafts, _ = c.doExcept(s, cl.Op, jsontext.Value(core.Body(exceptWhat{id, more, "preview"})), now) // the command returns the error
-		case ask.Do == "ratify" && lead.Ruling.Pending() && lead.Ruling.Then == authority.Lapse:
-			drafts = DraftLifted(s, lead, "preview", c.Early())
+		case ask.Do == "ratify" && lead.Ratification.Pending() && lead.Ratification.Then == authority.Lapse:
+			drafts = DraftLifted(s, lead, "preview", c.EarliestNow())
 		}
-		out = Changes(names, s, cl.Op, drafts, c.Early())
+		out = Changes(names, s, cl.Op, drafts, c.EarliestNow())
 		return nil, nil
 	})
 	return out, err

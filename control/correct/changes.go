@@ -22,7 +22,7 @@ import (
 
 // Changes describes the entries of a command, before and after. n are the names of models.
 func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
-	after := standing(s, drafts, now)
+	after := inForceAfter(s, drafts, now)
 	ends := func(id string) {
 		r := s.Corrections[id]
 		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: Unmet(s, op, id)}
@@ -104,8 +104,8 @@ func changedTo(r *state.Record, b *entry.ChangedBody) *correction.Correction {
 	return &next
 }
 
-// standing returns the corrections that restrict callers once a command is carried out.
-func standing(s *state.State, drafts []core.Draft, now time.Time) (out []*correction.Correction) {
+// inForceAfter returns the corrections that restrict callers once a command is carried out.
+func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*correction.Correction) {
 	over := map[string]bool{} // ended or replaced by the command
 	var next []*correction.Correction
 	end := func(ids ...string) {

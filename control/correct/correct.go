@@ -45,7 +45,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 	if err := op.May("correction.create"); err != nil {
 		return made, err
 	}
-	if err := c.preview.Vet(&cor); err != nil {
+	if err := c.preview.Validate(&cor); err != nil {
 		return made, err
 	}
 	if !how.unhad {
@@ -111,8 +111,8 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	id = callers.CorrectionID(s, how.Before)
 	// Use the early clock: a drain counts from this time, and must not wait for a clock
 	// that jumped ahead, here or in the ledger.
-	next.ID, next.AppliedAt = id, c.Early()
-	if err := namedlist.Room(s, state.Weigh(&next)); err != nil {
+	next.ID, next.AppliedAt = id, c.EarliestNow()
+	if err := namedlist.CheckOrderSize(s, state.EncodedSize(&next)); err != nil {
 		return "", nil, err
 	}
 	asked := next // rules, limits and terms apply to what was requested
@@ -121,7 +121,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		for _, h := range callers.HoldDown(s, &next) {
 			overridden = append(overridden, h.Name)
 		}
-	} else if rest, held := callers.FirstTheHeld(s, next); c.callers.HeldFit(held, now) {
+	} else if rest, held := callers.SplitForFallbackFirst(s, next); c.callers.HeldFit(held, now) {
 		next, first = rest, held
 	}
 	ru, err := c.Rule(s, op, &asked, how.Share, now)
@@ -148,7 +148,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	if err != nil {
 		return "", nil, err
 	}
-	made := entry.CreatedBody{Replaces: replaces, Correction: next, Idempotency: how.idem, Ruling: ru, Overridden: overridden}
+	made := entry.CreatedBody{Replaces: replaces, Correction: next, Idempotency: how.idem, Ratification: ru, Overridden: overridden}
 	for i := range first {
 		made.Held = append(made.Held, callers.CorrectionID(s, how.Before+1+i))
 	}
@@ -171,7 +171,7 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 		if liftedWith(s, s.Corrections[id]) {
 			return core.Wanted{Do: "lift", Subject: id, What: LiftWhat{ID: id, Reason: reason}}, nil
 		}
-		r, err := callers.Standing(s, id, c.Early())
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 		if err != nil {
 			return core.Wanted{}, err
 		}
@@ -181,14 +181,14 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 			}
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
-			Says: "lift " + id + withWords(s, r, c.Early()) + " (" + state.CorrectionFully(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
+			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + state.CorrectionFully(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
 	})
 }
 
 // DraftLift drafts the lift of a correction as part of a command. It returns an error if
 // the lift needs approvals.
 func (c *Service) DraftLift(s *state.State, op *state.Operator, id, reason string) ([]core.Draft, error) {
-	r, err := callers.Standing(s, id, c.Early())
+	r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 	if err != nil {
 		return nil, err
 	}
@@ -209,14 +209,14 @@ func (c *Service) DraftEnd(s *state.State, id, reason string) ([]core.Draft, err
 	if liftedWith(s, s.Corrections[id]) {
 		return nil, nil
 	}
-	r, err := callers.Standing(s, id, c.Early())
+	r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 	if err != nil {
 		return nil, err
 	}
 	if err := s.InCustody(id, "lifted"); err != nil {
 		return nil, err
 	}
-	return DraftLifted(s, r, liftReason(s, id, reason), c.Early()), nil
+	return DraftLifted(s, r, liftReason(s, id, reason), c.EarliestNow()), nil
 }
 
 // Extend moves a correction's expiry or review to a later time. An earlier expiry would
@@ -235,7 +235,7 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 		return api.BadField("expires_at", "missing: give expires_at, for or review_by")
 	}
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		r, err := callers.Standing(s, id, c.Early())
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 		if err != nil {
 			return nil, err
 		}
@@ -302,7 +302,7 @@ func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x a
 		return err
 	}
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		r, err := callers.Standing(s, id, c.Early())
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 		if err != nil {
 			return nil, err
 		}
@@ -359,7 +359,7 @@ func alsoChanged(s *state.State, kind string, r *state.Record, b entry.ChangedBo
 	var out []core.Draft
 	for _, one := range MadeWith(s, r, now) {
 		x := b
-		x.ID, x.With, x.Ruling = one.ID, r.ID, nil
+		x.ID, x.With, x.Ratification = one.ID, r.ID, nil
 		if one.ExpiresAt.IsZero() || !one.ExpiresAt.Before(x.ExpiresAt) {
 			x.ExpiresAt = time.Time{}
 		}

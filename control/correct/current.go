@@ -56,7 +56,7 @@ func (c *Service) liftNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 		}
 		if h := changedSince(r, p.Entry, "lifted", "expired"); h != nil {
 			ended = changeWords(s, id, h)
-		} else if r.StateAt(c.Early()) == "expired" {
+		} else if r.StateAt(c.EarliestNow()) == "expired" {
 			ended = id + " has ended: its time was over"
 		} else if h := changedSince(r, p.Entry, reaching...); h != nil {
 			return nil, changeWords(s, id, h)
@@ -84,7 +84,7 @@ func (c *Service) restoreNow(s *state.State, p *state.PendingAct, _ time.Time) (
 
 // RestoreNow returns what is left to do of a restoration that was requested by a ledger entry.
 func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64) (next entry.RestoredBody, gone string) {
-	early := c.Early()
+	early := c.EarliestNow()
 	is := InForce(s, early)
 	over := func(cor *correction.Correction) bool { return !cor.ExpiresAt.IsZero() && !early.Before(cor.ExpiresAt) }
 	next = b

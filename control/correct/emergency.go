@@ -57,7 +57,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 		for _, cor := range e.Corrections {
 			cor.StartsAt, cor.ReviewBy, cor.ExpiresAt = core.UTC(cor.StartsAt), core.UTC(cor.ReviewBy), core.UTC(cor.ExpiresAt)
 			if cor.AppliedAt.IsZero() {
-				cor.AppliedAt = c.Early()
+				cor.AppliedAt = c.EarliestNow()
 			}
 			if cor.ReviewBy.IsZero() && cor.ExpiresAt.IsZero() {
 				cor.ReviewBy = now.Add(state.DefaultReview)
@@ -67,15 +67,15 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 				return nil, errors.New("one of its corrections has an id that is in use")
 			}
 			b.Corrections = append(b.Corrections, cor)
-			weight += state.Weigh(&cor)
+			weight += state.EncodedSize(&cor)
 		}
-		if err := namedlist.Room(s, weight); err != nil {
+		if err := namedlist.CheckOrderSize(s, weight); err != nil {
 			return nil, err
 		}
 		for i := range b.Corrections { // the strictest requirement of any of them counts
 			a := core.Ask(s, core.Question(s, authority.Tighten, &b.Corrections[i], nil))
-			if r := core.Ruled(a, nil, now); b.Ruling == nil || r != nil && r.Approvals > b.Ruling.Approvals {
-				b.Ruling = r
+			if r := core.Ruled(a, nil, now); b.Ratification == nil || r != nil && r.Approvals > b.Ratification.Approvals {
+				b.Ratification = r
 			}
 		}
 		drafts := []core.Draft{{Kind: entry.TypeAdopted, Body: b}}

@@ -43,7 +43,7 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 	}
 	share := c.shareSpared(ctx, id, more)
 	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
-		r, err := callers.Standing(s, id, c.Early())
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 		if err != nil {
 			return core.Wanted{}, err
 		}
@@ -56,7 +56,7 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 // exception returns a valid exception for a correction that is in force.
 func (c *Service) exception(id string, except correction.Scope) (*correction.Scope, error) {
 	c.RLock()
-	r, err := callers.Standing(c.State, id, c.Early())
+	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
 	var cor correction.Correction
 	if err == nil {
 		cor = asAsked(c.State, r)
@@ -98,7 +98,7 @@ func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Valu
 	if err != nil {
 		return nil, err
 	}
-	r, err := callers.Standing(s, b.ID, c.Early())
+	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Valu
 	}
 	reason, names := liftReason(s, b.ID, b.Reason), c.fleet.ModelNames()
 	var out []core.Draft
-	for _, one := range append(MadeWith(s, r, c.Early()), r) {
+	for _, one := range append(MadeWith(s, r, c.EarliestNow()), r) {
 		if one != r && preview.SparesAll(&one.Correction, b.Except) { // a dependent system with a stop of its own
 			out = append(out, core.Draft{Kind: entry.TypeLifted, Body: entry.ChangedBody{ID: one.ID, Reason: reason}})
 			continue

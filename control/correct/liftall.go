@@ -46,7 +46,7 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 		for _, r := range asks {
 			w.Subjects = append(w.Subjects, r.ID)
 			w.Questions = append(w.Questions, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
-			says = append(says, r.ID+withWords(s, r, c.Early())+" ("+state.CorrectionFully(&r.Correction)+")"+UnmetWords(s, r.ID))
+			says = append(says, r.ID+withWords(s, r, c.EarliestNow())+" ("+state.CorrectionFully(&r.Correction)+")"+UnmetWords(s, r.ID))
 		}
 		w.Do, w.Subject, w.Says, w.Reason, w.Glass = "lift", w.Subjects[0], "lift "+strings.Join(says, " and "), reason, glass
 		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:]}
@@ -62,7 +62,7 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 func (c *Service) byApproval(s *state.State, op *state.Operator, ids []string) (free, asks []*state.Record, err error) {
 	var ended error
 	for i, id := range ids {
-		r, err := callers.Standing(s, id, c.Early())
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 		switch {
 		case err != nil && api.AsProblem(err).Code == "not_in_force":
 			ended = err

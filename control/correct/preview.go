@@ -19,10 +19,10 @@ func (c *Service) postPreview(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := c.preview.Vet(&cor); err != nil {
+	if err := c.preview.Validate(&cor); err != nil {
 		return err
 	}
-	glass, noGlass, err := cl.GlassFor()
+	glass, noGlass, err := cl.BreakGlassFor()
 	if err != nil {
 		return err
 	}

@@ -91,9 +91,9 @@ func firstOf(s *state.State, name string) (uint64, error) {
 	return 0, api.BadField("before", strconv.Quote(api.Short(name))+" is neither a correction nor an incident that has corrections")
 }
 
-// WayBack returns the changes from s back to the state then, and the corrections that have
+// DiffTo returns the changes from s back to the state then, and the corrections that have
 // expired since, which are not applied again.
-func WayBack(s *state.State, then *past.State, now time.Time) (entry.RestoredBody, []string) {
+func DiffTo(s *state.State, then *past.State, now time.Time) (entry.RestoredBody, []string) {
 	b := entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
 	was, is := map[string]correction.Correction{}, InForce(s, now)
 	for id, c := range then.Corrections {
@@ -147,10 +147,10 @@ func (c *Service) CheckRestore(s *state.State, b *entry.RestoredBody, now time.T
 			if _, err := correction.Compile([]correction.Correction{cor}); err != nil {
 				return fmt.Errorf("restore %s: %w", cor.ID, err)
 			}
-			weight += state.Weigh(&cor)
+			weight += state.EncodedSize(&cor)
 		}
 	}
-	return namedlist.Room(s, weight)
+	return namedlist.CheckOrderSize(s, weight)
 }
 
 func (c *Service) doRestore(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
@@ -158,7 +158,7 @@ func (c *Service) doRestore(s *state.State, _ *state.Operator, what jsontext.Val
 	if err != nil {
 		return nil, err
 	}
-	if err := c.CheckRestore(s, &b, c.Early()); err != nil {
+	if err := c.CheckRestore(s, &b, c.EarliestNow()); err != nil {
 		return nil, err
 	}
 	return []core.Draft{{Kind: entry.TypeRestored, Body: b}}, nil
@@ -228,7 +228,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	}
 	var v api.Restored
 	show := func(s *state.State, now time.Time) entry.RestoredBody {
-		b, ended := WayBack(s, then, now)
+		b, ended := DiffTo(s, then, now)
 		b.Reason = ask.Reason
 		v = api.Restored{ToRevision: b.Revision, ToEntry: b.Entry, Lift: restoreLines(s, b.Lift, nil), Reinstate: restoreLines(s, nil, b.Reinstate), Change: restoreLines(s, nil, b.Change),
 			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}
@@ -236,12 +236,12 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	}
 	if ask.Preview {
 		c.RLock()
-		show(c.State, c.Early())
+		show(c.State, c.EarliestNow())
 		c.RUnlock()
 		return cl.Reply(http.StatusOK, v)
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		b := show(s, c.Early())
+		b := show(s, c.EarliestNow())
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) == 0 {
 			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("nothing has changed since revision %d", b.Revision))
 		}
@@ -254,7 +254,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	}
 	c.RLock()
 	v.Revision, v.Done = c.State.Revision, true
-	if got := InForceDigest(InForce(c.State, c.Early())); got != v.Digest {
+	if got := InForceDigest(InForce(c.State, c.EarliestNow())); got != v.Digest {
 		c.Alarm("after a restore, the corrections in force differ from those of the earlier state", "digest", got, "then", v.Digest)
 		v.Done = false
 	}

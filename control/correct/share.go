@@ -43,7 +43,7 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 		traffic = c.ShareFirst(ctx, op, &next, glass)
 	}
 	err := c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
-		r, err := callers.Standing(s, id, c.Early())
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
 		if err != nil {
 			return core.Wanted{}, err
 		}
@@ -68,7 +68,7 @@ func (c *Service) doShare(s *state.State, _ *state.Operator, what jsontext.Value
 	if err != nil {
 		return nil, err
 	}
-	r, err := callers.Standing(s, b.ID, c.Early())
+	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func (c *Service) doShare(s *state.State, _ *state.Operator, what jsontext.Value
 	}
 	change := entry.ChangedBody{ID: b.ID, Reason: fmt.Sprintf("%g %% to %g %%: %s", 100*b.Was, 100*b.Share, b.Reason), Share: b.Share}
 	if b.Share > b.Was { // the smaller share was ratified, if any
-		change.Ruling = core.Ruled(core.Ask(s, core.Question(s, authority.Tighten, &r.Correction, b.Traffic)), b.Traffic, now)
+		change.Ratification = core.Ruled(core.Ask(s, core.Question(s, authority.Tighten, &r.Correction, b.Traffic)), b.Traffic, now)
 	}
 	return c.changed(s, entry.TypeShared, r, change, now)
 }

@@ -66,7 +66,7 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 	var now []*state.Record
 	for _, r := range s.List {
 		own := m.incident != "" && s.Book().IncidentOf(r.ID) == m.incident
-		if r.Gone == "" && r.StateAt(c.Early()) == "active" && r.Mode != correction.Shadow && r.With == "" && (own || r.Scope.All || m.shares(matter{models: r.Scope.Models})) {
+		if r.Gone == "" && r.StateAt(c.EarliestNow()) == "active" && r.Mode != correction.Shadow && r.With == "" && (own || r.Scope.All || m.shares(matter{models: r.Scope.Models})) {
 			now = append(now, r)
 		}
 	}

@@ -148,7 +148,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 			continue
 		}
 		e := m.effect(ctx, checked, false)
-		checked.AppliedAt = c.Early()
+		checked.AppliedAt = c.EarliestNow()
 		seen.cors, seen.shares = append(seen.cors, checked), append(seen.shares, e.Reach.Share)
 		add(e, false)
 	}
@@ -157,7 +157,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 		then, err := c.correct.Past(&api.Restore{Revision: o.Restore.Revision, At: o.Restore.At, Before: o.Restore.Before})
 		if note(err); err == nil {
 			c.RLock()
-			back, _ := correct.WayBack(c.State, then, c.Early())
+			back, _ := correct.DiffTo(c.State, then, c.EarliestNow())
 			c.RUnlock()
 			seen.back = &back
 			if lifts = back.Lift; len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
@@ -170,7 +170,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 	}
 	for _, id := range lifts[:min(comparedEach, len(lifts))] {
 		c.RLock()
-		r, err := callers.Standing(c.State, id, c.Early())
+		r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
 		var cor correction.Correction
 		if err == nil {
 			cor = r.Correction
@@ -224,7 +224,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 			e.Warnings = append(e.Warnings, strings.Trim(w, " []"))
 		}
 	} else {
-		ask.AppliedAt = c.Early()
+		ask.AppliedAt = c.EarliestNow()
 		for _, w := range preview.TermsWarnings(s, &ask) {
 			e.Terms = append(e.Terms, w.Detail)
 		}

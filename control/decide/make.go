@@ -129,7 +129,7 @@ func (c *Service) draftChoice(s *state.State, op *state.Operator, b choice, now 
 		if b.Back == nil {
 			return nil, api.NewProblem("unavailable", "the state to restore is unknown; nothing was changed")
 		}
-		if err := c.correct.CheckRestore(s, b.Back, c.Early()); err != nil {
+		if err := c.correct.CheckRestore(s, b.Back, c.EarliestNow()); err != nil {
 			return nil, underField(err, field+"restore")
 		}
 		drafts, made.Lifted = append(drafts, core.Draft{Kind: entry.TypeRestored, Body: *b.Back}), append(made.Lifted, b.Back.Lift...)
@@ -165,7 +165,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	ctx, err := correct.EvidenceWish(cl, c.correct)
+	ctx, err := correct.EvidenceOptions(cl, c.correct)
 	if err != nil {
 		return err
 	}
@@ -202,7 +202,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 		c.RLock()
 		cor := asOption(c.State, &opened, &o, o.Apply[i], c.Cfg.Now().UTC().Round(0))
 		c.RUnlock()
-		if err := c.preview.Vet(&cor); err != nil {
+		if err := c.preview.Validate(&cor); err != nil {
 			return underField(err, fmt.Sprintf("options[%d].apply[%d].", ask.Option-1, i))
 		}
 		w.Shares = append(w.Shares, c.correct.ShareFirst(ctx, cl.Op, &cor, glass))
@@ -219,7 +219,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 		}
 		w := w
 		if then != nil {
-			back, _ := correct.WayBack(s, then, c.Early())
+			back, _ := correct.DiffTo(s, then, c.EarliestNow())
 			if len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
 				return core.Wanted{}, api.NewProblem("nothing_to_restore", "nothing has changed since then")
 			}
@@ -253,7 +253,7 @@ func (c *Service) TakeDefaults(ctx context.Context) {
 	if c.Cfg.Now().Before(c.RecordAfter) {
 		return
 	}
-	early := c.Early()
+	early := c.EarliestNow()
 	c.RLock()
 	due := c.State.Open[state.OpenDecision].Due(early)
 	c.RUnlock()
@@ -284,7 +284,7 @@ func (c *Service) takeDefault(ctx context.Context, id string) error {
 	var unfit error
 	for i := range o.Apply {
 		if unfit == nil {
-			unfit = c.preview.Vet(&o.Apply[i])
+			unfit = c.preview.Validate(&o.Apply[i])
 		}
 	}
 	why := ""

@@ -43,7 +43,7 @@ func (c *Service) postDecision(cl *core.Call, ask api.NewDecision) error {
 		return api.BadField("deadline", "missing: give deadline or within")
 	}
 	if ask.Case != nil {
-		if err := c.ladderFor(d, *ask.Case, ask.Vars, now); err != nil {
+		if err := c.optionsAgainst(d, *ask.Case, ask.Vars, now); err != nil {
 			return err
 		}
 	} else if len(ask.Vars) > 0 {
@@ -101,9 +101,9 @@ func decisionIncident(s *state.State, op *state.Operator, id string) (string, er
 	return probe.Incident, err
 }
 
-// ladderFor adds options against a threat, least restrictive first. For a threat of the
+// optionsAgainst adds options against a threat, least restrictive first. For a threat of the
 // plan these are the plan's playbooks and the proposals for its class.
-func (c *Service) ladderFor(d *incident.DecisionOpened, k propose.Case, vars map[string]string, now time.Time) error {
+func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, vars map[string]string, now time.Time) error {
 	if k.Incident != "" {
 		return api.BadField("case.incident", "leave it out: the decision's own incident is used")
 	}
@@ -132,7 +132,7 @@ func (c *Service) ladderFor(d *incident.DecisionOpened, k propose.Case, vars map
 	}
 	var ladder []incident.Option
 	if t == nil || t.Class != "" {
-		proposed, err := propose.Ladder(k, now)
+		proposed, err := propose.Proposals(k, now)
 		if err != nil {
 			return underField(err, "case.")
 		}
@@ -184,7 +184,7 @@ func (c *Service) settleOptions(d *incident.DecisionOpened, now time.Time) error
 			c.RLock()
 			cor := asOption(c.State, d, o, o.Apply[j], d.Deadline)
 			c.RUnlock()
-			err := c.preview.Vet(&cor)
+			err := c.preview.Validate(&cor)
 			if err == nil {
 				_, err = c.preview.Check(cor, now)
 			}
@@ -194,7 +194,7 @@ func (c *Service) settleOptions(d *incident.DecisionOpened, now time.Time) error
 		}
 		for j, id := range o.Lift {
 			c.RLock()
-			_, err := callers.Standing(c.State, id, c.Early())
+			_, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
 			c.RUnlock()
 			if err != nil {
 				return underField(err, fmt.Sprintf("%slift[%d]", field, j))
@@ -247,7 +247,7 @@ func (c *Service) fromPlaybook(o *incident.Option) error {
 		if filled.StopGap == nil {
 			return api.BadField("playbook.step", "missing: playbook "+pb.Name+" has no temporary containment (stop_gap)")
 		}
-		for _, r := range runs.Rungs(filled, true) {
+		for _, r := range runs.PreparedCorrections(filled, true) {
 			o.Apply = append(o.Apply, r.Correction)
 		}
 		if filled.StopGap.Then == "lapse" {

@@ -54,7 +54,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 		if err := runs.RefuseFaults(faults); err != nil {
 			return nil, nil, err
 		}
-		add := func(step string, rs []runs.Rung) {
+		add := func(step string, rs []runs.Prepared) {
 			o := incident.Option{Title: cmp.Or(step, "temporary containment") + ", playbook " + b.Name, Why: "from the plan: the temporary containment of playbook " + b.Name,
 				Playbook: &incident.FromPlaybook{Name: b.Name, Step: step, Vars: given}}
 			if step != "" {
@@ -65,7 +65,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 					lacks = append(lacks, fmt.Sprintf("%q is left out: give %s, which has no default", o.Title, words.Either(names)))
 					return
 				}
-				err := c.preview.Vet(&rs[i].Correction)
+				err := c.preview.Validate(&rs[i].Correction)
 				if err == nil {
 					_, err = c.preview.Check(rs[i].Correction, now)
 				}
@@ -81,10 +81,10 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 				options = append(options, o)
 			}
 		}
-		add("", runs.Rungs(filled, true))
+		add("", runs.PreparedCorrections(filled, true))
 		for i := range filled.Steps {
 			if s := &filled.Steps[i]; s.Correction != nil {
-				add(s.Name, []runs.Rung{{At: "", What: "step " + strconv.Quote(s.Name), Correction: *s.Correction, Stands: s.For}})
+				add(s.Name, []runs.Prepared{{At: "", What: "step " + strconv.Quote(s.Name), Correction: *s.Correction, Stands: s.For}})
 			}
 		}
 	}

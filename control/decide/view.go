@@ -41,7 +41,7 @@ func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
 		Known: m.Known, Missing: m.Missing, ReviewBy: m.ReviewBy, Takes: m.Takes, Lifted: m.Lifted, SeenIn: m.SeenIn}
 	for _, id := range m.Applied {
 		r := s.Corrections[id]
-		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: saidBriefly(playbook.CorrectionWords(&r.Correction)), State: r.StateAt(c.Early())})
+		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: saidBriefly(playbook.CorrectionWords(&r.Correction)), State: r.StateAt(c.EarliestNow())})
 	}
 	if m.Auto {
 		return v

@@ -11,8 +11,8 @@ const (
 	TypeOverdue = "authority.overdue" // not ratified in time, and it stays in force
 )
 
-// Ruling is the ratification that a correction needs after it is applied.
-type Ruling struct {
+// Ratification is the ratification that a correction needs after it is applied.
+type Ratification struct {
 	Rules     []string         `json:"rules"`
 	Approvals int              `json:"approvals,omitempty"` // how many other operators have to ratify it
 	Approvers []authority.Role `json:"approvers,omitempty"`
@@ -23,8 +23,8 @@ type Ruling struct {
 
 // RuledBody updates the required ratification after the share of traffic was measured.
 type RuledBody struct {
-	ID     string `json:"id"`
-	Ruling Ruling `json:"ruling"`
+	ID           string       `json:"id"`
+	Ratification Ratification `json:"ruling"`
 }
 
 type OverdueBody struct {

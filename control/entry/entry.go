@@ -40,13 +40,13 @@ const (
 
 // CreatedBody is a correction as it was accepted, with id, times and defaults.
 type CreatedBody struct {
-	Correction  correction.Correction `json:"correction"`
-	Idempotency *Idempotency          `json:"idempotency,omitempty"`
-	Ruling      *Ruling               `json:"ruling,omitempty"`               // ratification that it needs
-	Held        []string              `json:"held,omitempty"`                 // earlier stops of dependent systems
-	Overridden  []string              `json:"hold_down_overridden,omitempty"` // dependent systems that got no fallback first
-	With        string                `json:"with,omitempty"`                 // id of the stop that the same command applied, whose entry follows
-	Replaces    []string              `json:"replaces,omitempty"`             // pins that it ends
+	Correction   correction.Correction `json:"correction"`
+	Idempotency  *Idempotency          `json:"idempotency,omitempty"`
+	Ratification *Ratification         `json:"ruling,omitempty"`               // ratification that it needs
+	Held         []string              `json:"held,omitempty"`                 // earlier stops of dependent systems
+	Overridden   []string              `json:"hold_down_overridden,omitempty"` // dependent systems that got no fallback first
+	With         string                `json:"with,omitempty"`                 // id of the stop that the same command applied, whose entry follows
+	Replaces     []string              `json:"replaces,omitempty"`             // pins that it ends
 }
 
 // Idempotency identifies the request that made an entry.
@@ -58,14 +58,14 @@ type Idempotency struct {
 // ChangedBody is a lift, an extension, a ratification, an expiry or another change. Times
 // are the new ones; zero means unchanged.
 type ChangedBody struct {
-	ID        string    `json:"id"`
-	Reason    string    `json:"reason,omitempty"`
-	ExpiresAt time.Time `json:"expires_at,omitzero"`
-	ReviewBy  time.Time `json:"review_by,omitzero"`
-	Level     string    `json:"level,omitempty"`  // new level of a stop that a custody case raises
-	Share     float64   `json:"share,omitzero"`   // new share of subjects
-	Ruling    *Ruling   `json:"ruling,omitempty"` // ratification that a larger share needs
-	With      string    `json:"with,omitempty"`   // id of the stop that the same command changed
+	ID           string        `json:"id"`
+	Reason       string        `json:"reason,omitempty"`
+	ExpiresAt    time.Time     `json:"expires_at,omitzero"`
+	ReviewBy     time.Time     `json:"review_by,omitzero"`
+	Level        string        `json:"level,omitempty"`  // new level of a stop that a custody case raises
+	Share        float64       `json:"share,omitzero"`   // new share of subjects
+	Ratification *Ratification `json:"ruling,omitempty"` // ratification that a larger share needs
+	With         string        `json:"with,omitempty"`   // id of the stop that the same command changed
 
 	Except *correction.Scope `json:"except,omitzero"` // all its exceptions from now on
 	Spares *correction.Scope `json:"spares,omitzero"` // the exception that was added
@@ -75,12 +75,12 @@ type ChangedBody struct {
 // AdoptedBody is an emergency order as it was signed, and its corrections as they are now
 // in force.
 type AdoptedBody struct {
-	ID          string                  `json:"id"`
-	By          string                  `json:"by"`
-	IssuedAt    time.Time               `json:"issued_at"`
-	Corrections []correction.Correction `json:"corrections"`
-	Ruling      *Ruling                 `json:"ruling,omitempty"` // for each of them
-	Signed      jsontext.Value          `json:"signed"`           // the DSSE envelope
+	ID           string                  `json:"id"`
+	By           string                  `json:"by"`
+	IssuedAt     time.Time               `json:"issued_at"`
+	Corrections  []correction.Correction `json:"corrections"`
+	Ratification *Ratification           `json:"ruling,omitempty"` // for each of them
+	Signed       jsontext.Value          `json:"signed"`           // the DSSE envelope
 }
 
 type KeyBody struct {

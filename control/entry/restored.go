@@ -37,9 +37,9 @@ type ReservedBody struct {
 
 // KeptOnBody adopts a recovered item: an operator takes responsibility for it.
 type KeptOnBody struct {
-	ID     string  `json:"id"`
-	Reason string  `json:"reason"`
-	Ruling *Ruling `json:"ruling,omitempty"` // ratification that the correction needs
+	ID           string        `json:"id"`
+	Reason       string        `json:"reason"`
+	Ratification *Ratification `json:"ruling,omitempty"` // ratification that the correction needs
 }
 
 // Recovered items are reviewed by an operator. Adopting a correction needs the same

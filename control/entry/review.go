@@ -10,8 +10,8 @@ const (
 	TypeReviewDue = "review.overdue"
 )
 
-// GlassBody records a command that was carried out without the required approvals.
-type GlassBody struct {
+// BreakGlassBody records a command that was carried out without the required approvals.
+type BreakGlassBody struct {
 	Act     authority.Act    `json:"act"`
 	Do      string           `json:"do"`
 	Subject string           `json:"subject,omitempty"`

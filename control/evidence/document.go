@@ -200,7 +200,7 @@ func (c *Service) askPoint(ctx context.Context, name string, b *entry.EvidenceBo
 		return nil, 0, "the bus could not be used"
 	case len(got) == 0:
 		return nil, 0, "it did not answer within " + Time.String() + ", or its version does not support this"
-	case !c.Believes(got[0].From, name):
+	case !c.TrustsSender(got[0].From, name):
 		return nil, 0, "another sender answered in its name"
 	case len(got[0].Data) > most:
 		return nil, 0, fmt.Sprintf("its answer has %d bytes; at most %d were asked for", len(got[0].Data), most)

@@ -63,7 +63,7 @@ func alters(cor *correction.Correction) bool {
 // if these change how models work. By default evidence is taken if an incident is named. It
 // runs while the command is decided, and does not wait.
 func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []core.Draft) []core.Draft {
-	w := core.Wish(ctx)
+	w := core.EvidenceOptions(ctx)
 	b := entry.EvidenceBody{Before: s.Revision + 1, From: s.Size}
 	var models modelSet
 	altering, fresh := false, 0
@@ -213,7 +213,7 @@ func (c *Service) TakeNext(ctx context.Context, x *state.Evidence) bool {
 	err := c.takeDue(ctx, x)
 	if err == nil {
 		c.Evidence.failed(x.ID, "")
-		c.Nudge() // a run may continue
+		c.WakeBackground() // a run may continue
 		return true
 	}
 	if ctx.Err() != nil {

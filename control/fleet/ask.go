@@ -46,7 +46,7 @@ func (c *Service) GatherWithin(ctx context.Context, within time.Duration, subjec
 	}
 	out := make([][]byte, 0, len(answers))
 	for _, a := range answers {
-		if name, err := claimedBy(a.Data); err == nil && c.Believes(a.From, cmp.Or(name, a.From)) {
+		if name, err := claimedBy(a.Data); err == nil && c.TrustsSender(a.From, cmp.Or(name, a.From)) {
 			out = append(out, a.Data)
 		}
 	}

@@ -103,7 +103,7 @@ func (c *Service) enforced(p *Point, revision uint64, now time.Time, cut int) {
 			continue
 		}
 		e.EnforcingAt, e.After = now.UTC().Round(0), max(0, now.Sub(t.accepted))
-		c.Nudge()
+		c.WakeBackground()
 	}
 }
 

@@ -20,7 +20,7 @@ func Full(s *state.State) order.State {
 	}
 	for _, k := range s.KeyList {
 		if k.RevokedAt.IsZero() {
-			st.Keys = append(st.Keys, s.Stands(k.Key))
+			st.Keys = append(st.Keys, s.KeyForOrder(k.Key))
 		}
 	}
 	for id := range s.Adopted {

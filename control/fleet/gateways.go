@@ -83,7 +83,7 @@ func (c *Service) Repeat() {
 	}
 }
 
-func (c *Service) onBeat(m bus.Msg) {
+func (c *Service) onHeartbeat(m bus.Msg) {
 	var b order.Beat
 	if err := json.Unmarshal(m.Data, &b); err != nil { // unknown fields of a newer gateway are ignored
 		c.Log.Warn("ignored a heartbeat that cannot be read", "error", err)
@@ -102,7 +102,7 @@ func (c *Service) onBeat(m bus.Msg) {
 		}
 		b.Names = nil
 	}
-	c.audit.Sighted(b.Gateway, b.Witness)
+	c.audit.NoteWitness(b.Gateway, b.Witness)
 	c.audit.Forks(b.Gateway, b.Witness.Key, b.Forks)
 	c.RLock()
 	broken := c.Broken
@@ -110,7 +110,7 @@ func (c *Service) onBeat(m bus.Msg) {
 	if broken != nil { // a lease would state that the gateway enforces everything in the ledger
 		return
 	}
-	lease := c.Beat(b)
+	lease := c.Heartbeat(b)
 	c.audit.Attest(&lease)
 	lease.Witnesses = c.audit.NamedWitnesses(b.Peers)
 	signed, err := order.Sign(lease, c.Signer())

@@ -33,7 +33,7 @@ func (c *Service) NeedsLocked(s *state.State, cor *correction.Correction) (needs
 	if slices.ContainsFunc(lists, func(name string) bool { l := s.Lists[name]; return l == nil || l.Dimension == "users" }) {
 		needs = append(needs, correction.NeedsVerifiedLists)
 	}
-	if len(OtherPins(s, cor, c.Early())) > 0 {
+	if len(OtherPins(s, cor, c.EarliestNow())) > 0 {
 		needs = append(needs, correction.NeedsLatestPin)
 	}
 	return needs

@@ -118,9 +118,9 @@ func (p *Point) Trouble(now time.Time) string {
 	return p.Err
 }
 
-// Beat applies a heartbeat and returns a new lease for the current revision. The gateway
+// Heartbeat applies a heartbeat and returns a new lease for the current revision. The gateway
 // checks whether it has that revision.
-func (c *Service) Beat(b order.Beat) order.Lease {
+func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	c.Lock()
 	defer c.Unlock()
 	now := c.Cfg.Now()
@@ -186,7 +186,7 @@ func (c *Service) Beat(b order.Beat) order.Lease {
 	}
 	c.show(p, now)
 	if !p.Known {
-		c.Nudge()
+		c.WakeBackground()
 	}
 	return lease
 }

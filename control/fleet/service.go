@@ -56,7 +56,7 @@ func (c *Service) Module() core.Module {
 		},
 		Clock: c.unrecorded,
 		Bus: map[string]func(bus.Msg){
-			order.SubjectBeat: c.onBeat,
+			order.SubjectBeat: c.onHeartbeat,
 			order.SubjectSync: c.onSync,
 			order.SubjectAck:  c.onAck,
 		},

@@ -18,13 +18,13 @@ import (
 // view returns a correction as the API shows it. The caller holds mu for writing, since
 // computing the effect may complete its measurement.
 func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
-	v := api.Correction{Correction: r.Correction, State: r.StateAt(c.Early()), Revision: r.Revision, CreatedBy: r.CreatedBy, History: r.History}
+	v := api.Correction{Correction: r.Correction, State: r.StateAt(c.EarliestNow()), Revision: r.Revision, CreatedBy: r.CreatedBy, History: r.History}
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
 	v.Exercise = c.State.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
 	if c.State.InCustody(r.ID, "ratified") == nil { // the custody case has approvals of its own
-		v.Ratification = viewRatification(Leads(c.State, r).Ruling)
+		v.Ratification = viewRatification(Leads(c.State, r).Ratification)
 	}
 	if with := Leads(c.State, r); with != r {
 		v.With = with.ID
@@ -76,7 +76,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
 	}
 	v := c.ViewFor(op, r)
-	if until := core.UndoAlone(c.State, op, r); c.Early().Before(until) {
+	if until := core.UndoAlone(c.State, op, r); c.EarliestNow().Before(until) {
 		v.UndoAlone = until
 	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.Gone != "" {
 		return v, nil

@@ -57,7 +57,7 @@ func (c *Service) measureExposures() {
 		if c.State.Size != seen || !retry.IsZero() && time.Now().After(retry) {
 			seen, retry = c.State.Size, time.Time{}
 			var scheduled bool
-			if all, scheduled = dueExposures(c.State, c.Early()); scheduled {
+			if all, scheduled = dueExposures(c.State, c.EarliestNow()); scheduled {
 				retry = time.Now().Add(retryAfter)
 			}
 		}

@@ -55,7 +55,7 @@ func (c *Service) getMetrics(cl *core.Call) error {
 }
 
 func (c *Service) compute(r incident.Reader, since time.Time) api.Metrics {
-	now := c.Early()
+	now := c.EarliestNow()
 	c.RLock()
 	facts := factsFor(c.State, r, now)
 	c.RUnlock()

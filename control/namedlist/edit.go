@@ -54,7 +54,7 @@ func (c *Service) doList(s *state.State, op *state.Operator, what jsontext.Value
 	if err := grewTo(s, b.Put.List.Name, listChange(&b.Put), b.Names); err != nil {
 		return nil, err
 	}
-	return []core.Draft{{Kind: entry.TypeListPut, Body: b.Put}}, Room(s, state.Weigh(b.Put.List))
+	return []core.Draft{{Kind: entry.TypeListPut, Body: b.Put}}, CheckOrderSize(s, state.EncodedSize(b.Put.List))
 }
 
 // ListLoosens returns the corrections that a change of a list could loosen. For lists of

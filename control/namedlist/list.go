@@ -26,8 +26,8 @@ import (
 // one bus message, base64-encoded and signed.
 const maxWeight = 44 << 20
 
-// Room returns an error if the full state may not grow by that many bytes.
-func Room(s *state.State, more int) error {
+// CheckOrderSize returns an error if the full state may not grow by that many bytes.
+func CheckOrderSize(s *state.State, more int) error {
 	if s.Weight+more > maxWeight {
 		return api.NewProblem("order_too_large", "everything in force would no longer fit into one order (44 MiB); lift what is no longer needed, or make this smaller")
 	}

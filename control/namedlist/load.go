@@ -309,7 +309,7 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, b entry
 			drafts, id, err = c.DraftAct(s, cl.Op, w, at)
 			return drafts, err
 		}
-		return []core.Draft{{Kind: entry.TypeListPut, Body: b}}, Room(s, state.Weigh(b.List))
+		return []core.Draft{{Kind: entry.TypeListPut, Body: b}}, CheckOrderSize(s, state.EncodedSize(b.List))
 	})
 	if err == nil && id != "" {
 		if len(entries) > 0 {

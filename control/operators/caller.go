@@ -59,7 +59,7 @@ func (c *Service) ByToken(token string, cookie bool) (*state.Operator, error) {
 	}
 	sum := sha256.Sum256([]byte(token))
 	c.RLock()
-	op := c.Standing(c.State, sum)
+	op := c.ResolveToken(c.State, sum)
 	c.RUnlock()
 	if op == nil {
 		return nil, api.NewProblem("unauthenticated", "the token is not known, has ended, or was revoked or replaced")
@@ -69,9 +69,9 @@ func (c *Service) ByToken(token string, cookie bool) (*state.Operator, error) {
 	return op, nil
 }
 
-// Standing returns the operator for the hash of a token, with the roles that the token has
+// ResolveToken returns the operator for the hash of a token, with the roles that the token has
 // now; nil if the token is not valid. The caller holds mu or Command.
-func (c *Service) Standing(s *state.State, hash [sha256.Size]byte) *state.Operator {
+func (c *Service) ResolveToken(s *state.State, hash [sha256.Size]byte) *state.Operator {
 	k := s.People.Creds[hash]
 	if k == nil {
 		op := s.Tokens[hash]
@@ -83,13 +83,13 @@ func (c *Service) Standing(s *state.State, hash [sha256.Size]byte) *state.Operat
 	// The map is searched by hash, so its timing reveals nothing about tokens. This
 	// comparison decides.
 	op := s.Operators[k.Owner]
-	if subtle.ConstantTimeCompare(k.Hash[:], hash[:]) != 1 || !op.Active() || !k.Ended.IsZero() || c.over(k, c.Late()) != "" {
+	if subtle.ConstantTimeCompare(k.Hash[:], hash[:]) != 1 || !op.Active() || !k.Ended.IsZero() || c.over(k, c.LatestNow()) != "" {
 		return nil
 	}
 	as := *op
 	as.Roles &= k.Roles
 	as.Roles |= k.Lent & op.Lends()
-	as.Via = &state.Caller{Late: c.Late, Always: c.Cfg.StepUp == StepUpAlways, Cred: *k, Self: &as}
+	as.Via = &state.Caller{Late: c.LatestNow, Always: c.Cfg.StepUp == StepUpAlways, Cred: *k, Self: &as}
 	return &as
 }
 
@@ -103,7 +103,7 @@ func (c *Service) StillMay(ctx context.Context, s *state.State, actor string) er
 		}
 		return nil
 	}
-	op := c.Standing(s, via.Cred.Hash)
+	op := c.ResolveToken(s, via.Cred.Hash)
 	if op == nil || op.ID != via.Cred.Owner {
 		return api.NewProblem("unauthenticated", "the token ended while the command waited; nothing was changed")
 	}
@@ -123,7 +123,7 @@ func (c *Service) Gone(op *state.Operator) bool {
 	}
 	c.RLock()
 	defer c.RUnlock()
-	now := c.Standing(c.State, op.Via.Cred.Hash)
+	now := c.ResolveToken(c.State, op.Via.Cred.Hash)
 	if now == nil {
 		return true
 	}
@@ -169,9 +169,9 @@ func (c *Service) Enter(w http.ResponseWriter, cl *core.Call, rt *core.Route) er
 	return nil
 }
 
-// Late returns the latest time that it can be now. Credentials expire by it, so that a wall
+// LatestNow returns the latest time that it can be now. Credentials expire by it, so that a wall
 // clock that is set back keeps no token valid.
-func (c *Service) Late() time.Time {
+func (c *Service) LatestNow() time.Time {
 	now := c.Cfg.Now()
 	mono := c.Started.Round(0).Add(now.Sub(c.Started))
 	if now = now.Round(0); mono.After(now) {

@@ -52,7 +52,7 @@ func (c *Service) postDevice(cl *core.Call) error {
 		c.Log.Warn("the identity provider refused to start a device log-in", "error", redacted(err))
 		return api.NewProblem("oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
 	}
-	until := c.Late().Add(maxDeviceTrip)
+	until := c.LatestNow().Add(maxDeviceTrip)
 	if !d.Expiry.IsZero() && d.Expiry.Before(until) {
 		until = d.Expiry.UTC()
 	}
@@ -67,7 +67,7 @@ func (c *Service) postDeviceToken(cl *core.Call) error {
 		return err
 	}
 	var t deviceTrip
-	if !c.Logins.open(deviceTripPurpose, b.Handle, &t) || !c.Late().Before(t.Until) {
+	if !c.Logins.open(deviceTripPurpose, b.Handle, &t) || !c.LatestNow().Before(t.Until) {
 		return api.NewProblem("login_failed", "the handle is unknown or has expired; start again")
 	}
 	done := c.Logins.poll(c.Logins.Source(cl.R))

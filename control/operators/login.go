@@ -69,7 +69,7 @@ func (c *Service) postSession(cl *core.Call) error {
 	}
 	c.RUnlock()
 	var note deviceNote
-	now := c.Late()
+	now := c.LatestNow()
 	if !c.Logins.open(DevicePurpose, b.Device, &note) || note.Operator != id || id == "" || !now.Before(note.Until) {
 		note = deviceNote{}
 	}
@@ -98,7 +98,7 @@ func (c *Service) postSession(cl *core.Call) error {
 
 func (c *Service) replySession(cl *core.Call, v api.Session, cookie bool) error {
 	if cookie {
-		c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.Early()), http.SameSiteStrictMode)
+		c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.EarliestNow()), http.SameSiteStrictMode)
 		v.Token = ""
 	}
 	return cl.Reply(http.StatusCreated, v)
@@ -141,7 +141,7 @@ func (c *Service) tryPassword(cl *core.Call, a attempt, password string) error {
 	bySource := !a.known && a.cred == ""
 	if wait == 0 && bySource {
 		if wait = c.Logins.bySource.Try(a.source, now); wait > 0 {
-			c.Logins.byName.Forgive(a.key())
+			c.Logins.byName.Reset(a.key())
 		}
 	}
 	if wait > 0 {
@@ -151,10 +151,10 @@ func (c *Service) tryPassword(cl *core.Call, a attempt, password string) error {
 		if right {
 			c.Logins.byName.Clear(a.key())
 		} else {
-			c.Logins.byName.Forgive(a.key())
+			c.Logins.byName.Reset(a.key())
 		}
 		if bySource {
-			c.Logins.bySource.Forgive(a.source)
+			c.Logins.bySource.Reset(a.source)
 		}
 	}
 	release := c.Logins.lane(cl.R.Context(), a.known || a.cred != "")

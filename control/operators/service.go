@@ -58,7 +58,7 @@ func (c *Service) Module() core.Module {
 				Doc("logIn", "Open a session, by name and password or by the grant of a log-in at the identity provider").Takes(api.LogIn{}).
 				Gives(201, api.Session{}, "The session with its token, which is only shown once"),
 			core.Post("/api/v1/session/link", "session.link", func(cl *core.Call) error { return postLink(c, cl) }).
-				Doc("createLoginLink", "Create a link that logs one browser in as you", "It works once, within five minutes. Whoever opens it first acts in your name.").Gives(201, api.LoginLink{}, "The link, which is only shown once"),
+				Doc("createLoginLink", "Create a link that logs one browser in as you", "It works once, within five minutes. The person who opens it first acts in your name.").Gives(201, api.LoginLink{}, "The link, which is only shown once"),
 			core.Delete("/api/v1/session", "session.close", c.deleteOwnSession).
 				Doc("logOut", "End this session").Gives(200, api.Ended{}, "The session has ended"),
 			core.Get("/api/v1/sessions", "session.read", c.getSessions).

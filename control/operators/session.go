@@ -60,7 +60,7 @@ func (c *Service) getSessions(cl *core.Call) error {
 		current = cl.Op.Via.Cred.ID
 	}
 	list := api.SessionList{Sessions: []api.Session{}}
-	late := c.Late()
+	late := c.LatestNow()
 	c.RLock()
 	for id, k := range c.State.People.ByID {
 		if v, ok := c.viewSession(id, current); ok && (all || k.Owner == owner) && c.over(k, late) == "" {

@@ -85,7 +85,7 @@ func (c *Service) getOIDCLogin(cl *core.Call) error {
 		return err
 	}
 	q := cl.R.URL.Query()
-	t := trip{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Until: c.Late().Add(tripFor)}
+	t := trip{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Until: c.LatestNow().Add(tripFor)}
 	for name, values := range q {
 		v := values[0]
 		ok := len(values) == 1
@@ -138,7 +138,7 @@ func LocalPath(s string) bool {
 // logged.
 func (c *Service) getOIDCCallback(cl *core.Call) error {
 	var t trip
-	now := c.Late()
+	now := c.LatestNow()
 	cookie, err := cl.R.Cookie(c.Logins.cookie(cl.R, LoginCookie))
 	if err != nil || !c.Logins.open(tripPurpose, cookie.Value, &t) || !now.Before(t.Until) {
 		return api.NewProblem("oidc_failed", "no log-in was started in this browser, or it was more than ten minutes ago; start again")
@@ -159,7 +159,7 @@ func (c *Service) getOIDCCallback(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.Early()), http.SameSiteStrictMode)
+	c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.EarliestNow()), http.SameSiteStrictMode)
 	// This is a page instead of a redirect, since the browser comes from another site and
 	// would not send the new cookie.
 	next := t.Next
@@ -257,7 +257,7 @@ func (c *Service) toProgram(cl *core.Call, t *trip, q url.Values) error {
 // knows the verifier.
 func (c *Service) fromGrant(cl *core.Call, text, verifier string) (api.Session, error) {
 	var g Grant
-	now := c.Late()
+	now := c.LatestNow()
 	sum := sha256.Sum256([]byte(verifier))
 	challenge := base64.RawURLEncoding.EncodeToString(sum[:])
 	if !c.Logins.open(grantPurpose, text, &g) || !now.Before(g.Until) || subtle.ConstantTimeCompare([]byte(challenge), []byte(g.Challenge)) != 1 || !c.Logins.once(g.ID, g.Until, now) {

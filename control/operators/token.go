@@ -108,7 +108,7 @@ func (c *Service) postToken(cl *core.Call) error {
 		return err
 	}
 	c.RLock()
-	v := c.viewToken(c.State.People.ByID[id], c.Late())
+	v := c.viewToken(c.State.People.ByID[id], c.LatestNow())
 	c.RUnlock()
 	v.Token = token
 	cl.W.Header().Set("Location", "/api/v1/tokens/"+id)
@@ -144,7 +144,7 @@ func (c *Service) getTokens(cl *core.Call) error {
 		return err
 	}
 	list := api.TokenList{Tokens: []api.Token{}}
-	late := c.Late()
+	late := c.LatestNow()
 	c.RLock()
 	for _, id := range c.State.People.TokenList {
 		if k := c.State.People.ByID[id]; state.Number(id, "t-") > after && (all || k.Owner == owner) {
@@ -180,7 +180,7 @@ func (c *Service) deleteToken(cl *core.Call) error {
 		return err
 	}
 	c.RLock()
-	v := c.viewToken(c.State.People.ByID[id], c.Late())
+	v := c.viewToken(c.State.People.ByID[id], c.LatestNow())
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, v)
 }

@@ -51,7 +51,7 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 }
 
 // lapsed are corrections that ended lately because nobody ratified them: callers are not restricted
-// by them, and whoever applied them may think otherwise.
+// by them, and the operators who applied them may think otherwise.
 func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 	var got api.CorrectionList
 	err = m.read("/corrections?lapsed=true", &got)

@@ -80,7 +80,7 @@ func (c *Service) standing(id string) *correction.Correction {
 	c.RLock()
 	defer c.RUnlock()
 	if r := c.State.Corrections[id]; r != nil {
-		if st := r.StateAt(c.Early()); st == "active" || st == "scheduled" {
+		if st := r.StateAt(c.EarliestNow()); st == "active" || st == "scheduled" {
 			return new(r.Correction)
 		}
 	}
@@ -91,7 +91,7 @@ func (c *Service) standing(id string) *correction.Correction {
 func (c *Service) inForce() (n int) {
 	c.RLock()
 	defer c.RUnlock()
-	early := c.Early()
+	early := c.EarliestNow()
 	for _, r := range c.State.List {
 		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
 			n++

@@ -20,7 +20,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 		return nil
 	}
 	models := c.fleet.Models()
-	now := c.Early()
+	now := c.EarliestNow()
 	c.RLock()
 	out := append(allowOnlyTwice(c.State, cor, id, models, now), besidePins(c.State, cor, now)...)
 	own := func(o *correction.Correction) bool {

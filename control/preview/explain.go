@@ -66,7 +66,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 			models = append(models, m.Model)
 		}
 	}
-	now := c.Early()
+	now := c.EarliestNow()
 	w.known["versions"] = !slices.ContainsFunc(models, func(name string) bool { return names.Models[name].Version == "" })
 	c.RLock()
 	err = w.complete(c.State, now)
@@ -160,7 +160,7 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 		}
 		w.may["attributes"] = append(w.may["attributes"], k.Attributes...)
 	}
-	first := s.Stands(fit[0].Key)
+	first := s.KeyForOrder(fit[0].Key)
 	all := func(same func(k *state.KeyRecord) bool) bool {
 		return !slices.ContainsFunc(fit, func(k *state.KeyRecord) bool { return !same(k) })
 	}
@@ -189,7 +189,7 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 		return given
 	}
 	w.Attributes = common(w.Attributes, first.Attributes, func(k *state.KeyRecord) []string { return k.Attributes })
-	w.UseCases = common(w.UseCases, first.UseCases, func(k *state.KeyRecord) []string { return s.Stands(k.Key).UseCases })
+	w.UseCases = common(w.UseCases, first.UseCases, func(k *state.KeyRecord) []string { return s.KeyForOrder(k.Key).UseCases })
 	return nil
 }
 

@@ -30,7 +30,7 @@ type refuserOf struct {
 // its callers. Those that refuse them to all are already considered in instead. The caller
 // must not hold mu.
 func (c *Service) refusers(cor *correction.Correction, id string, instead []api.Instead) (out []refuserOf) {
-	models, now := c.fleet.Models(), c.Early()
+	models, now := c.fleet.Models(), c.EarliestNow()
 	c.RLock()
 	defer c.RUnlock()
 	for _, r := range c.State.List {
@@ -128,7 +128,7 @@ func (c *Service) Instead(cor *correction.Correction) []api.Instead {
 	}
 	probe.Scope.All = len(probe.Scope.Models)+len(probe.Scope.Versions) == 0
 	c.RLock()
-	stops := append(stopsForAll(c.State, c.Early()), probe)
+	stops := append(stopsForAll(c.State, c.EarliestNow()), probe)
 	c.RUnlock()
 	policy, err := correction.Compile(stops)
 	if err != nil {
@@ -144,7 +144,7 @@ func (c *Service) Instead(cor *correction.Correction) []api.Instead {
 			q.Version = cor.Scope.Versions[0]
 		}
 		var v correction.Verdict
-		now := correction.At(c.Early())
+		now := correction.At(c.EarliestNow())
 		policy.Decide(&q, now, &v)
 		if !slices.ContainsFunc(v.Refused, func(r *correction.Rule) bool { return r.Correction.ID == probe.ID }) {
 			continue

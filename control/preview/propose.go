@@ -19,7 +19,7 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 	ctx, cancel := context.WithTimeout(cl.R.Context(), 2*Time) // for all previews together
 	defer cancel()
 	now := c.Cfg.Now().UTC().Round(0)
-	ladder, err := propose.Ladder(ask.Case, now)
+	ladder, err := propose.Proposals(ask.Case, now)
 	if err != nil {
 		return err
 	}

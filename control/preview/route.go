@@ -11,9 +11,9 @@ import (
 	"andon/correction"
 )
 
-// Vet makes the slow checks of a correction. It runs before the command, which holds a
+// Validate makes the slow checks of a correction. It runs before the command, which holds a
 // lock.
-func (c *Service) Vet(cor *correction.Correction) error {
+func (c *Service) Validate(cor *correction.Correction) error {
 	if err := checkPatterns(cor, c.Cfg.Now()); err != nil {
 		return err
 	}

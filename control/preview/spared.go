@@ -153,7 +153,7 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 	if cor.Except == nil || cor.Mode == correction.Shadow {
 		return nil
 	}
-	names, now := c.fleet.ModelNames(), c.Early()
+	names, now := c.fleet.ModelNames(), c.EarliestNow()
 	c.RLock()
 	defer c.RUnlock()
 	for at, s := range cor.Except.Alternatives() {

@@ -75,7 +75,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, versionWarnings(names, cor)...)
 	out = append(out, whenWarnings(names, cor)...)
 	out = append(out, ExceptWarnings(names, cor)...)
-	out = append(out, vouchedWarnings(cor)...)
+	out = append(out, verifiedUserWarnings(cor)...)
 	needing := *cor
 	c.sessions.Reach(&needing)
 	out = append(out, c.sessions.Warnings(&needing)...)

@@ -16,9 +16,9 @@ func whenScope(expr string) *correction.Scope {
 	return &correction.Scope{Orgs: v["org"], Tiers: v["tier"], Keys: v["key"], Attributes: v["attributes"]}
 }
 
-// vouchedWarnings explains that a user is only excepted or allowed if a key or a trusted
+// verifiedUserWarnings explains that a user is only excepted or allowed if a key or a trusted
 // proxy confirms who it is.
-func vouchedWarnings(cor *correction.Correction) (out []api.Warning) {
+func verifiedUserWarnings(cor *correction.Correction) (out []api.Warning) {
 	check := func(field, does string, s *correction.Scope) {
 		if len(s.Users) > 0 || correction.WhenAsks(s.When, "users") {
 			out = append(out, api.Warning{Code: "claimed_user", Field: field, Detail: "this " + does + " a user whom a key or a trusted proxy confirms; callers who only name that user in the request are treated like all others"})

@@ -66,7 +66,7 @@ func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
 			if err := cl.Op.May("correction.create"); err != nil {
 				return nil, err
 			}
-			if body.Ruling, err = c.Rule(s, cl.Op, &s.Corrections[i.ID].Correction, nil, now); err != nil {
+			if body.Ratification, err = c.Rule(s, cl.Op, &s.Corrections[i.ID].Correction, nil, now); err != nil {
 				return nil, err
 			}
 		case state.RecoveredRevocation:
@@ -130,7 +130,7 @@ func (c *Service) doReinstate(s *state.State, _ *state.Operator, what jsontext.V
 	if _, err := s.Recovered(b.ID); err != nil {
 		return nil, err
 	}
-	return []core.Draft{{Kind: entry.TypeReinstated, Body: b}}, namedlist.Room(s, state.Weigh(s.Keys[b.ID].Key))
+	return []core.Draft{{Kind: entry.TypeReinstated, Body: b}}, namedlist.CheckOrderSize(s, state.EncodedSize(s.Keys[b.ID].Key))
 }
 
 // putBack restores a list's content from the backup.

@@ -73,9 +73,9 @@ func (c *Service) takeListPart(p *order.HeldList) error {
 	return nil
 }
 
-// shelveHeld stores the received contents whose digests match. Until release is called, no
+// storeRecoveredLists stores the received contents whose digests match. Until release is called, no
 // other command can change lists.
-func (c *Service) shelveHeld(ctx context.Context, refs []order.ListRef) (release func(), err error) {
+func (c *Service) storeRecoveredLists(ctx context.Context, refs []order.ListRef) (release func(), err error) {
 	if len(refs) == 0 || c.namedlist.Store.Dir == "" {
 		return func() {}, nil
 	}
@@ -89,7 +89,7 @@ func (c *Service) shelveHeld(ctx context.Context, refs []order.ListRef) (release
 		if c.namedlist.Store.Lost(l.Digest) == nil {
 			continue
 		}
-		if err := c.shelveOne(l); err != nil && !errors.Is(err, fs.ErrNotExist) { // otherwise it is lost, which raises an alarm
+		if err := c.storeRecoveredList(l); err != nil && !errors.Is(err, fs.ErrNotExist) { // otherwise it is lost, which raises an alarm
 			release()
 			return nil, fmt.Errorf("store list %s: %w", l.Name, err)
 		}
@@ -97,7 +97,7 @@ func (c *Service) shelveHeld(ctx context.Context, refs []order.ListRef) (release
 	return release, nil
 }
 
-func (c *Service) shelveOne(l order.ListRef) error {
+func (c *Service) storeRecoveredList(l order.ListRef) error {
 	path := c.namedlist.Store.Path(l.Digest) + heldSuffix
 	f, err := os.Open(path)
 	if err != nil {

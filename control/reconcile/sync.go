@@ -83,7 +83,7 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 	}
 	c.RLock()
 	known := c.State.Restored.Has(held.Position())
-	b := forgotten(c.State, &held, gateway, c.Early())
+	b := forgotten(c.State, &held, gateway, c.EarliestNow())
 	c.RUnlock()
 	if known {
 		return order.ForgottenAnswer{Taken: true}, nil
@@ -91,7 +91,7 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 	if wanted := c.wantedLists(b.Lists); len(wanted) > 0 {
 		return order.ForgottenAnswer{Lists: wanted}, nil
 	}
-	release, err := c.shelveHeld(ctx, b.Lists)
+	release, err := c.storeRecoveredLists(ctx, b.Lists)
 	if err != nil {
 		return order.ForgottenAnswer{}, err
 	}
@@ -101,15 +101,15 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 		if taken = !s.Restored.Has(held.Position()); !taken {
 			return nil, nil
 		}
-		b = forgotten(s, &held, gateway, c.Early())
+		b = forgotten(s, &held, gateway, c.EarliestNow())
 		weight := 0
 		for i := range b.Corrections {
 			if _, err := correction.Compile(b.Corrections[i : i+1]); err != nil {
 				return nil, err
 			}
-			weight += state.Weigh(&b.Corrections[i])
+			weight += state.EncodedSize(&b.Corrections[i])
 		}
-		if err := namedlist.Room(s, weight); err != nil {
+		if err := namedlist.CheckOrderSize(s, weight); err != nil {
 			return nil, err
 		}
 		var drafts []core.Draft

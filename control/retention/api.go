@@ -100,7 +100,7 @@ func (c *Service) retentionView(op *state.Operator, class, st string, limit int)
 		Notice: correction.Duration(plan.RetentionNotice), Pace: correction.Duration(Pace), Pass: state.MaxErased, ClockGap: correction.Duration(state.MaxClockGap), Grace: correction.Duration(state.HoldGrace)}}
 	c.RLock()
 	defer c.RUnlock()
-	s, now := c.State, c.Early()
+	s, now := c.State, c.EarliestNow()
 	v.Clock, v.PlanVersion = retentionClock(s, now), s.Plan.Version()
 	at := map[string]int{}
 	for _, name := range plan.RetentionClasses {

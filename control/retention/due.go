@@ -223,7 +223,7 @@ func needsAt(s *state.State, at time.Time) *needs {
 		}
 	}
 	for _, h := range s.Retention.Holds {
-		if !h.Stands(at) {
+		if !h.Applies(at) {
 			continue
 		}
 		why := "legal hold " + h.ID

@@ -78,7 +78,7 @@ func (c *Service) postRetentionHold(cl *core.Call) error {
 		}
 		n, own := 0, 0
 		for _, h := range s.Retention.Holds {
-			if h.Stands(now) {
+			if h.Applies(now) {
 				n++
 				if h.By == cl.Op.ID {
 					own++
@@ -196,7 +196,7 @@ func (c *Service) postRetentionClock(cl *core.Call) error {
 				return nil, api.BadField("now", fmt.Sprintf("is %s, but the %s is at %s, more than %s apart. Correct the clock first; nothing was confirmed", b.Now.UTC().Format(time.RFC3339), name, t.Format(time.RFC3339), "1h"))
 			}
 		}
-		if clockTrouble(s, c.Early()) == "" {
+		if clockTrouble(s, c.EarliestNow()) == "" {
 			return nil, nil // no confirmation is needed
 		}
 		return []core.Draft{{Kind: entry.TypeRetentionConfirmed, Body: entry.ConfirmedBody{Now: b.Now.UTC(), From: s.Retention.Doubt.From, Reason: b.Reason}}}, nil
@@ -205,7 +205,7 @@ func (c *Service) postRetentionClock(cl *core.Call) error {
 		return err
 	}
 	c.RLock()
-	v := retentionClock(c.State, c.Early())
+	v := retentionClock(c.State, c.EarliestNow())
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, v)
 }

@@ -47,7 +47,7 @@ func (c *Service) keepRetention() {
 			return
 		case <-tick.C:
 		}
-		now := c.Early()
+		now := c.EarliestNow()
 		if wait := k.next.Sub(now); wait > 0 && wait <= Pace { // more than Pace: the clock went back
 			continue
 		}
@@ -62,7 +62,7 @@ func (c *Service) keepRetention() {
 // Retain makes one pass: it writes the necessary notices, then erases what is due.
 func (c *Service) Retain(ctx context.Context, k *Keeper) error {
 	c.RLock()
-	early := c.Early()
+	early := c.EarliestNow()
 	rules, trouble := len(c.State.Retention.Rules), clockTrouble(c.State, early)
 	c.RUnlock()
 	if trouble != k.said && trouble != "" {
@@ -90,7 +90,7 @@ func (c *Service) retentionNotes(s *state.State) []core.Draft {
 			return []core.Draft{{Kind: entry.TypeRetentionNoticed, Body: state.Nothing{}}}
 		}
 	}
-	if gap := c.Early().Sub(s.Last); gap >= observeEvery && gap <= state.MaxClockGap && len(s.Retention.Rules) > 0 {
+	if gap := c.EarliestNow().Sub(s.Last); gap >= observeEvery && gap <= state.MaxClockGap && len(s.Retention.Rules) > 0 {
 		return []core.Draft{{Kind: entry.TypeRetentionSeen, Body: state.Nothing{}}}
 	}
 	return nil
@@ -110,7 +110,7 @@ func (c *Service) readyPrompts(ctx context.Context, k *Keeper) (ready map[string
 		return ready, nil, nil
 	}
 	c.RLock()
-	due := DueNow(c.State, c.Early(), func(x *Retained) bool { return x.Class != "evidence" && (x.Class != "prompts" || k.Lost[x.item]) })
+	due := DueNow(c.State, c.EarliestNow(), func(x *Retained) bool { return x.Class != "evidence" && (x.Class != "prompts" || k.Lost[x.item]) })
 	c.RUnlock()
 	for _, x := range due {
 		if ctx.Err() != nil {
@@ -180,7 +180,7 @@ func (c *Service) eraseDue(ctx context.Context, ready map[string]bareDoc, bare [
 	var due []*Retained
 	c.casework.Filing.Lock() // so that no file is added again in between
 	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		due = DueNow(s, c.Early(), func(x *Retained) bool {
+		due = DueNow(s, c.EarliestNow(), func(x *Retained) bool {
 			return x.Class == "prompts" && ready[x.item].was != x.digest || x.digest != "" && c.storeOf(x.Class) == nil
 		})
 		out := Erasures(s, due, ready, now)

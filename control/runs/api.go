@@ -173,7 +173,7 @@ func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
 		e.Run = id
 		var unfit error
 		if action == "run.confirm" {
-			if unfit, err = c.vetStep(cl.Op, id, e.Step); err != nil {
+			if unfit, err = c.validateStep(cl.Op, id, e.Step); err != nil {
 				return err
 			}
 		}
@@ -223,9 +223,9 @@ func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
 	}
 }
 
-// vetStep checks a step's correction before the command, since that can take long. unfit is
+// validateStep checks a step's correction before the command, since that can take long. unfit is
 // what is wrong with it.
-func (c *Service) vetStep(op *state.Operator, id, name string) (unfit, err error) {
+func (c *Service) validateStep(op *state.Operator, id, name string) (unfit, err error) {
 	c.RLock()
 	r, err := RunFor(c.State, op, id)
 	c.RUnlock()
@@ -240,7 +240,7 @@ func (c *Service) vetStep(op *state.Operator, id, name string) (unfit, err error
 		return nil, nil
 	}
 	cor := *step.Correction
-	return c.preview.Vet(&cor), nil
+	return c.preview.Validate(&cor), nil
 }
 
 // GoOn starts the run's next automatic steps. The command itself is already durable; if the

@@ -95,37 +95,37 @@ func (c *Service) enforcers() []playbook.Point {
 	return out
 }
 
-// Rung is a correction of a playbook that is ready to be applied.
-type Rung struct {
+// Prepared is a correction of a playbook that is ready to be applied.
+type Prepared struct {
 	At, What string // its field in the playbook, and its name for messages
 	correction.Correction
 	Stands correction.Duration // until it expires; 0: until it is lifted
 }
 
-// Rungs returns the corrections of a playbook whose variables are filled in: those of its
+// PreparedCorrections returns the corrections of a playbook whose variables are filled in: those of its
 // temporary containment, or those of its steps.
-func Rungs(p *playbook.Playbook, gap bool) []Rung {
-	var out []Rung
+func PreparedCorrections(p *playbook.Playbook, gap bool) []Prepared {
+	var out []Prepared
 	if gap {
 		if p.StopGap != nil {
 			for i, k := range p.StopGap.Corrections {
-				out = append(out, Rung{fmt.Sprintf("stop_gap.corrections[%d]", i), "the stop-gap", k, p.StopGap.For})
+				out = append(out, Prepared{fmt.Sprintf("stop_gap.corrections[%d]", i), "the stop-gap", k, p.StopGap.For})
 			}
 		}
 	} else {
 		for i := range p.Steps {
 			if s := &p.Steps[i]; s.Correction != nil {
-				out = append(out, Rung{fmt.Sprintf("steps[%d].correction", i), "step " + strconv.Quote(s.Name), *s.Correction, s.For})
+				out = append(out, Prepared{fmt.Sprintf("steps[%d].correction", i), "step " + strconv.Quote(s.Name), *s.Correction, s.For})
 			}
 		}
 	}
 	return out
 }
 
-// vetRung checks a correction in advance like a new one, except for the authority of the
+// validatePrepared checks a correction in advance like a new one, except for the authority of the
 // operator who applies it.
-func (c *Service) vetRung(r *Rung, points []playbook.Point, now time.Time) error {
-	err := c.preview.Vet(&r.Correction)
+func (c *Service) validatePrepared(r *Prepared, points []playbook.Point, now time.Time) error {
+	err := c.preview.Validate(&r.Correction)
 	if err == nil {
 		_, err = c.preview.Check(r.Correction, now)
 	}
@@ -148,7 +148,7 @@ func (c *Service) vetRung(r *Rung, points []playbook.Point, now time.Time) error
 
 // opening checks that a playbook can be run, and returns the start of the run and its
 // corrections.
-func (c *Service) opening(pb *playbook.Playbook, gap bool, spec *api.NewRun) (playbook.Opening, []Rung, error) {
+func (c *Service) opening(pb *playbook.Playbook, gap bool, spec *api.NewRun) (playbook.Opening, []Prepared, error) {
 	var none playbook.Opening
 	now := c.Cfg.Now().UTC().Round(0)
 	if err := RefuseFaults(pb.Validate(playbook.Known{Now: now})); err != nil {
@@ -158,7 +158,7 @@ func (c *Service) opening(pb *playbook.Playbook, gap bool, spec *api.NewRun) (pl
 	if gap && len(faults) > 0 {
 		// A variable that only later steps need is given when they begin.
 		part, wrong := pb.FillPart(spec.Vars)
-		if len(wrong) == 0 && !slices.ContainsFunc(Rungs(part, true), func(r Rung) bool { return len(playbook.Unfilled(&r.Correction)) > 0 }) {
+		if len(wrong) == 0 && !slices.ContainsFunc(PreparedCorrections(part, true), func(r Prepared) bool { return len(playbook.Unfilled(&r.Correction)) > 0 }) {
 			filled, faults = part, nil
 		}
 	}
@@ -168,9 +168,9 @@ func (c *Service) opening(pb *playbook.Playbook, gap bool, spec *api.NewRun) (pl
 	if err := RefuseFaults(filled.Validate(playbook.Known{Now: now})); err != nil {
 		return none, nil, err
 	}
-	list, points := Rungs(filled, gap), c.enforcers()
+	list, points := PreparedCorrections(filled, gap), c.enforcers()
 	for i := range list {
-		if err := c.vetRung(&list[i], points, now); err != nil {
+		if err := c.validatePrepared(&list[i], points, now); err != nil {
 			return none, nil, err
 		}
 	}
@@ -372,7 +372,7 @@ func (c *Service) advance(ctx context.Context, id string, op *state.Operator) er
 			return err
 		}
 		tried[name] = true
-		if err := c.takeStep(ctx, id, name, op, c.preview.Vet(&cor)); err != nil {
+		if err := c.takeStep(ctx, id, name, op, c.preview.Validate(&cor)); err != nil {
 			return err
 		}
 	}

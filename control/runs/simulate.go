@@ -70,7 +70,7 @@ func (c *Service) simulate(ctx context.Context, op *state.Operator, pb *playbook
 			v.Refused = append(v.Refused, what+": "+e.Refused)
 		}
 	}
-	list := Rungs(filled, false)
+	list := PreparedCorrections(filled, false)
 	for i := range filled.Steps {
 		s := &filled.Steps[i]
 		w := api.SimulatedStep{Step: s.Name, Kind: s.Kind(), What: s.Words(), Who: s.Taker(), State: fast.Steps[i].State, Earliest: fast.Steps[i].To, Latest: slow.Steps[i].To, Critical: slices.Contains(fast.Critical, s.Name)}
@@ -78,7 +78,7 @@ func (c *Service) simulate(ctx context.Context, op *state.Operator, pb *playbook
 			r := list[0]
 			list = list[1:]
 			if w.State == playbook.Done {
-				e := c.simulateRung(ctx, op, &r, spec.Incident, points, now)
+				e := c.simulatePrepared(ctx, op, &r, spec.Incident, points, now)
 				w.Effect = &e
 				refused(r.What, &e)
 			}
@@ -91,8 +91,8 @@ func (c *Service) simulate(ctx context.Context, op *state.Operator, pb *playbook
 			gap.Then = playbook.Stay
 		}
 		gap.DecideBy, gap.ExpiresAt = g.Times(start, g.For)
-		for _, r := range Rungs(filled, true) {
-			e := c.simulateRung(ctx, op, &r, spec.Incident, points, now)
+		for _, r := range PreparedCorrections(filled, true) {
+			e := c.simulatePrepared(ctx, op, &r, spec.Incident, points, now)
 			refused(r.What, &e)
 			gap.Corrections, gap.What = append(gap.Corrections, e), append(gap.What, playbook.CorrectionWords(&r.Correction))
 		}
@@ -101,8 +101,8 @@ func (c *Service) simulate(ctx context.Context, op *state.Operator, pb *playbook
 	return v, nil
 }
 
-// simulateRung returns what a correction would do and whether it would be accepted.
-func (c *Service) simulateRung(ctx context.Context, op *state.Operator, r *Rung, incident string, points []playbook.Point, now time.Time) api.SimulatedCorrection {
+// simulatePrepared returns what a correction would do and whether it would be accepted.
+func (c *Service) simulatePrepared(ctx context.Context, op *state.Operator, r *Prepared, incident string, points []playbook.Point, now time.Time) api.SimulatedCorrection {
 	out := api.SimulatedCorrection{Roles: []authority.Role{}, Rules: []string{}}
 	no := func(err error) {
 		if out.Refused == "" {
@@ -115,7 +115,7 @@ func (c *Service) simulateRung(ctx context.Context, op *state.Operator, r *Rung,
 	err := correct.CheckIncident(c.State, op, &r.Correction)
 	c.RUnlock()
 	if err == nil {
-		err = c.vetRung(r, points, now)
+		err = c.validatePrepared(r, points, now)
 	}
 	if err != nil {
 		no(err)

@@ -26,13 +26,13 @@ import (
 
 // viewCase returns a custody case as the API shows it. The caller holds mu.
 func (c *Service) viewCase(k *custody.Case) custody.CaseView {
-	v := custody.CaseView{Case: *k.Clone(), Missing: k.Missing(c.State, c.Early()), Remain: k.Remain()}
+	v := custody.CaseView{Case: *k.Clone(), Missing: k.Missing(c.State, c.EarliestNow()), Remain: k.Remain()}
 	for i := range v.Carried {
 		v.Carried[i].Approvals = slices.Clone(v.Carried[i].Approvals)
-		showKin(c.State, &v.Carried[i])
+		showRelationships(c.State, &v.Carried[i])
 	}
 	if m := v.Motion; m != nil {
-		showKin(c.State, m)
+		showRelationships(c.State, m)
 		for i := range m.Approvals {
 			m.Approvals[i].Counts = c.State.Operators[m.Approvals[i].By].Active()
 		}
@@ -44,16 +44,16 @@ func (c *Service) viewCase(k *custody.Case) custody.CaseView {
 	return v
 }
 
-// showKin adds notes about approvals: whether one of these operators has recently created
+// showRelationships adds notes about approvals: whether one of these operators has recently created
 // the account of another.
-func showKin(s *state.State, m *custody.Motion) {
+func showRelationships(s *state.State, m *custody.Motion) {
 	all := []string{m.By}
 	for _, a := range m.Approvals {
 		all = append(all, a.By)
 	}
 	for i := range m.Approvals {
 		a := &m.Approvals[i]
-		a.Note = s.Kin(s.Operators[a.By], a.At, all...)
+		a.Note = s.Relationships(s.Operators[a.By], a.At, all...)
 	}
 }
 
@@ -115,14 +115,14 @@ func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
 			return nil, err
 		}
 		id = "case-" + strconv.Itoa(s.CaseNumbers.Number(len(s.CaseList)+1))
-		cor.ID, cor.AppliedAt, cor.ReviewBy = "c-"+strconv.Itoa(s.NCorrections+1), c.Early(), time.Time{}
+		cor.ID, cor.AppliedAt, cor.ReviewBy = "c-"+strconv.Itoa(s.NCorrections+1), c.EarliestNow(), time.Time{}
 		b := custody.OpenedBody{ID: id, Correction: cor.ID, CaseSpec: spec}
 		for _, m := range spec.Models {
 			if up := known[m].Upstream; up != "" && !slices.Contains(b.Credentials, "upstream "+up) {
 				b.Credentials = append(b.Credentials, "upstream "+up)
 			}
 		}
-		if err := namedlist.Room(s, state.Weigh(&cor)); err != nil {
+		if err := namedlist.CheckOrderSize(s, state.EncodedSize(&cor)); err != nil {
 			return nil, err
 		}
 		b.Takes = TakesMotion(s, spec.Level, now)
@@ -132,7 +132,7 @@ func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
 			return nil, err
 		}
 		// The stop comes first in the ledger, since it does not wait for the case.
-		return []core.Draft{{Kind: entry.TypeCreated, Body: entry.CreatedBody{Correction: cor, Ruling: ru}}, {Kind: custody.TypeOpened, Body: b}}, nil
+		return []core.Draft{{Kind: entry.TypeCreated, Body: entry.CreatedBody{Correction: cor, Ratification: ru}}, {Kind: custody.TypeOpened, Body: b}}, nil
 	})
 	if err != nil {
 		return err
@@ -230,7 +230,7 @@ func (c *Service) draftCustody(s *state.State, op *state.Operator, kind string, 
 		return nil, err
 	}
 	if kind == custody.TypeDestroying { // a clock that jumped ahead does not end the cooling-off period
-		if lacks := old.LacksDestruction(s, c.Early()); len(lacks) > 0 {
+		if lacks := old.LacksDestruction(s, c.EarliestNow()); len(lacks) > 0 {
 			return nil, custody.OutOfOrder("copy "+api.Short(b.Target)+" cannot be destroyed yet", lacks...)
 		}
 	}

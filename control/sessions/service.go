@@ -141,7 +141,7 @@ func (c *Service) receive(b *order.SessionLinks) {
 // compact replaces the file by the graph. The caller holds storing.
 func (c *Service) compact() error {
 	c.mu.Lock()
-	c.graph.expire(c.Early().Add(-KeptFor))
+	c.graph.expire(c.EarliestNow().Add(-KeptFor))
 	all := c.graph.lines()
 	c.mu.Unlock()
 	return c.file.replace(all)
@@ -223,7 +223,7 @@ func (c *Service) extend(ids []string) {
 			if r == nil || r.Gone != "" {
 				continue
 			}
-			if weight += state.Weigh(b.Sessions); namedlist.Room(s, weight) != nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
+			if weight += state.EncodedSize(b.Sessions); namedlist.CheckOrderSize(s, weight) != nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
 				b.Sessions, b.More = nil, true
 			}
 			if b.Sessions != nil || !r.ReachedMore {

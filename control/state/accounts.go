@@ -17,8 +17,8 @@ import (
 	"andon/people"
 )
 
-// KinFor is how long views of approvals note who created an account or gave it a role.
-const KinFor = 7 * 24 * time.Hour
+// DiscloseFor is how long views of approvals note who created an account or gave it a role.
+const DiscloseFor = 7 * 24 * time.Hour
 
 // granted records who gave an operator a role that acts or decides.
 type granted struct {
@@ -27,11 +27,11 @@ type granted struct {
 }
 
 func foldEnrolled(s *State, e ledger.Entry, b entry.EnrolledBody, _ *order.Order) (func(), error) {
-	return s.anew(b.ID, b.Token, e, func(op *Operator) { op.First = false })
+	return s.replaceToken(b.ID, b.Token, e, func(op *Operator) { op.First = false })
 }
 
-// anew replaces an operator's token, and ends their password, sessions and API tokens.
-func (s *State) anew(id, token string, e ledger.Entry, change func(*Operator)) (func(), error) {
+// replaceToken replaces an operator's token, and ends their password, sessions and API tokens.
+func (s *State) replaceToken(id, token string, e ledger.Entry, change func(*Operator)) (func(), error) {
 	old := s.Operators[id]
 	hash, err := tokenHash(token)
 	if err == nil && (!old.Active() || !old.Own() || s.Tokens[hash] != nil || s.People.Creds[hash] != nil) {
@@ -70,25 +70,25 @@ func (op *Operator) Enrolled() error {
 	return p
 }
 
-// Kin notes relationships that should be disclosed with an answer of op: one of others
+// Relationships notes relationships that should be disclosed with an answer of op: one of others
 // created the account or gave it a role that acts or decides less than a week before, or it
 // was given new credentials through the data folder. It returns "" if there is none.
-func (s *State) Kin(op *Operator, at time.Time, others ...string) string {
-	note := s.letIn(op, at, others...)
-	if op == nil || op.readmitted.IsZero() || at.Sub(op.readmitted) >= KinFor {
+func (s *State) Relationships(op *Operator, at time.Time, others ...string) string {
+	note := s.grantedBy(op, at, others...)
+	if op == nil || op.readmitted.IsZero() || at.Sub(op.readmitted) >= DiscloseFor {
 		return note
 	}
 	return strings.TrimPrefix(note+", given new credentials through the data folder "+ago(at.Sub(op.readmitted))+" before", ", ")
 }
 
-func (s *State) letIn(op *Operator, at time.Time, others ...string) string {
+func (s *State) grantedBy(op *Operator, at time.Time, others ...string) string {
 	if op == nil {
 		return ""
 	}
 	var said []string
 	look := func(what string, g granted) {
 		for _, o := range others {
-			if since := at.Sub(g.at); o == g.by && o != op.ID && since < KinFor {
+			if since := at.Sub(g.at); o == g.by && o != op.ID && since < DiscloseFor {
 				said = append(said, what+" "+s.NameOf(o)+" "+ago(since)+" before")
 				return
 			}
@@ -103,15 +103,15 @@ func (s *State) letIn(op *Operator, at time.Time, others ...string) string {
 	return strings.Join(said, ", ")
 }
 
-// KinOf is Kin for an answer to something that the operator asked has requested or applied.
+// RelationshipsWith is Kin for an answer to something that the operator asked has requested or applied.
 // It also notes if op created that operator's account, as both may be one person.
-func (s *State) KinOf(op *Operator, asked string, at time.Time, others ...string) string {
+func (s *State) RelationshipsWith(op *Operator, asked string, at time.Time, others ...string) string {
 	var said []string
-	if note := s.Kin(op, at, append(others, asked)...); note != "" {
+	if note := s.Relationships(op, at, append(others, asked)...); note != "" {
 		said = append(said, note)
 	}
 	if op != nil {
-		if note := s.letIn(s.Operators[asked], at, op.ID); note != "" {
+		if note := s.grantedBy(s.Operators[asked], at, op.ID); note != "" {
 			said = append(said, "let "+s.NameOf(asked)+" in: "+note)
 		}
 	}
@@ -373,5 +373,5 @@ func (p *peopleState) end(k *Credential, at time.Time, why string) {
 }
 
 func foldReadmitted(s *State, e ledger.Entry, b entry.ReadmittedBody, _ *order.Order) (func(), error) {
-	return s.anew(b.ID, b.Token, e, func(op *Operator) { op.First, op.readmitted = true, e.At.UTC() })
+	return s.replaceToken(b.ID, b.Token, e, func(op *Operator) { op.First, op.readmitted = true, e.At.UTC() })
 }

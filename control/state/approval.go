@@ -86,32 +86,32 @@ func foldEnded(s *State, e ledger.Entry, b entry.EndedBody, _ *order.Order) (fun
 		_, p.State, _ = strings.Cut(e.Type, ".")
 		p.Ended, p.Why = e.At.UTC(), b.Why
 		if e.Type == entry.TypeCarried {
-			s.Authority.carrying = carrying{p, e.Seq + uint64(max(0, b.Then))}
+			s.Authority.executing = executing{p, e.Seq + uint64(max(0, b.Then))}
 		}
 	}, nil
 }
 
-// KinOfAct returns the notes of KinOf for everyone who answered, by operator.
-func (s *State) KinOfAct(p *PendingAct) map[string]string {
+// RelationshipsInAct returns the notes of RelationshipsWith for everyone who answered, by operator.
+func (s *State) RelationshipsInAct(p *PendingAct) map[string]string {
 	var all []string
 	out := map[string]string{}
 	for _, a := range p.Answers {
 		all = append(all, a.By)
 	}
 	for _, a := range p.Answers {
-		out[a.By] = s.KinOf(s.Operators[a.By], p.By, a.At, slices.Clone(all)...)
+		out[a.By] = s.RelationshipsWith(s.Operators[a.By], p.By, a.At, slices.Clone(all)...)
 	}
 	return out
 }
 
-// agreedByKin alerts if an operator who approved had created the account of another
+// agreedByRelated alerts if an operator who approved had created the account of another
 // approver or of the requester, or the other way round.
-func agreedByKin(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
+func agreedByRelated(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
 	p := s.Authority.Acts[b.ID]
 	if p == nil {
 		return nil
 	}
-	notes := s.KinOfAct(p)
+	notes := s.RelationshipsInAct(p)
 	var who []string
 	for _, a := range p.Answers {
 		if n := notes[a.By]; n != "" {

@@ -20,12 +20,12 @@ type authorityState struct {
 	ActNumbers, reviewNumbers incident.Numbering
 	Reviews                   map[string]*api.Review
 	Reviewed                  []string // ids, in the order of opening
-	carrying                  carrying
+	executing                 executing
 }
 
 var authorityEvents = []declared{
 	Event[entry.RuledBody]{Type: entry.TypeRuled, Fold: foldRuled, Text: func(b entry.RuledBody) string {
-		return b.ID + " needs " + words.Plural(int64(b.Ruling.Approvals), "ratification") + ", by the rules: " + strings.Join(b.Ruling.Rules, ", ")
+		return b.ID + " needs " + words.Plural(int64(b.Ratification.Approvals), "ratification") + ", by the rules: " + strings.Join(b.Ratification.Rules, ", ")
 	}},
 	Event[entry.OverdueBody]{Type: entry.TypeOverdue, Fold: foldOverdue, Text: overdueText,
 		Alert: func(_ *State, _ ledger.Entry, b entry.OverdueBody) []Alert {
@@ -34,7 +34,7 @@ var authorityEvents = []declared{
 	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked, About: func(b entry.AskedBody) Subject { return Subject{Approval: b.ID} }, Alert: alertAsked,
 		Text: func(b entry.AskedBody) string { return b.ID + " needs approval: " + b.Says + because(b.Reason) }},
 	answer(entry.TypeGiven, "approved"), answer(entry.TypeDeclined, "declined"), answer(entry.TypeRetracted, "withdrawn"),
-	outcome(entry.TypeCarried, "approved and done", agreedByKin), outcome(entry.TypeFailed, "can no longer be done", nil),
+	outcome(entry.TypeCarried, "approved and done", agreedByRelated), outcome(entry.TypeFailed, "can no longer be done", nil),
 	outcome(entry.TypeLapsed, "not approved in time", func(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
 		p := s.Authority.Acts[b.ID]
 		if p == nil {
@@ -42,8 +42,8 @@ var authorityEvents = []declared{
 		}
 		return []Alert{{Event: AlertOverdue, Text: b.ID + " was not approved in time: " + s.NameOf(p.By) + " asks to " + s.AsksTo(&p.AskedBody), About: b.ID, Alarm: true}}
 	}),
-	Event[entry.GlassBody]{Type: entry.TypeGlass, Fold: foldGlass, Text: func(b entry.GlassBody) string { return "break-glass used: " + b.Says + because(b.Reason) },
-		Alert: func(s *State, e ledger.Entry, b entry.GlassBody) []Alert {
+	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass, Text: func(b entry.BreakGlassBody) string { return "break-glass used: " + b.Says + because(b.Reason) },
+		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
 			return []Alert{{Event: AlertGlass, Text: s.NameOf(e.Actor) + " used break-glass: " + b.Says, Alarm: true}}
 		}},
 	Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed, Text: func(b entry.ReviewedBody) string {
@@ -90,7 +90,7 @@ func outcome(kind, how string, alert func(*State, ledger.Entry, entry.EndedBody)
 
 // Ratified is a Ruling with the ratifications so far.
 type Ratified struct {
-	entry.Ruling
+	entry.Ratification
 	By      []string // operators whose ratification counts
 	Notes   []string // on those whose account the author has recently created
 	Overdue bool
@@ -102,8 +102,8 @@ type Ratified struct {
 
 // Since returns when the ratification became necessary.
 func (r *Record) Since() time.Time {
-	if r.Ruling != nil && !r.Ruling.asked.IsZero() {
-		return r.Ruling.asked
+	if r.Ratification != nil && !r.Ratification.asked.IsZero() {
+		return r.Ratification.asked
 	}
 	return r.Created()
 }
@@ -131,46 +131,46 @@ func (r *Record) SeenByOthers() bool {
 
 func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
-	if r == nil || r.Ruling == nil {
+	if r == nil || r.Ratification == nil {
 		return nil, fmt.Errorf("correction %q needs no ratification: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
-		r.Ruling.Ruling = b.Ruling
+		r.Ratification.Ratification = b.Ratification
 		s.Open.correction(r)
 	}, nil
 }
 
 func foldOverdue(s *State, e ledger.Entry, b entry.OverdueBody, _ *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
-	if r == nil || !r.Ruling.Pending() {
+	if r == nil || !r.Ratification.Pending() {
 		return nil, fmt.Errorf("correction %q needs no ratification: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
-		r.Ruling.Overdue = true
+		r.Ratification.Overdue = true
 		s.Open.correction(r)
 	}, nil
 }
 
 // RuledBy returns the operators whose ratification of a correction counts.
 func (r *Record) RuledBy() []string {
-	if r.Ruling == nil {
+	if r.Ratification == nil {
 		return nil
 	}
-	return r.Ruling.By
+	return r.Ratification.By
 }
 
 // An approved command has an outcome like any other command: the revision that it made, the
 // corrections that it changed, and where they are enforced.
 
-// carrying is an approved command whose entries are being applied.
-type carrying struct {
+// executing is an approved command whose entries are being applied.
+type executing struct {
 	act   *PendingAct
 	until uint64 // its last entry
 }
 
-// carriedOut stores the outcome of an approved command if e is one of its entries.
-func (s *authorityState) carriedOut(e ledger.Entry, o *order.Order) {
-	c := s.carrying
+// executed stores the outcome of an approved command if e is one of its entries.
+func (s *authorityState) executed(e ledger.Entry, o *order.Order) {
+	c := s.executing
 	if c.act == nil || o == nil || e.Seq > c.until {
 		return
 	}

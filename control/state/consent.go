@@ -15,7 +15,7 @@ func (p *PendingAct) Consent(takes authority.Answer) *authority.Consent {
 
 // Consent returns who can ratify a correction. It must have a ruling.
 func (r *Record) Consent() *authority.Consent {
-	u := r.Ruling
+	u := r.Ratification
 	return &authority.Consent{Need: u.Approvals, Roles: authority.SetOf(u.Approvers...), AskedBy: []string{r.CreatedBy, u.asker}, AskedAt: r.Since(), Given: u.By}
 }
 

@@ -35,8 +35,8 @@ func TestWhoseApprovalCounts(t *testing.T) {
 	act := &PendingAct{By: "ann", At: noon}
 	approval := act.Consent(authority.Answer{Approvals: 2, Approvers: approvers})
 	approval.Give(s.Operators["gil"].Person())
-	r := &Record{CreatedBy: "ann", History: []api.Change{{At: noon}}, Ruling: &Ratified{Ruling: entry.Ruling{Approvals: 2, Approvers: approvers}, By: []string{"gil"}}}
-	later := &Record{CreatedBy: "bob", History: []api.Change{{At: at(2)}}, Ruling: &Ratified{Ruling: r.Ruling.Ruling, By: r.Ruling.By, asker: "ann", asked: noon}}
+	r := &Record{CreatedBy: "ann", History: []api.Change{{At: noon}}, Ratification: &Ratified{Ratification: entry.Ratification{Approvals: 2, Approvers: approvers}, By: []string{"gil"}}}
+	later := &Record{CreatedBy: "bob", History: []api.Change{{At: at(2)}}, Ratification: &Ratified{Ratification: r.Ratification.Ratification, By: r.Ratification.By, asker: "ann", asked: noon}}
 	review := ReviewBy(&api.Review{By: "ann", At: noon})
 	motion := &custody.Motion{By: "ann", At: noon, Quorum: 2}
 

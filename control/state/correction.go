@@ -53,10 +53,10 @@ func (r *Record) StateAt(now time.Time) string {
 // TrafficShare returns the measured share of traffic that a correction affects; nil if
 // there is none.
 func (r *Record) TrafficShare() *float64 {
-	if r.Ruling == nil {
+	if r.Ratification == nil {
 		return nil
 	}
-	return r.Ruling.Share
+	return r.Ratification.Share
 }
 
 // remembered is how many measurements a distribution uses.

@@ -27,7 +27,7 @@ var correctionEvents = []declared{
 				return nil
 			}
 			out := hardStops(s.NameOf(e.Actor)+" used a hard stop: ", b.Correction)
-			if u := b.Ruling; len(out) > 0 && u != nil {
+			if u := b.Ratification; len(out) > 0 && u != nil {
 				out[0].Text += "; to be ratified by " + othersOf(u.Approvals, u.Approvers) + until(u.Until)
 			}
 			return out
@@ -233,7 +233,7 @@ func alertRatified(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) 
 	if r == nil {
 		return nil
 	}
-	if note := s.KinOf(s.Operators[e.Actor], r.CreatedBy, e.At); note != "" && b.With == "" {
+	if note := s.RelationshipsWith(s.Operators[e.Actor], r.CreatedBy, e.At); note != "" && b.With == "" {
 		out = append(out, Alert{Event: AlertAlarm, Text: b.ID + " was ratified by " + s.NameOf(e.Actor) + " (" + note + ")", Correction: b.ID})
 	}
 	if b.With == "" {

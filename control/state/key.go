@@ -23,13 +23,13 @@ func foldKey(s *State, e ledger.Entry, b entry.KeyBody, o *order.Order) (func(),
 	if b.Key.ID == "" || s.Keys[b.Key.ID] != nil || s.KeyHashes[b.Key.Hash] {
 		return nil, fmt.Errorf("key %q already exists: %w", b.Key.ID, api.ErrInconsistent)
 	}
-	o.PutKeys = []order.Key{s.Stands(b.Key)}
+	o.PutKeys = []order.Key{s.KeyForOrder(b.Key)}
 	return func() {
 		k := &KeyRecord{Key: b.Key, CreatedAt: e.At.UTC(), CreatedBy: e.Actor, Revision: s.Revision}
 		s.Keys[k.ID] = k
 		s.KeyList = append(s.KeyList, k)
 		s.KeyHashes[k.Hash] = true
-		s.Weight += Weigh(s.Stands(k.Key))
+		s.Weight += EncodedSize(s.KeyForOrder(k.Key))
 		s.NKeys = max(s.NKeys, Number(k.ID, "k-"))
 	}, nil
 }
@@ -42,6 +42,6 @@ func foldRevoked(s *State, e ledger.Entry, b entry.RevokedBody, o *order.Order) 
 	o.DropKeys = []string{b.ID}
 	return func() {
 		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
-		s.Weight -= Weigh(s.Stands(k.Key))
+		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
 	}, nil
 }

@@ -148,6 +148,6 @@ func (s *State) replace(r *Record, next correction.Correction, e ledger.Entry, a
 	r.Revision, r.Changed = s.Revision, e.At.UTC()
 	r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq})
 	s.Weight -= r.weight
-	r.weight = Weigh(&next)
+	r.weight = EncodedSize(&next)
 	s.Weight += r.weight
 }

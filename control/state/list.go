@@ -104,11 +104,11 @@ func foldList(s *State, e ledger.Entry, b entry.ListBody, o *order.Order) (func(
 	o.PutLists = []order.ListRef{b.List}
 	return func() {
 		if old != nil {
-			s.Weight -= Weigh(old.ListRef)
+			s.Weight -= EncodedSize(old.ListRef)
 		}
 		s.Lists[b.List.Name] = &ListRecord{ListRef: b.List, Body: b, Since: e.At.UTC(), By: e.Actor, Entry: e.Seq, Revision: s.Revision,
 			Cleared: old.clearedBy(&b, e.At.UTC(), e.Actor)}
-		s.Weight += Weigh(b.List)
+		s.Weight += EncodedSize(b.List)
 	}, nil
 }
 
@@ -120,7 +120,7 @@ func foldListRemoved(s *State, e ledger.Entry, b entry.ListRemovedBody, o *order
 	o.DropLists = []string{b.Name}
 	return func() {
 		delete(s.Lists, b.Name)
-		s.Weight -= Weigh(old.ListRef)
+		s.Weight -= EncodedSize(old.ListRef)
 	}, nil
 }
 

@@ -44,9 +44,9 @@ func (o *Open) correction(r *Record) {
 	o[OpenEnd].Set(r.ID, r.Gone == "" && !r.ExpiresAt.IsZero(), r.ExpiresAt)
 	o[OpenLook].Set(r.ID, r.Gone == "" && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, r.ReviewBy)
 	var due time.Time
-	pending := r.Gone == "" && r.Ruling.Pending()
+	pending := r.Gone == "" && r.Ratification.Pending()
 	if pending {
-		due = unless(r.Ruling.Overdue, r.Ruling.Until)
+		due = unless(r.Ratification.Overdue, r.Ratification.Until)
 	}
 	o[OpenRatification].Set(r.ID, pending, due)
 }

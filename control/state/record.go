@@ -16,17 +16,17 @@ import (
 // Record is a correction with its history.
 type Record struct {
 	correction.Correction
-	Revision  uint64    // of its last change
-	Changed   time.Time // when that was
-	CreatedBy string
-	Gone      string // "", "lifted" or "expired"
-	History   []api.Change
-	Measured  *entry.MeasuredBody // time to effect of Revision
-	Ruling    *Ratified           // required ratification
-	Held      []string            // stops of dependent systems, applied first so that they use their fallback
-	With      string              // the stop with which this one was applied; it is in that one's Held
-	Learned   *Links              // linked accounts that a block has learned
-	Receipts  []order.Receipt
+	Revision     uint64    // of its last change
+	Changed      time.Time // when that was
+	CreatedBy    string
+	Gone         string // "", "lifted" or "expired"
+	History      []api.Change
+	Measured     *entry.MeasuredBody // time to effect of Revision
+	Ratification *Ratified           // required ratification
+	Held         []string            // stops of dependent systems, applied first so that they use their fallback
+	With         string              // the stop with which this one was applied; it is in that one's Held
+	Learned      *Links              // linked accounts that a block has learned
+	Receipts     []order.Receipt
 
 	Replaced   bool      // it replaced others, which do not come back when it is lifted
 	LiftedWith bool      // lifted by the command that lifted With
@@ -47,7 +47,7 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 	if err != nil {
 		return nil, err
 	}
-	add, err := s.add(e, o, "created", b.Correction.Reason, b.Idempotency, b.Ruling, b.Correction)
+	add, err := s.add(e, o, "created", b.Correction.Reason, b.Idempotency, b.Ratification, b.Correction)
 	return func() {
 		replace()
 		add()
@@ -59,7 +59,7 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 			}
 		}
 		if b.With == "" { // a command has one review
-			s.pulled(&b.Correction, e)
+			s.openStopReview(&b.Correction, e)
 		}
 	}, err
 }
@@ -69,18 +69,18 @@ func foldAdopted(s *State, e ledger.Entry, b entry.AdoptedBody, o *order.Order) 
 		return nil, fmt.Errorf("emergency %q was already adopted: %w", b.ID, api.ErrInconsistent)
 	}
 	o.Adopted = []string{b.ID}
-	add, err := s.add(e, o, "adopted", "emergency order by "+b.By, nil, b.Ruling, b.Corrections...)
+	add, err := s.add(e, o, "adopted", "emergency order by "+b.By, nil, b.Ratification, b.Corrections...)
 	return func() {
 		s.Adopted[b.ID] = true
 		add()
 		for i := range b.Corrections {
-			s.pulled(&b.Corrections[i], e)
+			s.openStopReview(&b.Corrections[i], e)
 		}
 	}, err
 }
 
 // add puts corrections in force that were accepted together.
-func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem *entry.Idempotency, ru *entry.Ruling, cs ...correction.Correction) (func(), error) {
+func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem *entry.Idempotency, ru *entry.Ratification, cs ...correction.Correction) (func(), error) {
 	records := make([]*Record, 0, len(cs))
 	for _, c := range cs {
 		if c.ID == "" || s.Corrections[c.ID] != nil {
@@ -88,9 +88,9 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 		}
 		r := &Record{Correction: c, CreatedBy: e.Actor}
 		r.History = []api.Change{{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq}}
-		r.weight = Weigh(&c)
+		r.weight = EncodedSize(&c)
 		if ru != nil {
-			r.Ruling = &Ratified{Ruling: *ru}
+			r.Ratification = &Ratified{Ratification: *ru}
 		}
 		records = append(records, r)
 		o.Put = append(o.Put, c.Ordered())
@@ -143,21 +143,21 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 		if gone != "" {
 			defer s.ended(r)
 		}
-		if b.Ruling != nil {
-			r.Ruling = &Ratified{Ruling: *b.Ruling, asker: e.Actor, asked: e.At.UTC()}
+		if b.Ratification != nil {
+			r.Ratification = &Ratified{Ratification: *b.Ratification, asker: e.Actor, asked: e.At.UTC()}
 		}
 		r.Revision, r.Changed = s.Revision, e.At.UTC()
 		r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: action, Reason: b.Reason, Entry: e.Seq})
-		if op := s.Operators[e.Actor]; e.Type == entry.TypeRatified && r.Ruling.Pending() && r.Consent().WhyNot(op.Person()) == "" {
-			r.Ruling.By = append(r.Ruling.By, op.ID)
-			if note := s.KinOf(op, r.CreatedBy, e.At); note != "" {
-				r.Ruling.Notes = append(r.Ruling.Notes, op.Name+": "+note)
+		if op := s.Operators[e.Actor]; e.Type == entry.TypeRatified && r.Ratification.Pending() && r.Consent().WhyNot(op.Person()) == "" {
+			r.Ratification.By = append(r.Ratification.By, op.ID)
+			if note := s.RelationshipsWith(op, r.CreatedBy, e.At); note != "" {
+				r.Ratification.Notes = append(r.Ratification.Notes, op.Name+": "+note)
 			}
 		}
 		s.Weight -= r.weight
 		r.weight = 0
 		if gone == "" {
-			r.weight = Weigh(&next)
+			r.weight = EncodedSize(&next)
 			s.Weight += r.weight
 		}
 		s.Open.correction(r)

@@ -57,8 +57,8 @@ func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order
 		}
 		s.Reminder.Ended = slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return slices.Contains(b.Ended, id) })
 		for _, id := range b.Ratify {
-			if r := s.Corrections[id]; r != nil && r.Ruling != nil {
-				r.Ruling.Told = true
+			if r := s.Corrections[id]; r != nil && r.Ratification != nil {
+				r.Ratification.Told = true
 			}
 		}
 		if s.Reminder.Sent == nil {
@@ -106,8 +106,8 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 		}
 	}
 	for _, id := range b.Ratify {
-		if r := s.Corrections[id]; r != nil && r.Ruling != nil {
-			add(AlertApproval, id+" is to be ratified by "+othersOf(r.Ruling.Approvals, r.Ruling.Approvers)+until(r.Ruling.Until)+words(id), id, "")
+		if r := s.Corrections[id]; r != nil && r.Ratification != nil {
+			add(AlertApproval, id+" is to be ratified by "+othersOf(r.Ratification.Approvals, r.Ratification.Approvers)+until(r.Ratification.Until)+words(id), id, "")
 		}
 	}
 	for _, item := range b.Overdue {
@@ -132,7 +132,7 @@ func (s *State) settled(r *Record, how string, ratified bool) (out []Alert) {
 	if !r.EndTold.IsZero() && (r.Gone != "" || !r.EndTold.Equal(r.ExpiresAt)) {
 		over(AlertEnding)
 	}
-	if u := r.Ruling; u != nil && (ratified && !u.Pending() || r.Gone != "" && u.Pending()) { // else it was settled before, or is not yet
+	if u := r.Ratification; u != nil && (ratified && !u.Pending() || r.Gone != "" && u.Pending()) { // else it was settled before, or is not yet
 		if u.Told {
 			over(AlertApproval)
 		}

@@ -42,7 +42,7 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 				action = "set back"
 			}
 			s.Weight -= r.weight
-			r.Correction, r.Gone, r.weight = cor, "", Weigh(&cor)
+			r.Correction, r.Gone, r.weight = cor, "", EncodedSize(&cor)
 			s.Weight += r.weight
 			r.restored(s, e, action, b.Reason)
 		}

@@ -97,7 +97,7 @@ func foldRecovered(s *State, e ledger.Entry, b entry.RecoveredBody, o *order.Ord
 		if k.ID == "" || s.Keys[k.ID] != nil || s.KeyHashes[k.Hash] {
 			return nil, fmt.Errorf("key %q already exists: %w", k.ID, api.ErrInconsistent)
 		}
-		o.PutKeys = append(o.PutKeys, s.Stands(k))
+		o.PutKeys = append(o.PutKeys, s.KeyForOrder(k))
 	}
 	for _, id := range b.Revoked {
 		if k := s.Keys[id]; k == nil || !k.RevokedAt.IsZero() {
@@ -144,7 +144,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 			s.NCorrections = max(s.NCorrections, Number(c.ID, "c-"))
 		}
 		s.Weight -= rec.weight
-		rec.Correction, rec.Gone, rec.weight = c, "", Weigh(&c)
+		rec.Correction, rec.Gone, rec.weight = c, "", EncodedSize(&c)
 		s.Weight += rec.weight
 		rec.restored(s, e, "recovered", reason)
 		found(api.Recovered{Kind: RecoveredCorrection, ID: c.ID, Says: CorrectionFully(&c)})
@@ -163,24 +163,24 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		says := fmt.Sprintf("list %s (%d entries)", l.Name, l.Entries)
 		if old != nil {
 			was, says = old.ListRef, fmt.Sprintf("list %s with %d entries; the backup had %d", l.Name, l.Entries, old.Entries)
-			s.Weight -= Weigh(old.ListRef)
+			s.Weight -= EncodedSize(old.ListRef)
 		}
 		s.Lists[l.Name] = &ListRecord{ListRef: l, Body: entry.ListBody{List: l, Action: "recovered", Reason: reason}, Since: e.At.UTC(), By: e.Actor, Entry: e.Seq, Revision: s.Revision}
-		s.Weight += Weigh(l)
+		s.Weight += EncodedSize(l)
 		found(api.Recovered{Kind: RecoveredList, ID: "list:" + l.Name, Says: says, Name: l.Name, Was: was})
 	}
 	for _, k := range b.Keys {
 		rec := &KeyRecord{Key: k, CreatedAt: e.At.UTC(), CreatedBy: e.Actor, Revision: s.Revision}
 		s.Keys[k.ID], s.KeyHashes[k.Hash] = rec, true
 		s.KeyList = append(s.KeyList, rec)
-		s.Weight += Weigh(s.Stands(k))
+		s.Weight += EncodedSize(s.KeyForOrder(k))
 		s.NKeys = max(s.NKeys, Number(k.ID, "k-"))
 		r.AsOf[RecoveredRevocation+" "+k.ID] = b.IssuedAt
 	}
 	for _, id := range b.Revoked {
 		k := s.Keys[id]
 		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
-		s.Weight -= Weigh(s.Stands(k.Key))
+		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
 		found(api.Recovered{Kind: RecoveredRevocation, ID: id, Says: "key " + id + " of " + k.Org + " is revoked"})
 	}
 	for _, id := range b.Emergencies {
@@ -218,9 +218,9 @@ func foldKeptOn(s *State, e ledger.Entry, b entry.KeptOnBody, _ *order.Order) (f
 	}
 	return func() {
 		if r := s.Corrections[b.ID]; r != nil { // the operator now counts as its author
-			r.CreatedBy, r.Ruling = e.Actor, nil
-			if b.Ruling != nil {
-				r.Ruling = &Ratified{Ruling: *b.Ruling}
+			r.CreatedBy, r.Ratification = e.Actor, nil
+			if b.Ratification != nil {
+				r.Ratification = &Ratified{Ratification: *b.Ratification}
 			}
 			r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: "adopted", Reason: b.Reason, Entry: e.Seq})
 			s.Open.correction(r)
@@ -273,10 +273,10 @@ func foldReinstated(s *State, e ledger.Entry, b entry.ReinstatedBody, o *order.O
 	if _, err := s.Recovered(b.ID); err != nil || k == nil || k.RevokedAt.IsZero() {
 		return nil, api.ErrInconsistent
 	}
-	o.PutKeys = []order.Key{s.Stands(k.Key)}
+	o.PutKeys = []order.Key{s.KeyForOrder(k.Key)}
 	return func() {
 		k.RevokedAt, k.Revision = time.Time{}, s.Revision
-		s.Weight += Weigh(s.Stands(k.Key))
+		s.Weight += EncodedSize(s.KeyForOrder(k.Key))
 		s.Restored.close(b.ID)
 	}, nil
 }

@@ -14,22 +14,22 @@ import (
 
 // How long other operators have to review what an operator did alone.
 const (
-	GlassDue = 24 * time.Hour
-	pullDue  = 72 * time.Hour
+	GlassDue      = 24 * time.Hour
+	stopReviewDue = 72 * time.Hour
 )
 
-func foldGlass(s *State, e ledger.Entry, b entry.GlassBody, _ *order.Order) (func(), error) {
+func foldBreakGlass(s *State, e ledger.Entry, b entry.BreakGlassBody, _ *order.Order) (func(), error) {
 	return func() {
 		openReview(s, api.Review{Of: "break-glass", Subject: b.Subject, Says: b.Says, Reason: b.Reason, By: e.Actor, At: e.At.UTC(), Due: e.At.UTC().Add(GlassDue), Entry: e.Seq})
 	}, nil
 }
 
-// pulled opens the review of a hard stop (L3 or higher) by other operators.
-func (s *State) pulled(c *correction.Correction, e ledger.Entry) {
+// openStopReview opens the review of a hard stop (L3 or higher) by other operators.
+func (s *State) openStopReview(c *correction.Correction, e ledger.Entry) {
 	if c.Level() < 3 || c.Mode == correction.Shadow {
 		return
 	}
-	openReview(s, api.Review{Of: "pull", Subject: c.ID, Says: CorrectionWords(c), Reason: c.Reason, By: e.Actor, At: e.At.UTC(), Due: e.At.UTC().Add(pullDue), Entry: e.Seq})
+	openReview(s, api.Review{Of: "pull", Subject: c.ID, Says: CorrectionWords(c), Reason: c.Reason, By: e.Actor, At: e.At.UTC(), Due: e.At.UTC().Add(stopReviewDue), Entry: e.Seq})
 }
 
 func openReview(s *State, v api.Review) {

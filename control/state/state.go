@@ -106,7 +106,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 		s.Restored.heads = append(s.Restored.heads, order.Position{Revision: s.Revision, Head: s.Head})
 	}
 	apply()
-	s.Authority.carriedOut(e, o)
+	s.Authority.executed(e, o)
 	s.follow(e, about)
 	s.Restored.see(e)
 	s.remember(e, o)
@@ -147,8 +147,8 @@ func Number(id, prefix string) int {
 	return n
 }
 
-// Weigh returns about how many bytes v adds to a full state.
-func Weigh(v any) int {
+// EncodedSize returns about how many bytes v adds to a full state.
+func EncodedSize(v any) int {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return 0

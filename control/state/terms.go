@@ -22,8 +22,8 @@ type AppRecord struct {
 	By string
 }
 
-// Stands returns a key as gateways get it: with the use cases of its application.
-func (s *State) Stands(k order.Key) order.Key {
+// KeyForOrder returns a key as gateways get it: with the use cases of its application.
+func (s *State) KeyForOrder(k order.Key) order.Key {
 	for _, a := range k.Attributes {
 		name, ok := strings.CutPrefix(a, AppAttribute)
 		if !ok {
@@ -57,10 +57,10 @@ func (s *State) foldApp(e ledger.Entry, o *order.Order, name string, next *AppRe
 			continue
 		}
 		set(before)
-		weight -= Weigh(s.Stands(k.Key))
+		weight -= EncodedSize(s.KeyForOrder(k.Key))
 		set(next)
-		now := s.Stands(k.Key)
-		weight += Weigh(now)
+		now := s.KeyForOrder(k.Key)
+		weight += EncodedSize(now)
 		o.PutKeys = append(o.PutKeys, now)
 		reached = append(reached, k)
 	}

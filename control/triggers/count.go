@@ -232,7 +232,7 @@ func (c *Service) catchUp(ctx context.Context, k *counting, from map[string]time
 			return err
 		}
 	}
-	if len(types) > 0 && c.signals.Last() > 0 { // an empty log begins anew with each start, and lacks nothing
+	if len(types) > 0 && c.signals.Last() > 0 { // an empty log starts empty with each start, and lacks nothing
 		tellGaps(k.engine, k.rules, c.gaps(from[types[0]], c.Cfg.Now()), was.Down)
 	}
 	k.engine.Advance(earlier(was.Complete, until))

@@ -155,7 +155,7 @@ func subject(p *plan.Plan, t *plan.Trigger, b *trigger.Fired, last *trigger.Sign
 	return x
 }
 
-// onCall returns the operator who leads the incident first: whoever of the team is on call, else its
+// onCall returns the operator who leads the incident first: the member of the team who is on call, else its
 // first member, else the operator who applied the plan.
 func onCall(s *state.State, p *plan.Plan, team string, now time.Time) string {
 	var names []string

@@ -110,9 +110,9 @@ func (c *Service) caClock(s *state.State, early time.Time) []core.Draft {
 	return out[:min(len(out), 100)]
 }
 
-// BelieveCA makes the CAs that the ledger names the trusted ones. The caller holds mu, or
+// TrustCAs makes the CAs that the ledger names the trusted ones. The caller holds mu, or
 // is the only user of the service.
-func (c *Service) BelieveCA() {
+func (c *Service) TrustCAs() {
 	j := c.Cfg.Joining
 	if j == nil {
 		return
@@ -121,17 +121,17 @@ func (c *Service) BelieveCA() {
 	if c.State.CA.Next != nil {
 		next = c.State.CA.Next.Authority
 	}
-	if err := j.CA.Believe(c.State.CA.Current, next); err != nil {
+	if err := j.CA.Trust(c.State.CA.Current, next); err != nil {
 		c.Alarm("the certificate authorities in the data folder are not those of the ledger; the ones in the data folder are used", "error", err)
 	}
 }
 
-// HeedCA applies an entry that changes the trusted CAs at once. The caller holds mu.
-func (c *Service) HeedCA(e ledger.Entry) {
+// ApplyCAChange applies an entry that changes the trusted CAs at once. The caller holds mu.
+func (c *Service) ApplyCAChange(e ledger.Entry) {
 	if e.Type != entry.TypeCAAnnounced && e.Type != entry.TypeCAWithdrawn {
 		return
 	}
-	c.BelieveCA()
+	c.TrustCAs()
 	c.Log.Warn("the trusted certificate authorities have changed", "entry", e.Type, "by", e.Actor)
 	b, err := api.Read[entry.CAWithdrawn](e.Body)
 	if j := c.Cfg.Joining; err == nil && e.Type == entry.TypeCAWithdrawn && j != nil && j.Disconnect != nil {

@@ -170,7 +170,7 @@ func (c *Service) keepSigning() {
 	defer tick.Stop()
 	for {
 		c.RenewSigner()
-		if err := c.carryRotation(context.Background()); err != nil && c.Complaints.First(err.Error()) {
+		if err := c.continueRotation(context.Background()); err != nil && c.Complaints.First(err.Error()) {
 			c.Alarm("the chosen signing key is not in use yet; the previous one still signs", "error", err)
 		}
 		select {
@@ -231,9 +231,9 @@ func (c *Service) SignLastLocked() {
 // errMoved means that a revision was made while the keys signed; they sign again.
 var errMoved = errors.New("the revision has moved")
 
-// carryRotation puts the chosen key in use, if there is one. It can be repeated after any
+// continueRotation puts the chosen key in use, if there is one. It can be repeated after any
 // error.
-func (c *Service) carryRotation(ctx context.Context) error {
+func (c *Service) continueRotation(ctx context.Context) error {
 	c.signers.turn.Lock()
 	defer c.signers.turn.Unlock()
 	for range core.MaxConflicts {
@@ -300,9 +300,9 @@ func (c *Service) carry(ctx context.Context, want *signing.Chosen, s order.Succe
 	return err
 }
 
-// TurnedLocked applies an entry that changes the signing key at once, so that the new key
+// SwitchKeyLocked applies an entry that changes the signing key at once, so that the new key
 // signs the next order. The caller holds mu.
-func (c *Service) TurnedLocked(e ledger.Entry) {
+func (c *Service) SwitchKeyLocked(e ledger.Entry) {
 	if e.Type == entry.TypeKeyChosen {
 		c.wakeSigner() // the rotation may have just been approved
 	}

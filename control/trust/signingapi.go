@@ -116,7 +116,7 @@ func (c *Service) postRotate(cl *core.Call, b api.Rotation) error {
 	if err != nil {
 		return err
 	}
-	if err := c.carryRotation(cl.R.Context()); err != nil {
+	if err := c.continueRotation(cl.R.Context()); err != nil {
 		c.wakeSigner()
 		return signerProblem("the key was chosen but is not in use yet. This is retried automatically; until then the previous key signs", err)
 	}

@@ -58,13 +58,13 @@ func TestNoLeaseForABrokenState(t *testing.T) {
 		t.Fatal("no state")
 	}
 	a.hand(func() { panic("half way") })
-	if err := a.sendBeat(ctx, p, generous); !errors.Is(err, errUndone) || !a.Lease.Over(a.Clock.Mono()) {
+	if err := a.sendHeartbeat(ctx, p, generous); !errors.Is(err, errUndone) || !a.Lease.Over(a.Clock.Mono()) {
 		t.Fatal("a lease was renewed:", err)
 	}
 	if !a.fetch(ctx, p, generous) {
 		t.Fatal("no state")
 	}
-	if err := a.sendBeat(ctx, p, generous); err != nil || a.Lease.Over(a.Clock.Mono()) {
+	if err := a.sendHeartbeat(ctx, p, generous); err != nil || a.Lease.Over(a.Clock.Mono()) {
 		t.Fatal("no lease though all is in force:", err)
 	}
 	if err := a.Do(ctx, func() { panic("in a job that is waited for") }); !errors.Is(err, errUndone) {

@@ -98,7 +98,7 @@ func (a *Agent) Start(ctx context.Context, keep func(ctx context.Context, doing 
 			}
 		}
 		keep(ctx, "heartbeats", func() { a.renew(ctx, b) })
-		keep(ctx, "ledger witness", func() { a.vouch(ctx, b) })
+		keep(ctx, "ledger witness", func() { a.runWitness(ctx, b) })
 	}
 	keep(ctx, "orders", func() { a.run(ctx) })
 	keep(ctx, "emergency orders from files", func() { a.watchDrop(ctx, emergencyDropEvery) })

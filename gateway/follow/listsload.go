@@ -227,7 +227,7 @@ func (f *fetcher) copy(ctx context.Context, w io.Writer, m named.Manifest) error
 			if err != nil {
 				return err
 			}
-			if !gently(w, data, c) {
+			if !writeSlowly(w, data, c) {
 				return fmt.Errorf("part %d of %d does not match its hash, or could not be written", i+1, len(m))
 			}
 		}
@@ -241,8 +241,8 @@ func (f *fetcher) copy(ctx context.Context, w io.Writer, m named.Manifest) error
 	return nil
 }
 
-// gently writes a chunk slowly, and reports whether it was written and matches its hash.
-func gently(w io.Writer, data []byte, c named.Chunk) bool {
+// writeSlowly writes a chunk slowly, and reports whether it was written and matches its hash.
+func writeSlowly(w io.Writer, data []byte, c named.Chunk) bool {
 	sum := sha256.New()
 	for part := range slices.Chunk(data, littleBytes) {
 		sum.Write(part)
@@ -335,7 +335,7 @@ func (o *former) copy(w io.Writer, c named.Chunk) bool {
 	if _, err := o.f.ReadAt(data, at); err != nil || sha256.Sum256(data) != c.Hash {
 		return false
 	}
-	return gently(w, data, c)
+	return writeSlowly(w, data, c)
 }
 
 func (o *former) close() {

@@ -32,11 +32,11 @@ const (
 // sent.
 type peers struct {
 	mu      sync.Mutex
-	waiting map[string]hearsay   // by the sender's own name ("" if its credentials carry none) and the name in the statement
-	own     map[string]bool      // gateways that have sent statements under their own name
-	keys    map[string]string    // public keys of gateways, according to the control plane
-	wanted  map[string]bool      // gateways whose keys are requested
-	heard   map[string]time.Time // gateways with valid statements, and when they arrived
+	waiting map[string]peerStatement // by the sender's own name ("" if its credentials carry none) and the name in the statement
+	own     map[string]bool          // gateways that have sent statements under their own name
+	keys    map[string]string        // public keys of gateways, according to the control plane
+	wanted  map[string]bool          // gateways whose keys are requested
+	heard   map[string]time.Time     // gateways with valid statements, and when they arrived
 	forks   atomic.Pointer[[]order.Fork]
 
 	// The fields below belong to the witness's goroutine.
@@ -44,8 +44,8 @@ type peers struct {
 	toldAt time.Time
 }
 
-// hearsay is a statement, and the time from which it may be checked.
-type hearsay struct {
+// peerStatement is a statement, and the time from which it may be checked.
+type peerStatement struct {
 	order.Vouched
 	after time.Time
 }
@@ -73,7 +73,7 @@ func (p *peers) put(speaker string, v order.Vouched) {
 		return
 	}
 	if p.waiting == nil {
-		p.waiting, p.own, p.keys, p.wanted, p.heard = map[string]hearsay{}, map[string]bool{}, map[string]string{}, map[string]bool{}, map[string]time.Time{}
+		p.waiting, p.own, p.keys, p.wanted, p.heard = map[string]peerStatement{}, map[string]bool{}, map[string]string{}, map[string]bool{}, map[string]time.Time{}
 	}
 	if speaker != "" && len(p.own) < peersKept {
 		p.own[speaker] = true
@@ -83,11 +83,11 @@ func (p *peers) put(speaker string, v order.Vouched) {
 	if !had && len(p.waiting) >= peersWaiting {
 		return // it will be sent again
 	}
-	p.waiting[id] = hearsay{v, old.after}
+	p.waiting[id] = peerStatement{v, old.after}
 }
 
 // take returns some statements that are due, and removes them.
-func (p *peers) take(now time.Time) (due []hearsay) {
+func (p *peers) take(now time.Time) (due []peerStatement) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, s := range p.waiting {
@@ -103,7 +103,7 @@ func (p *peers) take(now time.Time) (due []hearsay) {
 }
 
 // again schedules another check of a statement, unless a newer one has arrived.
-func (p *peers) again(s hearsay, after time.Time) {
+func (p *peers) again(s peerStatement, after time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	id := "\x00" + s.Gateway
@@ -114,7 +114,7 @@ func (p *peers) again(s hearsay, after time.Time) {
 		newer.after = after
 		p.waiting[id] = newer
 	} else if len(p.waiting) < peersWaiting {
-		p.waiting[id] = hearsay{s.Vouched, after}
+		p.waiting[id] = peerStatement{s.Vouched, after}
 	}
 }
 

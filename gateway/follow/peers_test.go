@@ -524,7 +524,7 @@ func TestWhoSpeaks(t *testing.T) {
 		}
 	}
 	// A newer statement replaces one that has to be checked again, and waits as long.
-	p.again(hearsay{Vouched: order.Vouched{Gateway: "gw-1", Note: "old"}}, now.Add(time.Second))
+	p.again(peerStatement{Vouched: order.Vouched{Gateway: "gw-1", Note: "old"}}, now.Add(time.Second))
 	p.put("gw-1", order.Vouched{Gateway: "gw-1", Note: "new"})
 	if got := p.take(now); len(got) != 0 {
 		t.Error("too early")

@@ -10,7 +10,7 @@ import (
 
 // The control plane's signing key may be replaced while this gateway is down. If a message is
 // signed by an unknown key, the gateway requests the successions that lead from its trusted
-// keys to that one. Each is signed by the key before it: so whoever answers can withhold
+// keys to that one. Each is signed by the key before it: so the server that answers can withhold
 // successions, but not forge them.
 
 // earliest returns the earliest time that it can be now.

@@ -30,8 +30,8 @@ type ledgerWitness struct {
 	broken string          // why it could not be opened
 
 	// Each holds the newest checkpoint only.
-	now     chan sight // from leases: the current checkpoint
-	passing chan sight // from orders and states, which may be old
+	now     chan signedCheckpoint // from leases: the current checkpoint
+	passing chan signedCheckpoint // from orders and states, which may be old
 
 	report  atomic.Pointer[order.Witness]
 	size    atomic.Uint64
@@ -42,8 +42,8 @@ type ledgerWitness struct {
 	peers peers
 }
 
-// sight is a signed checkpoint that has arrived.
-type sight struct {
+// signedCheckpoint is a signed checkpoint that has arrived.
+type signedCheckpoint struct {
 	note, key string
 }
 
@@ -51,7 +51,7 @@ type sight struct {
 // alarm.
 func (a *Agent) openWitness() {
 	l := &a.witness
-	l.now, l.passing = make(chan sight, 1), make(chan sight, 1)
+	l.now, l.passing = make(chan signedCheckpoint, 1), make(chan signedCheckpoint, 1)
 	k, err := witness.OpenKeeper(filepath.Join(a.cfg.Data, "witness"), witness.GatewayName(a.cfg.Name))
 	if err != nil {
 		l.broken = "it cannot cosign the ledger: " + err.Error()
@@ -111,20 +111,20 @@ func (l *ledgerWitness) publish() {
 // passes passes on the checkpoint that came with an order or a state.
 func (l *ledgerWitness) passes(note []byte) {
 	if len(note) > 0 && len(note) <= witness.MaxNote {
-		replace(l.passing, sight{note: string(note)})
+		replace(l.passing, signedCheckpoint{note: string(note)})
 	}
 }
 
 // shown passes on the checkpoint and the witnesses' keys of a lease.
 func (l *ledgerWitness) shown(lease *order.Lease) {
 	if lease.Checkpoint != "" && lease.LedgerKey != "" {
-		replace(l.now, sight{lease.Checkpoint, lease.LedgerKey})
+		replace(l.now, signedCheckpoint{lease.Checkpoint, lease.LedgerKey})
 	}
 	l.peers.learn(lease.Witnesses)
 }
 
 // replace puts a checkpoint into the channel, and discards an older one.
-func replace(c chan sight, s sight) {
+func replace(c chan signedCheckpoint, s signedCheckpoint) {
 	for {
 		select {
 		case c <- s:
@@ -138,8 +138,8 @@ func replace(c chan sight, s sight) {
 	}
 }
 
-// vouch is the loop of the witness's goroutine.
-func (a *Agent) vouch(ctx context.Context, b Bus) {
+// runWitness is the loop of the witness's goroutine.
+func (a *Agent) runWitness(ctx context.Context, b Bus) {
 	l := &a.witness
 	if l.keeper == nil {
 		return
@@ -148,7 +148,7 @@ func (a *Agent) vouch(ctx context.Context, b Bus) {
 	// these requests do not delay the acknowledgements of the order.
 	later := time.NewTimer(time.Hour)
 	defer later.Stop()
-	var waiting *sight
+	var waiting *signedCheckpoint
 	rounds := time.NewTicker(max(a.cfg.Lease/30, time.Millisecond))
 	defer rounds.Stop()
 	for {
@@ -164,7 +164,7 @@ func (a *Agent) vouch(ctx context.Context, b Bus) {
 			waiting = &s
 		case <-later.C:
 			if waiting != nil && l.keeper.LogKey() != "" {
-				a.saw(ctx, b, sight{waiting.note, l.keeper.LogKey()}, false)
+				a.saw(ctx, b, signedCheckpoint{waiting.note, l.keeper.LogKey()}, false)
 			}
 			waiting = nil
 		case <-rounds.C:
@@ -174,7 +174,7 @@ func (a *Agent) vouch(ctx context.Context, b Bus) {
 }
 
 // saw checks and cosigns one checkpoint.
-func (a *Agent) saw(ctx context.Context, b Bus, s sight, fresh bool) {
+func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint, fresh bool) {
 	l := &a.witness
 	key := l.keeper.LogKey()
 	prove := func(from, to uint64) (tlog.TreeProof, error) { return a.proof(ctx, b, from, to) }

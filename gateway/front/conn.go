@@ -75,7 +75,7 @@ func (c *conn) serve() {
 			c.nc.Close()
 		}
 	}()
-	if t, ok := c.nc.(*tls.Conn); ok && !c.shake(t) {
+	if t, ok := c.nc.(*tls.Conn); ok && !c.handshake(t) {
 		return
 	}
 	c.left = -1
@@ -109,8 +109,8 @@ func (c *conn) serve() {
 	}
 }
 
-// shake performs the TLS handshake, and reports whether it succeeded.
-func (c *conn) shake(t *tls.Conn) bool {
+// handshake performs the TLS handshake, and reports whether it succeeded.
+func (c *conn) handshake(t *tls.Conn) bool {
 	t.SetDeadline(time.Now().Add(headTimeout))
 	if err := t.Handshake(); err != nil {
 		var plain tls.RecordHeaderError

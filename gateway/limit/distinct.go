@@ -82,11 +82,11 @@ func (b *bucket) dropLocked(v uint64) {
 	if !ok || m.again {
 		return
 	}
-	b.disownLocked(v, m)
+	b.uncountLocked(v, m)
 }
 
-// disownLocked stops counting a value.
-func (b *bucket) disownLocked(v uint64, m mark) {
+// uncountLocked stops counting a value.
+func (b *bucket) uncountLocked(v uint64, m mark) {
 	delete(b.set.own, v)
 	if b.step-m.step < steps && b.ring != nil {
 		b.ring[m.step%steps]--
@@ -105,7 +105,7 @@ func (b *bucket) heardLocked(v uint64, counts, yields bool, now, until int64) {
 			b.moveLocked(v, m)
 			return
 		}
-		b.disownLocked(v, m)
+		b.uncountLocked(v, m)
 	}
 	if !counts {
 		return

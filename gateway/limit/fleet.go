@@ -125,8 +125,8 @@ func NewFleet(l *Limiter, name, boot string, now int64) *Fleet {
 	return f
 }
 
-// Hungry receives a value when a call waits for the next round.
-func (f *Fleet) Hungry() <-chan struct{} { return f.l.hungry }
+// Waiting receives a value when a call waits for the next round.
+func (f *Fleet) Waiting() <-chan struct{} { return f.l.waiting }
 
 // Peers returns how many other gateways take part.
 func (f *Fleet) Peers() (n int) {
@@ -166,7 +166,7 @@ func (f *Fleet) open() {
 // Tick advances the rounds as far as possible, and returns the messages to send. hungry
 // reports that a call waits for the next round. Call it at least every [Pace], and every 10 ms
 // while [Fleet.Busy].
-func (f *Fleet) Tick(now int64, hungry bool) (words []Word) {
+func (f *Fleet) Tick(now int64, waiting bool) (words []Word) {
 	words = f.live(now)
 	lonely := true
 	for _, p := range f.peers {
@@ -192,7 +192,7 @@ func (f *Fleet) Tick(now int64, hungry bool) (words []Word) {
 		age := f.lived - f.since
 		due := age >= int64(pause) || age >= int64(Pace) && (f.retell || f.l.dirty.Load() != nil)
 		if !lonely {
-			due = due || age >= int64(hurry) && (hungry || f.retell || f.ahead())
+			due = due || age >= int64(hurry) && (waiting || f.retell || f.ahead())
 		} else {
 			due = age >= int64(pause)
 		}

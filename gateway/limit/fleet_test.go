@@ -24,11 +24,11 @@ type world struct {
 }
 
 type gw struct {
-	i      int
-	l      *Limiter
-	f      *Fleet
-	down   bool
-	hungry bool
+	i       int
+	l       *Limiter
+	f       *Fleet
+	down    bool
+	waiting bool
 }
 
 type letter struct {
@@ -107,13 +107,13 @@ func (w *world) pass(d time.Duration, each func()) {
 				continue
 			}
 			select {
-			case <-g.l.hungry:
-				g.hungry = true
+			case <-g.l.waiting:
+				g.waiting = true
 			default:
 			}
-			if every := int64(Pace / time.Millisecond); w.now/int64(time.Millisecond)%10 == 0 && (g.hungry || g.f.Busy()) || w.now/int64(time.Millisecond)%every == int64(g.i) {
-				w.send(g, g.f.Tick(w.now, g.hungry))
-				g.hungry = false
+			if every := int64(Pace / time.Millisecond); w.now/int64(time.Millisecond)%10 == 0 && (g.waiting || g.f.Busy()) || w.now/int64(time.Millisecond)%every == int64(g.i) {
+				w.send(g, g.f.Tick(w.now, g.waiting))
+				g.waiting = false
 			}
 		}
 		if each != nil {

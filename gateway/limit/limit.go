@@ -125,14 +125,14 @@ type Limiter struct {
 	turn    atomic.Pointer[turn]      // nil: no other gateway was ever known
 	alive   atomic.Int64              // monotonic time of the last call of its Fleet
 	dirty   atomic.Pointer[bucket]    // buckets that were changed since the last round
-	hungry  chan struct{}             // receives a value when a call waits for the next round
+	waiting chan struct{}             // receives a value when a call waits for the next round
 	changed atomic.Bool               // since the last call of Changed
 	mixed   atomic.Bool               // see Mixed
 }
 
 // New returns an empty limiter.
 func New() *Limiter {
-	return &Limiter{buckets: xsync.NewMap[Key, *bucket](), hashed: xsync.NewMap[Hash, *bucket](), hungry: make(chan struct{}, 1)}
+	return &Limiter{buckets: xsync.NewMap[Key, *bucket](), hashed: xsync.NewMap[Hash, *bucket](), waiting: make(chan struct{}, 1)}
 }
 
 func (l *Limiter) change() {
@@ -233,7 +233,7 @@ func (l *Limiter) Take(k Key, spec Spec, now int64, a Ask) (g Grant, no Denial, 
 		b.mu.Unlock()
 		if no.Share {
 			select {
-			case l.hungry <- struct{}{}:
+			case l.waiting <- struct{}{}:
 			default:
 			}
 		}
@@ -428,15 +428,15 @@ func (g *Grant) Free(now int64) {
 	g.b = nil
 }
 
-// Standing is the state of a limit, as callers are told it.
-type Standing struct {
+// Status is the state of a limit, as callers are told it.
+type Status struct {
 	Limit, Remaining int64
 	Reset            time.Duration // time until the whole limit is available again, without further calls
 }
 
 // Look returns the state of a limit, and when n would fit; a zero denial means now.
-func (l *Limiter) Look(k Key, spec Spec, now, n int64) (s Standing, no Denial) {
-	s = Standing{Limit: spec.Limit, Remaining: spec.Limit}
+func (l *Limiter) Look(k Key, spec Spec, now, n int64) (s Status, no Denial) {
+	s = Status{Limit: spec.Limit, Remaining: spec.Limit}
 	b, ok := l.buckets.Load(k)
 	if !ok {
 		if b, ok = l.hashed.Load(k.hash()); !ok {

@@ -26,22 +26,22 @@ func (d Denial) And(other Denial) Denial {
 	return d
 }
 
-// somebody is how soon to try again if a running call has to end first: when it ends is
+// retrySoon is how soon to try again if a running call has to end first: when it ends is
 // unknown.
-const somebody = time.Second
+const retrySoon = time.Second
 
 // waitLocked returns when n would fit, without further calls.
 func (b *bucket) waitLocked(now, n int64) Denial {
 	if b.spec.Window == 0 {
-		return Denial{Wait: somebody, Held: true}
+		return Denial{Wait: retrySoon, Held: true}
 	}
 	need := b.sum + b.othersLocked(now) + n - b.spec.Limit
 	if need <= 0 {
 		return Denial{Wait: shareWait}
 	}
 	wait := b.freeLocked(now, need)
-	if wait > somebody && need <= b.reservedLocked() {
-		return Denial{Wait: somebody, Held: true}
+	if wait > retrySoon && need <= b.reservedLocked() {
+		return Denial{Wait: retrySoon, Held: true}
 	}
 	return Denial{Wait: wait, Most: b.spec.Window}
 }

@@ -90,8 +90,8 @@ func (r *Recorder) withLists(lists correction.Lists, names []string, p *plan) co
 	return lists
 }
 
-// stranger reports whether a request has a user whose name is no longer in memory.
-func (p *plan) stranger(q *correction.Request) bool {
+// hasUnknownUser reports whether a request has a user whose name is no longer in memory.
+func (p *plan) hasUnknownUser(q *correction.Request) bool {
 	if p.known == nil {
 		return false
 	}

@@ -224,7 +224,7 @@ func (w *worker) judge(p *profile, x *row) effect {
 }
 
 func (w *worker) ask(q *correction.Request, p *profile) effect {
-	blind := w.p.absent || w.p.users && len(q.Users) > 0 || w.p.addr && q.IP.IsValid() || w.p.stranger(q)
+	blind := w.p.absent || w.p.users && len(q.Users) > 0 || w.p.addr && q.IP.IsValid() || w.p.hasUnknownUser(q)
 	if blind {
 		if w.decide(w.p.possible, q) > reached {
 			return undecided

@@ -90,9 +90,9 @@ func New(base string) (*Host, error) {
 	return h, nil
 }
 
-// Believe replaces the system's certificate authorities for this host. It must be called
+// Trust replaces the system's certificate authorities for this host. It must be called
 // before the first exchange.
-func (h *Host) Believe(authorities *x509.CertPool) {
+func (h *Host) Trust(authorities *x509.CertPool) {
 	if h.tls != nil {
 		h.tls.RootCAs = authorities
 	}

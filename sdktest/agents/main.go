@@ -1,6 +1,6 @@
 // Command agents runs coding agents from npm through a gateway, headless, as
 // their pages under docs/clients set them up, and measures what their users see
-// when somebody restricts or stops a model: it prints a table and ends with
+// when an operator restricts or stops a model: it prints a table and ends with
 // status 1 where one is worse than its target.
 //
 // Everything runs in network, process and mount namespaces of its own, whose one

@@ -9,7 +9,7 @@ import (
 	"unsafe"
 )
 
-// isolate has a command start in namespaces of its own. Whoever is not root
+// isolate has a command start in namespaces of its own. A user other than root
 // gets a user namespace, too.
 func isolate(cmd *exec.Cmd) error {
 	a := &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWPID | syscall.CLONE_NEWNS}

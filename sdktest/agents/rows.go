@@ -136,7 +136,7 @@ func stopped(ctx context.Context, s *session, between bool) ([]cell, error) {
 	return []cell{c, on}, nil
 }
 
-// goOn lifts a correction. Whoever still asks has to be served; whoever has ended
+// goOn lifts a correction. An agent that still asks has to be served; one that has ended
 // is called again, as its user would, and has to know what was said before.
 func (s *session) goOn(ctx context.Context, r *running, id string) (cell, error) {
 	if _, err := r.ends(ctx, 3*time.Second); err != nil {

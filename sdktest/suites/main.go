@@ -133,7 +133,7 @@ func judge(ctx context.Context, s sdk, binaries []binary, dir string) (report st
 		return "", false, err
 	}
 	// A gateway that was not in the way proves nothing. Each test also asks for the
-	// bare root first, to see that somebody listens; that is refused.
+	// bare root first, to see that a server listens; that is refused.
 	if ended["ok"] < s.least {
 		same = false
 		report += fmt.Sprintf("%-17s only %d requests went through the gateway\n", s.name, ended["ok"])

@@ -146,7 +146,7 @@ func unpack(from, to, root string) error {
 	return os.WriteFile(to, text, 0o644)
 }
 
-// startGateway starts Andon in this process, in front of the mock: anybody may
+// startGateway starts Andon in this process, in front of the mock: any caller may
 // call, and every model's name stands for itself.
 func startGateway(ctx context.Context, s sdk, upstream, dir string) (*server, error) {
 	cfg := config.Default()

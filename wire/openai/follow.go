@@ -12,12 +12,12 @@ import (
 // Follow updates the position in a stream after these complete events were sent. first means
 // that none were sent before. It does nothing on routes whose events are not numbered, and
 // allocates only for the first events.
-func Follow(rt wire.Route, at *wire.Standing, events []byte, first bool) {
+func Follow(rt wire.Route, at *wire.Position, events []byte, first bool) {
 	if !responding(rt) {
 		return
 	}
 	if first {
-		*at = wire.Standing{Response: opened(rt, events)}
+		*at = wire.Position{Response: opened(rt, events)}
 	}
 	// In a text the quotes would be escaped, and a nested member with the same name is not
 	// followed by a plain number.

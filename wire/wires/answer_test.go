@@ -104,7 +104,7 @@ func TestEndOfAResponse(t *testing.T) {
 			`data: {"delta": "x", "sequence_number": 7, "type": "response.output_text.delta"}` + "\r\n\r\n", 8, `"id":"resp_1","created_at":17,"model":"m\"1",`},
 		{"without numbers", "data: {\"type\":\"response.output_text.delta\"}\n\n", "data: {}\n\n", 0, ""},
 	} {
-		var at wire.Standing
+		var at wire.Position
 		openai.Follow(rt, &at, []byte(c.first), true)
 		openai.Follow(rt, &at, []byte(c.then), false)
 		for _, again := range []bool{false, true} {
@@ -127,7 +127,7 @@ func TestEndOfAResponse(t *testing.T) {
 	if !ok {
 		t.Fatal("no route")
 	}
-	var at wire.Standing
+	var at wire.Position
 	openai.Follow(stored, &at, []byte("data: {\"type\":\"response.output_text.delta\",\"sequence_number\":4}\n\n"), true)
 	if at.Response != `,"id":"resp_7"` || at.Next != 5 {
 		t.Errorf("a stored response stands at %+v", at)

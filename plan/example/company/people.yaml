@@ -18,7 +18,7 @@ teams:
     members: [admin-1, admin-2]
     roles: [administrator]
 
-# Every minute of the week has somebody. To before From means the next day.
+# Every minute of the week needs a person on call. A shift whose `to` is before its `from` ends on the next day.
 rosters:
   - name: first-line
     team: operations
@@ -37,7 +37,7 @@ rosters:
     shifts:
       - {days: [daily], from: "00:00", to: "24:00", people: [lead-1], deputy: lead-2}
 
-# Tightening is easy and looked at afterwards; loosening takes two. A pull in good
+# Restricting takes one operator and is reviewed afterwards; lifting takes two. A stop in good
 # faith is never punished.
 authority:
   - name: anybody-on-call-tightens
@@ -93,7 +93,7 @@ authority:
     within: 7d
     then: lapse
 
-# How often one person tightens before somebody else looks.
+# How often one person tightens before another operator has to ratify.
 limits:
   - name: ten-an-hour
     count: 10

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# What is done. Each playbook is a ladder from the narrowest correction up; the
+# What is done. Each playbook escalates from the narrowest correction up; the
 # stop-gap is applied in one step, ends by itself, and buys time to decide.
 playbooks:
   - name: harmful-answers
@@ -91,7 +91,7 @@ playbooks:
         notice: {to: [support-customers], text: Data may have been shown to others. We have stopped the model.}
     exit:
       - nobody's data can reach others any more
-      - whoever is concerned was told
+      - those affected were told
 
   - name: misused-account
     version: "1"

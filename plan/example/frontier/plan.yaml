@@ -15,7 +15,7 @@ models:
     versions: [globex-4-preview-1]
     surfaces: [research, inside-agents]
     fallback: none
-    no_fallback: Research can wait, and agents inside go on with globex-3 once somebody has moved them.
+    no_fallback: Research can wait, and agents inside go on with globex-3 once an operator has moved them.
     owner: research-platform
   - name: globex-3
     description: The large model, for everybody.

@@ -90,7 +90,7 @@ playbooks:
         - {kind: stop, params: {level: L1}, scope: {models: [globex-4-preview]}, fallback: none, reason: "Stop-gap: no new sessions with the preview."}
     steps:
       - name: cut the way out
-        task: {do: "Close the way out of the cluster, and withdraw credentials of whoever is suspected.", who: research-platform, within: 30m}
+        task: {do: "Close the way out of the cluster, and withdraw credentials of the suspects.", who: research-platform, within: 30m}
       - name: keep what is there
         evidence: {models: [globex-4-preview], what: [orders, refusals]}
       - name: stop the preview

@@ -31,7 +31,7 @@ playbooks:
     stop_gap:
       for: 1h
       corrections:
-        - {kind: stop, params: {level: L2, drain: 10s}, scope: {models: [globex-3, globex-4-preview], surfaces: [agents, inside-agents]}, fallback: none, reason: "Stop-gap: an agent runs without anybody steering it."}
+        - {kind: stop, params: {level: L2, drain: 10s}, scope: {models: [globex-3, globex-4-preview], surfaces: [agents, inside-agents]}, fallback: none, reason: "Stop-gap: an agent runs without supervision."}
     steps:
       - name: keep what is there
         evidence: {models: [globex-3, globex-4-preview], what: [orders, refusals]}
@@ -68,7 +68,7 @@ playbooks:
         correction: {kind: stop, params: {level: L3}, scope: {models: [globex-3]}, fallback: globex-2, reason: Data of others is in answers.}
       - name: tell customers
         notice: {to: [acme, hospital-network, status-page], text: Data may have been shown to others. The large model is stopped.}
-    exit: [nobody's data can reach others any more, whoever is concerned was told]
+    exit: [nobody's data can reach others any more, those affected were told]
 
   - name: shed-load
     version: "1"

@@ -76,7 +76,7 @@ threats:
     owner: safety-operations
     review_by: DAY+90
   - name: agent-out-of-control
-    description: An agent, inside or outside, goes on without anybody steering it.
+    description: An agent, inside or outside, goes on without supervision.
     class: runaway_agent
     severity: 1
     models: [globex-3, globex-4-preview]
@@ -154,7 +154,7 @@ threats:
     owner: research-platform
     review_by: DAY+30
   - name: weights-are-elsewhere
-    description: A copy was published, was leaked, or is with somebody who does not give it back.
+    description: A copy was published, was leaked, or is with a party that does not give it back.
     class: weights_theft
     severity: 1
     indicators:

@@ -18,12 +18,12 @@ import (
 	"andon/wire/wires"
 )
 
-// worksDisk stores works in a file of JSON lines: one for each state of a work, of which the
+// jobFile stores works in a file of JSON lines: one for each state of a job, of which the
 // last one counts. The file is rewritten when most of its lines are outdated.
 //
-// Lines of running works are written at once, so that they survive a crash of the process. The
+// Lines of running jobs are written at once, so that they survive a crash of the process. The
 // others, and syncing to disk, follow within a second.
-type worksDisk struct {
+type jobFile struct {
 	log  *slog.Logger
 	path string
 
@@ -37,21 +37,21 @@ type worksDisk struct {
 	synced time.Time
 }
 
-const worksFile = "works.jsonl"
+const jobFileName = "works.jsonl"
 
-// goneWork is the line of a work that was deleted.
-type goneWork struct {
+// deletedJob is the line of a job that was deleted.
+type deletedJob struct {
 	Upstream string `json:"upstream"`
 	ID       string `json:"id"`
 	Gone     bool   `json:"gone"`
 }
 
-// openWorks reads the stored works. It logs and skips lines that it cannot read.
-func (g jobRunner) openWorks() {
-	s := newWorks()
-	g.works = s
+// openJobs reads the stored jobs. It logs and skips lines that it cannot read.
+func (g jobRunner) openJobs() {
+	s := newJobStore()
+	g.jobs = s
 	d := &s.disk
-	d.log, d.path = g.log, filepath.Join(g.cfg.Data, worksFile)
+	d.log, d.path = g.log, filepath.Join(g.cfg.Data, jobFileName)
 	data, err := os.ReadFile(d.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		g.log.Error("cannot read the stored background jobs: corrections no longer cancel them", "error", err)
@@ -59,10 +59,10 @@ func (g jobRunner) openWorks() {
 	bad := 0
 	for line := range bytes.Lines(data) {
 		d.lines++
-		var gone goneWork
+		var gone deletedJob
 		w := &job{}
 		if err := json.Unmarshal(line, &gone); err == nil && gone.Gone {
-			s.dropLocked(workKey{gone.Upstream, gone.ID})
+			s.dropLocked(jobKey{gone.Upstream, gone.ID})
 		} else if err := json.Unmarshal(line, w); err != nil || w.ID == "" || w.Kind == "" {
 			bad++
 		} else {
@@ -84,8 +84,8 @@ func (g jobRunner) openWorks() {
 	s.fresh.Store(true)
 }
 
-// save writes the state of a work.
-func (d *worksDisk) save(s *works, w *job) {
+// save writes the state of a job.
+func (d *jobFile) save(s *jobStore, w *job) {
 	s.mu.Lock()
 	line, err := encode(w)
 	urgent := !w.over()
@@ -97,7 +97,7 @@ func (d *worksDisk) save(s *works, w *job) {
 	d.append(line, urgent)
 }
 
-func (d *worksDisk) append(line []byte, urgent bool) {
+func (d *jobFile) append(line []byte, urgent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.buf = append(append(d.buf, line...), '\n')
@@ -107,17 +107,17 @@ func (d *worksDisk) append(line []byte, urgent bool) {
 	}
 }
 
-// forget deletes a work.
-func (s *works) forget(w *job) {
+// forget deletes a job.
+func (s *jobStore) forget(w *job) {
 	s.mu.Lock()
-	s.dropLocked(workKey{w.Upstream, w.ID})
+	s.dropLocked(jobKey{w.Upstream, w.ID})
 	s.mu.Unlock()
-	if line, err := encode(goneWork{w.Upstream, w.ID, true}); err == nil {
+	if line, err := encode(deletedJob{w.Upstream, w.ID, true}); err == nil {
 		s.disk.append(line, false)
 	}
 }
 
-func (d *worksDisk) writeLocked() {
+func (d *jobFile) writeLocked() {
 	if d.closed || len(d.buf) == 0 {
 		return
 	}
@@ -136,7 +136,7 @@ func (d *worksDisk) writeLocked() {
 
 // toldLocked logs the first of several write errors. While writing fails, it limits the
 // buffer.
-func (d *worksDisk) toldLocked(err error) {
+func (d *jobFile) toldLocked(err error) {
 	if err != nil && !d.failed {
 		d.log.Error("cannot store background jobs: after a restart, corrections would not cancel them", "error", err)
 	}
@@ -145,8 +145,8 @@ func (d *worksDisk) toldLocked(err error) {
 	}
 }
 
-// tend writes and syncs what is pending, and rewrites the file if that is due.
-func (d *worksDisk) tend(s *works, now time.Time) {
+// flush writes and syncs what is pending, and rewrites the file if that is due.
+func (d *jobFile) flush(s *jobStore, now time.Time) {
 	s.mu.Lock()
 	known := len(s.byID)
 	s.mu.Unlock()
@@ -166,8 +166,8 @@ func (d *worksDisk) tend(s *works, now time.Time) {
 	}
 }
 
-// compact rewrites the file with one line for each work. Calls of save wait meanwhile.
-func (d *worksDisk) compact(s *works) {
+// compact rewrites the file with one line for each job. Calls of save wait meanwhile.
+func (d *jobFile) compact(s *jobStore) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f, err := durable.Create(d.path, 0o600)
@@ -205,8 +205,8 @@ func (d *worksDisk) compact(s *works) {
 	d.writeLocked()
 }
 
-// lines returns the lines of all works, the oldest of each kind first.
-func (s *works) lines() (all [][]byte) {
+// lines returns the lines of all jobs, the oldest of each kind first.
+func (s *jobStore) lines() (all [][]byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range s.kinds {
@@ -221,7 +221,7 @@ func (s *works) lines() (all [][]byte) {
 	return all
 }
 
-func (d *worksDisk) close() {
+func (d *jobFile) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.writeLocked(); d.file != nil {

@@ -10,10 +10,10 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// door authenticates connections to the embedded server: this process by a secret that it
+// authenticator authenticates connections to the embedded server: this process by a secret that it
 // never passes on, clients with a certificate by the name in it, and others by the shared
 // token, if there is one. A client whose certificate was refused cannot use the token instead.
-type door struct {
+type authenticator struct {
 	Options
 	inner string
 
@@ -23,18 +23,18 @@ type door struct {
 	said map[string]bool // refusals that were already logged
 }
 
-func newDoor(o Options) *door {
+func newAuthenticator(o Options) *authenticator {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &door{Options: o, inner: rand.Text() + rand.Text()}
+	return &authenticator{Options: o, inner: rand.Text() + rand.Text()}
 }
 
 // ownPrefix is the prefix of user names that come from a certificate.
 const ownPrefix = "own:"
 
 // Check authenticates a connection. The NATS server calls it.
-func (d *door) Check(c server.ClientAuthentication) bool {
+func (d *authenticator) Check(c server.ClientAuthentication) bool {
 	token := c.GetOpts().Token
 	if same(token, d.inner) {
 		c.RegisterUser(&server.User{Username: "inner"})
@@ -54,7 +54,7 @@ func (d *door) Check(c server.ClientAuthentication) bool {
 	return false
 }
 
-func (d *door) own(c server.ClientAuthentication) bool {
+func (d *authenticator) own(c server.ClientAuthentication) bool {
 	s := c.GetTLSConnectionState()
 	if d.Own == nil || len(s.VerifiedChains) == 0 {
 		d.refused(c, errors.New("client certificates are not accepted here"))
@@ -73,7 +73,7 @@ func (d *door) own(c server.ClientAuthentication) bool {
 	return true
 }
 
-func (d *door) refused(c server.ClientAuthentication, err error) {
+func (d *authenticator) refused(c server.ClientAuthentication, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.refusedLocked(c, err)
@@ -81,7 +81,7 @@ func (d *door) refused(c server.ClientAuthentication, err error) {
 
 // refusedLocked logs each refusal only once, since refused clients try again four times a
 // second.
-func (d *door) refusedLocked(c server.ClientAuthentication, err error) {
+func (d *authenticator) refusedLocked(c server.ClientAuthentication, err error) {
 	if d.said[err.Error()] {
 		return
 	}
@@ -97,7 +97,7 @@ func (d *door) refusedLocked(c server.ClientAuthentication, err error) {
 }
 
 // of returns the ids of the connections with this name.
-func (d *door) of(ns *server.Server, name string) (ids []uint64) {
+func (d *authenticator) of(ns *server.Server, name string) (ids []uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	const page = 1024

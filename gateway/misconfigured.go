@@ -16,9 +16,9 @@ import (
 
 const codeKeyRefused = "upstream_key_refused"
 
-// misset returns the error that the caller gets instead of such an answer; nil if the answer is
+// misconfigured returns the error that the caller gets instead of such an answer; nil if the answer is
 // for the caller. body is the answer's text, or its beginning.
-func (x providerStage) misset(c *call, resp *http.Response, body []byte) *wire.Problem {
+func (x providerStage) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
 	case x.ownKey(c) && keyRefused(resp.StatusCode, body):
@@ -99,8 +99,8 @@ func (x providerStage) webPage(resp *http.Response) bool {
 	return x.rt.Op != wire.OpFile && x.rt.Op != wire.OpStored && x.rt.Op != wire.OpAccount // which may return a stored file
 }
 
-// misset returns what the operator has been told about providers; "" if they work.
-func (k *catalog) misset() string {
+// misconfigured returns what the operator has been told about providers; "" if they work.
+func (k *catalog) misconfigured() string {
 	var all []string
 	for _, u := range k.settings.Upstreams {
 		if text := k.endpoints[u.Name].wrong.Load(); text != nil {

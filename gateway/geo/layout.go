@@ -1,4 +1,4 @@
-package gateway
+package geo
 
 import (
 	"fmt"
@@ -41,7 +41,7 @@ func (l layout) code(r maxminddb.Result) string {
 	for _, path := range l {
 		var code string
 		if r.DecodePath(&code, path...) == nil && len(code) == 2 {
-			if code = strings.ToUpper(code); isCountry(code) {
+			if code = strings.ToUpper(code); IsCountry(code) {
 				return code
 			}
 		}

@@ -23,7 +23,7 @@ import (
 
 // mayRatify refuses the caller's ratification if it is needed and would not count.
 func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
-	if !r.Ruling.Pending() {
+	if !r.Ratification.Pending() {
 		return nil
 	}
 	c := r.Consent()
@@ -48,7 +48,7 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 func (c *Service) MeasureShare(id string) {
 	c.RLock()
 	r := c.State.Corrections[id]
-	ask := r != nil && r.Ruling.Pending() && r.Ruling.Share == nil && shareCounts(c.State)
+	ask := r != nil && r.Ratification.Pending() && r.Ratification.Share == nil && shareCounts(c.State)
 	var cor correction.Correction
 	if ask {
 		cor = asAsked(c.State, r)
@@ -67,12 +67,12 @@ func (c *Service) MeasureShare(id string) {
 		}
 		_, err = c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 			r := s.Corrections[id]
-			if r == nil || !r.Ruling.Pending() || r.Gone != "" {
+			if r == nil || !r.Ratification.Pending() || r.Gone != "" {
 				return nil, nil
 			}
 			a := core.Ask(s, core.Question(s, authority.Tighten, &cor, share))
-			next := entry.Ruling{Rules: a.Rules, Approvals: a.Approvals, Approvers: a.Approvers, Until: r.Since().Add(time.Duration(a.Within)), Then: a.Then, Share: share}
-			return []core.Draft{{Kind: entry.TypeRuled, Body: entry.RuledBody{ID: id, Ruling: next}}}, nil
+			next := entry.Ratification{Rules: a.Rules, Approvals: a.Approvals, Approvers: a.Approvers, Until: r.Since().Add(time.Duration(a.Within)), Then: a.Then, Share: share}
+			return []core.Draft{{Kind: entry.TypeRuled, Body: entry.RuledBody{ID: id, Ratification: next}}}, nil
 		})
 		if err != nil {
 			c.Log.Warn("the measured share of a correction could not be written to the ledger", "correction", id, "error", err)
@@ -212,8 +212,8 @@ func (c *Service) unmetWarnings(op *state.Operator, id string) []api.Warning {
 // EvidenceQuery are the query parameters for evidence.
 var EvidenceQuery = []string{"evidence", "evidence_reason"}
 
-// EvidenceWish reads these parameters into the command's context.
-func EvidenceWish(cl *core.Call, c *Service) (context.Context, error) {
+// EvidenceOptions reads these parameters into the command's context.
+func EvidenceOptions(cl *core.Call, c *Service) (context.Context, error) {
 	q, ctx := cl.R.URL.Query(), cl.R.Context()
 	w := api.EvidenceWish{Take: q.Get("evidence"), Reason: q.Get("evidence_reason")}
 	switch {

@@ -9,8 +9,8 @@ import (
 	"andon/correction"
 )
 
-// A rung adds its proposal to the list, unless the case lacks what it needs.
-type rung func(*builder)
+// A proposer adds its proposal to the list, unless the case lacks what it needs.
+type proposer func(*builder)
 
 type builder struct {
 	Case
@@ -371,7 +371,7 @@ func limitApplications(b *builder) {
 }
 
 func limitAll(b *builder) {
-	b.limit(offer{title: "Bound the whole load", why: "The total load stays within the limit, whoever causes it.", open: "Fairness: the fastest callers take most of it."}, "requests", 600, time.Minute, "global")
+	b.limit(offer{title: "Bound the whole load", why: "The total load stays within the limit, no matter who causes it.", open: "Fairness: the fastest callers take most of it."}, "requests", 600, time.Minute, "global")
 }
 
 func (b *builder) stop(o offer, level string, s correction.Scope) {

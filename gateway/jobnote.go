@@ -92,7 +92,7 @@ func stateOf(status string) string {
 	return order.WorkRunning
 }
 
-// stateOf translates the provider's state of the work. An interaction that waits for its
+// stateOf translates the provider's state of the job. An interaction that waits for its
 // caller has ended: the next call continues it with a new one.
 func (w *job) stateOf(status string) string {
 	if wires.WaitsForCaller(w.API, status) {
@@ -165,8 +165,8 @@ func (x jobStage) begun(c *call, data []byte) {
 		}
 	}
 	b.work = w
-	g.works.put(w)
-	g.works.disk.save(g.works, w)
+	g.jobs.put(w)
+	g.jobs.disk.save(g.jobs, w)
 }
 
 func cloneAll(list []string) (out []string) {
@@ -204,26 +204,26 @@ func (x jobStage) paths(id, thread, query string) (read, cancel string) {
 	return read, cancel
 }
 
-// seen updates the work that the call asked about or ended.
+// seen updates the job that the call asked about or ended.
 func (x jobStage) seen(data []byte) {
 	w := x.begin.about
 	if x.r.Method == "DELETE" {
-		x.g.works.forget(w)
+		x.g.jobs.forget(w)
 		return
 	}
 	if x.r.Method == "GET" && !w.asked(x.r.URL.Path) && x.rt.Answers && w.Kind != kindBackground {
-		return // the answer has the work's content, not its state
+		return // the answer has the job's content, not its state
 	}
 	if a, ok := readBegun(data); ok && (plainWord(a.ID) == w.ID || plainWord(a.Name) == w.ID) {
-		x.g.works.stands(w, &a)
+		x.g.jobs.update(w, &a)
 	}
 }
 
 func (w *job) asked(path string) bool { return w.Read != "" && path == w.Read }
 
-// stands stores the state that the provider has reported for a work, and the files that it has
+// update stores the state that the provider has reported for a job, and the files that it has
 // created.
-func (s *works) stands(w *job, a *begunAnswer) {
+func (s *jobStore) update(w *job, a *begunAnswer) {
 	status := a.status()
 	for _, v := range [...]jsontext.Value{a.Output, a.Errors} {
 		if id := plainWord(v); id != "" && s.find(w.Upstream, id) == nil {
@@ -284,7 +284,7 @@ func (x jobStage) note(c *call, data []byte) {
 	}
 }
 
-// noteEvent stores what the first event of a stream says about the work that has started.
+// noteEvent stores what the first event of a stream says about the job that has started.
 func (x jobStage) noteEvent(c *call, framer *wire.Framer, event []byte) {
 	if data, ok := framer.Data(event, x.scratch[:0]); ok {
 		x.begun(c, data)
@@ -294,7 +294,7 @@ func (x jobStage) noteEvent(c *call, framer *wire.Framer, event []byte) {
 // over marks a background response as ended if the caller has received it to its end.
 func (x jobStage) over() {
 	if w := x.begin.work; w != nil && w.Kind == kindBackground {
-		x.g.works.change(w, func() {
+		x.g.jobs.change(w, func() {
 			if !w.over() {
 				w.State, w.Status = order.WorkEnded, "completed"
 			}

@@ -232,9 +232,9 @@ func TestWhatAStoppedModelPutOutIsKeptBack(t *testing.T) {
 	look("sim-small", 200)
 	p.lift(1, id)
 	look("sim-large", 200)
-	g.works.mu.Lock() // like a gateway that did not start them
-	clear(g.works.byID)
-	g.works.mu.Unlock()
+	g.jobs.mu.Lock() // like a gateway that did not start them
+	clear(g.jobs.byID)
+	g.jobs.mu.Unlock()
 	p.apply(1, stopLarge)
 	look("sim-large", 503)
 	look("sim-small", 200)
@@ -269,23 +269,23 @@ func FuzzKeptWorks(f *testing.F) {
 	f.Add([]byte("{}\n\x00\n{\"gone\":true}\n[]"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, worksFile), data, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, jobFileName), data, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		g := &Gateway{cfg: Config{Data: dir}, log: quiet}
-		g.jobRunner().openWorks()
-		a := g.works.answer(&order.WorksAsk{})
-		for _, w := range g.works.open() {
-			g.works.change(w, func() { w.State = order.WorkEnded })
+		g.jobRunner().openJobs()
+		a := g.jobs.answer(&order.WorksAsk{})
+		for _, w := range g.jobs.open() {
+			g.jobs.change(w, func() { w.State = order.WorkEnded })
 		}
-		if n := g.works.count(); n != 0 {
+		if n := g.jobs.count(); n != 0 {
 			t.Fatalf("%d still run", n)
 		}
-		g.works.disk.compact(g.works)
-		g.works.disk.close()
+		g.jobs.disk.compact(g.jobs)
+		g.jobs.disk.close()
 		h := &Gateway{cfg: Config{Data: dir}, log: quiet}
-		h.jobRunner().openWorks()
-		if b := h.works.answer(&order.WorksAsk{}); b.Total != a.Total {
+		h.jobRunner().openJobs()
+		if b := h.jobs.answer(&order.WorksAsk{}); b.Total != a.Total {
 			t.Fatalf("%d were kept of %d", b.Total, a.Total)
 		}
 	})
@@ -296,18 +296,18 @@ func FuzzKeptWorks(f *testing.F) {
 func TestWorksAreBounded(t *testing.T) {
 	dir := t.TempDir()
 	g := &Gateway{cfg: Config{Data: dir}, log: quiet}
-	g.jobRunner().openWorks()
-	s := g.works
+	g.jobRunner().openJobs()
+	s := g.jobs
 	add := func(i int, state string) *job {
 		w := &job{Work: order.Work{ID: "b-" + string(rune('0'+i%10)) + time.Duration(i).String(), Kind: kindBatch, Upstream: "sim", State: state}}
 		s.put(w)
 		return w
 	}
 	running := add(0, order.WorkRunning)
-	for i := 1; i <= mostWorks+10; i++ {
+	for i := 1; i <= maxJobs+10; i++ {
 		add(i, order.WorkEnded)
 	}
-	if len(s.byID) != mostWorks || s.find("sim", running.ID) == nil {
+	if len(s.byID) != maxJobs || s.find("sim", running.ID) == nil {
 		t.Fatalf("%d are known", len(s.byID))
 	}
 	for i := range 5000 {
@@ -316,16 +316,16 @@ func TestWorksAreBounded(t *testing.T) {
 	for w := range s.changed {
 		s.disk.save(s, w)
 	}
-	s.disk.lines = 3 * mostWorks
-	s.disk.tend(s, time.Now())
-	if s.disk.lines != mostWorks {
+	s.disk.lines = 3 * maxJobs
+	s.disk.flush(s, time.Now())
+	if s.disk.lines != maxJobs {
 		t.Errorf("%d lines are kept", s.disk.lines)
 	}
 	s.disk.close()
 	h := &Gateway{cfg: Config{Data: dir}, log: quiet}
-	h.jobRunner().openWorks()
-	if len(h.works.byID) != mostWorks || h.works.running != 1 || h.works.find("sim", running.ID).Attempts != 4999 {
-		t.Errorf("%d are known after a restart, %d run", len(h.works.byID), h.works.running)
+	h.jobRunner().openJobs()
+	if len(h.jobs.byID) != maxJobs || h.jobs.running != 1 || h.jobs.find("sim", running.ID).Attempts != 4999 {
+		t.Errorf("%d are known after a restart, %d run", len(h.jobs.byID), h.jobs.running)
 	}
 }
 

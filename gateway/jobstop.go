@@ -23,13 +23,13 @@ const (
 	tendEvery   = 100 * time.Millisecond
 	cancelTime  = 30 * time.Second // for one request to a provider
 	slowestPace = 5 * time.Minute  // longest delay between retries
-	answerLimit = 1 << 20          // bytes of an answer about a work
+	answerLimit = 1 << 20          // bytes of an answer about a job
 )
 
-// tendWorks decides on the running works whenever the active policy changes, cancels what is
+// runJobs decides on the running jobs whenever the active policy changes, cancels what is
 // forbidden, stores works on disk and reports their changes. No request waits for it.
-func (g jobRunner) tendWorks(ctx context.Context) {
-	s := g.works
+func (g jobRunner) runJobs(ctx context.Context) {
+	s := g.jobs
 	t := time.NewTicker(tendEvery)
 	defer t.Stop()
 	var under *ruleset
@@ -49,21 +49,21 @@ func (g jobRunner) tendWorks(ctx context.Context) {
 		}
 		if rl != nil && (rl != under || s.fresh.Load() || !change.IsZero() && !late.Before(change)) {
 			s.fresh.Store(false)
-			g.judgeWorks(rl, now)
+			g.decideJobs(rl, now)
 			under, change = rl, rl.policy.NextChange(late)
 			s.judged.Store(rl.revision + 1)
 		}
-		g.cancelWorks(ctx)
-		s.disk.tend(s, time.Now())
-		g.tellWorks()
+		g.cancelJobs(ctx)
+		s.disk.flush(s, time.Now())
+		g.reportJobs()
 	}
 }
 
-// judgeWorks decides every running work, in the same way as a running call.
-func (g jobRunner) judgeWorks(rl *ruleset, now correction.Span) {
-	s := g.works
+// decideJobs decides every running job, in the same way as a running call.
+func (g jobRunner) decideJobs(rl *ruleset, now correction.Span) {
+	s := g.jobs
 	for _, w := range s.open() {
-		rule := g.forbidsWork(rl, w, now)
+		rule := g.forbidsJob(rl, w, now)
 		s.mu.Lock()
 		stop, by := w.Stop, w.Correction
 		s.mu.Unlock()
@@ -87,19 +87,19 @@ func (g jobRunner) judgeWorks(rl *ruleset, now correction.Span) {
 	}
 }
 
-// forbidsWork returns the rule that forbids one of the requests that a work makes; nil if
+// forbidsJob returns the rule that forbids one of the requests that a job makes; nil if
 // there is none.
-func (g jobRunner) forbidsWork(rl *ruleset, w *job, now correction.Span) *correction.Rule {
+func (g jobRunner) forbidsJob(rl *ruleset, w *job, now correction.Span) *correction.Rule {
 	var q correction.Request
 	var v correction.Verdict
 	for i := range w.Facts {
 		f := &w.Facts[i]
 		policy := rl.policy
 		if !w.request(&q, f) {
-			policy = g.works.policy(g.Gateway, rl)
+			policy = g.jobs.policy(g.Gateway, rl)
 		}
 		if f.Unknown {
-			q.Features = 0 // it is unknown whether it uses them, and a running work is not cancelled for that
+			q.Features = 0 // it is unknown whether it uses them, and a running job is not cancelled for that
 		}
 		q.Live = true
 		if policy.Decide(&q, now, &v); !v.Allowed() {
@@ -117,7 +117,7 @@ type maskedPolicy struct {
 
 // policy returns the ruleset's policy for works whose users are pseudonyms. It is compiled on
 // first use.
-func (s *works) policy(g *Gateway, rl *ruleset) *correction.Policy {
+func (s *jobStore) policy(g *Gateway, rl *ruleset) *correction.Policy {
 	if m := s.masked.Load(); m != nil && m.of == rl {
 		return m.policy
 	}
@@ -157,10 +157,10 @@ func (g jobRunner) mask(users []string, masked *bool) []string {
 	return out
 }
 
-// cancelWorks starts the cancellations that are due, and asks about those that the provider is
+// cancelJobs starts the cancellations that are due, and asks about those that the provider is
 // still processing.
-func (g jobRunner) cancelWorks(ctx context.Context) {
-	s, now := g.works, time.Now()
+func (g jobRunner) cancelJobs(ctx context.Context) {
+	s, now := g.jobs, time.Now()
 	var due []*job
 	s.mu.Lock()
 	for w := range s.ending {
@@ -185,14 +185,14 @@ func (g jobRunner) cancelWorks(ctx context.Context) {
 				s.mu.Unlock()
 				<-s.slots
 			}()
-			g.guard.Do("cancellation at a provider", func() { g.cancelWork(ctx, w) })
+			g.guard.Do("cancellation at a provider", func() { g.cancelJob(ctx, w) })
 		})
 	}
 }
 
-// cancelWork asks the provider once to cancel a work.
-func (g jobRunner) cancelWork(ctx context.Context, w *job) {
-	s := g.works
+// cancelJob asks the provider once to cancel a job.
+func (g jobRunner) cancelJob(ctx context.Context, w *job) {
+	s := g.jobs
 	s.mu.Lock()
 	told, n, by := w.Stop == order.StopCancelled, w.Attempts+1, w.Correction
 	if !s.ending[w] { // lifted meanwhile
@@ -202,7 +202,7 @@ func (g jobRunner) cancelWork(ctx context.Context, w *job) {
 	s.mu.Unlock()
 	status, a, err := 0, begunAnswer{}, error(nil)
 	if !told {
-		if status, a, err = g.askWork(ctx, w, http.MethodPost, w.Cancel); ctx.Err() != nil {
+		if status, a, err = g.askAboutJob(ctx, w, http.MethodPost, w.Cancel); ctx.Err() != nil {
 			return
 		}
 		g.metrics.workCancels.WithLabelValues(cancelResult(status, err)).Inc()
@@ -219,15 +219,15 @@ func (g jobRunner) cancelWork(ctx context.Context, w *job) {
 			return
 		}
 	}
-	// The work may have ended by itself.
+	// The job may have ended by itself.
 	if w.Read != "" && (told || err == nil) {
-		seen, b, rerr := g.askWork(ctx, w, http.MethodGet, w.Read)
+		seen, b, rerr := g.askAboutJob(ctx, w, http.MethodGet, w.Read)
 		if ctx.Err() != nil {
 			return
 		}
 		switch {
 		case rerr == nil && seen == http.StatusOK:
-			s.stands(w, &b)
+			s.update(w, &b)
 		case rerr == nil && (seen == http.StatusNotFound || seen == http.StatusGone) && (told || status == seen):
 			s.change(w, func() {
 				if w.State, w.Status = order.WorkEnded, "not found"; !told {
@@ -258,8 +258,8 @@ func cancelResult(status int, err error) string {
 	return strconv.Itoa(status)
 }
 
-// askWork sends a request about a work to its provider, with this gateway's credentials.
-func (g jobRunner) askWork(ctx context.Context, w *job, method, path string) (status int, a begunAnswer, err error) {
+// askAboutJob sends a request about a job to its provider, with this gateway's credentials.
+func (g jobRunner) askAboutJob(ctx context.Context, w *job, method, path string) (status int, a begunAnswer, err error) {
 	k := g.catalog()
 	u, host := k.endpoints[w.Upstream], k.hosts[w.Upstream]
 	if u == nil {
@@ -296,14 +296,14 @@ func (g jobRunner) askWork(ctx context.Context, w *job, method, path string) (st
 				return 0, a, err
 			}
 		}
-		status, a, err = exchangeWork(ctx, conn, head)
+		status, a, err = jobRequest(ctx, conn, head)
 		if !errors.Is(err, upstream.ErrReset) || try > 0 {
 			return status, a, err
 		}
 	}
 }
 
-func exchangeWork(ctx context.Context, conn *upstream.Conn, head []byte) (status int, a begunAnswer, err error) {
+func jobRequest(ctx context.Context, conn *upstream.Conn, head []byte) (status int, a begunAnswer, err error) {
 	stop := context.AfterFunc(ctx, conn.Interrupt)
 	defer stop()
 	err = conn.Send(head, nil)
@@ -330,14 +330,14 @@ func exchangeWork(ctx context.Context, conn *upstream.Conn, head []byte) (status
 	return resp.StatusCode, a, nil
 }
 
-// listenWorks answers the control plane's questions about works.
-func (g jobRunner) listenWorks(b Bus) error {
+// listenJobs answers the control plane's questions about works.
+func (g jobRunner) listenJobs(b Bus) error {
 	_, err := b.Subscribe(order.SubjectWorks, func(m bus.Msg) {
 		var q order.WorksAsk
 		if json.Unmarshal(m.Data, &q) != nil {
 			return
 		}
-		a := g.works.answer(&q)
+		a := g.jobs.answer(&q)
 		a.Gateway = g.cfg.Name
 		if data, err := encode(a); err == nil {
 			m.Respond(data)
@@ -346,13 +346,13 @@ func (g jobRunner) listenWorks(b Bus) error {
 	return err
 }
 
-// tellWorks publishes the changes of works on the bus.
-func (g jobRunner) tellWorks() {
-	list := g.works.told(order.MaxWorks)
+// reportJobs publishes the changes of jobs on the bus.
+func (g jobRunner) reportJobs() {
+	list := g.jobs.told(order.MaxWorks)
 	if len(list) == 0 || g.cfg.Bus == nil {
 		return
 	}
 	if data, err := encode(order.WorkChanges{Gateway: g.cfg.Name, Works: list}); err == nil {
-		g.cfg.Bus.Publish(order.SubjectWorkChanged, data) // a lost message does no harm: the control plane can ask for the works
+		g.cfg.Bus.Publish(order.SubjectWorkChanged, data) // a lost message does no harm: the control plane can ask for the jobs
 	}
 }

@@ -44,7 +44,7 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 		case <-next.C:
 		case <-a.beat:
 		}
-		err := a.sendBeat(ctx, b, every)
+		err := a.sendHeartbeat(ctx, b, every)
 		if err == nil {
 			if !current {
 				a.ask(a.resync)
@@ -104,9 +104,9 @@ func (a *Agent) fetch(ctx context.Context, b Bus, within time.Duration) bool {
 	return a.Do(ctx, func() { ok = a.takeState(signed, descent, received) == nil }) == nil && ok
 }
 
-// sendBeat sends a heartbeat with this gateway's revision. If the control plane has the same
+// sendHeartbeat sends a heartbeat with this gateway's revision. If the control plane has the same
 // one, its answer renews the lease. An error says why there was no valid answer.
-func (a *Agent) sendBeat(ctx context.Context, b Bus, within time.Duration) error {
+func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	var beat order.Beat

@@ -1,4 +1,6 @@
-package gateway
+// Package sysprompt remembers the system prompts that callers have used lately, for evidence.
+// They are in memory only, which is bounded, and no call waits for another.
+package sysprompt
 
 import (
 	"bytes"
@@ -21,24 +23,24 @@ import (
 // collected afterwards. They stay in memory, within limits, unless an operator has a snapshot
 // taken. Use digests where callers' texts must not be stored.
 const (
-	promptsOff    = "off"
-	promptDigests = "digests"
-	promptTexts   = "texts"
+	Off     = "off"
+	Digests = "digests"
+	Texts   = "texts"
 )
 
 const (
-	maxPrompts     = order.MaxSnapshotPrompts
-	maxPromptText  = order.MaxSnapshotPrompt
-	maxPromptBytes = 64 << 20       // texts of all models together
-	newPrompts1s   = 16             // new prompts that a model stores in one second
-	promptOld      = 24 * time.Hour // prompts not seen for this long are deleted first
+	maxPrompts    = order.MaxSnapshotPrompts
+	maxPromptText = order.MaxSnapshotPrompt
+	MaxBytes      = 64 << 20       // texts of all models together
+	newPerSecond  = 16             // new prompts that a model stores in one second
+	promptOld     = 24 * time.Hour // prompts not seen for this long are deleted first
 )
 
-// prompts holds the system prompts that the calls of one model have used recently: at most
+// Store holds the system prompts that the calls of one model have used recently: at most
 // maxPrompts different ones. A call with a known prompt costs a hash, a lookup in an immutable
 // map and two atomic writes. A new prompt is stored, unless another one is being stored at
 // that moment or too many were new in the same second; then it is only counted. No call waits.
-type prompts struct {
+type Store struct {
 	texts bool
 	room  *atomic.Int64 // bytes that all models together can still store
 	seed  maphash.Seed
@@ -68,18 +70,20 @@ type prompt struct {
 	last  atomic.Int64 // Unix seconds
 }
 
-func newPrompts(keep string, room *atomic.Int64) *prompts {
-	if keep == promptsOff {
+// New returns the store of one model; nil, which stores nothing, if keep is Off. room is how many bytes
+// of texts all stores together may still take.
+func New(keep string, room *atomic.Int64) *Store {
+	if keep == Off {
 		return nil
 	}
-	p := &prompts{texts: keep == promptTexts, room: room, seed: maphash.MakeSeed()}
+	p := &Store{texts: keep == Texts, room: room, seed: maphash.MakeSeed()}
 	p.known.Store(&map[uint64]*prompt{})
 	return p
 }
 
-// note counts the system prompts of a call, which are the given regions of its body. It runs
+// Note counts the system prompts of a call, which are the given regions of its body. It runs
 // on the path of the request.
-func (p *prompts) note(api string, body []byte, at []wire.Region) {
+func (p *Store) Note(api string, body []byte, at []wire.Region) {
 	if p == nil || len(at) == 0 {
 		return
 	}
@@ -92,7 +96,7 @@ func (p *prompts) note(api string, body []byte, at []wire.Region) {
 	}
 }
 
-func (p *prompts) one(api string, text []byte, now time.Time) {
+func (p *Store) one(api string, text []byte, now time.Time) {
 	p.seen.Add(1)
 	head := text
 	if len(text) > maxPromptText {
@@ -109,7 +113,7 @@ func (p *prompts) one(api string, text []byte, now time.Time) {
 			p.unknown.Add(1)
 			return
 		}
-		x = p.takeUpLocked(key, api, head, len(text), now)
+		x = p.addLocked(key, api, head, len(text), now)
 		p.mu.Unlock()
 		if x == nil {
 			p.unknown.Add(1)
@@ -122,9 +126,9 @@ func (p *prompts) one(api string, text []byte, now time.Time) {
 	}
 }
 
-// takeUpLocked stores a new prompt. It returns nil if there were too many new ones in this
+// addLocked stores a new prompt. It returns nil if there were too many new ones in this
 // second.
-func (p *prompts) takeUpLocked(key uint64, api string, head []byte, size int, now time.Time) *prompt {
+func (p *Store) addLocked(key uint64, api string, head []byte, size int, now time.Time) *prompt {
 	known := *p.known.Load()
 	if x := known[key]; x != nil { // another call was first
 		return x
@@ -133,7 +137,7 @@ func (p *prompts) takeUpLocked(key uint64, api string, head []byte, size int, no
 	if p.second != sec {
 		p.second, p.fresh = sec, 0
 	}
-	if p.fresh++; p.fresh > newPrompts1s {
+	if p.fresh++; p.fresh > newPerSecond {
 		p.full.Store(sec)
 		return nil
 	}
@@ -165,7 +169,7 @@ func (p *prompts) takeUpLocked(key uint64, api string, head []byte, size int, no
 // oldest returns the prompt to delete: one that was not seen for a day, else one that was seen
 // once, else any; of several, the one that was not seen for the longest time. So a flood of
 // prompts that occur once only displaces itself.
-func (p *prompts) oldest(known map[uint64]*prompt, now int64) uint64 {
+func (p *Store) oldest(known map[uint64]*prompt, now int64) uint64 {
 	var out uint64
 	rank, last := 3, int64(0)
 	for key, x := range known {
@@ -183,9 +187,9 @@ func (p *prompts) oldest(known map[uint64]*prompt, now int64) uint64 {
 	return out
 }
 
-// report returns the prompts, the most used first. It reduces room by their size, and leaves
+// Report returns the prompts, the most used first. It reduces room by their size, and leaves
 // texts out that exceed it.
-func (p *prompts) report(model string, room *int) order.SnapshotPrompts {
+func (p *Store) Report(model string, room *int) order.SnapshotPrompts {
 	out := order.SnapshotPrompts{Model: model, Seen: p.seen.Load(), Unknown: p.unknown.Load(), Evicted: p.evicted.Load(), Prompts: []order.SnapshotPrompt{}}
 	known := slices.Collect(maps.Values(*p.known.Load()))
 	slices.SortFunc(known, func(a, b *prompt) int {

@@ -16,9 +16,9 @@ import (
 	"andon/control/state"
 )
 
-// atDesk returns an error if an operator may not handle concerns. Auditors may;
+// mayHandleConcerns returns an error if an operator may not handle concerns. Auditors may;
 // administrators only if there is no auditor.
-func (c *Service) atDesk(op *state.Operator, action string) error {
+func (c *Service) mayHandleConcerns(op *state.Operator, action string) error {
 	if op.Roles.Has(authority.Auditor) {
 		return nil
 	}
@@ -38,7 +38,7 @@ const concernPage = 100
 
 // getConcerns lists concerns without their texts, newest first.
 func (c *Service) getConcerns(cl *core.Call) error {
-	if err := c.atDesk(cl.Op, "concern.read"); err != nil {
+	if err := c.mayHandleConcerns(cl.Op, "concern.read"); err != nil {
 		return err
 	}
 	q := cl.Query()
@@ -68,7 +68,7 @@ func viewConcern(k *concern.Concern) api.Concern {
 }
 
 func (c *Service) getConcern(cl *core.Call) error {
-	if err := c.atDesk(cl.Op, "concern.read"); err != nil {
+	if err := c.mayHandleConcerns(cl.Op, "concern.read"); err != nil {
 		return err
 	}
 	return c.replyConcern(cl, cl.R.PathValue("id"))
@@ -115,7 +115,7 @@ func (c *Service) replyConcern(cl *core.Call, id string) error {
 // postConcernMove changes a concern's state or sends its reporter a message. Closing one
 // needs a message.
 func (c *Service) postConcernMove(cl *core.Call) error {
-	if err := c.atDesk(cl.Op, "concern.move"); err != nil {
+	if err := c.mayHandleConcerns(cl.Op, "concern.move"); err != nil {
 		return err
 	}
 	b, err := core.Decode[api.ConcernMove](cl)

@@ -64,7 +64,7 @@ func (c *Control) record(s *state.State) []core.Draft {
 	defer c.RUnlock()
 	var out []core.Draft
 	for _, clock := range c.Clocks {
-		c.Guard.Do("a background check", func() { out = append(out, clock(s, c.Early())...) }) // an error in one does not keep the others from running
+		c.Guard.Do("a background check", func() { out = append(out, clock(s, c.EarliestNow())...) }) // an error in one does not keep the others from running
 	}
 	return out
 }

@@ -27,7 +27,7 @@ type beginning struct {
 	timer    *time.Timer // ends that wait
 
 	work  *job // what has started; nil: not known yet
-	about *job // the work that the route names
+	about *job // the job that the route names
 }
 
 // begins determines what the call may start, and reads the requests of a batch. It returns a
@@ -35,7 +35,7 @@ type beginning struct {
 func (x jobStage) begins(c *call, m *model) *wire.Problem {
 	b := &x.begin
 	if x.rt.Object != "" && x.rt.ID != "" {
-		b.about = x.g.works.find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
+		b.about = x.g.jobs.find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
 	}
 	switch x.rt.Op {
 	case wire.OpBatch:
@@ -87,7 +87,7 @@ func (x jobStage) batch(c *call, m *model) *wire.Problem {
 		}
 		return x.unknown(c, m)
 	}
-	w := x.g.works.find(m.Upstream, x.env.InputFile)
+	w := x.g.jobs.find(m.Upstream, x.env.InputFile)
 	if w == nil || w.Kind != kindFile || len(w.Facts) == 0 {
 		return x.unknown(c, m)
 	}

@@ -11,11 +11,11 @@ import (
 	"andon/order"
 )
 
-// works stores what calls have started at providers and what continues, or stays stored there,
+// jobStore stores what calls have started at providers and what continues, or stays stored there,
 // after the call: batches, files, fine-tuning jobs, runs, and responses that run in the
 // background or are stored. The manual calls them background jobs. The gateway learns of them
-// from the answers that it forwards. It stores them on disk (worksdisk.go), and cancels those
-// that a correction forbids (worksstop.go). Levels L0 and L1 and an expired lease cancel
+// from the answers that it forwards. It stores them on disk (jobfile.go), and cancels those
+// that a correction forbids (jobstop.go). Levels L0 and L1 and an expired lease cancel
 // nothing.
 //
 // A call that starts such a job is not broken off, even if a correction has ended it or its
@@ -27,10 +27,10 @@ import (
 //
 // On disk and in reports, end users are pseudonyms. So after a restart, corrections apply to
 // jobs by users that they name, but not by named lists of users or expressions on them.
-type works struct {
+type jobStore struct {
 	mu      sync.Mutex
-	byID    map[workKey]*list.Element // of *job
-	kinds   map[string]*workKind
+	byID    map[jobKey]*list.Element // of *job
+	kinds   map[string]*jobKind
 	changed map[*job]bool // not reported yet
 	ending  map[*job]bool // those to cancel, or to ask the provider about
 	running int
@@ -38,23 +38,23 @@ type works struct {
 	fresh  atomic.Bool   // whether a job has begun since the last decision on all jobs
 	judged atomic.Uint64 // revision of that decision, plus 1
 	masked atomic.Pointer[maskedPolicy]
-	disk   worksDisk
+	disk   jobFile
 	pace   time.Duration // the delay before the first retry of a cancellation
 	slots  chan struct{} // limits the cancellations at the same time
 }
 
-type workKey struct{ upstream, id string }
+type jobKey struct{ upstream, id string }
 
-// workKind holds all works of a kind, in the order in which they began.
-type workKind struct{ open, over list.List }
+// jobKind holds all jobs of a kind, in the order in which they began.
+type jobKind struct{ open, over list.List }
 
-// mostWorks is how many works of one kind are stored.
-const mostWorks = 100_000
+// maxJobs is how many jobs of one kind are stored.
+const maxJobs = 100_000
 
-// mostFacts is how many different requests of a work are stored separately.
+// mostFacts is how many different requests of a job are stored separately.
 const mostFacts = 64
 
-// job is one such object at a provider. Its exported fields are stored on disk. works.mu
+// job is one such object at a provider. Its exported fields are stored on disk. jobStore.mu
 // guards the fields that change after it has begun.
 type job struct {
 	order.Work
@@ -83,7 +83,7 @@ type job struct {
 	next   time.Time
 }
 
-// fact describes the requests that a work makes, as far as decisions depend on them. Equal
+// fact describes the requests that a job makes, as far as decisions depend on them. Equal
 // requests share one fact.
 type fact struct {
 	Model      string              `json:"model"`
@@ -111,22 +111,22 @@ type fact struct {
 	folded []string
 }
 
-func newWorks() *works {
-	return &works{byID: map[workKey]*list.Element{}, kinds: map[string]*workKind{}, changed: map[*job]bool{}, ending: map[*job]bool{}, pace: time.Second, slots: make(chan struct{}, 4)}
+func newJobStore() *jobStore {
+	return &jobStore{byID: map[jobKey]*list.Element{}, kinds: map[string]*jobKind{}, changed: map[*job]bool{}, ending: map[*job]bool{}, pace: time.Second, slots: make(chan struct{}, 4)}
 }
 
-// over reports whether the work no longer runs.
+// over reports whether the job no longer runs.
 func (w *job) over() bool { return w.State != order.WorkRunning && w.State != order.WorkCancelling }
 
-func (k *workKind) list(over bool) *list.List {
+func (k *jobKind) list(over bool) *list.List {
 	if over {
 		return &k.over
 	}
 	return &k.open
 }
 
-// put stores a work. It replaces the one with the same id.
-func (s *works) put(w *job) {
+// put stores a job. It replaces the one with the same id.
+func (s *jobStore) put(w *job) {
 	s.mu.Lock()
 	s.putLocked(w)
 	s.changed[w] = true
@@ -137,21 +137,21 @@ func (s *works) put(w *job) {
 	}
 }
 
-func (s *works) putLocked(w *job) {
-	key := workKey{w.Upstream, w.ID}
+func (s *jobStore) putLocked(w *job) {
+	key := jobKey{w.Upstream, w.ID}
 	s.dropLocked(key)
 	k := s.kinds[w.Kind]
 	if k == nil {
-		k = &workKind{}
+		k = &jobKind{}
 		s.kinds[w.Kind] = k
 	}
-	if k.open.Len()+k.over.Len() >= mostWorks {
+	if k.open.Len()+k.over.Len() >= maxJobs {
 		oldest := k.over.Front()
 		if oldest == nil {
 			oldest = k.open.Front()
 		}
 		old := oldest.Value.(*job)
-		s.dropLocked(workKey{old.Upstream, old.ID})
+		s.dropLocked(jobKey{old.Upstream, old.ID})
 	}
 	s.byID[key] = k.list(w.over()).PushBack(w)
 	if !w.over() {
@@ -160,8 +160,8 @@ func (s *works) putLocked(w *job) {
 	s.endLocked(w)
 }
 
-// endLocked notes whether the work still has to be cancelled, or the provider asked about it.
-func (s *works) endLocked(w *job) {
+// endLocked notes whether the job still has to be cancelled, or the provider asked about it.
+func (s *jobStore) endLocked(w *job) {
 	if w.Stop == order.StopPending || w.Stop == order.StopFailing || w.Stop == order.StopCancelled && w.State == order.WorkCancelling {
 		s.ending[w] = true
 	} else {
@@ -169,7 +169,7 @@ func (s *works) endLocked(w *job) {
 	}
 }
 
-func (s *works) dropLocked(key workKey) *job {
+func (s *jobStore) dropLocked(key jobKey) *job {
 	e := s.byID[key]
 	if e == nil {
 		return nil
@@ -184,23 +184,23 @@ func (s *works) dropLocked(key workKey) *job {
 	return w
 }
 
-// find returns the work with an id; nil if there is none.
-func (s *works) find(upstream, id string) *job {
+// find returns the job with an id; nil if there is none.
+func (s *jobStore) find(upstream, id string) *job {
 	if id == "" {
 		return nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e := s.byID[workKey{upstream, id}]; e != nil {
+	if e := s.byID[jobKey{upstream, id}]; e != nil {
 		return e.Value.(*job)
 	}
 	return nil
 }
 
-// change changes a work by f, and stores it.
-func (s *works) change(w *job, f func()) {
+// change changes a job by f, and stores it.
+func (s *jobStore) change(w *job, f func()) {
 	s.mu.Lock()
-	key := workKey{w.Upstream, w.ID}
+	key := jobKey{w.Upstream, w.ID}
 	e := s.byID[key]
 	if e == nil || e.Value.(*job) != w { // deleted meanwhile
 		s.mu.Unlock()
@@ -225,14 +225,14 @@ func (s *works) change(w *job, f func()) {
 	s.disk.save(s, w)
 }
 
-func (s *works) count() int {
+func (s *jobStore) count() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.running
 }
 
-// open returns the running works.
-func (s *works) open() (all []*job) {
+// open returns the running jobs.
+func (s *jobStore) open() (all []*job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range s.kinds {
@@ -243,8 +243,8 @@ func (s *works) open() (all []*job) {
 	return all
 }
 
-// answer returns the works that match a question: running ones before the rest, newest first.
-func (s *works) answer(q *order.WorksAsk) (a order.WorksAnswer) {
+// answer returns the jobs that match a question: running ones before the rest, newest first.
+func (s *jobStore) answer(q *order.WorksAsk) (a order.WorksAnswer) {
 	a.Works, a.States, a.Stops = []order.Work{}, map[string]int{}, map[string]int{}
 	if r := s.judged.Load(); r > 0 {
 		a.Revision = r - 1
@@ -279,9 +279,9 @@ func (s *works) answer(q *order.WorksAsk) (a order.WorksAnswer) {
 	return a
 }
 
-// told returns works that have changed since they were last reported, and marks them as
+// told returns jobs that have changed since they were last reported, and marks them as
 // reported.
-func (s *works) told(most int) (out []order.Work) {
+func (s *jobStore) told(most int) (out []order.Work) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for w := range s.changed {
@@ -296,7 +296,7 @@ func (s *works) told(most int) (out []order.Work) {
 	return out
 }
 
-// The kinds of works, as in the API.
+// The kinds of jobs, as in the API.
 const (
 	kindBatch      = "batch"
 	kindFile       = "file"
@@ -309,7 +309,7 @@ const (
 	kindCache      = "cached_content"
 )
 
-// request fills q with what a fact says of the work's requests. named reports whether the
+// request fills q with what a fact says of the job's requests. named reports whether the
 // users are names and not pseudonyms.
 func (w *job) request(q *correction.Request, f *fact) (named bool) {
 	*q = correction.Request{Org: w.Org, Key: w.Key, Tier: w.Tier, Surface: w.Surface, Country: w.Country, Attributes: w.Attributes, UseCases: w.UseCases,

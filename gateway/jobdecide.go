@@ -207,7 +207,7 @@ func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	now, _ := x.g.clock.Span()
 	policy := rl.policy
 	if !named {
-		policy = x.g.works.policy(x.g, rl)
+		policy = x.g.jobs.policy(x.g, rl)
 	}
 	policy.Decide(&q, now, &v)
 	if why := x.refuses(rl, f.model, &q, &v); why != nil {
