@@ -1,6 +1,13 @@
 // Package console is the web console. Each page is made on the server from answers of the
 // control plane's API, which it asks as the browser's own session: the console shows and does
 // nothing that the API would refuse. Pages can be read, and models stopped, without JavaScript.
+//
+// # Add a page
+//
+// A page is a handler in this package, a template in pages/, and a line each in routes.go and
+// consoletest/pages.go. By that list, tests open it in Chromium with axe-core, with hostile text and
+// at the width of a phone, and a benchmark measures it (docs/benchmarks.md). "make shots" saves a
+// picture of each page and state in shots/.
 package console
 
 import (

@@ -1,6 +1,8 @@
 package console
 
 import (
+	"cmp"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,6 +11,33 @@ import (
 	"andon/correction"
 	"andon/words"
 )
+
+// gatewaysData is all gateways, with how long each took to enforce the last order about a correction.
+type gatewaysData struct {
+	api.PointList
+	Measured string             // id of that correction; "": there is none
+	Took     map[string]float64 // milliseconds, by gateway; 0: not seen
+}
+
+// lastChanged returns the correction that an order has changed last; nil if there is none. Only such
+// orders are timed, not those about keys or lists. revision is the one in force.
+func lastChanged(v *visit, revision uint64) (*api.Correction, error) {
+	newest, err := get[api.CorrectionList](v, "/corrections?order=newest&limit=1")
+	if err != nil || len(newest.Corrections) == 0 {
+		return nil, err
+	}
+	last := &newest.Corrections[0]
+	if last.Revision >= revision {
+		return last, nil
+	}
+	// An older one may have been changed since. Expiry does not count: gateways need no order for it.
+	since, err := get[api.CorrectionList](v, "/corrections?order=newest&brief=true&limit=100&state=scheduled&state=active&state=lifted&changed_after="+strconv.FormatUint(last.Revision, 10))
+	if err != nil || len(since.Corrections) == 0 {
+		return last, err
+	}
+	id := slices.MaxFunc(since.Corrections, func(a, b api.Correction) int { return cmp.Compare(a.Revision, b.Revision) }).ID
+	return get[*api.Correction](v, "/corrections/"+url.PathEscape(id))
+}
 
 func (v *visit) gateways() error {
 	list, err := get[api.PointList](v, "/points")
@@ -25,7 +54,20 @@ func (v *visit) gateways() error {
 		}
 		return strings.Compare(a.Name, b.Name)
 	})
-	return v.show("gateways", "gateways", "Gateways", &list)
+	d := &gatewaysData{PointList: list, Took: map[string]float64{}}
+	last, err := lastChanged(v, list.Revision)
+	if err != nil {
+		return err
+	}
+	if last != nil {
+		d.Measured = last.ID
+		for _, p := range last.Effect.Points {
+			if p.Revision >= last.Revision {
+				d.Took[p.Name] = p.AfterMS
+			}
+		}
+	}
+	return v.show("gateways", "gateways", "Gateways", d)
 }
 
 // gatewayData is a gateway with the corrections that it lacks.

@@ -1,7 +1,10 @@
 package console
 
 import (
+	"io"
+	"net/http"
 	"net/url"
+	"strings"
 
 	"andon/api"
 )
@@ -10,7 +13,21 @@ import (
 type ledgerData struct {
 	api.Log
 	api.Witnesses
-	Filter *filter
+	Filter     *filter
+	Checkpoint string // the text that is signed: name of the ledger, number of entries, root hash
+	Unsigned   string // why there is no checkpoint
+}
+
+// checkpoint returns the text of the ledger's checkpoint, without the signatures.
+func checkpoint(v *visit) (string, error) {
+	resp, err := v.client().Send(v.r.Context(), http.MethodGet, "/ledger/checkpoint", nil, nil)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	signed, err := io.ReadAll(resp.Body)
+	text, _, _ := strings.Cut(string(signed), "\n\n")
+	return text, err
 }
 
 func (v *visit) ledger() error {
@@ -30,7 +47,11 @@ func (v *visit) ledger() error {
 	if err != nil {
 		return err
 	}
-	return v.show("ledger", "ledger", "Ledger", &ledgerData{list, seen, f})
+	d := &ledgerData{Log: list, Witnesses: seen, Filter: f}
+	if d.Checkpoint, err = checkpoint(v); err != nil { // the entries can be read without it
+		d.Unsigned = err.Error()
+	}
+	return v.show("ledger", "ledger", "Ledger", d)
 }
 
 // Vouching returns how many witnesses have signed the ledger as it is now or was, and up to which

@@ -18,6 +18,7 @@ import (
 type modelRow struct {
 	api.Model
 	By      api.RestrictedModel
+	UsedBy  []string    // the systems that depend on it, by the plan
 	Traffic *trafficRow // nil if the reader may not see it
 }
 
@@ -92,6 +93,23 @@ func (v *visit) restrictions(query string) (map[string]api.RestrictedModel, erro
 	return by, err
 }
 
+// dependants returns the names of the systems that depend on each model, by the plan in force.
+func dependants(v *visit) (map[string][]string, error) {
+	inForce, err := get[api.PlanVersion](v, "/plan")
+	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Code == "no_plan" {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	by := map[string][]string{}
+	for _, d := range inForce.Plan.Dependants {
+		for _, model := range d.Models {
+			by[model] = append(by[model], d.Name)
+		}
+	}
+	return by, nil
+}
+
 type modelsData struct {
 	Models     []modelRow
 	Restricted int // models that a correction reaches
@@ -111,12 +129,16 @@ func (v *visit) models() error {
 	if err != nil {
 		return err
 	}
+	usedBy, err := dependants(v)
+	if err != nil {
+		return err
+	}
 	d := &modelsData{Restricted: len(by)}
 	if t != nil {
 		d.Missing = t.Missing
 	}
 	for _, m := range list.Models {
-		r := modelRow{Model: m, By: by[m.Name]}
+		r := modelRow{Model: m, By: by[m.Name], UsedBy: usedBy[m.Name]}
 		if t != nil {
 			r.Traffic = t.row(m.Name)
 		}
@@ -161,7 +183,11 @@ func (v *visit) model() error {
 	if err != nil {
 		return err
 	}
-	d := &modelData{modelRow: modelRow{Model: list.Models[at], By: by[name]}, Periods: periods}
+	usedBy, err := dependants(v)
+	if err != nil {
+		return err
+	}
+	d := &modelData{modelRow: modelRow{Model: list.Models[at], By: by[name], UsedBy: usedBy[name]}, Periods: periods}
 	for _, version := range d.Versions {
 		if version != d.Version && !slices.Contains(d.Others, version) {
 			d.Others = append(d.Others, version)

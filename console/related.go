@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"crypto/rand"
 	"errors"
 	"net/http"
 	"net/url"
@@ -11,7 +10,6 @@ import (
 
 	"andon/api"
 	"andon/api/client"
-	"andon/correction"
 	"andon/order"
 	"andon/words"
 )
@@ -125,6 +123,7 @@ func postRelated(v *visit) error {
 				q.Add("list", l.Name)
 			}
 			q["org"] = made.Orgs
+			awaitLists(v, q["list"], waitForLists)
 			return v.goTo("/related/block?" + q.Encode())
 		}
 	default:
@@ -136,75 +135,4 @@ func postRelated(v *visit) error {
 		return err
 	}
 	return showRelated(v, d)
-}
-
-// listBlockData is the question before the callers on named lists are blocked.
-type listBlockData struct {
-	New     api.NewCorrection
-	Lists   []api.List
-	Preview api.Preview
-	Address string
-	Once    string // makes the form apply only once
-	Wrong   string
-}
-
-// Command returns the command that shows the same in a terminal.
-func (d *listBlockData) Command() string {
-	args := []string{"block"}
-	for _, name := range d.New.Scope.Lists {
-		args = append(args, "--list", name)
-	}
-	for _, org := range d.New.Scope.Orgs {
-		args = append(args, "org="+org)
-	}
-	return words.Command(append(args, "--preview")...)
-}
-
-// listBlockOf reads the block from the page's address.
-func listBlockOf(q url.Values) api.NewCorrection {
-	return api.NewCorrection{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Lists: q["list"], Orgs: q["org"]},
-		Reason: q.Get("reason"), Incident: q.Get("incident")}
-}
-
-func listBlock(v *visit) error { return askListBlock(v, listBlockOf(v.r.URL.Query()), "") }
-
-func askListBlock(v *visit, n api.NewCorrection, wrong string) error {
-	d := &listBlockData{New: n, Address: v.r.URL.RequestURI(), Once: rand.Text(), Wrong: wrong}
-	for _, name := range n.Scope.Lists {
-		l, err := get[api.List](v, "/lists/"+url.PathEscape(name))
-		if err != nil {
-			return err
-		}
-		d.Lists = append(d.Lists, l)
-	}
-	if len(d.Lists) > 0 {
-		n.Reason = cmp.Or(strings.TrimSpace(n.Reason), "preview")
-		var err error
-		if d.Preview, err = post[api.Preview](v, "/corrections/preview", n); err != nil {
-			return err
-		}
-	}
-	return v.show("related-block", "requests", "Block a list", d)
-}
-
-func postListBlock(v *visit) error {
-	n := listBlockOf(v.r.URL.Query())
-	n.Reason = v.r.PostFormValue("reason")
-	if len(n.Scope.Lists) == 0 {
-		return askListBlock(v, n, "Nothing was done: no list is chosen.")
-	}
-	var err error
-	if span := v.r.PostFormValue("for"); span != "" {
-		if n.For, err = correction.ParseDuration(span); err != nil {
-			return askListBlock(v, n, "How long: "+err.Error())
-		}
-	}
-	var made api.Correction
-	err = v.client().Do(v.r.Context(), http.MethodPost, "/corrections?wait="+waitForGateways, client.Once(v.r.PostFormValue("once")), n, &made)
-	if p := correctable(err); p != nil {
-		return askListBlock(v, n, "Nothing was done: "+explained(p))
-	} else if err != nil {
-		return err
-	}
-	return v.goTo("/corrections/" + made.ID)
 }

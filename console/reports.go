@@ -31,5 +31,5 @@ func (v *visit) reports() error {
 		}
 		d.Reports = append(d.Reports, r)
 	}
-	return v.show("reports", "incidents", "Public reports", d)
+	return v.show("reports", "triage", "Public reports", d)
 }

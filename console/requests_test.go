@@ -25,7 +25,7 @@ func traffic() answers {
 	failed := order.RecordedRequest{ID: "r-0a1b2c3d-2", At: night.Add(-25 * time.Hour), Gateway: "gw-1", Model: "sim-large", Outcome: "failed", Status: 502, Code: "upstream_unreachable"}
 	list := api.RequestList{Requests: []order.RecordedRequest{refused, failed}, Total: 2931, Since: night.Add(-time.Hour), Next: "7/r-0a1b2c3d-2", Corrections: []api.Correction{stop}, Missing: t.Missing,
 		Callers: []order.RequestCaller{{Org: "<b>acme", Key: "k-1", User: "00112233445566aa", Requests: 38, NotServed: 38}, {Org: "globex", Requests: 9}}, CallerCount: 23}
-	return answers{"/traffic": t, "/requests": list, "/overview": api.Overview{},
+	return answers{"/traffic": t, "/requests": list, "/overview": api.Overview{}, "/plan": api.NewProblem("no_plan", "no plan is in force yet"),
 		"/models/corrections": api.RestrictedModels{Models: []api.RestrictedModel{{Model: "sim-large", Total: 1, Corrections: []api.Correction{stop}}}}, "/models": api.ModelList{Models: []api.Model{{Name: "sim-large", Fallback: "sim-small"}, {Name: "org/new"}}},
 		"/requests/r-0a1b2c3d-1": api.Request{Decisions: []order.Decision{{Revision: 841, Detail: "withdrawn for now"}}}}
 }

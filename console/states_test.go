@@ -16,29 +16,37 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/incident"
+	"andon/plan"
 )
 
 // night is when the pages of these tests are made.
 var night = time.Date(2026, 12, 21, 3, 14, 7, 0, time.UTC)
 
-// answers are what the API says, by path.
+// answers are what the API says, by path and query, or else by path. A string is sent as it is.
 type answers map[string]any
 
 func (a answers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	v, ok := a[strings.TrimPrefix(r.URL.Path, "/api/v1")]
+	v, ok := a[strings.TrimPrefix(r.URL.RequestURI(), "/api/v1")]
+	if !ok {
+		v, ok = a[strings.TrimPrefix(r.URL.Path, "/api/v1")]
+	}
 	if !ok {
 		v = api.NewProblem("not_found", "there is nothing at "+r.URL.Path)
 	}
 	if p, ok := v.(*api.Problem); ok {
 		w.WriteHeader(p.Status)
 	}
+	if text, ok := v.(string); ok {
+		_, _ = w.Write([]byte(text))
+		return
+	}
 	_ = json.MarshalWrite(w, v)
 }
 
 var tags = regexp.MustCompile(`<[^>]*>`)
 
-// page returns the text of a page.
-func (a answers) page(t *testing.T, path string) string {
+// markup returns the main part of a page.
+func (a answers) markup(t *testing.T, path string) string {
 	t.Helper()
 	if a["/whoami"] == nil {
 		a["/whoami"] = api.Operator{ID: "op-1", Name: "ann", Role: "commander", Roles: []string{"commander"}}
@@ -51,7 +59,13 @@ func (a answers) page(t *testing.T, path string) string {
 	h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))
 	_, main, _ := strings.Cut(w.Body.String(), "<main")
 	main, _, _ = strings.Cut(main, "</main>")
-	return strings.Join(strings.Fields(html.UnescapeString(tags.ReplaceAllString("<main"+main, " "))), " ")
+	return "<main" + main
+}
+
+// page returns the text of a page.
+func (a answers) page(t *testing.T, path string) string {
+	t.Helper()
+	return strings.Join(strings.Fields(html.UnescapeString(tags.ReplaceAllString(a.markup(t, path), " "))), " ")
 }
 
 func says(t *testing.T, page string, texts ...string) {
@@ -125,4 +139,43 @@ func TestTheLedgerIsContradicted(t *testing.T) {
 	says(t, a.page(t, "/ledger"), "The ledger may not be whole. gw-2: entry 46,900 differs", "Contradicted", "48,212 entries")
 	a["/ledger/witnesses"] = api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48212}, {Name: "gw-2", Size: 47000}, {Name: "new"}}}
 	says(t, a.page(t, "/ledger"), "Witnesses that vouch for it: 2 of 3", "47,000 of them signed by all")
+}
+
+func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
+	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/witnesses": api.Witnesses{}}
+	says(t, a.page(t, "/ledger"), "This page has not checked the entries", "The checkpoint could not be read")
+	a["/ledger/checkpoint"] = "andon/acme\n48212\ncm9vdA==\n\n— andon/acme c2lnbmVk\n"
+	says(t, a.page(t, "/ledger"), "andon/acme 48212 cm9vdA== Save the signed checkpoint", "andon ledger verify --checkpoint checkpoint.txt")
+}
+
+func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
+	o := silentFleet()
+	a := answers{"/overview": o, "/points": api.PointList{Revision: 841, Points: o.Points}, "/corrections": api.CorrectionList{}}
+	says(t, a.page(t, "/gateways"), "gw-1 synced 841 412 –")
+
+	older, newest := o.Corrections[0], o.Corrections[1]
+	older.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 843, AfterMS: 12}}
+	newest.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 841, AfterMS: 34}, {Name: "gw-2", Revision: 839, AfterMS: 56}}
+	a["/corrections?order=newest&limit=1"] = api.CorrectionList{Corrections: []api.Correction{newest}}
+	says(t, a.page(t, "/gateways"), "841 412 34 ms", "839 ? –", "the last change of c-40")
+
+	a["/points"] = api.PointList{Revision: 843, Points: o.Points} // orders about keys
+	says(t, a.page(t, "/gateways"), "841 412 34 ms")
+
+	older.Revision, older.State = 842, "lifted"
+	a["/corrections"], a["/corrections/c-38"] = api.CorrectionList{Corrections: []api.Correction{older}}, older
+	says(t, a.page(t, "/gateways"), "841 412 12 ms", "the last change of c-38")
+}
+
+func TestCorrectionsShowWhatTheyRefused(t *testing.T) {
+	o := silentFleet()
+	o.Corrections[0].Hits = &api.Hits{Calls: 1594, Last: night.Add(-5 * time.Minute)}
+	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "when lifted 1,594 last 5 min ago", "when lifted –")
+}
+
+func TestModelsShowWhatUsesThem(t *testing.T) {
+	a := traffic()
+	a["/plan"] = api.PlanVersion{Plan: &plan.Plan{ReviewBy: plan.Date{Time: night}, Dependants: []plan.Dependant{{Name: "help-desk", Models: []string{"sim-large"}}, {Name: "writing", Models: []string{"sim-small", "sim-large"}}}}}
+	says(t, a.page(t, "/models"), "Stopped: model sim-large used by help-desk and writing", "org/new as planned 0")
+	says(t, a.page(t, "/models/sim-large"), "it is used by help-desk and writing")
 }
