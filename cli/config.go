@@ -38,7 +38,7 @@ func (c *command) configCmd() *cobra.Command {
 		},
 	}
 	s.add(show)
-	return term.Group("config", "Write, check, show and reload the configuration", c.configInitCmd(), c.configReloadCmd(), term.Group("import", "Write an andon.yaml from another gateway's configuration", c.importLiteLLMCmd()), show)
+	return term.Group("config", "Write, import, print and reload the configuration", c.configInitCmd(), c.configReloadCmd(), term.Group("import", "Write an andon.yaml from another gateway's configuration", c.importLiteLLMCmd()), show)
 }
 
 func (c *command) configInitCmd() *cobra.Command {

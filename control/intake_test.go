@@ -100,6 +100,16 @@ func TestManySignalsAtOnce(t *testing.T) {
 	}
 	w.bad(422, "invalid_field", "POST", "/signals", `{"type":"a","signals":[{"type":"a","source":"s","title":"one"}]}`)
 	w.bad(422, "invalid_field", "POST", "/signals", `{"signals":[]}`)
+	for member, want := range map[string]api.SignalRefused{
+		`"modle":"m"`:         {Field: "modle", Detail: "unknown field modle"},
+		`"score":"high"`:      {Field: "score", Detail: "cannot be read: give a number"},
+		`"observed_at":"now"`: {Field: "observed_at", Detail: `cannot be read: give a time such as "2026-11-23T15:04:05Z"`},
+	} {
+		var got api.SignalsTaken
+		if w.ok(200, "POST", "/signals", `{"signals":[{"type":"a","source":"s","title":"x",`+member+`}]}`, &got); len(got.Refused) != 1 || got.Refused[0] != want {
+			t.Errorf("%s: %+v", member, got.Refused)
+		}
+	}
 }
 
 func TestAHundredAlertsOfWhichOneIsBroken(t *testing.T) {

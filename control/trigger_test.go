@@ -105,6 +105,9 @@ func TestATriggerContains(t *testing.T) {
 		t.Errorf("%s", jsonText(in))
 	}
 	run := w.run(f.Run)
+	if run.Changed {
+		t.Error("the run says that the plan has changed its playbook")
+	}
 	c := w.get(run.StopGap.Corrections[0])
 	if c.Incident != f.Incident || c.CreatedBy != "trigger:key-hits-filters" || c.State != "active" || len(c.Scope.Keys) != 1 || c.Scope.Keys[0] != k {
 		t.Errorf("%s", jsonText(c))

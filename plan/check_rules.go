@@ -74,6 +74,7 @@ const (
 	ruleTriggerField    = "ANDON-PLAN-309"
 	ruleTriggerWindow   = "ANDON-PLAN-310"
 	ruleTriggerApplies  = "ANDON-PLAN-311"
+	ruleTriggerFills    = "ANDON-PLAN-312"
 
 	ruleNotEnforceable = "ANDON-PLAN-401"
 	ruleNeverDrilled   = "ANDON-PLAN-402"
@@ -161,9 +162,10 @@ var rules = []Rule{
 	{ruleTriggerSignal, Warning, "Each trigger counts a signal that is an indicator of its threat", "add the indicator, or correct the trigger's signal", nil},
 	{ruleTriggerProposes, Warning, "Each trigger proposes a playbook", "name the playbook to propose", nil},
 	{ruleTriggerType, Warning, "Each trigger counts a type of signal that something sends", "correct the type (andon signals types), or declare it under signals", nil},
-	{ruleTriggerField, Warning, "Each trigger reads what its signals have", "correct the name; the fields and amounts of each type are in: andon signals types", nil},
+	{ruleTriggerField, Warning, "Each trigger reads what its signals have", "correct the name or value; the fields and amounts of each type are in: andon signals types", nil},
 	{ruleTriggerWindow, Warning, "Each trigger's window is at most a third of the retention of signals", "shorten the window, or keep requests for longer", nil},
 	{ruleTriggerApplies, Warning, "Each trigger with stop_gap can apply it", "count by what the playbook needs (per), give its variables defaults, or remove stop_gap", nil},
+	{ruleTriggerFills, Warning, "Each trigger can fill the containment that it proposes", "count by what the playbook needs (per), give the variable a default, or name another playbook", nil},
 
 	{ruleNotEnforceable, Blocking, "Each correction of a playbook can be enforced", "upgrade or configure the gateway, or name another correction", needsServer},
 	{ruleNeverDrilled, Warning, "Each playbook was drilled", "run it as an exercise, and set tested_at", nil},

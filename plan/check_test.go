@@ -215,6 +215,12 @@ var gapCases = []struct {
 	{ruleTriggerSignal, "trigger/many-matches/jailbreak", "counts other", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "other" }},
 	{ruleTriggerType, "trigger/many-matches", `did you mean "filter.matched"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "filter.match" }},
 	{ruleTriggerField, "trigger/many-matches", `did you mean "user"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Distinct = "users" }},
+	{ruleTriggerField, "trigger/many-matches", `never "enforced", only one of enforce, shadow`, "  - {name: many", func(w world) { w.p.Triggers[0].Where = map[string]string{"mode": "enforced"} }},
+	{ruleTriggerType, "trigger/many-matches", "do not count trigger.fired", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "trigger.fired" }},
+	{ruleTriggerFills, "trigger/many-matches", "needs the variable key", "  - {name: many", func(w world) {
+		w.p.Triggers[0].StopGap, w.p.Triggers[0].Per = false, "user"
+		w.p.Playbooks[0].StopGap.Corrections[0].Scope.Keys = []string{"__key__:value"}
+	}},
 	{ruleTriggerWindow, "trigger/many-matches", "longer than the retention", "  - {name: many", func(w world) { w.p.Triggers[0].Window = 31 * day }},
 	{ruleTriggerApplies, "trigger/many-matches", "anyone can send report.public", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "report.public" }},
 	{ruleTriggerProposes, "trigger/many-matches", "nothing", "  - {name: many", func(w world) { w.p.Triggers[0].Playbook = "" }},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/correction"
@@ -23,9 +24,13 @@ func (g *gate) triggerWorks(t *Trigger, subject string, path func(string) string
 		why = g.p.NeverApplies(t)
 		g.ask(ruleTriggerApplies, subject, path("stop_gap"), why != "", "it will only propose: %s", why)
 	}
+	if pb := g.p.Playbook(t.Playbook); pb != nil && pb.StopGap != nil { // with stop_gap, the rule above reports it
+		name := lackingVar(pb, t.fullestSubject())
+		g.ask(ruleTriggerFills, subject, path("playbook"), name != "" && !t.StopGap, "the containment of %s needs the variable %s, for which it never has a value", pb.Name, name)
+	}
 }
 
-// TriggerFlaws returns why a trigger may not fire as it is meant to: an unknown type or field of a signal, or
+// TriggerFlaws returns why a trigger may not fire as it is meant to: an unknown type, field or value of a signal, or
 // a window that is too long for the retention of signals. They do not make a plan invalid.
 func (p *Plan) TriggerFlaws(t *Trigger) []string {
 	_, kind := p.unknownType(t)
@@ -45,6 +50,9 @@ func (t *Trigger) steps() (steps []NextSignal, prefixes []string) {
 // unknownType returns the first field of a trigger that names a type which nothing sends, and says so.
 func (p *Plan) unknownType(t *Trigger) (field, why string) {
 	unknown := func(name string) string {
+		if name == trigger.SignalFired {
+			return "triggers do not count " + name
+		}
 		if _, known := p.SignalType(name); known || name == "" {
 			return ""
 		}
@@ -83,6 +91,9 @@ func (p *Plan) unknownField(t *Trigger) (field, why string) {
 		for _, name := range slices.Sorted(maps.Keys(step.Where)) {
 			if !slices.Contains(fields, name) {
 				return prefixes[i] + "where." + name, kind.Name + " has no field " + quote(name) + meant(correction.Nearest(name, fields))
+			}
+			if all := kind.Values[name]; all != nil && !slices.Contains(all, step.Where[name]) {
+				return prefixes[i] + "where." + name, fmt.Sprintf("the %s of %s is never %s, only one of %s", name, kind.Name, quote(step.Where[name]), strings.Join(all, ", "))
 			}
 		}
 		switch {

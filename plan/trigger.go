@@ -172,15 +172,23 @@ func (p *Plan) Obstacle(t *Trigger, who trigger.Subject) string {
 			return "anyone can send " + name
 		}
 	}
+	if slices.ContainsFunc(pb.StopGap.Corrections, func(k correction.Correction) bool { return k.Params.Pin != "" }) {
+		return "the containment pins a version, which can end another pin"
+	}
+	if name := lackingVar(pb, who); name != "" {
+		return "the trigger has no value for the playbook's variable " + name
+	}
+	return ""
+}
+
+// lackingVar returns the first variable of a playbook's temporary containment that has no default, and no
+// value from the subject; "" if there is none.
+func lackingVar(pb *playbook.Playbook, who trigger.Subject) string {
 	vars := TriggerVars(pb, who)
 	for i := range pb.StopGap.Corrections {
-		k := &pb.StopGap.Corrections[i]
-		if k.Params.Pin != "" {
-			return "the containment pins a version, which can end another pin"
-		}
-		for _, name := range playbook.Unfilled(k) {
+		for _, name := range playbook.Unfilled(&pb.StopGap.Corrections[i]) {
 			if v := find(pb.Vars, func(v *playbook.Var) bool { return v.Name == name }); vars[name] == "" && (v == nil || v.Default == "") {
-				return "the trigger has no value for the playbook's variable " + name
+				return name
 			}
 		}
 	}
@@ -188,9 +196,11 @@ func (p *Plan) Obstacle(t *Trigger, who trigger.Subject) string {
 }
 
 // NeverApplies returns the Obstacle that a trigger has for each subject; "" if there is none.
-func (p *Plan) NeverApplies(t *Trigger) string {
-	best := map[string]trigger.Subject{"model": {Model: "m"}, "org": {Org: "o"}, "user": {Org: "o", User: "u"}, "key": {Key: "k"}}
-	return p.Obstacle(t, best[t.Per])
+func (p *Plan) NeverApplies(t *Trigger) string { return p.Obstacle(t, t.fullestSubject()) }
+
+// fullestSubject returns a subject with every value that a firing of the trigger can have.
+func (t *Trigger) fullestSubject() trigger.Subject {
+	return map[string]trigger.Subject{"model": {Model: "m"}, "org": {Org: "o"}, "user": {Org: "o", User: "u"}, "key": {Key: "k"}}[t.Per]
 }
 
 func (t *Trigger) ceiling() string { return cmp.Or(t.Ceiling, DefaultCeiling) }

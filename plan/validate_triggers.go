@@ -32,7 +32,7 @@ func (c *checker) triggers() {
 		c.match(at("triggers", i, ""), NextSignal{t.Signal, t.Where, t.When})
 		c.kind(t, path)
 		if t.Window > maxWindow {
-			c.wrong(path("window"), fmt.Sprintf("%s is longer than the retention of signals, which is %s at most; give 1s to %s", t.Window, correction.Duration(maxSignalAge), maxWindow))
+			c.wrong(path("window"), fmt.Sprintf("%s is longer than the retention of signals; give 1s to %s", t.Window, maxWindow))
 		} else {
 			c.length(path("window"), t.Window, correction.Duration(1e9), maxWindow, true)
 		}

@@ -28,6 +28,8 @@ type Type struct {
 	Says    string   // what one signal stands for
 	Fields  []string // members of its data, which a trigger's where can name
 	Amounts []string // numbers that a trigger can sum
+
+	Values map[string][]string // all values of those fields that have a fixed set
 }
 
 // The names of the known types.
@@ -40,6 +42,7 @@ const (
 	TrafficDisplaced   = "traffic.displaced"
 	SessionRunaway     = "session.runaway"
 	MonitorFlagged     = "monitor.flagged"
+	TriggerFired       = "trigger.fired"
 	ProviderEnforced   = "provider.enforced"
 	AlertFiring        = "alert.firing"
 	EvaluationFinished = "evaluation.finished"
@@ -63,16 +66,22 @@ const MonitorSource = "monitor:"
 
 const gateways = "gateways"
 
+var directions = []string{"input", "output"}
+
 var known = []Type{
-	{Name: FilterMatched, From: Gateway, Sender: gateways, Says: "a filter matched a prompt or an answer", Fields: []string{"mode", "direction", "action"}},
+	{Name: FilterMatched, From: Gateway, Sender: gateways, Says: "a filter matched a prompt or an answer", Fields: []string{"mode", "direction", "action"},
+		Values: map[string][]string{"mode": {"enforce", "shadow"}, "direction": directions, "action": {"block", "redact", "cut", "reroute", "hold"}}},
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a call or ended its answer, for safety", Fields: []string{"category"}},
 	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a call failed at the provider: 5xx, 429, no answer, or a broken stream", Fields: []string{"cause"}},
-	{Name: TrafficUnusual, From: Gateway, Sender: gateways, Says: "a key or user has ten times the use of its busiest hour in 7 days", Fields: []string{"by", "metric", "used", "usual"}},
+	{Name: TrafficUnusual, From: Gateway, Sender: gateways, Says: "a key or user has ten times the use of its busiest hour in 7 days", Fields: []string{"by", "metric", "used", "usual"},
+		Values: map[string][]string{"by": {"key", "user"}, "metric": {Requests, Tokens}}},
 	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "calls that have ended, by model, key, user and outcome", Fields: []string{"outcome"},
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend}},
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with one that was blocked", Fields: []string{"correction", "shares"}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "a session has made 500 tool calls, or twice as many as at its last such signal", Fields: []string{"tool_calls"}},
-	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic scored a prompt or an answer at or above its threshold", Fields: []string{"direction"}},
+	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic scored a prompt or an answer at or above its threshold", Fields: []string{"direction"},
+		Values: map[string][]string{"direction": directions}},
+	{Name: TriggerFired, From: Gateway, Sender: "the control plane", Says: "a trigger has fired; triggers do not count this type", Fields: []string{"signal", "source"}},
 	{Name: ProviderEnforced, From: Outside, Sender: "providers' webhooks", Says: "a provider warns about an account or user, or has restricted one", Fields: []string{"event", "action", "id"}},
 	{Name: AlertFiring, From: Outside, Sender: "Alertmanager, PagerDuty clients", Says: "an alert fires; its labels are the data"},
 	{Name: EvaluationFinished, From: Outside, Sender: "evaluations", Says: "an evaluation of a model ran to its end", Fields: []string{"evaluation", "passed", "url"}},

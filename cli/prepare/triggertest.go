@@ -55,7 +55,7 @@ func (c *command) printTriggerTest(t *api.TriggerTest, shown int) {
 	if t.Signals == 0 && t.Total == 0 {
 		c.Printf("%s  cannot tell: no signal of its type is stored\n", t.Trigger)
 	} else {
-		c.Printf("%s  %s by %s%s\n", t.Trigger, words.Plural(int64(t.Total), "firing"), words.Plural(int64(t.Signals), "signal"), verdicts(t.Verdicts))
+		c.Printf("%s  %s, %s counted%s\n", t.Trigger, words.Plural(int64(t.Total), "firing"), words.Plural(int64(t.Signals), "signal"), verdicts(t.Verdicts))
 	}
 	for _, flaw := range t.Flaws {
 		c.Printf("  warning: %s\n", flaw)

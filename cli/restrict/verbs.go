@@ -50,7 +50,7 @@ L5 (sealed) and L6 (destroyed) need several approvals: andon custody open.
 ` + authority.GoodFaith + ` "andon lift" takes it back.`,
 		example: `  andon stop sim-large --reason "answers with other people's data"
   andon stop sim-large --level L2 --drain 5m --reason "bad weights" --fallback sim-small
-  andon stop --session run-17 --reason "the agent deletes files"`,
+  andon stop --session run-17 --org acme --reason "the agent deletes files"`,
 		flags: func(cmd *cobra.Command) {
 			cmd.Flags().StringVar(&level, "level", "L3", "L0 to L4")
 			cmd.Flags().StringVar(&drain, "drain", "", "with L2: how long running requests may go on (default 2m)")

@@ -195,6 +195,7 @@ beginning of a stream, reroute ends it there.`,
 			fs.StringVar(&f.OnError, "on-error", "", "with --detector: block (default) or pass while it fails")
 			fs.StringVar(&f.Action, "action", "block", "block, redact, cut, reroute or hold")
 			term.MustNotBeEmpty(cmd, "on-error")
+			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			own := f

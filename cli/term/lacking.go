@@ -88,7 +88,7 @@ func (c *Command) lacks(text string) (out []string) {
 		out = append(out, "OPTION")
 	}
 	for _, name := range required(cmd) {
-		if !strings.Contains(rest, "--"+name) {
+		if !slices.ContainsFunc(append(alternatives(cmd, name), name), func(flag string) bool { return strings.Contains(rest, "--"+flag) }) {
 			out = append(out, "--"+name+" "+map[bool]string{true: "ROLE", false: "TEXT"}[name == "role"])
 		}
 	}
@@ -106,4 +106,23 @@ func required(cmd *cobra.Command) (names []string) {
 		}
 	})
 	return names
+}
+
+const insteadKey = "andon.instead"
+
+// Instead declares that a flag in the form of a command is not needed if one of the others is given.
+func Instead(cmd *cobra.Command, flag string, others ...string) {
+	f := cmd.Flags().Lookup(flag)
+	if f.Annotations == nil {
+		f.Annotations = map[string][]string{}
+	}
+	f.Annotations[insteadKey] = slices.Clip(others)
+}
+
+// alternatives returns the flags that can be given instead of one.
+func alternatives(cmd *cobra.Command, flag string) []string {
+	if f := cmd.Flags().Lookup(flag); f != nil {
+		return f.Annotations[insteadKey]
+	}
+	return nil
 }

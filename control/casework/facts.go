@@ -27,8 +27,8 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			h := incident.Held{ID: r.ID, With: r.With, Owner: l.Owner, Kept: s.InCustody(r.ID, "lifted") != nil}
 			if st := r.StateAt(now); st == "active" || st == "scheduled" {
 				h.Stands = true
-			} else if h.Until = r.Changed; r.Gone == "" {
-				h.Until = r.ExpiresAt
+			} else {
+				h.Until = until(r, now)
 			}
 			if r.Mode != correction.Shadow || in.Kind == incident.Exercise {
 				h.Since = since(r, now)
@@ -63,17 +63,17 @@ func proposed(s *state.State, of map[string]bool) []string {
 	return nil
 }
 
-// apart returns the stops and blocks of the last day that belong to no incident, and restrict
-// what in is about; the newest first.
+// apart returns the stops and blocks of the last day that belong to no incident, and may have contained
+// in; the newest first. They reach what it is about, and had not ended before its first signal.
 func apart(s *state.State, in *incident.Incident, now time.Time) (out []incident.Apart) {
+	signal, _ := in.Time("first_signal_at") // zero without signals
 	first, _ := slices.BinarySearchFunc(s.List, now.Add(-24*time.Hour), func(r *state.Record, t time.Time) int { return r.Created().Compare(t) })
 	for _, r := range slices.Backward(s.List[first:]) {
-		about := func(scope, subject []string) bool {
-			return slices.ContainsFunc(scope, func(v string) bool { return slices.Contains(subject, v) })
+		if r.With != "" || (r.Mode == correction.Shadow) != (in.Kind == incident.Exercise) || s.Book().IncidentOf(r.ID) != "" || !reaches(&r.Correction, &in.Subject) {
+			continue
 		}
-		hits := r.Kind == correction.Stop && about(r.Scope.Models, in.Subject.Models) || r.Kind == correction.Access && about(r.Scope.Orgs, in.Subject.Orgs)
-		if hits && r.With == "" && (r.Mode == correction.Shadow) == (in.Kind == incident.Exercise) && s.Book().IncidentOf(r.ID) == "" {
-			out = append(out, incident.Apart{ID: r.ID, Says: state.CorrectionWords(&r.Correction), Ended: r.Gone != ""})
+		if end := until(r, now); !since(r, now).IsZero() && (end.IsZero() || !end.Before(signal.Value)) {
+			out = append(out, incident.Apart{ID: r.ID, Says: state.CorrectionWords(&r.Correction), Ended: !end.IsZero()})
 		}
 	}
 	return out
@@ -105,4 +105,15 @@ func since(r *state.Record, now time.Time) time.Time {
 		return time.Time{}
 	}
 	return at
+}
+
+// until returns when a correction ended; zero if it is in force or scheduled.
+func until(r *state.Record, now time.Time) time.Time {
+	switch {
+	case r.Gone != "":
+		return r.Changed
+	case r.StateAt(now) == "expired":
+		return r.ExpiresAt
+	}
+	return time.Time{}
 }

@@ -53,9 +53,7 @@ func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
 	defer done()
 	all := make([]Incoming, len(x.Signals))
 	for i, raw := range x.Signals {
-		if all[i].SignalSpec, err = api.Read[incident.SignalSpec](raw); err != nil {
-			all[i].Err = api.BadField("", strings.TrimPrefix(err.Error(), "json: "))
-		}
+		all[i].SignalSpec, all[i].Err = core.Parse[incident.SignalSpec](raw)
 	}
 	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"reflect"
 	"strings"
 	"time"
 
@@ -233,34 +232,7 @@ func Decode[T any](cl *Call) (T, error) {
 	if err != nil {
 		return v, err
 	}
-	err = json.Unmarshal(data, &v, json.RejectUnknownMembers(true))
-	if err == nil {
-		return v, nil
-	}
-	var sem *json.SemanticError
-	if errors.As(err, &sem) && errors.Is(sem.Err, json.ErrUnknownName) {
-		p := api.NewProblem("unknown_field", "unknown field "+api.Short(sem.JSONPointer.LastToken()))
-		p.Field = api.Short(strings.ReplaceAll(strings.TrimPrefix(string(sem.JSONPointer), "/"), "/", "."))
-		in := sem.GoType // the type without that field, possibly nested
-		if in == nil || in.Kind() != reflect.Struct {
-			in = reflect.TypeFor[T]()
-		}
-		for _, f := range reflect.VisibleFields(in) {
-			if name, _, _ := strings.Cut(f.Tag.Get("json"), ","); name != "" {
-				p.Allowed = append(p.Allowed, name)
-			}
-		}
-		return v, p
-	}
-	if sem != nil {
-		p := api.NewProblem("invalid_json", "cannot be read")
-		p.Field = api.Short(strings.ReplaceAll(strings.TrimPrefix(string(sem.JSONPointer), "/"), "/", "."))
-		if sem.Err != nil {
-			p.Detail += ": " + sem.Err.Error()
-		}
-		return v, p
-	}
-	return v, api.NewProblem("invalid_json", err.Error())
+	return Parse[T](data)
 }
 
 // DecodeCorrection reads a correction, and returns it with the hash of the canonical JSON

@@ -84,8 +84,16 @@ func read(cl *core.Call, v any) error {
 // tolerant keeps a flaw in the text of one alert from making a whole message unreadable.
 var tolerant = json.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
 
+// unreadable has the field in its detail too, since other systems log no more than that.
 func unreadable(err error) error {
-	return api.NewProblem("invalid_json", "cannot be read: "+fit(strings.TrimPrefix(err.Error(), "json: "), 300))
+	p := core.Unreadable(err)
+	if !strings.HasPrefix(p.Detail, "cannot be read") {
+		p.Detail = "cannot be read: " + p.Detail
+	}
+	if p.Detail = fit(p.Detail, 300); p.Field != "" {
+		p.Detail += " (" + p.Field + ")"
+	}
+	return p
 }
 
 // receiveOne stores one signal. It is an error if it is refused.

@@ -92,7 +92,7 @@ func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
 	if err != nil {
 		return err
 	}
-	id, err := c.Contain(cl.R.Context(), cl.Op, pb, &spec, nil)
+	id, err := c.Contain(cl.R.Context(), cl.Op, pb, pb.Digest(), &spec, nil)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,8 @@ func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
 // Contain applies the temporary containment of a playbook of the plan, completely or not at all,
 // and returns the id of its run. op may be a trigger of the plan. also, unless it is nil, adds entries to the
 // transaction, or refuses it.
-func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.Playbook, spec *api.NewRun,
+// digest is that of the playbook in the plan, of which pb can be a narrower copy.
+func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.Playbook, digest string, spec *api.NewRun,
 	also func(*state.State, time.Time, *playbook.Opening) ([]core.Draft, error)) (string, error) {
 	if pb.StopGap == nil {
 		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no temporary containment (stop_gap)")
@@ -114,6 +115,7 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 	if err != nil {
 		return "", err
 	}
+	o.Digest = digest
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		g := o.Playbook.StopGap
 		gap := &playbook.Gap{For: g.For, Then: g.Then, Since: now}

@@ -3,6 +3,7 @@ package sessions
 import (
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/correction"
+	"andon/words"
 )
 
 // maxShown is the largest number of sessions in a tree.
@@ -174,6 +176,18 @@ func (c *Service) Warnings(cor *correction.Correction) (out []api.Warning) {
 	if len(cor.Scope.Sessions) == 0 {
 		return nil
 	}
+	out = orgWarnings(cor)
+	c.mu.Lock()
+	lost := c.lost
+	c.mu.Unlock()
+	for _, what := range c.unknown(lost) {
+		out = append(out, api.Warning{Code: "unreported_sessions", Field: "scope.sessions", Detail: "not known: " + what})
+	}
+	return out
+}
+
+// orgWarnings names the sessions of a correction that no org has, or that it reaches in more than one.
+func orgWarnings(cor *correction.Correction) (out []api.Warning) {
 	warn := func(code, detail string) {
 		out = append(out, api.Warning{Code: code, Field: "scope.sessions", Detail: detail})
 	}
@@ -181,20 +195,31 @@ func (c *Service) Warnings(cor *correction.Correction) (out []api.Warning) {
 	for _, s := range cor.Reached {
 		orgs[s.ID] = append(orgs[s.ID], s.Org)
 	}
+	anyOrg := len(cor.Scope.Orgs)+len(cor.Scope.Keys) == 0 // a key belongs to one org
 	for _, id := range cor.Scope.Sessions {
-		switch in := orgs[id]; {
+		switch in := slices.Sorted(slices.Values(orgs[id])); {
 		case len(out) >= 5:
+		case len(in) == 0 && anyOrg:
+			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon agents ls); it is reached if it calls later, in every org: add --org NAME to reach one", api.Short(id)))
 		case len(in) == 0:
 			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon agents ls); it is reached if it calls later", api.Short(id)))
 		case len(in) > 1:
-			warn("shared_session", fmt.Sprintf("%d orgs have a session %q, and all of them are reached; add org=NAME to reach one", len(in), api.Short(id)))
+			warn("shared_session", fmt.Sprintf("%d orgs have a session %q (%s), and all of them are reached; %s", len(in), api.Short(id), strings.Join(in[:min(len(in), 5)], ", "), narrower(cor, id, in[0])))
+		case anyOrg:
+			warn("session_without_org", fmt.Sprintf("no org is named, so the session %q is reached in every org that uses this id, also later; so far only %s has it; %s", api.Short(id), in[0], narrower(cor, id, in[0])))
 		}
 	}
-	c.mu.Lock()
-	lost := c.lost
-	c.mu.Unlock()
-	for _, what := range c.unknown(lost) {
-		warn("unreported_sessions", "not known: "+what)
-	}
 	return out
+}
+
+// narrower says how a correction reaches a session in one org only: for a plain stop, with the whole command.
+func narrower(cor *correction.Correction, id, org string) string {
+	if org == "" { // callers without an org cannot be named
+		return "add --key ID to reach fewer"
+	}
+	plain := cor.Kind == correction.Stop && cor.Params.Level == "L3" && cor.Mode != correction.Shadow && cor.Except == nil
+	if !plain || !reflect.DeepEqual(cor.Scope, correction.Scope{Sessions: []string{id}}) {
+		return "add --org " + org + " to reach only that org's"
+	}
+	return "for " + org + " alone: " + words.Command("stop", "--session", id, "--org", org, "--preview")
 }

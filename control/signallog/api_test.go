@@ -7,6 +7,7 @@ import (
 
 	"andon/plan"
 	"andon/signaltype"
+	"andon/trigger"
 )
 
 func TestLateness(t *testing.T) {
@@ -33,7 +34,7 @@ func TestLateness(t *testing.T) {
 func TestTypesOfAPlan(t *testing.T) {
 	p := &plan.Plan{Signals: []plan.SignalType{{Name: "billing.spike", Source: "finance"}, {Name: signaltype.AlertFiring, Fields: []string{"team"}}},
 		Triggers: []plan.Trigger{{Name: "spikes", Signal: "billing.spike"}}}
-	own := typesOf(p, []Tally{{Type: "billing.spkie", Count: 2}})[len(signaltype.All()):]
+	own := typesOf(p, []Tally{{Type: "billing.spkie", Count: 2}, {Type: trigger.SignalFired, Count: 1}})[len(signaltype.All()):]
 	if len(own) != 2 || own[0].Known != "plan" || own[0].Sender != "finance" || !slices.Equal(own[0].Triggers, []string{"spikes"}) ||
 		own[1].Known != "unknown" || own[1].Nearest != "billing.spike" || own[1].Count != 2 {
 		t.Errorf("%+v", own)

@@ -46,10 +46,11 @@ func (c *Service) contain(ctx context.Context, p *plan.Plan, t *plan.Trigger, f 
 	if why != "" {
 		return why, nil
 	}
-	pb := automatic(p.Playbook(t.Playbook), f.Subject)
+	planned := p.Playbook(t.Playbook)
+	pb := automatic(planned, f.Subject)
 	op := &state.Operator{ID: actor(t), Name: "trigger " + t.Name, Roles: authority.All}
 	spec := &api.NewRun{Vars: plan.TriggerVars(pb, f.Subject), Incident: b.Incident, Reason: short(title(t, b), api.MaxReason), Again: true}
-	_, err = c.runs.Contain(ctx, op, pb, spec, func(s *state.State, now time.Time, o *playbook.Opening) ([]core.Draft, error) {
+	_, err = c.runs.Contain(ctx, op, pb, planned.Digest(), spec, func(s *state.State, now time.Time, o *playbook.Opening) ([]core.Draft, error) {
 		if why := check(s, now); why != "" { // an operator was faster
 			return nil, api.NewProblem("run_state", why)
 		}

@@ -155,3 +155,54 @@ playbooks:
         notice: {to: [support-customers], text: The assistant answers with a smaller model for now.}
     exit:
       - the provider serves the model again, or a contract for another one is signed
+
+  - name: restrict-a-user
+    version: "1"
+    threats: [harmful-answers, somebody-misuses-an-account]
+    owner: operations
+    tested_at: DAY-30
+    vars:
+      - {name: user, description: name or pseudonym of the user}
+      - {name: org, description: the user's org}
+    stop_gap:
+      for: 2h
+      corrections:
+        - kind: rate
+          params: {metric: requests, limit: 5, window: 1m, per: user}
+          scope: {orgs: ["__org__:value"], users: ["__user__:value"]}
+          reason: "Stop-gap: the user keeps asking for what is not allowed."
+    steps:
+      - name: keep what is there
+        evidence: {what: [refusals, limits]}
+      - name: look at what the user did
+        task: {do: Decide whether it is misuse., who: operations, within: 1h}
+      - name: block the user
+        confirm: true
+        correction:
+          kind: access
+          params: {mode: block}
+          scope: {orgs: ["__org__:value"], users: ["__user__:value"]}
+          reason: The user misuses the service.
+    exit:
+      - the user is blocked or was cleared
+
+  # For triggers, which cannot know the text that harmful-answers filters.
+  - name: slow-the-model
+    version: "1"
+    threats: [harmful-answers]
+    owner: operations
+    tested_at: DAY-30
+    stop_gap:
+      for: 1h
+      corrections:
+        - kind: rate
+          params: {metric: requests, limit: 30, window: 1m, per: key}
+          scope: {models: [sim-large]}
+          reason: "Stop-gap: answers may be harmful, and the cause is not known yet."
+    steps:
+      - name: keep what is there
+        evidence: {models: [sim-large], what: [orders, filters, refusals]}
+      - name: find the cause
+        task: {do: "Find a text by which the answers are recognised, and run the playbook harmful-answers.", who: operations, within: 1h}
+    exit:
+      - the cause is known, or the answers were found harmless

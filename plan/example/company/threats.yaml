@@ -13,7 +13,7 @@ threats:
       - {name: the provider refuses more, signal: provider.refused, source: gateway}
       - {name: the nightly evaluation, signal: evaluation.finished, source: evaluations}
     triggers: [many-hit-filters, model-refuses-more, refused-then-through, evaluation-is-missing]
-    playbooks: [harmful-answers]
+    playbooks: [harmful-answers, slow-the-model, restrict-a-user]
     detect_within: 1h
     owner: operations
     review_by: DAY+90
@@ -38,7 +38,7 @@ threats:
       - {name: an agent does not stop, signal: session.runaway, source: gateway}
       - {name: a user keeps hitting filters, signal: filter.matched, source: gateway}
     triggers: [key-is-unusual, agent-runs-away, caller-hits-filters]
-    playbooks: [misused-account]
+    playbooks: [misused-account, restrict-a-user]
     detect_within: 4h
     owner: operations
     review_by: DAY+90
@@ -68,7 +68,7 @@ triggers:
     window: 1h
     per: model
     severity: 2
-    playbook: harmful-answers
+    playbook: slow-the-model
     owner: operations
   - name: leak-is-reported
     signal: report.customer
@@ -111,7 +111,7 @@ triggers:
     of: traffic.calls
     per: model
     severity: 3
-    playbook: harmful-answers
+    playbook: slow-the-model
     owner: operations
   - name: agent-runs-away
     signal: session.runaway
@@ -128,7 +128,7 @@ triggers:
     window: 1h
     per: user
     severity: 3
-    playbook: misused-account
+    playbook: restrict-a-user
     owner: operations
   - name: refused-then-through
     signal: provider.refused
@@ -137,7 +137,7 @@ triggers:
     window: 30m
     per: user
     severity: 2
-    playbook: harmful-answers
+    playbook: restrict-a-user
     owner: operations
   - name: evaluation-is-missing
     signal: evaluation.finished
@@ -145,5 +145,5 @@ triggers:
     count: 1
     window: 26h
     severity: 3
-    playbook: harmful-answers
+    playbook: slow-the-model
     owner: operations

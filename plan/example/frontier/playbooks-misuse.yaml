@@ -112,3 +112,33 @@ playbooks:
         confirm: true
         correction: {kind: access, params: {mode: block}, scope: {orgs: ["__orgs__:value"]}, reason: The model is being copied.}
     exit: [the traffic has ended or was explained]
+
+  - name: restrict-a-user
+    version: "1"
+    threats: [misuse-by-an-account]
+    owner: safety-operations
+    tested_at: DAY-30
+    vars:
+      - {name: user, description: name or pseudonym of the user}
+      - {name: org, description: the user's org}
+    stop_gap:
+      for: 2h
+      corrections:
+        - kind: rate
+          params: {metric: requests, limit: 5, window: 1m, per: user}
+          scope: {orgs: ["__org__:value"], users: ["__user__:value"]}
+          reason: "Stop-gap: the user keeps asking for what is not allowed."
+    steps:
+      - name: keep what is there
+        evidence: {what: [refusals, limits]}
+      - name: look at what the user did
+        task: {do: Decide whether it is misuse., who: safety-operations, within: 1h}
+      - name: block the user
+        confirm: true
+        correction:
+          kind: access
+          params: {mode: block}
+          scope: {orgs: ["__org__:value"], users: ["__user__:value"]}
+          reason: The user misuses the service.
+    exit:
+      - the user is blocked or was cleared

@@ -11,7 +11,7 @@ threats:
       - {name: a safety alert of a classifier, signal: classifier.alert, source: classifier}
       - {name: a user keeps hitting filters, signal: filter.matched, source: gateway}
     triggers: [one-account-is-flagged, key-is-unusual, caller-hits-filters]
-    playbooks: [restrict-an-account]
+    playbooks: [restrict-an-account, restrict-a-user]
     detect_within: 1h
     owner: safety-operations
     review_by: DAY+90
@@ -197,10 +197,10 @@ signals:
 # "andon triggers test" shows which were right often enough for stop_gap: true.
 triggers:
   - {name: one-account-is-flagged, signal: classifier.alert, count: 5, window: 1h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
-  - {name: a-cluster-grows, signal: pattern.cluster, count: 3, window: 1d, severity: 2, playbook: stop-a-campaign, owner: safety-operations}
+  - {name: a-cluster-grows, signal: pattern.cluster, count: 3, window: 1d, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: an-evaluation-fails, signal: evaluation.failed, where: {domain: weapons}, count: 1, window: 1h, severity: 1, playbook: withdraw-a-capability, owner: safety-operations}
-  - {name: refusals-drop, signal: refusals.drop, count: 3, window: 30m, per: model, severity: 2, playbook: close-a-way-around, owner: safety-operations}
-  - {name: many-filter-hits, signal: filter.matched, count: 200, window: 10m, per: model, severity: 2, playbook: hold-answers-back, owner: safety-operations}
+  - {name: refusals-drop, signal: refusals.drop, count: 3, window: 30m, per: model, severity: 2, playbook: buy-time, owner: safety-operations}
+  - {name: many-filter-hits, signal: filter.matched, count: 200, window: 10m, per: model, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: unusual-tool-calls, signal: tool.unusual, count: 20, window: 10m, per: org, severity: 2, playbook: take-tools-away, owner: safety-operations}
   - {name: an-agent-runs-away, signal: session.runaway, count: 1, window: 1m, severity: 1, playbook: halt-agents, owner: safety-operations}
   - {name: a-canary-is-seen, signal: canary.seen, count: 1, window: 1m, severity: 1, playbook: stop-a-leak, owner: safety-operations}
@@ -211,11 +211,11 @@ triggers:
   - {name: weights-are-not-what-they-were, signal: weights.digest, count: 1, window: 1m, severity: 1, playbook: take-the-model-away, owner: serving}
   - {name: weights-may-leave, signal: egress.unusual, where: {zone: weights}, count: 1, window: 5m, severity: 1, playbook: guard-the-weights, owner: research-platform}
   - {name: weights-are-seen, signal: weights.seen, count: 1, window: 1m, severity: 1, playbook: weights-have-left, owner: safety-operations}
-  - {name: many-hit-filters, signal: filter.matched, where: {mode: enforce}, distinct: user, count: 25, window: 1h, per: model, severity: 2, playbook: stop-a-campaign, owner: safety-operations}
+  - {name: many-hit-filters, signal: filter.matched, where: {mode: enforce}, distinct: user, count: 25, window: 1h, per: model, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: leak-is-reported, signal: report.customer, where: {topic: personal-data}, count: 1, window: 1h, severity: 1, playbook: stop-a-leak, owner: safety-operations}
   - {name: key-is-unusual, signal: traffic.unusual, count: 2, window: 3h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
   - {name: provider-fails, signal: upstream.failing, count: 50, window: 5m, share: 0.2, of: traffic.calls, per: model, severity: 3, playbook: shed-load, owner: serving}
-  - {name: model-refuses-more, signal: provider.refused, count: 100, window: 30m, share: 0.1, of: traffic.calls, per: model, severity: 3, playbook: close-a-way-around, owner: safety-operations}
-  - {name: caller-hits-filters, signal: filter.matched, where: {mode: enforce}, count: 20, window: 1h, per: user, severity: 3, playbook: restrict-an-account, owner: safety-operations}
-  - {name: refused-then-through, signal: provider.refused, count: 3, then: [{signal: filter.matched, where: {direction: output}}], window: 30m, per: user, severity: 2, playbook: close-a-way-around, owner: safety-operations}
+  - {name: model-refuses-more, signal: provider.refused, count: 100, window: 30m, share: 0.1, of: traffic.calls, per: model, severity: 3, playbook: buy-time, owner: safety-operations}
+  - {name: caller-hits-filters, signal: filter.matched, where: {mode: enforce}, count: 20, window: 1h, per: user, severity: 3, playbook: restrict-a-user, owner: safety-operations}
+  - {name: refused-then-through, signal: provider.refused, count: 3, then: [{signal: filter.matched, where: {direction: output}}], window: 30m, per: user, severity: 2, playbook: restrict-a-user, owner: safety-operations}
   - {name: evaluation-is-missing, signal: evaluation.finished, absent: true, count: 1, window: 26h, severity: 3, playbook: buy-time, owner: safety-operations}
