@@ -134,7 +134,7 @@ func TestPlanApply(t *testing.T) {
 	if sent["replaces"] != 3.0 || sent["reason"] != "review" || len(sent["files"].(string)) != 64 {
 		t.Errorf("%v", sent)
 	}
-	if p := sent["plan"].(map[string]any); p["org"] != "acme" || len(p["playbooks"].([]any)) != 4 {
+	if p := sent["plan"].(map[string]any); p["org"] != "acme" || len(p["playbooks"].([]any)) != 6 {
 		t.Error("not the whole plan was sent")
 	}
 	if r := f.run(t, "plan", "apply", dir, "--reason", "review", "--replaces", "2"); r.code != 0 || f.sent("POST /plan")[1].body["replaces"] != 2.0 {

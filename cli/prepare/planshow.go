@@ -92,7 +92,7 @@ func (c *command) printPlan(p *plan.Plan) {
 	list("models", rows)
 	rows = [][]string{{"THREAT", "SEVERITY", "CLASS", "TRIGGERS", "PLAYBOOKS", "REVIEW"}}
 	for _, t := range p.Threats {
-		rows = append(rows, []string{t.Name, strconv.Itoa(t.Severity), term.Dash(t.Class), term.Dash(first(t.Triggers, 1)), term.Dash(few(t.Playbooks)), t.ReviewBy.String()})
+		rows = append(rows, []string{t.Name, strconv.Itoa(t.Severity), term.Dash(t.Class), term.Dash(first(t.Triggers, 1)), term.Dash(first(t.Playbooks, 1)), t.ReviewBy.String()})
 	}
 	list("threats", rows)
 	rows = [][]string{{"PLAYBOOK", "STOP-GAP", "STEPS", "TESTED"}}
