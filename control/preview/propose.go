@@ -1,11 +1,14 @@
 package preview
 
 import (
+	"cmp"
 	"context"
 	"net/http"
+	"sync"
 
 	"andon/api"
 	"andon/control/core"
+	"andon/correction"
 	"andon/propose"
 )
 
@@ -19,7 +22,7 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 	ctx, cancel := context.WithTimeout(cl.R.Context(), 2*Time) // for all previews together
 	defer cancel()
 	now := c.Cfg.Now().UTC().Round(0)
-	ladder, err := propose.Proposals(ask.Case, now)
+	proposed, err := propose.Proposals(ask.Case, now)
 	if err != nil {
 		return err
 	}
@@ -29,20 +32,28 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 			list.Threat = t
 		}
 	}
-	for _, p := range ladder {
-		v := api.Proposal{Proposal: p}
-		checked, err := c.Check(p.Correction, now)
-		if err != nil {
+	checked := make([]correction.Correction, len(proposed))
+	for i, p := range proposed {
+		if checked[i], err = c.Check(p.Correction, now); err != nil {
 			return err
 		}
-		if ask.Preview == nil || *ask.Preview {
-			seen, err := c.Preview(ctx, &checked)
-			if err != nil {
-				return err
-			}
-			v.Preview = &seen
+		list.Proposals = append(list.Proposals, api.Proposal{Proposal: p})
+	}
+	if ask.Preview == nil || *ask.Preview {
+		failed := make([]error, len(checked))
+		var previews sync.WaitGroup
+		for i := range checked { // all at once, so that a gateway that does not answer is waited for once
+			previews.Go(func() {
+				var seen api.Preview
+				var err error
+				panicked := c.Guard.Do("preview of a proposal", func() { seen, err = c.Preview(ctx, &checked[i]) })
+				list.Proposals[i].Preview, failed[i] = &seen, cmp.Or(panicked, err)
+			})
 		}
-		list.Proposals = append(list.Proposals, v)
+		previews.Wait()
+		if err := cmp.Or(failed...); err != nil {
+			return err
+		}
 	}
 	return cl.Reply(http.StatusOK, list)
 }
