@@ -8,6 +8,8 @@ if ! command -v "$GO" >/dev/null 2>&1; then
 fi
 mkdir -p bin
 [ -x bin/andon ] || echo "building andon: the first time takes a minute or two, since its dependencies are compiled"
+# The compiler collects garbage less often, which shortens a first build. Its results are the same.
+export GOGC="${GOGC:-400}" GOMEMLIMIT="${GOMEMLIMIT:-1500MiB}"
 rm -f bin/.failed
 { "$GO" build -v -ldflags "-X main.version=$(sh .ci/version.sh)" -o bin/andon ./cmd/andon 2>&1 || touch bin/.failed; } | awk '
 	/^go: downloading/ { if (!down++) print "  downloading dependencies"; next }
