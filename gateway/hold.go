@@ -116,10 +116,10 @@ func (g *Gateway) holding(c *correction.Correction) bool {
 	return c != nil && (c.ExpiresAt.IsZero() || now.Early < c.ExpiresAt.UnixNano())
 }
 
-// reachedBy reports whether a filter applies to the call under the active policy: its
-// percentage or its lists may have changed.
-func (x filterStage) reachedBy(c *call, id string) bool {
-	rl, q := x.g.current.Load(), c.req
+// reachedBy reports whether a filter applies to the call under a policy: its percentage or its
+// lists may have changed.
+func (x filterStage) reachedBy(rl *ruleset, c *call, id string) bool {
+	q := c.req
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
 	rl.policy.Decide(&q, now, &v)
@@ -165,9 +165,11 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, exc
 	again := time.NewTicker(holdAgain)
 	defer again.Stop()
 	g.cfg.Bus.Publish(order.SubjectHold, data)
-	reached := x.reachedBy(c, rule.Correction.ID) // else the filter applies to another model that the request names
+	// If it is not reached, the filter applies to another model that the request names. The active
+	// policy may be newer than the one that the call was decided under.
+	reached := x.reachedBy(g.current.Load(), c, rule.Correction.ID) || x.under != nil && x.reachedBy(x.under, c, rule.Correction.ID)
 	for {
-		if c.state.Load() == running && (!g.holding(rule.Correction) || reached && !x.reachedBy(c, rule.Correction.ID)) {
+		if c.state.Load() == running && (!g.holding(rule.Correction) || reached && !x.reachedBy(g.current.Load(), c, rule.Correction.ID)) {
 			return holdLapsed
 		}
 		select {
