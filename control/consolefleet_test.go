@@ -87,6 +87,10 @@ func (w *world) connect(gateways int, models []string) {
 	var answers sync.Map // by question: they are the same for all, so that the gateways cost little
 	w.c.RLock()
 	beat := order.Beat{Boot: "boot-1", Nonce: "n", Revision: w.c.State.Revision, Head: w.c.State.Head, Models: models, Version: "test", Features: correction.KnownNeeds(), Knows: &order.Knows{Identity: "keys", Requests: true}}
+	beat.Lists = map[string]order.ListHeld{}
+	for name, l := range w.c.State.Lists {
+		beat.Lists[name] = order.ListHeld{Digest: l.Digest}
+	}
 	w.c.RUnlock()
 	for i := range gateways {
 		g := &gate{w: w, name: fmt.Sprintf("gw-%d", i+1)}

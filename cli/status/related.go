@@ -2,13 +2,16 @@ package status
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -92,8 +95,38 @@ func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (er
 	}
 	return term.Send(c.Command, cmd, http.MethodPost, "/requests/like/list", api.NewLikeList{Like: l.Like, Name: l.list, Reason: l.reason}, func(v *api.LikeLists) error {
 		c.printLists(v, l)
-		return nil
+		return c.awaitLists(cmd.Context(), v.Lists)
 	})
+}
+
+// listWait is how long gateways may take to load a new list.
+const listWait = 10 * time.Second
+
+// awaitLists waits until the live gateways have loaded new lists, since a preview cannot count
+// with a list before that.
+func (c *command) awaitLists(ctx context.Context, lists []api.LikeList) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	deadline := time.Now().Add(listWait)
+	for len(lists) > 0 {
+		var now api.List
+		if err := cl.Do(ctx, http.MethodGet, "/lists/"+url.PathEscape(lists[0].Name), nil, nil, &now); err != nil {
+			return fmt.Errorf("the list was made, but its state could not be read: %w", err)
+		}
+		i := slices.IndexFunc(now.Points, func(p api.ListPoint) bool { return p.State != "held" && !p.Stale })
+		switch {
+		case i < 0:
+			lists = lists[1:]
+		case time.Now().After(deadline):
+			c.Printf("note: %s has not loaded %s yet; until it has, a preview leaves out its requests\n", now.Points[i].Name, now.Name)
+			return nil
+		default:
+			time.Sleep(20 * time.Millisecond)
+		}
+	}
+	return nil
 }
 
 func (c *command) readText(name string) (string, error) {
