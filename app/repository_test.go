@@ -127,7 +127,7 @@ var may = map[string][]string{
 	"measure":    {"api", "ledger", "words"},
 	"custody":    {"api", "authority", "correction", "ledger", "words"},
 	"control":    {"measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
-	"console":    {"people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
+	"console":    {"playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
 	"app":        {"measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
 	"cli":        {"api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
 	"cmd":        {"app", "cli"},

@@ -2,6 +2,7 @@ package app
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"strings"
 	"testing"
@@ -19,5 +20,6 @@ func understood(t *testing.T, args []string) (string, bool) {
 		Args: append(args, "--help"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out,
 		Lookup: func(string) (string, bool) { return "", false }, Now: time.Now,
 	})
-	return out.String(), code == 0 && strings.Contains(out.String(), "andon "+args[0])
+	name := cmp.Or(map[string]string{"signals": "signal", "--config": "serve"}[args[0]], args[0]) // help names the command, not its alias
+	return out.String(), code == 0 && strings.Contains(out.String(), "andon "+name)
 }

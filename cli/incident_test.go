@@ -136,13 +136,13 @@ func TestSignalsAndCases(t *testing.T) {
 	f := newFake(t).
 		on("POST /signals", 201, `{"id":"s-1","case":"t-1","title":"odd","count":1,"repeated":false,"next_step":"andon incident open odd --case t-1"}`).
 		on("GET /signals", 200, `{"total":9,"after":"s-1","signals":[{"id":"s-1","case":"t-1","type":"t","source":"m","title":"odd","count":3,"last_at":"2026-11-20T11:00:00Z"}]}`).
-		on("GET /signals/outcomes", 200, `{"outcomes":[{"source":"m","type":"t","signals":4,"repeats":1,"cases":3,"open":1,"promoted":1,"closed":{"benign":1},"precision":0.5}]}`).
+		on("GET /signals/outcomes", 200, `{"outcomes":[{"source":"m","type":"t","signals":4,"repeats":1,"cases":3,"open":1,"promoted":1,"closed":{"benign":1},"right":1,"judged":2,"precision":0.5}]}`).
 		on("GET /cases", 200, `{"total":1,"cases":[{"id":"t-1","status":"new","title":"odd","signal_count":2,"repeats":1,"opened_at":"2026-11-20T11:00:00Z"}]}`).
 		on("GET /cases/t-1", 200, `{"id":"t-1","status":"new","title":"odd","signal_count":1,"signals":[{"id":"s-1","title":"odd","type":"t","source":"m","count":3,"last_at":"2026-11-20T11:00:00Z"}],"timeline":[{"at":"2026-11-20T11:00:00Z","actor":"op-1","text":"signal s-1"}],"next_step":"andon incident open odd --case t-1"}`).
 		on("POST /cases/t-1/close", 200, `{"id":"t-1","status":"closed","title":"odd"}`)
 	f.run(t, "signal", "send", "odd", "--type", "t", "--source", "m", "--dedup", "k").want(t, 0, "signal s-1  case t-1  odd", "next: andon incident open odd --case t-1", "undo: andon cases close t-1 false_positive")
 	f.run(t, "signals", "ls", "--type", "t").want(t, 0, "s-1", "60 min ago", "1 of 9; more: --after s-1")
-	f.run(t, "signal", "outcomes").want(t, 0, "50 %", "benign 1")
+	f.run(t, "signal", "outcomes").want(t, 0, "1 of 2", "benign 1")
 	f.run(t, "cases", "ls").want(t, 0, "t-1", "new")
 	f.run(t, "cases", "show", "t-1").want(t, 0, "NEW", "s-1  odd", "next: andon incident open odd --case t-1", "andon cases close t-1 false_positive")
 	f.run(t, "cases", "close", "t-1", "benign", "--text", "a test").want(t, 0, "closed", "undo: andon cases reopen t-1")
