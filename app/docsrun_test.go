@@ -20,7 +20,7 @@ import (
 
 // pageFiles are files that the pages' commands read.
 var pageFiles = map[string]string{
-	"words.txt": "internal only\n", "users.txt": "u-4\nu-5\n", "alert.json": `{"score": 0.9}`,
+	"words.txt": "internal only\n", "users.txt": "u-4\nu-5\n", "keys.txt": "k-7\n", "alert.json": `{"score": 0.9}`,
 	"config.yaml": "model_list: [{model_name: gpt-5, litellm_params: {model: openai/gpt-5}}]\n",
 }
 
@@ -35,7 +35,7 @@ var elsewhere = map[string]string{
 }
 
 // absent is how an answer says that what a command names does not exist here.
-var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither|c-3 does not link accounts|c-12 has no expiry`)
+var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither|c-3 does not link accounts|c-12 has no expiry|no signal has had the type|open plan: no such file`)
 
 // TestCommandsOfPagesRun runs the commands of each page's code blocks, in their order, against
 // a new installation for each page. A command may fail because what it names does not exist

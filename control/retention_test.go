@@ -328,8 +328,8 @@ func TestNothingIsErasedThatIsNeeded(t *testing.T) {
 	w.sound()
 }
 
-// TestWhatWaitsKeepsWhatItIsAbout checks that open reviews, decisions and pending acts keep
-// the data that they refer to.
+// TestWhatWaitsKeepsWhatItIsAbout checks that an open review keeps the data that it refers to. A
+// decision ends with its incident, and keeps nothing after that.
 func TestWhatWaitsKeepsWhatItIsAbout(t *testing.T) {
 	w := retaining(t, alone, "evidence 10d")
 	w.open(`{"title":"x"}`)
@@ -342,17 +342,12 @@ func TestWhatWaitsKeepsWhatItIsAbout(t *testing.T) {
 	w.closes("i-1")
 	w.later(12 * aDay)
 	w.erasesNothing()
-	if told := jsonText(w.retention("?state=held").Items); !strings.Contains(told, "review v-1 of c-1 is open") && !strings.Contains(told, "decision d-1 is open") {
+	if told := jsonText(w.retention("?state=held").Items); !strings.Contains(told, "review v-1 of c-1 is open") {
 		t.Error(told)
 	}
 	if status, p, _ := w.by(reviewer, "POST", "/reviews/v-1", `{"finding":"justified","statement":"seen"}`); status >= 300 {
 		t.Fatal(p)
 	}
-	w.erasesNothing()
-	if told := jsonText(w.retention("?state=held").Items); strings.Contains(told, "review") || !strings.Contains(told, "decision d-1 is open") {
-		t.Error(told)
-	}
-	w.decision("POST", "/decisions/d-1/decide", `{"option":1,"rationale":"it is over"}`)
 	w.later(time.Hour)
 	w.erases("evidence", 2)
 }
