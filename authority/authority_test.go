@@ -204,7 +204,7 @@ func TestCheck(t *testing.T) {
 			t.Errorf("%s, never both kinds: %+v", name, faults)
 		}
 	}
-	if faults := Check([]Rule{good, good}); len(faults) != 1 || !strings.Contains(faults[0].Detail, "twice") {
+	if faults := Check([]Rule{good, good}); len(faults) != 1 || !strings.Contains(faults[0].Detail, "duplicate") {
 		t.Errorf("%+v", faults)
 	}
 }

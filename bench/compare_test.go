@@ -26,6 +26,9 @@ func singleReports(t *testing.T, path string) map[string]string {
 	summary := strings.Split(parts[0][strings.Index(parts[0], "| what"):], "\n")
 	single := map[string]string{}
 	for i, r := range rows {
+		if !strings.HasPrefix(summary[2+i], "|") {
+			break // the report is older than the last rows
+		}
 		single[r.name] = strings.Join([]string{summary[0], summary[1], summary[2+i], "", "## " + parts[2+i]}, "\n")
 	}
 	return single

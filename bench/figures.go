@@ -70,6 +70,7 @@ var figures = map[string][]figure{
 	"startup": {{name: "slowest, s", column: "measured", cell: "# s"}},
 	"pages":   {{name: "slowest page, p50, ms", column: "measured", cell: "# ms"}},
 	"verify":  {{name: "slowest, s", column: "measured", cell: "# s"}},
+	"trigger": {{name: "p99, ms", column: "measured", cell: "p99 # ms"}},
 }
 
 var stopFigures = []figure{

@@ -65,7 +65,6 @@ var rows = []row{
 	{"stop", stopRow},
 	{"stop10k", stop10kRow},
 	{"block", blockRow},
-	{"trigger", triggerRow},
 	{"filter", filterRow},
 	{"preview", previewRow},
 	{"list", listRow},
@@ -74,6 +73,7 @@ var rows = []row{
 	{"startup", startupRow},
 	{"pages", pagesRow},
 	{"verify", verifyRow},
+	{"trigger", triggerRow},
 }
 
 func main() {
