@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/bus"
+	"andon/correction"
 	"andon/order"
 	"andon/propose"
 )
@@ -17,9 +18,14 @@ func TestProposalsCanBePostedAndCarryTheirPreview(t *testing.T) {
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	asked := 0
+	reach := func(c *correction.Correction) int64 { return int64(10*len(c.Kind) + c.Level()) } // tells the previews apart
 	_, err := g.bus.Subscribe(order.SubjectLive, func(m bus.Msg) {
 		asked++
-		data, _ := json.Marshal(order.Preview{Gateway: "gw-1", Recorded: 10, Requests: int64(asked), Reached: int64(asked)})
+		var c correction.Correction
+		if err := json.Unmarshal(m.Data, &c); err != nil {
+			t.Error(err)
+		}
+		data, _ := json.Marshal(order.Preview{Gateway: "gw-1", Recorded: 1000, Requests: reach(&c), Reached: reach(&c)})
 		m.Respond(data)
 	})
 	must(t, err)
@@ -30,7 +36,7 @@ func TestProposalsCanBePostedAndCarryTheirPreview(t *testing.T) {
 		t.Fatalf("%d previews: %s", asked, jsonText(l))
 	}
 	for i, p := range l.Proposals {
-		if p.Rank != i+1 || p.Preview == nil || *p.Preview.Requests != int64(i+1) || p.Correction.Reason != "seen in the log" {
+		if p.Rank != i+1 || p.Preview == nil || *p.Preview.Requests != reach(&p.Correction) || p.Correction.Reason != "seen in the log" {
 			t.Errorf("%s", jsonText(p))
 		}
 	}
