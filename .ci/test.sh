@@ -14,8 +14,10 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 "$GO" build -o "$tmp/summary" .ci/summary.go || exit 1
 # The packages whose tests take longest begin first, so that none of them runs alone at the end.
-long="./sdktest ./gateway ./control ./app ./cmd/andon ./cli ./ledger"
-{ "$GO" test ${VETTED:+-vet=off} -json -timeout 12m $long ./... 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"
+long="./app ./control ./sdktest ./gateway ./cmd/andon ./cli ./ledger ./plan"
+# Many tests wait for a browser, a disk or a timer, so two more packages run than there are processors.
+packages=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
+{ "$GO" test ${VETTED:+-vet=off} -p "$packages" -json -timeout 12m $long ./... 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"
 summary=$?
 rc=$(cat "$tmp/rc")
 [ "$rc" = 0 ] && exit "$summary"
