@@ -26,6 +26,7 @@ import (
 
 	"github.com/puzpuzpuz/xsync/v4"
 
+	"andon/gateway/queue"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -70,8 +71,8 @@ type sight struct {
 // Collector collects the observations of one gateway. Its methods are safe for concurrent use, but
 // Collect and Deliver run once each.
 type Collector struct {
-	calls  *xsync.MPMCQueue[Call]
-	sights *xsync.MPMCQueue[sight] // apart from calls, which must not crowd them out
+	calls  *queue.Queue[Call]
+	sights *queue.Queue[sight] // apart from calls, which must not crowd them out
 	awake  atomic.Bool
 	wake   chan struct{}
 	missed *xsync.Map[string, *atomic.Int64] // by type: observations that found their queue full
@@ -86,7 +87,6 @@ type Collector struct {
 const (
 	queuedCalls  = 1 << 13
 	queuedSights = 1 << 12
-	enqueue      = 16 // attempts to add to a queue: one also fails if another call adds at the same time
 )
 
 // New returns a collector, with what an earlier start has left in Config.Dir.
@@ -94,7 +94,7 @@ func New(cfg Config) *Collector {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	c := &Collector{calls: xsync.NewMPMCQueue[Call](queuedCalls), sights: xsync.NewMPMCQueue[sight](queuedSights), wake: make(chan struct{}, 1),
+	c := &Collector{calls: queue.New[Call](queuedCalls), sights: queue.New[sight](queuedSights), wake: make(chan struct{}, 1),
 		missed: xsync.NewMap[string, *atomic.Int64](), sealed: make(chan batch, 64), metrics: newMetrics()}
 	c.outbox.open(cfg, &c.metrics)
 	c.worker.open(cfg, c)
@@ -114,7 +114,7 @@ func (c *Collector) AddFor(user string, s order.GatewaySignal) {
 		return
 	}
 	s.Count = max(s.Count, 1)
-	if !offer(c.sights, &sight{s, user, time.Now()}) {
+	if !c.sights.Add(&sight{s, user, time.Now()}) {
 		c.miss(s.Type, s.Count)
 	}
 	c.rouse()
@@ -125,19 +125,10 @@ func (c *Collector) Ended(call *Call) {
 	if c == nil || reserved(call.Org) {
 		return
 	}
-	if !offer(c.calls, call) {
+	if !c.calls.Add(call) {
 		c.miss(signaltype.TrafficCalls, 1)
 	}
 	c.rouse()
-}
-
-func offer[T any](q *xsync.MPMCQueue[T], item *T) bool {
-	for range enqueue {
-		if q.TryEnqueue(*item) {
-			return true
-		}
-	}
-	return false
 }
 
 func (c *Collector) miss(kind string, count int64) {

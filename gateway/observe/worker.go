@@ -104,7 +104,7 @@ func (c *Collector) Collect(ctx context.Context) {
 func (w *worker) drain() time.Time {
 	now := time.Now()
 	for range queuedSights {
-		s, ok := w.c.sights.TryDequeue()
+		s, ok := w.c.sights.Take()
 		if !ok {
 			break
 		}
@@ -114,7 +114,7 @@ func (w *worker) drain() time.Time {
 		w.add(s)
 	}
 	for range queuedCalls {
-		call, ok := w.c.calls.TryDequeue()
+		call, ok := w.c.calls.Take()
 		if !ok {
 			break
 		}

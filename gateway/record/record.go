@@ -26,9 +26,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/puzpuzpuz/xsync/v4"
-
 	"andon/correction"
+	"andon/gateway/queue"
 )
 
 // Config is how much is stored, and where.
@@ -97,7 +96,7 @@ type Call struct {
 type Recorder struct {
 	cfg   Config
 	names *Pseudonyms
-	queue *xsync.MPMCQueue[Call]
+	queue *queue.Queue[Call]
 	awake atomic.Bool
 	wake  chan struct{}
 	lost  atomic.Int64 // number of calls that could not be recorded
@@ -117,7 +116,6 @@ type Recorder struct {
 
 const (
 	queued   = 1 << 13               // calls that can wait for the worker
-	enqueue  = 4                     // attempts to add a call to them
 	gather   = 50 * time.Millisecond // how long the worker waits for more calls
 	parts    = 32                    // number of segments when Config.Requests calls are stored
 	keepUser = 1 << 16               // number of pseudonyms in users
@@ -138,7 +136,7 @@ func New(cfg Config, names *Pseudonyms) *Recorder {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	r := &Recorder{cfg: cfg, names: names, queue: xsync.NewMPMCQueue[Call](queued), wake: make(chan struct{}, 1),
+	r := &Recorder{cfg: cfg, names: names, queue: queue.New[Call](queued), wake: make(chan struct{}, 1),
 		table: newTable(), users: map[string]alias{}, from: cfg.Now(), traffic: newEnded(cfg.Now(), cfg.Keep)}
 	if cfg.Dir != "" {
 		r.open()
@@ -151,11 +149,8 @@ func (r *Recorder) Add(c *Call) {
 	if r == nil {
 		return
 	}
-	for tries := 0; !r.queue.TryEnqueue(*c); tries++ { // it also fails if another call is added at the same time
-		if tries == enqueue {
-			r.lost.Add(1)
-			break
-		}
+	if !r.queue.Add(c) {
+		r.lost.Add(1)
 	}
 	if !r.awake.Load() && r.awake.CompareAndSwap(false, true) {
 		select {
@@ -214,7 +209,7 @@ func pause(ctx context.Context, d time.Duration) {
 // drainLocked processes the queue.
 func (r *Recorder) drainLocked() {
 	for {
-		c, ok := r.queue.TryDequeue()
+		c, ok := r.queue.Take()
 		if !ok {
 			break
 		}

@@ -238,7 +238,7 @@ func BenchmarkAdd(b *testing.B) {
 	defer cancel()
 	go func() { // empties the queue as fast as possible, so that it is never full
 		for ctx.Err() == nil {
-			r.queue.TryDequeue()
+			r.queue.Take()
 		}
 	}()
 	b.RunParallel(func(pb *testing.PB) {

@@ -27,9 +27,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/puzpuzpuz/xsync/v4"
-
 	"andon/correction"
+	"andon/gateway/queue"
 	"andon/gateway/record"
 	"andon/order"
 )
@@ -73,7 +72,7 @@ type waiting struct {
 // Store holds the traits of one gateway's callers. It is safe for concurrent use.
 type Store struct {
 	cfg   Config
-	queue *xsync.MPMCQueue[waiting]
+	queue *queue.Queue[waiting]
 
 	budget     atomic.Int64 // for reading bodies; see cost
 	lost       atomic.Int64 // calls for which the queue had no room
@@ -90,9 +89,8 @@ type Store struct {
 }
 
 const (
-	queued  = 1 << 13               // calls that can wait
-	enqueue = 4                     // attempts to add a call to them
-	gather  = 50 * time.Millisecond // between two looks at the queue
+	queued = 1 << 13               // calls that can wait
+	gather = 50 * time.Millisecond // between two looks at the queue
 
 	// The budget for reading bodies. A unit takes about 7 ns, so that perSecond is 2 % of a processor.
 	perSecond = 3 << 20  // for each processor
@@ -107,7 +105,7 @@ func cost(body int) int64 { return int64(400 + min(body, maxText) + body/4) }
 
 // New creates a store. It reads its files when it is first used.
 func New(cfg Config) *Store {
-	s := &Store{cfg: cfg, queue: xsync.NewMPMCQueue[waiting](queued)}
+	s := &Store{cfg: cfg, queue: queue.New[waiting](queued)}
 	s.budget.Store(burst)
 	s.prompts.room = 256 * cfg.Requests
 	for i := range s.shards {
@@ -130,11 +128,8 @@ func (s *Store) Add(c Call, body []byte) {
 			s.skipped(c.End)
 		}
 	}
-	for tries := 0; !s.queue.TryEnqueue(w); tries++ { // it also fails if another call is added at the same time
-		if tries == enqueue {
-			s.lost.Add(1)
-			return
-		}
+	if !s.queue.Add(&w) {
+		s.lost.Add(1)
 	}
 }
 
@@ -201,7 +196,7 @@ func (s *Store) drain() {
 	s.work.Lock()
 	defer s.work.Unlock()
 	for range queued { // it ends even if calls keep coming
-		w, ok := s.queue.TryDequeue()
+		w, ok := s.queue.Take()
 		if !ok {
 			return
 		}
