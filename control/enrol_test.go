@@ -107,13 +107,7 @@ func TestPuppetsAreShown(t *testing.T) {
 	if v.State != retention.ActCarried || v.Answers[0].Note != "" || v.Answers[1].Note != "made by ann 3 minutes before" {
 		t.Errorf("%+v", v.Answers)
 	}
-	var said []string
-	must(t, w.log.Read(t.Context(), 0, w.c.State.Size, func(e ledger.Entry) error {
-		if a := alertOf(w.c.State, e); a.Event == state.AlertAlarm {
-			said = append(said, a.Text)
-		}
-		return nil
-	}))
+	said := w.alarmsAbout("c-1", "a-1")
 	if len(said) != 2 || said[0] != "c-1 was ratified by puppet (made by ann 3 minutes before)" || said[1] != "a-1 was approved by puppet (made by ann 3 minutes before); requested by ann" {
 		t.Errorf("%q", said)
 	}
@@ -154,14 +148,21 @@ func TestWhoMadeTheOneThatAsksIsShown(t *testing.T) {
 	if v := w.act(id); v.State != retention.ActCarried || !strings.HasPrefix(v.Answers[0].Note, "let com in: made by ann ") {
 		t.Errorf("%+v", v.Answers)
 	}
-	var said []string
-	must(t, w.log.Read(t.Context(), 0, w.c.State.Size, func(e ledger.Entry) error {
-		if a := alertOf(w.c.State, e); a.Event == state.AlertAlarm {
+	said := w.alarmsAbout("c-1", "a-1")
+	if len(said) != 2 || !strings.HasPrefix(said[0], "c-1 was ratified by ann (let com in: made by ann ") || !strings.HasPrefix(said[1], "a-1 was approved by ann (let com in: made by ann ") {
+		t.Errorf("%q", said)
+	}
+}
+
+// alarmsAbout returns the texts of the alarms that begin with one of the ids. Background work
+// raises others at times of its own, for example after a test has moved the clock.
+func (w *world) alarmsAbout(ids ...string) (said []string) {
+	must(w.t, w.log.Read(w.t.Context(), 0, w.c.State.Size, func(e ledger.Entry) error {
+		a := alertOf(w.c.State, e)
+		if id, _, _ := strings.Cut(a.Text, " "); a.Event == state.AlertAlarm && slices.Contains(ids, id) {
 			said = append(said, a.Text)
 		}
 		return nil
 	}))
-	if len(said) != 2 || !strings.HasPrefix(said[0], "c-1 was ratified by ann (let com in: made by ann ") || !strings.HasPrefix(said[1], "a-1 was approved by ann (let com in: made by ann ") {
-		t.Errorf("%q", said)
-	}
+	return said
 }
