@@ -108,6 +108,8 @@ var Codes = map[string]code{
 
 	"webhook_refused": {401, "The webhook's signature is not accepted"},
 
+	"drill_refused": {409, "The drill cannot start now"},
+
 	"alert_busy": {409, "A test is running already"},
 
 	"evidence_erased": {410, "The document was erased"},

@@ -1,6 +1,10 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"andon/plan"
+)
 
 // Overview is the first thing that an operator needs to know: what is in force, what waits for
 // people, and who is on call. It has only what the reader may see.
@@ -17,6 +21,8 @@ type Overview struct {
 	Rosters     []OnCallRoster `json:"rosters"`           // the same rosters with their role, until when it lasts, and who is next
 	Unread      []string       `json:"unread,omitempty"`  // what could not be read, and why
 
+	Drills []plan.DrillDue `json:"drills,omitempty"` // the last and the next drill of each kind
+
 	InForce       int `json:"in_force"`                 // number of corrections in force, including those that are not listed; without shadow mode
 	MoreIncidents int `json:"more_incidents,omitempty"` // number of open incidents that are not listed
 	MoreYours     int `json:"more_yours,omitempty"`     // number of waiting items that limit has left out, and that you can do
@@ -25,7 +31,7 @@ type Overview struct {
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,custody,decision,run,incident,triage,mute,detector,concern,on-call,plan,alerts,authority,gateway"`
+	Kind    string    `json:"kind" enum:"control,drill,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,custody,decision,run,incident,triage,mute,detector,concern,on-call,plan,alerts,authority,gateway"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences

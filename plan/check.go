@@ -101,6 +101,8 @@ type Report struct {
 	Matrix   Matrix    `json:"matrix"`
 	Cover    []Cover   `json:"cover"`
 
+	Drills []DrillDue `json:"drills,omitempty"` // missing: no control plane was asked
+
 	Together       []Together `json:"together"`        // cases in which several rules of authority apply, and what counts then; at most 50
 	NotImplemented []Unused   `json:"not_implemented"` // fields that are checked, but not carried out yet
 }
@@ -122,7 +124,7 @@ func Check(p *Plan, seen Observed, now time.Time) Report {
 	g.index()
 	g.matrix = g.cover()
 	for _, room := range []func(*gate){(*gate).head, (*gate).routes, (*gate).threats, (*gate).triggers, (*gate).playbooksReady,
-		(*gate).fallbacks, (*gate).rosters, (*gate).authority, (*gate).dependants, (*gate).terms, (*gate).retention} {
+		(*gate).fallbacks, (*gate).rosters, (*gate).authority, (*gate).dependants, (*gate).terms, (*gate).retention, (*gate).drills} {
 		room(g)
 	}
 	return g.report()
@@ -185,6 +187,9 @@ func (g *gate) report() Report {
 		Together: []Together{}, NotImplemented: []Unused{}}
 	if g.teams != nil { // the plan is not too large to be checked
 		r.Together, r.NotImplemented = g.merged(), append(r.NotImplemented, NotImplemented(g.p)...)
+	}
+	if r.Observed {
+		r.Drills = DrillsDue(g.p, g.seen.Held, g.now)
 	}
 	r.Score.How = scoreHow
 	for _, t := range g.tallies {

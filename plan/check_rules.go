@@ -82,6 +82,8 @@ const (
 	ruleNoEvidence     = "ANDON-PLAN-405"
 	rulePlaybookGap    = "ANDON-PLAN-406"
 	rulePartnerCannot  = "ANDON-PLAN-408"
+	ruleDrillMissed    = "ANDON-PLAN-451"
+	ruleDrillFailed    = "ANDON-PLAN-452"
 
 	ruleNoFallback       = "ANDON-PLAN-501"
 	ruleSharesFlaw       = "ANDON-PLAN-502"
@@ -173,6 +175,8 @@ var rules = []Rule{
 	{ruleNoEvidence, Warning, "Each playbook takes evidence before it changes the system", "add an evidence step before its first correction", nil},
 	{rulePlaybookGap, Note, "Each playbook has a stop-gap", "add a stop_gap, so that one step contains the threat at first", nil},
 	{rulePartnerCannot, Warning, "Each correction can be carried out by the partners that serve the model", "agree the kind with the partner, and list it in controls", nil},
+	{ruleDrillMissed, Warning, "Each drill that the plan schedules was held in time", "hold it: andon drill --help", needsServer},
+	{ruleDrillFailed, Warning, "The last drill of each kind has passed", "repair what it found (andon drill ls), and hold it again", needsServer},
 
 	{ruleNoFallback, Blocking, "Each model has a fallback, or a reason for none", "name a fallback; or write fallback: none, and why into no_fallback", nil},
 	{ruleSharesFlaw, Blocking, "No fallback has the same flaw as its model", "choose a fallback that does not share it", nil},

@@ -18,6 +18,8 @@ type Observed struct {
 	Accounts []Account `json:"accounts"`
 	Traffic  *Traffic  `json:"traffic,omitempty"` // missing: no gateway answered, or none has recorded anything
 	Waivers  []Waiver  `json:"waivers"`           // waivers in force
+
+	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind
 }
 
 // Made reports whether a control plane was asked.

@@ -88,6 +88,8 @@ terms:
     source: agreement, section 4
 contacts:
   - {name: desk, channels: [{kind: email, address: desk@example.com}], verified_at: 2026-11-01}
+drills:
+  - {what: halt, every: 30d, at: "Tue 10:00", owner: safety}
 retention:
   - {class: requests, keep: 30d, basis: policy 7}
   - {class: incidents, keep: 3650d, basis: policy 7}
@@ -105,6 +107,7 @@ func goodSeen() Observed {
 	o := Observed{At: checkedAt, Gateways: []Gateway{point("gw-1"), point("gw-2")},
 		Models: []Served{{Name: "large", Configured: true, Fallback: "small", Upstream: "a"}, {Name: "small", Configured: true, Upstream: "b"}, {Name: "large-tuned"}},
 		Speeds: []Speed{{Class: "capability.filter", P50: 2, P99: 7.25, Count: 3, At: checkedAt}},
+		Held:   []DrillHeld{{What: DrillHalt, ID: "dr-1", At: checkedAt, Passed: true}},
 		Orgs:   []OrgSeen{{Name: "clinic", Keys: 1, Criticality: "safety"}, {Name: "globex", Keys: 2}},
 		Traffic: &Traffic{Since: checkedAt.Add(-time.Hour), Until: checkedAt, Requests: 1000,
 			Peaks: []Peak{{"large", 30}, {"small", 10}}, Unknown: []Unknown{{"orgs", 0.01}}}}
@@ -236,6 +239,12 @@ var gapCases = []struct {
 	}},
 	{ruleNeverDrilled, "playbook/jailbreak", "never drilled", "    tested_at", func(w world) { w.p.Playbooks[0].TestedAt = "" }},
 	{ruleDrillOld, "playbook/jailbreak", "2025-11-01", "    tested_at", func(w world) { w.p.Playbooks[0].TestedAt = "2025-11-01" }},
+	{ruleDrillMissed, "drill/halt", "never held", "  - {what: halt", func(w world) { w.o.Held = nil }},
+	{ruleDrillMissed, "drill/backup", "(dr-1)", "", func(w world) {
+		w.p.Drills = []DrillSchedule{{What: DrillBackup, Every: day}}
+		w.o.Held = []DrillHeld{{What: DrillBackup, ID: "dr-1", At: checkedAt.AddDate(0, 0, -5), Passed: true}}
+	}},
+	{ruleDrillFailed, "drill/halt", "dr-2 has failed", "", func(w world) { w.o.Held = []DrillHeld{{What: DrillHalt, ID: "dr-2", At: checkedAt}} }},
 	{ruleNoEvidence, "playbook/jailbreak", "before it takes evidence", "      - {name: ", func(w world) {
 		s := w.p.Playbooks[0].Steps
 		s[0], s[1] = s[1], s[0]

@@ -77,7 +77,7 @@ type differ struct{ out []Change }
 // nameIn returns the field that identifies an entry of a list, or "".
 func nameIn(v any) string {
 	m, _ := v.(map[string]any)
-	for _, key := range []string{"name", "class"} {
+	for _, key := range []string{"name", "class", "what"} {
 		if s, ok := m[key].(string); ok {
 			return s
 		}

@@ -18,6 +18,7 @@ var missed = map[string]string{
 	"threats": "a threat is no longer in the plan", "triggers": "nothing watches for it any more", "playbooks": "a playbook is gone", "fallbacks": "there is no fallback any more",
 	"limits": "a limit is gone", "rosters": "it no longer puts people on call", "dependants": "the system is no longer considered or notified, and gets no fallback first",
 	"contacts": "notices can no longer be sent to it", "terms": "the agreement is no longer considered", "retention": "the plan no longer says how long records are kept",
+	"drills": "the drill is no longer scheduled",
 }
 
 // direction says which change of a field loosens.
@@ -59,6 +60,7 @@ var ways = map[string]struct {
 	"dependants.orgs": {lost, "an org is no longer considered"}, "dependants.models": {lost, "a model is no longer considered"}, "dependants.fallback": {lost, "it has no fallback"},
 	"dependants.criticality": {down, "it counts as less critical"},
 	"contacts.channels":      {lost, "fewer ways to it"}, "contacts.verify_every": {up, "tested less often"},
+	"drills.every":  {up, "it is held less often"},
 	"terms.default": {up, "corrections need more than before"}, "terms.clauses.word": {up, "corrections need more than before"}, "terms.clauses.notice": {up, "corrections wait longer"},
 }
 

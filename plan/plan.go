@@ -43,6 +43,7 @@ type Plan struct {
 	Terms      []Terms             `json:"terms,omitempty" yaml:"terms,omitempty"`
 	Contacts   []Contact           `json:"contacts,omitempty" yaml:"contacts,omitempty"`
 	Retention  []Retention         `json:"retention,omitempty" yaml:"retention,omitempty"`
+	Drills     []DrillSchedule     `json:"drills,omitempty" yaml:"drills,omitempty"`
 
 	places map[string]yamlfile.Place // where each value was written; see Pos
 	files  string                    // see FilesDigest

@@ -21,6 +21,9 @@ const SchemaFile = "plan.schema.json"
 //go:embed plan.go
 var planSource string
 
+//go:embed drill.go
+var drillSource string
+
 // Schema returns the JSON Schema (draft 2020-12) of a plan's files, which is generated from the
 // types of this package. Editors use it for completion and checks. Load checks more than it can
 // express.
@@ -33,7 +36,8 @@ var allowed = map[string]map[string][]string{
 	"plan.Surface": {"route": routes}, "plan.Derivative": {"kind": derivativeKinds}, "plan.Partner": {"controls": Kinds}, "plan.Threat": {"class": Classes()},
 	"plan.Trigger": {"per": pers, "ceiling": ceilings}, "plan.Shift": {"days": append(slices.Clone(Days), Daily)}, "plan.Dependant": {"criticality": Criticalities},
 	"plan.Terms": {"default": termWords}, "plan.TermClause": {"word": termWords}, "plan.Channel": {"kind": channelKinds}, "plan.Retention": {"class": RetentionClasses},
-	"authority.Rule": {"then": {authority.Lapse, authority.Stay}}, "playbook.StopGap": {"then": {playbook.Stay, playbook.Lapse}},
+	"plan.DrillSchedule": {"what": DrillKinds},
+	"authority.Rule":     {"then": {authority.Lapse, authority.Stay}}, "playbook.StopGap": {"then": {playbook.Stay, playbook.Lapse}},
 	"correction.Correction": {"kind": Kinds, "mode": {string(correction.Enforce), string(correction.Shadow)}}, "correction.Params": {"level": ceilings},
 }
 
@@ -53,7 +57,7 @@ var makeSchema = sync.OnceValue(func() []byte {
 			texts[name].Fields[f] = schema.Field{One: values}
 		}
 	}
-	for _, s := range []string{planSource, playbook.Source, authority.Source, correction.Source} {
+	for _, s := range []string{planSource, drillSource, playbook.Source, authority.Source, correction.Source} {
 		schema.ReadComments(texts, s)
 	}
 	defs := schema.New("#/$defs/", texts)
