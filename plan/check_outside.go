@@ -1,13 +1,28 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
+
+	"andon/correction"
 )
 
 // verifyEvery is how long a contact counts as verified by default.
 const verifyEvery = 90 * day
+
+// TestEvery returns how long the contact counts as verified.
+func (c *Contact) TestEvery() correction.Duration { return cmp.Or(c.Every, verifyEvery) }
+
+// Verified returns when the contact was last verified, given when it last answered a test, and
+// whether that is the date which was entered by hand. The date is zero if there is neither.
+func (c *Contact) Verified(answered time.Time) (last Date, byHand bool) {
+	if c.VerifiedAt.After(answered) {
+		return c.VerifiedAt, true
+	}
+	return Date{answered}, false
+}
 
 // critical reports whether the loss of a model would harm a dependent system.
 func critical(d *Dependant) bool {
@@ -18,12 +33,10 @@ func critical(d *Dependant) bool {
 func (g *gate) dependants() {
 	for i := range g.p.Contacts {
 		c, subject, path := &g.p.Contacts[i], "contact/"+g.p.Contacts[i].Name, ref("contacts", i, "verified_at")
-		g.ask(ruleUnverified, subject, path, c.VerifiedAt.IsZero(), "it has not answered a test message yet")
-		if every := c.Every; !c.VerifiedAt.IsZero() {
-			if every == 0 {
-				every = verifyEvery
-			}
-			g.ask(ruleExpired, subject, path, g.old(c.VerifiedAt, time.Duration(every)), "it was last verified on %s; every %s is due", c.VerifiedAt, every)
+		last, _ := c.Verified(g.seen.Verified[c.Name])
+		g.ask(ruleUnverified, subject, path, last.IsZero(), "it has not answered a test message yet")
+		if !last.IsZero() {
+			g.ask(ruleExpired, subject, path, g.old(last, time.Duration(c.TestEvery())), "it was last verified on %s; every %s is due", last, c.TestEvery())
 		}
 	}
 	planned, keyed := map[string]bool{}, map[string]bool{}

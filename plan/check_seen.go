@@ -20,6 +20,8 @@ type Observed struct {
 	Waivers  []Waiver  `json:"waivers"`           // waivers in force
 
 	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind
+
+	Verified map[string]time.Time `json:"verified,omitempty"` // by contact: when it last answered a test message
 }
 
 // Made reports whether a control plane was asked.

@@ -60,6 +60,7 @@ var ways = map[string]struct {
 	"dependants.orgs": {lost, "an org is no longer considered"}, "dependants.models": {lost, "a model is no longer considered"}, "dependants.fallback": {lost, "it has no fallback"},
 	"dependants.criticality": {down, "it counts as less critical"},
 	"contacts.channels":      {lost, "fewer ways to it"}, "contacts.verify_every": {up, "tested less often"},
+	"contacts.orgs": {lost, "a customer is no longer told"}, "contacts.audience": {other, "notices to it may need fewer operators"}, "playbooks.release": {other, "customers may be told without an operator"},
 	"drills.every":  {up, "it is held less often"},
 	"terms.default": {up, "corrections need more than before"}, "terms.clauses.word": {up, "corrections need more than before"}, "terms.clauses.notice": {up, "corrections wait longer"},
 }

@@ -42,6 +42,7 @@ type Plan struct {
 	Dependants []Dependant         `json:"dependants,omitempty" yaml:"dependants,omitempty"`
 	Terms      []Terms             `json:"terms,omitempty" yaml:"terms,omitempty"`
 	Contacts   []Contact           `json:"contacts,omitempty" yaml:"contacts,omitempty"`
+	Templates  []Template          `json:"templates,omitempty" yaml:"templates,omitempty"` // texts of notices that replace Andon's own
 	Retention  []Retention         `json:"retention,omitempty" yaml:"retention,omitempty"`
 	Drills     []DrillSchedule     `json:"drills,omitempty" yaml:"drills,omitempty"`
 
@@ -263,15 +264,28 @@ type TermClause struct {
 // Contact is a person or system that receives notices.
 type Contact struct {
 	Name       string              `json:"name" yaml:"name"`
-	Channels   []Channel           `json:"channels" yaml:"channels"`
-	VerifiedAt Date                `json:"verified_at,omitzero" yaml:"verified_at,omitempty"`   // when it last answered a test message
+	Channels   []Channel           `json:"channels" yaml:"channels"`                            // in the order in which they are tried
+	Orgs       []string            `json:"orgs,omitempty" yaml:"orgs,omitempty"`                // the customers whose contact it is
+	Audience   string              `json:"audience,omitempty" yaml:"audience,omitempty"`        // default: follows from teams, dependants, partners and orgs
+	VerifiedAt Date                `json:"verified_at,omitzero" yaml:"verified_at,omitempty"`   // when it was last tested by hand; answers to andon contacts test count as well
 	Every      correction.Duration `json:"verify_every,omitzero" yaml:"verify_every,omitempty"` // how often it has to be tested; default 90d
 }
 
 // Channel is an address of a contact.
 type Channel struct {
-	Kind    string `json:"kind" yaml:"kind"` // email, phone, webhook, chat
-	Address string `json:"address" yaml:"address"`
+	Kind     string `json:"kind" yaml:"kind"` // email, phone, webhook, chat (Slack-compatible), pagerduty
+	Address  string `json:"address" yaml:"address"`
+	Secret   string `json:"secret,omitempty" yaml:"secret,omitempty"`    // name in control.notices.secrets of a webhook's signing secret, a chat's URL or PagerDuty's routing key
+	Exercise bool   `json:"exercise,omitzero" yaml:"exercise,omitempty"` // it also gets the notices of exercises
+}
+
+// Template is the text of a notice to an audience, in Go's text/template with fields, if, with and range.
+type Template struct {
+	Name     string `json:"name" yaml:"name"`
+	Audience string `json:"audience" yaml:"audience"`
+	Kind     string `json:"kind" yaml:"kind"`                           // first, update or last
+	Subject  string `json:"subject,omitempty" yaml:"subject,omitempty"` // default: Andon's own
+	Text     string `json:"text" yaml:"text"`
 }
 
 // Retention says how long a class of records is kept, and why. After that time, the control

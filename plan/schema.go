@@ -10,6 +10,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/notice"
 	"andon/playbook"
 	"andon/schema"
 )
@@ -38,6 +39,7 @@ var allowed = map[string]map[string][]string{
 	"plan.Terms": {"default": termWords}, "plan.TermClause": {"word": termWords}, "plan.Channel": {"kind": channelKinds}, "plan.Retention": {"class": RetentionClasses},
 	"plan.DrillSchedule": {"what": DrillKinds},
 	"authority.Rule":     {"then": {authority.Lapse, authority.Stay}}, "playbook.StopGap": {"then": {playbook.Stay, playbook.Lapse}},
+	"plan.Contact": {"audience": contactAudiences}, "plan.Template": {"audience": notice.Audiences, "kind": notice.Kinds}, "playbook.Playbook": {"release": playbook.Releases},
 	"correction.Correction": {"kind": Kinds, "mode": {string(correction.Enforce), string(correction.Shadow)}}, "correction.Params": {"level": ceilings},
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/notice"
 	"andon/playbook"
 	"andon/propose"
 )
@@ -70,7 +71,7 @@ func (c *checker) signal(path, s string) {
 func (c *checker) playbooks() {
 	c.entries("playbooks", len(c.p.Playbooks), func(i int) string { return c.p.Playbooks[i].Name })
 	known := playbook.Known{Models: c.p.ModelNames(), Teams: slices.Concat(keys(c.names["teams"]), authority.All.Names()),
-		Contacts: slices.Concat(keys(c.names["contacts"]), keys(c.names["dependants"])), Threats: keys(c.names["threats"])}
+		Contacts: slices.Concat(keys(c.names["contacts"]), keys(c.names["dependants"]), keys(c.names["partners"]), notice.Addressable), Threats: keys(c.names["threats"])}
 	slices.Sort(known.Contacts)
 	for i := range c.p.Playbooks {
 		if c.full() {

@@ -1,10 +1,8 @@
 package plan
 
 import (
-	"net/url"
 	"regexp"
 	"slices"
-	"strings"
 
 	"andon/correction"
 )
@@ -27,7 +25,7 @@ var RetentionClasses = []string{"requests", "incidents", "evidence", "prompts", 
 
 var (
 	termWords    = []string{Permitted, WithNotice, Forbidden}
-	channelKinds = []string{"email", "phone", "webhook", "chat"}
+	channelKinds = []string{"email", "phone", "webhook", "chat", "pagerduty"}
 )
 
 func (c *checker) dependants() {
@@ -107,8 +105,10 @@ func (c *checker) contacts() {
 		for j, ch := range k.Channels[:min(len(k.Channels), 16)] {
 			if c.word(at(path("channels"), j, "kind"), ch.Kind, true, channelKinds...) {
 				c.address(at(path("channels"), j, "address"), ch.Kind, ch.Address)
+				c.secret(at(path("channels"), j, "secret"), &ch)
 			}
 		}
+		c.audience(i)
 		c.length(path("verify_every"), k.Every, day, 366*day, false)
 	}
 }
@@ -135,9 +135,12 @@ func (c *checker) address(path, kind, s string) {
 			c.wrong(path, `is not a telephone number; write it with its country code, "+49 30 1234567", in quotes`)
 		}
 	case "webhook":
-		u, err := url.Parse(s)
-		if err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Contains(s, "#") {
-			c.wrong(path, "is not the address of a webhook; write https://host/path, without a password")
+		if !PostsTo(s) {
+			c.wrong(path, "is not the address of a webhook; write https://host/path, without a password, or http://127.0.0.1:port/path")
+		}
+	case "pagerduty":
+		if !PostsTo(s) {
+			c.wrong(path, "is not the address of an Events API; write https://events.pagerduty.com/v2/enqueue")
 		}
 	}
 }

@@ -34,7 +34,14 @@ type Playbook struct {
 	Steps       []Step   `json:"steps" yaml:"steps"`
 	Exit        []string `json:"exit" yaml:"exit"`                               // criteria that must all be met before the run ends
 	TestedAt    string   `json:"tested_at,omitempty" yaml:"tested_at,omitempty"` // day of the last drill, such as 2026-10-01
+	Release     string   `json:"release,omitempty" yaml:"release,omitempty"`     // of notices to customers: person (default), or auto: after two minutes
 }
+
+// ReleaseAuto, in Playbook.Release, sends the notices to customers without an operator.
+const ReleaseAuto = "auto"
+
+// Releases lists the values of Playbook.Release.
+var Releases = []string{"person", ReleaseAuto}
 
 // Var is a value that is only known when the playbook is run. Texts refer to it as in CACAO:
 // "__org__:value". It can be used in lists of a scope, in a pin, a use case, a pattern, a
@@ -94,7 +101,7 @@ type Task struct {
 
 // Notice is a message to others.
 type Notice struct {
-	To   []string `json:"to" yaml:"to"` // contacts or dependants of the plan
+	To   []string `json:"to" yaml:"to"` // contacts, dependants or partners of the plan, or audiences such as customers
 	Text string   `json:"text" yaml:"text"`
 }
 

@@ -91,8 +91,8 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 		}
 		c.within(at+".for", s.For, minFor, maxFor)
 	}
-	if s.Confirm && s.Correction == nil {
-		c.add(at+".confirm", "is only for corrections: people do the other steps anyway, and waits end by themselves")
+	if s.Confirm && s.Correction == nil && s.Notice == nil {
+		c.add(at+".confirm", "is only for corrections and notices: people do the other steps anyway, and waits end by themselves")
 	}
 	switch {
 	case s.Correction != nil:

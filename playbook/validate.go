@@ -67,6 +67,9 @@ func (p *Playbook) Validate(known Known) []Fault {
 	c.text("description", p.Description, false)
 	c.line("version", p.Version, false)
 	c.line("owner", p.Owner, false)
+	if p.Release != "" && !slices.Contains(Releases, p.Release) {
+		c.add("release", strconv.Quote(short(p.Release))+" is not known", Releases...)
+	}
 	c.names("threats", p.Threats, known.Threats, "threat")
 	if known.Teams != nil && p.Owner != "" && !slices.Contains(known.Teams, p.Owner) {
 		c.add("owner", strconv.Quote(short(p.Owner))+" is not a team of the plan", known.Teams...)

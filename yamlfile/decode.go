@@ -198,9 +198,10 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string, key Position, 
 	single := text || v.Kind() != reflect.Struct && v.Kind() != reflect.Slice && v.Kind() != reflect.Map
 	switch _, before := d.Places[path]; {
 	case single:
-		d.Places[path] = Place{at, at}
+		block, ok := n.(*ast.LiteralNode)
+		d.Places[path] = Place{at, at, ok && strings.HasPrefix(block.Start.Value, "|")}
 	case !before: // or it is a list that another file has begun
-		d.Places[path] = Place{key, at}
+		d.Places[path] = Place{key, at, false}
 	}
 	switch {
 	case single:

@@ -35,6 +35,7 @@ func (p Position) String() string {
 type Place struct {
 	Position          // of a single value, the value; of a list, a map or a struct, its name
 	Value    Position // where the value itself begins
+	Literal  bool     // the value is a block after "|": its lines are the next ones of the file
 }
 
 // Fault is one thing that is wrong with a file.

@@ -252,6 +252,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		}
 		s.Book().Reserve()
 		s.Decision.All.Reserve()
+		s.Notices.Restored(e.Seq)
 	}, nil
 }
 

@@ -31,6 +31,7 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/measure"
+	"andon/notice"
 	"andon/order"
 	"andon/report"
 	"andon/trigger"
@@ -188,6 +189,7 @@ type parts struct {
 	Triggers  trigger.History
 	Reports   report.Book
 	Measures  measure.Book
+	Notices   notice.Book
 	Retention retentionState
 	Restored  restoredState
 

@@ -1,0 +1,174 @@
+package api
+
+import (
+	"time"
+
+	"andon/correction"
+	"andon/notice"
+)
+
+// NewNotice is a message that an operator sends.
+type NewNotice struct {
+	To           []string            `json:"to,omitempty"`                            // contacts, dependants or partners of the plan, or the audiences staff, dependants, customers, partners, peers, public, authorities; default: all who were told of the incident
+	Text         string              `json:"text,omitempty"`                          // {you} and {page} are replaced for each recipient; default: the template of the audience
+	Subject      string              `json:"subject,omitempty"`                       // default: that of the template, or the beginning of the text
+	Incident     string              `json:"incident,omitempty"`                      // id of an incident, or of a correction
+	Kind         string              `json:"kind,omitempty" enum:"first,update,last"` // default: first, or update if all recipients were told before. After last they get no further message
+	NextUpdateIn correction.Duration `json:"next_update_in,omitzero"`                 // promises another message within this time, 1m to 30d
+	Redact       []string            `json:"redact,omitempty"`                        // fields of the template that are left out, such as Reason
+	Hold         bool                `json:"hold,omitzero"`                           // write it without releasing it
+	Digest       string              `json:"digest,omitempty"`                        // of a preview: the notice is refused if its text or recipients have changed since
+}
+
+// NoticePreview is a notice before it is sent.
+type NoticePreview struct {
+	Kind       string           `json:"kind"`
+	Audience   string           `json:"audience"` // the strictest among its recipients
+	Public     bool             `json:"public,omitzero"`
+	Exercise   bool             `json:"exercise,omitzero"`
+	Subject    string           `json:"subject"`
+	Text       string           `json:"text"`       // as the first recipient reads it
+	Recipients int              `json:"recipients"` // number of contacts
+	ByAudience map[string]int   `json:"by_audience"`
+	Contacts   []string         `json:"contacts"`            // the first 50
+	Untold     *UntoldOrgs      `json:"untold,omitempty"`    // affected orgs that have no contact
+	Trouble    []NoticeDelivery `json:"trouble,omitempty"`   // the first 50 channels that failed last time, or that Andon cannot send to
+	Needs      int              `json:"needs"`               // operators who have to agree, including you
+	Questions  []string         `json:"questions,omitempty"` // to answer before you release it
+	Digest     string           `json:"digest"`
+}
+
+// UntoldOrgs are orgs that a correction affects and for which the plan has no contact.
+type UntoldOrgs struct {
+	Count int      `json:"count"`
+	Names []string `json:"names"` // the 20 most affected
+	Share float64  `json:"share"` // their affected requests, as a part of all recorded ones
+}
+
+// Notice is a message and its delivery.
+type Notice struct {
+	ID       string `json:"id"`
+	State    string `json:"state" enum:"held,queued,sent,answered,failed,withdrawn"` // failed: at least one contact was not reached
+	Kind     string `json:"kind" enum:"first,update,last,test"`
+	Audience string `json:"audience"`
+	Public   bool   `json:"public,omitzero"`
+	Exercise bool   `json:"exercise,omitzero"`
+	Incident string `json:"incident,omitempty"`
+	Thread   string `json:"thread,omitempty"`
+
+	Subject     string    `json:"subject"`
+	Text        string    `json:"text"` // as the first recipient reads it
+	Corrections []string  `json:"corrections,omitempty"`
+	NextUpdate  time.Time `json:"next_update,omitzero"`
+	Run         string    `json:"run,omitempty"` // of the playbook that wrote it
+
+	WrittenAt  time.Time `json:"written_at"`
+	WrittenBy  string    `json:"written_by"`
+	ReleasedAt time.Time `json:"released_at,omitzero"`
+	ReleasedBy []string  `json:"released_by,omitempty"`
+	Needs      int       `json:"needs,omitzero"`      // further operators who have to release it
+	ReleaseAt  time.Time `json:"release_at,omitzero"` // when it is released without them
+	Questions  []string  `json:"questions,omitempty"` // to answer before you release it
+	Withdrawn  string    `json:"withdrawn,omitempty"` // the reason
+
+	Recipients int              `json:"recipients"` // number of contacts
+	Totals     notice.Totals    `json:"totals"`
+	Untold     *UntoldOrgs      `json:"untold,omitempty"` // while it is held: affected orgs that have no contact
+	Deliveries []NoticeDelivery `json:"deliveries"`       // in a list of notices, the first 20
+}
+
+// NoticeDelivery is the state of a notice on one channel of a contact.
+type NoticeDelivery struct {
+	Contact  string    `json:"contact"`
+	Audience string    `json:"audience"`
+	Channel  string    `json:"channel" enum:"email,phone,webhook,chat,pagerduty"`
+	State    string    `json:"state" enum:"held,queued,sent,answered,failed"`
+	Cause    string    `json:"cause,omitempty"` // why it failed, is still queued, or may fail
+	At       time.Time `json:"at,omitzero"`     // since when it has this state
+	Tries    int       `json:"tries,omitzero"`  // failed attempts
+	Next     time.Time `json:"next,omitzero"`   // the next attempt
+	Phone    string    `json:"phone,omitempty"` // of the contact, unless it has answered
+}
+
+// NoticeList holds notices, the newest first.
+type NoticeList struct {
+	Notices []Notice `json:"notices"`
+	Next    string   `json:"next,omitempty"`   // there are more: send this value as after
+	Paused  string   `json:"paused,omitempty"` // why nothing is sent
+}
+
+// Unanswered is a contact that has not acknowledged its latest notice.
+type Unanswered struct {
+	NoticeDelivery
+	Notice   string    `json:"notice"`
+	Incident string    `json:"incident,omitempty"`
+	Since    time.Time `json:"since"`         // when the notice was released
+	Call     bool      `json:"call,omitzero"` // it has failed on every channel, or was not accepted within ten minutes
+}
+
+// UnansweredList holds the contacts that have not answered, those to call first.
+type UnansweredList struct {
+	Contacts []Unanswered `json:"contacts"`         // the first 500
+	More     int          `json:"more,omitzero"`    // number of the others
+	Overdue  []Notice     `json:"overdue"`          // notices whose promised update is overdue
+	Paused   string       `json:"paused,omitempty"` // why nothing is sent
+}
+
+// NoticeAnswer records that a contact has acknowledged a notice in another way, such as by phone.
+type NoticeAnswer struct {
+	Contact string `json:"contact"`
+	Note    string `json:"note,omitempty"`
+}
+
+// NoticeWithdrawal ends a notice that is held.
+type NoticeWithdrawal struct {
+	Reason string `json:"reason"`
+}
+
+// NoticeResumption lets a restored installation send notices again.
+type NoticeResumption struct {
+	Reason string `json:"reason"`
+	Resend bool   `json:"resend,omitzero"` // also send what was queued in the backup, although recipients may have it
+}
+
+// Bounce is a mail that a mail server has returned.
+type Bounce struct {
+	Mail string `json:"mail"` // the delivery status notification (RFC 3464), with its headers
+}
+
+// Contact is a contact of the plan, and what is known of its channels.
+type Contact struct {
+	Name       string           `json:"name"`
+	Audience   string           `json:"audience"`
+	Orgs       []string         `json:"orgs,omitempty"`
+	VerifiedAt time.Time        `json:"verified_at,omitzero"`
+	VerifiedBy string           `json:"verified_by,omitempty" enum:"answer,plan"` // plan: the date was entered by hand
+	Due        bool             `json:"due,omitzero"`                             // it has to be tested
+	Channels   []ContactChannel `json:"channels"`
+}
+
+// ContactChannel is one address of a contact.
+type ContactChannel struct {
+	Kind       string    `json:"kind"`
+	Address    string    `json:"address,omitempty"`
+	Exercise   bool      `json:"exercise,omitzero"`
+	AnsweredAt time.Time `json:"answered_at,omitzero"` // when a test was last answered on it
+	Trouble    string    `json:"trouble,omitempty"`    // why it failed last time, or why Andon cannot send to it
+}
+
+// ContactList holds the contacts of the plan in force.
+type ContactList struct {
+	Contacts []Contact `json:"contacts"`
+}
+
+// ContactTest says which contacts get a test message.
+type ContactTest struct {
+	Contacts []string `json:"contacts,omitempty"` // default: all that are due
+	Channel  string   `json:"channel,omitempty"`  // only channels of this kind
+}
+
+// ContactSecret is the secret that signs a contact's webhooks, unless the channel names another.
+type ContactSecret struct {
+	Contact string `json:"contact"`
+	Secret  string `json:"secret"`
+}

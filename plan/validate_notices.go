@@ -1,0 +1,121 @@
+package plan
+
+import (
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/notice"
+)
+
+// contactAudiences lists the audiences that a contact can name. The others follow from the plan.
+var contactAudiences = []string{notice.Staff, notice.Partners, notice.Peers, notice.Authorities}
+
+// audience checks what makes a contact part of an audience.
+func (c *checker) audience(i int) {
+	k := &c.p.Contacts[i]
+	c.values(at("contacts", i, "orgs"), k.Orgs, correction.MaxValueBytes, false)
+	if c.word(at("contacts", i, "audience"), k.Audience, false, contactAudiences...) && len(k.Orgs) > 0 {
+		c.wrong(at("contacts", i, "orgs"), "is for the contacts of customers; this one belongs to "+k.Audience)
+	}
+}
+
+// secret checks the name of a channel's secret. The error does not quote it, since the secret
+// itself may have been written there.
+func (c *checker) secret(path string, ch *Channel) {
+	switch {
+	case ch.Secret == "" && ch.Kind == "pagerduty":
+		c.wrong(path, "missing: give the name under which control.notices.secrets has the routing key")
+	case ch.Secret == "":
+	case ch.Kind == "email" || ch.Kind == "phone":
+		c.wrong(path, "is only for the kinds webhook, chat and pagerduty")
+	case !goodName.MatchString(ch.Secret) || strings.HasPrefix(ch.Secret, "whsec_"):
+		c.wrong(path, "is not a name; put the secret into control.notices.secrets, and write its name here")
+	}
+}
+
+// PostsTo reports whether a text is an address that notices can be posted to: https, or http on
+// this machine.
+func PostsTo(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" || u.User != nil || strings.Contains(address, "#") {
+		return false
+	}
+	ip, err := netip.ParseAddr(u.Hostname())
+	return u.Scheme == "https" || u.Scheme == "http" && (u.Hostname() == "localhost" || err == nil && ip.IsLoopback())
+}
+
+func (c *checker) templates() {
+	c.entries("templates", len(c.p.Templates), func(i int) string { return c.p.Templates[i].Name })
+	for i := range c.p.Templates {
+		t, path := &c.p.Templates[i], func(field string) string { return at("templates", i, field) }
+		c.word(path("audience"), t.Audience, true, notice.Audiences...)
+		c.word(path("kind"), t.Kind, true, notice.Kinds...)
+		if first := c.p.Template(t.Audience, t.Kind); first != t {
+			c.wrong(path("kind"), "template "+quote(first.Name)+" is for this audience and kind already")
+		}
+		c.line(path("subject"), t.Subject, false)
+		c.text(path("text"), t.Text, true)
+		c.template(path("subject"), t.Subject)
+		c.template(path("text"), t.Text)
+	}
+}
+
+// template reports the fault of a template at its line in the file.
+func (c *checker) template(path, text string) {
+	fault := notice.CheckTemplate(text)
+	if fault == nil {
+		return
+	}
+	f := Fault{Position: c.p.Pos(path), Path: path, Detail: fault.Detail}
+	if f.Position.IsZero() {
+		f.Detail = fault.Error()
+	} else if c.p.places[path].Literal {
+		f.Line, f.Col = f.Line+fault.Line, 1
+	}
+	if fault.Unknown != "" {
+		f.Allowed, f.meant = notice.FieldNames, fault.Unknown
+	}
+	c.add(f)
+}
+
+// Template returns the plan's own template for an audience and a kind of message, or nil.
+func (p *Plan) Template(audience, kind string) *Template {
+	if p == nil {
+		return nil
+	}
+	return find(p.Templates, func(t *Template) bool { return t.Audience == audience && t.Kind == kind })
+}
+
+// Audiences returns the audience of each contact. One that is in several belongs to the strictest.
+func (p *Plan) Audiences() map[string]string {
+	out := map[string]string{}
+	add := func(audience string, contacts ...string) {
+		for _, name := range contacts {
+			out[name] = notice.Stricter(out[name], audience)
+		}
+	}
+	for _, t := range p.Teams {
+		add(notice.Staff, append(slices.Clone(t.Members), t.Contact)...)
+	}
+	for _, d := range p.Dependants {
+		add(notice.Dependants, d.Contacts...)
+	}
+	for _, x := range p.Partners {
+		add(notice.Partners, x.Contacts...)
+	}
+	for _, k := range p.Contacts {
+		switch {
+		case k.Audience != "":
+			add(k.Audience, k.Name)
+		case out[k.Name] != "":
+		case len(k.Orgs) > 0:
+			add(notice.Customers, k.Name)
+		default:
+			add(notice.Named, k.Name)
+		}
+	}
+	return out
+}
