@@ -61,6 +61,7 @@ func TestRarerDrillsLoosen(t *testing.T) {
 	old, rarer, none := loadText(t, goodPlan), loadText(t, goodPlan), loadText(t, goodPlan)
 	old.Drills = []DrillSchedule{{What: DrillHalt, Every: day, Owner: old.Owner}}
 	rarer.Drills = []DrillSchedule{{What: DrillHalt, Every: 30 * day, Owner: old.Owner}}
+	none.Drills = nil
 	for _, p := range []*Plan{rarer, none} {
 		if d := Diff(old, p); len(d) != 1 || d[0].Name != DrillHalt || d[0].Loosens == "" {
 			t.Errorf("%+v", d)
