@@ -15,7 +15,7 @@ var zones = []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord
 // covers is the oracle: it reports whether the local time at this minute is in a shift that has
 // people. It uses no weeks, spans or changes of the clocks.
 func covers(t interface{ Fatal(...any) }, r *Roster, at time.Time) bool {
-	loc, err := time.LoadLocation(r.TimeZone)
+	loc, err := Zone(r.TimeZone)
 	if err != nil {
 		t.Fatal(err)
 	}

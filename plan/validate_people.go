@@ -2,9 +2,11 @@ package plan
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 	_ "time/tzdata" // so that time zones do not depend on the machine
 
@@ -132,14 +134,24 @@ func Minute(s string) (int, error) {
 	return (int(s[0]-'0')*10+int(s[1]-'0'))*60 + int(s[3]-'0')*10 + int(s[4]-'0'), nil
 }
 
+// zones holds each *time.Location that was loaded, by its own name, since loading one reads and
+// parses a file.
+var zones sync.Map
+
 // Zone returns a time zone by its IANA name. It refuses "Local", which depends on the machine.
 func Zone(name string) (*time.Location, error) {
 	if name == "" {
 		return nil, fmt.Errorf(`missing: give an IANA time zone, such as "Europe/Berlin" or "UTC"`)
 	}
+	if loc, ok := zones.Load(name); ok {
+		return loc.(*time.Location), nil
+	}
 	loc, err := time.LoadLocation(name)
 	if err != nil || strings.EqualFold(name, "local") || len(name) > maxName {
 		return nil, fmt.Errorf(`%s is not a time zone; write an IANA name, such as "Europe/Berlin" or "UTC"`, quote(name))
+	}
+	if path.Clean(name) == name { // other spellings of a path are without number
+		zones.Store(name, loc)
 	}
 	return loc, nil
 }
