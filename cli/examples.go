@@ -106,8 +106,8 @@ andon incident patterns
 func addExamples(root *cobra.Command) {
 	for line := range strings.Lines(strings.TrimSpace(examples)) {
 		line = strings.TrimSpace(line)
-		cmd, _, err := root.Find(strings.Fields(line)[1:])
-		if err != nil || cmd == root {
+		cmd := named(root, strings.Fields(line)[1:])
+		if cmd == root {
 			continue // a test finds it
 		}
 		if cmd.Example != "" {
@@ -115,4 +115,15 @@ func addExamples(root *cobra.Command) {
 		}
 		cmd.Example += "  " + line
 	}
+}
+
+// named returns the command that the leading words name. It leaves the flags alone, whereas
+// cobra's Find merges them for each command, which would slow every start of the program.
+func named(cmd *cobra.Command, words []string) *cobra.Command {
+	for _, below := range cmd.Commands() {
+		if len(words) > 0 && (below.Name() == words[0] || below.HasAlias(words[0])) {
+			return named(below, words[1:])
+		}
+	}
+	return cmd
 }

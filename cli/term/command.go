@@ -136,7 +136,7 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 	if c.verb() == "" && slices.ContainsFunc(c.Args, func(a string) bool { return a == "--config" || strings.HasPrefix(a, "--config=") }) {
 		c.Args = append([]string{"serve"}, c.Args...) // as other gateways are started
 	}
-	root.SetArgs(c.Args)
+	root.SetArgs(append([]string{}, c.Args...)) // not nil, for which cobra reads os.Args
 	root.SetIn(c.Stdin)
 	root.SetOut(c.Stdout)
 	root.SetErr(c.Stderr)
