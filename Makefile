@@ -4,8 +4,12 @@ GO      ?= go
 FUZZTIME ?= 20s
 PREFIX  ?= /usr/local
 
+# All targets compile alike, so that they share the build cache, also between clones. Leaving out
+# the debugger's tables saves a fifth of the time; `go build` and `go test` keep them.
+export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
+
 .DEFAULT_GOAL := help
-.PHONY: help run build install dist test test-packages shots suites agents lint check bench fuzz
+.PHONY: help run build install dist test test-long test-packages shots suites agents lint check bench fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -22,8 +26,11 @@ install: ## the program, manual pages and shell completion into PREFIX, by defau
 dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them; ONLY=linux/amd64,darwin/arm64
 	@GO="$(GO)" $(GO) run ./packaging $(if $(KEY),-key "$(KEY)") $(if $(ONLY),-only "$(ONLY)")
 
-test: ## all set-up and every test; ends with what ran and what did not
-	@GO="$(GO)" sh .ci/test.sh
+test: ## all set-up and every test, the long ones with fewer rounds; ends with what ran and what did not
+	@GO="$(GO)" RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m
+
+test-long: ## the same tests with all their rounds, and with new random inputs; takes half an hour
+	@GO="$(GO)" sh .ci/test.sh -count=1 -timeout 60m
 
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh

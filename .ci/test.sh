@@ -1,6 +1,6 @@
 #!/bin/sh
 # Sets up what the tests need, runs all of them, and ends with what ran and
-# what did not. Nothing is skipped in silence.
+# what did not. Nothing is skipped in silence. Arguments are flags of go test.
 set -u
 GO=${GO:-go}
 
@@ -10,6 +10,8 @@ sh .ci/want.sh node=nodejs npm=npm softhsm2-util=softhsm2 chromium=chromium
 python3 -c 'import ensurepip' >/dev/null 2>&1 || sh .ci/want.sh python3-venv=python3-venv
 
 echo "running the tests (the first time compiles them, which takes minutes)"
+# The compiler collects garbage less often, which shortens a first run.
+export GOGC="${GOGC:-400}" GOMEMLIMIT="${GOMEMLIMIT:-2GiB}"
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 "$GO" build -o "$tmp/summary" .ci/summary.go || exit 1
@@ -17,7 +19,7 @@ trap 'rm -rf "$tmp"' EXIT
 long="./app ./control ./sdktest ./gateway ./cmd/andon ./cli ./ledger ./plan"
 # Many tests wait for a browser, a disk or a timer, so two more packages run than there are processors.
 packages=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
-{ "$GO" test ${VETTED:+-vet=off} -p "$packages" -json -timeout 12m $long ./... 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"
+{ "$GO" test ${VETTED:+-vet=off} -p "$packages" -json "$@" $long ./... 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"
 summary=$?
 rc=$(cat "$tmp/rc")
 [ "$rc" = 0 ] && exit "$summary"

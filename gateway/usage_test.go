@@ -150,8 +150,12 @@ func decide(g *Gateway, user string) *httptest.ResponseRecorder {
 // Bursts of calls on all gateways at once are admitted up to the limit and no further while
 // the gateways receive each other's messages, and the whole limit is used.
 func TestFleetSharesALimit(t *testing.T) {
+	seeds := uint64(4)
+	if testing.Short() {
+		seeds = 2
+	}
 	for _, n := range []int{3, 8} {
-		for seed := range uint64(4) {
+		for seed := range seeds {
 			dirs := make([]string, n)
 			for i := range dirs {
 				dirs[i] = t.TempDir()

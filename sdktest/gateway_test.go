@@ -201,7 +201,9 @@ func TestGatewayRefusals(t *testing.T) {
 			f := newFront(t, tc.correction)
 			r := Refusal{Status: tc.status, Correction: "c-1"}
 			Refused(t, f.Target, r)
-			RefusedNode(t, f.Target, r)
+			if !testing.Short() || tc.name == "access" || tc.name == "withdrawn" { // starting the SDKs takes seconds
+				RefusedNode(t, f.Target, r)
+			}
 			if n := len(f.provider.Requests()); n != 0 {
 				t.Errorf("%d requests reached the provider", n)
 			}
