@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-var zones = []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata", "Asia/Kathmandu", "Pacific/Chatham", "Africa/Casablanca", "America/Sao_Paulo", "Pacific/Kiritimati"}
+var someZones = []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata", "Asia/Kathmandu", "Pacific/Chatham", "Africa/Casablanca", "America/Sao_Paulo", "Pacific/Kiritimati"}
 
 // covers is the oracle: it reports whether the local time at this minute is in a shift that has
 // people. It uses no weeks, spans or changes of the clocks.
@@ -44,7 +44,7 @@ func covers(t interface{ Fatal(...any) }, r *Roster, at time.Time) bool {
 }
 
 func anyRoster(t *rapid.T, i int) Roster {
-	r := Roster{Name: fmt.Sprint("r", i), TimeZone: rapid.SampledFrom(zones).Draw(t, "zone")}
+	r := Roster{Name: fmt.Sprint("r", i), TimeZone: rapid.SampledFrom(someZones).Draw(t, "zone")}
 	clock := func(label string, end bool) string {
 		most := 24*60 - 1
 		if end {
