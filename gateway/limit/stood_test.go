@@ -22,10 +22,14 @@ func (w *world) wake(g *gw, unread []letter, each func()) {
 // it wakes, these messages are processed too late for calls that were waiting: so those must
 // not be admitted by what was left before.
 func TestFleetStandstillIsNoSilence(t *testing.T) {
+	seeds := uint64(8)
+	if testing.Short() {
+		seeds = 2
+	}
 	for _, n := range []int{2, 3} {
 		for _, d := range []time.Duration{Pace, stood, 400 * time.Millisecond, time.Second, Silent + time.Second, 10 * time.Second, lost + Silent} {
 			for _, window := range []time.Duration{0, time.Hour} {
-				for seed := range uint64(8) {
+				for seed := range seeds {
 					w := newWorld(t, n, seed)
 					w.pass(2*time.Second+time.Duration(w.rng.Int64N(int64(time.Second))), nil)
 					spec, k := Spec{100, window}, Key{Rule: "c-1", Value: ""}
