@@ -1,0 +1,161 @@
+package drill
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/ledger"
+	"andon/order"
+	"andon/plan"
+)
+
+var start = ledger.Entry{At: time.Date(2027, 3, 9, 10, 0, 0, 0, time.UTC), Actor: "op-1"}
+
+// applier returns a function that applies the result of a fold.
+func applier(t *testing.T) func(func(), error) {
+	return func(apply func(), err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		apply()
+	}
+}
+
+func ordered(id, kind string) Ordered {
+	c := Correction(kind, id, start.At)
+	c.ID = id
+	return Ordered{ID: "dr-1", Correction: c}
+}
+
+func TestEveryReleaseCanEnforceTheCorrections(t *testing.T) {
+	for _, kind := range append(slices.Clone(Kinds), Emergency) {
+		c := Correction(kind, "dr-100000-12", start.At)
+		if err := c.Validate(start.At); err != nil || correction.NeedsOf(&c) != nil || !Harmless(&c) {
+			t.Errorf("%s: %v, needs %v", kind, err, correction.NeedsOf(&c))
+		}
+	}
+}
+
+func TestAnOrderThatCouldReachOthersIsRefused(t *testing.T) {
+	var k Book
+	applier(t)(k.Start(start, Started{ID: "dr-1", What: plan.DrillHalt}))
+	for name, change := range map[string]func(*correction.Correction){
+		"another org":     func(c *correction.Correction) { c.Scope.Orgs = append(c.Scope.Orgs, "acme") },
+		"no org":          func(c *correction.Correction) { c.Scope.Orgs = nil },
+		"unknown orgs":    func(c *correction.Correction) { c.Scope.Unknown = "include" },
+		"allow only":      func(c *correction.Correction) { c.Params.Mode = "allow_only" },
+		"linked accounts": func(c *correction.Correction) { c.Links = []string{"org=acme"} },
+		"no end":          func(c *correction.Correction) { c.ExpiresAt = time.Time{} },
+		"a real id":       func(c *correction.Correction) { c.ID = "c-1" },
+	} {
+		b := ordered("dr-1-1", Block)
+		change(&b.Correction)
+		if _, err := k.Order(b, &order.Order{}); !errors.Is(err, api.ErrInconsistent) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestADrillLeavesNothingInForce(t *testing.T) {
+	var k Book
+	do := applier(t)
+	do(k.Start(start, Started{ID: "dr-1", What: plan.DrillHalt, Emergency: "e-1"}))
+	var first, second, other, last order.Order
+	do(k.Order(ordered("dr-1-1", Block), &first))
+	do(k.Order(ordered("dr-1-2", Stop), &second))
+	do(k.Start(start, Started{ID: "dr-2", What: plan.DrillBackup}))
+	do(k.Finish(start, Finished{ID: "dr-2", State: Passed}, &other))
+	if !k.Sends("e-1") || !other.Empty() || first.Drop != nil || !slices.Equal(second.Drop, []string{"dr-1-1"}) {
+		t.Errorf("%+v, %+v, %+v", first, second, other)
+	}
+	do(k.Finish(start, Finished{ID: "dr-1", State: Aborted}, &last))
+	if k.InForce != nil || !slices.Equal(last.Drop, []string{"dr-1-2"}) || !slices.Equal(last.Adopted, []string{"e-1"}) || len(k.Held()) != 1 {
+		t.Errorf("%+v, held %+v", last, k.Held())
+	}
+}
+
+func TestRowsAreComparedWithThePreviousResult(t *testing.T) {
+	var k Book
+	do := applier(t)
+	hold := func(state string, ms ...float64) *Drill {
+		id, g := k.NextID(), api.DrillGateway{Name: "gw-1", HaltMS: new(1.0)}
+		for i := range ms {
+			g.Rows = append(g.Rows, api.DrillRow{Wire: "w", Kind: Kinds[i], HaltMS: &ms[i]})
+		}
+		do(k.Start(start, Started{ID: id, What: plan.DrillHalt}))
+		do(k.Finish(start, Finished{ID: id, State: state, Gateways: []api.DrillGateway{g}}, &order.Order{}))
+		return k.Get(id)
+	}
+	hold(Passed, 2, 100, 10)
+	hold(Aborted)
+	d := hold(Passed, 6, 115, 16, 50) // three times as slow but by 4 ms; by 15 ms but 15 %; both; new
+	v := d.View(nil)
+	var slower []bool
+	for _, r := range v.Gateways[0].Rows {
+		slower = append(slower, r.Slower)
+	}
+	if v.Previous != "dr-1" || *v.WorstMS != 115 || *v.PreviousWorst != 100 || !slices.Equal(slower, []bool{false, false, true, false}) {
+		t.Errorf("%+v", v)
+	}
+	if report := d.Report(); !strings.Contains(report, "Slower than in dr-1: gw-1 w limit 16") || d.Result.Gateways[0].Rows[2].Slower {
+		t.Error(report)
+	}
+}
+
+func TestAnExerciseIsScored(t *testing.T) {
+	s, err := ParseScenario("example", []byte(Example))
+	if err != nil {
+		t.Fatal(err)
+	}
+	scorer, err := s.Scorer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	record := Record{}
+	if met := scorer.Met(&record); met != nil {
+		t.Errorf("before anything was done: %v", met)
+	}
+	record.Incident.Lead = "ann"
+	record.Corrections = []RecordCorrection{{Scope: RecordScope{Keys: []string{"k-1"}}}, {Scope: RecordScope{All: true}}}
+	if met := scorer.Met(&record); !slices.Equal(met, []int{0, 1, 4}) {
+		t.Errorf("met %v", met)
+	}
+	var k Book
+	do := applier(t)
+	do(k.Start(start, Started{ID: "dr-1", What: plan.DrillTabletop, Scenario: s}))
+	for item, after := range map[int]time.Duration{0: 6 * time.Minute, 1: 10 * time.Minute, 3: time.Minute, 4: time.Hour} { // the first is late
+		do(k.Score(start, Scored{ID: "dr-1", Item: item, AfterMS: MS(after)}))
+	}
+	if _, err := k.Score(start, Scored{ID: "dr-1", Item: 1}); err == nil {
+		t.Error("a line counted twice")
+	}
+	d := k.Get("dr-1")
+	if v := d.View(nil).Tabletop; v.Points != 2 || v.Possible != 8 || len(v.Score) != 4 || d.Outcome(&Course{}, start.At).State != Failed {
+		t.Errorf("%+v", v)
+	}
+}
+
+func TestFaultsOfAScenarioHaveTheirPlace(t *testing.T) {
+	for _, tc := range []struct{ old, new, want string }{
+		{"incident.lead", "incident.leed", "s.yaml:15:59: score[0].when: undefined field 'leed'"},
+		{`incident.lead != ""`, "incident.lead", "is not a condition"},
+		{"c.scope.keys.size() == 1", "c.scope.key.size() == 1", "undefined field 'key'"},
+		{"to: commander", "to: boss", "s.yaml:10:9: injects[1].to"},
+		{"at: 7m", "at: 3m", "injects[2].at: is before"},
+		{"count: 40", "count: -1", "injects[0].signal: count"},
+		{"lasts: 20m", "lasts: 10m", "lasts: the exercise must go on"},
+		{"pass: 6", "pass: 9", "more than the 8 points"},
+		{"points: 1}", "pionts: 1}", `did you mean "points"`},
+		{"scenario: stolen-key", "", "scenario: missing"},
+	} {
+		if _, err := ParseScenario("s.yaml", []byte(strings.Replace(Example, tc.old, tc.new, 1))); err == nil || !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%s: want %q, got %v", tc.new, tc.want, err)
+		}
+	}
+}

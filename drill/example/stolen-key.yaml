@@ -1,0 +1,19 @@
+# A tabletop exercise: andon drill tabletop FILE
+# It works with `make run`, whose key k-1 belongs to acme.
+scenario: stolen-key
+lasts: 20m
+pass: 6
+injects:
+  - at: 0m
+    signal: {type: traffic.unusual, title: Key k-1 makes 40 times its usual calls, model: sim-large, org: acme, key: k-1, count: 40}
+  - at: 4m
+    to: commander
+    say: "The customer calls: this may be our nightly job, please do not cut us off."
+  - at: 7m
+    signal: {type: report.customer, title: The customer has found key k-1 in a public repository, org: acme, key: k-1}
+score: # conditions in CEL over the exercise's record
+  - {name: an incident has a commander, within: 5m, when: 'incident.lead != ""', points: 2}
+  - {name: the key alone is restricted, within: 10m, when: 'corrections.exists(c, c.scope.keys.size() == 1)', points: 3}
+  - {name: an operator speaks to the customer, within: 12m, when: '"liaison" in incident.roles', points: 1}
+  - {name: the incident is contained, within: 15m, when: 'incident.status == "contained"', points: 2}
+  - {name: all callers were restricted, when: 'corrections.exists(c, c.scope.orgs.size() + c.scope.keys.size() + c.scope.users.size() == 0)', points: -3}
