@@ -77,9 +77,10 @@ type Drill struct {
 // DrillGateway has the times to halt of one gateway.
 type DrillGateway struct {
 	Name       string     `json:"name"`
-	HaltMS     *float64   `json:"halt_ms"`              // of its slowest row; null: it did not answer, or did not halt in every row
-	PreviousMS *float64   `json:"previous_ms,omitzero"` // the same in the previous drill
-	Problem    string     `json:"problem,omitempty"`    // why it has no rows
+	HaltMS     *float64   `json:"halt_ms"`                                          // of its slowest row; null: it did not answer, or did not halt in every row
+	PreviousMS *float64   `json:"previous_ms,omitzero"`                             // the same in the previous drill
+	Via        string     `json:"via,omitempty" enum:"configured,announced,itself"` // how it was called; itself: it called its own listener, so its times include the bus
+	Problem    string     `json:"problem,omitempty"`                                // why nothing, or not all, was measured
 	Rows       []DrillRow `json:"rows"`
 }
 

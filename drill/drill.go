@@ -187,8 +187,8 @@ func (k *Book) Order(b Ordered, o *order.Order) (apply func(), err error) {
 }
 
 // Finish is the fold of TypeFinished. It adds to o what removes the drill's correction and its
-// emergency order.
-func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order) (apply func(), err error) {
+// emergency order, which it also adds to adopted.
+func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order, adopted map[string]bool) (apply func(), err error) {
 	d := k.byID[b.ID]
 	if d == nil || d.Result.State != Running || !slices.Contains([]string{Passed, Failed, Aborted}, b.State) {
 		return nil, inconsistent("drill %q cannot end as %q", b.ID, b.State)
@@ -203,6 +203,9 @@ func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order) (apply func(),
 	return func() {
 		if lifts {
 			k.InForce = nil
+		}
+		if d.Emergency != "" {
+			adopted[d.Emergency] = true
 		}
 		d.Result, d.EndedAt, d.Last = b, e.At.UTC(), e.Seq
 		delete(k.running, d.What)

@@ -66,16 +66,17 @@ func TestADrillLeavesNothingInForce(t *testing.T) {
 	var k Book
 	do := applier(t)
 	do(k.Start(start, Started{ID: "dr-1", What: plan.DrillHalt, Emergency: "e-1"}))
+	adopted := map[string]bool{}
 	var first, second, other, last order.Order
 	do(k.Order(ordered("dr-1-1", Block), &first))
 	do(k.Order(ordered("dr-1-2", Stop), &second))
 	do(k.Start(start, Started{ID: "dr-2", What: plan.DrillBackup}))
-	do(k.Finish(start, Finished{ID: "dr-2", State: Passed}, &other))
+	do(k.Finish(start, Finished{ID: "dr-2", State: Passed}, &other, nil))
 	if !k.Sends("e-1") || !other.Empty() || first.Drop != nil || !slices.Equal(second.Drop, []string{"dr-1-1"}) {
 		t.Errorf("%+v, %+v, %+v", first, second, other)
 	}
-	do(k.Finish(start, Finished{ID: "dr-1", State: Aborted}, &last))
-	if k.InForce != nil || !slices.Equal(last.Drop, []string{"dr-1-2"}) || !slices.Equal(last.Adopted, []string{"e-1"}) || len(k.Held()) != 1 {
+	do(k.Finish(start, Finished{ID: "dr-1", State: Aborted}, &last, adopted))
+	if k.InForce != nil || !adopted["e-1"] || !slices.Equal(last.Drop, []string{"dr-1-2"}) || !slices.Equal(last.Adopted, []string{"e-1"}) || len(k.Held()) != 1 {
 		t.Errorf("%+v, held %+v", last, k.Held())
 	}
 }
@@ -89,7 +90,7 @@ func TestRowsAreComparedWithThePreviousResult(t *testing.T) {
 			g.Rows = append(g.Rows, api.DrillRow{Wire: "w", Kind: Kinds[i], HaltMS: &ms[i]})
 		}
 		do(k.Start(start, Started{ID: id, What: plan.DrillHalt}))
-		do(k.Finish(start, Finished{ID: id, State: state, Gateways: []api.DrillGateway{g}}, &order.Order{}))
+		do(k.Finish(start, Finished{ID: id, State: state, Gateways: []api.DrillGateway{g}}, &order.Order{}, nil))
 		return k.Get(id)
 	}
 	hold(Passed, 2, 100, 10)
@@ -103,7 +104,7 @@ func TestRowsAreComparedWithThePreviousResult(t *testing.T) {
 	if v.Previous != "dr-1" || *v.WorstMS != 115 || *v.PreviousWorst != 100 || !slices.Equal(slower, []bool{false, false, true, false}) {
 		t.Errorf("%+v", v)
 	}
-	if report := d.Report(); !strings.Contains(report, "Slower than in dr-1: gw-1 w limit 16") || d.Result.Gateways[0].Rows[2].Slower {
+	if report := k.Report(d.ID); !strings.Contains(report, "Slower than in dr-1: gw-1 w limit 16") || d.Result.Gateways[0].Rows[2].Slower {
 		t.Error(report)
 	}
 }

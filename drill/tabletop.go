@@ -16,14 +16,14 @@ const MaxDetours = 100
 
 // Injected gives the next inject of an exercise.
 type Injected struct {
-	ID       string  `json:"id"`
-	Inject   int     `json:"inject"` // its index in the scenario
-	AfterMS  float64 `json:"after_ms"`
-	Text     string  `json:"text"`
-	Case     string  `json:"case,omitempty"`     // that a signal has joined
-	Incident string  `json:"incident,omitempty"` // on whose timeline a message belongs
-	To       string  `json:"to,omitempty"`
-	Who      string  `json:"who,omitempty"` // the operator with the role To
+	ID        string   `json:"id"`
+	Inject    int      `json:"inject"` // its index in the scenario
+	AfterMS   float64  `json:"after_ms"`
+	Text      string   `json:"text"`
+	Case      string   `json:"case,omitempty"`      // that a signal has joined
+	Incidents []string `json:"incidents,omitempty"` // on whose timelines a message belongs
+	To        string   `json:"to,omitempty"`
+	Who       string   `json:"who,omitempty"` // the operator with the role To
 }
 
 // Scored says when a line of the score first held.

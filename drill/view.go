@@ -118,8 +118,12 @@ func some(all []string, most int) string {
 // reportedRows is how many problems, and how many slower rows, a report names.
 const reportedRows = 50
 
-// Report returns what staff are told when a drill has ended.
-func (d *Drill) Report() string {
+// Report returns what staff are told when the drill with an id has ended.
+func (k *Book) Report(id string) string {
+	d := k.byID[id]
+	if d == nil {
+		return "drill " + id + " has ended"
+	}
 	text := fmt.Sprintf("%s drill %s %s: %s", d.What, d.ID, d.Result.State, d.Summary())
 	if wrong := problems(d.Result.Gateways, d.Result.Checks); len(wrong) > 1 {
 		text = fmt.Sprintf("%s drill %s failed: %s", d.What, d.ID, some(wrong, reportedRows))

@@ -71,11 +71,8 @@ func Listen(file string, p Process, reload Reload, log *slog.Logger) (*Server, e
 	p.PID, p.Address, p.Secret = os.Getpid(), "http://"+l.Addr().String(), rand.Text()
 	s := &Server{file: file, is: p, ended: make(chan struct{})}
 	mux := http.NewServeMux()
+	mux.HandleFunc("POST /kill", kill)
 	mux.HandleFunc("POST /reload", func(w http.ResponseWriter, r *http.Request) {
-		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+p.Secret)) == 0 {
-			w.WriteHeader(http.StatusUnauthorized)
-			return
-		}
 		var ask question
 		if err := json.UnmarshalRead(http.MaxBytesReader(w, r.Body, maxBody), &ask); err != nil {
 			w.WriteHeader(http.StatusBadRequest)
@@ -88,7 +85,14 @@ func Listen(file string, p Process, reload Reload, log *slog.Logger) (*Server, e
 		w.Header().Set("Content-Type", "application/json")
 		json.MarshalWrite(w, a)
 	})
-	s.http = &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	guarded := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+p.Secret)) == 0 {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		mux.ServeHTTP(w, r)
+	})
+	s.http = &http.Server{Handler: guarded, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
 	go func() {
 		defer close(s.ended)
 		s.http.Serve(l)
@@ -165,16 +169,7 @@ func (p *Process) Reload(ctx context.Context, variables map[string]string) (Relo
 	if err != nil {
 		return Reloaded{}, err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.Address+"/reload", bytes.NewReader(body))
-	if err != nil {
-		return Reloaded{}, err
-	}
-	req.Header.Set("Authorization", "Bearer "+p.Secret)
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	resp, err := client.Do(req)
-	if op := (*net.OpError)(nil); errors.As(err, &op) && op.Op == "dial" {
-		return Reloaded{}, ErrGone
-	}
+	resp, err := p.post(ctx, "/reload", body)
 	if err != nil {
 		return Reloaded{}, err
 	}
@@ -190,4 +185,18 @@ func (p *Process) Reload(ctx context.Context, variables map[string]string) (Relo
 		return Reloaded{}, &Refused{a.Error}
 	}
 	return a.Reloaded, nil
+}
+
+// post sends a request with the secret. The error is ErrGone if nothing listens.
+func (p *Process) post(ctx context.Context, path string, body []byte) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.Address+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Authorization", "Bearer "+p.Secret)
+	resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(req)
+	if op := (*net.OpError)(nil); errors.As(err, &op) && op.Op == "dial" {
+		return nil, ErrGone
+	}
+	return resp, err
 }

@@ -168,6 +168,9 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	c.Printf("%s: %s\n", what, verdict)
 	c.Printf("  %d blocking, %s, %s, %d waived\n", r.Blocking, term.Plural(int64(r.Warnings), "warning"), term.Plural(int64(r.Notes), "note"), r.Waived)
 	c.Printf("  score %d of 100: %s\n", r.Score.Value, r.Score.How)
+	for _, d := range r.Drills {
+		c.Printf("  %s drill: %s\n", d.What, d.Text())
+	}
 	last := ""
 	for i := range r.Findings {
 		f := &r.Findings[i]

@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/plan"
 )
 
 // shownTodos is how many of a kind are printed.
@@ -22,6 +23,7 @@ type outlook struct {
 	Waiting []api.WaitingItem `json:"waiting"`
 	OnCall  []string          `json:"on_call"`          // "safety ann, bea"
 	Unread  []string          `json:"unread,omitempty"` // what could not be read, and why
+	Drills  []plan.DrillDue   `json:"drills,omitempty"`
 }
 
 // status is all that the control plane says at once.
@@ -101,6 +103,10 @@ func (c *command) printLook(o *outlook) {
 		c.Printf("  on call: %s\n", strings.Join(o.OnCall, "; "))
 		printed = true
 	}
+	if len(o.Drills) > 0 && o.Drills[0].Last != nil { // the halt drill
+		c.Printf("  halt drill: %s\n", c.Cut(o.Drills[0].Text(), 150))
+		printed = true
+	}
 	for _, u := range o.Unread {
 		c.Printf("! could not read %s\n", c.Cut(u, 200))
 		printed = true
@@ -159,5 +165,5 @@ var allOf = map[string]string{
 	"restored": "andon adopt", "hold": "andon holds", "custody": "andon custody ls", "triage": "andon cases", "concern": "andon concern ls",
 	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incident ls", "ratification": "andon corrections", "review": "andon pulls", "run": "andon runs", "decision": "andon decisions",
 	"incident": "andon incident ls", "gateway": "andon gateways", "on-call": "andon on-call", "plan": "andon plan show", "alerts": "andon alerts ls", "authority": "andon ca show",
-	"mute": "andon mutes", "detector": "andon signal outcomes",
+	"drill": "andon drill ls", "mute": "andon mutes", "detector": "andon signal outcomes",
 }

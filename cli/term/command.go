@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"andon/api"
 	"andon/app/config"
 )
 
@@ -47,6 +48,9 @@ type Daemons struct {
 	Issuer  func(ctx context.Context, listen string, out io.Writer) error
 	Witness func(ctx context.Context, listen string, logs []string, out io.Writer) error
 	Sink    func(ctx context.Context, listen, secret string, out io.Writer) error
+
+	// Muted loads a control plane from a copy of a data folder without starting it, and returns at once.
+	Muted func(ctx context.Context, c *config.Config) (api.DrillCopy, error)
 }
 
 // Command has the environment and the global flags, which all commands share.

@@ -17,6 +17,9 @@ import (
 // lists are the commands that list something themselves, without a subcommand ls.
 var lists = []string{"acknowledgements", "approvals", "authority", "corrections", "dependants", "gateways", "holds", "kinds", "links", "models", "on-call", "policy", "pulls", "requests", "retention", "use-cases", "works"}
 
+// Acts is the annotation of a command with a subcommand ls that does something else than list by itself.
+const Acts = "andon_acts"
+
 // alsoCalled are further names of commands that list something; those of a plural have the singular.
 var alsoCalled = map[string][]string{"concern": {"concerns"}, "join-token": {"join-tokens"}, "list": {"lists"}, "playbook": {"playbooks"}, "gateways": {"points", "point"}}
 
@@ -36,7 +39,9 @@ func addNouns(c *Command, root *cobra.Command) {
 		}
 		n := noun{Command: c, list: below(cmd, "ls"), show: below(cmd, "show"), valid: cmd.Args, run: cmd.RunE}
 		if n.list != nil {
-			n.run = n.listed
+			if cmd.Annotations[Acts] == "" {
+				n.run = n.listed
+			}
 		} else {
 			if !slices.Contains(lists, cmd.Name()) {
 				continue

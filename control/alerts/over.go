@@ -51,7 +51,7 @@ func (c *Service) linkTo(a *state.Alert, entry uint64) string {
 // pageOf returns the console's page for the first id in a text such as "task i-1 k-1"; the
 // overview if there is none.
 func pageOf(about string) string {
-	pages := map[string]string{"t": "/stop?case=", "i": "/incidents/", "a": "/approvals/", "d": "/decisions/", "c": "/corrections/"}
+	pages := map[string]string{"t": "/stop?case=", "i": "/incidents/", "a": "/approvals/", "d": "/decisions/", "dr": "/drills/", "c": "/corrections/"}
 	for id := range strings.FieldsSeq(about) {
 		kind, number, _ := strings.Cut(id, "-")
 		switch _, err := strconv.ParseUint(number, 10, 64); {

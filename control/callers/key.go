@@ -53,6 +53,9 @@ func newKeyKey(k api.NewKey, now time.Time) (order.Key, error) {
 	if k.Org == "" {
 		return order.Key{}, api.BadField("org", "missing: the organisation that the key belongs to")
 	}
+	if order.ReservedOrg(k.Org) {
+		return order.Key{}, api.BadField("org", k.Org+" is reserved for Andon's own calls; give another name")
+	}
 	for _, f := range []struct{ name, value string }{{"org", k.Org}, {"user", k.User}, {"tier", k.Tier}, {"surface", k.Surface}} {
 		if err := api.CheckLine(f.name, f.value, MaxKeyText); err != nil {
 			return order.Key{}, err

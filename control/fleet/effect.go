@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/control/entry"
 	"andon/control/state"
+	"andon/drill"
 	"andon/order"
 )
 
@@ -37,6 +38,7 @@ func (c *Service) TrackOrder(o *order.Order, durable time.Time) {
 			ids = append(ids, id)
 		}
 	}
+	ids = slices.DeleteFunc(ids, drill.Owns) // a drill measures its own orders
 	// Older revisions of the same corrections need no measurement any more.
 	for rev, t := range c.trackers {
 		t.corrections = slices.DeleteFunc(t.corrections, func(id string) bool { return slices.Contains(ids, id) })

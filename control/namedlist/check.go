@@ -9,6 +9,7 @@ import (
 	"andon/control/core"
 	"andon/control/state"
 	"andon/correction"
+	"andon/order"
 )
 
 // entryCheck checks the entries of a list that is uploaded or changed, as warnings do for
@@ -61,6 +62,9 @@ func (e *entryCheck) entry(entry string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if err := notReserved(e.dimension, entry); err != nil {
+		return "", err
+	}
 	if e.of != nil && !e.known[entry] {
 		if e.unknown++; e.unknown == 1 {
 			e.first = strings.Clone(entry)
@@ -73,6 +77,14 @@ func (e *entryCheck) entry(entry string) (string, error) {
 		}
 	}
 	return entry, nil
+}
+
+// notReserved refuses an org that Andon keeps for its own calls.
+func notReserved(dimension, entry string) error {
+	if entry = strings.TrimSpace(entry); dimension == "orgs" && order.ReservedOrg(entry) {
+		return fmt.Errorf("%s is reserved for Andon's own calls; leave it out", entry)
+	}
+	return nil
 }
 
 // warnings describes entries that may be mistakes. The caller must not hold mu.

@@ -146,6 +146,11 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 	if l == nil {
 		return 0, NoList(name)
 	}
+	for _, e := range x.Entries {
+		if err := notReserved(l.Dimension, e); err != nil && action == "added" {
+			return 0, api.BadField("entries", err.Error())
+		}
+	}
 	set, err := c.Store.set(l.Digest)
 	if err != nil {
 		return 0, api.NewProblem("unavailable", "the content of "+name+" cannot be read; load it again")

@@ -13,6 +13,7 @@ import (
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
+	"andon/drill"
 	"andon/order"
 )
 
@@ -57,7 +58,7 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 		List:    func(l order.ListRef) string { return names[l.Name] },
 	})
 	for _, c := range kept.Corrections {
-		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) {
+		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) || drill.Harmless(c) {
 			continue
 		}
 		next := *c

@@ -47,6 +47,7 @@ type Fleet interface {
 type Target struct {
 	Name    string
 	Models  map[string][]string // by wire; the first that serves the drill's caller is used
+	Via     string              // how it is called
 	Problem string              // why it cannot be measured; "" if it can
 }
 
@@ -105,7 +106,7 @@ type gateway struct {
 }
 
 func (g *gateway) result() api.DrillGateway {
-	v := api.DrillGateway{Name: g.Name, Problem: g.Problem, Rows: g.rows}
+	v := api.DrillGateway{Name: g.Name, Via: g.Via, Problem: g.Problem, Rows: g.rows}
 	slices.SortFunc(v.Rows, func(a, b api.DrillRow) int {
 		return cmp.Or(strings.Compare(a.Wire, b.Wire), strings.Compare(a.Kind, b.Kind))
 	})
