@@ -106,7 +106,7 @@ andon incident patterns
 func addExamples(root *cobra.Command) {
 	for line := range strings.Lines(strings.TrimSpace(examples)) {
 		line = strings.TrimSpace(line)
-		cmd := named(root, strings.Fields(line)[1:])
+		cmd := commandAt(root, strings.Fields(line)[1:])
 		if cmd == root {
 			continue // a test finds it
 		}
@@ -117,12 +117,12 @@ func addExamples(root *cobra.Command) {
 	}
 }
 
-// named returns the command that the leading words name. It leaves the flags alone, whereas
+// commandAt returns the command that the leading words name. It leaves the flags alone, whereas
 // cobra's Find merges them for each command, which would slow every start of the program.
-func named(cmd *cobra.Command, words []string) *cobra.Command {
+func commandAt(cmd *cobra.Command, words []string) *cobra.Command {
 	for _, below := range cmd.Commands() {
 		if len(words) > 0 && (below.Name() == words[0] || below.HasAlias(words[0])) {
-			return named(below, words[1:])
+			return commandAt(below, words[1:])
 		}
 	}
 	return cmd
