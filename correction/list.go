@@ -36,6 +36,7 @@ var listDims = map[string]dim{"users": dimUser, "orgs": dimOrg, "keys": dimKey, 
 // namedList is a List in the form that a cond needs.
 type namedList struct {
 	List
+	name string
 	dim  dim
 	lost bool
 }
@@ -49,7 +50,7 @@ func newListCond(names []string, lists Lists, unknown bool) (cond, error) {
 		if l == nil {
 			continue
 		}
-		n := namedList{List: l, dim: numDims, lost: l == Lost}
+		n := namedList{List: l, name: name, dim: numDims, lost: l == Lost}
 		if !n.lost {
 			d, ok := listDims[l.Dimension()]
 			if !ok {
@@ -70,7 +71,7 @@ func (lists Lists) missing(names []string) bool {
 // any reports whether one value of the request is in the list.
 func (l *namedList) any(q *query) bool {
 	switch {
-	case l.lost:
+	case l.lost, slices.Contains(q.r.Listed, l.name):
 		return true
 	case l.dim == dimIP:
 		return q.ip.IsValid() && l.HasAddr(q.ip)
@@ -98,7 +99,7 @@ func (l *namedList) all(q *query) bool {
 	if l.lost {
 		return false
 	}
-	if !l.dim.multi() {
+	if !l.dim.multi() || slices.Contains(q.r.Listed, l.name) {
 		return l.any(q)
 	}
 	values := q.several(l.dim)

@@ -132,6 +132,9 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		return &reason{ruleset: rl, refused: slices.Clone(rules[:1]),
 			detail: "Sessions are limited for now, and this gateway has no memory to count another one."}, fallbackOf(rules[0])
 	}
+	if x.probe != nil {
+		x.probed().spend(jobs, mono)
+	}
 	price := c.model.price
 	expected := 0.0
 	if price != nil {

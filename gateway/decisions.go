@@ -76,6 +76,9 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 		}
 		g.observe(x, d, id)
 	}
+	if x.probe != nil {
+		x.probed().found(d.Corrections...)
+	}
 	g.decisions.add(d)
 	x.told.decided(d, x.rt.Upgrade)
 }

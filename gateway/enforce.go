@@ -98,7 +98,7 @@ func (e enforcer) Describe(b *order.Beat) {
 	g, k := e.g, e.g.catalog()
 	b.Version, b.Live, b.Notice = Version, int64(g.live.len()), g.notice()
 	b.Hits, b.Shadows = g.hits.report(g.current.Load())
-	b.Started = g.started
+	b.Started, b.Probing = g.started, g.probes.announced
 	for _, m := range k.monitors {
 		b.Monitors = append(b.Monitors, m.Status())
 	}

@@ -11,6 +11,7 @@
 //     boundary. The connection to the provider is closed right after it.
 //   - After a restart, the gateway enforces the last order that it stored, even if everything
 //     else is down. Without a valid order it serves nothing.
+//   - A probe is decided like any call, reaches no provider and leaves no trace (probe.go).
 //   - When its lease runs out, each model follows its on_stale setting.
 //
 // A request takes this way: ServeHTTP and serve (handler.go), identify (identity.go), read and
@@ -60,7 +61,7 @@ type Gateway struct {
 	guard    *guard.Guard
 	boot     string // prefix of request ids, new for each process
 	requests atomic.Uint64
-	current  atomic.Pointer[ruleset]
+	current  *atomic.Pointer[ruleset] // shared with the sandboxes of probes
 	offer    atomic.Pointer[catalog]
 	// by id, with the models that their names meant; only the agent's goroutine uses it
 	emergencies map[string]order.Emergency
@@ -70,7 +71,7 @@ type Gateway struct {
 	countryHeader string // canonical; empty: no such header is trusted
 	clock         *follow.Clock
 	lease         *follow.Lease
-	live          registry
+	live          *registry
 	patience      time.Duration // see the constant
 	limits        *limit.Limiter
 	counted       usage
@@ -81,7 +82,7 @@ type Gateway struct {
 	jobs          *jobStore
 	holds         holds
 	releases      releases
-	decisions     decisions
+	decisions     *decisions
 	pseudo        *record.Pseudonyms
 	recorder      *record.Recorder // nil: nothing is recorded
 	traits        *trait.Store     // nil if recorder is
@@ -91,6 +92,7 @@ type Gateway struct {
 	linked        linkedSeen
 	hits          hits
 	observed      *observe.Collector // nil: there is no control plane
+	probes        *probes            // nil in the sandbox of a probe
 	started       time.Time
 	silent        sync.Map     // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
 	bounds        sync.Map     // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
@@ -122,7 +124,8 @@ func create(cfg Config) (*Gateway, error) {
 	var id [4]byte
 	rand.Read(id[:])
 	g := &Gateway{cfg: cfg, started: time.Now().UTC(), log: cfg.Logger.With("gateway", cfg.Name), boot: "r-" + hex.EncodeToString(id[:]) + "-",
-		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience}
+		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience,
+		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(decisions)}
 	g.releases.seed = maphash.MakeSeed()
 	rand.Read(g.uploads[:])
 	g.guard = guard.New(g.log, nil)
@@ -139,7 +142,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.offer.Store(offer)
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
 	g.observer().startRecord()
-	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals), Trust: cfg.Trust,
+	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureProbes), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
@@ -151,6 +154,10 @@ func create(cfg Config) (*Gateway, error) {
 	g.jobRunner().openJobs()
 	g.accounts().openUsage()
 	g.metrics = newMetrics(g)
+	g.metrics.registry.MustRegister(g.guard, g.monitors)
+	g.agent.Register(g.metrics.registry)
+	g.observed.Register(g.metrics.registry)
+	g.probes = newProbes(g)
 	a.Resume(g.resume)
 	return g, nil
 }
@@ -165,6 +172,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 		g.data.Close()
 		return fmt.Errorf("start gateway: admin: %w", err)
 	}
+	g.probes.listening(g.data)
 	if err := g.background(ctx); err != nil {
 		g.data.Close()
 		g.admin.Close()
@@ -186,7 +194,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if g.cfg.Bus != nil {
-		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.accounts().listenUsage, g.jobRunner().listenJobs, g.observer().listenRelated} {
+		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.accounts().listenUsage, g.jobRunner().listenJobs, g.observer().listenRelated, g.probes.listen} {
 			if err := listen(g.cfg.Bus); err != nil {
 				g.stop()
 				return err
@@ -292,6 +300,7 @@ func (g *Gateway) Stop(ctx context.Context) error {
 		}
 	}
 	g.monitors.Close()
+	g.probes.close()
 	if g.stop != nil {
 		g.stop()
 	}

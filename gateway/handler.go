@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/probing"
+	"andon/order"
 	"andon/wire"
 	"andon/wire/route"
 	"andon/wire/wires"
@@ -17,8 +19,17 @@ import (
 // ServeHTTP serves the callers' listener: the APIs of all providers, below one root. Nothing in
 // it waits for the control plane, a database or the bus, except on ownPath.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if probing.Asked(r) {
+		g.probes.ServeHTTP(w, r)
+		return
+	}
+	g.handle(w, r, nil)
+}
+
+// handle serves a call. probe is nil, except in the sandbox of a probe.
+func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, probe *order.Probe) {
 	x := exchanges.Get().(*exchange)
-	x.g, x.w, x.r, x.catalog = g, w, clean(r), g.catalog()
+	x.g, x.w, x.r, x.catalog, x.probe = g, w, clean(r), g.catalog(), probe
 	x.id = g.boot + strconv.FormatUint(g.requests.Add(1), 36)
 	w.Header()["Andon-Request-Id"] = []string{x.id}
 	c := &call{id: x.id, began: time.Now()}
@@ -99,7 +110,9 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	}
 	now, _ := g.clock.Span()
 	var p *wire.Problem
-	if c.caller, p = g.identify(r, rl, now, &x.secret); p != nil {
+	if x.probe != nil {
+		c.caller = x.probed().caller()
+	} else if c.caller, p = g.identify(r, rl, now, &x.secret); p != nil {
 		return p
 	}
 	c.wire, c.route = x.wr, x.rt

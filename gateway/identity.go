@@ -177,6 +177,9 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 	}
 	q.IP = g.address(r)
 	q.Country = g.countryOf(r, q.IP)
+	if x.probe != nil {
+		x.probed().describe(q)
+	}
 	q.AddVerified(c.user)
 	x.claims = append(x.claims[:0], e.Claimed...)
 	for _, u := range e.Users {

@@ -245,7 +245,11 @@ func (x limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, li
 			buckets[i].key.Value += counting
 		}
 	}
-	return buckets, limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, in
+	spec := limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}
+	if x.probe != nil {
+		spec.Limit = max(0, spec.Limit-x.probe.Used[r.Correction.ID])
+	}
+	return buckets, spec, a, in
 }
 
 // estimate returns what a call is expected to count: its input tokens, and the value for the

@@ -88,9 +88,7 @@ func newMetrics(g *Gateway) *metrics {
 	})
 	gauge("andon_limit_gateways", "Other gateways that share limits with this one.", func() float64 { return float64(g.counted.peers.Load()) })
 	gauge("andon_limit_buckets", "Rate limit buckets in memory.", func() float64 { return float64(g.limits.Len()) })
-	reg.MustRegister(g.guard, g.monitors, requests, refusals, m.sweep, m.genai, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	g.agent.Register(reg)
-	g.observed.Register(reg)
+	reg.MustRegister(requests, refusals, m.sweep, m.genai, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
 

@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/gateway/filter"
 	"andon/gateway/observe"
+	"andon/gateway/probing"
 	"andon/gateway/record"
 	"andon/order"
 	"andon/signaltype"
@@ -59,8 +60,11 @@ func (x signalStage) signal(s order.GatewaySignal) {
 
 // matched reports a filter's match: once for a call, and in a realtime session each time.
 func (x signalStage) matched(r *correction.Rule, hit *filter.Hit) {
-	if x.g.observed == nil || r == nil || r.Filter() == nil || !hit.Matched() {
+	if x.g.observed == nil && x.probe == nil || r == nil || r.Filter() == nil || !hit.Matched() {
 		return
+	}
+	if x.probe != nil {
+		x.probed().found(r.Correction.ID + probing.Matched)
 	}
 	id, seen := r.Correction.ID, &x.observed
 	seen.mu.Lock()
@@ -95,7 +99,7 @@ func (g observer) observe(x *exchange, d *order.Decision, id string) {
 // shadow mode on the request, and notes those for the answer. Their classifiers are not asked, since
 // the call would have to wait.
 func (x signalStage) observeRequest(c *call, rl *ruleset) {
-	if x.g.observed == nil {
+	if x.g.observed == nil && x.probe == nil {
 		return
 	}
 	if x.limits().calls(c) && x.rt.Op == wire.OpGenerate {

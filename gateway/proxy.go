@@ -12,6 +12,7 @@ import (
 	"andon/gateway/filter"
 	"andon/gateway/genai"
 	"andon/gateway/settings"
+	"andon/order"
 	"andon/wire"
 	"andon/wire/gemini"
 	"andon/wire/wires"
@@ -27,6 +28,7 @@ type exchange struct {
 	wr      wire.Wire
 	rt      wire.Route
 	env     wire.Envelope
+	probe   *order.Probe // nil: it is a caller's request
 
 	verdict         correction.Verdict
 	body            []byte // as received

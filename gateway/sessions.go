@@ -93,6 +93,9 @@ func (c *call) verified() bool { return c.req.Key != "" || c.req.Org != "" }
 // Gemini's interactions). Otherwise this gateway must have admitted the conversation or the
 // caller's session id before.
 func (x sessionStage) goesOn(c *call) bool {
+	if x.probe != nil {
+		return x.probe.Caller.Continues
+	}
 	return x.env.Continues && wires.KeepsAnswers(x.rt) || x.env.Prior && x.g.sessions.known(x.session(c)) || x.resumes(c)
 }
 

@@ -74,6 +74,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 		g.metrics.cuts.Add(float64(n))
 		time.AfterFunc(later+g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
 	}
+	g.probes.sweep(rl)
 	g.captures.swept(start, workers)
 	g.holds.recheck()
 	return n

@@ -73,7 +73,7 @@ func pae(payloadType string, payload []byte) []byte {
 
 // Message is any type of signed message.
 type Message interface {
-	Order | State | Lease | Emergency | Release | SnapshotAsk | Descent | Erasure
+	Order | State | Lease | Emergency | Release | SnapshotAsk | Descent | Erasure | Probe
 }
 
 func typeOf[M Message](m *M) string {
@@ -92,6 +92,8 @@ func typeOf[M Message](m *M) string {
 		return TypeDescent
 	case *Erasure:
 		return TypeErasure
+	case *Probe:
+		return TypeProbe
 	default:
 		return TypeEmergency
 	}

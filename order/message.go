@@ -45,6 +45,8 @@ type Beat struct {
 
 	Knows *Knows `json:"knows,omitempty"` // what it can know about callers; older gateways do not send it
 
+	Probing *Probing `json:"probing,omitempty"` // how probes reach it; older gateways do not send it
+
 	Witness Witness  `json:"witness,omitzero"` // which checkpoints of the ledger it has seen
 	Forks   []Fork   `json:"forks,omitempty"`  // at most MaxForks: other gateways that saw another history
 	Peers   []string `json:"peers,omitempty"`  // at most MaxPeers: gateways whose witness keys it needs

@@ -9,7 +9,7 @@ import "strings"
 // told lists the subjects on which gateways publish, heard those to which they subscribe.
 var (
 	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions}
-	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectRelease, SubjectWorks, SubjectSuccession, SubjectSnapshot, SubjectUsage, Named(SubjectUsage, "*"), SubjectVouched, Named(SubjectVouched, "*")}
+	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectRelease, SubjectWorks, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectVouched, Named(SubjectVouched, "*")}
 )
 
 // Told returns the subjects on which gateways publish.
@@ -35,7 +35,7 @@ func OwnSubjects(gateway string) (publish, subscribe []string) {
 	}
 	// Answers to the control plane have the name, too.
 	publish = append(publish, Named(Inbox("control")+".*", gateway))
-	return publish, append([]string{Inbox(gateway) + ".>", Named(SubjectSnapshot, gateway)}, heard...)
+	return publish, append([]string{Inbox(gateway) + ".>", Named(SubjectSnapshot, gateway), Named(SubjectProbe, gateway)}, heard...)
 }
 
 // Reserved reports whether gateways cannot have this name, because the control plane uses its
@@ -47,6 +47,6 @@ func Reserved(gateway string) bool { return strings.EqualFold(gateway, "control"
 // read: those of the control plane and of gateways with their own credential.
 func SharedSubjects() (publish, subscribe, deaf []string) {
 	return append([]string{"_INBOX.*", Inbox("control") + ".*"}, told...),
-		append([]string{"_INBOX.*.*", Named(SubjectSnapshot, "*")}, heard...),
+		append([]string{"_INBOX.*.*", Named(SubjectSnapshot, "*"), Named(SubjectProbe, "*")}, heard...),
 		[]string{Inbox("control") + ".>", "_INBOX.*.*.>"}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"encoding/base64"
 	"fmt"
 	"strconv"
 	"strings"
@@ -30,6 +31,7 @@ const (
 //	interval=D    pause between tokens; a plain call takes tokens×interval
 //	first=D       delay before the first token
 //	text="…"      the exact answer; \" \\ \n \t as in Go; its length sets the tokens
+//	events=A.B.C  the exact answer, one event for each part; the parts are base64url without padding
 //	tool=NAME     call this tool, with arguments generated from its schema if offered
 //	args="{…}"    call it with these arguments, a JSON object
 //	turns=N       act like an agent's model: call the tool in N consecutive answers, if it is
@@ -51,6 +53,7 @@ type Directive struct {
 	First    time.Duration
 	Text     string
 	HasText  bool
+	Events   string // as it was written; "": none
 	Tool     string
 	Args     string // "": generated from the schema
 	Turns    int    // 0: one call, even if the tool is not offered
@@ -125,7 +128,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 }
 
 func unknown(word string) error {
-	return fmt.Errorf("%s: unknown directive; allowed are tokens, interval, first, text, tool, args, turns, error, after, cut, stall", shorten(word))
+	return fmt.Errorf("%s: unknown directive; allowed are tokens, interval, first, text, events, tool, args, turns, error, after, cut, stall", shorten(word))
 }
 
 // cutName splits "name=…". ok is false if s does not begin with letters and '='.
@@ -179,7 +182,7 @@ func cutValue(s string) (value, rest string, err error) {
 
 func known(name string) bool {
 	switch name {
-	case "tokens", "interval", "first", "text", "tool", "args", "turns", "error", "after", "cut", "stall":
+	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "after", "cut", "stall":
 		return true
 	}
 	return false
@@ -196,6 +199,9 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 		d.First, err = pause(value)
 	case "text":
 		d.Text, d.HasText = value, true
+	case "events":
+		d.Events = value
+		_, err = events(value)
 	case "tool":
 		if d.Tool = value; value == "" || len(value) > 256 {
 			err = fmt.Errorf("want the name of a tool")
@@ -222,6 +228,18 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 		return false, nil
 	}
 	return true, err
+}
+
+// events decodes the value of the directive events.
+func events(value string) (texts []string, err error) {
+	for part := range strings.SplitSeq(value, ".") {
+		text, err := base64.RawURLEncoding.DecodeString(part)
+		if err != nil || len(text) == 0 || !utf8.Valid(text) {
+			return nil, fmt.Errorf("want texts in base64url without padding, separated by dots")
+		}
+		texts = append(texts, string(text))
+	}
+	return texts, nil
 }
 
 func count(s string) (int, error) {

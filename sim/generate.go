@@ -80,6 +80,9 @@ func plan(p *prompt, c *call) (*answer, error) {
 			a.args = arguments(p.tools, name, seedOf(p.model, p.last))
 		}
 		pieces = escapeAll(split(a.args))
+	case d.Events != "":
+		pieces, _ = events(d.Events) // ParseDirective has checked them
+		pieces = escapeAll(pieces)
 	case d.HasText:
 		pieces = escapeAll(split(d.Text))
 	case p.form.json:

@@ -84,6 +84,7 @@ type Point struct {
 	Monitors    []order.Monitor           // reported
 	Unpriced    []string                  // reported: models without a price
 	Knows       *order.Knows              // reported: what it knows about its callers; nil: nothing
+	Probing     *order.Probing            // reported: how probes reach it; nil: it must get none
 	Trusts      []string                  // reported: ids of the keys whose orders it accepts
 	Err         string
 	notice      string // reported: any other problem
@@ -96,6 +97,12 @@ type Point struct {
 	shown   string    // state last sent to watchers
 	shownAt uint64
 }
+
+// Boot returns the id of the gateway's process; "" before its first heartbeat.
+func (p *Point) Boot() string { return p.boot }
+
+// Names returns the names of the models that the gateway has reported. They must not be changed.
+func (p *Point) Names() []order.ModelNames { return p.names }
 
 // State returns a gateway's state at now, compared with the current revision.
 func (p *Point) State(now time.Time, current uint64) string {
@@ -160,7 +167,10 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	// Every lease counts, even one that the gateway will not accept.
 	p.Lease = now.Add(c.Cfg.Lease + LeaseSlack)
 	p.boot, p.Live, p.selfStale, p.emergencies, p.Seen = b.Boot, b.Live, b.Stale, b.Emergencies, now
-	p.Forgotten = b.Forgotten
+	p.Forgotten, p.Probing = b.Forgotten, b.Probing
+	if !slices.Contains(b.Features, order.FeatureProbes) {
+		p.Probing = nil
+	}
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started

@@ -155,5 +155,9 @@ func (a *Agent) Trouble(ctx context.Context) (string, error) {
 // progress of those that are being fetched.
 func (a *Agent) ListsHeld(inForce Lists) map[string]order.ListHeld { return a.lists.report(inForce) }
 
-// Announce sends a heartbeat soon, since what Describe says has changed.
-func (a *Agent) Announce() { a.ask(a.beat) }
+// Announce sends a heartbeat soon, since what Describe says has changed. A nil agent sends none.
+func (a *Agent) Announce() {
+	if a != nil {
+		a.ask(a.beat)
+	}
+}
