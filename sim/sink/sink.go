@@ -1,5 +1,5 @@
-// Package sink is a simulated receiver of webhooks (Standard Webhooks 1.0), for development,
-// demos and tests.
+// Package sink is a simulated receiver of webhooks (Standard Webhooks 1.0), of Slack's incoming
+// webhooks and of PagerDuty's events, for development, demos and tests.
 //
 // It verifies messages by the specification, without any code of the sender. It keeps the last
 // messages in memory, including those that it refuses, and lists them at GET /_sink/requests.
@@ -29,6 +29,7 @@ import (
 const (
 	maxBody   = 256 << 10       // bytes of a message
 	maxKept   = 1000            // number of messages; beyond it the oldest is dropped
+	maxIDs    = 1 << 20         // that are remembered, to recognise repetitions
 	tolerance = 5 * time.Minute // allowed difference between the sender's clock and this one
 	maxDelay  = time.Minute
 )
@@ -57,6 +58,10 @@ type Answer struct {
 
 // Sink is a receiver. Create one with New.
 type Sink struct {
+	// Set these before the first request.
+	AnyNotice bool          // accept notices that are signed with another secret: each contact has its own
+	Got       func(Request) // is called for each message; optional
+
 	key []byte
 	now func() time.Time
 
@@ -64,6 +69,21 @@ type Sink struct {
 	kept   []Request
 	taken  map[string]bool // ids of accepted messages
 	answer Answer
+	counts Counts
+}
+
+// Counts are the numbers of all messages since the start.
+type Counts struct {
+	Accepted int `json:"accepted"`
+	Repeated int `json:"repeated"` // with the webhook-id of an accepted one
+	Refused  int `json:"refused"`
+}
+
+// Counts returns the numbers of all messages since the start.
+func (s *Sink) Counts() Counts {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.counts
 }
 
 // NewSecret returns a new secret of 256 bits.
@@ -88,7 +108,7 @@ func New(secret string, now func() time.Time) (*Sink, error) {
 func (s *Sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.URL.Path == "/_sink/requests" && r.Method == http.MethodGet:
-		write(w, http.StatusOK, map[string]any{"requests": s.Requests()})
+		write(w, http.StatusOK, map[string]any{"requests": s.Requests(), "counts": s.Counts()})
 	case r.URL.Path == "/_sink/answer" && r.Method == http.MethodPost:
 		var a Answer
 		data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 4<<10))
@@ -156,18 +176,11 @@ func (s *Sink) take(w http.ResponseWriter, r *http.Request) {
 	payload, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	now := s.now()
 	q := Request{At: now.UTC(), ID: first(r.Header, "Webhook-Id"), Timestamp: first(r.Header, "Webhook-Timestamp")}
+	success := 0
 	if err == nil {
-		err = s.verify(r.Header, payload, now)
+		success, err = s.check(r, payload, &q)
 	}
-	var m struct {
-		Type string `json:"type"`
-	}
-	if err == nil {
-		if err = json.Unmarshal(payload, &m); err == nil && m.Type == "" {
-			err = errors.New("the payload has no type")
-		}
-	}
-	if q.Type, q.Verified = m.Type, err == nil; err != nil {
+	if q.Verified = err == nil; err != nil {
 		q.Fault = err.Error()
 	}
 	if jsontext.Value(payload).IsValid() {
@@ -181,11 +194,13 @@ func (s *Sink) take(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	s.mu.Unlock()
-	if q.Status = a.Status; q.Status == 0 {
-		q.Status = http.StatusNoContent
-	}
-	if !q.Verified {
+	switch q.Status = a.Status; {
+	case !q.Verified && q.Type == "":
 		q.Status = http.StatusUnauthorized
+	case !q.Verified && !errors.Is(err, errSignature):
+		q.Status = http.StatusBadRequest
+	case q.Status == 0 || q.Status == http.StatusNoContent:
+		q.Status = success
 	}
 	if a.Delay > 0 {
 		t := time.NewTimer(time.Duration(a.Delay) * time.Millisecond)
@@ -208,16 +223,24 @@ func (s *Sink) take(w http.ResponseWriter, r *http.Request) {
 func (s *Sink) keep(q Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if q.Again = q.Verified && s.taken[q.ID]; q.Verified && q.Status/100 == 2 {
-		s.taken[q.ID] = true
+	switch q.Again = q.Type != "" && s.taken[q.ID]; {
+	case q.Status/100 != 2:
+		s.counts.Refused++
+	case q.Again:
+		s.counts.Repeated++
+	default:
+		if s.counts.Accepted++; len(s.taken) >= maxIDs {
+			clear(s.taken)
+		}
+		s.taken[q.ID] = q.ID != ""
 	}
-	if s.kept = append(s.kept, q); len(s.kept) > maxKept {
-		s.kept = append([]Request{}, s.kept[len(s.kept)-maxKept:]...)
-	}
-	if len(s.taken) > 100*maxKept {
-		s.taken = map[string]bool{}
+	s.kept = append(s.kept[max(0, len(s.kept)+1-maxKept):], q)
+	if s.Got != nil {
+		s.Got(q)
 	}
 }
+
+var errSignature = errors.New("no signature in webhook-signature verifies")
 
 // verify checks a message by the rules of Standard Webhooks: the signature is over the id, the
 // timestamp and the exact bytes of the payload.
@@ -245,7 +268,7 @@ func (s *Sink) verify(h http.Header, payload []byte, now time.Time) error {
 			return nil
 		}
 	}
-	return errors.New("no signature in webhook-signature verifies")
+	return errSignature
 }
 
 func first(h http.Header, name string) string {

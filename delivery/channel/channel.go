@@ -1,0 +1,124 @@
+// Package channel makes one attempt to hand a message to a receiver: a webhook (Standard Webhooks
+// 1.0), a mail server, a Slack-compatible webhook, or PagerDuty's Events API v2.
+//
+// An attempt ends within Timeout. Its error says whether another one can help, and contains
+// neither a secret nor the path of a URL, which can be one.
+package channel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+)
+
+// The kinds of channels, as a plan names them.
+const (
+	Email     = "email"
+	Phone     = "phone"
+	Webhook   = "webhook"
+	Chat      = "chat"
+	PagerDuty = "pagerduty"
+)
+
+// Timeout bounds one attempt.
+const Timeout = 15 * time.Second
+
+// Message is a notice to one contact. A webhook gets it as the data of its payload.
+type Message struct {
+	ID     string    `json:"-"` // the same in every attempt; letters, digits, - and _
+	At     time.Time `json:"-"` // when it was released
+	Urgent bool      `json:"-"` // it does not wait for connections that others use
+
+	Notice      string    `json:"notice"`
+	Kind        string    `json:"kind"`   // first, update, last or test
+	Thread      string    `json:"thread"` // the same from the first message to the last
+	Incident    string    `json:"incident,omitempty"`
+	Contact     string    `json:"contact"`
+	Subject     string    `json:"subject"`
+	Text        string    `json:"text"`
+	Models      []string  `json:"models,omitempty"`
+	Corrections []string  `json:"corrections,omitempty"`
+	NextUpdate  time.Time `json:"next_update,omitzero"`
+	Exercise    bool      `json:"exercise,omitzero"`
+	AckURL      string    `json:"ack_url"` // GET shows the message, POST acknowledges it
+}
+
+// withLink returns the text with the request to acknowledge it.
+func (m *Message) withLink() string {
+	return m.Text + "\n\nPlease confirm that you have read this: " + m.AckURL
+}
+
+// Target is where a message goes.
+type Target struct {
+	Kind    string
+	Address string
+	Secret  string // a webhook's signing secret, a chat's URL, or PagerDuty's routing key
+}
+
+// Failure is an attempt that a receiver refused, or that could not be made. Other errors are
+// temporary.
+type Failure struct {
+	Cause     string
+	Status    int           // of an HTTP response; 0: there was none
+	Permanent bool          // another attempt with this message will fail as well
+	After     time.Duration // the receiver asks to wait so long
+}
+
+func (f *Failure) Error() string { return f.Cause }
+
+// Gone reports whether the receiver wants no further message.
+func (f *Failure) Gone() bool { return f.Status == http.StatusGone }
+
+// Unusable returns the failure of a channel that cannot work as it is set up.
+func Unusable(format string, args ...any) *Failure {
+	return &Failure{Cause: fmt.Sprintf(format, args...), Permanent: true}
+}
+
+// AsFailure returns an attempt's error as a Failure.
+func AsFailure(err error) *Failure {
+	if f, ok := errors.AsType[*Failure](err); ok {
+		return f
+	}
+	return &Failure{Cause: err.Error()}
+}
+
+// Sender sends on all kinds of channels. It is safe for concurrent use.
+type Sender struct {
+	HTTP *http.Client // see package egress
+	Mail *Mailer      // nil: there is no mail server
+	Now  func() time.Time
+}
+
+// Cannot returns why nothing can be sent to a target, as far as that is known without an attempt; or
+// nil.
+func (s *Sender) Cannot(to Target) *Failure {
+	switch {
+	case to.Address == "":
+		return Unusable("its address was erased")
+	case to.Kind == Phone:
+		return Unusable("Andon makes no phone calls; call the contact")
+	case to.Kind == Email && s.Mail == nil:
+		return Unusable("no mail server is configured; set control.notices.smtp")
+	case to.Kind == Email:
+		return nil
+	}
+	return badURL(to)
+}
+
+// Send makes one attempt.
+func (s *Sender) Send(ctx context.Context, to Target, m *Message) error {
+	if f := s.Cannot(to); f != nil {
+		return f
+	}
+	switch to.Kind {
+	case Email:
+		return s.Mail.send(ctx, to.Address, m)
+	case Chat:
+		return s.chat(ctx, to, m)
+	case PagerDuty:
+		return s.pagerDuty(ctx, to, m)
+	}
+	return s.webhook(ctx, to, m)
+}
