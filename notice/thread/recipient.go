@@ -6,8 +6,8 @@
 //
 //   - A contact that got a message gets a last one when the restrictions that affect it have ended,
 //     whatever the plan says by then, and not before.
-//   - A text describes only the restrictions that affect its recipients. It names no other caller,
-//     no pattern of a filter, and no reason except the public one.
+//   - A message that is due describes only the restrictions that affect its recipients. It names no
+//     caller, no pattern of a filter, and no reason except the public one.
 package thread
 
 import (

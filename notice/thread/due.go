@@ -1,0 +1,193 @@
+package thread
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/notice"
+)
+
+// AutoReleaseAfter is how long a message to customers waits if a playbook releases it. Callers learn
+// of a stop from the refusal, so one that is soon taken back need not alarm anyone.
+const AutoReleaseAfter = 2 * time.Minute
+
+// Heard is where a contact stands in a thread.
+type Heard struct {
+	Party
+	Notice      *notice.Notice // the latest that it got
+	Index       int            // among that notice's recipients
+	Corrections []string       // that it has heard of since its first message
+	situation   string         // of the latest message that Andon wrote; "": an operator's was later
+}
+
+// Over reports whether the contact has got the last message.
+func (h *Heard) Over() bool { return h.Notice.Kind == notice.Last }
+
+// Told has what the contacts have heard, by contact and Party.Thread. The status page is the
+// contact "".
+type Told map[[2]string]*Heard
+
+// Add adds a released notice. Notices must be added in the order of their release.
+func (t Told) Add(n *notice.Notice, recipients []Party) {
+	if n.Public {
+		recipients = append(slices.Clip(recipients), Party{Audience: notice.Public, Thread: n.Thread})
+	}
+	for i, p := range recipients {
+		key := [2]string{p.Contact, p.Thread}
+		h := &Heard{p, n, i, n.Corrections, n.Situation}
+		if was := t[key]; was != nil && !was.Over() {
+			if was.Follows && !p.Follows {
+				h.Party, h.Corrections = was.Party, nil
+			}
+			if n.Situation == "" && h.Audience != notice.Customers {
+				h.situation = was.situation
+			}
+			if !slices.Equal(h.Corrections, was.Corrections) {
+				h.Corrections = union(was.Corrections, h.Corrections)
+			}
+		}
+		t[key] = h
+	}
+}
+
+// Open returns those who have not got the last message, by name.
+func (t Told) Open() []*Heard {
+	return slices.SortedFunc(func(yield func(*Heard) bool) {
+		for _, h := range t {
+			if !h.Over() && !yield(h) {
+				return
+			}
+		}
+	}, func(a, b *Heard) int {
+		return cmp.Or(cmp.Compare(a.Contact, b.Contact), cmp.Compare(a.Thread, b.Thread))
+	})
+}
+
+// Message is a notice that is due.
+type Message struct {
+	Audience, Kind string
+	Parties        []Party // none for the status page
+	Restrictions   []*Restriction
+	Situation      string // digest of what it says about them
+	Needs          int    // operators who have to release it
+	Timed          bool   // it is released after AutoReleaseAfter without them
+}
+
+// Due returns the messages that bring every contact up to date. Contacts that get the same text
+// share one.
+func Due(s *Situation, told Told) []Message {
+	d := &drafts{Situation: s, byText: map[string]*Message{}, digests: map[string]string{}}
+	planned, open, latest := s.parties(), map[string]bool{}, map[string]*Heard{}
+	byName := map[string]*Party{}
+	for i := range planned {
+		byName[planned[i].Contact] = &planned[i]
+	}
+	for _, h := range told {
+		if was := latest[h.Contact]; was == nil || was.Notice.Order < h.Notice.Order {
+			latest[h.Contact] = h
+		}
+	}
+	staffKnows := false // someone who comes on call later joins with the next message
+	for _, h := range told.Open() {
+		open[h.Contact] = true
+		if !d.follow(h, byName[h.Contact]) && h.Audience == notice.Staff && h.situation != "" {
+			staffKnows = true
+		}
+	}
+	for _, p := range planned {
+		if s.Quiet || open[p.Contact] || staffKnows && p.Audience == notice.Staff {
+			continue
+		}
+		if hits, over := s.hits(&p, nil), latest[p.Contact]; len(hits) > 0 && (over == nil || changedSince(hits, over)) {
+			d.add(notice.First, p, hits)
+		}
+	}
+	out := make([]Message, 0, len(d.byText))
+	for _, key := range slices.Sorted(maps.Keys(d.byText)) {
+		out = append(out, *d.byText[key])
+	}
+	return out
+}
+
+func changedSince(all []*Restriction, h *Heard) bool {
+	return slices.ContainsFunc(all, func(r *Restriction) bool { return r.Changed.After(h.Notice.WrittenAt) })
+}
+
+// drafts collects the messages that are due.
+type drafts struct {
+	*Situation
+	byText  map[string]*Message
+	digests map[string]string // by the ids of restrictions
+}
+
+// follow adds what is due for a contact that has been told, and reports whether anything is. planned
+// is the contact as the plan has it now, or nil.
+func (d *drafts) follow(h *Heard, planned *Party) bool {
+	p, known := h.Party, h.Corrections
+	if !p.Follows && !d.Quiet && planned != nil && len(d.hits(planned, nil)) > 0 {
+		p, known = *planned, nil
+		p.Thread = h.Thread
+	}
+	hits := d.hits(&p, known)
+	switch {
+	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
+		d.add(notice.Last, p, slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) }))
+	case len(hits) == 0 || !p.Follows || d.digest(hits) == h.situation:
+		return false
+	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
+		return false
+	default:
+		d.add(notice.Update, p, hits)
+	}
+	return true
+}
+
+// digest identifies what a message says about restrictions. It is never "".
+func (d *drafts) digest(all []*Restriction) string {
+	ids := strings.Join(IDs(all), " ")
+	if d.digests[ids] == "" {
+		h := sha256.New()
+		for _, r := range all {
+			fmt.Fprintln(h, r.ID, what(r), r.ExpiresAt.Unix(), r.PublicReason, r.Instead)
+		}
+		d.digests[ids] = hex.EncodeToString(h.Sum(nil)[:12])
+	}
+	return d.digests[ids]
+}
+
+func (d *drafts) add(kind string, p Party, about []*Restriction) {
+	digest := d.digest(about)
+	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest)
+	m := d.byText[key]
+	if m == nil {
+		m = &Message{Audience: p.Audience, Kind: kind, Restrictions: about, Situation: digest}
+		switch d.byText[key] = m; {
+		case p.Audience == notice.Authorities:
+			m.Needs = 2
+		case p.Audience == notice.Public:
+			m.Needs = 1
+		case kind == notice.Last, p.Audience == notice.Staff:
+		case p.Audience == notice.Customers:
+			m.Needs, m.Timed = 1, d.AutoRelease && !d.Confidential
+		case d.Confidential:
+			m.Needs = 1
+		}
+	}
+	if p.Contact != "" {
+		m.Parties = append(m.Parties, p)
+	}
+}
+
+// IDs returns the ids of restrictions.
+func IDs(all []*Restriction) (out []string) {
+	for _, r := range all {
+		out = append(out, r.ID)
+	}
+	return out
+}

@@ -1,0 +1,214 @@
+package thread
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/notice"
+	"andon/plan"
+	"andon/words"
+)
+
+// readerWords has the names of features, limits and clamps that do not explain themselves.
+var readerWords = map[string]string{
+	"tools": "tool use", "function_tools": "function calling", "mcp": "the use of MCP servers", "parallel_tool_calls": "calling several tools at once",
+	"image_input": "picture input", "image_output": "picture output", "system_prompt": "the use of system prompts", "stored_conversations": "storing conversations",
+	"batch": "batch processing", "files": "file storage", "fine_tune_create": "fine-tuning", "fine_tune_serve": "the use of fine-tuned models",
+	"embeddings": "the creation of embeddings", "logprobs": "the output of token probabilities", "reasoning_effort": "reasoning", "realtime": "the realtime API",
+	"concurrent": "calls at the same time", "distinct_users": "users", "distinct_apps": "applications", "choices": "answers per call", "session_spend": "US dollars per session",
+}
+
+func plain(name string) string {
+	if tool, ok := strings.CutPrefix(name, "tool:"); ok {
+		return "the tool " + tool
+	}
+	return cmp.Or(readerWords[name], strings.ReplaceAll(name, "_", " "))
+}
+
+// Does says what a correction does, as its callers notice it.
+func Does(c *correction.Correction) string {
+	var parts []string
+	switch p := &c.Params; {
+	case c.Kind == correction.Stop:
+		return []string{"no new fine-tunes or deployments are possible", "no new sessions can begin", "new calls are stopped, and running ones can finish", "calls are stopped"}[min(max(c.Level(), 0), 3)]
+	case p.Mode == "allow_only":
+		return "only selected callers have access"
+	case c.Kind == correction.Access:
+		return "access is blocked"
+	case p.Limit != nil && p.Window > 0:
+		return fmt.Sprintf("at most %d %s are allowed in %s", *p.Limit, plain(p.Metric), words.Span(time.Duration(p.Window)))
+	case p.Limit != nil:
+		return fmt.Sprintf("at most %d %s are allowed", *p.Limit, plain(p.Metric))
+	case p.Action == "acknowledge":
+		return "the use for " + p.UseCase + " has to be acknowledged by " + Clock(p.AcknowledgeBy)
+	case c.Kind == correction.Use:
+		return "the use for " + p.UseCase + " is not allowed"
+	case p.Filter != nil:
+		return map[string]string{"input": "prompts", "output": "answers", "both": "prompts and answers"}[p.Filter.Direction] + " are checked, and some are refused or changed"
+	case p.Pin != "":
+		return "version " + p.Pin + " answers"
+	}
+	for _, name := range c.Params.Disable {
+		parts = append(parts, plain(name)+" is off")
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Params.Clamp)) {
+		parts = append(parts, fmt.Sprintf("the limit on %s is %v", plain(name), c.Params.Clamp[name]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// what describes a restriction without naming a caller.
+func what(r *Restriction) string {
+	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
+	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
+		return models + ", for some calls: " + Does(&r.Correction)
+	}
+	return models + ": " + Does(&r.Correction)
+}
+
+// Clock formats a time for a message; "" if it is zero.
+func Clock(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2 Jan 2006, 15:04 UTC")
+}
+
+// Fields returns the fields of a template that describe restrictions of the situation.
+func (s *Situation) Fields(audience, kind string, about []*Restriction) notice.Fields {
+	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
+	var since, until time.Time
+	var reasons, differences []string
+	timed := true
+	for _, r := range about {
+		if f.Model = union(f.Model, r.Scope.Models); r.Ended && kind != notice.Last {
+			continue
+		}
+		says, begins, ends := what(r), cmp.Or(r.StartsAt, r.AppliedAt), r.ExpiresAt
+		switch {
+		case audience == notice.Staff && r.names():
+			says += " (" + r.ID + ", certain customers)"
+		case audience == notice.Staff:
+			says += " (" + r.ID + ")"
+		case r.names() && audience != notice.Customers && audience != notice.Dependants:
+			says += " (certain customers)"
+		}
+		if !slices.Contains(f.What, says) {
+			f.What = append(f.What, says)
+		}
+		if kind == notice.Last && r.Ended {
+			ends = r.Changed
+		} else if kind == notice.Last { // it goes on, but no longer for these recipients
+			ends = time.Time{}
+		} else {
+			f.Instead = union(f.Instead, r.Instead)
+		}
+		if since.IsZero() || begins.Before(since) {
+			since = begins
+		}
+		if timed = timed && !ends.IsZero(); ends.After(until) {
+			until = ends
+		}
+		reasons = append(reasons, r.PublicReason)
+	}
+	if f.Since = Clock(since); timed {
+		f.Until = Clock(until)
+	}
+	for i := 0; s.Plan != nil && i < len(s.Plan.Fallbacks); i++ {
+		x := &s.Plan.Fallbacks[i]
+		if slices.Contains(f.Instead, x.Model) && (len(f.Model) == 0 || slices.ContainsFunc(x.For, func(m string) bool { return slices.Contains(f.Model, m) })) {
+			differences = append(differences, x.Differences)
+		}
+	}
+	f.Reason, f.Differences = strings.TrimPrefix(strings.Join(union(reasons), "; "), "; "), strings.Join(union(differences), " ")
+	const most = 20
+	if more := len(f.What) - most; more > 0 {
+		f.What = append(f.What[:most], fmt.Sprintf("and %d more", more))
+	}
+	return f
+}
+
+const (
+	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restriction of all models{{else}}incident {{.Incident}}{{end}}{{end}}`
+	facts = `{{range .What}}
+- {{.}}{{end}}
+
+{{with .Since}}From: {{.}}
+{{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}further notice{{end}}
+{{end}}{{with .Reason}}Reason: {{.}}
+{{end}}{{with .Instead}}Answers instead: {{.}}. {{$.Differences}}
+{{end}}`
+	next   = "{{with .NextUpdate}}Next update: by {{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
+	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
+	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
+- {{.}}{{end}}{{else}}The incident is over, and its restrictions have ended.{{end}}
+
+{{with .Page}}Details: {{.}}{{end}}`
+)
+
+// Builtin returns Andon's own template for an audience and a kind of message.
+func Builtin(audience, kind string) plan.Template {
+	t := plan.Template{Audience: audience, Kind: kind, Subject: map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind] + topic}
+	greeting, whose, more := "Hello {{.You}},\n\n", "", next
+	switch audience {
+	case notice.Staff:
+		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
+	case notice.Public: // the subject is the title of a page
+		greeting, t.Subject = "", "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
+	case notice.Customers, notice.Dependants:
+		whose, more = " for your calls", next+appeal
+	}
+	switch kind {
+	case notice.First:
+		t.Text = greeting + "{{if .What}}These restrictions apply" + whose + ":{{else}}We are looking into an incident.{{end}}" + facts + more
+	case notice.Update:
+		t.Text = greeting + "{{if .What}}These restrictions apply now" + whose + ":{{else}}We are still working on the incident.{{end}}" + facts + more
+	default:
+		t.Text = greeting + ended
+	}
+	return t
+}
+
+// Write returns the subject and the text of a message, by the plan's template or else Andon's own.
+// p may be nil.
+func Write(p *plan.Plan, audience, kind string, f *notice.Fields) (subject, text string) {
+	builtin := Builtin(audience, kind)
+	own := cmp.Or(p.Template(audience, kind), &builtin)
+	return Shorten(first(f, own.Subject, builtin.Subject), notice.MaxSubject-prefixRoom, true), Shorten(first(f, own.Text, builtin.Text), notice.MaxText-prefixRoom, false)
+}
+
+// prefixRoom is left in a subject and a text for EXERCISE and a TLP label, in bytes.
+const prefixRoom = 40
+
+// first returns the first template that gives a text, so that a message is never empty.
+func first(f *notice.Fields, templates ...string) string {
+	for _, t := range templates {
+		if text, err := notice.Render(t, f); err == nil && text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
+// Subject returns a subject for a text that has none: its first line.
+func Subject(text string) string {
+	const most = 78 // the recommended length of a line in a mail
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	return Shorten(line, most, true)
+}
+
+// Shorten cuts a text to at most so many bytes, and removes characters that can mislead a reader.
+func Shorten(text string, most int, oneLine bool) string {
+	if text = strings.Join(strings.FieldsFunc(text, words.Misleads), ""); oneLine {
+		text = strings.Join(strings.Fields(text), " ")
+	}
+	if len(text) > most {
+		text = strings.ToValidUTF8(text[:most-len("…")], "") + "…"
+	}
+	return text
+}
