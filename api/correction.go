@@ -43,6 +43,9 @@ type Hits struct {
 	Users int64     `json:"users"`         // end users of these calls, an estimate. A user of several gateways is counted several times
 	Last  time.Time `json:"last,omitzero"` // when the newest of these calls was decided
 	Since time.Time `json:"since"`         // all gateways have counted since then
+
+	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the minute before each gateway's last heartbeat; missing: no gateway has said it lately
+	Unheard    int    `json:"unheard,omitzero"`      // gateways that last_minute lacks: they have not reported for 30 seconds, or run an earlier release
 }
 
 type CorrectionList struct {

@@ -20,8 +20,9 @@ type Model struct {
 	Version  string   `json:"version,omitempty"`
 	Fallback string   `json:"fallback,omitempty"`
 	Surfaces []string `json:"surfaces,omitempty"`
-	Upstream string   `json:"upstream,omitempty"` // the provider whose credential serves it
-	Wire     string   `json:"wire,omitempty"`     // the API by which callers reach it: openai, anthropic, gemini, all; missing: not known
+	Upstream string   `json:"upstream,omitempty"`                                   // the provider whose credential serves it
+	Wire     string   `json:"wire,omitempty"`                                       // the API by which callers reach it: openai, anthropic, gemini, all; missing: not known
+	OnStale  string   `json:"on_stale,omitempty" enum:"hold,refuse,fallback,mixed"` // what a gateway does with its calls once its lease has run out. mixed: gateways differ; missing: one of them has not said it
 
 	Base     string            `json:"base,omitempty"`     // the model that it is derived from
 	Aliases  []string          `json:"aliases,omitempty"`  // other names that callers can use for it

@@ -56,3 +56,26 @@ type Witnesses struct {
 	Cosigned  []Cosigned      `json:"cosigned"` // the newest first, at most 10
 	Forks     []LedgerFork    `json:"forks"`    // evidence that two gateways were shown different histories; those that gateways report now come first
 }
+
+// LedgerVerification says what the control plane has found in its own ledger, when it was last asked
+// to verify it. It forgets that when it restarts.
+type LedgerVerification struct {
+	Running *LedgerProgress `json:"running,omitempty"`
+	Last    *LedgerVerdict  `json:"last,omitempty"` // the last one that has ended
+}
+
+// LedgerProgress says how far a verification is.
+type LedgerProgress struct {
+	Checked uint64 `json:"checked"` // entries
+	Entries uint64 `json:"entries"`
+}
+
+// LedgerVerdict is the result of a verification.
+type LedgerVerdict struct {
+	At       time.Time `json:"at"`    // when it began; later entries were not checked
+	Sound    bool      `json:"sound"` // each entry is the one that was signed
+	Entries  uint64    `json:"entries"`
+	Fault    string    `json:"fault,omitempty"`           // the kind of fault; missing in one that is not sound: it could not be verified
+	FirstBad *int64    `json:"first_bad_entry,omitempty"` // missing: the fault is not in an entry
+	Detail   string    `json:"detail,omitempty"`          // what was found, or why it could not be verified
+}

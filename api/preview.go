@@ -97,6 +97,7 @@ type Dependant struct {
 type ProposalRequest struct {
 	propose.Case
 	Preview *bool `json:"preview,omitempty"` // whether each proposal is previewed
+	Brief   bool  `json:"brief,omitzero"`    // the previews list no dependants
 }
 
 // ProposalList holds the proposed corrections against a threat, the narrowest first.

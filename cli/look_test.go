@@ -79,9 +79,9 @@ func TestStatusLeadsWithWhatKeepsCommandsFromBeingTaken(t *testing.T) {
 }
 
 func TestModels(t *testing.T) {
-	f := newFake(t).on("GET /models", 200, `{"models":[{"name":"big","version":"big-2","fallback":"small","aliases":["best"],"versions":{"big-1":"big-1","big-2":"big-2","b1":"big-1"}},{"name":"big-med","base":"big"}]}`).
+	f := newFake(t).on("GET /models", 200, `{"models":[{"name":"big","version":"big-2","fallback":"small","on_stale":"refuse","aliases":["best"],"versions":{"big-1":"big-1","big-2":"big-2","b1":"big-1"}},{"name":"big-med","base":"big"}]}`).
 		on("GET /models", 200, `{"models":[]}`)
-	f.run(t, "models").want(t, 0, "MODEL    VERSION  OTHERS  FALLBACK  BASE  ALSO CALLED", "big      big-2    big-1   small     -     best", "big-med  -        -       -         big   -")
+	f.run(t, "models").want(t, 0, "MODEL    VERSION  OTHERS  FALLBACK  BASE  ALSO CALLED  IF CUT OFF", "big      big-2    big-1   small     -     best         refuse", "big-med  -        -       -         big   -")
 	f.run(t, "models").want(t, 0, "names no models")
 }
 

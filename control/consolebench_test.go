@@ -97,7 +97,7 @@ func (w *world) openConsoles(b *testing.B, incident string) {
 	}
 	client, base := w.visit(), "http://"+w.c.Addr()
 	for b.Loop() {
-		alone := idle(2 * time.Second)
+		alone := idle(10 * time.Second)
 		stop := consoletest.Watch(b.Context(), client, base, consoletest.Watched(incident), 50)
 		b.ReportMetric(idle(20*time.Second)-alone, "cores") // the consoles are spread evenly over their periods
 		must(b, stop())

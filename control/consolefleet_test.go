@@ -79,14 +79,24 @@ func newLarge(b *testing.B) *large {
 	l.ok(201, "POST", "/playbooks/misused-account/stop-gap", `{"incident":"i-9981","vars":{"key":"k-7"},"reason":"misuse"}`, nil)
 	l.ok(201, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
 	l.connect(100, models)
+	l.catchUp()
 	return l
+}
+
+// catchUp waits until the control plane has written what the history lacks: it asks all gateways for the
+// exposure of each recent incident. A real installation has done that when each was contained.
+func (l *large) catchUp() {
+	for size := uint64(0); size != l.c.Cfg.Log.Size(); {
+		size = l.c.Cfg.Log.Size()
+		time.Sleep(3 * time.Second)
+	}
 }
 
 // connect adds gateways that have traffic for all models in every slot, from 20 orgs with 200 users.
 func (w *world) connect(gateways int, models []string) {
 	var answers sync.Map // by question: they are the same for all, so that the gateways cost little
 	w.c.RLock()
-	beat := order.Beat{Boot: "boot-1", Nonce: "n", Revision: w.c.State.Revision, Head: w.c.State.Head, Models: models, Version: "test", Features: correction.KnownNeeds(), Knows: &order.Knows{Identity: "keys", Requests: true}}
+	beat := order.Beat{Boot: "boot-1", Nonce: "n", Revision: w.c.State.Revision, Head: w.c.State.Head, Models: models, Version: "test", Features: correction.KnownNeeds(), Knows: &order.Knows{Identity: "keys", Requests: true, Previews: true}}
 	beat.Lists = map[string]order.ListHeld{}
 	for name, l := range w.c.State.Lists {
 		beat.Lists[name] = order.ListHeld{Digest: l.Digest}
@@ -98,11 +108,13 @@ func (w *world) connect(gateways int, models []string) {
 		g.bus, err = w.server.Connect(g.name)
 		must(w.t, err)
 		w.t.Cleanup(g.bus.Close)
-		for _, subject := range []string{order.SubjectTraffic, order.SubjectRequests, order.SubjectLive, order.SubjectExplain} {
+		for _, subject := range []string{order.SubjectTraffic, order.SubjectRequests, order.SubjectLive, order.SubjectPreviews, order.SubjectExplain} {
+			var answer []byte // a subscription gets one message at a time
 			_, err = g.bus.Subscribe(subject, func(m bus.Msg) {
 				made, _ := answers.LoadOrStore(fmt.Sprint(i == 0, subject, string(m.Data)), sync.OnceValue(func() []byte { return core.Body(busyAnswer(w.t, m, models, i == 0)) }))
 				rest := made.(func() []byte)()[len(`{"gateway":"`):]
-				m.Respond(append([]byte(`{"gateway":"`+g.name), rest...))
+				answer = append(append(answer[:0], `{"gateway":"`+g.name...), rest...)
+				m.Respond(answer)
 			})
 			must(w.t, err)
 		}
@@ -158,6 +170,12 @@ func busyAnswer(tb testing.TB, m bus.Msg, models []string, first bool) any {
 			a.Callers = append(a.Callers, order.RequestCaller{Org: fmt.Sprintf("org-%d", i), Key: fmt.Sprintf("k-%d", i), Requests: 5000, NotServed: 10, Last: now})
 		}
 		return a
+	case order.SubjectPreviews:
+		var ask order.PreviewsAsk
+		read(&ask)
+		return ask.Answer("", func(one []byte) (*order.Preview, error) {
+			return new(busyAnswer(tb, bus.Msg{Subject: order.SubjectLive, Data: one}, models, first).(order.Preview)), nil
+		})
 	case order.SubjectLive:
 		var c correction.Correction
 		read(&c)

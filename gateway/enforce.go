@@ -157,6 +157,9 @@ func (g *Gateway) listenQuestions(b Bus) error {
 	}); err != nil {
 		return err
 	}
+	if _, err := b.Subscribe(order.SubjectPreviews, g.onPreviews); err != nil {
+		return err
+	}
 	if err := g.observer().listenRecorded(b); err != nil {
 		return err
 	}

@@ -29,10 +29,11 @@ const (
 )
 
 type hit struct {
-	mu    sync.Mutex
-	calls int64
-	users estimate
-	last  time.Time
+	mu     sync.Mutex
+	calls  int64
+	users  estimate
+	last   time.Time
+	recent minute
 }
 
 // add counts a call. user is the pseudonym of its end user; "" if it is not known. news
@@ -47,6 +48,7 @@ func (h *hits) add(id, user string, at time.Time) (news bool) {
 	defer x.mu.Unlock()
 	news = x.calls < fewHits || at.Sub(x.last) > longPause
 	x.calls, x.last = x.calls+1, at
+	x.recent.add(at)
 	if n, err := strconv.ParseUint(user, 16, 64); err == nil {
 		x.users.add(n)
 	}
@@ -93,7 +95,7 @@ func (h *hits) report(rl *ruleset) (all map[string]order.Hits, shadows map[strin
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		if len(all) < order.MaxShadows {
-			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last}
+			all[id.(string)] = order.Hits{Calls: x.calls, Users: x.users.count(), Last: x.last, LastMinute: new(x.recent.sum(time.Now()))}
 		}
 		if m == correction.Shadow && len(shadows) < order.MaxShadows {
 			shadows[id.(string)] = x.calls
@@ -101,6 +103,27 @@ func (h *hits) report(rl *ruleset) (all map[string]order.Hits, shadows map[strin
 		return true
 	})
 	return all, shadows
+}
+
+// minute counts calls by the second, for the last 60 seconds.
+type minute [60]struct{ second, calls int64 }
+
+func (m *minute) add(at time.Time) {
+	second := at.Unix()
+	slot := &m[uint64(second)%uint64(len(m))]
+	if slot.second != second {
+		slot.second, slot.calls = second, 0
+	}
+	slot.calls++
+}
+
+func (m *minute) sum(now time.Time) (calls int64) {
+	for _, slot := range m {
+		if age := now.Unix() - slot.second; age >= 0 && age < int64(len(m)) {
+			calls += slot.calls
+		}
+	}
+	return calls
 }
 
 // estimate counts how many different values were added, with a standard error of 3 %

@@ -51,7 +51,7 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 		}
 	}
 	hits, shadows := g.hits.report(g.current.Load())
-	if shadows[acme] != 1 || shadows[all] != 3 || len(shadows) != 2 || hits[all].Calls != 3 || hits[real].Calls != 2 || hits[real].Last.IsZero() {
+	if shadows[acme] != 1 || shadows[all] != 3 || len(shadows) != 2 || hits[all].Calls != 3 || hits[real].Calls != 2 || hits[real].Last.IsZero() || hits[real].LastMinute == nil {
 		t.Errorf("%v %v", hits, shadows)
 	}
 	p.lift(1, acme)
@@ -109,4 +109,17 @@ func TestEarlyReportsAreBounded(t *testing.T) {
 			t.Errorf("%d early reports, with a hit after a long pause", len(reports))
 		}
 	})
+}
+
+func TestHitsOfTheLastMinute(t *testing.T) {
+	var m minute
+	at := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
+	for _, second := range []time.Duration{0, 0, 30, 59, 60} { // the last takes the place of the first two
+		m.add(at.Add(second * time.Second))
+	}
+	for after, want := range map[time.Duration]int64{60: 3, 89: 3, 90: 2, 120: 0, -600: 0} {
+		if got := m.sum(at.Add(after * time.Second)); got != want {
+			t.Errorf("after %d s: %d, want %d", after, got, want)
+		}
+	}
 }

@@ -15,7 +15,7 @@ func (k *catalog) modelNames() []order.ModelNames {
 	out := make([]order.ModelNames, len(k.order))
 	at := map[string]int{}
 	for i, m := range k.order {
-		out[i] = order.ModelNames{Name: m.Name, Base: m.Base, Fallback: m.Fallback, Wire: m.wire, Others: m == k.unknown}
+		out[i] = order.ModelNames{Name: m.Name, Base: m.Base, Fallback: m.Fallback, Wire: m.wire, OnStale: m.OnStale, Others: m == k.unknown}
 		if at[m.Name] = i; m.derivative == "" {
 			out[i].Current = m.Version
 		}
@@ -126,7 +126,7 @@ func (g *Gateway) named(signed []order.Emergency) []order.Emergency {
 
 // knowsOfCallers returns which properties of callers this gateway can determine.
 func (g *Gateway) knowsOfCallers() *order.Knows {
-	return &order.Knows{Identity: g.cfg.Identity.Mode, Countries: g.geo.Loaded() || g.cfg.CountryHeader != "", Surface: g.cfg.Surface, Requests: true, Related: true}
+	return &order.Knows{Identity: g.cfg.Identity.Mode, Countries: g.geo.Loaded() || g.cfg.CountryHeader != "", Surface: g.cfg.Surface, Requests: true, Related: true, Previews: true}
 }
 
 // unpriced lists the models without a configured price.

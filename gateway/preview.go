@@ -3,6 +3,9 @@ package gateway
 import (
 	"fmt"
 
+	"github.com/go-json-experiment/json"
+
+	"andon/bus"
 	"andon/correction"
 	"andon/gateway/record"
 	"andon/order"
@@ -69,4 +72,15 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 		}
 	})
 	return out, nil
+}
+
+// onPreviews answers a question about several corrections.
+func (g *Gateway) onPreviews(m bus.Msg) {
+	var q order.PreviewsAsk
+	if json.Unmarshal(m.Data, &q) != nil {
+		return
+	}
+	if data, err := encode(q.Answer(g.cfg.Name, g.preview)); err == nil {
+		m.Respond(data)
+	}
 }

@@ -13,9 +13,9 @@ import (
 type Facts struct {
 	Corrections []Held
 	Waiting     []Waiting
-	Decisions   []string // open ones
-	Apart       []Apart
-	Playbook    []string // arguments of the command that applies the playbook proposed by a trigger; nil: none
+	Decisions   []string      // open ones
+	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
+	Playbook    []string      // arguments of the command that applies the playbook proposed by a trigger; nil: none
 }
 
 // Apart is a recent stop or block that belongs to no incident, and restricts what an incident is
@@ -94,6 +94,7 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 		return NextStep{Command: words.Command("incident", "show", root.ID), Action: "incident.read"}
 	}
 	lift := f.lift(in)
+	uncontained := rank[in.Status] < rank[StatusContained] && !f.contained(b, in)
 	switch {
 	case len(f.Waiting) > 0 && in.Status != StatusClosed:
 		w := f.Waiting[0]
@@ -103,15 +104,8 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 			lift.Says = "in force again, although " + in.ID + " is closed"
 		}
 		return lift
-	case rank[in.Status] < rank[StatusContained] && !f.contained(b, in) && len(f.Apart) > 0:
-		a := f.Apart[0]
-		says := "if " + a.ID + " (" + a.Says + ") was for this"
-		if a.Ended { // nothing is restricted now, so this comes first
-			says = "if it goes on, contain it (" + f.contain(in).Command + "); if " + a.ID + " (" + a.Says + "), which has ended, was for this"
-		}
-		return NextStep{Says: says, Command: words.Command("incident", "describe", in.ID, "--correction", a.ID), Action: "incident.describe"}
-	case rank[in.Status] < rank[StatusContained] && !f.contained(b, in):
-		return f.contain(in)
+	case uncontained:
+		return f.containOrLink(in)
 	case rank[in.Status] < rank[StatusContained] && lift.Command != "":
 		return in.move(StatusContained)
 	case in.Assumed:
@@ -155,6 +149,23 @@ func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 
 func (in *Incident) move(to Status) NextStep {
 	return NextStep{Command: words.Command("incident", "status", in.ID, string(to)), Action: "incident.status"}
+}
+
+// containOrLink returns the step for an incident that nothing contains: to link a correction that may
+// have been applied for it, or else to contain it.
+func (f *Facts) containOrLink(in *Incident) NextStep {
+	var a *Apart
+	if f.Apart != nil {
+		a = f.Apart()
+	}
+	if a == nil {
+		return f.contain(in)
+	}
+	says := "if " + a.ID + " (" + a.Says + ") was for this"
+	if a.Ended { // nothing is restricted now, so this comes first
+		says = "if it goes on, contain it (" + f.contain(in).Command + "); if " + a.ID + " (" + a.Says + "), which has ended, was for this"
+	}
+	return NextStep{Says: says, Command: words.Command("incident", "describe", in.ID, "--correction", a.ID), Action: "incident.describe"}
 }
 
 // contain returns the step that contains an incident.

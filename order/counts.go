@@ -46,3 +46,14 @@ func plainCounts(text []byte) ([]int64, bool) {
 	}
 	return out, true
 }
+
+// Reserve makes room for the lists of an encoded answer before it is read into t, so that they need not grow.
+func (t *Traffic) Reserve(answer []byte) {
+	t.Models = make([]ModelTraffic, 0, bytes.Count(answer, []byte(`{"model":`)))
+}
+
+// Reserve makes room for the lists of an encoded answer before it is read into r, so that they need not grow.
+func (r *Requests) Reserve(answer []byte) {
+	r.Requests = make([]RecordedRequest, 0, min(bytes.Count(answer, []byte(`"took_ms":`)), MaxRecordedRequests))
+	r.Callers = make([]RequestCaller, 0, min(bytes.Count(answer, []byte(`"not_served":`)), MaxRequestCallers))
+}

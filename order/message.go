@@ -65,6 +65,7 @@ type Knows struct {
 	Surface   string `json:"surface,omitempty"`   // the surface of its callers, unless their key names another
 	Requests  bool   `json:"requests,omitempty"`  // it answers RequestsAsk and TrafficAsk
 	Related   bool   `json:"related,omitempty"`   // it answers TraitsAsk, LikeAsk and NameAsk
+	Previews  bool   `json:"previews,omitempty"`  // it answers PreviewsAsk
 
 	Pseudonyms string `json:"pseudonyms,omitempty"` // id of the key with which it makes pseudonyms
 }
@@ -75,6 +76,8 @@ type Hits struct {
 	Calls int64     `json:"calls"`
 	Users int64     `json:"users,omitzero"` // their end users, an estimate with a standard error of 3 %; 0: not known
 	Last  time.Time `json:"last"`
+
+	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the 60 seconds before the heartbeat; older gateways do not send it
 }
 
 // MaxShadows limits the corrections in Beat.Shadows and in Beat.Hits.
@@ -91,6 +94,7 @@ type ModelNames struct {
 	Base     string            `json:"base,omitempty"`     // the model that it is derived from
 	Fallback string            `json:"fallback,omitempty"` // the model that answers while it is stopped
 	Wire     string            `json:"wire,omitempty"`     // the API by which callers reach it: openai, anthropic, gemini, all; older gateways do not send it
+	OnStale  string            `json:"on_stale,omitempty"` // hold, refuse or fallback: what applies once the lease has run out; older gateways do not send it
 	Aliases  []string          `json:"aliases,omitempty"`  // other names of the model itself
 	Versions map[string]string `json:"versions,omitempty"` // by name: the version that it means
 	Others   bool              `json:"others,omitempty"`   // unknown names are treated as this model

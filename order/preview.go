@@ -122,6 +122,10 @@ func (s *Sketch) Merge(o *Sketch) {
 	o.settle()
 	s.settle()
 	a, b := s.values, o.values // both are in order, so the answers of many gateways need no sorting
+	if includes(a, b) {        // callers spread their requests over the gateways
+		s.full = s.full || o.full
+		return
+	}
 	merged := make([]uint64, 0, min(len(a)+len(b), SketchSize))
 	for len(a)+len(b) > 0 && len(merged) < SketchSize {
 		switch {
@@ -134,6 +138,19 @@ func (s *Sketch) Merge(o *Sketch) {
 		}
 	}
 	*s = Sketch{values: merged, sorted: len(merged), full: s.full || o.full || len(a)+len(b) > 0}
+}
+
+// includes reports whether a has all values of b. Both are ascending.
+func includes(a, b []uint64) bool {
+	for _, v := range a {
+		if len(b) == 0 || b[0] < v {
+			break
+		}
+		if b[0] == v {
+			b = b[1:]
+		}
+	}
+	return len(b) == 0
 }
 
 // Count returns the number of distinct values, and whether it is exact.
@@ -165,7 +182,7 @@ func (s *Sketch) UnmarshalText(text []byte) error {
 	if err != nil || len(b)%8 != 1 || len(b) > 1+8*SketchSize || b[0] > 1 || b[0] == 1 && len(b) != 1+8*SketchSize {
 		return fmt.Errorf("read sketch: it is malformed")
 	}
-	*s = Sketch{full: b[0] == 1}
+	*s = Sketch{full: b[0] == 1, values: slices.Grow([]uint64(nil), len(b)/8)}
 	for b = b[1:]; len(b) > 0; b = b[8:] {
 		v := binary.BigEndian.Uint64(b)
 		if n := len(s.values); n > 0 && v <= s.values[n-1] {

@@ -9,7 +9,7 @@ import "strings"
 // told lists the subjects on which gateways publish, heard those to which they subscribe.
 var (
 	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions}
-	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectRelease, SubjectWorks, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectVouched, Named(SubjectVouched, "*")}
+	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectPreviews, SubjectRelease, SubjectWorks, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectVouched, Named(SubjectVouched, "*")}
 )
 
 // Told returns the subjects on which gateways publish.

@@ -97,10 +97,11 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 		return err
 	}
 	defer resp.Body.Close()
-	data, err := io.ReadAll(io.LimitReader(resp.Body, MaxAnswer))
-	if err != nil {
+	body := bytes.NewBuffer(make([]byte, 0, min(max(resp.ContentLength, 0), 1<<20)+bytes.MinRead))
+	if _, err := body.ReadFrom(io.LimitReader(resp.Body, MaxAnswer)); err != nil {
 		return fmt.Errorf("read answer of %s: %w", c.Base, err)
 	}
+	data := body.Bytes()
 	if resp.StatusCode == http.StatusAccepted {
 		w := &Waiting{}
 		if json.Unmarshal(data, &w.Waiting) == nil && w.Approval.ID != "" {

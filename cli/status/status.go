@@ -340,6 +340,13 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 			text += ", of about " + term.Plural(h.Users, "end user")
 		}
 		row("hits", text+"; counted since "+h.Since.Format(time.RFC3339))
+		if h.LastMinute != nil && h.Calls > 0 {
+			text = term.Plural(*h.LastMinute, "call")
+			if h.Unheard > 0 {
+				text += ", without " + term.Plural(int64(h.Unheard), "gateway")
+			}
+			row("last minute", text)
+		}
 	}
 	if v.Displaced > 0 {
 		row("came back", term.Plural(int64(v.Displaced), "new caller")+" with a rare trait of the blocked: "+term.QuoteAll([]string{"requests", "--like", v.ID}))

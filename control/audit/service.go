@@ -20,11 +20,13 @@ type Service struct {
 	Seen    witnesses         // has its own lock
 	Outside []*witness.Client // each is used by one goroutine
 	pace    time.Duration     // between two submissions to a witness
+
+	verification verification
 }
 
 // New returns the service.
 func New(c *core.Core) *Service {
-	return &Service{Core: c, pace: submitPace}
+	return &Service{Core: c, pace: submitPace, verification: verification{asked: make(chan struct{}, 1)}}
 }
 
 // Module returns the package's routes, message handlers and jobs.
@@ -44,6 +46,11 @@ func (c *Service) Module() core.Module {
 				Doc("getEntry", "Get a ledger entry, or with .tlog-proof its proof").In("n", "number from 0, or number.tlog-proof").
 				Gives(200, openapi.Raw{Type: "text/plain"}, "The entry as it is hashed, or a C2SP tlog-proof").
 				Gives(200, api.Entry{}, "The entry as it is hashed, or a C2SP tlog-proof"),
+			core.Post("/api/v1/ledger/verification", "", c.postVerification).For("ledger.read").
+				Doc("verifyLedger", "Have the control plane verify its own ledger, in the background", "It checks what `andon ledger verify` checks on its machine. Nothing is started while a verification runs. A fault raises an alarm.").
+				Gives(200, api.LedgerVerification{}),
+			core.Get("/api/v1/ledger/verification", "ledger.read", c.getVerification).
+				Doc("getLedgerVerification", "Get the result of the last verification, and the progress of a running one").Gives(200, api.LedgerVerification{}),
 			core.Get("/api/v1/ledger/export", "ledger.read_entries", c.getExport).
 				Doc("exportLedger", "Export the whole ledger, with its checkpoint at the end, in the form for andon ledger verify (--export) and for andon-verify. Personal values are left out").
 				Gives(200, openapi.Raw{Type: "application/x-ndjson"}, "Entries, one a line"),
@@ -51,6 +58,6 @@ func (c *Service) Module() core.Module {
 		Bus: map[string]func(bus.Msg){
 			order.SubjectConsistency: c.onConsistency,
 		},
-		Jobs: []core.Job{{Name: "witnesses of the ledger", Run: c.keepWitnesses}},
+		Jobs: []core.Job{{Name: "witnesses of the ledger", Run: c.keepWitnesses}, {Name: "verification of the ledger", Run: c.verifyWhenAsked}},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/plan"
@@ -23,7 +24,7 @@ import (
 // they get none.
 func HoldWarnings(s *state.State, cor *correction.Correction, by []string, unheld bool) []api.Warning {
 	var out []api.Warning
-	for _, h := range HoldDown(s, cor) {
+	for _, h := range preview.HoldDown(s, cor) {
 		text := fmt.Sprintf("%s (%s) goes over to %s first", h.Name, h.Criticality, h.Model)
 		switch {
 		case unheld:
@@ -41,53 +42,13 @@ func HoldWarnings(s *state.State, cor *correction.Correction, by []string, unhel
 	return out
 }
 
-// HoldDown lists the dependent systems that have to get their fallback before a stop
-// affects them.
-func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
-	p := core.Planned(s)
-	if p == nil || cor.Level() < 2 || cor.Level() > 4 || cor.Mode == correction.Shadow || cor.Scope.Sessions != nil {
-		return nil
-	}
-	var out []api.HeldDependant
-	for _, d := range p.DependantsOf(cor.Scope.Models, nil) {
-		if !d.HoldDown {
-			continue
-		}
-		var orgs []string
-		for _, o := range d.Orgs {
-			if core.Reaches(s, cor, o) {
-				orgs = append(orgs, o)
-			}
-		}
-		if len(orgs) == 0 {
-			continue
-		}
-		h := api.HeldDependant{Name: d.Name, Orgs: orgs, Criticality: d.Criticality, Contacts: d.Contacts, Notice: d.Notice}
-		f := p.Fallback(d.Fallback)
-		switch {
-		case f == nil:
-			h.Why = "the plan has none for it"
-		case cor.Scope.All || len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, f.Model):
-			h.Why = f.Model + " is stopped, too"
-		case cor.Except != nil && (cor.Except.Or != nil || !core.OnlyOrgs(cor.Except)):
-			h.Why = "the stop has its own exceptions"
-		case cor.Level() == 4 && cor.Fallback == correction.NoFallback:
-			h.Why = "the stop permits no fallback"
-		default:
-			h.Model = f.Model
-		}
-		out = append(out, h)
-	}
-	return out
-}
-
 // SplitForFallbackFirst splits a stop. Dependent systems on the hold-down list get stops of their
 // own with their fallback, which are applied first; the rest of the stop excepts them. No
 // caller is restricted less than by the original stop at any time.
 func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest correction.Correction, first []correction.Correction) {
 	rest = cor
 	var orgs []string
-	for _, h := range HoldDown(s, &cor) {
+	for _, h := range preview.HoldDown(s, &cor) {
 		if h.Model == "" || slices.ContainsFunc(h.Orgs, func(o string) bool { return slices.Contains(orgs, o) }) {
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 
 // factsOf returns what has become of an incident's corrections, and what waits for people. It
 // includes incidents that were merged into it. now is the earliest possible time, see
-// core.Core.Early.
+// core.Core.Early. The state must not change while the facts are used.
 func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Facts {
 	var f incident.Facts
 	of := map[string]bool{}
@@ -47,7 +47,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 		}
 	}
 	if in.Status != incident.StatusClosed {
-		f.Apart, f.Playbook = apart(s, in, now), proposed(s, of)
+		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
 	}
 	return f
 }
@@ -63,20 +63,20 @@ func proposed(s *state.State, of map[string]bool) []string {
 	return nil
 }
 
-// apart returns the stops and blocks of the last day that belong to no incident, and may have contained
-// in; the newest first. They reach what it is about, and had not ended before its first signal.
-func apart(s *state.State, in *incident.Incident, now time.Time) (out []incident.Apart) {
+// apart returns the newest stop or block of the last day that belongs to no incident, and may have contained
+// in; nil if there is none. It reaches what in is about, and had not ended before its first signal.
+func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
 	signal, _ := in.Time("first_signal_at") // zero without signals
 	first, _ := slices.BinarySearchFunc(s.List, now.Add(-24*time.Hour), func(r *state.Record, t time.Time) int { return r.Created().Compare(t) })
 	for _, r := range slices.Backward(s.List[first:]) {
-		if r.With != "" || (r.Mode == correction.Shadow) != (in.Kind == incident.Exercise) || s.Book().IncidentOf(r.ID) != "" || !reaches(&r.Correction, &in.Subject) {
+		if r.With != "" || (r.Mode == correction.Shadow) != (in.Kind == incident.Exercise) || !reaches(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}
 		if end := until(r, now); !since(r, now).IsZero() && (end.IsZero() || !end.Before(signal.Value)) {
-			out = append(out, incident.Apart{ID: r.ID, Says: state.CorrectionWords(&r.Correction), Ended: !end.IsZero()})
+			return &incident.Apart{ID: r.ID, Says: state.CorrectionWords(&r.Correction), Ended: !end.IsZero()}
 		}
 	}
-	return out
+	return nil
 }
 
 // IncidentsOf returns the incidents that a request for approval is about.

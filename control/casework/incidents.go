@@ -301,11 +301,12 @@ func (c *Service) getIncidents(cl *core.Call) error {
 	if texts && len(words) == 0 {
 		return core.BadQuery("q", "missing: the words to search for")
 	}
+	byModel, byOrg, byLead, org := q.Has("model"), q.Has("org"), q.Has("commander"), q.Get("org")
 	fits := func(in *incident.Incident) bool {
 		return (status == "" || string(in.Status) == status) && (severity == "" || string(in.Severity) == severity) && (kind == "all" || string(in.Kind) == kind) &&
 			(near == "" || (in.NearMiss != nil) == (near == "true")) && (open == "" || (in.Status != incident.StatusClosed) == (open == "true")) &&
-			(!q.Has("model") || slices.Contains(in.Subject.Models, model)) && (!q.Has("org") || slices.Contains(in.Subject.Orgs, q.Get("org"))) &&
-			(!q.Has("commander") || in.Lead() == lead) && (texts || in.Matches(words))
+			(!byModel || slices.Contains(in.Subject.Models, model)) && (!byOrg || slices.Contains(in.Subject.Orgs, org)) &&
+			(!byLead || in.Lead() == lead) && (texts || in.Matches(words))
 	}
 	if texts {
 		c.RLock()
@@ -325,8 +326,12 @@ func (c *Service) getIncidents(cl *core.Call) error {
 	s := c.State
 	r, all := fleet.ReaderOf(s, cl.Op), s.Book().Incidents()
 	p, err := q.Page(len(all), func(i int) string { return all[i].ID })
+	if err != nil {
+		c.RUnlock()
+		return err
+	}
 	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}}
-	for i := len(all) - 1; i >= 0 && err == nil; i-- {
+	for i := range c.places(open == "true") {
 		in := all[i]
 		if !fits(in) || !s.Book().Sees(r, in) {
 			continue
@@ -342,9 +347,6 @@ func (c *Service) getIncidents(cl *core.Call) error {
 		}
 	}
 	c.RUnlock()
-	if err != nil {
-		return err
-	}
 	return cl.Reply(http.StatusOK, list)
 }
 

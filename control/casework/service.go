@@ -24,6 +24,7 @@ type Service struct {
 	fleet     *fleet.Service
 	operators *operators.Service
 	concerns  concernLimiter
+	open      core.Derived[[]int] // see places
 	Inbox     *Inbox
 	Files     *blob.Store // attachments of incidents; nil: disabled
 	Filing    sync.Mutex  // held while an attachment is added or deleted; taken before Command

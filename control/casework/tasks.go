@@ -20,8 +20,9 @@ func (c *Service) getTasks(cl *core.Call) error {
 	early, id := c.EarliestNow(), cl.Query().Get("id")
 	c.RLock()
 	b, r := c.State.Book(), fleet.ReaderOf(c.State, cl.Op)
-	for _, in := range b.Incidents() {
-		if id == "" && (in.Status == incident.StatusClosed || in.MergedInto != "" || in.Kind == incident.Exercise) || !b.Sees(r, in) {
+	for _, i := range slices.Backward(slices.Collect(c.places(id == ""))) {
+		in := b.Incidents()[i]
+		if id == "" && (in.MergedInto != "" || in.Kind == incident.Exercise) || !b.Sees(r, in) {
 			continue
 		}
 		for _, t := range in.Tasks {

@@ -268,7 +268,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 			own++
 		}
 		if open++; p.Do == w.Do && (p.Concerns(w.Subject) || slices.ContainsFunc(w.Subjects, p.Concerns)) {
-			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s", p.Says, p.ID, p.By))
+			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s", p.Says, p.ID, cmp.Or(s.Operators[p.By].Name, p.By)))
 			x.Hint = "andon approvals show " + p.ID
 			return nil, "", x
 		}

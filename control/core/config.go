@@ -99,6 +99,7 @@ type Config struct {
 	Log    ledger.Log // required. Its owner closes it, after Stop
 	Lists  string     // folder for the contents of named lists; "": named lists are disabled
 
+	LedgerFile    string // the database behind Log; "": the ledger cannot be verified on request
 	Attachments   string // folder for files attached to incidents; "": disabled
 	Evidence      string // folder for evidence; "": disabled
 	Signals       string // folder for what gateways report; "": a restart forgets it

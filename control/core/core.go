@@ -39,6 +39,7 @@ type Core struct {
 	Running     sync.WaitGroup
 	Complaints  complaints
 	raised      raised
+	unended     Derived[[]*state.Record]
 	Hooks       Hooks
 	Actions     map[string]Action  // commands that approvals carry out, by name
 	Current     map[string]Current // by the same name

@@ -84,9 +84,17 @@ func (c *Service) getCorrections(cl *core.Call) error {
 	}
 	list := api.CorrectionList{Corrections: []api.Correction{}}
 	c.RLock()
-	size, from := len(c.State.List), 0 // from counts in the order of the answer
+	all := c.State.List
+	switch {
+	case q.Has("after"): // which may have ended since
+	case lapsed:
+		all = c.lapsed.Of(c.State, lapsedOnes)
+	case len(states) > 0 && !slices.ContainsFunc(states, func(s string) bool { return s != "active" && s != "scheduled" }):
+		all = c.Unended()
+	}
+	size, from := len(all), 0 // from counts in the order of the answer
 	if q.Has("after") {
-		at := slices.IndexFunc(c.State.List, func(r *state.Record) bool { return r.ID == q.Get("after") })
+		at := slices.IndexFunc(all, func(r *state.Record) bool { return r.ID == q.Get("after") })
 		if from = at + 1; newest && at >= 0 {
 			from = size - at
 		}
@@ -107,7 +115,7 @@ func (c *Service) getCorrections(cl *core.Call) error {
 			if newest {
 				at = size - 1 - from
 			}
-			r := c.State.List[at]
+			r := all[at]
 			if lapsed && (r.Changed.Before(dayAgo) || !r.Lapsed()) {
 				continue
 			}
@@ -133,11 +141,16 @@ func (c *Service) getCorrections(cl *core.Call) error {
 			list.Corrections = append(list.Corrections, v)
 		}
 	}
-	for { // release the lock between pages, so that others do not wait long: the list only grows
+	for { // release the lock between pages, so that others do not wait long
 		if page(); from >= size {
 			return cl.Reply(http.StatusOK, list)
 		}
 	}
+}
+
+// lapsedOnes returns the corrections that have ended because they were not ratified.
+func lapsedOnes(s *state.State) []*state.Record {
+	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return r.Gone == "" || !r.Lapsed() })
 }
 
 // isDue reports whether a correction waits for its ratification or its review.

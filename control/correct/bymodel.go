@@ -20,7 +20,7 @@ func (c *Service) getByModel(cl *core.Call) error {
 	c.Lock() // a view may complete a measurement
 	early, effect := c.EarliestNow(), c.fleet.Tally(c.Cfg.Now())
 	var enforced []*state.Record
-	for _, r := range slices.Backward(c.State.List) {
+	for _, r := range slices.Backward(c.Unended()) {
 		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
 			enforced = append(enforced, r)
 		}

@@ -118,7 +118,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	asked := next // rules, limits and terms apply to what was requested
 	first, overridden := []correction.Correction(nil), []string(nil)
 	if how.unheld {
-		for _, h := range callers.HoldDown(s, &next) {
+		for _, h := range preview.HoldDown(s, &next) {
 			overridden = append(overridden, h.Name)
 		}
 	} else if rest, held := callers.SplitForFallbackFirst(s, next); c.callers.HeldFit(held, now) {

@@ -54,7 +54,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + "; it would be refused; " + p.Hint})
 	}
 	c.RLock()
-	v.Terms, v.HoldDown = core.TermsAgainst(c.State, &cor), callers.HoldDown(c.State, &cor)
+	v.Terms, v.HoldDown = core.TermsAgainst(c.State, &cor), preview.HoldDown(c.State, &cor)
 	v.Warnings = append(v.Warnings, callers.HoldWarnings(c.State, &cor, nil, false)...)
 	c.RUnlock()
 	v.Warnings = append(v.Warnings, c.preview.BesideOthers(&cor, "")...)

@@ -1,10 +1,12 @@
 package correct
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"strconv"
 	"time"
@@ -94,32 +96,47 @@ func firstOf(s *state.State, name string) (uint64, error) {
 // DiffTo returns the changes from s back to the state then, and the corrections that have
 // expired since, which are not applied again.
 func DiffTo(s *state.State, then *past.State, now time.Time) (entry.RestoredBody, []string) {
-	b := entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
-	was, is := map[string]correction.Correction{}, InForce(s, now)
-	for id, c := range then.Corrections {
-		was[id] = asSet(c)
-	}
-	var ended []string
+	b, ended := changesTo(s, then, now)
+	b.Was = InForceDigest(InForce(s, now))
+	return b, ended
+}
+
+// changesTo is DiffTo without the digest of the present state, which a preview does not need.
+func changesTo(s *state.State, then *past.State, now time.Time) (b entry.RestoredBody, ended []string) {
+	b = entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
+	was := make(map[string]correction.Correction, len(then.Corrections))
+	var old, cur correction.Correction // outside the loop, since they are large and escape
 	for _, r := range s.List {
-		old, stood := was[r.ID]
-		cur, stands := is[r.ID]
-		switch {
-		case stood && !old.ExpiresAt.IsZero() && !now.Before(old.ExpiresAt):
-			ended = append(ended, r.ID)
-			delete(was, r.ID)
+		st := r.StateAt(now)
+		stands := st == "active" || st == "scheduled"
+		if _, stood := then.Corrections[r.ID]; !stood {
 			if stands {
 				b.Lift = append(b.Lift, r.ID)
 			}
-		case stood && !stands:
-			b.Reinstate = append(b.Reinstate, old)
-		case stood && string(core.Body(old)) != string(core.Body(cur)):
-			b.Change = append(b.Change, old)
-		case !stood && stands:
-			b.Lift = append(b.Lift, r.ID)
+			continue
 		}
+		old, cur = asSet(then.Corrections[r.ID]), asSet(r.Correction)
+		switch {
+		case !old.ExpiresAt.IsZero() && !now.Before(old.ExpiresAt):
+			if ended = append(ended, r.ID); stands {
+				b.Lift = append(b.Lift, r.ID)
+			}
+			continue
+		case !stands:
+			b.Reinstate = append(b.Reinstate, old)
+		case !sameSetting(&old, &cur):
+			b.Change = append(b.Change, old)
+		}
+		was[r.ID] = old
 	}
-	b.Was, b.Digest = InForceDigest(is), InForceDigest(was)
+	b.Digest = InForceDigest(was)
 	return b, ended
+}
+
+// sameSetting reports whether two corrections have the same encoding. Most are copies of each other,
+// which shows sooner without encoding them.
+func sameSetting(a, b *correction.Correction) bool {
+	return reflect.DeepEqual(a, b) || bytes.Equal(core.Body(a), core.Body(b))
 }
 
 // CheckRestore returns an error if a restore cannot be carried out now.
@@ -227,8 +244,12 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		return err
 	}
 	var v api.Restored
+	diff := DiffTo
+	if ask.Preview {
+		diff = changesTo
+	}
 	show := func(s *state.State, now time.Time) entry.RestoredBody {
-		b, ended := DiffTo(s, then, now)
+		b, ended := diff(s, then, now)
 		b.Reason = ask.Reason
 		v = api.Restored{ToRevision: b.Revision, ToEntry: b.Entry, Lift: restoreLines(s, b.Lift, nil), Reinstate: restoreLines(s, nil, b.Reinstate), Change: restoreLines(s, nil, b.Change),
 			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}

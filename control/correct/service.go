@@ -11,6 +11,7 @@ import (
 	"andon/control/entry"
 	"andon/control/fleet"
 	"andon/control/preview"
+	"andon/control/state"
 	"andon/openc2"
 	"andon/order"
 )
@@ -21,6 +22,7 @@ type Service struct {
 	callers *callers.Service
 	fleet   *fleet.Service
 	preview *preview.Service
+	lapsed  core.Derived[[]*state.Record]
 }
 
 // New returns the service.

@@ -64,7 +64,7 @@ func (m *matter) shares(o matter) bool {
 func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []*state.Record {
 	s := c.State
 	var now []*state.Record
-	for _, r := range s.List {
+	for _, r := range c.Unended() {
 		own := m.incident != "" && s.Book().IncidentOf(r.ID) == m.incident
 		if r.Gone == "" && r.StateAt(c.EarliestNow()) == "active" && r.Mode != correction.Shadow && r.With == "" && (own || r.Scope.All || m.shares(matter{models: r.Scope.Models})) {
 			now = append(now, r)

@@ -18,6 +18,9 @@ func Decoded[T any](log *slog.Logger, subject string, answers [][]byte) []*T {
 		all.Go(func() {
 			for i := first; i < len(answers); i += workers {
 				out[i] = new(T)
+				if r, ok := any(out[i]).(interface{ Reserve(answer []byte) }); ok {
+					r.Reserve(answers[i])
+				}
 				if err := json.Unmarshal(answers[i], out[i]); err != nil {
 					log.Warn("a gateway's answer cannot be read", "subject", subject, "error", err)
 					out[i] = nil

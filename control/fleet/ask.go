@@ -56,6 +56,11 @@ func (c *Service) GatherWithin(ctx context.Context, within time.Duration, subjec
 // claimedBy returns the member gateway of an answer; "" if it has none. It does not read further,
 // since answers can be long: the reader of the whole answer refuses a second such member.
 func claimedBy(answer []byte) (name string, err error) {
+	if rest, ok := bytes.CutPrefix(answer, []byte(`{"gateway":"`)); ok { // as gateways write it
+		if end := bytes.IndexAny(rest, `"\`); end >= 0 && rest[end] == '"' {
+			return string(rest[:end]), nil
+		}
+	}
 	d := jsontext.NewDecoder(bytes.NewBuffer(answer))
 	if t, err := d.ReadToken(); err != nil || t.Kind() != '{' {
 		return "", cmp.Or(err, errors.New("the answer is not an object"))

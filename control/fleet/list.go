@@ -17,7 +17,7 @@ import (
 
 func (c *Service) getPoints(cl *core.Call) error {
 	c.RLock()
-	list := api.PointList{Revision: c.State.Revision, Points: []api.Point{}}
+	list := api.PointList{Revision: c.State.Revision, Points: make([]api.Point, 0, len(c.Points))}
 	now := c.Cfg.Now()
 	for _, p := range c.Points {
 		list.Points = append(list.Points, c.pointView(p, now))

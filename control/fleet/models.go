@@ -76,20 +76,44 @@ func (c *Service) ModelNames() *ModelNames {
 		}
 		n.Models[m.Name] = m
 	}
-	for name, m := range n.Models { // gateways inherit the fallback in the same way
-		if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name {
+	onStale := staleSettings(c.Points)
+	for name, m := range n.Models {
+		if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name { // gateways inherit it in the same way
 			m.Fallback = base.Fallback
-			n.Models[name] = m
 		}
+		m.OnStale = onStale[name]
+		n.Models[name] = m
 	}
 	c.names.Store(n)
 	return n
 }
 
+// staleSettings returns api.Model.OnStale by model.
+func staleSettings(points map[string]*Point) map[string]string {
+	by := map[string]string{}
+	for _, p := range points {
+		own := map[string]string{}
+		for i := range p.names {
+			own[p.names[i].Name] = p.names[i].OnStale
+		}
+		for _, name := range p.Models {
+			switch others, seen := by[name]; {
+			case !slices.Contains([]string{"hold", "refuse", "fallback"}, own[name]), seen && others == "":
+				by[name] = ""
+			case seen && others != own[name]:
+				by[name] = "mixed"
+			default:
+				by[name] = own[name]
+			}
+		}
+	}
+	return by
+}
+
 // sameNames reports whether a gateway's names for its models are unchanged.
 func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
-		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.Fallback == b.Fallback && a.Wire == b.Wire && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions)
+		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions)
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"andon/api"
 	"andon/authority"
@@ -45,10 +46,15 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	return v
 }
 
+// minuteCurrent is how long after a heartbeat its counts of the last minute are shown.
+const minuteCurrent = 30 * time.Second
+
 // hitsOf adds up what gateways have counted for a correction; nil if none of them counts. The
 // caller holds mu.
 func (c *Service) hitsOf(id string) *api.Hits {
 	var v *api.Hits
+	var lastMinute int64
+	heard, lately := 0, c.Cfg.Now().Add(-minuteCurrent)
 	for _, p := range c.Points {
 		if p.started.IsZero() {
 			continue
@@ -57,12 +63,22 @@ func (c *Service) hitsOf(id string) *api.Hits {
 			v = &api.Hits{}
 		}
 		h := p.hits[id]
+		if p.Seen.After(lately) && (h.LastMinute != nil || h.Calls == 0) {
+			if heard++; h.LastMinute != nil {
+				lastMinute += *h.LastMinute
+			}
+		}
 		v.Calls, v.Users = v.Calls+h.Calls, v.Users+h.Users
 		if h.Last.After(v.Last) {
 			v.Last = h.Last
 		}
 		if p.started.After(v.Since) {
 			v.Since = p.started
+		}
+	}
+	if v != nil {
+		if v.Unheard = len(c.Points) - heard; heard > 0 {
+			v.LastMinute = &lastMinute
 		}
 	}
 	return v

@@ -92,7 +92,7 @@ func (c *Service) inForce() (n int) {
 	c.RLock()
 	defer c.RUnlock()
 	early := c.EarliestNow()
-	for _, r := range c.State.List {
+	for _, r := range c.Unended() {
 		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
 			n++
 		}

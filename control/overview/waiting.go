@@ -106,6 +106,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 func (m *maker) reviews() (out []api.WaitingItem, err error) {
 	var got api.ReviewList
 	err = m.read("/reviews?state=open", &got)
+	out = slices.Grow(out, len(got.Reviews))
 	for _, v := range got.Reviews {
 		if v.Finding != "" {
 			continue

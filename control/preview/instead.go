@@ -33,8 +33,8 @@ func (c *Service) refusers(cor *correction.Correction, id string, instead []api.
 	models, now := c.fleet.Models(), c.EarliestNow()
 	c.RLock()
 	defer c.RUnlock()
-	for _, r := range c.State.List {
-		if r.ID == id || r.Gone != "" || len(r.Scope.Models) == 0 || r.Mode == correction.Shadow || r.StateAt(now) != "active" || !refusesCallers(&r.Correction) || apartFrom(&r.Scope, &cor.Scope) {
+	for _, r := range c.Unended() {
+		if r.ID == id || len(r.Scope.Models) == 0 || r.Mode == correction.Shadow || r.StateAt(now) != "active" || !refusesCallers(&r.Correction) || apartFrom(&r.Scope, &cor.Scope) {
 			continue
 		}
 		for _, i := range instead {

@@ -27,11 +27,17 @@ const (
 
 // Preview asks every live gateway what a correction would do, and combines the answers.
 func (c *Service) Preview(ctx context.Context, cor *correction.Correction) (api.Preview, error) {
-	v := api.Preview{Coverage: api.Coverage{Points: c.fleet.LivePoints()}, Unknown: []string{}}
+	live := c.fleet.LivePoints()
 	m, err := c.count(ctx, cor)
 	if err != nil {
-		return v, err
+		return api.Preview{}, err
 	}
+	return c.describe(ctx, cor, &m, live), nil
+}
+
+// describe returns the preview for what gateways have counted, of which so many were live.
+func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *Merged, live int) api.Preview {
+	v := api.Preview{Coverage: api.Coverage{Points: live}, Unknown: []string{}}
 	if c.unserved(cor) {
 		m.Refused, m.Changed = m.Refused+m.Changed, 0 // recorded traffic does not show which other versions exist
 	}
@@ -49,14 +55,12 @@ func (c *Service) Preview(ctx context.Context, cor *correction.Correction) (api.
 	for i := range v.Dependants { // use the keys' current attributes, not those at the time of the calls
 		c.criticality(&v.Dependants[i])
 	}
-	return v, nil
+	return v
 }
 
 // count asks every live gateway what a correction would do, and adds up the counts.
 func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merged, err error) {
-	plain := c.withLinks(cor)
-	plain.Needs, plain.PseudonymKey = nil, "" // gateways of earlier releases count what they understand
-	ask, err := json.Marshal(&plain)
+	ask, err := c.question(cor)
 	if err != nil {
 		return m, err
 	}
@@ -65,6 +69,13 @@ func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merg
 		m.Add(p)
 	}
 	return m, nil
+}
+
+// question returns a correction as gateways are asked about it.
+func (c *Service) question(cor *correction.Correction) ([]byte, error) {
+	plain := c.withLinks(cor)
+	plain.Needs, plain.PseudonymKey = nil, "" // gateways of earlier releases count what they understand
+	return json.Marshal(&plain)
 }
 
 func (c *Service) criticality(d *api.Dependant) {
@@ -109,10 +120,9 @@ func (m *Merged) Add(p *order.Preview) {
 	if p.Until.After(m.Until) {
 		m.Until = p.Until
 	}
-	for to, n := range map[*int64]int64{&m.Recorded: p.Recorded, &m.Lost: p.Lost, &m.Requests: p.Requests, &m.Reached: p.Reached, &m.Refused: p.Refused,
-		&m.Limited: p.Limited, &m.Changed: p.Changed, &m.Undecided: p.Undecided, &m.Already: p.Already, &m.LiveStreams: p.LiveStreams} {
-		*to += n
-	}
+	m.Recorded, m.Lost, m.LiveStreams = m.Recorded+p.Recorded, m.Lost+p.Lost, m.LiveStreams+p.LiveStreams
+	m.Requests, m.Reached, m.Undecided, m.Already = m.Requests+p.Requests, m.Reached+p.Reached, m.Undecided+p.Undecided, m.Already+p.Already
+	m.Refused, m.Limited, m.Changed = m.Refused+p.Refused, m.Limited+p.Limited, m.Changed+p.Changed
 	if m.users[p.Pseudonyms] == nil {
 		m.users[p.Pseudonyms] = &order.Sketch{}
 	}
@@ -166,7 +176,7 @@ func join(m map[string]*order.Reach, list []order.Reach) {
 	for _, r := range list {
 		have := m[r.Name]
 		if have == nil {
-			m[r.Name] = &r
+			m[r.Name] = new(r)
 			continue
 		}
 		have.Requests += r.Requests

@@ -1,10 +1,8 @@
 package preview
 
 import (
-	"cmp"
-	"context"
 	"net/http"
-	"sync"
+	"slices"
 
 	"andon/api"
 	"andon/control/core"
@@ -19,8 +17,6 @@ func (c *Service) getThreats(cl *core.Call) error {
 // postProposals proposes corrections without applying them. Each is checked like a new
 // correction.
 func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
-	ctx, cancel := context.WithTimeout(cl.R.Context(), 2*Time) // for all previews together
-	defer cancel()
 	now := c.Cfg.Now().UTC().Round(0)
 	proposed, err := propose.Proposals(ask.Case, now)
 	if err != nil {
@@ -40,19 +36,17 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 		list.Proposals = append(list.Proposals, api.Proposal{Proposal: p})
 	}
 	if ask.Preview == nil || *ask.Preview {
-		failed := make([]error, len(checked))
-		var previews sync.WaitGroup
-		for i := range checked { // all at once, so that a gateway that does not answer is waited for once
-			previews.Go(func() {
-				var seen api.Preview
-				var err error
-				panicked := c.Guard.Do("preview of a proposal", func() { seen, err = c.Preview(ctx, &checked[i]) })
-				list.Proposals[i].Preview, failed[i] = &seen, cmp.Or(panicked, err)
-			})
-		}
-		previews.Wait()
-		if err := cmp.Or(failed...); err != nil {
+		previews, err := c.several(cl.R.Context(), checked, ask.Brief)
+		if err != nil {
 			return err
+		}
+		for i := range previews {
+			v, cor := &previews[i], &checked[i]
+			v.Warnings = slices.Concat(c.Warnings(cor), ReachesNobody(cor, v), UnofferedTools(cor, v))
+			c.RLock()
+			v.Terms, v.HoldDown = core.TermsAgainst(c.State, cor), HoldDown(c.State, cor)
+			c.RUnlock()
+			list.Proposals[i].Preview = v
 		}
 	}
 	return cl.Reply(http.StatusOK, list)

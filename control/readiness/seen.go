@@ -110,6 +110,15 @@ const trafficTime = 3 * time.Second
 // requests without a known org.
 const noOrg = "readiness.invalid"
 
+// peaksSeen is what a check reads of an order.Preview. The rest, which says who is reached, is most of it.
+type peaksSeen struct {
+	Recorded int64         `json:"recorded"`
+	Since    time.Time     `json:"since"`
+	Until    time.Time     `json:"until"`
+	Peaks    []order.Peak  `json:"peaks"`
+	Known    []order.Known `json:"known"`
+}
+
 // traffic asks every live gateway for the peak rate of each model, and for how many
 // requests the org is unknown, by previewing a limit that is never reached. It returns nil
 // if no gateway answers or has recorded traffic.
@@ -123,7 +132,7 @@ func (c *Service) traffic(ctx context.Context) *plan.Traffic {
 	t := &plan.Traffic{Peaks: []plan.Peak{}, Unknown: []plan.Unknown{}}
 	peaks, unknown := map[string]int64{}, map[string]int64{}
 	answers := c.fleet.GatherWithin(ctx, trafficTime, order.SubjectLive, ask, c.fleet.LivePoints())
-	for _, p := range fleet.Decoded[order.Preview](c.Log, order.SubjectLive, answers) {
+	for _, p := range fleet.Decoded[peaksSeen](c.Log, order.SubjectLive, answers) {
 		if p.Recorded <= 0 {
 			continue
 		}

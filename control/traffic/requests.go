@@ -1,6 +1,7 @@
 package traffic
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
@@ -135,7 +136,21 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 // withoutCallers is an answer whose callers are skipped. They are most of it.
 type withoutCallers struct {
 	order.Requests
-	Callers jsontext.Value `json:"callers"`
+	Callers skipped `json:"callers"`
+}
+
+// Reserve makes no room for the callers.
+func (a *withoutCallers) Reserve(answer []byte) {
+	requests, _, _ := bytes.Cut(answer, []byte(`"callers":`))
+	a.Requests.Reserve(requests)
+}
+
+// skipped is a value that is not read.
+type skipped struct{}
+
+func (*skipped) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	_, err := d.ReadValue()
+	return err
 }
 
 // gatherPage returns the first ask.Limit requests of all gateways, or more, in order. In a large
@@ -154,6 +169,7 @@ func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsA
 	}
 	for ; ; ask.Limit = whole {
 		m := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
+		m.Requests = make([]order.RecordedRequest, 0, min(gateways*ask.Limit, 1000))
 		var ends []order.RecordedRequest // after which a gateway may have more
 		missing, err := round(&ask, func(a *order.Requests) answer {
 			if len(a.Requests) >= ask.Limit {
