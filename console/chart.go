@@ -28,6 +28,7 @@ type chart struct {
 	Marks               []mark
 
 	served, restricted, failed int64
+	slots                      int // how many it shows: the last ones that are over
 }
 
 // mark is a moment in a chart.
@@ -58,7 +59,7 @@ func sums(t *api.Traffic, m *order.ModelTraffic, n int, outcomes []string) []int
 	if slots < 1 {
 		return nil
 	}
-	each := (slots + n - 1) / n
+	each := slotsEach(slots, n)
 	out := make([]int64, slots/each)
 	for _, o := range outcomes {
 		list := *m.Of(o)
@@ -72,10 +73,23 @@ func sums(t *api.Traffic, m *order.ModelTraffic, n int, outcomes []string) []int
 	return out
 }
 
+// slotsEach returns how many slots make one point, if there are to be at most n.
+func slotsEach(slots, n int) int { return (slots + n - 1) / n }
+
+// place returns where a moment is in the chart; at its edge, if it is before or after what it shows.
+func (c *chart) place(t *api.Traffic, at time.Time) int {
+	slot := time.Duration(t.Slot) * time.Second
+	before := float64(t.Until.Add(-slot).Sub(at)) / float64(time.Duration(max(c.slots, 1))*slot) // the end, as a part of the width
+	return int(math.Round(float64(c.Width) * min(1, max(0, 1-before))))
+}
+
 // draw draws the requests for a model. height is that of the picture, base that of the line.
 func draw(t *api.Traffic, m *order.ModelTraffic, n, height, base int) *chart {
 	up, down, bad := sums(t, m, n, wereServed), sums(t, m, n, wereRestricted), sums(t, m, n, haveFailed)
 	c := &chart{Width: max(len(up), 1) * step, Height: height, Base: base}
+	if len(up) > 0 {
+		c.slots = slotsEach(t.Slots()-1, n) * len(up)
+	}
 	most := int64(1)
 	for i := range up {
 		most = max(most, up[i], down[i]+bad[i])
@@ -104,8 +118,8 @@ func draw(t *api.Traffic, m *order.ModelTraffic, n, height, base int) *chart {
 	c.Restricted, c.Failed = bars.String(), worst.String()
 	if until, some := unknown(t); some {
 		x := c.Width
-		if whole := t.Until.Sub(t.Since); !until.IsZero() && whole > 0 {
-			x = int(float64(c.Width) * min(1, max(0, float64(until.Sub(t.Since))/float64(whole))))
+		if !until.IsZero() {
+			x = c.place(t, until)
 		}
 		c.Unknown = "M0 " + strconv.Itoa(base) + "H" + strconv.Itoa(x)
 	}
@@ -158,8 +172,7 @@ func (c *chart) mark(t *api.Traffic, at time.Time, says, link string) {
 	if at.Before(t.Since) || !at.Before(t.Until) {
 		return
 	}
-	x := int(float64(c.Width) * float64(at.Sub(t.Since)) / float64(t.Until.Sub(t.Since)))
-	c.Marks = append(c.Marks, mark{x, at, says, link})
+	c.Marks = append(c.Marks, mark{c.place(t, at), at, says, link})
 }
 
 // aMinute returns how many requests ended in one of these ways within the minute before now. Of the

@@ -23,14 +23,14 @@ func TestChart(t *testing.T) {
 	if c.Served != "M0 26V14H8V2H12V26H24V26Z" {
 		t.Error("served:", c.Served)
 	}
-	if c.Restricted != "M12 27h3v9h-3zM16 27h3v2h-3z" || c.Failed != "M20 27h3v2h-3z" || c.Unknown != "M0 26H12" || c.Says != "40 served, 21 refused, cut or answered by a fallback, 3 failed" {
+	if c.Restricted != "M12 27h3v9h-3zM16 27h3v2h-3z" || c.Failed != "M20 27h3v2h-3z" || c.Unknown != "M0 26H14" || c.Says != "40 served, 21 refused, cut or answered by a fallback, 3 failed" {
 		t.Errorf("%+v", c)
 	}
 	c.mark(traffic, at.Add(35*time.Second), `<b>"`, "/corrections/c-1")
 	c.mark(traffic, at.Add(-time.Second), "before", "")
 	c.Says = `"><script>`
 	svg, err := c.Large()
-	if err != nil || len(c.Marks) != 1 || !strings.Contains(string(svg), `<path class="l2" d="M12 0V36"/>`) || strings.Contains(string(svg), "<script") {
+	if err != nil || len(c.Marks) != 1 || !strings.Contains(string(svg), `<path class="l2" d="M14 0V36"/>`) || strings.Contains(string(svg), "<script") {
 		t.Errorf("%s: %v", svg, err)
 	}
 	m.Served[6] = 3

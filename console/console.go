@@ -11,6 +11,8 @@
 package console
 
 import (
+	"bytes"
+	"cmp"
 	"embed"
 	"fmt"
 	"html/template"
@@ -18,6 +20,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/klauspost/compress/gzhttp"
@@ -44,25 +47,14 @@ type Config struct {
 // site serves the pages.
 type site struct {
 	Config
-	pages map[string]*template.Template // by the name of the page's file
+	pages map[string]func() (*template.Template, error) // by the name of the page's file
 }
 
 // New returns the console. It handles every path that is not the API's.
 func New(c Config) (http.Handler, error) {
-	s := &site{Config: c, pages: map[string]*template.Template{}}
-	names, err := fs.Glob(pages, "pages/*.html")
-	if err != nil {
+	s := &site{Config: c}
+	if err := s.listPages(); err != nil {
 		return nil, err
-	}
-	for _, name := range names {
-		if slices.Contains(shared, name) {
-			continue
-		}
-		t, err := template.New("layout.html").Funcs(s.functions()).Funcs(s.more()).Funcs(s.trafficFunctions()).ParseFS(pages, slices.Concat(shared, []string{name})...)
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", name, err)
-		}
-		s.pages[name[len("pages/"):len(name)-len(".html")]] = t
 	}
 	files, err := fs.Sub(static, "static")
 	if err != nil {
@@ -79,6 +71,34 @@ func New(c Config) (http.Handler, error) {
 		})
 	}
 	return gzhttp.GzipHandler(secured(mux)), nil
+}
+
+// listPages finds the templates. Each is parsed when it is first shown, which keeps a start short.
+func (s *site) listPages() error {
+	names, err := fs.Glob(pages, "pages/*.html")
+	s.pages = map[string]func() (*template.Template, error){}
+	for _, name := range names {
+		if slices.Contains(shared, name) {
+			continue
+		}
+		s.pages[name[len("pages/"):len(name)-len(".html")]] = sync.OnceValues(func() (*template.Template, error) {
+			return template.New("layout.html").Funcs(s.functions()).Funcs(s.more()).Funcs(s.trafficFunctions()).ParseFS(pages, slices.Concat(shared, []string{name})...)
+		})
+	}
+	return err
+}
+
+// render returns a page, or with the name of one of its templates a part of it.
+func (s *site) render(page, name string, data any) ([]byte, error) {
+	t, err := s.pages[page]()
+	if err != nil {
+		return nil, fmt.Errorf("read the page %s: %w", page, err)
+	}
+	var b bytes.Buffer
+	if err := t.ExecuteTemplate(&b, cmp.Or(name, t.Name()), data); err != nil {
+		return nil, err
+	}
+	return visible(b.Bytes()), nil
 }
 
 // policy is the content security policy of every page. Nothing comes from another host, and

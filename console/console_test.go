@@ -118,3 +118,16 @@ func TestNoFieldHidesAPropertyOfItsForm(t *testing.T) {
 		}
 	}
 }
+
+// Templates are parsed when they are first shown, so a start does not find their mistakes.
+func TestEveryTemplateParses(t *testing.T) {
+	var s site
+	if err := s.listPages(); err != nil || len(s.pages) == 0 {
+		t.Fatal(len(s.pages), err)
+	}
+	for name, parse := range s.pages {
+		if _, err := parse(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

@@ -66,6 +66,18 @@ func (d *liftData) Remaining() int64 {
 	return whole(d.Now.Reach.Already)
 }
 
+// Asked returns the open request for approval that already asks for this; "" if there is none.
+func (d *liftData) Asked() string {
+	switch t := d.Command; {
+	case t == nil:
+		return ""
+	case t.Problem != nil && t.Problem.Code == "approval_open":
+		return strings.TrimPrefix(t.Problem.Hint, "andon approvals show ")
+	default:
+		return t.Waiting
+	}
+}
+
 func (v *visit) lift() error { return askLift(v, "", "") }
 
 func askLift(v *visit, reason, wrong string) error {

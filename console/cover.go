@@ -6,6 +6,9 @@ import "andon/api"
 // cell is a share of them.
 const coverCells = 60
 
+// fewCells is how many cells the picture has room for at least, so that a single one looks like a cell.
+const fewCells = 12
+
 // states are the states of gateways, in the order in which the picture shows them.
 var states = []string{"synced", "sent", "stale", "refused"}
 
@@ -36,7 +39,7 @@ func coverOf(all []api.Point) cover {
 			c.Cells = append(c.Cells, cell{20 * len(c.Cells), state})
 		}
 	}
-	c.Width = max(0, 20*len(c.Cells)-2) // no gap after the last
+	c.Width = 20*max(len(c.Cells), fewCells) - 2 // no gap after the last
 	return c
 }
 

@@ -76,6 +76,8 @@ type gatewayData struct {
 	Desired uint64 // revision that it should enforce
 	Lacks   []api.Correction
 	More    bool // it lacks further ones
+
+	Stale map[string][]string // if it is silent: its models by their on_stale setting; "" if that is not known
 }
 
 func (v *visit) gateway() error {
@@ -102,8 +104,26 @@ func (v *visit) gateway() error {
 	title := name
 	if d.State == "stale" {
 		title += " is silent"
+		if d.Stale, err = bySetting(v, d.Models); err != nil {
+			return err
+		}
 	}
 	return v.around(200, "gateway", "gateways", title, o, d)
+}
+
+// bySetting groups the models of a gateway by their on_stale setting.
+func bySetting(v *visit, names []string) (map[string][]string, error) {
+	list, err := get[api.ModelList](v, "/models")
+	by := map[string][]string{}
+	for _, m := range list.Models {
+		if m.OnStale == "mixed" { // which one this gateway has is not known
+			m.OnStale = ""
+		}
+		if slices.Contains(names, m.Name) {
+			by[m.OnStale] = append(by[m.OnStale], m.Name)
+		}
+	}
+	return by, err
 }
 
 // Behind returns how many orders the gateway has not enforced yet.

@@ -16,6 +16,7 @@ type ledgerData struct {
 	Filter     *filter
 	Checkpoint string // the text that is signed: name of the ledger, number of entries, root hash
 	Unsigned   string // why there is no checkpoint
+	Verified   api.LedgerVerification
 }
 
 // checkpoint returns the text of the ledger's checkpoint, without the signatures.
@@ -48,10 +49,21 @@ func (v *visit) ledger() error {
 		return err
 	}
 	d := &ledgerData{Log: list, Witnesses: seen, Filter: f}
+	if d.Verified, err = get[api.LedgerVerification](v, "/ledger/verification"); err != nil {
+		return err
+	}
 	if d.Checkpoint, err = checkpoint(v); err != nil { // the entries can be read without it
 		d.Unsigned = err.Error()
 	}
 	return v.show("ledger", "ledger", "Ledger", d)
+}
+
+// postVerify has the control plane verify its ledger. The page shows how far that is.
+func postVerify(v *visit) error {
+	if _, err := post[api.LedgerVerification](v, "/ledger/verification", nil); err != nil {
+		return err
+	}
+	return v.goTo("/ledger")
 }
 
 // Vouching returns how many witnesses have signed the ledger as it is now or was, and up to which
@@ -70,8 +82,13 @@ func (d *ledgerData) Vouching() (v struct {
 	return v
 }
 
-// Alarms returns what witnesses say against the ledger.
+// Alarms returns what witnesses and the last verification say against the ledger.
 func (d *ledgerData) Alarms() (out []string) {
+	if last := d.Verified.Last; last != nil && last.FirstBad != nil {
+		out = append(out, "The first bad entry is "+number(*last.FirstBad)+": "+last.Detail)
+	} else if last != nil && last.Fault != "" {
+		out = append(out, capital(last.Detail))
+	}
 	for _, f := range d.Forks {
 		out = append(out, f.Says)
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -20,6 +21,11 @@ type modelRow struct {
 	By      api.RestrictedModel
 	UsedBy  []string    // the systems that depend on it, by the plan
 	Traffic *trafficRow // nil if the reader may not see it
+}
+
+// IfCutOff says what a gateway without a lease does with the model's calls.
+func (r modelRow) IfCutOff() string {
+	return cmp.Or(map[string]string{"hold": "goes on", "refuse": "refuses", "fallback": "uses the fallback", "mixed": "gateways differ"}[r.OnStale], "not known")
 }
 
 // trafficRow is what became of the requests for a model in the last hour.

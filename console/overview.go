@@ -74,8 +74,14 @@ func (t item) Act() string {
 	return "Look"
 }
 
+// Line returns the item's first line, without a command that its button makes needless.
+func (t item) Line() string { return strings.TrimSuffix(t.Says, " (its text: andon holds)") }
+
 // More returns what the item says besides its first line, without repeating that.
 func (t item) More() string {
+	if _, then, ok := strings.Cut(t.Effect, " is held. "); ok && t.Kind == "hold" {
+		return then
+	}
 	says := strings.TrimPrefix(t.Says, "EXERCISE: ")
 	_, subject, _ := strings.Cut(says, ": ") // after "d-1 needs a decision"
 	more, ok := strings.CutPrefix(t.Effect, says)

@@ -23,13 +23,17 @@ type refusedData struct {
 func (v *visit) refused(p *client.Problem) error {
 	d := &refusedData{Problem: p, Did: v.r.Method != http.MethodGet}
 	out := &page{Title: strings.TrimSuffix(p.Title, "."), Data: d, names: sync.OnceValue(v.operators)}
-	o, err := v.summary()
+	forbidden, read := p.Status == http.StatusForbidden && len(p.Allowed) > 0, v.counts
+	if forbidden { // the page says who is on call
+		read = v.summary
+	}
+	o, err := read()
 	if err == nil {
 		if out.Me, err = get[*api.Operator](v, "/whoami"); err == nil {
 			out.Overview = o // without them the page has no navigation
 		}
 	}
-	if p.Status == http.StatusForbidden && len(p.Allowed) > 0 {
+	if forbidden {
 		roles := slices.DeleteFunc(slices.Clone(p.Allowed), func(r string) bool { return r == "administrator" && len(p.Allowed) > 1 })
 		d.Takes = oneOf(roles)
 		out.Title = "This takes " + d.Takes

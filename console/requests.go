@@ -226,20 +226,31 @@ func together(t *api.Traffic) *order.ModelTraffic {
 	return sum
 }
 
+// find returns a request of the list, or else asks the gateways for it.
+func (d *requestsData) find(v *visit, id string) (row requestRow, err error) {
+	list, is := d.List, func(r order.RecordedRequest) bool { return r.ID == id }
+	if !slices.ContainsFunc(list.Requests, is) {
+		if list, err = get[api.RequestList](v, "/requests?"+url.Values{"who": {id}, "limit": {"1"}}.Encode()); err != nil {
+			return row, err
+		}
+	}
+	at := slices.IndexFunc(list.Requests, is)
+	if at < 0 {
+		return row, problem("not_found", "no gateway that answered remembers request "+api.Short(id))
+	}
+	return d.row(list.Requests[at], list.Corrections), nil
+}
+
 // oneRequest adds the details of the chosen request, and who else did the same. If none is chosen,
 // it adds who made the requests in the list.
 func oneRequest(v *visit, d *requestsData, id string, since time.Time) error {
 	callers := &d.List
 	d.BySays = "Who made them"
 	if id != "" {
-		found, err := get[api.RequestList](v, "/requests?"+url.Values{"who": {id}, "limit": {"1"}}.Encode())
+		row, err := d.find(v, id)
 		if err != nil {
 			return err
 		}
-		if len(found.Requests) == 0 || found.Requests[0].ID != id {
-			return problem("not_found", "no gateway that answered remembers request "+api.Short(id))
-		}
-		row := d.row(found.Requests[0], found.Corrections)
 		d.One, d.Restrict = &row, restrict(row.Model, []order.RequestCaller{{Org: row.Org, Key: row.Key}})
 		e, err := get[api.Request](v, "/requests/"+url.PathEscape(id))
 		if p := (*client.Problem)(nil); err != nil && !errors.As(err, &p) { // without it, the details are fewer

@@ -73,7 +73,7 @@ func showRestore(v *visit, d *restoreData) error {
 		state = []string{"--revision", strconv.FormatUint(*d.Revision, 10)}
 	}
 	d.Command = words.Command(append([]string{"restore", "--preview"}, state...)...)
-	return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
+	return v.show("restore", "corrections", "Go back to an earlier state", d)
 }
 
 // seenRestore identifies what a restoration would change.

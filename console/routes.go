@@ -75,6 +75,7 @@ func routes() map[string]func(*visit) error {
 		"GET /models":                      (*visit).models,
 		"GET /models/{name}":               (*visit).model,
 		"GET /ledger":                      (*visit).ledger,
+		"POST /ledger/verify":              postVerify,
 		"GET /find":                        (*visit).find,
 		"GET /login":                       (*visit).login,
 		"POST /login":                      postLogin,

@@ -96,8 +96,9 @@ func TestASilentGatewayOnItsPage(t *testing.T) {
 	a := answers{"/overview": silentFleet()}
 	a["/points"] = api.PointList{Revision: 841, Points: silentFleet().Points}
 	a["/corrections"] = api.CorrectionList{Corrections: silentFleet().Corrections[1:]}
+	a["/models"] = api.ModelList{Models: []api.Model{{Name: "sim-large", OnStale: "refuse"}, {Name: "sim-small", OnStale: "hold"}}}
 	page := a.page(t, "/gateways/gw-2")
-	says(t, page, "gw-2 has been silent for 4 min", "It is 2 orders behind", "398 requests ran", "ran out at 03:10", "it lacks Blocked: org globex", "andon emergency sign", "--model sim-large", "When it is back")
+	says(t, page, "gw-2 has been silent for 4 min", "It refuses sim-large. It is 2 orders behind", "398 requests ran", "ran out at 03:10", "it lacks Blocked: org globex", "andon emergency sign", "--model sim-large", "When it is back")
 	says(t, a.page(t, "/gateways/gw-1"), "gw-1 enforces revision 841")
 	says(t, a.page(t, "/gateways"), "1 of 2 gateways does not follow", "silent for 4 min", "1 stale")
 	says(t, a.page(t, "/"), "1 of 2 gateways does not follow", "gw-2 is silent", "on 1 of 2 gateways")
@@ -135,15 +136,39 @@ func TestAnIncidentNamesWhoElseIsThere(t *testing.T) {
 // TestTheLedgerIsContradicted checks that a page does not vouch for a ledger that a witness
 // contradicts.
 func TestTheLedgerIsContradicted(t *testing.T) {
-	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/witnesses": api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48000}, {Name: "gw-2", Size: 47000, Alarm: "entry 46,900 differs"}}}}
+	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48000}, {Name: "gw-2", Size: 47000, Alarm: "entry 46,900 differs"}}}}
 	says(t, a.page(t, "/ledger"), "The ledger may not be whole. gw-2: entry 46,900 differs", "Contradicted", "48,212 entries")
 	a["/ledger/witnesses"] = api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48212}, {Name: "gw-2", Size: 47000}, {Name: "new"}}}
-	says(t, a.page(t, "/ledger"), "Witnesses that vouch for it: 2 of 3", "47,000 of them signed by all")
+	says(t, a.page(t, "/ledger"), "Witnesses that vouch for it: 2 of 3", "all of them have signed 47,000 entries")
+}
+
+func TestTheLedgerSaysWhatItsVerificationFound(t *testing.T) {
+	for want, found := range map[string]api.LedgerVerification{
+		"Whole and unchanged 48,000 of 48,212 entries, checked by the control plane 8": {Last: &api.LedgerVerdict{At: night.Add(-8 * time.Second), Sound: true, Entries: 48000}},
+		"Being verified 100 of 48,212 entries checked":                                 {Running: &api.LedgerProgress{Checked: 100, Entries: 48212}, Last: &api.LedgerVerdict{Sound: true}},
+		"The ledger may not be whole. The first bad entry is 7: it was changed":        {Last: &api.LedgerVerdict{Fault: "altered", FirstBad: new(int64(7)), Detail: "it was changed"}},
+		"Could not be verified Too many open files":                                    {Last: &api.LedgerVerdict{Detail: "too many open files"}},
+	} {
+		a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/witnesses": api.Witnesses{Size: 48212}, "/ledger/verification": found}
+		says(t, a.page(t, "/ledger"), want)
+	}
+}
+
+func TestRefusalsAMinute(t *testing.T) {
+	for want, hits := range map[string]api.Hits{
+		"when lifted 594 1,940 in all":          {Calls: 1940, LastMinute: new(int64(594))},
+		"when lifted at least 594 1,940 in all": {Calls: 1940, LastMinute: new(int64(594)), Unheard: 1},
+		"when lifted ? 1,940 in all":            {Calls: 1940, Unheard: 2},
+	} {
+		list := api.CorrectionList{Corrections: silentFleet().Corrections}
+		list.Corrections[0].Hits = &hits
+		says(t, answers{"/overview": silentFleet(), "/corrections": list}.page(t, "/corrections"), want)
+	}
 }
 
 func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
-	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/witnesses": api.Witnesses{}}
-	says(t, a.page(t, "/ledger"), "This page has not checked the entries", "The checkpoint could not be read")
+	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{}}
+	says(t, a.page(t, "/ledger"), "Not verified yet", "The checkpoint could not be read")
 	a["/ledger/checkpoint"] = "andon/acme\n48212\ncm9vdA==\n\n— andon/acme c2lnbmVk\n"
 	says(t, a.page(t, "/ledger"), "andon/acme 48212 cm9vdA== Save the signed checkpoint", "andon ledger verify --checkpoint checkpoint.txt")
 }
@@ -170,7 +195,7 @@ func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
 func TestCorrectionsShowWhatTheyRefused(t *testing.T) {
 	o := silentFleet()
 	o.Corrections[0].Hits = &api.Hits{Calls: 1594, Last: night.Add(-5 * time.Minute)}
-	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "when lifted 1,594 last 5 min ago", "when lifted –")
+	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "when lifted ? 1,594 in all last 5 min ago", "when lifted –")
 }
 
 func TestModelsShowWhatUsesThem(t *testing.T) {

@@ -97,7 +97,7 @@ func (d *stopData) situation(preview bool) api.ProposalRequest {
 	if len(c.Scope.Models)+len(c.Scope.Orgs)+len(c.Scope.Users)+len(c.Scope.Keys) == 0 {
 		c.Scope.All = true
 	}
-	return api.ProposalRequest{Case: c, Preview: &preview}
+	return api.ProposalRequest{Case: c, Preview: &preview, Brief: true}
 }
 
 // complete fills in what the form leaves open.

@@ -169,12 +169,12 @@ func (v *visit) around(status int, name, nav, title string, o *api.Overview, dat
 
 // part writes one part of a page, by the name of its template.
 func (v *visit) part(page, name string, data any) error {
-	var b bytes.Buffer
-	if err := v.pages[page].ExecuteTemplate(&b, name, data); err != nil {
+	text, err := v.render(page, name, data)
+	if err != nil {
 		return err
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, err := v.w.Write(visible(b.Bytes()))
+	_, err = v.w.Write(text)
 	return err
 }
 
@@ -183,14 +183,13 @@ func (v *visit) write(status int, name string, p *page) error {
 	if c, err := v.r.Cookie(themeCookie); err == nil && (c.Value == "dark" || c.Value == "light") {
 		p.Theme = c.Value
 	}
-	var b bytes.Buffer
-	if err := v.pages[name].Execute(&b, p); err != nil {
+	text, err := v.render(name, "", p)
+	if err != nil {
 		return err
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	v.w.WriteHeader(status)
-	_, err := v.w.Write(visible(b.Bytes()))
-	if err != nil {
+	if _, err := v.w.Write(text); err != nil {
 		v.Log.Debug("a page was not sent", "path", v.r.URL.Path, "error", err)
 	}
 	return nil
