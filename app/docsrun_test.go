@@ -44,7 +44,7 @@ var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither
 func TestCommandsOfPagesRun(t *testing.T) {
 	configured := func(context.Context, *config.Config, io.Writer) error { return nil }
 	tool := func(context.Context, string, io.Writer) error { return nil }
-	servers := cli.Daemons{Serve: configured, Control: configured, Gateway: configured, Dev: configured, Sim: tool, Issuer: tool,
+	servers := cli.Daemons{Serve: configured, Control: configured, Gateway: configured, Dev: configured, Sim: tool, Issuer: tool, Muted: OpenMuted,
 		Witness: func(context.Context, string, []string, io.Writer) error { return nil },
 		Sink:    func(context.Context, string, string, io.Writer) error { return nil }}
 	pages := manual(t)

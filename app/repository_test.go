@@ -133,7 +133,7 @@ var may = map[string][]string{
 	"control":    {"drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
 	"console":    {"drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
 	"app":        {"delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
-	"cli":        {"drill", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
+	"cli":        {"drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
 	"cmd":        {"app", "cli"},
 	"packaging":  {"app", "cli"},
 }

@@ -100,7 +100,9 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 	if rt.Command != "" {
 		result := "done"
 		if err != nil {
-			result = api.AsProblem(err).Code
+			p := api.AsProblem(err)
+			result = p.Code
+			c.drills.Refused(cl.Op, rt.Command, p)
 		}
 		c.Metrics.Commands.WithLabelValues(rt.Command, result).Inc()
 		c.Metrics.Seconds.WithLabelValues(rt.Command).Observe(time.Since(began).Seconds())

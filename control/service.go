@@ -27,6 +27,7 @@ import (
 	"andon/control/core"
 	"andon/control/correct"
 	"andon/control/decide"
+	"andon/control/drills"
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
@@ -36,6 +37,7 @@ import (
 	"andon/control/operators"
 	"andon/control/paging"
 	"andon/control/preview"
+	"andon/control/probes"
 	"andon/control/readiness"
 	"andon/control/reconcile"
 	"andon/control/reports"
@@ -76,6 +78,8 @@ type Control struct {
 	intake     *intake.Service
 	reports    *reports.Service
 	measures   *measures.Service
+	probes     *probes.Service
+	drills     *drills.Service
 	sealing    *sealing.Service
 	signals    *signallog.Service
 	trust      *trust.Service

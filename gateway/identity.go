@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/order"
 	"andon/wire"
 	"andon/wire/wires"
 )
@@ -44,6 +45,10 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 				return nil, &wire.Problem{Status: http.StatusBadRequest, Code: "ambiguous_identity", Title: "Ambiguous identity",
 					Detail: "the header " + strings.ToLower(h) + " is given more than once", Param: strings.ToLower(h)}
 			}
+		}
+		if order.ReservedOrg(c.org) {
+			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "reserved_org", Title: "Reserved organisation",
+				Detail: c.org + " is reserved for Andon's own calls; the proxy must name another organisation", Param: strings.ToLower(headerOrg)}
 		}
 		c.attributes = split(r.Header.Get(headerAttributes))
 		return c, nil

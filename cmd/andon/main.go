@@ -39,6 +39,7 @@ func run() int {
 		Commit:      commit,
 		Daemons: cli.Daemons{
 			Serve: app.Serve, Control: app.RunControl, Gateway: app.RunGateway, Dev: app.Dev, Sim: app.RunSim, Issuer: app.RunIssuer, Witness: app.RunSimWitness, Sink: app.RunSimSink,
+			Muted: app.OpenMuted,
 		},
 	})
 }

@@ -49,7 +49,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 	}
 	adopted := false
 	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		if adopted = s.Adopted[e.ID]; adopted {
+		if adopted = s.Adopted[e.ID] || s.Drills.Sends(e.ID); adopted { // that of a drill ends with it
 			return nil, nil
 		}
 		b := entry.AdoptedBody{ID: e.ID, By: e.By, IssuedAt: e.IssuedAt.UTC(), Signed: jsontext.Value(signed)}

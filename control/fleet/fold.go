@@ -18,6 +18,9 @@ func Full(s *state.State) order.State {
 			st.Corrections = append(st.Corrections, &c)
 		}
 	}
+	if c := s.Drills.InForce; c != nil {
+		st.Corrections = append(st.Corrections, c)
+	}
 	for _, k := range s.KeyList {
 		if k.RevokedAt.IsZero() {
 			st.Keys = append(st.Keys, s.KeyForOrder(k.Key))

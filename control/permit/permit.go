@@ -68,6 +68,8 @@ var Actions = map[string]authority.Set{
 
 	"evidence.take": Actors, "evidence.read": Readers,
 
+	"drill.start": Actors, "drill.read": authority.All,
+
 	"dependant.read": authority.All,
 
 	"personal.erase": authority.SetOf(authority.Auditor),

@@ -83,6 +83,7 @@ const (
 	AlertCase      = "case"       // a triage case that is new, worse, larger or late
 	AlertApproval  = "approval"   // a request for approval
 	AlertDecision  = "decision"   // a decision that has to be made
+	AlertDrill     = "drill"      // a drill has ended or is due, or an exercise has given an inject
 	AlertEnding    = "ending"     // a timed restriction ends soon, or has ended
 	AlertAlarm     = "alarm"      // any other alarm
 
@@ -91,7 +92,7 @@ const (
 )
 
 var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertRevoked, AlertEndpoint,
-	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
+	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
 type declared interface {
@@ -104,7 +105,7 @@ type declared interface {
 
 // declarations has all types of entries. Each is declared next to its fold function.
 var declarations = slices.Concat(correctionEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
-	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, measureEvents, alertEvents, reminderEvents, backupEvents, triggerEvents, noticeEvents)
+	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, measureEvents, alertEvents, reminderEvents, backupEvents, drillEvents, triggerEvents, noticeEvents)
 
 var events = func() map[string]declared {
 	out := make(map[string]declared, len(declarations))

@@ -246,6 +246,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Authority.ActNumbers.Reserve(len(s.Authority.ActList))
 		s.Authority.reviewNumbers.Reserve(len(s.Authority.Reviewed))
 		s.Concern.Numbers.Reserve(len(s.Concern.List))
+		s.Drills.Numbers.Reserve(len(s.Drills.All()))
 		s.CaseNumbers.Reserve(len(s.CaseList))
 		if s.Incident.Entries == nil {
 			s.Incident.Entries = incident.NewBook()

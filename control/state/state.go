@@ -27,6 +27,7 @@ import (
 	"andon/control/past"
 	"andon/control/signing"
 	"andon/custody"
+	"andon/drill"
 	"andon/guard"
 	"andon/incident"
 	"andon/ledger"
@@ -194,4 +195,5 @@ type parts struct {
 	Restored  restoredState
 
 	Disclosures disclosure.Log
+	Drills      drill.Book
 }

@@ -101,16 +101,13 @@ func New(cfg Config) *Collector {
 	return c
 }
 
-// reserved reports whether an org is Andon's own, for drills and evaluations. Their calls make no signals.
-func reserved(org string) bool { return org == "andon-drill" || org == "andon-eval" }
-
 // Add notes an observation whose User is a pseudonym. Count is how many it stands for; 0 means one.
 // The collector keeps s.Data and s.Amounts.
 func (c *Collector) Add(s order.GatewaySignal) { c.AddFor("", s) }
 
 // AddFor is Add with the name of the end user, which the collector replaces by its pseudonym.
 func (c *Collector) AddFor(user string, s order.GatewaySignal) {
-	if c == nil || reserved(s.Org) {
+	if c == nil || order.ReservedOrg(s.Org) {
 		return
 	}
 	s.Count = max(s.Count, 1)
@@ -122,7 +119,7 @@ func (c *Collector) AddFor(user string, s order.GatewaySignal) {
 
 // Ended notes a call. Its strings must not be changed afterwards.
 func (c *Collector) Ended(call *Call) {
-	if c == nil || reserved(call.Org) {
+	if c == nil || order.ReservedOrg(call.Org) {
 		return
 	}
 	if !c.calls.Add(call) {

@@ -1,0 +1,7 @@
+package probes
+
+import "net/http"
+
+// Transport returns the way to other listeners of gateways. It has the rules of probes: it trusts the
+// installation's authority, uses no proxy, and refuses the addresses of core.NeverSent.
+func (c *Service) Transport() http.RoundTripper { return c.client.Transport }
