@@ -1,9 +1,12 @@
 package trigger
 
 import (
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -33,31 +36,40 @@ func manyRules(n int) (rules []Rule) {
 // stream makes 100,000 signals a second, by random users. One in a hundred is by one of ten users, who keep every
 // rule reached; each arrives up to a second after it was observed.
 type stream struct {
-	rnd            *rand.Rand
-	users, sources []string
-	s              Signal
+	rnd     *rand.Rand
+	users   int
+	sources []string
+	now     time.Time
+	batch   []*Signal
 }
 
+// batchSize is how many signals a stream makes at a time: those of a millisecond.
+const batchSize = 100
+
 func newStream(users int) *stream {
-	g := &stream{rnd: rand.New(rand.NewPCG(1, 1)),
-		s: Signal{Type: "x", Received: noon, Models: []string{"sim-large"}, Orgs: []string{"acme"}, Amounts: map[string]int64{"spend": Unit}}}
-	for i := range users {
-		g.users = append(g.users, fmt.Sprintf("~%016x", uint64(i)*0x9e3779b97f4a7c15))
-	}
+	g := &stream{rnd: rand.New(rand.NewPCG(1, 1)), users: users, now: noon}
 	for i := range 50 {
 		g.sources = append(g.sources, fmt.Sprint("filter:c-", i))
+	}
+	for range batchSize {
+		g.batch = append(g.batch, &Signal{Type: "x", Models: []string{"sim-large"}, Orgs: []string{"acme"}, Users: []string{""}, Amounts: map[string]int64{"spend": Unit}})
 	}
 	return g
 }
 
-func (g *stream) next() *Signal {
-	user := g.rnd.IntN(len(g.users))
-	if g.rnd.IntN(100) == 0 {
-		user %= 10
+func (g *stream) next() []*Signal {
+	for _, s := range g.batch {
+		user := g.rnd.IntN(g.users)
+		if g.rnd.IntN(100) == 0 {
+			user %= 10
+		}
+		var number [8]byte
+		binary.BigEndian.PutUint64(number[:], uint64(user)*0x9e3779b97f4a7c15)
+		s.Users[0] = string(hex.AppendEncode(append(make([]byte, 0, 17), '~'), number[:])) // a new string, as from the log
+		g.now = g.now.Add(10 * time.Microsecond)
+		s.Received, s.At, s.Source = g.now, g.now.Add(-time.Duration(g.rnd.IntN(100))*step), g.sources[g.rnd.IntN(len(g.sources))]
 	}
-	g.s.Received = g.s.Received.Add(10 * time.Microsecond)
-	g.s.At, g.s.Users, g.s.Source = g.s.Received.Add(-time.Duration(g.rnd.IntN(100))*step), g.users[user:user+1], g.sources[g.rnd.IntN(len(g.sources))]
-	return &g.s
+	return g.batch
 }
 
 func heapBytes() float64 {
@@ -67,8 +79,18 @@ func heapBytes() float64 {
 	return float64(m.HeapAlloc)
 }
 
-// BenchmarkTake counts signals of a million users, for one trigger and for a thousand, after two windows
-// have filled the engine; with -short, after five seconds.
+// processorTime returns how much of it the process has used, including the collector and page faults.
+func processorTime(b *testing.B) time.Duration {
+	var u syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
+// BenchmarkTake counts signals of a million users, for one trigger and for a thousand, within the default memory. It
+// begins when two of the longest windows have filled the engine; with -short, after five seconds of signals. One
+// iteration is a batch, and the times include making its signals.
 func BenchmarkTake(b *testing.B) {
 	const users, perSecond = 1_000_000, 100_000
 	seconds := 120
@@ -79,26 +101,32 @@ func BenchmarkTake(b *testing.B) {
 		b.Run(fmt.Sprint("triggers=", n), func(b *testing.B) {
 			g, i := newStream(users), 0
 			before := heapBytes()
-			e := newEngine(b, Config{Memory: 4 << 30}, manyRules(n)...)
+			e := newEngine(b, Config{}, manyRules(n)...)
 			take := func() {
-				s := g.next()
-				if e.Take(s); i%perSecond == 0 {
-					e.Advance(s.Received.Add(-time.Second))
+				if e.TakeAll(g.next()); i%perSecond == 0 {
+					e.Advance(g.now.Add(-time.Second))
 					e.AskAgain()
 				}
-				i++
+				i += batchSize
 			}
-			for range seconds * perSecond {
+			for range seconds * perSecond / batchSize {
 				take()
 			}
-			heap, counted := heapBytes()-before, float64(e.Bytes())
 			b.ReportAllocs()
+			began := processorTime(b)
 			for b.Loop() {
 				take()
 			}
-			b.ReportMetric(heap/users, "heap-B/user")
-			b.ReportMetric(counted/users, "counted-B/user")
-			b.ReportMetric(b.Elapsed().Seconds()/float64(b.N)*perSecond*100, "%core")
+			each := float64(processorTime(b)-began) / float64(b.N*batchSize)
+			b.ReportMetric(each, "cpu-ns/signal")
+			b.ReportMetric(each*perSecond/1e9*100, "%core")
+			b.ReportMetric((heapBytes()-before)/users, "heap-B/user")
+			b.ReportMetric(float64(e.Bytes())/users, "counted-B/user")
+			for name, v := range e.Status(g.now) {
+				if v.Full {
+					b.Fatalf("subjects of trigger %s share counts", name)
+				}
+			}
 		})
 	}
 }

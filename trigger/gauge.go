@@ -2,6 +2,7 @@ package trigger
 
 import (
 	"container/heap"
+	"maps"
 	"math"
 	"math/bits"
 	"slices"
@@ -20,7 +21,10 @@ type gauge struct {
 	share         uint64             // in millionths
 	asked         int64              // the last second that was asked
 	series        map[uint64]*series // by hash of the subject
+	recent        *series            // the one that took the last signal, or nil
+	most          int                // the largest size of series
 	due           dueFirst
+	hiddenPools   int        // pooled series of exercises and marked signals
 	gaps          [][2]int64 // the first and the last second whose window overlaps a gap
 	late          lateness
 }
@@ -28,7 +32,9 @@ type gauge struct {
 // series is what a gauge has counted for one subject.
 type series struct {
 	who         Subject
+	id          uint64
 	buckets     []bucket // by time
+	room        int      // for how many of them it has memory
 	in          int      // so many of them are in the window
 	part, whole int64    // their sums
 	next        int64    // the second at which it is looked at next
@@ -38,14 +44,15 @@ type series struct {
 	total       int64    // see Firing.Total
 	told        int64    // the last second at which it was reported
 	pooled      bool     // it stands for all subjects without room
-	rough       int64    // until then, some of its signals may be in the pooled series
+	rough       int64    // until then, some of its signals may be in the pooled series, or count later than they came
 }
 
 type bucket struct{ second, part, whole int64 }
 
 const (
-	seriesBytes = 400 // a series with its part of the map and the heap
+	seriesBytes = 320 // a series with its part of the map and the heap
 	bucketBytes = 24
+	minBuckets  = 4       // for which each series has room
 	maxSignals  = 1 << 32 // that one signal counts for, so that sums cannot overflow
 	repeat      = 60      // seconds after which a firing that goes on is reported, though no signal has come
 	never       = math.MaxInt64
@@ -69,11 +76,29 @@ func newGauge(e *Engine, r Rule) *gauge {
 }
 
 func (g *gauge) open(who Subject) *series {
-	x := &series{who: who, next: never}
-	g.series[g.e.id(who)] = x
+	x := &series{who: who, id: g.e.id(who), next: never, room: minBuckets}
+	g.series[x.id] = x
+	g.most = max(g.most, len(g.series))
 	heap.Push(&g.due, x)
-	g.grow(seriesBytes)
+	g.grow(x.bytes())
 	return x
+}
+
+func (x *series) bytes() int64 {
+	return int64(seriesBytes + x.room*bucketBytes + len(x.who.Model) + len(x.who.Org) + len(x.who.User) + len(x.who.Key) + len(x.who.Marking))
+}
+
+// close removes the series that is due first.
+func (g *gauge) close() {
+	x := heap.Pop(&g.due).(*series)
+	delete(g.series, x.id)
+	g.grow(-x.bytes())
+	if x.pooled && hidden(x.id) {
+		g.hiddenPools--
+	}
+	if g.recent = nil; len(g.series) < g.most/2 { // a map does not shrink by itself
+		g.series, g.due, g.most = maps.Collect(maps.All(g.series)), slices.Clone(g.due), len(g.series)
+	}
 }
 
 // lookAt has a series looked at no later than a second.
@@ -98,11 +123,11 @@ func (g *gauge) gap(from, to int64) {
 	}
 }
 
-func (g *gauge) take(s *Signal, at int64, input int) {
-	about, now := g.e.subjects(s, g.per), steps(s.Received)
+func (g *gauge) take(s *taken, at int64, input int) {
+	about, now := g.e.subjects(s, g.per), s.now
 	if len(about.subjects) == 0 {
 		if input == 0 {
-			g.skip(s)
+			g.skip(s.Signal)
 		}
 		return
 	}
@@ -114,10 +139,11 @@ func (g *gauge) take(s *Signal, at int64, input int) {
 			g.lookAtAll()
 		}
 	}
-	for i, who := range about.subjects {
+	for i := range about.subjects {
+		who := &about.subjects[i]
 		if b.second <= g.asked+1-g.window { // no window that is still to be asked holds it
 			if b.part > 0 && !g.rule.Absent {
-				g.late.note(who, at, math.MaxInt64, now)
+				g.late.note(g.e, who, at, math.MaxInt64, now)
 			}
 		} else if x := g.seriesOf(who, about.ids[i], b, now); x != nil {
 			g.insert(x, b)
@@ -127,13 +153,16 @@ func (g *gauge) take(s *Signal, at int64, input int) {
 
 // seriesOf returns the series in which a bucket counts; nil if in none. Without room, the parts of new
 // subjects are pooled, and the pool is reached by its count alone.
-func (g *gauge) seriesOf(who Subject, id uint64, b bucket, now int64) *series {
-	x := g.series[id]
+func (g *gauge) seriesOf(who *Subject, id uint64, b bucket, now int64) *series {
+	if g.recent == nil || g.recent.id != id {
+		g.recent = g.series[id]
+	}
+	x := g.recent
 	switch {
 	case x != nil || g.rule.Absent:
 		return x
-	case !g.full() || g.rule.Per == "":
-		if x = g.open(who); g.shared > 0 {
+	case g.fits(seriesBytes, forNew) || g.rule.Per == "" && !hidden(id):
+		if x = g.open(*who); g.shared > 0 {
 			x.rough = secondOf(g.shared) + g.window
 		}
 		return x
@@ -141,9 +170,11 @@ func (g *gauge) seriesOf(who Subject, id uint64, b bucket, now int64) *series {
 	if g.shared = now; b.part == 0 {
 		return nil
 	}
-	if x = g.series[g.e.id(who.Unnamed())]; x == nil {
+	if x = g.series[g.e.id(who.Unnamed())]; x == nil && (!hidden(id) || g.hiddenPools < hiddenPools) {
 		x = g.open(who.Unnamed())
-		x.pooled = true
+		if x.pooled = true; hidden(id) {
+			g.hiddenPools++
+		}
 	}
 	return x
 }
@@ -153,20 +184,45 @@ func (g *gauge) insert(x *series, b bucket) {
 	for i > 0 && x.buckets[i-1].second >= b.second { // most signals are of the last seconds
 		i--
 	}
+	known := i < len(x.buckets) && x.buckets[i].second == b.second
+	if !known && len(x.buckets) == cap(x.buckets) {
+		g.makeRoom(x)
+		g.insert(x, b)
+		return
+	}
 	if i < x.in {
 		x.part, x.whole = x.part+b.part, x.whole+b.whole
 	}
-	if i < len(x.buckets) && x.buckets[i].second == b.second {
+	if known {
 		x.buckets[i].part += b.part
 		x.buckets[i].whole += b.whole
-	} else {
-		x.buckets = slices.Insert(x.buckets, i, b)
-		g.grow(2 * bucketBytes) // with the room that the slice has beyond its length
-		if i < x.in {
-			x.in++
-		}
+	} else if x.buckets = slices.Insert(x.buckets, i, b); i < x.in {
+		x.in++
 	}
 	g.lookAt(x, b.second)
+}
+
+// makeRoom makes room for another bucket. If the memory is used up, it joins the buckets of ever longer periods at
+// the second of their last.
+func (g *gauge) makeRoom(x *series) {
+	room := max(2*len(x.buckets), minBuckets)
+	if more := int64(room-x.room) * bucketBytes; more <= 0 || g.fits(more, forGrowth) {
+		x.room = room
+		g.grow(more)
+	}
+	x.buckets = append(make([]bucket, 0, x.room), x.buckets...)
+	for period := int64(2); len(x.buckets) > x.room*3/4; period *= 2 {
+		all, in := x.buckets, x.in
+		x.buckets, x.rough = all[:1], max(x.rough, all[len(all)-1].second+g.window)
+		for i := 1; i < len(all); i++ {
+			last, b := &x.buckets[len(x.buckets)-1], all[i]
+			if i == in || last.second/period != b.second/period {
+				x.buckets = append(x.buckets, b)
+			} else if *last = (bucket{b.second, last.part + b.part, last.whole + b.whole}); i < in {
+				x.in--
+			}
+		}
+	}
 }
 
 func (g *gauge) advance(complete int64) {
@@ -175,9 +231,7 @@ func (g *gauge) advance(complete int64) {
 		x := g.due[0]
 		g.look(x, x.next)
 		if len(x.buckets) == 0 && x.next == never && !g.rule.Absent {
-			heap.Pop(&g.due)
-			delete(g.series, g.e.id(x.who))
-			g.grow(-seriesBytes)
+			g.close()
 		} else {
 			heap.Fix(&g.due, 0)
 		}
@@ -240,7 +294,6 @@ func (g *gauge) move(x *series, t int64) (added int64) {
 	for x.part += added; x.in > 0 && x.buckets[0].second <= t-g.window; x.in-- {
 		x.part, x.whole = x.part-x.buckets[0].part, x.whole-x.buckets[0].whole
 		x.buckets = x.buckets[1:]
-		g.grow(-2 * bucketBytes)
 	}
 	return added
 }

@@ -14,8 +14,8 @@ type Late struct {
 	subjects map[Subject]struct{} // whom they are about; nil: too many to tell
 }
 
-// lateSubjects is how many subjects of late signals are remembered.
-const lateSubjects = 10_000
+// lateSubjects is how many subjects of late signals an engine remembers, for all its counters together.
+const lateSubjects = 20_000
 
 // lateness collects the late signals of a counter.
 type lateness struct {
@@ -24,15 +24,18 @@ type lateness struct {
 	arrived int64 // when the last one arrived
 }
 
-func (l *lateness) note(who Subject, at, by, now int64) {
+func (l *lateness) note(e *Engine, who *Subject, at, by, now int64) {
 	if l.most == 0 {
 		l.Late = Late{from: at, to: at, subjects: map[Subject]struct{}{}}
 	}
 	l.from, l.to, l.most, l.arrived = min(l.from, at), max(l.to, at), max(l.most, by), now
-	if len(l.subjects) >= lateSubjects {
+	if _, known := l.subjects[*who]; known || l.subjects == nil {
+		return
+	}
+	if l.subjects[*who] = struct{}{}; e.lateSubjects < lateSubjects {
+		e.lateSubjects++
+	} else {
 		l.subjects = nil
-	} else if l.subjects != nil {
-		l.subjects[who] = struct{}{}
 	}
 }
 
@@ -45,6 +48,7 @@ func (l *lateness) take(rules []Rule) (Late, bool) {
 
 // Late returns the signals that arrived later than a window since the last call.
 func (e *Engine) Late() (out []Late) {
+	e.lateSubjects = 0
 	for _, c := range e.counters {
 		if l, ok := c.overdue(); ok {
 			out = append(out, l)

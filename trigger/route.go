@@ -13,7 +13,7 @@ import (
 // counter counts the signals of one or more rules.
 type counter interface {
 	// take counts a signal that was observed at a time. input says which of the counter's matches it has.
-	take(s *Signal, at int64, input int)
+	take(s *taken, at int64, input int)
 	// advance says that the signals up to a time are complete.
 	advance(complete int64)
 	status(now int64, into map[string]Status)
@@ -86,11 +86,12 @@ func (all *routes) by(field string) map[string][]*route {
 	return all.fields[i].routes
 }
 
-// send gives a signal to the counters that it matches.
-func (all *routes) send(s *Signal) {
-	at := s.observed()
+// match appends the routes that a signal matches.
+func (all *routes) match(out []*route, s *Signal) []*route {
 	for _, r := range all.always {
-		r.send(s, at)
+		if r.matches(s) {
+			out = append(out, r)
+		}
 	}
 	var one [1]string
 	for _, f := range all.fields {
@@ -100,27 +101,28 @@ func (all *routes) send(s *Signal) {
 				continue
 			}
 			for _, r := range f.routes[v] {
-				r.send(s, at)
+				if r.matches(s) {
+					out = append(out, r)
+				}
 			}
 		}
 	}
+	return out
 }
 
-func (r *route) send(s *Signal, at int64) {
+func (r *route) matches(s *Signal) bool {
 	var one [1]string
 	for _, c := range r.where {
 		if !slices.Contains(s.Values(c.field, &one), c.value) {
-			return
+			return false
 		}
 	}
-	if r.when != nil {
-		v, _, err := r.when.Eval(variables{s})
-		if err != nil {
-			r.usage.skip(s)
-		}
-		if v != types.True {
-			return
-		}
+	if r.when == nil {
+		return true
 	}
-	r.to.take(s, at, r.input)
+	v, _, err := r.when.Eval(variables{s})
+	if err != nil {
+		r.usage.skip(s)
+	}
+	return v == types.True
 }

@@ -37,13 +37,13 @@ func (t *table) insertStep(p *place, i int, m moment) {
 }
 
 // askSequence reports the table's rule if it is reached at a moment.
-func (t *table) askSequence(p *place, who Subject, s *Signal, m moment, now int64) {
-	r := &t.rules[0]
+func (t *table) askSequence(a *asked) {
+	r, p, m, now := &t.rules[0], a.p, a.m, a.now
 	if m.at < p.looked {
-		t.late.note(who, m.at, math.MaxInt64, now)
+		t.late.note(t.e, a.who, m.at, math.MaxInt64, now)
 	}
 	if p.total == 1<<(t.then+1)-1 && now-m.at <= r.window && now >= r.since && t.inOrder(p.moments, m.at) {
-		t.reached(&asked{p: p, who: who, s: s, m: m, now: now, marks: t.fired[p.id]}, 0, r.count)
+		t.reached(a, 0, r.count)
 	}
 }
 
@@ -80,7 +80,11 @@ func (t *table) inOrder(all []moment, at int64) bool {
 // trimSequence keeps the newest moments, and of those before them the latest that make each beginning of
 // the sequence. A period that reaches into the newest ones holds a sequence of these if it holds any.
 func (t *table) trimSequence(p *place, all []moment) []moment {
-	if times := cmp.Or(t.e.cfg.times, sequenceTimes); len(all) > times {
+	times := cmp.Or(t.e.cfg.times, sequenceTimes)
+	if p.pooled() {
+		times = min(times, poolTimes)
+	}
+	if len(all) > times {
 		p.looked = max(p.looked, all[len(all)-times].at)
 		old := from(all, p.looked)
 		keep := make([]bool, old)

@@ -54,21 +54,6 @@ type usage struct {
 	pending [4]moment        // the last seconds, which are not in the charts yet
 }
 
-func (u *usage) grow(bytes int64) {
-	u.bytes += bytes
-	u.e.bytes += bytes
-}
-
-// full reports whether there is no room for a new subject. An eighth of the memory is left for those that
-// are counted already, and for shared counts.
-func (u *usage) full() bool {
-	room := u.e.cfg.Memory / 8 * 7
-	return u.e.bytes >= room || u.bytes >= room/2
-}
-
-// exhausted reports whether there is no room at all.
-func (u *usage) exhausted() bool { return u.e.bytes >= u.e.cfg.Memory || u.bytes >= u.e.cfg.Memory/2 }
-
 // open reports whether each operator may know of a signal, and it is real.
 func (s *Signal) open() bool { return !s.Exercise && s.Marking == "" }
 
@@ -79,12 +64,12 @@ func (u *usage) skip(s *Signal) {
 }
 
 // note notes that a signal counted for so much.
-func (u *usage) note(s *Signal, at, n int64) {
+func (u *usage) note(s *taken, at, n int64) {
 	if !s.open() {
 		return
 	}
 	if u.first == 0 {
-		u.first = max(at, steps(s.Received)-maxFirstAge, 1)
+		u.first = max(at, s.now-maxFirstAge, 1)
 	}
 	m := &u.pending[at/second%int64(len(u.pending))]
 	if m.at != at/second {

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"math"
 	"slices"
+	"sort"
 	"time"
 )
 
@@ -18,13 +19,12 @@ type table struct {
 	least, most       int64  // the smallest and the largest count of a rule
 	shortest, longest int64  // windows, in steps
 
-	index         index
-	places        []place
-	hidden        int               // places of exercises and marked signals
-	free          []uint32          // places that are not used
-	next          int               // the place that is swept next
-	sharedMask    uint64            // of a subject's hash: the count that it shares if there is no room
-	fired         map[uint64][]mark // by hash of the subject, in the order of rules
+	shards        [shards]shard
+	next          int               // the shard that is swept next,
+	sweepAt       int64             // and when
+	pools         map[uint64]*place // by poolID
+	hiddenPools   int               // so many of them are of exercises and marked signals
+	sharedMask    uint64            // of a subject's id: its pool
 	late          lateness
 	tally, before tally // room for sums
 }
@@ -39,6 +39,7 @@ type mark struct {
 	rule   int
 	last   int64 // when it was last reached
 	total  int64
+	grown  int64              // the total from which it has grown tenfold again
 	values map[int64]struct{} // of a rule that counts different values: those in total
 	told   int64              // when it was last reported,
 	round  int                // and in which round of the engine
@@ -49,14 +50,14 @@ type mark struct {
 type moment struct{ at, n int64 }
 
 const (
-	markBytes  = 96
-	valueBytes = 24
+	markBytes  = 56
+	valueBytes = 40
 	maxValues  = 1 << 17 // of one mark: more than 100 times MaxDistinct
 )
 
 func newTable(e *Engine, r Rule) *table {
 	t := &table{usage: usage{e: e, per: slices.Index(pers[:], r.Per)}, distinct: r.Distinct, sum: r.Sum, then: len(r.Then), unit: 1,
-		least: math.MaxInt64, shortest: math.MaxInt64, fired: map[uint64][]mark{}}
+		least: math.MaxInt64, shortest: math.MaxInt64}
 	if t.distinct != "" {
 		t.tally.seen, t.before.seen = map[int64]int{}, map[int64]int{}
 	}
@@ -76,7 +77,7 @@ func (t *table) add(r Rule) {
 	t.chartOf(x.window)
 }
 
-func (t *table) take(s *Signal, at int64, input int) {
+func (t *table) take(s *taken, at int64, input int) {
 	about, n := t.e.subjects(s, t.per), max(s.Count, 1)
 	var one [1]string
 	var values []string
@@ -86,7 +87,7 @@ func (t *table) take(s *Signal, at int64, input int) {
 		values = s.Values(t.distinct, &one)
 	}
 	if len(about.subjects) == 0 || n <= 0 || t.distinct != "" && len(values) == 0 {
-		t.skip(s)
+		t.skip(s.Signal)
 		return
 	}
 	if input == 0 {
@@ -95,16 +96,15 @@ func (t *table) take(s *Signal, at int64, input int) {
 	if t.then > 0 {
 		n = stepMoment(input, min(n, t.most))
 	}
-	now := steps(s.Received)
-	for i, who := range about.subjects {
-		t.sweep(now)
-		t.sweep(now)
-		p := t.place(who, about.ids[i], now)
-		if t.distinct == "" {
-			t.count(p, who, s, moment{at, n}, now)
+	a := asked{s: s.Signal, m: moment{at, n}, now: s.now}
+	t.sweep(a.now)
+	for i := range about.subjects {
+		if a.who, a.id = &about.subjects[i], about.ids[i]; t.distinct == "" {
+			t.count(&a)
 		}
 		for _, v := range values {
-			t.count(p, who, s, moment{at, t.hash(s, v)}, now)
+			a.m.n = t.hash(s.Signal, v)
+			t.count(&a)
 		}
 	}
 }
@@ -118,17 +118,14 @@ func (t *table) hash(s *Signal, value string) int64 {
 	return int64(h)
 }
 
-// count counts a moment for a subject, and reports the rules that are reached at it.
-func (t *table) count(p *place, who Subject, s *Signal, m moment, now int64) {
-	t.insert(p, m, now)
-	if now-m.at > t.shortest {
-		t.late.note(who, m.at, now-m.at, now)
-	}
-	switch {
+// look reports the rules that are reached at a moment which a place has just taken. p may be nil.
+func (t *table) look(p *place, a *asked) {
+	switch a.p, a.next = p, 0; {
+	case p == nil:
 	case t.then > 0:
-		t.askSequence(p, who, s, m, now)
-	case p.total >= t.least && (p.slack <= 0 || m.at < p.looked):
-		t.ask(p, who, s, m, now)
+		t.askSequence(a)
+	case p.total >= t.least && (p.slack <= 0 || a.m.at < p.looked):
+		t.ask(a)
 	}
 }
 
@@ -137,9 +134,10 @@ func (t *table) count(p *place, who Subject, s *Signal, m moment, now int64) {
 //
 // A period around the moment holds at most what the one that ends at it holds, and all that is newer. Only if that
 // leaves the answer open are the periods compared.
-func (t *table) ask(p *place, who Subject, s *Signal, m moment, now int64) {
+func (t *table) ask(a *asked) {
+	p, m, now := a.p, a.m, a.now
 	left, newer := len(p.moments), int64(0)
-	for ; p.moments[left-1].at > m.at; left-- {
+	for ; left > 0 && p.moments[left-1].at > m.at; left-- {
 		if t.distinct == "" {
 			newer = plus(newer, p.moments[left-1].n)
 		} else {
@@ -148,25 +146,25 @@ func (t *table) ask(p *place, who Subject, s *Signal, m moment, now int64) {
 	}
 	t.before.reset()
 	p.slack, p.looked = math.MaxInt64, m.at
-	at := asked{p: p, who: who, s: s, m: m, now: now, marks: t.fired[p.id]}
-	var least, fullest int64 // of the periods of one window; fullest is 0 until it is needed
+	var least, fullest int64 // of the periods of this window; fullest may still be that of a shorter one
+	compared := false
 	for i := range t.rules {
 		r := &t.rules[i]
 		if i == 0 || r.window != t.rules[i-1].window {
 			for ; left > 0 && p.moments[left-1].at >= m.at-r.window; left-- {
 				t.before.add(p.moments[left-1].n)
 			}
-			least, fullest = t.before.total(), 0
+			least, compared = t.before.total(), false
 		}
 		most := plus(least, newer)
 		if p.slack = min(p.slack, r.count-most); most < r.count || now-m.at > r.window || now < r.since {
 			continue
 		}
-		if least < r.count && fullest == 0 {
-			fullest = t.fullest(p.moments, m.at, r.window)
+		if max(least, fullest) < r.count && !compared {
+			fullest, compared = t.fullest(p.moments, m.at, r.window), true
 		}
 		if n := max(least, fullest); n >= r.count {
-			t.reached(&at, i, n)
+			t.reached(a, i, n)
 		}
 	}
 }
@@ -187,60 +185,70 @@ func (t *table) fullest(all []moment, at, window int64) (most int64) {
 
 // from returns the index of the first moment that is not before a time.
 func from(all []moment, at int64) int {
-	i, _ := slices.BinarySearchFunc(all, at, func(m moment, at int64) int { return cmp.Compare(m.at, at) })
-	return i
+	return sort.Search(len(all), func(i int) bool { return all[i].at >= at })
 }
 
-// asked is a signal for one subject, while the rules are asked in their order.
+// asked is a signal for one subject, while it is counted and the rules are asked in their order.
 type asked struct {
-	p     *place
-	who   Subject
-	s     *Signal
-	m     moment
-	now   int64
-	marks []mark
-	next  int // into marks
+	who  *Subject
+	id   uint64
+	s    *Signal
+	m    moment
+	now  int64
+	p    *place
+	next int // into its marks
 }
 
 // reached notes that rule i is reached with n, and reports it if that is news.
 func (t *table) reached(a *asked, i int, n int64) {
-	r := &t.rules[i]
-	for a.next < len(a.marks) && a.marks[a.next].rule < i {
+	r, p := &t.rules[i], a.p
+	for a.next < len(p.marks) && p.marks[a.next].rule < i {
 		a.next++
 	}
-	known := a.next < len(a.marks) && a.marks[a.next].rule == i
+	known := a.next < len(p.marks) && p.marks[a.next].rule == i
 	if !known {
-		a.marks = slices.Insert(a.marks, a.next, mark{})
-		t.fired[a.p.id] = a.marks
-		t.grow(markBytes)
+		before := cap(p.marks)
+		p.marks = slices.Insert(p.marks, a.next, mark{})
+		t.grow(int64(cap(p.marks)-before) * markBytes)
 	}
-	k := &a.marks[a.next]
+	k := &p.marks[a.next]
 	again := known && a.m.at <= k.last+r.window
 	if again {
-		before := k.total
 		t.extend(k, a.m)
 		k.last = max(k.last, a.m.at)
-		grew := before < k.total && k.total/10 >= r.count && Tenfolds(before, r.count) < Tenfolds(k.total, r.count)
-		if !grew && k.round == t.e.round && a.m.at < k.told+second {
+		if (k.total < k.grown || k.grown == math.MaxInt64) && k.round == t.e.round && a.m.at < k.told+second {
 			return
 		}
 	} else {
 		t.grow(-int64(len(k.values)) * valueBytes)
 		*k = mark{rule: i, last: a.m.at}
-		if t.distinct != "" {
+		if t.distinct != "" && !p.pooled() {
 			k.values = map[int64]struct{}{}
-			for _, m := range a.p.moments[from(a.p.moments, a.m.at-r.window):] {
+			for _, m := range p.moments[from(p.moments, a.m.at-r.window):] {
 				t.extend(k, m)
 			}
 		}
 		k.total = n
 	}
+	if k.total >= k.grown {
+		k.grown = nextTenfold(k.total, r.count)
+	}
 	k.told, k.round = max(k.told, a.m.at), t.e.round
-	f := Firing{Trigger: r.Name, Subject: a.who, At: timeOf(a.m.at), Count: n / t.unit, Total: k.total / t.unit, Again: again, Rough: a.now <= a.p.rough, Signal: a.s}
-	if a.now <= a.p.mixed {
+	f := Firing{Trigger: r.Name, Subject: *a.who, At: timeOf(a.m.at), Count: n / t.unit, Total: k.total / t.unit, Again: again, Rough: a.now <= p.rough, Signal: a.s}
+	if a.now <= p.mixed {
 		f.Subject, f.Shared = a.who.Unnamed(), true
 	}
 	t.e.out = append(t.e.out, f)
+}
+
+// nextTenfold returns the least total with more Tenfolds than this one, or else the largest int64.
+func nextTenfold(total, count int64) int64 {
+	for count <= math.MaxInt64/10 {
+		if count *= 10; count > total {
+			return count
+		}
+	}
+	return math.MaxInt64
 }
 
 // extend adds a moment to the total of a firing.
@@ -252,7 +260,7 @@ func (t *table) extend(k *mark, m moment) {
 		}
 	case t.distinct == "":
 		k.total = plus(k.total, m.n)
-	case len(k.values) < maxValues && !t.exhausted():
+	case k.values != nil && len(k.values) < maxValues && t.fits(valueBytes, forNew):
 		if _, known := k.values[m.n]; !known {
 			k.values[m.n] = struct{}{}
 			k.total++
@@ -261,28 +269,30 @@ func (t *table) extend(k *mark, m moment) {
 	}
 }
 
-// advance makes room in a table whose signals have stopped, if other tables may need it.
-func (t *table) advance(complete int64) {
-	if t.e.bytes < t.e.cfg.Memory/4 {
-		return
-	}
-	for range len(t.places)/64 + 1 {
-		t.sweep(complete)
-	}
-}
+// advance makes room in a table whose signals have stopped.
+func (t *table) advance(complete int64) { t.sweep(complete) }
 
 func (t *table) status(now int64, into map[string]Status) {
-	reached := make([]int, len(t.rules))
-	for id, marks := range t.fired {
-		for i := range marks {
-			if k := &marks[i]; id>>63 == 0 && now <= k.last+t.rules[k.rule].window {
+	subjects, reached := len(t.pools)-t.hiddenPools, make([]int, len(t.rules))
+	note := func(p *place) {
+		for i := 0; p != nil && !p.hidden && i < len(p.marks); i++ {
+			if k := &p.marks[i]; now <= k.last+t.rules[k.rule].window {
 				reached[k.rule]++
 			}
 		}
 	}
+	for i := range t.shards {
+		subjects += t.shards[i].open
+		for _, p := range t.shards[i].places {
+			note(p)
+		}
+	}
+	for _, p := range t.pools {
+		note(p)
+	}
 	for i := range t.rules {
 		v := t.statusOf(t.rules[i].Rule, now, t.unit)
-		v.Subjects, v.Reached = t.index.len-t.hidden, reached[i]
+		v.Subjects, v.Reached = subjects, reached[i]
 		into[t.rules[i].Name] = v
 	}
 }

@@ -12,7 +12,7 @@
 //     arrives later than its window. A later one is counted and makes nothing fire; see Late.
 //   - Times are those at which things were observed, in steps of 10 ms. A signal from the future
 //     counts as observed at its arrival.
-//   - New subjects cannot take more memory than Config.Memory. Those for which there is no room are
+//   - The counts never take more memory than Config.Memory. A subject for which there is no room is
 //     counted together with others, and their firings say so (Firing.Shared). Nothing that was counted
 //     before is forgotten for it.
 //
@@ -46,7 +46,7 @@ type Firing struct {
 // Config is the size of an engine.
 type Config struct {
 	// Memory is how many bytes the counts may take; 0 means DefaultMemory. Rules that count the same get
-	// half of it at most.
+	// half of it at most. Each such set needs some kilobytes, however little it is.
 	Memory int64
 
 	times int // for tests: replaces sequenceTimes and lookSignals
@@ -65,8 +65,18 @@ type Engine struct {
 	bytes    int64 // taken by all counters
 	round    int   // how often AskAgain was called
 
-	about [len(pers)]about // of the signal that is being taken
+	lateSubjects int // so many are remembered
+
+	taken [ahead]taken
 	out   []Firing
+
+	// Buffers: for the subject that is being counted, and for the shard that is being rebuilt.
+	unpacked place
+	record   []byte
+	slots    []slot
+	records  []byte
+
+	preloader preloader
 }
 
 // New returns an engine for these rules. Rules that count the same by the same subject share their
@@ -82,7 +92,7 @@ func New(cfg Config, rules []Rule) (*Engine, error) {
 		}
 	}
 	for _, t := range tables {
-		t.sharedMask = sharedMask(cfg.Memory / int64(len(tables)))
+		t.sharedMask = t.poolMask()
 	}
 	return e, nil
 }
@@ -132,16 +142,44 @@ func (r *Rule) counts() string {
 }
 
 // Take counts a signal, and returns the rules that are reached at it. Signals are taken in the order
-// of their arrival. The result is valid until the next call of Take or Advance.
+// of their arrival. The result is valid until the next call of Take, TakeAll or Advance.
 func (e *Engine) Take(s *Signal) []Firing {
+	return e.TakeAll([]*Signal{s})
+}
+
+// ahead is for how many signals at once an engine loads the counts.
+const ahead = 16
+
+// TakeAll is Take for several signals, in their order, and faster.
+func (e *Engine) TakeAll(signals []*Signal) []Firing {
 	e.out = e.out[:0]
-	if r := e.routes[s.Type]; r != nil {
-		for i := range e.about {
-			e.about[i].known = false
+	for some := range slices.Chunk(signals, ahead) {
+		all := e.taken[:len(some)]
+		for i, s := range some {
+			x := &all[i]
+			x.Signal, x.now, x.known, x.matched = s, steps(s.Received), [len(pers)]bool{}, x.matched[:0]
+			if routes := e.routes[s.Type]; routes != nil {
+				x.matched = routes.match(x.matched, s)
+			}
 		}
-		r.send(s)
+		e.preload(all)
+		for i := range all {
+			x, at := &all[i], all[i].observed()
+			for _, r := range x.matched {
+				r.to.take(x, at, r.input)
+			}
+		}
 	}
 	return e.out
+}
+
+// taken is a signal while it is counted.
+type taken struct {
+	*Signal
+	now     int64 // when it arrived
+	matched []*route
+	known   [len(pers)]bool // which of about are set
+	about   [len(pers)]about
 }
 
 // pers are the values of Rule.Per.
@@ -149,16 +187,15 @@ var pers = [...]string{"", "model", "org", "user", "key"}
 
 // about is whom a signal is about, for one of pers.
 type about struct {
-	known    bool
 	subjects []Subject
 	ids      []uint64
 }
 
-// subjects returns whom the signal that is being taken is about. per is an index into pers.
-func (e *Engine) subjects(s *Signal, per int) *about {
-	a := &e.about[per]
-	if !a.known {
-		a.known, a.subjects, a.ids = true, s.subjects(a.subjects[:0], pers[per]), a.ids[:0]
+// subjects returns whom a signal is about. per is an index into pers.
+func (e *Engine) subjects(s *taken, per int) *about {
+	a := &s.about[per]
+	if !s.known[per] {
+		s.known[per], a.subjects, a.ids = true, s.subjects(a.subjects[:0], pers[per]), a.ids[:0]
 		for _, who := range a.subjects {
 			a.ids = append(a.ids, e.id(who))
 		}

@@ -21,29 +21,28 @@ import (
 // window the middle one is dropped: a period that holds it holds one of the others. The windows of
 // such a table differ by less than a factor of two, so that a value keeps a few moments only.
 func (t *table) trim(p *place, now int64) {
-	all := p.moments[from(p.moments, now-2*t.longest):]
+	all := t.live(p, now)
 	if t.then > 0 {
 		all = t.trimSequence(p, all)
 	} else {
 		all = t.newest(p, all)
 	}
-	crowded := len(all) > cap(p.moments)*7/8 || len(all) == cap(p.moments)
-	if t.then == 0 && t.distinct == "" && (len(all) >= maxMoments || crowded && len(all) >= minMoments && t.exhausted()) {
-		all, crowded, p.rough = merged(all), false, now+2*t.longest
-		p.slack = 0
+	most, periods := maxMoments, int64(maxMoments/4)
+	if p.pooled() {
+		most, periods = 2*poolPeriods, poolPeriods
 	}
+	if t.then == 0 && t.distinct == "" && len(all) > most {
+		all, p.rough, p.slack = merged(all, t.longest/periods+1), now+2*t.longest, 0
+	}
+	crowded := len(all) > cap(p.moments)*7/8 || len(all) == cap(p.moments)
 	if room := len(all) + len(all)/4 + 2; crowded || room < cap(p.moments)/2 { // so that the next signals need no trimming
-		p.moments = make([]moment, 0, room)
+		p.moments = slices.Grow([]moment(nil), room)
 	}
 	p.moments = append(p.moments[:0], all...)
 }
 
-// Neighbours among the moments of a subject are merged from maxMoments on, or from minMoments on if the
-// memory is used up.
-const (
-	maxMoments = 1 << 16
-	minMoments = 16
-)
+// maxMoments is how many moments of signals or amounts a subject has before neighbours are merged.
+const maxMoments = 1 << 16
 
 // newest returns the newest moments that make twice the largest count.
 func (t *table) newest(p *place, all []moment) []moment {
@@ -80,14 +79,15 @@ func (t *table) thin(all []moment) []moment {
 	return slices.DeleteFunc(all, func(moment) bool { i++; return drop[i-1] })
 }
 
-// merged joins each two neighbours at the later one's time.
-func merged(all []moment) []moment {
-	out := all[:0]
-	for i := 1; i < len(all); i += 2 {
-		out = append(out, moment{all[i].at, plus(all[i-1].n, all[i].n)})
-	}
-	if len(all)%2 == 1 {
-		out = append(out, all[len(all)-1])
+// merged joins the moments of each period of this length at the time of its last.
+func merged(all []moment, period int64) []moment {
+	out := all[:1]
+	for _, m := range all[1:] {
+		if last := &out[len(out)-1]; last.at/period == m.at/period {
+			*last = moment{m.at, plus(last.n, m.n)}
+		} else {
+			out = append(out, m)
+		}
 	}
 	return out
 }
