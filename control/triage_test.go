@@ -77,6 +77,7 @@ func TestTriggersCountEachSignalOfABurstOnce(t *testing.T) {
 	w := newWorld(t, nil)
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
 		hour, team := correction.Duration(time.Hour), p.Teams[0].Name
+		p.Signals = append(p.Signals, plan.SignalType{Name: "flood"})
 		p.Triggers = append(p.Triggers, plan.Trigger{Name: "flood", Signal: "flood", Count: 302, Window: hour, Owner: team},
 			plan.Trigger{Name: "last", Signal: "flood", Where: map[string]string{"last": "true"}, Count: 1, Window: hour, Owner: team})
 	}), 0)

@@ -31,7 +31,7 @@ func (g *gate) triggerWorks(t *Trigger, subject string, path func(string) string
 }
 
 // TriggerFlaws returns why a trigger may not fire as it is meant to: an unknown type, field or value of a signal, or
-// a window that is too long for the retention of signals. They do not make a plan invalid.
+// a window that is too long for the retention of signals. They do not make a stored plan invalid; see ValidateNew.
 func (p *Plan) TriggerFlaws(t *Trigger) []string {
 	_, kind := p.unknownType(t)
 	_, field := p.unknownField(t)
@@ -106,13 +106,47 @@ func (p *Plan) unknownField(t *Trigger) (field, why string) {
 	return "", ""
 }
 
-// longWindow says why a trigger's window is too long for the retention of signals; "" if it is not.
-func (p *Plan) longWindow(t *Trigger) string {
+// ValidateNew finds what is wrong with a plan that is not in force yet, beyond Validate: a trigger over an unknown
+// type of signal, and a window longer than the retention of signals. The error is [Faults].
+//
+// The first release accepted both, and had no way to declare a type. So in a plan whose triggers that release can
+// read, they are warnings of Check, except for a type that looks like a misspelling and is no indicator of a threat.
+func (p *Plan) ValidateNew() error {
+	c := &checker{p: p}
+	strict := len(p.Signals) > 0 || slices.ContainsFunc(p.Triggers, func(t Trigger) bool {
+		return t.When != "" || t.Distinct != "" || t.Sum != "" || len(t.Then) > 0 || t.Of != "" || t.Absent
+	})
+	for i := range p.Triggers {
+		t := &p.Triggers[i]
+		if field, why := p.unknownType(t); why != "" && (strict || p.misspelt(t.Signal)) {
+			c.wrong(at("triggers", i, field), why+" (list the types: andon signals types; declare your own in the section signals)")
+		}
+		if kept := p.signalsKept(); t.Window > kept && strict {
+			c.wrong(at("triggers", i, "window"), fmt.Sprintf("%s is longer than the retention of signals, %s; shorten it, or keep requests for longer (signals are kept for 30d at most)", t.Window, kept))
+		}
+	}
+	return c.err()
+}
+
+// misspelt reports whether an unknown type is like a known one, and no threat has it as an indicator.
+func (p *Plan) misspelt(signal string) bool {
+	return signaltype.Nearest(signal) != "" && !slices.ContainsFunc(p.Threats, func(h Threat) bool {
+		return slices.ContainsFunc(h.Indicators, func(in Indicator) bool { return in.Signal == signal })
+	})
+}
+
+// signalsKept returns the retention of signals.
+func (p *Plan) signalsKept() correction.Duration {
 	kept := correction.Duration(maxSignalAge)
 	if r := find(p.Retention, func(r *Retention) bool { return r.Class == "requests" }); r != nil && r.Keep > 0 {
 		kept = min(kept, r.Keep)
 	}
-	switch {
+	return kept
+}
+
+// longWindow says why a trigger's window is too long for the retention of signals; "" if it is not.
+func (p *Plan) longWindow(t *Trigger) string {
+	switch kept := p.signalsKept(); {
 	case t.Window > kept:
 		return fmt.Sprintf("its window of %s is longer than the retention of signals, %s: after a restart it counts only those that are kept", t.Window, kept)
 	case 3*time.Duration(t.Window) > time.Duration(kept):

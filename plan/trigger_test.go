@@ -67,6 +67,42 @@ func TestWrongTriggersAreExplained(t *testing.T) {
 	}
 }
 
+func TestANewPlanCountsOnlyWhatItCan(t *testing.T) {
+	for text, want := range map[string]string{
+		"signal: filter.macthed, window: 1h":                             `did you mean "filter.matched"`,
+		"signal: canary.seen, window: 1h":                                `"canary.seen" is an unknown type of signal`,
+		"signal: filter.matched, window: 1h, then: [{signal: no.such}]":  `then[0].signal: "no.such" is an unknown type`,
+		"signal: filter.matched, window: 1h, share: 1, of: traffic.call": `did you mean "traffic.calls"`,
+		"signal: filter.matched, window: 31d":                            "window: 31d is longer than the retention of signals",
+	} {
+		p, err := withTriggers(t, "{name: x, count: 1, "+text+"}")
+		if err != nil {
+			t.Fatalf("%s: a stored plan would not open: %v", text, err)
+		}
+		if err := p.ValidateNew(); err == nil || !strings.Contains(err.Error(), want) || !strings.HasPrefix(err.Error(), "z.yaml:2:") {
+			t.Errorf("%s: %v; want %s", text, err, want)
+		}
+	}
+	for _, name := range Examples {
+		if err := load(t, name).ValidateNew(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// TestAPlanOfTheFirstReleaseCanStillBeApplied: it has types of its own, which it could not declare.
+func TestAPlanOfTheFirstReleaseCanStillBeApplied(t *testing.T) {
+	p := &Plan{Threats: []Threat{{Indicators: []Indicator{{Signal: "alert.fired"}}}},
+		Triggers: []Trigger{{Signal: "canary.seen", Window: 31 * day}, {Signal: "alert.fired", Window: day}}}
+	if err := p.ValidateNew(); err != nil {
+		t.Error(err)
+	}
+	p.Triggers[0].Signal = "filter.match"
+	if err := p.ValidateNew(); err == nil || !strings.Contains(err.Error(), `did you mean "filter.matched"`) {
+		t.Errorf("a misspelt type: %v", err)
+	}
+}
+
 func TestTheExamplesApplyNothingAutomatically(t *testing.T) {
 	for _, name := range Examples {
 		for _, x := range load(t, name).Triggers {

@@ -100,6 +100,9 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	}
 	defer root.Close()
 	p, err := plan.Load(root.FS())
+	if err == nil {
+		err = p.ValidateNew()
+	}
 	var faults plan.Faults
 	switch {
 	case err == nil:

@@ -70,6 +70,9 @@ func (c *Service) postPlan(cl *core.Call) error {
 		return api.BadField("plan", "missing")
 	}
 	p, err := plan.Parse(b.Plan)
+	if err == nil {
+		err = p.ValidateNew()
+	}
 	if err != nil {
 		return planFaulty(err)
 	}
