@@ -116,21 +116,23 @@ func (v TriggerVerdicts) String() string {
 
 // TriggerFiring is one time that a trigger was reached.
 type TriggerFiring struct {
-	At       time.Time    `json:"at"`
-	Subject  string       `json:"subject"`           // "user ~1f of acme"
-	Subjects int64        `json:"subjects,omitzero"` // how many share this firing and its incident, from the 21st within an hour on
-	Count    int64        `json:"count"`
-	Whole    int64        `json:"whole,omitzero"` // of a share
-	Total    int64        `json:"total,omitzero"` // to what the count had grown at its last tenfold
-	Late     bool         `json:"late,omitzero"`  // its signals arrived later than the window
-	Incident string       `json:"incident,omitempty"`
-	Closing  string       `json:"closing,omitempty"` // reason for which the incident was closed
-	Verdict  string       `json:"verdict,omitempty" enum:"right,false_alarm"`
-	Run      string       `json:"run,omitempty"`          // the temporary containment that was applied
-	Why      string       `json:"why,omitempty"`          // why none was applied
-	Command  string       `json:"command,omitempty"`      // applies the playbook that is proposed
-	List     string       `json:"list_command,omitempty"` // prints the subjects that share it
-	Times    TriggerTimes `json:"times,omitzero"`
+	At       time.Time         `json:"at"`
+	Subject  string            `json:"subject"`           // "user ~1f of acme"
+	Subjects int64             `json:"subjects,omitzero"` // how many share this firing and its incident, from the 21st within an hour on
+	Count    int64             `json:"count"`
+	Whole    int64             `json:"whole,omitzero"` // of a share
+	Total    int64             `json:"total,omitzero"` // to what the count had grown at its last tenfold
+	Late     bool              `json:"late,omitzero"`  // its signals arrived later than the window
+	Incident string            `json:"incident,omitempty"`
+	Closing  string            `json:"closing,omitempty"` // reason for which the incident was closed
+	Verdict  string            `json:"verdict,omitempty" enum:"right,false_alarm"`
+	Run      string            `json:"run,omitempty"`          // the temporary containment that was applied
+	Why      string            `json:"why,omitempty"`          // why none was applied
+	Command  string            `json:"command,omitempty"`      // applies the playbook that is proposed
+	Playbook string            `json:"playbook,omitempty"`     // of that command
+	Vars     map[string]string `json:"vars,omitempty"`         // of that command; with them, a simulation of the playbook gives its reach
+	List     string            `json:"list_command,omitempty"` // prints the subjects that share it
+	Times    TriggerTimes      `json:"times,omitzero"`
 }
 
 // Counted says at which count the trigger fired: "count 60 of 200, grown to 500".

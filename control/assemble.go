@@ -60,7 +60,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
 	c.measures = measures.New(k, c.traffic)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
-	c.triggers = triggers.New(k, c.runs, c.signals)
+	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
 	c.evidence = evidence.New(k, c.fleet, c.trust)

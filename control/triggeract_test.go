@@ -89,7 +89,7 @@ func TestEachConditionAloneOnlyProposes(t *testing.T) {
 			why: "later than the trigger's window"},
 		"1: a shared count": {why: "may include other subjects", before: func(w *world) {
 			var flood []signallog.Record
-			for i := range 200 {
+			for i := range 1000 {
 				flood = append(flood, w.observed(fmt.Sprint("other-", i), 1, 0))
 			}
 			if v := w.stores(flood...); !slices.ContainsFunc(v.States, func(s api.TriggerState) bool { return s.State == api.TriggerFull }) {

@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 	"slices"
@@ -23,7 +24,7 @@ func (c *command) triggerCmds() []*cobra.Command {
 		Use: "show NAME", Short: "Show what a trigger knows, and its firings with the time of each step", Args: cobra.ExactArgs(1),
 		Example: "  andon triggers show provider-fails",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/triggers/"+url.PathEscape(args[0]), c.printTrigger)
+			return term.Show(c.Command, cmd, "/triggers/"+url.PathEscape(args[0]), func(t *api.Trigger) error { return c.printTrigger(cmd.Context(), t) })
 		},
 	}
 	cmd := &cobra.Command{
@@ -53,7 +54,7 @@ func (c *command) listTriggers(cmd *cobra.Command) error {
 	})
 }
 
-func (c *command) printTrigger(t *api.Trigger) error {
+func (c *command) printTrigger(ctx context.Context, t *api.Trigger) error {
 	c.Printf("%s  %s\n", t.Name, t.State)
 	rows := [][]string{{"  fires at", t.Condition}, {"  then", t.Does()}, {"  owner", term.Dash(t.Owner)}}
 	for _, s := range t.States {
@@ -71,6 +72,7 @@ func (c *command) printTrigger(t *api.Trigger) error {
 		rows = append(rows, []string{"  skipped", words.Plural(t.Skipped, "signal") + " without a value for per, distinct, sum or when"})
 	}
 	term.Table(term.Clean(c.Stdout), append(rows, []string{"  fired", words.Plural(int64(t.Fired), "time") + verdicts(t.Verdicts)}))
+	proposals := 0
 	for i := range t.Latest {
 		f := &t.Latest[i]
 		c.Printf("\n%s  %s\n", c.Clock(f.At), firingLine(f))
@@ -83,6 +85,9 @@ func (c *command) printTrigger(t *api.Trigger) error {
 		}
 		if f.Command != "" {
 			c.Printf("  proposes: %s\n", f.Command)
+			if proposals++; proposals <= previewed {
+				c.printReach(ctx, f)
+			}
 		}
 		if f.List != "" {
 			c.Printf("  list them: %s\n", f.List)

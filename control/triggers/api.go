@@ -134,6 +134,7 @@ func (c *Service) firings(op *state.Operator, p *plan.Plan, v *api.Trigger, show
 		}
 		if args := p.TriggerCommand(r.Playbook, r.Subject); args != nil && r.Run == "" && f.Closing == "" {
 			f.Command = words.Command(append(args, "--incident", in.ID, "--reason", "trigger "+r.Trigger+" fired")...)
+			f.Playbook, f.Vars = r.Playbook, plan.TriggerVars(p.Playbook(r.Playbook), r.Subject)
 		}
 		v.Latest, latest = append(v.Latest, f), append(latest, copyOf(r))
 	}
@@ -154,7 +155,7 @@ func (k *knowledge) states(r trigger.Rule, why string) (out []api.TriggerState) 
 	} else {
 		add(api.TriggerReached, status.Reached > 0, "for %s within the last %s", words.Plural(int64(status.Reached), r.Per), correction.Duration(r.Window))
 	}
-	add(api.TriggerFull, status.Full, "new subjects share counts, which apply nothing; raise control.triggers.memory")
+	add(api.TriggerFull, status.Full, "subjects share counts, which apply nothing; raise control.triggers.memory")
 	var missing []api.NotCovered
 	for i := range k.gaps {
 		if g := &k.gaps[i]; !g.To.Before(from) && affects(g, &r) {

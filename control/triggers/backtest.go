@@ -49,7 +49,10 @@ func (c *Service) postTest(cl *core.Call, b api.NewTriggerTest) error {
 	}
 	p, _, _ := c.planned()
 	if len(b.Plan) > 0 {
-		if p, err = plan.Parse(b.Plan); err != nil {
+		if p, err = plan.Parse(b.Plan); err == nil {
+			err = p.ValidateNew()
+		}
+		if err != nil {
 			return api.BadField("plan", err.Error())
 		}
 	}
@@ -125,7 +128,7 @@ func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Ti
 }
 
 func (b *backtest) run(ctx context.Context, reader incident.Reader, down []period, now time.Time) error {
-	engine, err := trigger.New(b.c.besideLive(), b.rules)
+	engine, err := b.c.users().newEngine(b.c.besideLive(), b.rules)
 	if err != nil || len(b.rules) == 0 {
 		return err
 	}

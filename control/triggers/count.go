@@ -84,9 +84,7 @@ func (c *Service) count(k *counting, signals []*trigger.Signal) {
 		k.entries = entries
 		k.engine.AskAgain()
 	}
-	for _, s := range signals {
-		c.queue(k, k.engine.Take(s))
-	}
+	c.queue(k, k.engine.TakeAll(signals))
 }
 
 func (c *Service) queue(k *counting, all []trigger.Firing) {
@@ -154,10 +152,11 @@ const (
 	rewound = time.Minute
 )
 
-// renew replaces the engine after a start, if another plan is in force, or if the clock has gone back.
+// renew replaces the engine after a start, if another plan is in force, if the clock has gone back, or if users are named
+// differently.
 func (c *Service) renew(ctx context.Context, now time.Time) error {
 	p, version, applied := c.planned()
-	if k := c.counting; k != nil && k.version == version && c.progress.At.Before(now.Add(rewound)) {
+	if k := c.counting; k != nil && k.version == version && c.progress.At.Before(now.Add(rewound)) && k.feed.reader.users == c.users() {
 		return nil
 	}
 	c.noteFirsts()
@@ -208,11 +207,11 @@ func (c *Service) renew(ctx context.Context, now time.Time) error {
 // catchUp gives k an engine that has counted the signals before a checkpoint, each type from its own time on,
 // and a feed of those that follow.
 func (c *Service) catchUp(ctx context.Context, k *counting, from map[string]time.Time, was *checkpoint) (err error) {
-	if k.engine, err = trigger.New(trigger.Config{Memory: c.Cfg.TriggerMemory}, k.rules); err != nil {
-		return err
-	}
 	until := was.At.Add(-overlap)
 	if k.feed, err = c.follow(ctx, until); err != nil {
+		return err
+	}
+	if k.engine, err = k.feed.reader.users.newEngine(trigger.Config{Memory: c.Cfg.TriggerMemory}, k.rules); err != nil {
 		return err
 	}
 	types := slices.SortedFunc(maps.Keys(from), func(a, b string) int { return from[a].Compare(from[b]) })

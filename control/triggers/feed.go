@@ -27,7 +27,7 @@ type feed struct {
 
 // follow returns a feed of the signals that arrived after a time, or are yet to come.
 func (c *Service) follow(ctx context.Context, since time.Time) (*feed, error) {
-	f := &feed{c: c, read: c.signals.Last(), ledger: c.signalsUntil(since)}
+	f := &feed{c: c, read: c.signals.Last(), ledger: c.signalsUntil(since), reader: reader{users: c.users()}}
 	found := errors.New("found")
 	err := c.signals.Replay(ctx, signallog.Filter{Since: since}, func(r *signallog.Record) error {
 		f.read = min(f.read, r.N-1)
@@ -73,7 +73,7 @@ func (c *Service) replay(ctx context.Context, f signallog.Filter, each func(*tri
 	if err != nil {
 		return err
 	}
-	var reader reader
+	reader := reader{users: c.users()}
 	err = c.signals.Replay(ctx, f, func(r *signallog.Record) error {
 		for ; len(entries) > 0 && !entries[0].Received.After(r.At); entries = entries[1:] {
 			if err := each(entries[0]); err != nil {
@@ -120,7 +120,7 @@ func (c *Service) fromLedger(ctx context.Context, first int, until time.Time, wa
 		}
 	}
 	c.RUnlock()
-	var reader reader
+	reader := reader{users: c.users()}
 	for i := range headers {
 		h := &headers[i]
 		err := c.Cfg.Log.Read(ctx, h.entry, h.entry+1, func(e ledger.Entry) error { return readBody(e, &h.Record) })

@@ -23,6 +23,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/fleet"
 	"andon/control/runs"
 	"andon/control/signallog"
 	"andon/incident"
@@ -34,6 +35,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	fleet   *fleet.Service
 	runs    *runs.Service
 	signals *signallog.Service
 	told    chan struct{}      // wakes the job that counts; never closed
@@ -50,8 +52,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, runs *runs.Service, signals *signallog.Service) *Service {
-	s := &Service{Core: c, runs: runs, signals: signals, told: make(chan struct{}, 1), asked: make(chan chan struct{}, 64),
+func New(c *core.Core, fleet *fleet.Service, runs *runs.Service, signals *signallog.Service) *Service {
+	s := &Service{Core: c, fleet: fleet, runs: runs, signals: signals, told: make(chan struct{}, 1), asked: make(chan chan struct{}, 64),
 		late: make(chan []trigger.Late), found: make(chan []trigger.Firing, 1)}
 	if c.Cfg.Signals != "" {
 		s.groups.dir = filepath.Join(c.Cfg.Signals, "triggers")

@@ -19,7 +19,8 @@ func counts(r *signallog.Record) bool { return r.Repeats == "" && r.Type != trig
 
 // reader turns records into signals as triggers count them.
 type reader struct {
-	data map[string]map[string]string // by their JSON: most signals of gateways have the same few
+	users users
+	data  map[string]map[string]string // by their JSON: most signals of gateways have the same few
 }
 
 // Bounds of what a reader remembers.
@@ -41,7 +42,7 @@ func (d *reader) signal(id string, r *signallog.Record) *trigger.Signal {
 		s.Marking = string(data)
 	}
 	if r.Gateway() == "" { // other systems name the caller in a label
-		s.Users, s.Keys = withName(s.Users, s.Data["user"]), withName(s.Keys, s.Data["key"])
+		s.Users, s.Keys = d.users.pseudonyms(withName(s.Users, s.Data["user"])), withName(s.Keys, s.Data["key"])
 	}
 	return s
 }

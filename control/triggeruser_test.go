@@ -1,0 +1,55 @@
+package control
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/control/core"
+	"andon/plan"
+)
+
+// oneUser gives mallory the pseudonym that the gateways of these tests report.
+type oneUser struct{}
+
+func (oneUser) ID() string  { return "test" }
+func (oneUser) Key() []byte { return nil }
+
+func (oneUser) Of(name string) string {
+	if name == "mallory" {
+		return "~0123456789abcdef"
+	}
+	return "~ffffffffffffffff"
+}
+
+// TestANameCountsWithItsPseudonym: in the subject of a signal, in its data, and in the trigger's where.
+func TestANameCountsWithItsPseudonym(t *testing.T) {
+	w := triggerWorld(t, func(t *plan.Trigger) {
+		t.Per, t.Playbook, t.Where = "user", "misused-user", map[string]string{"user": "mallory"}
+	},
+		func(c *core.Config) { c.Pseudonyms = oneUser{} })
+	w.hits(w.key(`{"org":"acme"}`), 3)
+	for i, about := range []string{`"users":["eve"]}`, `"users":["Mallory"]}`, `"models":["sim-large"]},"data":{"user":"mallory"}`} {
+		if v := w.triggers(); v.Fired > 0 {
+			t.Fatalf("fired before signal %d: %s", i, jsonText(v))
+		}
+		w.ok(201, "POST", "/signals", fmt.Sprintf(`{"type":"filter.matched","source":"classifier","title":"match %d","subject":{"orgs":["acme"],%s}`, i, about), nil)
+	}
+	if f := w.fires(1).Latest[0]; f.Count != 5 || f.Subject != "user ~0123456789abcdef of acme" {
+		t.Error(jsonText(f))
+	}
+}
+
+func TestATriggerOverAnUnknownTypeIsRefused(t *testing.T) {
+	w := triggerWorld(t, nil)
+	p := w.triggerPlan(func(t *plan.Trigger) { t.Signal = "filter.macthed" })
+	raw, err := p.Canonical()
+	must(t, err)
+	for path, body := range map[string]string{"/plan": applyBody(t, p, 1), "/triggers/test": `{"plan":` + string(raw) + `}`} {
+		var problem api.Problem
+		if w.do("POST", apiRoot+path, body, &problem); !strings.Contains(problem.Detail, `did you mean "filter.matched"`) {
+			t.Errorf("%s: %s", path, jsonText(problem))
+		}
+	}
+}
