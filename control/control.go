@@ -64,6 +64,7 @@ func New(cfg core.Config) (*Control, error) {
 	c.trust.TrustCAs()
 	c.recall()
 	c.State.Triage().Restore(c.casework.Inbox.Counts)
+	c.signals.ReserveIDs(cfg.Restored)
 	if err := c.reconcile.ReserveIDs(cfg.Restored); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}

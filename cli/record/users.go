@@ -52,8 +52,9 @@ func (c *command) retentionEraseCmd() *cobra.Command {
 		Use: "erase-user USER --reason TEXT", Short: "Erase an end user's name, traits and fingerprints on all gateways", Args: term.Exactly(1),
 		Long: `Erase what gateways keep about an end user for finding related callers: the name, the traits
 and the fingerprints of prompts. USER is a pseudonym or a name. This cannot be undone, and
-follows the rules for the act unmask. Recorded requests and signals keep the pseudonym until
-their time is over, and corrections stay in force.`,
+follows the rules for the act unmask. The pseudonym is also removed from the signal log.
+Recorded requests keep it until their time is over, ledger entries keep it, and corrections
+stay in force.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&x.Reason, "--reason", "asked for by the person"); err != nil {
 				return err

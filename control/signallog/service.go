@@ -81,7 +81,18 @@ func (c *Service) Module() core.Module {
 	}
 }
 
-// run keeps the log within its bounds.
+// ReserveIDs makes sure that no id is used twice if the data folder has come back from a backup; why is "" if it
+// has not. Call it once the ledger is read, before anything is written to it.
+func (c *Service) ReserveIDs(why string) {
+	if why == "" || c.State.Last.IsZero() {
+		return
+	}
+	if err := c.SkipSince(c.State.Last); err != nil {
+		c.Log.Error("signals may get ids that others had before the restore", "error", err)
+	}
+}
+
+// run keeps the log within its bounds, and erases users from it.
 func (c *Service) run() {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -93,6 +104,12 @@ func (c *Service) run() {
 		}
 		if err := c.Tidy(c.Oldest()); err != nil && c.Complaints.First("signal log") {
 			c.Alarm("old signals cannot be deleted or summarised", "error", err)
+		}
+		c.RLock()
+		erased := c.State.Disclosures.Erasures()
+		c.RUnlock()
+		if err := c.Erase(erased); err != nil && c.Complaints.First("erasure of signals") {
+			c.Alarm("erased users cannot be removed from stored signals; this will be retried", "error", err)
 		}
 		c.senders.Lock()
 		maps.DeleteFunc(c.senders.of, func(_ string, s *sender) bool { return time.Since(s.heard) > time.Hour })

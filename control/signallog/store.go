@@ -42,8 +42,9 @@ type Store struct {
 
 	write  sync.Mutex // held while the folder changes; guards the fields up to mu; taken before mu
 	loaded atomic.Bool
-	file   *os.File // of the last segment; nil: the next append begins a file
-	torn   bool     // the file has bytes of an append that failed
+	file   *os.File  // of the last segment; nil: the next append begins a file
+	torn   bool      // the file has bytes of an append that failed
+	erased time.Time // of the last erasure for which the file was closed
 
 	rewrite sync.Mutex // held while a closed file is replaced or deleted; taken after write
 
@@ -265,6 +266,24 @@ func (s *Store) begin() (g *segment, err error) {
 	s.dir, s.segments = dir, append(s.segments, g)
 	s.mu.Unlock()
 	return g, nil
+}
+
+// mostPerSecond is more records than a log stores in a second, in the long run.
+const mostPerSecond = 100_000
+
+// SkipSince skips all numbers that another copy of this log can have given out since a time.
+func (s *Store) SkipSince(t time.Time) error {
+	s.write.Lock()
+	defer s.write.Unlock()
+	if err := s.load(); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	s.last += uint64(max(s.now().Sub(t), 0)/time.Second+1) * mostPerSecond
+	s.tail, s.inTail = nil, 0
+	s.mu.Unlock()
+	_, err := s.begin() // its name has the next number
+	return err
 }
 
 // Close closes the open file. A later append begins another.

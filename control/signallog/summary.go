@@ -9,7 +9,7 @@ import (
 	"andon/signaltype"
 )
 
-// summary is what a file holds. It is computed from the file alone.
+// summary is what a file holds. It is computed from the file alone, but for Folded and Erased, which save work.
 type summary struct {
 	Size    int64             `json:"size"` // bytes up to the end of the last commit line
 	Last    uint64            `json:"last"` // number of its last record; 0: it has none
@@ -19,6 +19,7 @@ type summary struct {
 	Batches []batchID         `json:"batches,omitempty"` // the last one of each start of a gateway
 	Gaps    []Gap             `json:"gaps,omitempty"`
 	Folded  bool              `json:"folded,omitzero"` // its traffic.calls are by minute, without users
+	Erased  time.Time         `json:"erased,omitzero"` // of the last erasure of a user that it was checked for
 }
 
 // Senders choose types and sources, so a summary has room for only so many. More are counted under

@@ -1,0 +1,103 @@
+package signallog
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"andon/order"
+)
+
+// Erase removes the pseudonyms of erased users, with their sessions and requests, from the signals that were
+// observed before the erasure. The signals still count. users are all erasures, oldest first.
+//
+// Each file is looked at once for each new erasure. A signal that arrives after its user's erasure keeps the
+// pseudonym until its file is closed.
+func (s *Store) Erase(users []order.ErasedUser) error {
+	if len(users) == 0 {
+		return nil
+	}
+	newest := users[len(users)-1].At
+	err := s.closeFor(newest)
+	s.rewrite.Lock()
+	defer s.rewrite.Unlock()
+	var erased map[string]time.Time
+	closed, dir := s.closed()
+	for _, g := range closed {
+		if g.Erased.Equal(newest) {
+			continue
+		}
+		if erased == nil {
+			erased = map[string]time.Time{}
+			for _, u := range users {
+				erased[u.User] = u.At
+			}
+		}
+		err = errors.Join(err, s.eraseIn(g, dir, erased, newest))
+	}
+	if err != nil {
+		return fmt.Errorf("erase users from the signal log: %w", err)
+	}
+	return nil
+}
+
+// closeFor closes the open file and forgets the records in memory, once for each erasure.
+func (s *Store) closeFor(erasure time.Time) error {
+	s.write.Lock()
+	defer s.write.Unlock()
+	if g := s.newest(); g != nil && g.Size > 0 && !s.erased.Equal(erasure) {
+		if _, err := s.begin(); err != nil {
+			return err
+		}
+		s.mu.Lock()
+		s.tail, s.inTail = nil, 0
+		s.mu.Unlock()
+	}
+	s.erased = erasure
+	return nil
+}
+
+// eraseIn erases users from a closed file, and notes that in its summary. rewrite is held.
+func (s *Store) eraseIn(g *segment, dir string, erased map[string]time.Time, newest time.Time) error {
+	data, err := readFile(filepath.Join(dir, g.name()+logSuffix), g.Size)
+	if err == nil && mentions(data, erased) {
+		err = s.replace(g, dir, func(records []Record) []Record {
+			for i := range records {
+				r := &records[i]
+				had := len(r.Subject.Users)
+				r.Subject.Users = slices.DeleteFunc(r.Subject.Users, func(user string) bool { return !r.ObservedAt.After(erased[user]) })
+				if len(r.Subject.Users) < had {
+					r.Subject.Sessions, r.Request = nil, ""
+				}
+			}
+			return records
+		}, g.Folded)
+	}
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	g.Erased = newest
+	s.mu.Unlock()
+	err = g.save(dir)
+	g.saved = err == nil
+	return err
+}
+
+// mentions reports whether the lines of a file have one of these pseudonyms as a text.
+func mentions(data []byte, users map[string]time.Time) bool {
+	for {
+		i := bytes.Index(data, []byte(`"~`))
+		if i < 0 {
+			return false
+		}
+		var user []byte
+		user, data, _ = bytes.Cut(data[i+1:], []byte(`"`))
+		if _, ok := users[string(user)]; ok {
+			return true
+		}
+	}
+}
