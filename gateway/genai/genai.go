@@ -47,33 +47,29 @@ type Call struct {
 
 // Metrics is a prometheus.Collector. It is safe for concurrent use.
 type Metrics struct {
-	request, firstToken, perToken, operation, tokens *prometheus.HistogramVec
+	request, firstToken, perToken, operation, tokens *family
 
 	series atomic.Pointer[map[Labels]*series] // replaced, never changed
 	adding sync.Mutex
 }
 
-// series has the histograms of one combination of labels. Each is created when it is first used,
-// so that refused calls export no empty histograms of tokens.
+// series has the histograms of one combination of labels.
 type series struct {
-	request, firstToken, perToken, operation, input, output func() prometheus.Observer
+	request, operation, input, output, firstToken, perToken histogram
 }
 
 // New returns the metrics, with the bucket boundaries that the conventions advise.
 func New() *Metrics {
-	histogram := func(name, help string, buckets []float64, more ...string) *prometheus.HistogramVec {
-		return prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: name, Help: help, Buckets: buckets},
-			append([]string{"gen_ai_operation_name", "gen_ai_provider_name", "gen_ai_request_model"}, more...))
-	}
+	const micro = 1e6
 	seconds := prometheus.ExponentialBuckets(0.01, 2, 14)
 	m := &Metrics{
-		request: histogram("gen_ai_server_request_duration_seconds", "Time from the arrival of a call until its end, refused calls included.", seconds, "error_type"),
-		firstToken: histogram("gen_ai_server_time_to_first_token_seconds", "Time from the arrival of a successful streamed call until its first event was passed on.",
-			[]float64{.001, .005, .01, .02, .04, .06, .08, .1, .25, .5, .75, 1, 2.5, 5, 7.5, 10}),
-		perToken: histogram("gen_ai_server_time_per_output_token_seconds", "Mean time for each output token after the first, of successful streamed calls.",
-			[]float64{.01, .025, .05, .075, .1, .15, .2, .3, .4, .5, .75, 1, 2.5}),
-		operation: histogram("gen_ai_client_operation_duration_seconds", "Time from sending a call to the provider until its end.", seconds, "error_type"),
-		tokens:    histogram("gen_ai_client_token_usage", "Input and output tokens of a call, as the provider reported them.", prometheus.ExponentialBuckets(1, 4, 14), "gen_ai_token_type"),
+		request: newFamily("gen_ai_server_request_duration_seconds", "Time from the arrival of a call until its end, refused calls included.", micro, seconds, "error_type"),
+		firstToken: newFamily("gen_ai_server_time_to_first_token_seconds", "Time from the arrival of a successful streamed call until its first event was passed on.",
+			micro, []float64{.001, .005, .01, .02, .04, .06, .08, .1, .25, .5, .75, 1, 2.5, 5, 7.5, 10}),
+		perToken: newFamily("gen_ai_server_time_per_output_token_seconds", "Mean time for each output token after the first, of successful streamed calls.",
+			micro, []float64{.01, .025, .05, .075, .1, .15, .2, .3, .4, .5, .75, 1, 2.5}),
+		operation: newFamily("gen_ai_client_operation_duration_seconds", "Time from sending a call to the provider until its end.", micro, seconds, "error_type"),
+		tokens:    newFamily("gen_ai_client_token_usage", "Input and output tokens of a call, as the provider reported them.", 1, prometheus.ExponentialBuckets(1, 4, 14), "gen_ai_token_type"),
 	}
 	m.series.Store(&map[Labels]*series{})
 	return m
@@ -82,20 +78,20 @@ func New() *Metrics {
 // Observe counts a call.
 func (m *Metrics) Observe(c *Call) {
 	s := m.of(c.Labels)
-	s.request().Observe(c.Ended.Seconds())
+	m.request.observe(&s.request, c.Ended.Microseconds())
 	if c.Sent > 0 {
-		s.operation().Observe((c.Ended - c.Sent).Seconds())
+		m.operation.observe(&s.operation, (c.Ended - c.Sent).Microseconds())
 	}
 	if c.Input > 0 {
-		s.input().Observe(float64(c.Input))
+		m.tokens.observe(&s.input, c.Input)
 	}
 	if c.Output > 0 {
-		s.output().Observe(float64(c.Output))
+		m.tokens.observe(&s.output, c.Output)
 	}
 	if c.First > 0 && c.Error == "" {
-		s.firstToken().Observe(c.First.Seconds())
+		m.firstToken.observe(&s.firstToken, c.First.Microseconds())
 		if c.Output > 1 {
-			s.perToken().Observe((c.Ended - c.First).Seconds() / float64(c.Output-1))
+			m.perToken.observe(&s.perToken, (c.Ended-c.First).Microseconds()/(c.Output-1))
 		}
 	}
 }
@@ -121,33 +117,30 @@ func (m *Metrics) add(l Labels) *series {
 		return s
 	}
 	l.Model = strings.Clone(l.Model) // it may be a part of a request's buffer
-	of := func(v *prometheus.HistogramVec, more ...string) func() prometheus.Observer {
-		return sync.OnceValue(func() prometheus.Observer {
-			return v.WithLabelValues(append([]string{l.Operation, l.Provider, strings.ToValidUTF8(l.Model, "\uFFFD")}, more...)...)
-		})
-	}
-	s := &series{request: of(m.request, l.Error), firstToken: of(m.firstToken), perToken: of(m.perToken),
-		operation: of(m.operation, l.Error), input: of(m.tokens, "input"), output: of(m.tokens, "output")}
+	s := &series{}
 	all = maps.Clone(all)
 	all[l] = s
 	m.series.Store(&all)
 	return s
 }
 
-func (m *Metrics) histograms() []*prometheus.HistogramVec {
-	return []*prometheus.HistogramVec{m.request, m.firstToken, m.perToken, m.operation, m.tokens}
-}
-
 // Describe implements prometheus.Collector.
 func (m *Metrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, h := range m.histograms() {
-		h.Describe(ch)
+	for _, f := range []*family{m.request, m.firstToken, m.perToken, m.operation, m.tokens} {
+		ch <- f.desc
 	}
 }
 
 // Collect implements prometheus.Collector.
 func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
-	for _, h := range m.histograms() {
-		h.Collect(ch)
+	all := export{}
+	for l, s := range *m.series.Load() {
+		all.add(m.request, &s.request, l, l.Error)
+		all.add(m.operation, &s.operation, l, l.Error)
+		all.add(m.tokens, &s.input, l, "input")
+		all.add(m.tokens, &s.output, l, "output")
+		all.add(m.firstToken, &s.firstToken, l)
+		all.add(m.perToken, &s.perToken, l)
 	}
+	all.send(ch)
 }

@@ -34,6 +34,9 @@ func TestNamesAndValues(t *testing.T) {
 		`gen_ai_server_time_per_output_token_seconds_sum{` + of + `} 0.5`,
 		`gen_ai_client_token_usage_sum{` + of + `,gen_ai_token_type="input"} 30`,
 		`gen_ai_client_token_usage_sum{` + of + `,gen_ai_token_type="output"} 5`,
+		`gen_ai_server_time_to_first_token_seconds_bucket{` + of + `,le="0.25"} 0`,
+		`gen_ai_server_time_to_first_token_seconds_bucket{` + of + `,le="0.5"} 1`,
+		`gen_ai_server_time_to_first_token_seconds_bucket{` + of + `,le="+Inf"} 1`,
 	} {
 		if !strings.Contains(got, want+"\n") {
 			t.Errorf("missing: %s", want)
