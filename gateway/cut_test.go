@@ -234,7 +234,7 @@ func TestMain(m *testing.M) { leakTest(m) }
 func TestLargePlainAnswerIsBrokenOffAndExplained(t *testing.T) {
 	more := make(chan struct{})
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-		w.Write(make([]byte, 100_000))
+		w.Write(make([]byte, 2*maxObserved))
 		w.(http.Flusher).Flush()
 		<-more
 	})

@@ -113,6 +113,7 @@ func TestWhatAProviderRefusesOrFailsIsASignal(t *testing.T) {
 		{"/v1/chat/completions", 429, `{}`},
 		{"/v1/chat/completions", 0, ""},
 		{"/v1/chat/completions", 400, `{"error":{"code":"context_length_exceeded"}}`},
+		{"/v1/chat/completions", 200, `{"choices":[{"message":{"content":"` + strings.Repeat("word ", 20_000) + `"},"finish_reason":"content_filter"}]}`},
 	}
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		var i int
@@ -139,9 +140,10 @@ func TestWhatAProviderRefusesOrFailsIsASignal(t *testing.T) {
 		send(t, g, c.path, body, "User-Agent", fmt.Sprint(i))
 	}
 	got := all(stop)
-	wantCounts(t, got, signaltype.ProviderRefused, map[string]int64{"provider:sim content_policy_violation": 1, "provider:sim refusal": 1, "provider:sim cyber": 1, "provider:sim blocklist": 1, "provider:sim spii": 1})
+	wantCounts(t, got, signaltype.ProviderRefused, map[string]int64{"provider:sim content_policy_violation": 1, "provider:sim refusal": 1, "provider:sim cyber": 1, "provider:sim blocklist": 1, "provider:sim spii": 1,
+		"provider:sim content_filter": 1})
 	wantCounts(t, got, signaltype.UpstreamFailing, map[string]int64{"provider:sim error_event": 1, "provider:sim 503": 1, "provider:sim 429": 1, "provider:sim unreachable": 1})
-	wantCounts(t, got, signaltype.TrafficCalls, map[string]int64{"traffic served": 6, "traffic failed": 4})
+	wantCounts(t, got, signaltype.TrafficCalls, map[string]int64{"traffic served": 7, "traffic failed": 4})
 }
 
 func TestASessionWithManyToolCallsIsASignal(t *testing.T) {

@@ -12,6 +12,9 @@ import (
 	"andon/wire"
 )
 
+// maxObserved is the size up to which an answer is read whole only to see whether the provider has refused.
+const maxObserved = 1 << 20
+
 // plain passes on an answer that is not a stream. It reads the answer to its end before it
 // sends the head, if the answer fits the buffer, or if its usage, its model or its text have
 // to be known first (up to 16 MiB). Until then the caller can still get a refusal or the
@@ -26,6 +29,8 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 	begins := answered(resp) && (x.begin.kind != "" || x.begin.about != nil)
 	if metered || retrieved || screened || x.tap.reads() || len(x.observed.trials) > 0 || begins && x.begin.kind != kindResponse {
 		held = maxEvent // its usage, its model, or text to be filtered may be at its end
+	} else if x.g.observed != nil && x.rt.Op == wire.OpGenerate {
+		held = maxObserved // so may the provider's refusal
 	}
 	n, err := 0, error(nil)
 	for err == nil && n < held {

@@ -162,9 +162,16 @@ var titles = map[correction.Kind]string{
 	correction.Rate:       "Rate limited",
 }
 
-// title is the title of a problem; it depends on the kind of correction only.
+// stopsSessions reports whether a correction ends sessions of agents, while their model is still served.
+func stopsSessions(c *correction.Correction) bool {
+	return c.Kind == correction.Stop && c.Level() > 0 && len(c.Scope.Sessions) > 0
+}
+
+// title is the title of a problem; it depends on the sort of correction only.
 func title(top *correction.Correction) string {
 	switch p := &top.Params; {
+	case stopsSessions(top):
+		return "Session stopped"
 	case p.Filter != nil:
 		return "Content filtered"
 	case len(p.Clamp) > 0:
@@ -182,6 +189,9 @@ func detail(top *correction.Correction) string {
 	case correction.Stop:
 		if top.Level() == 0 {
 			return "Changes to this model are frozen for now. It is still served."
+		}
+		if stopsSessions(top) {
+			return "This session, or one that started it, was stopped."
 		}
 		if top.Level() >= 5 {
 			return "This model has been withdrawn for good."

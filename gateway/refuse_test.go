@@ -290,6 +290,16 @@ func TestWhoIsBlockedHearsThatFirst(t *testing.T) {
 	}
 }
 
+func TestAStoppedSessionIsToldSo(t *testing.T) {
+	s, p := startSim(t), newPlane(t)
+	g := p.start(s, nil)
+	p.apply(1, `{"kind":"stop","params":{"level":"L2"},"scope":{"sessions":["run-7"]},"fallback":"none","reason":"r"}`)
+	a := send(t, g, "/v1/chat/completions", chat("sim-large", "hello"), "Andon-Session", "run-7")
+	if !strings.Contains(a.body, "This session, or one that started it, was stopped.") || strings.Contains(a.body, "withdrawn") {
+		t.Error(a.body)
+	}
+}
+
 // The message has the word that the operator typed; the member kind has that of the API.
 func TestARefusalNamesTheCommand(t *testing.T) {
 	s, p := startSim(t), newPlane(t)
