@@ -88,13 +88,13 @@ func TestEachConditionAloneOnlyProposes(t *testing.T) {
 		"1: late signals": {change: func(t *plan.Trigger) { t.Window = correction.Duration(time.Second) }, ago: time.Minute,
 			why: "later than the trigger's window"},
 		"1: a shared count": {why: "may include other subjects", before: func(w *world) {
-			var flood []signallog.Record
-			for i := range 1000 {
-				flood = append(flood, w.observed(fmt.Sprint("other-", i), 1, 0))
+			for i := range 500 { // fewer at a time than make the shared count fire
+				v := w.stores(w.observed(fmt.Sprint("a-", i), 1, 0), w.observed(fmt.Sprint("b-", i), 1, 0), w.observed(fmt.Sprint("c-", i), 1, 0))
+				if slices.ContainsFunc(v.States, func(s api.TriggerState) bool { return s.State == api.TriggerFull }) {
+					return
+				}
 			}
-			if v := w.stores(flood...); !slices.ContainsFunc(v.States, func(s api.TriggerState) bool { return s.State == api.TriggerFull }) {
-				w.t.Errorf("%s", jsonText(v.States))
-			}
+			w.t.Error("the memory does not get full")
 		}},
 		"2: no value for a variable": {change: func(t *plan.Trigger) { t.Per = "model" }, why: "variable key"},
 		"3: anyone can send it":      {change: func(t *plan.Trigger) { t.Signal = "report.public" }, why: "anyone can send report.public"},
