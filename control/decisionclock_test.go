@@ -316,7 +316,7 @@ func TestDecisionModel(t *testing.T) {
 		}
 	})
 	for _, what := range []string{"open", "compare", "decide", "dissent", "lift", incident.DecisionMade, incident.DecisionFell, "overdue"} {
-		if reached[what] == 0 {
+		if reached[what] == 0 && !testing.Short() { // few rounds may miss a state
 			t.Errorf("the model never came to %s: %v", what, reached)
 		}
 	}

@@ -432,7 +432,7 @@ func TestRunModel(t *testing.T) {
 	})
 	t.Log(reached)
 	for _, what := range []string{"started", "killed", "held", "passed", "sealed"} {
-		if reached[what] == 0 {
+		if reached[what] == 0 && !testing.Short() { // few rounds may miss a state
 			t.Error("the steps never lead there, so nothing is tested:", what, reached)
 		}
 	}

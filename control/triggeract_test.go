@@ -192,10 +192,10 @@ func TestAContainmentOfAUserKeepsToTheOrg(t *testing.T) {
 // TestAFiringIsToldAgainAtTenfold, also across a restart, and not in between.
 func TestAFiringIsToldAgainAtTenfold(t *testing.T) {
 	w := triggerWorld(t, func(t *plan.Trigger) { t.StopGap = false })
-	for _, step := range []struct{ more, total, entries int64 }{{5, 0, 3}, {44, 0, 0}, {1, 50, 1}, {1, 50, 0}, {448, 50, 0}, {1, 500, 1}} {
-		before := w.c.State.Size
-		if v := w.hits("k-1", step.more); v.Fired != 1 || v.Latest[0].Total != step.total || step.total > 0 && int64(w.c.State.Size-before) != step.entries {
-			t.Fatalf("%+v: %d entries, %s", step, w.c.State.Size-before, jsonText(v.Latest))
+	for _, step := range []struct{ more, total, entries int64 }{{5, 0, 0}, {44, 0, 0}, {1, 50, 1}, {1, 50, 1}, {448, 50, 1}, {1, 500, 2}} {
+		v := w.hits("k-1", step.more)
+		if updates := w.entriesOf("trigger.updated"); v.Fired != 1 || v.Latest[0].Total != step.total || int64(len(updates)) != step.entries {
+			t.Fatalf("%+v: %q, %s", step, updates, jsonText(v.Latest))
 		}
 		w.restart()
 	}
