@@ -125,6 +125,9 @@ type requestsData struct {
 	Command     string
 }
 
+// listAge is how many seconds old the list may be when an open page reads itself again.
+const listAge = "3"
+
 const mostNamed = 8 // callers that the page names
 
 // requests lists what became of requests, and who made them.
@@ -135,6 +138,12 @@ func (v *visit) requests() error {
 	var since time.Time
 	d.Since, since = periodOf(q.Get("since"), now)
 	ask := d.ask(since)
+	if v.again() { // open pages share the list, so that more of them do not cost the gateways more
+		if _, err := time.Parse(time.RFC3339, d.Since); err != nil { // a period that moves with the clock
+			ask = d.ask(since.Truncate(10 * time.Second))
+		}
+		ask.Set("max_age", listAge)
+	}
 	if q.Get("id") != "" { // the page then names who else did the same
 		ask.Set("brief", "true")
 	}

@@ -29,6 +29,12 @@ type visit struct {
 // is exactly an hour for each of them.
 func (v *visit) Now() time.Time { return v.began }
 
+// againHeader marks the request by which an open page reads itself again.
+const againHeader = "Andon-Again"
+
+// again reports whether the page is open already, and no person has just asked for it.
+func (v *visit) again() bool { return v.r.Header.Get(againHeader) != "" }
+
 // page is what the layout shows around every page.
 type page struct {
 	Title    string

@@ -137,3 +137,25 @@ func TestTheControlPlaneVerifiesItsLedger(t *testing.T) {
 		t.Fatal(jsonText(found))
 	}
 }
+
+// A list of requests is only shared with those who allow that, and for as long as they do.
+func TestListsOfRequestsAreSharedOnRequest(t *testing.T) {
+	w := clocked(t)
+	g := w.gate("gw-1", true)
+	var asked atomic.Int64
+	_, err := g.bus.Subscribe(order.SubjectRequests, func(m bus.Msg) { m.Respond(core.Body(order.Requests{Gateway: g.name, Total: asked.Add(1)})) })
+	must(t, err)
+	must(t, g.bus.Flush(t.Context()))
+	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Knows: &order.Knows{Requests: true}})
+	for _, step := range []struct {
+		after time.Duration
+		query string
+		want  int64
+	}{{0, "max_age=3", 1}, {2 * time.Second, "max_age=3", 1}, {0, "", 2}, {0, "max_age=3&org=acme", 3}, {time.Second, "max_age=3", 4}} {
+		w.clock.advance(step.after)
+		var list api.RequestList
+		if w.ok(200, "GET", "/requests?"+step.query, "", &list); list.Total != step.want {
+			t.Errorf("%+v: answer %d", step, list.Total)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -15,7 +16,11 @@ import (
 
 // Read returns a page. Any status but 200 and 404 is an error.
 func Read(ctx context.Context, client *http.Client, address string) (status int, page []byte, err error) {
-	resp, err := get(ctx, client, address)
+	return read(ctx, client, address, nil)
+}
+
+func read(ctx context.Context, client *http.Client, address string, header http.Header) (status int, page []byte, err error) {
+	resp, err := get(ctx, client, address, header)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -28,11 +33,12 @@ func Read(ctx context.Context, client *http.Client, address string) (status int,
 	return resp.StatusCode, page, err
 }
 
-func get(ctx context.Context, client *http.Client, address string) (*http.Response, error) {
+func get(ctx context.Context, client *http.Client, address string, header http.Header) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(req.Header, header)
 	return client.Do(req)
 }
 
@@ -77,7 +83,7 @@ func (w *watcher) open(base, path string) error {
 	if err != nil {
 		return err
 	}
-	stream, err := get(w.ctx, w.client, base+"/api/v1/events?beats=true")
+	stream, err := get(w.ctx, w.client, base+"/api/v1/events?beats=true", nil)
 	if err != nil {
 		return err
 	}
@@ -115,7 +121,7 @@ func (w *watcher) again(address, seconds string, events <-chan struct{}) {
 			case <-events:
 			case <-time.After(wait):
 			}
-			if _, _, err := Read(w.ctx, w.client, address); err != nil {
+			if _, _, err := read(w.ctx, w.client, address, http.Header{"Andon-Again": {"true"}}); err != nil {
 				w.fail(err)
 			}
 		}

@@ -15,8 +15,8 @@
   };
 
   // load fetches a page of the console. If the session has ended, the browser goes to the log-in.
-  const load = async (address) => {
-    const answer = await fetch(address, { signal: AbortSignal.timeout(10000) });
+  const load = async (address, headers) => {
+    const answer = await fetch(address, { headers, signal: AbortSignal.timeout(10000) });
     if (answer.status >= 500) throw new Error("the answer is " + answer.status);
     if (answer.redirected && new URL(answer.url).pathname === "/login") location = "/login?next=" + encodeURIComponent(location.pathname + location.search);
     return new DOMParser().parseFromString(await answer.text(), "text/html");
@@ -200,7 +200,7 @@
     busy = true;
     const began = performance.now();
     try {
-      const page = await load(fixed ? "/find" : location.href);
+      const page = await load(fixed ? "/find" : location.href, { "Andon-Again": "true" });
       read = Date.now();
       took = performance.now() - began;
       hear();

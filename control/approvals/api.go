@@ -68,6 +68,8 @@ func (c *Service) getApprovals(cl *core.Call) error {
 	ids := c.State.Authority.ActList
 	if want == state.ActOpen {
 		ids = c.State.Open[state.OpenApproval].IDs()
+	} else if want != "" {
+		ids = c.byState.Of(c.State, actsByState)[want]
 	}
 	for _, id := range slices.Backward(ids) {
 		if p := c.State.Authority.Acts[id]; (want == "" || p.State == want) && casework.SeesAct(c.State, cl.Op, p) {
@@ -79,6 +81,16 @@ func (c *Service) getApprovals(cl *core.Call) error {
 	}
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, out)
+}
+
+// actsByState returns the ids of all requests for approval, oldest first, by their state.
+func actsByState(s *state.State) map[string][]string {
+	by := map[string][]string{}
+	for _, id := range s.Authority.ActList {
+		st := s.Authority.Acts[id].State
+		by[st] = append(by[st], id)
+	}
+	return by
 }
 
 func (c *Service) showAct(id string, to *state.Operator) (api.PendingAct, error) {

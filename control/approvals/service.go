@@ -17,6 +17,7 @@ type Service struct {
 	namedlist *namedlist.Service
 	retention *retention.Service
 	stale     stale // used only by EndStale
+	byState   core.Derived[map[string][]string]
 }
 
 // New returns the service.

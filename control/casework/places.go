@@ -14,10 +14,35 @@ func (c *Service) places(onlyOpen bool) iter.Seq[int] {
 	if onlyOpen {
 		return slices.Values(c.open.Of(c.State, openPlaces))
 	}
+	return countDown(len(c.State.Book().Incidents()))
+}
+
+// casePlaces is places for triage cases. Open ones are new or assessed.
+func (c *Service) casePlaces(onlyOpen bool) iter.Seq[int] {
+	if onlyOpen {
+		return slices.Values(c.openCases.Of(c.State, openCasePlaces))
+	}
+	return countDown(len(c.State.Book().Cases()))
+}
+
+// countDown returns the numbers below n, the largest first.
+func countDown(n int) iter.Seq[int] {
 	return func(yield func(int) bool) {
-		for i := len(c.State.Book().Incidents()) - 1; i >= 0 && yield(i); i-- {
+		for i := n - 1; i >= 0; i-- {
+			if !yield(i) {
+				return
+			}
 		}
 	}
+}
+
+func openCasePlaces(s *state.State) (out []int) {
+	for i, k := range slices.Backward(s.Book().Cases()) {
+		if k.Status == incident.CaseNew || k.Status == incident.CaseTriaged {
+			out = append(out, i)
+		}
+	}
+	return out
 }
 
 func openPlaces(s *state.State) (out []int) {

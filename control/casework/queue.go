@@ -36,12 +36,15 @@ func (c *Service) getTriages(cl *core.Call) error {
 	q, b := c.queueFor(cl.Op), c.State.Book()
 	all, owner := b.Cases(), operators.IDOf(c.State, params.Get("owner"))
 	p, err := params.Page(len(all), func(i int) string { return all[i].ID })
+	if err != nil {
+		c.RUnlock()
+		return err
+	}
 	list := api.TriageCaseList{ByStatus: map[string]int{}, Cases: []api.TriageCase{}}
 	var found []*incident.Case
-	for i := len(all) - 1; i >= 0 && err == nil; i-- {
+	for i := range c.casePlaces(status == "open" || status == incident.CaseNew || status == incident.CaseTriaged) {
 		k := all[i]
-		open := k.Status == incident.CaseNew || k.Status == incident.CaseTriaged
-		if status == "open" && !open || status != "" && status != "open" && k.Status != status || params.Has("owner") && k.Owner != owner ||
+		if status != "" && status != "open" && k.Status != status || params.Has("owner") && k.Owner != owner ||
 			exercise != "" && k.Exercise != (exercise == "true") || !b.SeesCase(q.reader, k) || overdue && !q.overdue(k) {
 			continue
 		}
@@ -60,9 +63,6 @@ func (c *Service) getTriages(cl *core.Call) error {
 		list.Cases = append(list.Cases, q.view(k, false))
 	}
 	c.RUnlock()
-	if err != nil {
-		return err
-	}
 	return cl.Reply(http.StatusOK, list)
 }
 

@@ -7,21 +7,19 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/order"
 )
 
-// cache keeps answers about traffic for a short time, since every open page asks the same
-// again and again. Equal questions that come at once share one answer. When a new slot begins, the
-// question is another one, so only the last slot of an answer can be out of date.
-type cache struct {
+// cache keeps answers of the gateways for a short time, by question, since every open page asks the same
+// again and again. Equal questions that come at once share one answer.
+type cache[Q comparable, A any] struct {
 	mu sync.Mutex
-	by map[order.TrafficAsk]*counted
+	by map[Q]*gathered[A]
 }
 
-type counted struct {
+type gathered[A any] struct {
 	at   time.Time
 	once sync.Once
-	v    *api.Traffic
+	v    *A
 	err  error
 
 	whole atomic.Bool // all gateways have answered
@@ -33,30 +31,31 @@ const (
 	mostKept    = 64 // answers
 )
 
-// get returns an answer that is younger than age, or the one that count finds now. One that lacks a
+// get returns an answer that is younger than age, or the one that gather finds now. One that lacks a
 // gateway is never older than kept. It is shared and read-only.
-func (k *cache) get(ask order.TrafficAsk, now time.Time, age time.Duration, count func() (*api.Traffic, error)) (*api.Traffic, error) {
+func (k *cache[Q, A]) get(ask Q, now time.Time, age time.Duration, gather func() (*A, []api.MissingRecord, error)) (*A, error) {
 	k.mu.Lock()
 	a := k.by[ask]
 	if a != nil && !a.whole.Load() {
-		age = kept
+		age = min(age, kept)
 	}
 	if a == nil || now.Sub(a.at) >= age || now.Before(a.at) {
 		for other, old := range k.by {
-			if now.Sub(old.at) >= keptLongest || len(k.by) >= mostKept || now.Sub(other.Since) > time.Duration(other.Slots*other.Slot)*time.Second {
+			if now.Sub(old.at) >= keptLongest || len(k.by) >= mostKept {
 				delete(k.by, other)
 			}
 		}
 		if k.by == nil {
-			k.by = map[order.TrafficAsk]*counted{}
+			k.by = map[Q]*gathered[A]{}
 		}
-		a = &counted{at: now}
+		a = &gathered[A]{at: now}
 		k.by[ask] = a
 	}
 	k.mu.Unlock()
 	a.once.Do(func() {
-		a.v, a.err = count()
-		a.whole.Store(a.err == nil && !slices.ContainsFunc(a.v.Missing, func(m api.MissingRecord) bool { return m.Until.IsZero() }))
+		var missing []api.MissingRecord
+		a.v, missing, a.err = gather()
+		a.whole.Store(a.err == nil && !slices.ContainsFunc(missing, func(m api.MissingRecord) bool { return m.Until.IsZero() }))
 	})
 	return a.v, a.err
 }

@@ -51,7 +51,14 @@ func (c *Service) getTraffic(cl *core.Call) error {
 		return core.BadQuery("slot", fmt.Sprintf("slots of %s are too short for this period: there can be at most %d", width, order.MaxTrafficSlots))
 	}
 	age := max(kept, time.Duration(q.Number("max_age", 0))*time.Second)
-	v, err := c.recent.get(ask, now, age, func() (*api.Traffic, error) { return c.count(context.WithoutCancel(cl.R.Context()), &ask) })
+	// When a new slot begins, the question is another one, so only the last slot can be out of date.
+	v, err := c.recent.get(ask, now, age, func() (*api.Traffic, []api.MissingRecord, error) {
+		v, err := c.count(context.WithoutCancel(cl.R.Context()), &ask)
+		if err != nil {
+			return nil, nil, err
+		}
+		return v, v.Missing, nil
+	})
 	if err != nil {
 		return err
 	}

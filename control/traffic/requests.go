@@ -95,8 +95,7 @@ func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b
 // Requests returns the recorded requests of all gateways that a call of RequestsRoute asks for.
 func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	q := cl.Query()
-	limit := q.Number("limit", 50)
-	ask := order.RequestsAsk{Model: q.Get("model"), Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction"), Oldest: q.Get("order") == "oldest", Limit: limit + 1}
+	ask := order.RequestsAsk{Model: q.Get("model"), Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction"), Oldest: q.Get("order") == "oldest", Limit: q.Number("limit", 50) + 1}
 	switch o := q.Get("outcome"); o {
 	case "":
 	case notServed:
@@ -113,12 +112,35 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 			return nil, core.BadQuery("after", strconv.Quote(api.Short(text))+" is not the next of a page of this list")
 		}
 	}
+	brief := q.Get("brief") == "true" && ask.Who == "" // whether a look-up is recorded depends on the callers
+	var shared *api.RequestList
+	if age := time.Duration(q.Number("max_age", 0)) * time.Second; age > 0 && ask.Who == "" { // names are not kept
+		shared, err = c.listed.get(q.Encode(), c.Cfg.Now(), age, func() (*api.RequestList, []api.MissingRecord, error) {
+			v, err := c.list(context.WithoutCancel(cl.R.Context()), ask, brief)
+			if err != nil {
+				return nil, nil, err
+			}
+			return v, v.Missing, nil
+		})
+	} else {
+		shared, err = c.list(cl.R.Context(), ask, brief)
+	}
+	if err != nil {
+		return nil, err
+	}
+	v := *shared
+	c.viewNamed(cl.Op, &v)
+	return &v, nil
+}
+
+// list asks the gateways for a page, which has one request fewer than ask.Limit. brief leaves out the callers.
+func (c *Service) list(ctx context.Context, ask order.RequestsAsk, brief bool) (*api.RequestList, error) {
 	live, missing := c.recording()
 	m, err := gatherPage(ask, len(live), func(ask *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
-		if q.Get("brief") != "true" || ask.Who != "" { // whether a look-up is recorded depends on the callers
-			return askRecords(cl.R.Context(), c, requestsTime, order.SubjectRequests, ask, live, ask.Since, add)
+		if !brief {
+			return askRecords(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, add)
 		}
-		return askRecords(cl.R.Context(), c, requestsTime, order.SubjectRequests, ask, live, ask.Since, func(a *withoutCallers) answer {
+		return askRecords(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, func(a *withoutCallers) answer {
 			a.Distinct = 0
 			return add(&a.Requests)
 		})
@@ -126,10 +148,9 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := m.page(limit)
+	v := m.page(ask.Limit - 1)
 	v.Missing = append(missing, v.Missing...)
 	slices.SortFunc(v.Missing, byGateway)
-	c.viewNamed(cl.Op, v)
 	return v, nil
 }
 
@@ -234,7 +255,7 @@ func (m *merged) add(a *order.Requests) answer {
 
 // page returns the answer with at most limit requests.
 func (m *merged) page(limit int) *api.RequestList {
-	v := &m.RequestList
+	v := new(m.RequestList)
 	if len(v.Requests) > limit {
 		v.Requests = v.Requests[:limit]
 		v.Next = place(v.Requests[limit-1].Place())
@@ -244,7 +265,7 @@ func (m *merged) page(limit int) *api.RequestList {
 	}
 	v.CallerCount = int64(len(v.Callers)) + m.unnamed
 	slices.SortFunc(v.Callers, order.RequestCaller.Compare)
-	v.Callers = v.Callers[:min(len(v.Callers), shownCallers)]
+	v.Requests, v.Callers = slices.Clone(v.Requests), slices.Clone(v.Callers[:min(len(v.Callers), shownCallers)]) // it may be kept, unlike the rest
 	return v
 }
 

@@ -60,10 +60,10 @@ func TestShortAnswersMakeTheSamePage(t *testing.T) {
 
 func TestOnlyCompleteCountsAreKeptLonger(t *testing.T) {
 	for _, missing := range [][]api.MissingRecord{nil, {{Gateway: "gw-2", Why: "it is silent"}}} {
-		var k cache
+		var k cache[string, api.Traffic]
 		counts := 0
 		get := func(second int64, age time.Duration) int {
-			_, _ = k.get(order.TrafficAsk{}, time.Unix(second, 0), age, func() (*api.Traffic, error) { counts++; return &api.Traffic{Missing: missing}, nil })
+			_, _ = k.get("", time.Unix(second, 0), age, func() (*api.Traffic, []api.MissingRecord, error) { counts++; return nil, missing, nil })
 			return counts
 		}
 		got := []int{get(0, kept), get(1, kept), get(10, 30*time.Second), get(12, kept), get(42, 30*time.Second)}

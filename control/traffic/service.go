@@ -1,7 +1,7 @@
 // Package traffic tells operators what became of requests: it lists them, with who made them, and
 // counts them over time. Gateways record both. The package asks them when an operator wants to
 // know, merges their answers, and says which gateways are missing. It stores nothing, except the
-// latest counts for two seconds, or as long as max_age allows.
+// latest counts for two seconds, and counts and lists for as long as max_age allows.
 package traffic
 
 import (
@@ -18,7 +18,8 @@ import (
 type Service struct {
 	*core.Core
 	fleet  *fleet.Service
-	recent cache
+	recent cache[order.TrafficAsk, api.Traffic]
+	listed cache[string, api.RequestList] // by the query; without the corrections, which depend on the reader
 }
 
 // New returns the service.
@@ -48,6 +49,7 @@ func RequestsRoute(serve func(*core.Call) error) core.Route {
 		Query("correction", "only those that this correction affected, or would have in shadow mode").
 		Query("since", "only those that ended at or after this time, such as 2026-11-20T12:00:00Z").
 		Flag("brief", "true: without the callers, unless who is given").
+		Number("max_age", "how many seconds old the list may be, so that pages which ask again and again share it; default: gateways are asked now", 1, int(keptLongest.Seconds())).
 		Query("order", "default: newest first", "newest", "oldest").
 		Query("after", "the next of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
 		Gives(200, api.RequestList{})
