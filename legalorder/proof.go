@@ -1,0 +1,174 @@
+package legalorder
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"golang.org/x/mod/sumdb/note"
+
+	"andon/api"
+	"andon/correction"
+	"andon/ledger"
+)
+
+// Format is the value of api.ComplianceProof.Format.
+const Format = "andon-compliance-proof/1"
+
+// Attested is the body of TypeAttested: what the control plane knew when a proof was made.
+type Attested struct {
+	ID          string          `json:"id"`
+	Order       uint64          `json:"order_entry"`
+	Entries     []uint64        `json:"entries"` // the other entries of the proof, so that none can be left out
+	Measures    []Measure       `json:"corrections"`
+	Feasibility api.Feasibility `json:"feasibility"`
+}
+
+// Text describes the entry.
+func (b Attested) Text() string {
+	return "a proof of compliance with legal order " + b.ID + " was made"
+}
+
+// Measure is a correction that carries out an order, with its effect.
+type Measure struct {
+	ID       string            `json:"id"`
+	State    string            `json:"state"` // as in api.Correction
+	Kind     correction.Kind   `json:"kind"`
+	Params   correction.Params `json:"params"`
+	Scope    correction.Scope  `json:"scope"`
+	Except   *correction.Scope `json:"except,omitzero"`
+	Share    float64           `json:"share,omitzero"`
+	From     time.Time         `json:"from"`
+	Until    time.Time         `json:"until,omitzero"` // when it was lifted, or expires
+	Changes  []string          `json:"changes,omitempty"`
+	Effect   api.Effect        `json:"effect"`
+	Calls    int64             `json:"calls"`              // that it has refused or changed, as far as gateways have counted
+	Verified jsontext.Value    `json:"verified,omitempty"` // the verdicts of probes, as the API has them
+}
+
+// MeasureOf returns what a proof says about a correction. Operators' reasons, its incident and its
+// ticket are left out.
+func MeasureOf(v *api.Correction) (Measure, error) {
+	m := Measure{ID: v.ID, State: v.State, Kind: v.Kind, Params: v.Params, Scope: v.Scope, Except: v.Except, Share: v.Share,
+		From: v.AppliedAt, Until: v.ExpiresAt, Effect: v.Effect}
+	if v.StartsAt.After(m.From) {
+		m.From = v.StartsAt
+	}
+	if !v.LiftedAt.IsZero() {
+		m.Until = v.LiftedAt
+	}
+	if v.Hits != nil {
+		m.Calls = v.Hits.Calls
+	}
+	for _, h := range v.History {
+		m.Changes = append(m.Changes, fmt.Sprintf("%s at %s, entry %d", h.Action, h.At.UTC().Format(time.RFC3339), h.Entry))
+	}
+	data, err := json.Marshal(v)
+	if err != nil {
+		return m, err
+	}
+	var probed struct {
+		Verified jsontext.Value `json:"verified"`
+	}
+	err = json.Unmarshal(data, &probed)
+	m.Verified = probed.Verified
+	return m, err
+}
+
+// Verdicts are the parts of Measure.Verified that a report shows.
+type Verdicts struct {
+	State  string    `json:"state"` // "": there were no probes
+	Points []Verdict `json:"points"`
+}
+
+// Verdict is what a probe of one gateway and API found.
+type Verdict struct {
+	Name      string    `json:"name"`
+	Wire      string    `json:"wire"`
+	Affected  string    `json:"affected"`  // what a caller in the scope got
+	Neighbour string    `json:"neighbour"` // what a caller outside of it got
+	Why       string    `json:"why"`
+	At        time.Time `json:"at"`
+}
+
+func (v Verdict) String() string {
+	text := strings.TrimSpace(v.Name + " " + v.Wire)
+	if !v.At.IsZero() {
+		text += " at " + stamp(v.At)
+	}
+	for _, part := range [][2]string{{"in scope: ", v.Affected}, {"outside: ", v.Neighbour}, {"", v.Why}} {
+		if part[1] != "" {
+			text += "; " + part[0] + part[1]
+		}
+	}
+	return text
+}
+
+// Verdicts returns what probes found.
+func (m *Measure) Verdicts() (v Verdicts) {
+	if json.Unmarshal(m.Verified, &v) != nil {
+		return Verdicts{}
+	}
+	return v
+}
+
+// Statement is the content of a proof.
+type Statement struct {
+	Order       Recorded        `json:"order"`
+	RecordedAt  time.Time       `json:"recorded_at"`
+	Text        string          `json:"text,omitempty"` // "": the proof does not have it
+	At          time.Time       `json:"attested_at"`
+	Entries     []uint64        `json:"entries"`
+	Measures    []Measure       `json:"corrections"`
+	Feasibility api.Feasibility `json:"feasibility"`
+	Shortfalls  []string        `json:"shortfalls"` // none: the order was carried out in time, in full and everywhere
+}
+
+// Verify checks a proof against the public key of a ledger, and returns its content. The key must
+// come from a source that the reader trusts: a proof does not contain one.
+func Verify(p *api.ComplianceProof, key note.Verifier) (*Statement, error) {
+	for i, e := range p.Entries {
+		if err := ledger.VerifyProof([]byte(e.Entry), []byte(e.Proof), key); err != nil {
+			return nil, fmt.Errorf("entries[%d]: %w", i, err)
+		}
+	}
+	return Read(p)
+}
+
+// Read returns the content of a proof, and checks that its parts belong together. It checks no
+// signature.
+func Read(p *api.ComplianceProof) (*Statement, error) {
+	if p.Format != Format || len(p.Entries) < 2 {
+		return nil, errors.New("this is not a proof of the format " + Format + " with an order and a statement")
+	}
+	s := &Statement{Text: p.Text}
+	entries := make([]ledger.Entry, len(p.Entries))
+	for i, proven := range p.Entries {
+		var err error
+		if entries[i], err = ledger.Decode([]byte(proven.Entry)); err != nil {
+			return nil, fmt.Errorf("entries[%d]: %w", i, err)
+		}
+		s.Entries = append(s.Entries, entries[i].Seq)
+	}
+	first, last := entries[0], entries[len(entries)-1]
+	var said Attested
+	switch {
+	case first.Type != TypeRecorded || json.Unmarshal(first.Body, &s.Order) != nil:
+		return nil, errors.New("the first entry is not a legal order")
+	case last.Type != TypeAttested || json.Unmarshal(last.Body, &said) != nil:
+		return nil, errors.New("the last entry is not a statement of compliance")
+	case said.ID != s.Order.ID || said.Order != first.Seq:
+		return nil, fmt.Errorf("the statement is about %s, not about %s", said.ID, s.Order.ID)
+	case !slices.Equal(said.Entries, s.Entries[1:len(entries)-1]):
+		return nil, fmt.Errorf("the statement names the entries %v, but the proof has others", said.Entries)
+	case p.Text != "" && Digest(p.Text) != s.Order.Digest:
+		return nil, errors.New("the text is not the one that was recorded")
+	}
+	s.RecordedAt, s.At, s.Measures, s.Feasibility = first.At, last.At, said.Measures, said.Feasibility
+	s.Shortfalls = s.shortfalls()
+	return s, nil
+}

@@ -1,0 +1,96 @@
+package legalorder
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"andon/correction"
+)
+
+func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// shortfalls lists everything in a statement that falls short of full compliance.
+func (s *Statement) shortfalls() []string {
+	out := append([]string{}, s.uncovered()...)
+	for i := range s.Measures {
+		m := &s.Measures[i]
+		if m.State == "active" || m.State == "scheduled" {
+			out = append(out, m.unproven()...)
+		}
+		out = append(out, m.differences(&s.Order)...)
+	}
+	return append(out, s.Feasibility.Gaps...)
+}
+
+// uncovered lists the periods since the deadline in which no correction was in force.
+func (s *Statement) uncovered() (out []string) {
+	from, end := s.Order.Deadline, s.At
+	if until := s.Order.Until; !until.IsZero() && until.Before(end) {
+		end = until
+	}
+	if !from.Before(end) && !slices.ContainsFunc(s.Measures, func(m Measure) bool { return m.State == "active" }) {
+		return []string{"no correction is in force yet; the deadline is " + stamp(from)}
+	}
+	byStart := slices.SortedFunc(slices.Values(s.Measures), func(a, b Measure) int { return a.From.Compare(b.From) })
+	for _, m := range append(byStart, Measure{From: end}) {
+		if !m.Until.IsZero() && !m.Until.After(m.From) { // lifted before it began
+			continue
+		}
+		if from.Before(end) && m.From.After(from) {
+			to := m.From
+			if to.After(end) {
+				to = end
+			}
+			out = append(out, "no correction was in force from "+stamp(from)+" to "+stamp(to))
+		}
+		if m.Until.IsZero() {
+			break
+		}
+		if m.Until.After(from) {
+			from = m.Until
+		}
+	}
+	return out
+}
+
+// unproven lists what is missing to show that a correction takes effect.
+func (m *Measure) unproven() (out []string) {
+	if m.Effect.Desired == 0 {
+		out = append(out, "no gateway is known that enforces "+m.ID)
+	}
+	for _, p := range m.Effect.Points {
+		if p.State != "synced" {
+			out = append(out, fmt.Sprintf("gateway %s has not confirmed that it enforces %s (%s)", p.Name, m.ID, p.State))
+		}
+	}
+	switch v := m.Verdicts(); {
+	case m.State != "active" || v.State == "effective":
+	case v.State == "":
+		out = append(out, "no probe has tested "+m.ID)
+	default:
+		out = append(out, "the verdict of the probes on "+m.ID+" is "+v.State)
+	}
+	return out
+}
+
+// differences lists where a correction is not what the order describes. The reader has to judge them.
+func (m *Measure) differences(o *Recorded) (out []string) {
+	scope := m.Scope
+	scope.Unknown = o.Scope.Unknown // its consequences are among the gaps of the feasibility
+	if m.Kind != o.Kind || !reflect.DeepEqual(m.Params, o.Params) {
+		c := correction.Correction{Kind: m.Kind, Params: m.Params}
+		out = append(out, m.ID+" is another restriction than the order demands: "+c.Does())
+	}
+	if !reflect.DeepEqual(scope, o.Scope) {
+		out = append(out, m.ID+" has another scope than the order: "+m.Scope.String())
+	}
+	if m.Except != nil && !reflect.DeepEqual(m.Except, o.Except) {
+		out = append(out, m.ID+" has other exceptions than the order: "+m.Except.Spared())
+	}
+	if m.Share > 0 && m.Share < 1 {
+		out = append(out, fmt.Sprintf("%s reaches only %.4g %% of the callers in its scope", m.ID, 100*m.Share))
+	}
+	return out
+}
