@@ -57,6 +57,7 @@ type App struct {
 	local   *running.Server  // nil: commands on this machine cannot find the process
 	hangups <-chan os.Signal // ask for a reload
 
+	dev           bool         // it is that of `make run`
 	beforeGateway func() error // runs after the control plane has started and before the gateway starts
 
 	stops   []stop                          // in the order of starting

@@ -88,6 +88,7 @@ func (a *App) startControl(ctx context.Context) error {
 		return err
 	}
 	a.control = c
+	a.configureStatusPage()
 	if err := a.makePseudonyms(); err != nil {
 		return err
 	}

@@ -46,7 +46,7 @@ func Dev(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	a.check = devConfig
+	a.check, a.dev = devConfig, true
 	var d DevFile
 	a.beforeGateway = func() error {
 		d, err = a.devTokens()
@@ -71,6 +71,9 @@ func devConfig(cfg *config.Config) error {
 	}
 	if !cfg.Given("control.reports.listen") && cfg.Control.Reports.Listen == "" {
 		cfg.Control.Reports.Listen = "127.0.0.1:0" // any free port, so that no second installation fails on it
+	}
+	if !cfg.Given("control.status_page.url") && cfg.Control.StatusPage.URL == "" {
+		cfg.Control.StatusPage.URL = "http://" + config.StatusPageListen
 	}
 	g := &cfg.Gateway
 	if len(g.Upstreams) == 0 && len(g.Models) == 0 {

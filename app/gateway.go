@@ -85,7 +85,7 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	gc := &gateway.Config{Gateway: *c, Data: a.cfg.Layout().Gateway(c.Name),
+	gc := &gateway.Config{Gateway: a.withLinks(*c), Data: a.cfg.Layout().Gateway(c.Name),
 		SharedSecret: a.cfg.Control.Token, Pseudonyms: a.pseudonyms, Trust: trust, Logger: a.log}
 	if a.missing != nil && a.ca == nil {
 		// Otherwise it would use other pseudonyms than with the control plane, and drop its records.

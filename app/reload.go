@@ -142,7 +142,7 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 		}
 	}
 	if a.gateway != nil {
-		gc := &gateway.Config{Gateway: next.Gateway}
+		gc := &gateway.Config{Gateway: a.withLinks(next.Gateway)}
 		if gc.Upstreams, gc.Authorities, err = a.providers(next); err != nil {
 			return out, err
 		}

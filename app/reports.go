@@ -19,13 +19,13 @@ import (
 // descriptors with the control plane.
 const maxReporters = 512
 
-// startReports serves the public report form, if it has an address.
+// startReports serves the public forms for reports and appeals, if they have an address.
 func (a *App) startReports(ctx context.Context) error {
 	c := &a.cfg.Control.Reports
 	if c.Listen == "" {
 		return nil
 	}
-	form, err := reportform.New(reportform.Config{Desk: a.control.Reports(), Name: c.Name, Notice: c.Notice, Source: a.control.Source, Now: time.Now, Log: a.log})
+	form, err := reportform.New(reportform.Config{Desk: a.control.Reports(), Appeals: a.control.Appeals(), Name: c.Name, Notice: c.Notice, Source: a.control.Source, Now: time.Now, Log: a.log})
 	if err != nil {
 		return err
 	}
@@ -52,6 +52,7 @@ func (a *App) startReports(ctx context.Context) error {
 		}
 	}()
 	a.reports = url(protected != nil, l.Addr().String())
+	a.configureStatusPage() // the address for appeals may be this one
 	a.onStop("report form", func(ctx context.Context) error {
 		// A reporter's open connection must not delay the stop of the control plane.
 		ctx, cancel := context.WithTimeout(ctx, time.Second)

@@ -15,6 +15,7 @@ import (
 
 	"andon/cli/access"
 	"andon/cli/drills"
+	"andon/cli/outside"
 	"andon/cli/prepare"
 	"andon/cli/record"
 	"andon/cli/respond"
@@ -39,7 +40,7 @@ func Main(ctx context.Context, env Env) int {
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := t.Root(slices.Concat(
-		restrict.Commands(t), status.Commands(t), respond.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t),
+		restrict.Commands(t), status.Commands(t), respond.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), outside.Commands(t),
 		term.In(term.Running, c.devCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()),
 	))
 	addExamples(andon)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"andon/control/alerts"
+	"andon/control/appeals"
 	"andon/control/approvals"
 	"andon/control/audit"
 	"andon/control/callers"
@@ -28,6 +29,7 @@ import (
 	"andon/control/sealing"
 	"andon/control/sessions"
 	"andon/control/signallog"
+	"andon/control/statuspages"
 	"andon/control/traffic"
 	"andon/control/triggers"
 	"andon/control/trust"
@@ -58,6 +60,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.intake = intake.New(k, c.casework, c.operators)
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
+	c.appeals = appeals.New(k, c.fleet)
+	c.statusPages = statuspages.New(k, c.callers)
 	c.measures = measures.New(k, c.traffic)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)

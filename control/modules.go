@@ -8,6 +8,7 @@ import (
 	"andon/bus"
 	"andon/control/core"
 	"andon/control/drills"
+	"andon/control/legalorders"
 	"andon/control/overview"
 	"andon/control/probes"
 	"andon/control/related"
@@ -38,6 +39,9 @@ func (c *Control) allModules() []core.Module {
 		c.triggers.Module(),
 		c.intake.Module(),
 		c.reports.Module(),
+		c.appeals.Module(),
+		legalorders.New(c.Core, c.correct, c.fleet, c.preview).Module(),
+		c.statusPages.Module(),
 		c.measures.Module(),
 		c.drills.Module(),
 		c.decide.Module(),

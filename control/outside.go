@@ -5,8 +5,10 @@ import (
 	"net/http"
 
 	"andon/api"
+	"andon/control/appeals"
 	"andon/control/operators"
 	"andon/control/reports"
+	"andon/control/statuspages"
 	"andon/order"
 )
 
@@ -63,6 +65,12 @@ func (c *Control) Anchor() order.PublicKey { return c.trust.Anchor() }
 
 // Reports returns the store behind the public report form.
 func (c *Control) Reports() *reports.Service { return c.reports }
+
+// Appeals returns the store behind the public form for appeals.
+func (c *Control) Appeals() *appeals.Service { return c.appeals }
+
+// StatusPages returns the writer of the status page.
+func (c *Control) StatusPages() *statuspages.Service { return c.statusPages }
 
 // Source returns the address or network that a request comes from, behind the trusted proxies.
 func (c *Control) Source(r *http.Request) string { return c.operators.Logins.Source(r) }

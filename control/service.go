@@ -20,6 +20,7 @@ import (
 	"sync"
 
 	"andon/control/alerts"
+	"andon/control/appeals"
 	"andon/control/approvals"
 	"andon/control/audit"
 	"andon/control/callers"
@@ -46,6 +47,7 @@ import (
 	"andon/control/sealing"
 	"andon/control/sessions"
 	"andon/control/signallog"
+	"andon/control/statuspages"
 	"andon/control/traffic"
 	"andon/control/triggers"
 	"andon/control/trust"
@@ -54,41 +56,43 @@ import (
 // Control is a control plane.
 type Control struct {
 	*core.Core
-	alerts     *alerts.Service
-	paging     *paging.Service
-	approvals  *approvals.Service
-	audit      *audit.Service
-	callers    *callers.Service
-	casework   *casework.Service
-	correct    *correct.Service
-	decide     *decide.Service
-	evidence   *evidence.Service
-	fleet      *fleet.Service
-	traffic    *traffic.Service
-	monitors   *monitors.Service
-	sessions   *sessions.Service
-	namedlist  *namedlist.Service
-	operators  *operators.Service
-	preview    *preview.Service
-	readiness  *readiness.Service
-	reconcile  *reconcile.Service
-	retention  *retention.Service
-	runs       *runs.Service
-	triggers   *triggers.Service
-	intake     *intake.Service
-	reports    *reports.Service
-	measures   *measures.Service
-	probes     *probes.Service
-	drills     *drills.Service
-	sealing    *sealing.Service
-	signals    *signallog.Service
-	trust      *trust.Service
-	handler    http.Handler
-	pages      http.Handler // of every path that is not the API's; nil: none
-	server     *http.Server
-	stops      []func() // of bus subscriptions
-	stopOnce   sync.Once
-	unsticking sync.Mutex // see unstick
-	modules    []core.Module
-	described  func() []byte // returns the OpenAPI document, which is generated once
+	alerts      *alerts.Service
+	paging      *paging.Service
+	approvals   *approvals.Service
+	audit       *audit.Service
+	callers     *callers.Service
+	casework    *casework.Service
+	correct     *correct.Service
+	decide      *decide.Service
+	evidence    *evidence.Service
+	fleet       *fleet.Service
+	traffic     *traffic.Service
+	monitors    *monitors.Service
+	sessions    *sessions.Service
+	namedlist   *namedlist.Service
+	operators   *operators.Service
+	preview     *preview.Service
+	readiness   *readiness.Service
+	reconcile   *reconcile.Service
+	retention   *retention.Service
+	runs        *runs.Service
+	triggers    *triggers.Service
+	intake      *intake.Service
+	reports     *reports.Service
+	appeals     *appeals.Service
+	statusPages *statuspages.Service
+	measures    *measures.Service
+	probes      *probes.Service
+	drills      *drills.Service
+	sealing     *sealing.Service
+	signals     *signallog.Service
+	trust       *trust.Service
+	handler     http.Handler
+	pages       http.Handler // of every path that is not the API's; nil: none
+	server      *http.Server
+	stops       []func() // of bus subscriptions
+	stopOnce    sync.Once
+	unsticking  sync.Mutex // see unstick
+	modules     []core.Module
+	described   func() []byte // returns the OpenAPI document, which is generated once
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/settings"
 	"andon/wire"
 	"andon/wire/wires"
 )
@@ -101,7 +102,7 @@ func (x *exchange) fail(p *wire.Problem) {
 func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	offer := &g.catalog().settings
 	p := &wire.Problem{Status: why.status, Code: why.code, Title: "Model not available", Detail: why.detail, RequestID: c.id,
-		NoticeURL: offer.NoticeURL, AppealURL: offer.AppealURL}
+		NoticeURL: offer.NoticeURL, AppealURL: strings.ReplaceAll(offer.AppealURL, settings.RequestMark, c.id)}
 	if rl := why.ruleset; rl != nil {
 		p.Revision = rl.revision
 	} else if rl := g.current.Load(); rl != nil {

@@ -98,8 +98,10 @@ type Control struct {
 	Alerts []Alert `yaml:"alerts"`
 	// The secrets with which providers sign their safety webhooks.
 	Webhooks Webhooks `yaml:"webhooks"`
-	// The public report form for users and researchers.
+	// The public forms: reports of users and researchers, and appeals of restricted callers.
 	Reports Reports `yaml:"reports"`
+	// The public status page, and the pages of affected customers.
+	StatusPage StatusPage `yaml:"status_page"`
 	// The thresholds of `andon metrics`.
 	Thresholds Thresholds `yaml:"thresholds"`
 }

@@ -24,6 +24,9 @@ type Reports struct {
 	// The address of the form, which serves nothing else. Left out, there is no form; `make run`
 	// takes a free port.
 	Listen string `yaml:"listen"`
+	// The address at which the public reaches `listen`. Notices and customers' pages link to its form for
+	// appeals, and so do refusals of a gateway in the same process that has no `appeal_url`.
+	URL string `yaml:"url"`
 	// TLS of `listen`.
 	TLS settings.TLS `yaml:"tls"`
 	// The name of your organisation, at the top of each page.
@@ -72,7 +75,7 @@ func (w *Webhooks) Keys() map[string][][]byte {
 // webhookSecrets reports whether the value at a path has secrets of webhooks.
 func webhookSecrets(path string) bool { return strings.HasPrefix(path, "control.webhooks.") }
 
-// intake checks control.webhooks, control.reports and control.thresholds.
+// intake checks control.webhooks, control.reports, control.status_page and control.thresholds.
 func (k *checker) intake() {
 	c := &k.c.Control
 	for name, secrets := range c.Webhooks.byProvider() {
@@ -83,6 +86,8 @@ func (k *checker) intake() {
 		}
 	}
 	k.address("control.reports.listen", c.Reports.Listen, false)
+	k.publicAddress("control.reports.url", c.Reports.URL)
+	k.publicAddress("control.status_page.url", c.StatusPage.URL)
 	if c.Thresholds.WrongPercent > 100 {
 		k.fail("control.thresholds.wrong_percent", fmt.Sprintf("is %d", c.Thresholds.WrongPercent), "0 to 100")
 	}

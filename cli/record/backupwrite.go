@@ -184,6 +184,9 @@ func (b *backupWriter) files(ctx context.Context, l config.Layout) error {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
+		if err == nil && d.IsDir() && filepath.Clean(name) == filepath.Join(b.dir, filepath.Base(l.StatusPage())) {
+			return fs.SkipDir // the control plane writes it again
+		}
 		if err != nil || !d.Type().IsRegular() || passing(d.Name()) {
 			return nil
 		}

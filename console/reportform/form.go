@@ -1,8 +1,8 @@
-// Package reportform serves the public report form: pages that need no JavaScript, and the same
-// in JSON.
+// Package reportform serves the public forms for reports and appeals: pages that need no JavaScript,
+// and the same in JSON.
 //
 // It is made for an address on the internet. It has no route to the control plane other than the
-// two methods of Desk, sets no cookie, loads nothing from other sites, and neither stores nor logs
+// methods of its desks, sets no cookie, loads nothing from other sites, and neither stores nor logs
 // the addresses of reporters. Input appears only as escaped text, in the fields of the form that
 // its sender gets back to correct. Bodies and the rate of requests are bounded.
 package reportform
@@ -31,17 +31,18 @@ type Desk interface {
 	Status(receipt report.Receipt) (report.Status, bool)
 }
 
-// Config describes a form. All fields but Name and Notice are required.
+// Config describes a form. All fields but Appeals, Name and Notice are required.
 type Config struct {
-	Desk   Desk
-	Name   string                     // of the organisation that runs the models
-	Notice string                     // plain text above the form
-	Source func(*http.Request) string // the address or network whose requests are limited together
-	Now    func() time.Time
-	Log    *slog.Logger
+	Desk    Desk
+	Appeals AppealDesk                 // nil: there is no form for appeals
+	Name    string                     // of the organisation that runs the models
+	Notice  string                     // plain text above the form
+	Source  func(*http.Request) string // the address or network whose requests are limited together
+	Now     func() time.Time
+	Log     *slog.Logger
 }
 
-// Limits on accepted reports: so many at once, then one in each interval.
+// Limits on accepted reports, and the same on appeals: so many at once, then one in each interval.
 const (
 	burstEach, intervalEach = 10, 6 * time.Minute // for one source
 	burstAll, intervalAll   = 200, time.Minute
@@ -54,29 +55,36 @@ const (
 
 const policy = "default-src 'none'; style-src 'self'; font-src 'self'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
-//go:embed pages.html form.css
+//go:embed pages.html appeal.html form.css
 var files embed.FS
 
 type form struct {
 	Config
 	pages            *template.Template
-	posts, each, all *people.Meter // every POST of a source; accepted reports of a source, and of all
+	posts            *people.Meter // every POST of a source
+	reports, appeals quota         // apart, so that a flood of one does not keep out the other
 	origins          http.CrossOriginProtection
+}
+
+// quota limits what is accepted from each source, and from all.
+type quota struct{ each, all *people.Meter }
+
+func newQuota() quota {
+	return quota{
+		each: &people.Meter{PerSecond: 1 / intervalEach.Seconds(), Burst: burstEach, Room: 10_000},
+		all:  &people.Meter{PerSecond: 1 / intervalAll.Seconds(), Burst: burstAll, Room: 1},
+	}
 }
 
 // New returns the handler of all paths of the form's address.
 func New(cfg Config) (http.Handler, error) {
-	f := &form{Config: cfg,
-		posts: &people.Meter{PerSecond: 1, Burst: 60, Room: 10_000},
-		each:  &people.Meter{PerSecond: 1 / intervalEach.Seconds(), Burst: burstEach, Room: 10_000},
-		all:   &people.Meter{PerSecond: 1 / intervalAll.Seconds(), Burst: burstAll, Room: 1},
-	}
+	f := &form{Config: cfg, posts: &people.Meter{PerSecond: 1, Burst: 60, Room: 10_000}, reports: newQuota(), appeals: newQuota()}
 	style, err := console.Style()
 	if err == nil {
 		style["form.css"], err = files.ReadFile("form.css")
 	}
 	if err == nil {
-		f.pages, err = template.ParseFS(files, "pages.html")
+		f.pages, err = template.ParseFS(files, "pages.html", "appeal.html")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("new report form: %w", err)
@@ -85,10 +93,15 @@ func New(cfg Config) (http.Handler, error) {
 	for name, data := range style {
 		mux.Handle("GET /static/"+name, asset(name, data))
 	}
-	for pattern, serve := range map[string]func(*visit){
+	routes := map[string]func(*visit){
 		"GET /{$}": (*visit).blank, "GET /reports": (*visit).blank, "POST /{$}": (*visit).submit, "POST /reports": (*visit).submit,
 		"GET /status": (*visit).askReceipt, "POST /status": (*visit).status, "/": (*visit).notFound,
-	} {
+	}
+	if cfg.Appeals != nil {
+		routes["GET /appeal"], routes["POST /appeal"] = (*visit).blankAppeal, (*visit).appeal
+		routes["GET /appeal-status"], routes["POST /appeal-status"] = (*visit).askReference, (*visit).outcome
+	}
+	for pattern, serve := range routes {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) { serve(f.visit(w, r)) })
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -107,7 +120,7 @@ func (v *visit) blank() { v.show(http.StatusOK, "form", page{Nonce: report.NewNo
 func (v *visit) askReceipt() { v.show(http.StatusOK, "status", page{}) }
 
 func (v *visit) notFound() {
-	v.fail("missing", page{}, api.NewProblem("unknown_route", "There is nothing at this address. Reports go to POST /reports, receipts to POST /status."))
+	v.fail("missing", page{}, api.NewProblem("unknown_route", "There is nothing at this address. Reports go to POST /reports, receipts to POST /status, appeals to POST /appeal, their references to POST /appeal-status."))
 }
 
 // answer is what a program gets for a report and for a receipt.
@@ -145,21 +158,27 @@ func (v *visit) store(s *report.Submission, nonce string) (answer, error) {
 	if status, known := v.Desk.Status(receipt); known {
 		return answer{receipt, status}, nil
 	}
+	err := v.accept("report", v.reports, func(ctx context.Context) error { return v.Desk.Submit(ctx, s, receipt) })
+	return answer{receipt, report.StatusReceived}, err
+}
+
+// accept stores a report or an appeal, if its quota allows that.
+func (v *visit) accept(what string, q quota, store func(context.Context) error) error {
 	// The source first: what it may not send must not use up the limit of the others.
-	if err := v.limit(v.each, v.Source(v.r), "Too many reports have come from your address."); err != nil {
-		return answer{}, err
+	if err := v.limit(q.each, v.Source(v.r), "Too many "+what+"s have come from your address."); err != nil {
+		return err
 	}
-	if err := v.limit(v.all, "", "Too many reports are arriving."); err != nil {
-		return answer{}, err
+	if err := v.limit(q.all, "", "Too many "+what+"s are arriving."); err != nil {
+		return err
 	}
-	if err := v.Desk.Submit(v.r.Context(), s, receipt); err != nil {
+	if err := store(v.r.Context()); err != nil {
 		if !errors.Is(err, context.Canceled) {
-			v.Log.Warn("a report from the public form was not stored", "error", err)
+			v.Log.Warn("what was sent through the public form was not stored", "kind", what, "error", err)
 		}
 		v.w.Header().Set("Retry-After", "600")
-		return answer{}, api.NewProblem("unavailable", "Your report could not be stored. Please keep your text, and send it again later.")
+		return api.NewProblem("unavailable", "Your "+what+" could not be stored. Please keep your text, and send it again later.")
 	}
-	return answer{receipt, report.StatusReceived}, nil
+	return nil
 }
 
 // status answers a POST, so that receipts are in no browser history and no log of a proxy.

@@ -20,6 +20,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/appeal"
 	"andon/people"
 	"andon/report"
 	"andon/words"
@@ -51,7 +52,7 @@ func (v *visit) read(object any, fields map[string]*string) error {
 	body, err := io.ReadAll(io.LimitReader(v.r.Body, maxBody+1))
 	if len(body) > maxBody {
 		io.CopyN(io.Discard, v.r.Body, maxSkipped)
-		return api.NewProblem("body_too_large", fmt.Sprintf("This is too large: a request can have at most %d KiB, and the text of a report %d bytes. Please go back and shorten it.", maxBody>>10, report.MaxText))
+		return api.NewProblem("body_too_large", fmt.Sprintf("This is too large: a request can have at most %d KiB, and its text %d bytes. Please go back and shorten it.", maxBody>>10, report.MaxText))
 	} else if err != nil {
 		return api.NewProblem("invalid_json", "The request ended too early. Please send it again.")
 	}
@@ -96,6 +97,8 @@ type page struct {
 	Nonce        string
 	Receipt      report.Receipt
 	Status       report.Status
+	Appeal       appeal.Submission
+	Standing     appeal.Standing
 	Problem      *api.Problem
 }
 

@@ -175,34 +175,41 @@ func policyKinds() []api.PolicyKind {
 	return out
 }
 
-// getPolicy answers anyone. With a caller's key, the answer includes what applies to that
-// caller.
-func (c *Service) getPolicy(cl *core.Call) error {
+// Policy returns the public part of the correction policy.
+func (c *Service) Policy() api.CorrectionPolicy {
 	v := api.CorrectionPolicy{Kinds: policyKinds(), GoodFaith: "Reports in good faith have no negative consequences: POST /api/v1/concerns",
 		Refusal: api.PolicyRefusal{Code: "andon_correction", Fields: []string{"correction_id", "kind", "scope", "reason", "review_by", "fallback", "notice_url", "appeal_url"},
 			Stream: "a stream that is cut off ends with the provider's own error event, never by just closing the connection"},
 		Headers: []string{"andon-revision", "andon-request-id", "andon-fallback-from", "andon-model", "andon-corrections"}}
+	c.RLock()
+	defer c.RUnlock()
+	if p := core.Planned(c.State); p != nil {
+		v.Org, v.Version, v.ReviewBy = p.Org, c.State.Plan.Version(), p.ReviewBy
+	}
+	return v
+}
+
+// getPolicy answers anyone. With a caller's key, the answer includes what applies to that
+// caller.
+func (c *Service) getPolicy(cl *core.Call) error {
+	v := c.Policy()
 	if err := c.policyFor(cl.R.Header.Get("Authorization"), &v); err != nil {
 		return err
 	}
 	return cl.Reply(http.StatusOK, v)
 }
 
-// policyFor fills in what the plan says in general and about the caller.
+// policyFor fills in what the plan says about the caller.
 func (c *Service) policyFor(authorization string, v *api.CorrectionPolicy) error {
 	scheme, secret, _ := strings.Cut(authorization, " ")
 	c.RLock()
 	defer c.RUnlock()
-	p := core.Planned(c.State)
-	if p != nil {
-		v.Org, v.Version, v.ReviewBy = p.Org, c.State.Plan.Version(), p.ReviewBy
-	}
 	if scheme != "" {
 		org, ok := c.callerOrg(secret)
 		if !strings.EqualFold(scheme, "Bearer") || !ok {
 			return api.NewProblem("unknown_caller", "the key is not a valid caller's key; leave it out for the public part")
 		}
-		v.Yours = c.yours(p, org)
+		v.Yours = c.yours(core.Planned(c.State), org)
 	}
 	return nil
 }

@@ -116,23 +116,23 @@ func SomeOf(names []string, most int) []string {
 // of them does not answer.
 const explainTime = 2 * time.Second
 
-// getRequest asks the gateways about a request, since only they remember their last
+// Explain asks the gateways about a request, since only they remember their last
 // decisions. A request id begins with the boot id of its gateway. All live gateways are
 // asked, and each answers whether it remembers the request. So "not found" is never
-// answered while the gateway that knows the request is silent.
-func (c *Service) getRequest(cl *core.Call) error {
-	id := cl.R.PathValue("id")
+// answered while the gateway that knows the request is silent. Without an error there is at
+// least one decision.
+func Explain(ctx context.Context, c *Service, id string) (v api.Request, err error) {
 	if err := api.CheckLine("id", id, 200); err != nil {
-		return err
+		return v, err
 	}
 	ask, err := json.Marshal(order.ExplainRequest{RequestID: id, All: true})
 	if err != nil {
-		return err
+		return v, err
 	}
-	v := api.Request{RequestID: id, Decisions: []order.Decision{}, Corrections: []api.Correction{}, Silent: []string{}}
+	v = api.Request{RequestID: id, Decisions: []order.Decision{}, Corrections: []api.Correction{}, Silent: []string{}}
 	live, owner := c.liveFor(id)
 	answered := map[string]bool{}
-	for _, data := range c.GatherWithin(cl.R.Context(), explainTime, order.SubjectExplain, ask, len(live)) {
+	for _, data := range c.GatherWithin(ctx, explainTime, order.SubjectExplain, ask, len(live)) {
 		var d order.Decision
 		if json.Unmarshal(data, &d) != nil || d.Gateway == "" {
 			continue
@@ -151,14 +151,22 @@ func (c *Service) getRequest(cl *core.Call) error {
 	switch {
 	case len(v.Decisions) > 0:
 	case owner != "" && !answered[owner]:
-		return api.NewProblem("not_answered", fmt.Sprintf("request %s went to %s, which has not answered within %s, so its outcome is unknown. Try again.", api.Short(id), api.Short(owner), explainTime))
+		return v, api.NewProblem("not_answered", fmt.Sprintf("request %s went to %s, which has not answered within %s, so its outcome is unknown. Try again.", api.Short(id), api.Short(owner), explainTime))
 	case owner == "" && len(v.Silent) > 0:
-		return api.NewProblem("not_answered", fmt.Sprintf("%d of %d live gateways have not answered within %s (%s), so the outcome of request %s is unknown. Try again.",
+		return v, api.NewProblem("not_answered", fmt.Sprintf("%d of %d live gateways have not answered within %s (%s), so the outcome of request %s is unknown. Try again.",
 			len(v.Silent), len(live), explainTime, strings.Join(SomeOf(v.Silent, 10), ", "), api.Short(id)))
 	case owner != "":
-		return api.NewProblem("not_found", fmt.Sprintf("request %s went to %s, which does not remember it: a gateway remembers only its latest requests.", api.Short(id), api.Short(owner)))
+		return v, api.NewProblem("not_found", fmt.Sprintf("request %s went to %s, which does not remember it: a gateway remembers only its latest requests.", api.Short(id), api.Short(owner)))
 	default:
-		return api.NewProblem("not_found", fmt.Sprintf("no live gateway (of %d) remembers request %s. They remember only their latest requests. The id is in the answer's header andon-request-id.", len(live), api.Short(id)))
+		return v, api.NewProblem("not_found", fmt.Sprintf("no live gateway (of %d) remembers request %s. They remember only their latest requests. The id is in the answer's header andon-request-id.", len(live), api.Short(id)))
+	}
+	return v, nil
+}
+
+func (c *Service) getRequest(cl *core.Call) error {
+	v, err := Explain(cl.R.Context(), c, cl.R.PathValue("id"))
+	if err != nil {
+		return err
 	}
 	var ids []string
 	for _, d := range v.Decisions {

@@ -70,6 +70,9 @@ var Actions = map[string]authority.Set{
 
 	"drill.start": Actors, "drill.read": authority.All,
 
+	"appeal.read": Readers, "appeal.decide": deciders, "status_page.read": Readers,
+	"legal_order.read": Readers, "legal_order.prove": Readers, "legal_order.record": deciders, "legal_order.comply": Actors, "legal_order.close": deciders,
+
 	"dependant.read": authority.All,
 
 	"personal.erase": authority.SetOf(authority.Auditor),

@@ -65,30 +65,10 @@ func (c *Service) getReport(cl *core.Call) error {
 	v := view(s, r)
 	c.RUnlock()
 
-	v.Personal = map[string]string{}
-	read := func(field, commitment string) (string, error) {
-		if commitment == "" {
-			return "", nil
-		}
-		value, erased, err := c.Personal(cl.R.Context(), commitment)
-		if erased {
-			v.Erased = append(v.Erased, field)
-		} else {
-			v.Personal[field] = commitment
-		}
-		return value, err
-	}
-	text, err := read("text", r.Words)
-	if err == nil {
-		v.Contact, err = read("contact", r.Contact)
-	}
-	if err == nil && text != "" {
-		var w report.Words
-		w, err = api.Read[report.Words]([]byte(text))
-		v.Text, v.ModelNamed, v.Request = w.Text, w.Model, w.Request
-	}
+	p, err := ReadPersonal[report.Words](cl.R.Context(), c.Core, r.Words, r.Contact)
 	if err != nil {
 		return err
 	}
+	v.Text, v.ModelNamed, v.Request, v.Contact, v.Erased, v.Personal = p.Words.Text, p.Words.Model, p.Words.Request, p.Contact, p.Erased, p.Left
 	return cl.Reply(http.StatusOK, v)
 }

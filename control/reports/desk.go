@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -12,36 +11,24 @@ import (
 	"andon/control/concern"
 	"andon/control/core"
 	"andon/control/state"
-	"andon/durable"
 	"andon/incident"
 	"andon/ledger"
 	"andon/report"
 )
 
-const (
-	maxWaiting = 2_000     // reports in cases that no operator has looked at
-	leastFree  = 256 << 20 // bytes on the ledger's disk
-)
+// maxWaiting bounds the reports in cases that no operator has looked at.
+const maxWaiting = 2_000
 
 var errStored = errors.New("the report is stored already")
 
 // Submit stores a checked submission with its signal. To submit a receipt again changes nothing.
 func (c *Service) Submit(ctx context.Context, sent *report.Submission, receipt report.Receipt) error {
-	if c.Cfg.Lists != "" { // on the same disk as the ledger
-		if free, known := durable.Free(filepath.Dir(c.Cfg.Lists)); known && free < leastFree {
-			return fmt.Errorf("only %d MB of the disk are free", free>>20)
-		}
+	if err := Room(c.Core); err != nil {
+		return err
 	}
 	body := report.Received{ID: receipt.ID(), Receipt: receipt.Hash(), Kind: sent.Kind, Topic: sent.Topic, Model: c.knownModel(sent.Model)}
-	values := map[string][]byte{}
-	commit := func(value []byte) string {
-		name, sealed := ledger.Commit(value)
-		values[name] = sealed
-		return name
-	}
-	if body.Words = commit(core.Body(sent.Words)); sent.Contact != "" {
-		body.Contact = commit([]byte(sent.Contact))
-	}
+	var values map[string][]byte
+	body.Words, body.Contact, values = Commit(sent.Words, sent.Contact)
 	_, err := c.inbox.Receive(ctx, concern.Anonymous, []casework.Incoming{{SignalSpec: signalOf(&body)}}, func(s *state.State, _ time.Time, got []casework.Received) ([]core.Draft, error) {
 		switch {
 		case got[0].Err != nil:

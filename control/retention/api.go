@@ -67,7 +67,7 @@ func seesErasure(s *state.State, op *state.Operator, x *api.RetentionErasure) bo
 // retentionSays describes what belongs to each class.
 var retentionSays = map[string]string{
 	"requests":  "gateways keep them, pseudonymised and limited, for gateway.record.keep; the control plane keeps the signal log by this rule, else for 30 days; legal holds cover neither",
-	"incidents": "files, personal notes and public reports, from when their incident or case is closed; the ledger entries stay",
+	"incidents": "files, personal notes, public reports and appeals, from when their incident or case is closed or the appeal is decided; the ledger entries stay",
 	"evidence":  "documents, from when they were sealed and their incident is closed",
 	"prompts":   "texts of system prompts in evidence; without a rule they are kept as long as the evidence",
 	"concerns":  "texts, names and contacts, from when the concern is closed",

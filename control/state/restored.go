@@ -253,6 +253,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		}
 		s.Book().Reserve()
 		s.Decision.All.Reserve()
+		s.LegalOrders.Reserve()
 		s.Notices.Restored(e.Seq)
 	}, nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/appeal"
 	"andon/control/certs"
 	"andon/control/concern"
 	"andon/control/disclosure"
@@ -31,6 +32,7 @@ import (
 	"andon/guard"
 	"andon/incident"
 	"andon/ledger"
+	"andon/legalorder"
 	"andon/measure"
 	"andon/notice"
 	"andon/order"
@@ -195,5 +197,7 @@ type parts struct {
 	Restored  restoredState
 
 	Disclosures disclosure.Log
+	Appeals     appeal.Book
+	LegalOrders legalorder.Book
 	Drills      drill.Book
 }

@@ -47,7 +47,8 @@ type Gateway struct {
 	MaxBody Size `yaml:"max_body"`
 	// A page about restrictions. Refusals link to it.
 	NoticeURL string `yaml:"notice_url"`
-	// A page on which callers can appeal. Refusals link to it.
+	// A page on which callers can appeal. Refusals link to it, with their `andon-request-id` in place of
+	// `{request}`.
 	AppealURL string `yaml:"appeal_url"`
 	// What happens to a request for a model that is not configured: `refuse`, or the name of a
 	// model whose rules and upstream it gets.
@@ -253,3 +254,6 @@ func (g *Gateway) Speaks(m *Model) string {
 	}
 	return ""
 }
+
+// RequestMark stands for the id of a request in Gateway.AppealURL.
+const RequestMark = "{request}"

@@ -1,0 +1,135 @@
+package legalorders
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/control/core"
+	"andon/control/state"
+	"andon/correction"
+	"andon/field"
+	"andon/legalorder"
+)
+
+// The states of an order.
+const (
+	open      = "open"
+	scheduled = "scheduled"
+	inForce   = "in_force"
+	ended     = "ended"
+	closed    = "closed"
+)
+
+func find(s *state.State, id string) (*legalorder.Order, error) {
+	if o := s.LegalOrders.Get(id); o != nil {
+		return o, nil
+	}
+	return nil, api.NewProblem("not_found", "there is no legal order "+field.Quote(id))
+}
+
+func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
+	v := api.LegalOrder{ID: o.ID, LegalOrderTerms: o.LegalOrderTerms, State: open, RecordedAt: o.At, RecordedBy: o.By, Entry: o.Entry,
+		Corrections: append([]string{}, o.Corrections...), Standing: []string{}, Proofs: slices.Clone(o.Proofs), ClosedAt: o.ClosedAt, Closing: o.Closing}
+	for _, id := range o.Corrections {
+		switch s.Corrections[id].StateAt(now) {
+		case "active":
+			v.State, v.Standing = inForce, append(v.Standing, id)
+		case "scheduled":
+			if v.Standing = append(v.Standing, id); v.State == open {
+				v.State = scheduled
+			}
+		}
+	}
+	switch {
+	case !o.ClosedAt.IsZero():
+		v.State = closed
+	case !o.Until.IsZero() && !now.Before(o.Until):
+		v.State = ended
+	}
+	v.Late = (v.State == open || v.State == scheduled) && now.After(o.Deadline)
+	return v
+}
+
+func (c *Service) list() []api.LegalOrder {
+	c.RLock()
+	defer c.RUnlock()
+	out := []api.LegalOrder{}
+	for _, o := range slices.Backward(c.State.LegalOrders.All()) {
+		out = append(out, view(c.State, o, c.EarliestNow()))
+	}
+	return out
+}
+
+func (c *Service) getOrders(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, api.LegalOrderList{Orders: c.list()})
+}
+
+func (c *Service) getOrder(cl *core.Call) error {
+	return c.answer(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+func (c *Service) answer(cl *core.Call, status int, id string) error {
+	v, err := c.show(cl.R.Context(), id)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+// lookAt returns a copy of what was recorded of an order, and its view without text and feasibility.
+func (c *Service) lookAt(id string) (legalorder.Recorded, api.LegalOrder, error) {
+	c.RLock()
+	defer c.RUnlock()
+	o, err := find(c.State, id)
+	if err != nil {
+		return legalorder.Recorded{}, api.LegalOrder{}, err
+	}
+	recorded, err := api.Read[legalorder.Recorded](core.Body(o.Recorded)) // checks of corrections change their slices
+	return recorded, view(c.State, o, c.EarliestNow()), err
+}
+
+// show returns an order with its text, and asks the gateways what of it they can enforce.
+func (c *Service) show(ctx context.Context, id string) (api.LegalOrder, error) {
+	o, v, err := c.lookAt(id)
+	if err != nil {
+		return v, err
+	}
+	text, erased, err := c.Personal(ctx, o.Wording)
+	if v.Text = text; !erased {
+		v.Personal = o.Wording
+	}
+	v.Feasibility = new(c.assess(ctx, &o, v.Standing))
+	return v, err
+}
+
+// assess previews the correction of an order. Unknown values are treated as its newest standing
+// correction treats them.
+func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing []string) api.Feasibility {
+	var how api.Comply
+	if len(standing) > 0 {
+		c.RLock()
+		how.Unknown = c.State.Corrections[standing[len(standing)-1]].Scope.Unknown
+		c.RUnlock()
+	}
+	now := c.Cfg.Now().UTC().Round(0)
+	cor := o.Correction(how, now)
+	cor.ExpiresAt = time.Time{} // it may have passed
+	p, err := c.previewOf(ctx, cor, now)
+	if err != nil {
+		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"its correction cannot be previewed: " + api.AsProblem(err).Detail}}
+	}
+	return legalorder.Assess(&o.LegalOrderTerms, &p)
+}
+
+func (c *Service) previewOf(ctx context.Context, cor correction.Correction, now time.Time) (api.Preview, error) {
+	cor, err := c.preview.Check(cor, now)
+	if err != nil {
+		return api.Preview{}, err
+	}
+	p, err := c.preview.Preview(ctx, &cor)
+	p.Warnings = c.preview.Warnings(&cor)
+	return p, err
+}

@@ -1,0 +1,142 @@
+package statuspages
+
+import (
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/control/core"
+	"andon/control/state"
+	"andon/correction"
+	"andon/notice"
+	"andon/notice/thread"
+	"andon/plan"
+	"andon/statuspage"
+	"andon/words"
+)
+
+// customersKept is how long a customer's page stays after its last message.
+const customersKept = 90 * 24 * time.Hour
+
+var errStopping = errors.New("the control plane is stopping")
+
+func expired(ns []*notice.Notice, now time.Time) bool {
+	return statusOf(ns) == statuspage.Resolved && now.Sub(newest(ns).ReleasedAt) > customersKept
+}
+
+// customers returns the page of each org that got a message. It holds the lock for one page at a time.
+func (c *Service) customers(threads []*history, key statuspage.Key, base string, now time.Time) iter.Seq2[*statuspage.Customer, error] {
+	return func(yield func(*statuspage.Customer, error) bool) {
+		for _, t := range threads {
+			for org, ns := range t.byOrg() {
+				select {
+				case <-c.Stopping:
+					yield(nil, errStopping)
+					return
+				default:
+				}
+				if newest(ns).Thread == "" || expired(ns, now) {
+					continue
+				}
+				page := &statuspage.Customer{Token: key.Customer(t.id, org), Org: org}
+				page.Incident = incidentOf(ns, key.Incident(t.id), org, address(base, statuspage.CustomerPath(page.Token)))
+				if c.addRestrictions(page, ns); !yield(page, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice) {
+	c.RLock()
+	defer c.RUnlock()
+	s, now := c.State, c.EarliestNow()
+	terms := core.Planned(s).TermsOf(page.Org)
+	if terms != nil {
+		page.Terms, page.TermsSource = terms.Name, terms.Source
+	}
+	for _, id := range spokenOf(s, ns) {
+		if r := s.Corrections[id]; r != nil && r.Mode != correction.Shadow && core.Reaches(s, &r.Correction, page.Org) {
+			page.Restrictions = append(page.Restrictions, restriction(r, terms, now))
+		}
+	}
+}
+
+// spokenOf returns the corrections that messages name. A message in an operator's own words names
+// none. It stands for those that its incident had then, unless they select callers by something that
+// does not show whose they are.
+func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
+	add := func(id string) {
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	for _, n := range ns {
+		for _, id := range n.Corrections {
+			add(id)
+		}
+		in := s.Book().Incident(n.Incident)
+		if in == nil || len(n.Corrections) > 0 {
+			continue
+		}
+		for _, linked := range in.Corrections {
+			r := s.Corrections[linked.ID]
+			if r != nil && r.History[0].Entry < n.Order && (len(r.Scope.Orgs)+len(r.Scope.Keys) > 0 || !r.Scope.NamesCallers()) {
+				add(r.ID)
+			}
+		}
+	}
+	return ids
+}
+
+// restriction says no more about a correction than a refusal does.
+func restriction(r *state.Record, terms *plan.Terms, now time.Time) statuspage.Restriction {
+	x := statuspage.Restriction{ID: r.ID, What: sentence(thread.Does(&r.Correction)), Scope: r.Scope.Public(), Reason: r.PublicReason,
+		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: r.ExpiresAt, State: r.StateAt(now)}
+	if r.StartsAt.After(x.From) {
+		x.From = r.StartsAt
+	}
+	if r.Params.Mode == core.AllowOnly {
+		x.Scope = "all callers that are not allowed by name"
+	}
+	if r.Except != nil || r.Share > 0 && r.Share < 1 {
+		x.Scope += ", with exceptions"
+	}
+	if r.Fallback != correction.NoFallback {
+		x.Instead = r.Fallback
+	}
+	switch x.State {
+	case "lifted":
+		x.State, x.Until = "ended", r.Changed
+	case "expired":
+		x.State = "ended"
+	}
+	if terms != nil {
+		x.Terms = termsSay(terms.Says(r.Kind, r.Params.Level))
+	}
+	return x
+}
+
+func sentence(text string) string {
+	return strings.ToUpper(text[:min(1, len(text))]) + text[min(1, len(text)):]
+}
+
+func termsSay(c plan.TermClause) string {
+	text := "permit this"
+	switch c.Word {
+	case plan.Permitted:
+	case plan.WithNotice:
+		if text += " with notice"; c.Notice > 0 {
+			text += " of " + words.Span(time.Duration(c.Notice))
+		}
+	default:
+		text = "do not provide for this"
+	}
+	if c.Section != "" {
+		text += " (" + c.Section + ")"
+	}
+	return text
+}
