@@ -34,7 +34,7 @@ type LegalOrder struct {
 	ID string `json:"id"`
 	LegalOrderTerms
 	State       string    `json:"state" enum:"open,scheduled,in_force,ended,closed"` // open: no correction carries it out. ended: until has passed
-	Late        bool      `json:"late,omitzero"`                                    // the deadline has passed, and it is open or scheduled
+	Late        bool      `json:"late,omitzero"`                                     // the deadline has passed, and it is open or scheduled
 	RecordedAt  time.Time `json:"recorded_at"`
 	RecordedBy  string    `json:"recorded_by"`
 	Entry       uint64    `json:"entry"`              // number of its ledger entry
@@ -68,7 +68,7 @@ type Condition struct {
 type Comply struct {
 	Correction string `json:"correction,omitempty"`                     // id of a correction with legal_order that exists already; default: apply the one that the order describes
 	Unknown    string `json:"unknown,omitempty" enum:"exclude,include"` // whether it reaches requests of which a value is unknown; default: as in the order's scope
-	AtDeadline bool   `json:"at_deadline,omitzero"`                    // it begins at the deadline; default: at once
+	AtDeadline bool   `json:"at_deadline,omitzero"`                     // it begins at the deadline; default: at once
 }
 
 // Complied is the answer to Comply.

@@ -70,6 +70,6 @@ func ID(reference report.Receipt) string { return "ap-" + strings.TrimPrefix(ref
 // Standing is all that an appellant learns.
 type Standing struct {
 	Status  string `json:"status"`
-	Answer  string `json:"answer,omitempty"`  // what the operator who decided wrote for the appellant
+	Answer  string `json:"answer,omitempty"` // what the operator who decided wrote for the appellant
 	Pending bool   `json:"pending,omitzero"` // overturned, but the restriction is not removed yet
 }
