@@ -126,7 +126,7 @@ type requestsData struct {
 }
 
 // listAge is how many seconds old the list may be when an open page reads itself again.
-const listAge = "3"
+const listAge = "4"
 
 const mostNamed = 8 // callers that the page names
 
@@ -139,8 +139,8 @@ func (v *visit) requests() error {
 	d.Since, since = periodOf(q.Get("since"), now)
 	ask := d.ask(since)
 	if v.again() { // open pages share the list, so that more of them do not cost the gateways more
-		if _, err := time.Parse(time.RFC3339, d.Since); err != nil { // a period that moves with the clock
-			ask = d.ask(since.Truncate(10 * time.Second))
+		if d.Offered() { // such a period moves with the clock, and the page names its beginning to the minute
+			ask = d.ask(since.Truncate(time.Minute))
 		}
 		ask.Set("max_age", listAge)
 	}
