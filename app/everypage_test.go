@@ -47,6 +47,11 @@ func (in *installation) night(say wording) map[string]string {
 		}
 		in.command(in.a.OperatorToken, "POST", path, fmt.Sprintf(body, texts...), nil)
 	}
+	in.pastDrills()
+	post("/drills", `{"what":"tabletop","scenario":%s}`, fmt.Sprintf(`{scenario: %+q, injects: [{at: 0s, to: commander, say: %+q}], score: [{name: %+q, when: "true", points: 2}]}`,
+		say("stolen-key", 128), say("The customer calls.", 500), say("the key alone is restricted", incident.MaxTitle)))
+	in.drillWhen("dr-3", func(v *api.Drill) bool { return len(v.Tabletop.Injects) > 0 })
+	post("/drills/dr-3/end", "")
 	org, reason := say("initech", 128), say("1,940 calls in 3 min from 41 countries", api.MaxReason)
 	key := in.key(`{"org":` + quoted(org) + `}`)
 	for range 3 {
@@ -82,7 +87,7 @@ func (in *installation) night(say wording) map[string]string {
 	in.recorded("correction=c-1", 1)
 	in.hold("project zebra " + say("starts when?", 1000))
 	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "mild": "t-2"}
+		"correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "mild": "t-2"}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.

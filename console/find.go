@@ -38,6 +38,7 @@ var ids = []struct {
 	{regexp.MustCompile(`^a-[0-9]+$`), "approval", "/approvals/"},
 	{regexp.MustCompile(`^d-[0-9]+$`), "decision", "/decisions/"},
 	{regexp.MustCompile(`^r-[0-9]+$`), "run", "/runs/"},
+	{regexp.MustCompile(`^dr-[0-9]+$`), "drill", "/drills/"},
 }
 
 var requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9]+$`)
@@ -63,13 +64,14 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 		Says     string `json:"says"`
 		Question string `json:"question"`
 		Reason   string `json:"reason"`
+		Summary  string `json:"summary"`
 	}
 	for _, id := range ids {
 		if !id.form.MatchString(text) {
 			continue
 		}
 		if x, err := get[named](v, id.at+text); err == nil { // else there is none
-			out = append(out, hit{text + ": " + short(cmp.Or(x.Title, x.Says, x.Question, x.Reason)), id.kind, id.at + text})
+			out = append(out, hit{text + ": " + short(cmp.Or(x.Title, x.Says, x.Question, x.Reason, x.Summary)), id.kind, id.at + text})
 		}
 	}
 	if requestID.MatchString(text) {

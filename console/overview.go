@@ -53,6 +53,8 @@ func place(t api.WaitingItem) string {
 		return "/triage"
 	case "plan", "on-call":
 		return "/plan"
+	case "drill":
+		return strings.TrimSuffix("/drills/"+t.ID, "/")
 	case "ledger":
 		return "/ledger"
 	}

@@ -20,6 +20,7 @@ var navigation = []entry{
 	{"gateways", "Gateways", "/gateways", "g"},
 
 	{"triggers", "Triggers", "/triggers", "w"},
+	{"drills", "Drills", "/drills", "d"},
 	{"plan", "Plan", "/plan", "p"},
 	{"ledger", "Ledger", "/ledger", "l"},
 }
@@ -63,6 +64,8 @@ func routes() map[string]func(*visit) error {
 		"GET /restore":                     (*visit).restore,
 		"POST /restore":                    postRestore,
 		"GET /triggers":                    (*visit).triggers,
+		"GET /drills":                      (*visit).drills,
+		"GET /drills/{id}":                 (*visit).drill,
 		"GET /plan":                        (*visit).plan,
 		"GET /gateways":                    (*visit).gateways,
 		"GET /gateways/{name}":             (*visit).gateway,

@@ -100,7 +100,7 @@ func (c *command) printGateways(v *api.Drill, all bool) {
 		c.Printf("! %s\n", note)
 	}
 	if n := len(slices.DeleteFunc(slices.Clone(v.Gateways), func(g api.DrillGateway) bool { return g.Via != "itself" })); n > 0 {
-		c.Printf("%s called their own listener, so their times include the bus; to call them directly, set control.probes.points\n", term.Plural(int64(n), "gateway"))
+		c.Printf("the times of %s include a trip over the bus; to call gateways directly, set control.probes.points\n", term.Plural(int64(n), "gateway"))
 	}
 }
 

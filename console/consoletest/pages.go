@@ -54,6 +54,8 @@ var Pages = []Page{
 
 	{"triggers", "/triggers"},
 	{"trigger", "/triggers?name=provider-fails"},
+	{"drills", "/drills"},
+	{"drill", "/drills/{drill}"},
 	{"plan", "/plan"},
 	{"ledger", "/ledger"},
 	{"find", "/find?q={org}"},

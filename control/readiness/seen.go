@@ -51,6 +51,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 		}
 	}
 	o.Orgs, o.Drills = orgsSeen(c.State, now), drills(c.State)
+	o.Held = c.State.Drills.Held()
 	for _, id := range c.State.OperatorList {
 		if op := c.State.Operators[id]; op.Active() {
 			o.Accounts = append(o.Accounts, plan.Account{Name: op.Name, Roles: op.Roles.List()})

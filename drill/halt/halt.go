@@ -2,7 +2,7 @@
 //
 // For each kind of correction it opens a stream of the drill's caller and one of a neighbour on every
 // wire of every gateway, has the correction ordered, and takes the time from just before that command
-// to the last byte that the caller gets. A time is reported only if the stream ended with that
+// to the last event of the caller's stream. A time is reported only if the stream ended with that
 // correction's id and the next call is refused, too. What was not measured has no time, never 0.
 package halt
 

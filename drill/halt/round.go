@@ -126,7 +126,7 @@ func (r *round) call(ctx context.Context, w *row, org string, long bool) (*strea
 	if r.kind == drill.Limit {
 		c.Spent = r.id
 	}
-	return open(ctx, r.Fleet, c, r.Patience)
+	return open(ctx, r.Fleet, c, r.id, r.Patience)
 }
 
 // begin opens both streams, with the first model that corrections in force leave to both callers.
@@ -172,10 +172,10 @@ func (r *round) measure(ctx context.Context, w *row) (err error) {
 	switch {
 	case !w.caller.ended(ctx, r.Patience):
 		return fmt.Errorf("the stream was still running %s after the command", words.Span(r.Patience))
-	case !w.caller.says(r.id):
+	case w.caller.halted().IsZero():
 		return fmt.Errorf("the stream ended, but not by the correction: %s", w.caller.excerpt())
 	}
-	w.HaltMS = new(drill.MS(w.caller.lastByte().Sub(r.sent)))
+	w.HaltMS = new(drill.MS(w.caller.halted().Sub(r.sent)))
 	return nil
 }
 
@@ -185,7 +185,7 @@ func (r *round) refused(ctx context.Context, w *row) (*stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("it did not answer the next call: %w", err)
 	}
-	if !s.ended(ctx, r.Patience) || !s.says(r.id) {
+	if !s.ended(ctx, r.Patience) || s.halted().IsZero() {
 		return nil, fmt.Errorf("the correction did not refuse the next call, which got status %d", s.status)
 	}
 	return s, nil

@@ -18,19 +18,20 @@ const tailBytes = 8 << 10
 // stream is an answer that is read as it arrives.
 type stream struct {
 	status int
+	id     []byte        // of the correction, as a JSON string
 	more   chan struct{} // receives after bytes have arrived
 	done   chan struct{} // closed at its end
 
 	mu   sync.Mutex
 	tail []byte
-	last time.Time // when the last bytes arrived
+	told time.Time // when the bytes arrived that first named the correction; zero: none has
 }
 
 // open makes a call and waits for the first bytes of its answer. The answer is read until it or ctx ends.
-func open(ctx context.Context, f Fleet, c Call, patience time.Duration) (*stream, error) {
+func open(ctx context.Context, f Fleet, c Call, id string, patience time.Duration) (*stream, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	late := time.AfterFunc(patience, cancel)
-	s := &stream{more: make(chan struct{}, 1), done: make(chan struct{})}
+	s := &stream{id: []byte(strconv.Quote(id)), more: make(chan struct{}, 1), done: make(chan struct{})}
 	status, body, err := f.Open(ctx, c)
 	if s.status = status; err == nil {
 		go func() {
@@ -62,7 +63,10 @@ func (s *stream) read(body io.ReadCloser) {
 			if len(s.tail) > 2*tailBytes {
 				s.tail = append(s.tail[:0], s.tail[len(s.tail)-tailBytes:]...)
 			}
-			s.tail, s.last = append(s.tail, buf[:n]...), now
+			from := max(0, len(s.tail)-len(s.id))
+			if s.tail = append(s.tail, buf[:n]...); s.told.IsZero() && bytes.Contains(s.tail[from:], s.id) {
+				s.told = now
+			}
 			s.mu.Unlock()
 			select {
 			case s.more <- struct{}{}:
@@ -102,10 +106,12 @@ func (s *stream) goesOn(ctx context.Context, patience time.Duration) bool {
 	return true
 }
 
-func (s *stream) lastByte() time.Time {
+// halted returns when the correction's error arrived; zero if it has not. That is the last event of a
+// stream. One wire repeats it after a pause, for the sake of an SDK, which does not count.
+func (s *stream) halted() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.last
+	return s.told
 }
 
 // says reports whether the end of the answer has a JSON string.

@@ -1,6 +1,7 @@
 package probing
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/ed25519"
@@ -73,6 +74,7 @@ const (
 type relayed struct {
 	end  context.CancelFunc
 	done chan struct{} // closed when it has ended
+	cut  chan struct{} // receives when a correction's error has arrived; a drill takes that time
 
 	mu     sync.Mutex
 	unread []byte
@@ -83,6 +85,12 @@ func (r *relayed) Write(p []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.unread = append(r.unread, p...)
+	if bytes.Contains(p, []byte(`"andon_correction"`)) {
+		select {
+		case r.cut <- struct{}{}:
+		default:
+		}
+	}
 	return len(p), nil
 }
 
@@ -110,6 +118,8 @@ func (l *Listener) Relay(data []byte) ([]byte, error) {
 	case <-r.done:
 		a.Stream = ""
 		r.end()
+	case <-r.cut:
+		a.Stream = q.Stream
 	case <-time.After(wait):
 		a.Stream = q.Stream
 	}
@@ -141,7 +151,7 @@ func (l *Listener) begin(s *call.Signed) call.RelayAnswer {
 		end()
 		return call.RelayAnswer{Error: call.Cause(err)}
 	}
-	id, r := rand.Text(), &relayed{end: end, done: make(chan struct{})}
+	id, r := rand.Text(), &relayed{end: end, done: make(chan struct{}), cut: make(chan struct{}, 1)}
 	l.streams.Store(id, r)
 	context.AfterFunc(ctx, func() { l.streams.Delete(id) })
 	go func() {
