@@ -209,12 +209,12 @@ func TestLargeAnswersAreCountedByWhatTheySay(t *testing.T) {
 		"/v1beta/models/sim-large:generateContent": `"candidates":[{"content":{"parts":[{"text":"%s"}]}}], "usageMetadata": {"promptTokenCount":5,"candidatesTokenCount":70}}`,
 	} {
 		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
-			fmt.Fprintf(w, `{"id":"m",`+end, strings.Repeat(`word \"usage\":{} `, 20_000))
+			fmt.Fprintf(w, `{"id":"m",`+end, strings.Repeat(`word \"usage\":{} `, 60_000))
 		})
 		p, s := newPlane(t), startSim(t)
 		g := p.start(s, toProvider(pr, ""))
 		for range 4 {
-			if a := send(t, g, path, `{"model":"sim-large","max_tokens":9000,"messages":[],"contents":[]}`); a.status != 200 || len(a.body) < 300_000 {
+			if a := send(t, g, path, `{"model":"sim-large","max_tokens":9000,"messages":[],"contents":[]}`); a.status != 200 || len(a.body) <= maxObserved {
 				t.Fatal(path, a.status, len(a.body))
 			}
 		}

@@ -128,9 +128,12 @@ func (p *Plan) ValidateNew() error {
 	return c.err()
 }
 
-// misspelt reports whether an unknown type is like a known one, and no threat has it as an indicator.
+// misspelt reports whether an unknown type differs from a known one in at most two letters, and no threat has it
+// as an indicator.
 func (p *Plan) misspelt(signal string) bool {
-	return signaltype.Nearest(signal) != "" && !slices.ContainsFunc(p.Threats, func(h Threat) bool {
+	near := signaltype.Nearest(signal)
+	slips, alike := correction.Slips(signal, near)
+	return near != "" && alike && slips <= 2 && !slices.ContainsFunc(p.Threats, func(h Threat) bool {
 		return slices.ContainsFunc(h.Indicators, func(in Indicator) bool { return in.Signal == signal })
 	})
 }

@@ -92,8 +92,8 @@ func TestANewPlanCountsOnlyWhatItCan(t *testing.T) {
 
 // TestAPlanOfTheFirstReleaseCanStillBeApplied: it has types of its own, which it could not declare.
 func TestAPlanOfTheFirstReleaseCanStillBeApplied(t *testing.T) {
-	p := &Plan{Threats: []Threat{{Indicators: []Indicator{{Signal: "alert.fired"}}}},
-		Triggers: []Trigger{{Signal: "canary.seen", Window: 31 * day}, {Signal: "alert.fired", Window: day}}}
+	p := &Plan{Threats: []Threat{{Indicators: []Indicator{{Signal: "alert.firings"}}}},
+		Triggers: []Trigger{{Signal: "canary.seen", Window: 31 * day}, {Signal: "alert.firings", Window: day}, {Signal: "evaluation.passed", Window: day}}}
 	if err := p.ValidateNew(); err != nil {
 		t.Error(err)
 	}
