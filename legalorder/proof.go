@@ -89,6 +89,8 @@ type Verdicts struct {
 type Verdict struct {
 	Name      string    `json:"name"`
 	Wire      string    `json:"wire"`
+	Via       string    `json:"via"`
+	State     string    `json:"state"`
 	Affected  string    `json:"affected"`  // what a caller in the scope got
 	Neighbour string    `json:"neighbour"` // what a caller outside of it got
 	Why       string    `json:"why"`
@@ -100,7 +102,7 @@ func (v Verdict) String() string {
 	if !v.At.IsZero() {
 		text += " at " + stamp(v.At)
 	}
-	for _, part := range [][2]string{{"in scope: ", v.Affected}, {"outside: ", v.Neighbour}, {"", v.Why}} {
+	for _, part := range [][2]string{{"", v.State}, {"via ", v.Via}, {"in scope: ", v.Affected}, {"outside: ", v.Neighbour}, {"", v.Why}} {
 		if part[1] != "" {
 			text += "; " + part[0] + part[1]
 		}

@@ -87,15 +87,7 @@ func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 	}
 	f := v.Feasibility
 	if f != nil {
-		c.Printf("can be enforced: %s; it covers %d of %s\n", f.Enforceable, f.Reached, term.Plural(f.Recorded, "recorded request"))
-		for _, x := range f.Conditions {
-			if x.Enforceable == legalorder.Fully {
-				c.Printf("  the value of %s is known for all of them\n", x.Dimension)
-			}
-		}
-		for _, gap := range f.Gaps {
-			c.Printf("! %s\n", gap)
-		}
+		c.printFeasibility(f)
 	}
 	switch {
 	case v.State == "open":
@@ -107,6 +99,18 @@ func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 		c.Printf("prove it: andon legal-orders prove %s -f %[1]s-proof.json\n", v.ID)
 	case v.State != "scheduled" && len(v.Standing) > 0:
 		c.Printf("callers are still restricted: %s\n", words.Command("lift", strings.Join(v.Standing, ","), "--reason", v.ID+" no longer applies"))
+	}
+}
+
+func (c *command) printFeasibility(f *api.Feasibility) {
+	c.Printf("can be enforced: %s; it covers %d of %s\n", f.Enforceable, f.Reached, term.Plural(f.Recorded, "recorded request"))
+	for _, x := range f.Conditions {
+		if x.Enforceable == legalorder.Fully {
+			c.Printf("  the value of %s is known for all of them\n", x.Dimension)
+		}
+	}
+	for _, gap := range f.Gaps {
+		c.Printf("! %s\n", gap)
 	}
 }
 
@@ -152,6 +156,9 @@ order. With --correction, record that a correction which exists already carries 
 			id := done.Order.ID
 			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("carries out %s of %s", id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction})
 			if c.Output != "json" {
+				if f := done.Order.Feasibility; f != nil && f.Enforceable != legalorder.Fully {
+					c.printFeasibility(f)
+				}
 				c.Printf("prove it: andon legal-orders prove %s -f %[1]s-proof.json\n", id)
 			}
 			return err

@@ -70,7 +70,7 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 	if err != nil {
 		return err
 	}
-	_, v, err := c.lookAt(id)
+	v, err := c.show(ctx, id)
 	if err != nil {
 		return err
 	}
