@@ -69,6 +69,7 @@ type App struct {
 	bus     *bus.Bus // the control plane's connection
 	control *control.Control
 	reports string   // address of the report form; "": it is not served
+	mails   string   // address of what the simulated mail server has received; "": there is none
 	missing *missing // set while the control plane could not be started; nil: it runs, or is not wanted
 	gateway *gateway.Gateway
 	sim     *sim.Sim

@@ -67,6 +67,11 @@ func (a *App) startControl(ctx context.Context) error {
 	}
 	cc.Restored, cc.Erasures = restored, a.cfg.ErasuresFile()
 	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
+	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
+		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {
+			return err
+		}
+	}
 	cc.Webhooks, cc.Thresholds = a.cfg.Control.Webhooks.Keys(), a.cfg.Control.Thresholds.Limits()
 	for _, w := range a.cfg.Control.Witnesses {
 		cc.Witnesses = append(cc.Witnesses, core.OutsideWitness{URL: w.URL, Key: w.Key})

@@ -30,6 +30,7 @@ type DevFile struct {
 	Admin         string `json:"admin"`
 	Sim           string `json:"sim"`
 	Reports       string `json:"reports"` // the public report form
+	Mails         string `json:"mails"`   // what the simulated mail server has received; "": a real one is configured
 	OperatorToken string `json:"operator_token"`
 	Console       string `json:"console"` // logs in any browser on this machine, as long as `make run` runs
 	CallerKey     string `json:"caller_key"`
@@ -131,7 +132,7 @@ func (a *App) awaitReady(ctx context.Context) error {
 // writeDev adds the addresses and the operator token to d and writes dev.json.
 func (a *App) writeDev(d *DevFile) error {
 	d.Control, d.Gateway, d.Admin, d.Sim, d.OperatorToken = a.ControlURL(), a.GatewayURL(), a.AdminURL(), a.SimURL(), a.OperatorToken
-	d.Reports = a.ReportsURL()
+	d.Reports, d.Mails = a.ReportsURL(), a.mails
 	d.Console = a.ControlURL() + a.control.LocalLink(firstOperator, true)
 	data, err := json.Marshal(d, jsontext.WithIndent("  "))
 	if err != nil {
@@ -168,6 +169,7 @@ func (a *App) printDev(out io.Writer, d *DevFile) {
   admin           %s
   sim             %s
   report form     %s
+  mails           %s
   operator token  %s
   caller key      %s
 
@@ -181,5 +183,5 @@ see what is in force
   %s status
 
 Ctrl-C ends it.
-`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, self, self)
+`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, self, self)
 }

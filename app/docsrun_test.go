@@ -46,6 +46,7 @@ func TestCommandsOfPagesRun(t *testing.T) {
 	tool := func(context.Context, string, io.Writer) error { return nil }
 	servers := cli.Daemons{Serve: configured, Control: configured, Gateway: configured, Dev: configured, Sim: tool, Issuer: tool, Muted: OpenMuted,
 		Witness: func(context.Context, string, []string, io.Writer) error { return nil },
+		SMTP:    func(context.Context, string, string, io.Writer) error { return nil },
 		Sink:    func(context.Context, string, string, io.Writer) error { return nil }}
 	pages := manual(t)
 	done, all := 0, 0

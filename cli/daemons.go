@@ -16,8 +16,8 @@ import (
 func (c *command) simSinkCmd() *cobra.Command {
 	var listen, secret string
 	cmd := &cobra.Command{
-		Use: "sink", Short: "Start a simulated webhook receiver (Standard Webhooks 1.0)", Args: cobra.NoArgs,
-		Long:    "Start a simulated webhook receiver (Standard Webhooks 1.0). It verifies signatures and lists the received requests at GET /_sink/requests;\nPOST /_sink/answer {\"status\":429,\"retry_after\":\"2\",\"delay_ms\":0,\"times\":3} makes it fail. It keeps everything in memory only.",
+		Use: "sink", Short: "Start a simulated receiver of webhooks, Slack messages and PagerDuty events", Args: cobra.NoArgs,
+		Long:    "Start a simulated webhook receiver (Standard Webhooks 1.0). It verifies signatures and lists the received requests at GET /_sink/requests;\nPOST /_sink/answer {\"status\":429,\"retry_after\":\"2\",\"delay_ms\":0,\"times\":3} makes it fail. It keeps everything in memory only.\nAt /slack it stands in for Slack, at /v2/enqueue for PagerDuty. Without --secret it also accepts notices that it cannot verify.",
 		Example: "  andon sim sink --listen 127.0.0.1:8085",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if secret == "" {
@@ -142,7 +142,7 @@ func (c *command) simCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8082", "address (ANDON_SIM_LISTEN)")
-	cmd.AddCommand(c.simIssuerCmd(), c.simWitnessCmd(), c.simSinkCmd())
+	cmd.AddCommand(c.simIssuerCmd(), c.simWitnessCmd(), c.simSinkCmd(), c.simSMTPCmd())
 	return cmd
 }
 

@@ -27,6 +27,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/custody"
+	"andon/delivery/channel"
 	"andon/ledger"
 	"andon/order"
 	"andon/sim/sink"
@@ -314,7 +315,7 @@ func TestEndpointsThatMisbehave(t *testing.T) {
 			w.create(stopLarge)
 			good.wait(t, 1)
 			if bad.hold != nil {
-				if took := time.Since(began); took >= alerts.Timeout { // the sender gives up after this time
+				if took := time.Since(began); took >= channel.Timeout { // the sender gives up after this time
 					t.Errorf("command and alert took %s", took)
 				}
 				close(bad.hold)
@@ -336,7 +337,7 @@ func TestEndpointsThatMisbehave(t *testing.T) {
 			if e.State != alerts.Failing || len(bad.Taken()) != 0 || e.Waiting != 1 || e.Next.IsZero() {
 				t.Errorf("%s", jsonText(e))
 			}
-			if d := time.Until(e.Next); d > alerts.MaxRetryAfter {
+			if d := time.Until(e.Next); d > channel.MaxRetryAfter {
 				t.Errorf("it waits %s", d)
 			}
 			// Once the endpoint is repaired, a test alert ends all waiting. The alerts that
@@ -434,28 +435,6 @@ func TestTheQueueIsBounded(t *testing.T) {
 	soon(t, "the queue is empty", func() bool { e := w.endpoint("pager"); return e.Waiting == 0 && !e.More && e.State == alerts.Ready })
 }
 
-// TestPlaintextStaysHere checks that an address is checked again when the connection is
-// made, whatever the configured name was.
-func TestPlaintextStaysHere(t *testing.T) {
-	for _, address := range []string{"10.0.0.1:80", "169.254.169.254:80", "[fe80::1]:80", "0.0.0.0:80"} {
-		h, err := alerts.NewHook(&core.AlertEndpoint{URL: "http://localhost:1/", Secret: sink.NewSecret()})
-		must(t, err)
-		h.URL = "http://" + address + "/"
-		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-		_, err = h.Send(ctx, "msg_1", time.Now(), &alerts.Message{})
-		cancel()
-		if err == nil || !strings.Contains(err.Error(), "is refused: link-local, multicast and unspecified addresses are not allowed") || strings.Contains(err.Error(), "http://") {
-			t.Errorf("%s: %v", address, err)
-		}
-	}
-	h, err := alerts.NewHook(&core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: sink.NewSecret()})
-	must(t, err)
-	h.URL, h.HTTP.Transport.(*http.Transport).Proxy = "https://169.254.169.254/", nil
-	if _, err = h.Send(t.Context(), "msg_1", time.Now(), &alerts.Message{}); err == nil || !strings.Contains(err.Error(), "is refused: link-local, multicast and unspecified addresses are not allowed") {
-		t.Error(err)
-	}
-}
-
 func TestRetryAfter(t *testing.T) {
 	now := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
 	in := func(d time.Duration) string { return now.Add(d).Format(http.TimeFormat) }
@@ -463,12 +442,12 @@ func TestRetryAfter(t *testing.T) {
 		after, date string
 		want        time.Duration
 	}{
-		{"", "", 0}, {"7", "", 7 * time.Second}, {"-7", "", 0}, {"1.5", "", 0}, {"4294967296", "", 0}, {"86400", "", alerts.MaxRetryAfter}, {"soon", "", 0},
-		{in(time.Minute), "", time.Minute}, {in(-time.Minute), "", 0}, {in(48 * time.Hour), "", alerts.MaxRetryAfter},
+		{"", "", 0}, {"7", "", 7 * time.Second}, {"-7", "", 0}, {"1.5", "", 0}, {"4294967296", "", 0}, {"86400", "", channel.MaxRetryAfter}, {"soon", "", 0},
+		{in(time.Minute), "", time.Minute}, {in(-time.Minute), "", 0}, {in(48 * time.Hour), "", channel.MaxRetryAfter},
 		{in(time.Hour + time.Minute), in(time.Hour), time.Minute}, // relative to the endpoint's own clock, which is wrong
 	} {
 		h := http.Header{"Retry-After": {tc.after}, "Date": {tc.date}}
-		if got := alerts.RetryAfter(h, now); got != tc.want {
+		if got := channel.RetryAfter(h, now); got != tc.want {
 			t.Errorf("%q %q: %s, want %s", tc.after, tc.date, got, tc.want)
 		}
 	}

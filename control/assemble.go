@@ -18,6 +18,7 @@ import (
 	"andon/control/measures"
 	"andon/control/monitors"
 	"andon/control/namedlist"
+	"andon/control/notices"
 	"andon/control/operators"
 	"andon/control/paging"
 	"andon/control/preview"
@@ -72,6 +73,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.retention)
 	c.alerts = alerts.New(k, c.fleet, c.operators)
+	c.notices = notices.New(k, c.alerts, c.preview)
+	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.paging = paging.New(k, c.casework.Inbox.Counts)
 	return c, nil
 }

@@ -92,6 +92,9 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.alerts.OpenAlerts(); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}
+	if err := c.notices.Open(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
 	c.reconcile.OpenErasures(context.Background())
 	if c.Cfg.Pages != nil {
 		if c.pages, err = c.Cfg.Pages(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) })); err != nil {

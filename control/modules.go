@@ -51,6 +51,7 @@ func (c *Control) allModules() []core.Module {
 		c.reconcile.Module(),
 		c.approvals.Module(),
 		c.alerts.Module(),
+		c.notices.Module(),
 		c.paging.Module(),
 	}
 	return append(below, overview.New(c.Core, core.Table(below)).Module(), c.controlModule())

@@ -35,6 +35,7 @@ import (
 	"andon/control/measures"
 	"andon/control/monitors"
 	"andon/control/namedlist"
+	"andon/control/notices"
 	"andon/control/operators"
 	"andon/control/paging"
 	"andon/control/preview"
@@ -57,6 +58,7 @@ import (
 type Control struct {
 	*core.Core
 	alerts      *alerts.Service
+	notices     *notices.Service
 	paging      *paging.Service
 	approvals   *approvals.Service
 	audit       *audit.Service

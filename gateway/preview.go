@@ -65,10 +65,10 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 			out.Users.Add(g.pseudo.Number(correction.FoldUser(u)))
 		}
 		if q.Org != "" {
-			out.Orgs.Add(record.HashName(q.Org))
+			out.Orgs.Add(order.HashName(q.Org))
 		}
 		if q.Key != "" {
-			out.Keys.Add(record.HashName(q.Key))
+			out.Keys.Add(order.HashName(q.Key))
 		}
 	})
 	return out, nil

@@ -25,16 +25,8 @@ func NotImplemented(p *Plan) []Unused {
 	for _, m := range p.Models {
 		add("models.fallback", "gateways use the fallback in their own configuration; plan check compares the two", m.Name, m.Fallback != "" && m.Fallback != NoFallback)
 	}
-	for _, b := range p.Playbooks {
-		for _, s := range b.Steps {
-			add("playbooks.steps.notice", "the message is not sent; the run shows it to an operator, who sends it and confirms the step", b.Name+"/"+s.Name, s.Notice != nil)
-		}
-	}
-	for _, c := range p.Contacts {
-		add("contacts.channels", "no message is sent to them; operators see the addresses, and alerts go to the webhooks in control.alerts", c.Name, len(c.Channels) > 0)
-	}
 	for _, d := range p.Dependants {
-		add("dependants.notice", "a stop does not wait for it, and the contacts are not told; whom to call is in: andon dependants", d.Name, d.Notice != 0)
+		add("dependants.notice", "a stop does not wait for it; the contacts are told at once, also of a stop with a later start", d.Name, d.Notice != 0)
 	}
 	for _, d := range p.Dependants {
 		add("dependants.fallback", "only dependants with hold_down get it; others get the fallback of the stopped model", d.Name, d.Fallback != "" && !d.HoldDown)

@@ -36,7 +36,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 			t.Errorf("docs/plan.md does not say that %s has no effect", u.Field)
 		}
 	}
-	const want = "models.fallback m, playbooks.steps.notice b/tell, contacts.channels c, " +
+	const want = "models.fallback m, " +
 		"dependants.notice d, dependants.fallback d, partners.controls x, teams.roles s, retention.pseudonymous requests"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%s\nwant %s", strings.Join(got, ", "), want)

@@ -118,6 +118,7 @@ func (k *checker) common() {
 		}
 	}
 	k.alerts()
+	k.notices()
 	k.intake()
 	if m := c.Control.Triggers.Memory; m < 16<<20 {
 		k.fail("control.triggers.memory", "is "+m.String(), "16MiB or more")

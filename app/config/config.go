@@ -96,6 +96,10 @@ type Control struct {
 	Witnesses []Witness `yaml:"witnesses"`
 	// Webhooks that get alerts, at most 16.
 	Alerts []Alert `yaml:"alerts"`
+	// Notices to the contacts of the plan.
+	Notices Notices `yaml:"notices"`
+	// The private networks to which addresses in the plan may lead. Loopback is always allowed.
+	PrivateNetworks []string `yaml:"private_networks"`
 	// The secrets with which providers sign their safety webhooks.
 	Webhooks Webhooks `yaml:"webhooks"`
 	// The public forms: reports of users and researchers, and appeals of restricted callers.

@@ -12,6 +12,7 @@ import (
 // trim removes white space around credentials that Andon sends. Variables that were read from
 // files often end in a newline.
 func (c *Config) trim() {
+	c.Control.Notices.trim()
 	for _, v := range []*string{&c.Control.OIDC.ClientSecret, &c.Gateway.Join} {
 		*v = strings.TrimSpace(*v)
 	}

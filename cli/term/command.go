@@ -47,6 +47,7 @@ type Daemons struct {
 	Sim     func(ctx context.Context, listen string, out io.Writer) error
 	Issuer  func(ctx context.Context, listen string, out io.Writer) error
 	Witness func(ctx context.Context, listen string, logs []string, out io.Writer) error
+	SMTP    func(ctx context.Context, listen, http string, out io.Writer) error
 	Sink    func(ctx context.Context, listen, secret string, out io.Writer) error
 
 	// Muted loads a control plane from a copy of a data folder without starting it, and returns at once.

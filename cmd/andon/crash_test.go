@@ -25,7 +25,7 @@ import (
 // crashes is an installation that is killed again and again.
 type crashes struct {
 	former time.Time // when the previous process wrote dev.json
-	*testing.T
+	testing.TB
 	dir  string
 	rand *rand.Rand
 	dev  app.DevFile
@@ -47,7 +47,7 @@ func TestNothingAcknowledgedIsLost(t *testing.T) {
 	}
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed) // printed if the test fails
-	c := &crashes{T: t, dir: t.TempDir(), rand: rand.New(rand.NewPCG(seed, 0)), blocked: map[string]string{}, lifted: map[string]bool{}}
+	c := &crashes{TB: t, dir: t.TempDir(), rand: rand.New(rand.NewPCG(seed, 0)), blocked: map[string]string{}, lifted: map[string]bool{}}
 	for round := range rounds {
 		c.start()
 		if c.rand.IntN(4) == 0 { // kill it during the start

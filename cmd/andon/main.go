@@ -38,7 +38,7 @@ func run() int {
 		Version:     version,
 		Commit:      commit,
 		Daemons: cli.Daemons{
-			Serve: app.Serve, Control: app.RunControl, Gateway: app.RunGateway, Dev: app.Dev, Sim: app.RunSim, Issuer: app.RunIssuer, Witness: app.RunSimWitness, Sink: app.RunSimSink,
+			Serve: app.Serve, Control: app.RunControl, Gateway: app.RunGateway, Dev: app.Dev, Sim: app.RunSim, Issuer: app.RunIssuer, Witness: app.RunSimWitness, SMTP: app.RunSimSMTP, Sink: app.RunSimSink,
 			Muted: app.OpenMuted,
 		},
 	})

@@ -26,9 +26,9 @@ func keyOf(a *state.Alert, entry uint64) string {
 	return fmt.Sprintf("entry:%d", entry)
 }
 
-// linkTo returns the address of the page on which a person can act on an alert. Without a console
+// LinkTo returns the address of the page on which a person can act on an alert. Without a console
 // it is that of the API's answer.
-func (c *Service) linkTo(a *state.Alert, entry uint64) string {
+func (c *Service) LinkTo(a *state.Alert, entry uint64) string {
 	at := fmt.Sprintf("/api/v1/ledger/entries/%d", entry)
 	switch page := c.Cfg.Pages != nil; {
 	case a.Correction != "" && !page:
@@ -45,7 +45,16 @@ func (c *Service) linkTo(a *state.Alert, entry uint64) string {
 	default:
 		at = pageOf(cmp.Or(a.About, a.Key))
 	}
-	return c.base() + at
+	return c.Base() + at
+}
+
+// Page returns the address of the console's page about an incident or a correction; "" if there is no
+// console.
+func (c *Service) Page(id string) string {
+	if c.Cfg.Pages == nil {
+		return ""
+	}
+	return c.Base() + pageOf(id)
 }
 
 // pageOf returns the console's page for the first id in a text such as "task i-1 k-1"; the
@@ -65,9 +74,9 @@ func pageOf(about string) string {
 	return "/"
 }
 
-// base returns the address of the API: the configured one, or else the one it listens on,
+// Base returns the address of the API: the configured one, or else the one it listens on,
 // with the machine's name if it listens on all addresses.
-func (c *Service) base() string {
+func (c *Service) Base() string {
 	if c.Cfg.URL != "" {
 		return c.Cfg.URL
 	}

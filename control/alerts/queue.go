@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
+	"andon/delivery/channel"
 	"andon/ledger"
 )
 
@@ -174,21 +174,21 @@ func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
 		return min(d, alertPace)
 	}
 	err := c.sendOne(ctx, e, &e.queue[0])
-	var r *refusal
+	var r *channel.Failure
 	switch {
 	case err == nil:
 		c.took(e, 1)
 		return 0
 	case ctx.Err() != nil:
 		return 0
-	case errors.As(err, &r) && r.status == http.StatusGone:
+	case errors.As(err, &r) && r.Gone():
 		return c.turnOff(ctx, e, err)
 	}
 	tries := 0
 	e.note(func(p *alertProgress) { p.tries++; tries = p.tries })
 	// A message that the endpoint never accepts must not block all later ones: once the
 	// next one is accepted, this one is dropped.
-	if r != nil && r.ofMessage() && tries >= GiveUp && len(e.queue) > 1 && c.sendOne(ctx, e, &e.queue[1]) == nil {
+	if r != nil && r.Permanent && r.Status/100 == 4 && tries >= GiveUp && len(e.queue) > 1 && c.sendOne(ctx, e, &e.queue[1]) == nil {
 		c.Log.Error("an alert was given up: the endpoint refuses it, and takes the next", "endpoint", e.Name, "entry", e.queue[0].seq, "error", err)
 		e.note(func(p *alertProgress) { p.givenUp++ })
 		c.took(e, 2)
@@ -223,9 +223,9 @@ func (c *Service) took(e *alertEnd, n int) {
 func (c *Service) failed(e *alertEnd, err error, tries int) time.Duration {
 	delay := min(c.Alerts.retry<<min(tries-1, 20), alertRest)
 	wait := delay/2 + rand.N(delay)
-	var r *refusal
+	var r *channel.Failure
 	if errors.As(err, &r) {
-		wait = max(wait, r.after)
+		wait = max(wait, r.After)
 	}
 	now := c.Cfg.Now().UTC().Round(0)
 	first, alarm := false, false
@@ -330,7 +330,7 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		} else if i > 0 {
 			id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
 		}
-		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Link: c.linkTo(&a, seq)}
+		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Link: c.LinkTo(&a, seq)}
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += data.Page.call()

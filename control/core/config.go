@@ -2,7 +2,6 @@ package core
 
 import (
 	"crypto/tls"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -10,13 +9,14 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"andon/api"
 	"andon/bus"
+	"andon/delivery/channel"
+	"andon/delivery/egress"
 	"andon/ledger"
 	"andon/measure"
 	"andon/order"
@@ -65,32 +65,13 @@ func (e *AlertEndpoint) Address() (*url.URL, error) {
 
 // NeverSent reports whether an address is refused as a destination: cloud metadata services
 // answer on link-local addresses, and no single intended host on the others.
-func NeverSent(a netip.Addr) bool {
-	a = a.Unmap()
-	return a.IsLinkLocalUnicast() || a.IsMulticast() || a.IsUnspecified()
-}
+func NeverSent(a netip.Addr) bool { return egress.Never(a) }
 
 // Key returns the secret's bytes.
 func (e *AlertEndpoint) Key() ([]byte, error) { return WebhookKey(e.Secret) }
 
 // WebhookKey returns the bytes of a secret of Standard Webhooks.
-func WebhookKey(secret string) ([]byte, error) {
-	text, ok := strings.CutPrefix(secret, "whsec_")
-	switch {
-	case secret == "":
-		return nil, errors.New("missing: whsec_ and 24 to 64 random bytes in base64, the same as the endpoint has")
-	case !ok:
-		return nil, errors.New("does not begin with whsec_")
-	}
-	b, err := base64.StdEncoding.DecodeString(text)
-	if err != nil {
-		return nil, errors.New("what follows whsec_ is not base64")
-	}
-	if len(b) < 24 || len(b) > 64 {
-		return nil, fmt.Errorf("has %d bytes after whsec_; must have 24 to 64", len(b))
-	}
-	return b, nil
-}
+func WebhookKey(secret string) ([]byte, error) { return channel.Key(secret) }
 
 // Config configures a control plane.
 type Config struct {
@@ -152,6 +133,8 @@ type Config struct {
 	Alerts    []AlertEndpoint // receive alarms and hard stops; optional
 	AlertFile string          // how far each endpoint has received alerts, on a persistent disk; "": each starts at now
 	URL       string          // base of links in alerts; "": the address it listens on
+
+	Notices Notices
 
 	Webhooks   map[string][][]byte // keys that sign the webhooks of providers, by provider; none: they are refused
 	Thresholds measure.Thresholds  // of the metrics; default measure.DefaultThresholds

@@ -21,7 +21,7 @@ const mostNamed = 3
 // waits for. Other kinds are for administrators.
 var takers = map[string]string{
 	"hold": "hold.decide", "restored": "recovered.adopt", "custody": "custody.open", "triage": "triage.assess", "task": "incident.task", "incident": "incident.status",
-	"concern": "concern.move", "run": "run.advance", "plan": "plan.apply", "on-call": "plan.apply", "alerts": "alert.test", "drill": "drill.start",
+	"notice": "notice.release", "concern": "concern.move", "run": "run.advance", "plan": "plan.apply", "on-call": "plan.apply", "alerts": "alert.test", "drill": "drill.start",
 }
 
 // everyTaker says of the remaining items whom they wait for.

@@ -39,6 +39,7 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	defer c.RUnlock()
 	now := c.Cfg.Now()
 	o.At = c.RecordTime(c.State)
+	o.Verified = c.State.Notices.VerifiedAt()
 	o.Waivers = activeWaivers(c.State, o.At)
 	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
 		p := c.fleet.Points[name]

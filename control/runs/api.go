@@ -190,7 +190,7 @@ func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
 				if st, _ := r.Step(e.Step); st == nil {
 					return nil, Fail404(r, e.Step)
 				} else if action == "run.done" {
-					if err := byHand(st); err != nil {
+					if err := byHand(st); err != nil || st.Kind == playbook.KindNotice && st.Auto { // its notice has reached everyone meanwhile
 						return nil, err
 					}
 				}

@@ -11,6 +11,7 @@ import (
 	"andon/control/casework"
 	"andon/control/core"
 	"andon/control/state"
+	"andon/notice"
 	"andon/playbook"
 )
 
@@ -52,10 +53,33 @@ func (c *Service) viewRun(r *playbook.Run) api.Run {
 
 // says describes a step. In an exercise, nobody outside hears of it.
 func (c *Service) says(r *playbook.Run, s *playbook.Step) string {
+	if written := c.State.Notices.Steps[[2]string{r.ID, s.Name}]; len(written) > 0 && !c.State.InExercise(r.Incident) {
+		return s.Words() + " (" + noticeWords(written) + ")"
+	}
 	if (s.Task != nil || s.Notice != nil) && c.State.InExercise(r.Incident) {
 		return "only practise it, and contact nobody outside: " + s.Words()
 	}
 	return s.Words()
+}
+
+// noticeWords says what has become of the notices of a step.
+func noticeWords(all []*notice.Notice) string {
+	var parts []string
+	for _, n := range all {
+		switch {
+		case n.Waits():
+			parts = append(parts, n.ID+" waits for its release: andon notices release "+n.ID)
+		case !n.Released():
+			parts = append(parts, n.ID+" was withdrawn")
+		case n.Totals == nil:
+			parts = append(parts, n.ID+" is being sent")
+		case n.Totals.Failed > 0:
+			parts = append(parts, n.ID+" has not reached everyone: andon notices show "+n.ID)
+		default:
+			parts = append(parts, n.ID+" was sent")
+		}
+	}
+	return strings.Join(parts, "; ")
 }
 
 // Pending returns what operators have to do for a run now.

@@ -2,8 +2,6 @@ package record
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
 	"maps"
 	"math"
@@ -382,7 +380,7 @@ func touched(m map[string]*order.Reach, count *order.Sketch) (list []order.Reach
 		}
 		list = append(list, *r)
 		if count != nil && name != "" {
-			count.Add(HashName(name))
+			count.Add(order.HashName(name))
 		}
 	}
 	slices.SortFunc(list, func(a, b order.Reach) int {
@@ -398,10 +396,4 @@ func smaller(a, b string) string {
 		return b
 	}
 	return a
-}
-
-// HashName returns the hash by which orgs and ids of keys are counted in a sketch.
-func HashName(name string) uint64 {
-	sum := sha256.Sum256([]byte(name))
-	return binary.BigEndian.Uint64(sum[:])
 }

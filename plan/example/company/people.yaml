@@ -99,11 +99,14 @@ limits:
     count: 10
     per: 1h
 
+# Who is told of a stop, on the first channel that works. A contact with the name of an operator gets
+# that person's pages. One with orgs belongs to the customers.
 contacts:
   - name: operations-phone
     channels:
       - {kind: phone, address: "+49 30 555 0100"}
       - {kind: chat, address: "#operations"}
+      - {kind: email, address: operations@acme.example}
     verified_at: DAY-10
   - name: leads-phone
     channels:
@@ -117,4 +120,10 @@ contacts:
   - name: provider-support
     channels:
       - {kind: email, address: support@provider.example}
+    verified_at: DAY-10
+  - name: acme-apps
+    orgs: [acme]
+    channels:
+      - {kind: email, address: apps@acme.example}
+      - {kind: phone, address: "+49 30 555 0102"}
     verified_at: DAY-10

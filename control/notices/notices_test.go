@@ -1,0 +1,192 @@
+package notices_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+)
+
+func TestEveryoneWhoWasToldOfAStopIsToldOfItsEnd(t *testing.T) {
+	w := newWorld(t)
+	w.pull("")
+	w.hears("ann", "first")
+	if m := w.hears("globex-desk", "first"); !strings.Contains(m.Text, "Hello globex-desk") || !strings.Contains(m.Text, "maintenance") || strings.Contains(m.Text, "internal") {
+		t.Error(m.Text)
+	}
+	draft := w.held("customers")
+	w.says("/overview", "andon notices release "+draft.ID)
+	w.hears("initech-desk")
+	w.do(200, "POST /notices/"+draft.ID+"/release", "", nil)
+	w.hears("initech-desk", "first")
+	w.send(`{"to":["press"],"incident":"c-1","text":"We are on it."}`)
+	w.find("all are sent", func(n *api.Notice) bool { return n.Audience == "named" && n.State == "sent" })
+	w.find("all are sent", func(n *api.Notice) bool { return n.Audience == "customers" && n.State == "sent" })
+
+	w.apply("HOOKS/globex-desk", "HOOKS/moved", "name: initech-desk, orgs: [initech]", "name: gone")
+	w.stop()
+	w.start()
+	w.lift("c-1")
+	for _, name := range []string{"ann", "globex-desk", "initech-desk", "press"} {
+		w.hears(name, "first", "last")
+	}
+	w.hears("moved", "last")
+}
+
+func TestAStopThatIsSoonTakenBackAlarmsNoCustomer(t *testing.T) {
+	w := newWorld(t)
+	w.pull("")
+	draft := w.held("customers")
+	w.lift("c-1")
+	w.do(409, "POST /notices/"+draft.ID+"/release", "", nil)
+	w.hears("ann", "first", "last")
+	w.hears("initech-desk")
+}
+
+func TestAPlaybookSendsItsNotices(t *testing.T) {
+	w := newWorld(t)
+	var bea api.NamedOperator
+	w.do(201, "POST /operators", `{"name":"bea","role":"administrator"}`, &bea)
+	w.do(201, "POST /incidents", `{"title":"wrong answers","severity":"SEV-3"}`, nil)
+	w.do(201, "POST /runs", `{"playbook":"pull","incident":"i-1","reason":"a test"}`, nil)
+	if m := w.hears("press", "first"); m.Text != "We have stopped the model." {
+		t.Error(m.Text)
+	}
+	report := w.held("authorities") // the step before it has finished by itself
+	w.do(200, "POST /runs/r-1/done", `{"step":"tell","note":"as before"}`, nil)
+	if report.Needs != 2 || w.held("customers").ReleaseAt.IsZero() {
+		t.Fatalf("%+v", report)
+	}
+	w.ahead.Add(int64(2 * time.Minute))
+	w.hears("initech-desk", "first")
+
+	w.do(200, "POST /notices/"+report.ID+"/release", "", nil)
+	w.do(409, "POST /notices/"+report.ID+"/release", "", nil)
+	w.hears("regulator")
+	w.token = bea.Token
+	w.do(200, "POST /notices/"+report.ID+"/release", "", nil)
+	w.hears("regulator", "first")
+}
+
+func TestInAnExerciseOnlyMarkedChannelsHear(t *testing.T) {
+	w := newWorld(t)
+	w.do(201, "POST /incidents", `{"title":"practice","severity":"SEV-3","kind":"exercise"}`, nil)
+	w.pull(`,"incident":"i-1","mode":"shadow"`)
+	if m := w.hears("ann", "first"); !strings.HasPrefix(m.Subject, "EXERCISE") || !strings.HasPrefix(m.Text, "EXERCISE") {
+		t.Errorf("%+v", m)
+	}
+	if n := w.send(`{"to":["press","public"],"incident":"i-1","text":"Only practice."}`); n.State != "held" || n.Deliveries[0].State != "held" {
+		t.Errorf("%+v", n)
+	}
+	w.held("dependants")
+	w.lift("c-1")
+	w.hears("ann", "first", "last")
+	w.hears("globex-desk")
+	w.hears("press")
+}
+
+func TestWhoHasNotAnsweredIsListedWithThePhoneNumber(t *testing.T) {
+	w := newWorld(t)
+	w.answer("globex-desk", 404)
+	n := w.send(`{"to":["ann","support"],"text":"<b>Hello</b> {you}"}`)
+	link := w.hears("ann", "first").AckURL
+	w.says("/overview", "n-1 has not reached globex-desk; call +1 555 010 0101")
+	if page := w.do(200, "GET "+link, "", nil); !strings.Contains(page, "&lt;b&gt;Hello&lt;/b&gt; ann") {
+		t.Error(page)
+	}
+	w.do(404, "POST "+link+"0", "", nil)
+	w.says("/notices/unanswered", `"phone":"+1 555 010 0100"`) // that of her team; opening the link has changed nothing
+	var p api.NoticePreview
+	if w.do(200, "POST /notices/preview", `{"to":["support"],"text":"Again"}`, &p); len(p.Trouble) != 1 || !strings.Contains(p.Trouble[0].Cause, "404") {
+		t.Errorf("%+v", p)
+	}
+	w.do(409, "POST /notices", `{"to":["support"],"text":"Another text","digest":"`+p.Digest+`"}`, nil)
+
+	w.do(200, "POST "+link, "", nil)
+	w.do(200, "POST /notices/n-1/answers", `{"contact":"globex-desk","note":"by phone"}`, &n)
+	if w.says("/notices/unanswered", `"contacts":[]`); n.State != "answered" {
+		t.Errorf("%+v", n)
+	}
+}
+
+func TestAnAnsweredTestVerifiesAChannel(t *testing.T) {
+	w := newWorld(t)
+	w.says("/contacts/press", `"verified_at":"2020-01-01T00:00:00Z","verified_by":"plan","due":true`)
+	w.do(201, "POST /contact-tests", `{"contacts":["press"]}`, nil)
+	w.do(200, "POST "+w.hears("press", "test").AckURL, "", nil)
+	w.says("/contacts/press", `"verified_by":"answer","channels"`)
+	w.says("/readiness/observed", `"verified":{"press"`)
+	w.apply("HOOKS/press", "HOOKS/moved")
+	w.says("/contacts/press", `"verified_by":"plan"`)
+	w.until("readiness forgets it", func() bool { return !strings.Contains(w.do(200, "GET /readiness/observed", "", nil), `"verified"`) })
+}
+
+func TestARestoredCopyWritesToNoContact(t *testing.T) {
+	w := newWorld(t)
+	w.answer("press", 503)
+	w.send(`{"to":["press"],"text":"Queued in the backup."}`)
+	w.stop()
+	w.answer("press", 0)
+	w.cfg.Restored = "a backup"
+	w.start()
+	w.pull("")
+	if n := w.send(`{"to":["press"],"text":"After the restore."}`); !strings.Contains(n.Deliveries[0].Cause, "paused") {
+		t.Errorf("%+v", n)
+	}
+	w.stop()
+	w.cfg.Restored = ""
+	w.start()
+	w.says("/overview", "andon notices resume")
+	w.hears("press")
+	w.hears("globex-desk")
+
+	w.do(204, "POST /notices/resume", `{"reason":"the original is lost"}`, nil)
+	w.hears("globex-desk", "first")
+	if m := w.hears("press", "first"); m.Text != "After the restore." {
+		t.Error(m.Text)
+	}
+	w.says("/notices/n-1", "queued in a backup")
+}
+
+func TestAPageReachesItsPersonAndEnds(t *testing.T) {
+	w := newWorld(t)
+	w.do(201, "POST /signals", `{"type":"misuse","source":"monitor","title":"a key is misused","severity":"SEV-2"}`, nil)
+	first := w.hears("ann", "first")
+	w.do(200, "POST /cases/t-1/assess", `{"text":"our own test","severity":"SEV-4"}`, nil)
+	if last := w.hears("ann", "first", "last"); last.Thread != first.Thread || !strings.Contains(first.Text, "t-1") {
+		t.Errorf("%+v\n%+v", first, last)
+	}
+}
+
+func TestAPromisedUpdateIsRemindedOf(t *testing.T) {
+	w := newWorld(t)
+	w.do(201, "POST /incidents", `{"title":"wrong answers","severity":"SEV-3"}`, nil)
+	w.send(`{"to":["press"],"incident":"i-1","next_update_in":"30m"}`)
+	if m := w.hears("press", "first"); !strings.Contains(m.Text, "Next update: by ") || m.NextUpdate.IsZero() {
+		t.Errorf("%+v", m)
+	}
+	w.ahead.Add(int64(32 * time.Minute))
+	w.hears("ann", "first")
+	w.says("/overview", "n-1 promised an update")
+	w.send(`{"incident":"i-1","text":"We have found the cause."}`)
+	w.hears("press", "first", "update")
+	w.hears("ann", "first", "last")
+}
+
+func TestBadNoticesNameTheirField(t *testing.T) {
+	w := newWorld(t)
+	for body, want := range map[string]string{
+		`{"to":["globex-dsk"],"text":"x"}`:                               `did you mean \"globex-desk\"`,
+		`{"text":"x"}`:                                                   `"field":"to"`,
+		`{"to":["peers"],"text":"x"}`:                                    "no contact would get",
+		`{"to":["ann"],"text":" "}`:                                      `"field":"text"`,
+		`{"to":["ann"],"text":"` + strings.Repeat("x", 20_000) + `"}`:    `"field":"text"`,
+		`{"to":["ann"],"text":"x","subject":"a\r\nBcc: x@acme.example"}`: `"field":"subject"`,
+	} {
+		if got := w.do(api.BadField("to", "").Status, "POST /notices", body, nil); !strings.Contains(got, want) {
+			t.Errorf("%.60s: %s", body, got)
+		}
+	}
+	w.do(404, "POST /notices", `{"to":["ann"],"text":"x","incident":"i-9"}`, nil)
+}

@@ -1,0 +1,174 @@
+package notices
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"andon/api"
+	"andon/control/preview"
+	"andon/correction"
+	"andon/notice/thread"
+)
+
+// Gateways are asked again whom a correction affects, less and less often: calls that it cut are
+// recorded later, and other orgs begin to call.
+const (
+	askAgainAfter = 5 * time.Second
+	askAtLeast    = 5 * time.Minute
+)
+
+// records has what gateways have reported about the corrections in force.
+type records struct {
+	mu      sync.Mutex
+	of      map[string]*record // by correction
+	version int                // rises when an audience may have changed
+}
+
+type record struct {
+	cor     correction.Correction
+	changed time.Time
+	orgs    *preview.Orgs // nil: the gateways have not been asked yet
+	next    time.Time
+	pause   time.Duration
+}
+
+// inform tells a restriction whom it affects, if that is known.
+func (all *records) inform(r *thread.Restriction) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if x := all.of[r.ID]; x != nil && x.orgs != nil {
+		orgs, everyone := x.orgs, !x.orgs.Complete && !r.Partial()
+		r.Seen = func(org string) bool { return everyone || orgs.Has(org) }
+	}
+}
+
+// want has the gateways asked about a restriction for as long as it is in force.
+func (all *records) want(r *thread.Restriction) *record {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.of == nil {
+		all.of = map[string]*record{}
+	}
+	x := all.of[r.ID]
+	if x == nil {
+		x = &record{}
+		all.of[r.ID] = x
+	}
+	if !x.changed.Equal(r.Changed) {
+		x.cor, x.changed, x.next, x.pause = r.Correction, r.Changed, time.Time{}, askAgainAfter
+	}
+	return x
+}
+
+func (all *records) current() int {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.version
+}
+
+// runRecords asks the gateways about one correction at a time, so that no message to staff waits for it.
+func (c *Service) runRecords() {
+	if c.outbox == nil {
+		return
+	}
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	tick := time.NewTicker(4 * pace)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		var due []*record
+		c.records.mu.Lock()
+		for id, x := range c.records.of {
+			c.RLock()
+			if c.State.Corrections[id].Gone != "" {
+				delete(c.records.of, id)
+			} else if time.Now().After(x.next) {
+				due = append(due, x)
+			}
+			c.RUnlock()
+		}
+		c.records.mu.Unlock()
+		for _, x := range due {
+			c.complain("gateways cannot be asked whom a correction affects", c.ask(ctx, x))
+		}
+	}
+}
+
+func (c *Service) ask(ctx context.Context, x *record) error {
+	all := &c.records
+	all.mu.Lock()
+	cor := x.cor
+	x.next, x.pause = time.Now().Add(x.pause), min(4*x.pause, askAtLeast)
+	all.mu.Unlock()
+	cor.Mode, cor.StartsAt = "", time.Time{}
+	orgs, err := c.preview.AffectedOrgs(ctx, &cor)
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if x.orgs == nil || orgs.Complete || !x.orgs.Complete { // a gateway that is away for a moment widens no audience
+		x.orgs = orgs
+		all.version++
+	}
+	return nil
+}
+
+// askNow has the gateways asked about the corrections in force of a thread, and waits for them. The
+// caller holds no lock.
+func (c *Service) askNow(ctx context.Context, root string, again bool) error {
+	var wanted []*thread.Restriction
+	c.RLock()
+	ids, _ := members(c.State, root)
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; restricts(r, c.State.InExercise(root)) && r.Gone == "" && r.With == "" {
+			wanted = append(wanted, restriction(c.State, r, false))
+		}
+	}
+	c.RUnlock()
+	for _, r := range wanted {
+		if c.records.inform(r); again || r.Seen == nil {
+			if err := c.ask(ctx, c.records.want(r)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// untold returns the orgs that corrections affect and that have no contact; nil if none is known.
+func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs {
+	shares := map[string]float64{}
+	all.mu.Lock()
+	for _, id := range corrections {
+		if x := all.of[id]; x != nil && x.orgs != nil {
+			for org, share := range x.orgs.Shares {
+				shares[org] = max(shares[org], share)
+			}
+		}
+	}
+	all.mu.Unlock()
+	for _, orgs := range dir.orgs {
+		for _, org := range orgs {
+			delete(shares, org)
+		}
+	}
+	if len(shares) == 0 {
+		return nil
+	}
+	names := slices.SortedFunc(maps.Keys(shares), func(a, b string) int { return cmp.Or(cmp.Compare(shares[b], shares[a]), cmp.Compare(a, b)) })
+	v := &api.UntoldOrgs{Count: len(names), Names: names[:min(len(names), 20)]}
+	for _, name := range names {
+		v.Share += shares[name]
+	}
+	return v
+}
