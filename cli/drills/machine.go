@@ -163,8 +163,12 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 		if err != nil && p == nil {
 			return fmt.Errorf("%s was not ended: %w", l.name, err)
 		}
-		if l.check("loss noticed", "after "+term.Span(took), err); p == nil { // when it was ended is not known
-			l.Checks[0].Detail, l.began = "it was ended by hand", time.Now()
+		detail := "after " + term.Span(took)
+		if p == nil { // when it was ended is not known, so times count from now
+			detail, l.began = "it was ended by hand", time.Now()
+		}
+		if !l.check("loss noticed", detail, err) {
+			return l.record(ctx, l.result)
 		}
 	}
 	l.say("%s has ended; waiting up to %s until it is started again", l.name, term.Span(patience))
