@@ -12,6 +12,7 @@ import (
 	"andon/control/core"
 	"andon/control/correct"
 	"andon/control/decide"
+	"andon/control/drills"
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
@@ -22,6 +23,7 @@ import (
 	"andon/control/operators"
 	"andon/control/paging"
 	"andon/control/preview"
+	"andon/control/probes"
 	"andon/control/readiness"
 	"andon/control/reconcile"
 	"andon/control/reports"
@@ -64,6 +66,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.appeals = appeals.New(k, c.fleet)
 	c.statusPages = statuspages.New(k, c.callers)
 	c.measures = measures.New(k, c.traffic)
+	c.probes = probes.New(k, c.fleet)
+	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)

@@ -7,18 +7,14 @@ import (
 	"andon/api/openapi"
 	"andon/bus"
 	"andon/control/core"
-	"andon/control/drills"
 	"andon/control/legalorders"
 	"andon/control/overview"
-	"andon/control/probes"
 	"andon/control/related"
 	"andon/order"
 )
 
 // allModules returns the modules of all packages of the control plane.
 func (c *Control) allModules() []core.Module {
-	c.probes = probes.New(c.Core, c.fleet)
-	c.drills = drills.New(c.Core, c.fleet, c.probes, c.preview, c.casework.Inbox)
 	below := []core.Module{
 		c.operators.Module(),
 		c.audit.Module(),
