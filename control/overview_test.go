@@ -178,11 +178,13 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/tasks":     `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"due":"2026-11-20T11:00:00Z"}]}`,
 		"/cases":     `{"cases":[{"id":"t-1","title":"t"}]}`,
 		"/mutes":     `{"mutes":[{"id":"m-1","says":"drift from monitor"}]}`, "/signals/outcomes/tasks": `{"tasks":[{"source":"monitor","type":"drift","judged":10}]}`,
-		"/concerns": `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
-		"/on-call":  `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
-		"/plan":     `{"version":2,"plan":{"review_by":"2026-11-01"}}`,
-		"/alerts":   `{"alerts":[{"name":"pager","state":"failing"}]}`,
-		"/ca":       `{"authorities":[{"fingerprint":"ab","state":"current","ends_at":"2026-12-01T00:00:00Z"}],"listeners":[{"listener":"control.listen","ends_at":"2026-11-21T00:00:00Z"}]}`,
+		"/notices":            `{"notices":[{"id":"n-1","audience":"customers","recipients":3,"subject":"s"}]}`,
+		"/notices/unanswered": `{"contacts":[{"notice":"n-2","contact":"desk","channel":"email"}],"more":9,"overdue":[{"id":"n-3"}]}`,
+		"/concerns":           `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
+		"/on-call":            `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
+		"/plan":               `{"version":2,"plan":{"review_by":"2026-11-01"}}`,
+		"/alerts":             `{"alerts":[{"name":"pager","state":"failing"}]}`,
+		"/ca":                 `{"authorities":[{"fingerprint":"ab","state":"current","ends_at":"2026-12-01T00:00:00Z"}],"listeners":[{"listener":"control.listen","ends_at":"2026-11-21T00:00:00Z"}]}`,
 	}
 	o, err := overview.Make(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")

@@ -158,7 +158,7 @@ func (o *Outbox) head(l *lane) *row {
 // pump begins attempts as far as the pools allow.
 func (o *Outbox) pump() {
 	for i := range o.pools {
-		for p := &o.pools[i]; !o.paused && len(p.ready) > 0 && p.young < p.maxYoung && p.all < p.maxOpen; {
+		for p := &o.pools[i]; !o.paused && o.ctx.Err() == nil && len(p.ready) > 0 && p.young < p.maxYoung && p.all < p.maxOpen; {
 			l := p.ready[0]
 			p.ready = p.ready[1:]
 			if r := o.head(l); r != nil {

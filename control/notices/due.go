@@ -275,19 +275,23 @@ func (c *Service) over(threads ...string) []notice.Event {
 	return nil
 }
 
-// releaseTimed releases the held notices whose waiting time is over. Those of a backup wait for an
-// operator.
+// releaseTimed releases the held notices whose waiting time is over, and withdraws those of playbooks
+// whose restrictions have ended before. Those of a backup wait for an operator.
 func (c *Service) releaseTimed(ctx context.Context) error {
 	var due []*notice.Notice
+	var events []notice.Event
 	c.RLock()
 	for _, n := range c.State.Notices.Waiting {
-		if !n.ReleaseAt.IsZero() && !c.EarliestNow().Before(n.ReleaseAt) && !n.WrittenAt.Before(c.State.Restored.Reserved) && c.upToDate(c.State, n) {
+		switch {
+		case n.ReleaseAt.IsZero() || n.WrittenAt.Before(c.State.Restored.Reserved) || !c.upToDate(c.State, n):
+		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return c.State.Corrections[id].Gone == "" }):
+			events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "its restrictions have ended"})
+		case !c.EarliestNow().Before(n.ReleaseAt):
 			due = append(due, n)
 		}
 	}
 	c.RUnlock()
 	slices.SortFunc(due, func(a, b *notice.Notice) int { return state.Number(a.ID, "n-") - state.Number(b.ID, "n-") })
-	var events []notice.Event
 	for _, n := range due {
 		events = append(events, &notice.Release{Ref: n.Ref, Timed: true})
 	}
