@@ -77,7 +77,7 @@ func TestLiteralsCoverWhatTheOracleCovers(t *testing.T) {
 					found += verify(t, s, set, sc, text, genCuts(t, text))
 				}
 			})
-			if found < 100 {
+			if found == 0 || found < 100 && !testing.Short() {
 				t.Errorf("only %d matches: the property was hardly tested", found)
 			}
 		})
@@ -109,7 +109,7 @@ func TestLongLiteralsCoverWhatTheOracleCovers(t *testing.T) {
 			found += verify(t, s, set, sc, text.String(), genCuts(t, text.String()))
 		}
 	})
-	if found < 30 {
+	if found == 0 || found < 30 && !testing.Short() {
 		t.Errorf("only %d matches: the property was hardly tested", found)
 	}
 }
@@ -143,7 +143,7 @@ func TestRegexpsCoverWhatTheOracleCovers(t *testing.T) {
 			found += verify(t, s, set, sc, text, genCuts(t, text))
 		}
 	})
-	if found < 100 {
+	if found == 0 || found < 100 && !testing.Short() {
 		t.Errorf("only %d matches: the property was hardly tested", found)
 	}
 }

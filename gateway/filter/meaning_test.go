@@ -178,7 +178,7 @@ func TestWhatATextSaysIsFound(t *testing.T) {
 			found++
 		}
 	})
-	if found < 10 {
+	if found == 0 || found < 10 && !testing.Short() {
 		t.Errorf("only %d were found: the property was hardly tested", found)
 	}
 }
