@@ -9,7 +9,7 @@ PREFIX  ?= /usr/local
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
 .DEFAULT_GOAL := help
-.PHONY: help run build install dist test test-long test-packages shots suites agents lint check bench fuzz
+.PHONY: help run build install dist test test-sdks test-long test-packages shots suites agents lint check bench fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -29,8 +29,11 @@ dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them
 test: ## all set-up and every test, the long ones with fewer rounds; ends with what ran and what did not
 	@GO="$(GO)" RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m
 
-test-long: ## the same tests with all their rounds, and with new random inputs; takes half an hour
-	@GO="$(GO)" sh .ci/test.sh -count=1 -timeout 60m
+test-sdks: ## the tests with the providers' Go SDKs, which take minutes to compile; make test has those with npm and Python
+	@GO="$(GO)" PACKAGES="./sdktest ./wire/wires" sh .ci/test.sh -tags gosdk -short -timeout 12m
+
+test-long: ## both with all their rounds, and with new random inputs; takes half an hour
+	@GO="$(GO)" sh .ci/test.sh -tags gosdk -count=1 -timeout 60m
 
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh
@@ -50,9 +53,9 @@ agents: build ## coding agents from npm through a gateway, and what their users 
 	@$(GO) run ./sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
-	@$(GO) tool -modfile=tools/go.mod staticcheck ./...
+	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk ./...
 
-check: ## what CI runs: formatting, vet, lint, every test, and a tree that stays clean
+check: ## what CI runs: formatting, vet, lint, test, test-sdks, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh
 
 bench: ## the benchmarks of docs/benchmarks.md, next to nginx and HAProxy; options: ONLY=small,block QUICK=1 AGAINST=COMMIT (compares with an older build)

@@ -11,9 +11,10 @@ if [ -n "$unformatted" ]; then
 	echo "$unformatted"
 	bad=1
 fi
-"$GO" vet ./... || bad=1
+"$GO" vet -tags gosdk ./... || bad=1
 make --no-print-directory lint || bad=1
-VETTED=1 make --no-print-directory test || bad=1
+make --no-print-directory test-sdks || bad=1
+make --no-print-directory test || bad=1
 after=$(git status --porcelain 2>/dev/null)
 if [ "$before" != "$after" ]; then
 	echo "the tests left something behind in the tree:"

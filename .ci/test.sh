@@ -1,6 +1,7 @@
 #!/bin/sh
 # Sets up what the tests need, runs all of them, and ends with what ran and
-# what did not. Nothing is skipped in silence. Arguments are flags of go test.
+# what did not. Nothing is skipped in silence. Arguments are flags of go test;
+# PACKAGES selects packages. vet is left to make check.
 set -u
 GO=${GO:-go}
 
@@ -16,10 +17,10 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 "$GO" build -o "$tmp/summary" .ci/summary.go || exit 1
 # The packages whose tests take longest begin first, so that none of them runs alone at the end.
-long="./app ./control ./sdktest ./gateway ./cmd/andon ./cli ./ledger ./plan"
+long="./app ./sdktest ./control ./gateway ./cmd/andon ./cli ./ledger ./plan"
 # Many tests wait for a browser, a disk or a timer, so two more packages run than there are processors.
 packages=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
-{ "$GO" test ${VETTED:+-vet=off} -p "$packages" -json "$@" $long ./... 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"
+{ "$GO" test -vet=off -p "$packages" -json "$@" ${PACKAGES:-$long ./...} 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"
 summary=$?
 rc=$(cat "$tmp/rc")
 [ "$rc" = 0 ] && exit "$summary"

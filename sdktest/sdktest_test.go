@@ -35,16 +35,3 @@ func provider(t *testing.T) *sim.Sim {
 	})
 	return s
 }
-
-// The simulated provider is one that the SDKs cannot tell from the real ones.
-func TestProvider(t *testing.T) {
-	s := provider(t)
-	Run(t, Target{URL: s.URL(), Key: "any", Model: "sim-large"})
-	if streams, plain := s.Active(); streams != 0 || plain != 0 {
-		t.Errorf("%d streams and %d calls still open at the provider", streams, plain)
-	}
-}
-
-func TestProviderNode(t *testing.T) {
-	RunNode(t, Target{URL: provider(t).URL(), Key: "any", Model: "sim-large"})
-}

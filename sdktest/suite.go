@@ -4,6 +4,9 @@
 // provider, which proves that it is a provider, and through a gateway, which
 // proves that the gateway is not in the way.
 //
+// The Go SDKs take longer to compile than Andon and all its dependencies, so their checks have the
+// build tag gosdk, and run by `make test-sdks`.
+//
 // Checks need the simulated provider behind the address, as they speak in its
 // directives. They share nothing and may run at once.
 package sdktest
@@ -35,28 +38,6 @@ func within(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	return ctx
-}
-
-// Run checks everything that Go clients do when nothing is forbidden.
-func Run(t *testing.T, target Target) {
-	t.Run("openai", func(t *testing.T) { openaiSuite(t, target) })
-	t.Run("azure", func(t *testing.T) { azureSuite(t, target) })
-	t.Run("anthropic", func(t *testing.T) { anthropicSuite(t, target) })
-	t.Run("gemini", func(t *testing.T) { geminiSuite(t, target) })
-}
-
-// What the simulated provider is told to say, in words and in tokens.
-const (
-	said       = "Quietly, \"the\" tide\ncomes in \u2014 again."
-	sayIt      = `sim: text="Quietly, \"the\" tide\ncomes in ` + "\u2014" + ` again."`
-	saidTokens = 7
-)
-
-// city is the schema of the tool that is offered.
-var city = map[string]any{
-	"type":       "object",
-	"properties": map[string]any{"city": map[string]any{"type": "string", "enum": []string{"Oslo"}}},
-	"required":   []string{"city"},
 }
 
 const cityArguments = `{"city":"Oslo"}`

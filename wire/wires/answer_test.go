@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"andon/wire"
-	"andon/wire/openai"
-
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/wire"
+	"andon/wire/openai"
 )
 
 // generating returns one target for each kind of route that produces output.
@@ -236,4 +236,10 @@ func BenchmarkRead(b *testing.B) {
 			}
 		})
 	}
+}
+
+var refusal = &wire.Problem{
+	Status: 503, Code: "andon_correction", Title: "Refused by a correction", CorrectionID: "c-7", Kind: "stop", Scope: "model sim-large",
+	Reason: `It gave "unsafe" advice`, ReviewBy: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC), Fallback: "sim-small", NoticeURL: "https://acme.example/n",
+	AppealURL: "https://acme.example/a", RequestID: "req-1", Revision: 12, Corrections: []string{"c-7", "c-9"}, Reversible: true,
 }

@@ -130,6 +130,9 @@ func (s spec) operations(root string) map[string]operation {
 // reference adds the operations in the API reference of a Go SDK.
 func reference(t *testing.T, module, root string, into map[string]operation) {
 	t.Helper()
+	if out, err := exec.Command("go", "mod", "download", module).CombinedOutput(); err != nil {
+		t.Fatalf("download the module %s: %v: %s", module, err, out)
+	}
 	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", module).Output()
 	if err != nil {
 		t.Fatalf("find the module %s: %v", module, err)

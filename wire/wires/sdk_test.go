@@ -1,3 +1,5 @@
+//go:build gosdk
+
 package wires
 
 import (
@@ -9,9 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
-
-	"andon/wire"
 
 	"github.com/anthropics/anthropic-sdk-go"
 	aoption "github.com/anthropics/anthropic-sdk-go/option"
@@ -20,13 +19,9 @@ import (
 	"github.com/openai/openai-go/v3/packages/ssestream"
 	"github.com/openai/openai-go/v3/responses"
 	"google.golang.org/genai"
-)
 
-var refusal = &wire.Problem{
-	Status: 503, Code: "andon_correction", Title: "Refused by a correction", CorrectionID: "c-7", Kind: "stop", Scope: "model sim-large",
-	Reason: `It gave "unsafe" advice`, ReviewBy: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC), Fallback: "sim-small", NoticeURL: "https://acme.example/n",
-	AppealURL: "https://acme.example/a", RequestID: "req-1", Revision: 12, Corrections: []string{"c-7", "c-9"}, Reversible: true,
-}
+	"andon/wire"
+)
 
 // server answers every known request with a refusal or, once cut is set, with one event of a
 // stream and then the wire's end events.
