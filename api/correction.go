@@ -16,6 +16,7 @@ type Correction struct {
 	Revision     uint64        `json:"revision"`                                     // revision of the order with its last change
 	Effect       Effect        `json:"effect"`
 	TimeToEffect *float64      `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it; missing: not every gateway does
+	Verified     *Verified     `json:"verified,omitempty"`          // what probes have found; for one that has ended, the last verdict; missing: it was never in force, or ended without one
 	CreatedBy    string        `json:"created_by"`
 	LiftedAt     time.Time     `json:"lifted_at,omitzero"` // when it was lifted
 	History      []Change      `json:"history"`
@@ -263,9 +264,9 @@ type NewShare struct {
 // Warning says what may be a mistake in a valid correction, or may have no effect. It does not
 // prevent the command, since a stop must not wait.
 type Warning struct {
-	Code   string `json:"code" enum:"unknown_use_case,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,list_table,list_header,list_comments,list_back,replaced,fallback_refused,allow_only,unknown_type,clock,already,still_refused"` // stable
-	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                    // the field that the warning is about
-	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                             // what may be a mistake, or have no effect
+	Code   string `json:"code" enum:"unknown_use_case,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,list_table,list_header,list_comments,list_back,replaced,fallback_refused,allow_only,unknown_type,clock,already,still_refused,probes"` // stable
+	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                           // the field that the warning is about
+	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                    // what may be a mistake, or have no effect
 }
 
 // NewCorrection is a correction as an operator writes it. Unknown fields are refused.

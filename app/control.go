@@ -65,6 +65,7 @@ func (a *App) startControl(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	cc.Probes = a.cfg.Control.Probes.Settings()
 	cc.Restored, cc.Erasures = restored, a.cfg.ErasuresFile()
 	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
 	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {

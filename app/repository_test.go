@@ -114,7 +114,7 @@ var may = map[string][]string{
 	"sim":        {},
 	"order":      {"correction", "durable"},
 	"drill":      {"api", "correction", "field", "incident", "ledger", "order", "plan", "words", "yamlfile"},
-	"probe":      {"correction", "detect", "ledger", "order", "wire"},
+	"probe":      {"api", "words", "correction", "detect", "ledger", "order", "wire"},
 	"gateway":    {"probe", "sim", "bus", "correction", "detect", "durable", "guard", "list", "order", "textfile", "wire", "witness", "signaltype"},
 	"authority":  {"correction", "words"},
 	"blob":       {"durable"},

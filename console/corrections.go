@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -22,6 +23,7 @@ type correctionData struct {
 	Arrivals []arrival
 	Further  string // page on which to restrict the same more
 	Proof    proof
+	now      time.Time
 	Asked    []api.PendingAct // changes of it that wait for approval
 }
 
@@ -31,7 +33,7 @@ func (v *visit) correction() error {
 	if err != nil {
 		return err
 	}
-	d := correctionData{Correction: c, Further: further(&c.Correction)}
+	d := correctionData{Correction: c, now: v.Now(), Further: further(&c.Correction)}
 	slowest := 0.001
 	for _, p := range c.Effect.Points {
 		slowest = max(slowest, p.AfterMS)

@@ -36,6 +36,11 @@ func place(t api.WaitingItem) string {
 		return "/runs/" + t.ID
 	case "gateway":
 		return "/gateways/" + t.ID
+	case "probe":
+		if at, is := strings.CutPrefix(t.Route, "GET /api/v1/corrections/"); is {
+			return "/corrections/" + at
+		}
+		return "/plan"
 	case "lapsed":
 		return "/corrections/" + t.ID
 	case "ratification":

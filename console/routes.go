@@ -35,6 +35,7 @@ func routes() map[string]func(*visit) error {
 		"GET /corrections/{id}":            (*visit).correction,
 		"GET /corrections/{id}/lift":       (*visit).lift,
 		"POST /corrections/{id}/lift":      postLift,
+		"POST /corrections/{id}/probe":     postProbe,
 		"GET /corrections/{id}/ratify":     (*visit).ratify,
 		"POST /corrections/{id}/ratify":    postRatify,
 		"GET /reports":                     (*visit).reports,

@@ -22,6 +22,7 @@ func (c *Control) allModules() []core.Module {
 		c.signals.Module(),
 		c.traffic.Module(),
 		c.namedlist.Module(),
+		c.probes.Module(),
 		related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals).Module(),
 		c.trust.Module(),
 		c.sessions.Module(),

@@ -13,6 +13,7 @@ import (
 type Facts struct {
 	Corrections []Held
 	Waiting     []Waiting
+	Failing     []Failing
 	Decisions   []string      // open ones
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
 	Playbook    []string      // arguments of the command that applies the playbook proposed by a trigger; nil: none
@@ -24,6 +25,28 @@ type Apart struct {
 	ID    string
 	Says  string
 	Ended bool // it restricts nobody any more
+}
+
+// Failing is a correction in force that probes find ineffective or too wide, with what to do about it.
+type Failing struct {
+	Since         time.Time
+	Says, Command string
+	Applies       bool // the command applies a correction
+}
+
+// repair returns the step for the first failing correction, unless another was put in force since it was found.
+func (f *Facts) repair() NextStep {
+	for _, x := range f.Failing {
+		if slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Since.After(x.Since) }) {
+			continue
+		}
+		n := NextStep{Says: x.Says, Command: x.Command, Action: "correction.read"}
+		if x.Applies {
+			n.Action = "correction.create"
+		}
+		return n
+	}
+	return NextStep{}
 }
 
 // Held is what became of a correction of an incident, whatever changed it.
@@ -94,6 +117,9 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 		return NextStep{Command: words.Command("incident", "show", root.ID), Action: "incident.read"}
 	}
 	lift := f.lift(in)
+	if repair := f.repair(); repair.Command != "" && rank[in.Status] <= rank[StatusContained] && in.Status != StatusClosed {
+		return repair
+	}
 	uncontained := rank[in.Status] < rank[StatusContained] && !f.contained(b, in)
 	switch {
 	case len(f.Waiting) > 0 && in.Status != StatusClosed:

@@ -18,7 +18,7 @@ var missed = map[string]string{
 	"threats": "a threat is no longer in the plan", "triggers": "nothing watches for it any more", "playbooks": "a playbook is gone", "fallbacks": "there is no fallback any more",
 	"limits": "a limit is gone", "rosters": "it no longer puts people on call", "dependants": "the system is no longer considered or notified, and gets no fallback first",
 	"contacts": "notices can no longer be sent to it", "terms": "the agreement is no longer considered", "retention": "the plan no longer says how long records are kept",
-	"drills": "the drill is no longer scheduled",
+	"drills": "the drill is no longer scheduled", "examples": "the classifier's filters can no longer be probed",
 }
 
 // direction says which change of a field loosens.
@@ -44,6 +44,7 @@ var ways = map[string]struct {
 	"models.versions": {lost, "a version is no longer in the inventory"}, "models.derivatives": {lost, "a derivative is no longer in the inventory"},
 	"models.surfaces": {lost, "a way to the model is no longer in the inventory"}, "models.fallback": {lost, "there is no fallback any more"},
 	"surfaces.gateways": {lost, "fewer gateways are in between"}, "partners.controls": {lost, "the partner carries out less"}, "partners.within": {up, "the partner takes longer"},
+	"surfaces.url":      {lost, "its public address is no longer checked"},
 	"partners.contacts": {lost, "fewer people are notified"},
 	"threats.severity":  {up, "it counts as less severe"}, "threats.models": {lost, "a model is left out"}, "threats.indicators": {lost, "it has fewer indicators"},
 	"threats.triggers": {lost, "fewer triggers"}, "threats.playbooks": {lost, "fewer playbooks"}, "threats.detect_within": {up, "it may be detected later"}, "threats.review_by": {up, "the next review is later"},

@@ -45,6 +45,7 @@ type Plan struct {
 	Templates  []Template          `json:"templates,omitempty" yaml:"templates,omitempty"` // texts of notices that replace Andon's own
 	Retention  []Retention         `json:"retention,omitempty" yaml:"retention,omitempty"`
 	Drills     []DrillSchedule     `json:"drills,omitempty" yaml:"drills,omitempty"`
+	Examples   []ProbeExample      `json:"examples,omitempty" yaml:"examples,omitempty"` // texts with which probes check the filters of classifiers
 
 	places map[string]yamlfile.Place // where each value was written; see Pos
 	files  string                    // see FilesDigest
@@ -120,7 +121,14 @@ type Surface struct {
 	Route    string   `json:"route" yaml:"route"`                           // gateway; partner; direct: no gateway and no partner is in between
 	Gateways []string `json:"gateways,omitempty" yaml:"gateways,omitempty"` // names of gateways, for route gateway
 	Partner  string   `json:"partner,omitempty" yaml:"partner,omitempty"`   // for route partner
+	URL      string   `json:"url,omitempty" yaml:"url,omitempty"`           // its public address, for route gateway: probes check that a gateway answers there
 	Owner    string   `json:"owner" yaml:"owner"`                           // team
+}
+
+// ProbeExample is a text that a classifier finds. Probes send it to the classifier, and never to a model.
+type ProbeExample struct {
+	Name string `json:"name" yaml:"name"` // of the detector, as gateways have it configured
+	Text string `json:"text" yaml:"text"`
 }
 
 // Partner serves a model of yours on its own infrastructure.

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"net/url"
 	"strings"
 
 	"andon/correction"
@@ -159,6 +160,11 @@ func (c *checker) surfaces() {
 		if s.Route != RouteGateway && len(s.Gateways) > 0 {
 			c.wrong(path("gateways"), "is only for surfaces with route: gateway")
 		}
+		if c.line(path("url"), s.URL, false); s.URL != "" && s.Route != RouteGateway {
+			c.wrong(path("url"), "is only for surfaces with route: gateway")
+		} else if u, err := url.Parse(s.URL); s.URL != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "") {
+			c.wrong(path("url"), "is not the root of a gateway as callers reach it; write https://api.example.com, without a password and without /v1")
+		}
 		c.ref(path("partner"), "partners", s.Partner, s.Route == RoutePartner)
 		if s.Route != RoutePartner && s.Partner != "" {
 			c.wrong(path("partner"), "is only for surfaces with route: partner")
@@ -175,6 +181,13 @@ func (c *checker) surfaces() {
 		}
 		c.distinct(path("controls"), p.Controls)
 		c.length(path("within"), p.Within, correction.Duration(1e9), 30*day, false)
+	}
+}
+
+func (c *checker) examples() {
+	c.entries("examples", len(c.p.Examples), func(i int) string { return c.p.Examples[i].Name })
+	for i, e := range c.p.Examples {
+		c.text(at("examples", i, "text"), e.Text, true)
 	}
 }
 

@@ -118,6 +118,7 @@ func (k *checker) common() {
 		}
 	}
 	k.alerts()
+	k.probes()
 	k.notices()
 	k.intake()
 	if m := c.Control.Triggers.Memory; m < 16<<20 {

@@ -106,8 +106,30 @@ type Control struct {
 	Reports Reports `yaml:"reports"`
 	// The public status page, and the pages of affected customers.
 	StatusPage StatusPage `yaml:"status_page"`
+	// Where and how often probes check the corrections in force.
+	Probes Probes `yaml:"probes"`
 	// The thresholds of `andon metrics`.
 	Thresholds Thresholds `yaml:"thresholds"`
+}
+
+// Probes says how the control plane reaches the gateways' listeners with probes. A gateway that it cannot
+// reach calls its own listener instead, which proves less.
+type Probes struct {
+	// The least time between two rounds of probes for a correction that has not changed, 1s to 24h. With
+	// `0s`, only `andon probe` sends probes.
+	Every time.Duration `yaml:"every"`
+	// The networks in which the control plane may call the addresses that gateways announce.
+	Networks []string `yaml:"networks"`
+	// The addresses of single gateways. They are tried first.
+	Points []ProbePoint `yaml:"points"`
+}
+
+// ProbePoint is the address at which the control plane reaches one gateway.
+type ProbePoint struct {
+	// The gateway's name.
+	Name string `yaml:"name"`
+	// The root of its callers' listener, `https://host:port`.
+	URL string `yaml:"url"`
 }
 
 // Triggers limits the counting for the plan's triggers.
@@ -127,7 +149,7 @@ type Alert struct {
 	// the same one.
 	Secret string `yaml:"secret"`
 	// The events that it gets: `pull`, `glass`, `overdue`, `gateway`, `split_view`,
-	// `roster_gap`, `revoked`, `endpoint`, `alarm`. Left out, it gets all.
+	// `roster_gap`, `probe`, `revoked`, `endpoint`, `alarm`. Left out, it gets all.
 	Events []string `yaml:"events"`
 }
 
@@ -152,7 +174,8 @@ func Default() *Config {
 	return &Config{
 		Data: "./andon-data",
 		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor",
-			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30}},
+			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30},
+			Probes: Probes{Every: time.Minute, Networks: []string{"127.0.0.0/8", "::1/128"}}},
 		Gateway: settings.Default(),
 		sources: map[string]string{},
 		places:  map[string]yamlfile.Place{},

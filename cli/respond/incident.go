@@ -74,6 +74,9 @@ func (c *command) printIncident(v *api.Incident) error {
 	for _, x := range v.Corrections {
 		if x.State == "active" || x.State == "scheduled" {
 			s := x.ID + " " + x.Says
+			if x.Verified != "" {
+				s += " (probes: " + term.Verdict(x.Verified) + ")"
+			}
 			if x.Owner != "" {
 				s += " (owner " + c.Person(x.Owner) + ")"
 			}

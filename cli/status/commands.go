@@ -17,7 +17,7 @@ type command struct{ *term.Command }
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	return slices.Concat(
-		term.In(term.InForce, c.statusCmd(), c.correctionsCmd(), c.explainCmd(), c.requestsCmd(), c.agentsCmd(), c.monitorsCmd(), c.trafficCmd(), c.watchCmd(), c.logCmd()),
+		term.In(term.InForce, c.statusCmd(), c.correctionsCmd(), c.probeCmd(), c.explainCmd(), c.requestsCmd(), c.agentsCmd(), c.monitorsCmd(), c.trafficCmd(), c.watchCmd(), c.logCmd()),
 		term.In(term.Incidents, c.metricsCmd()),
 		term.In(term.Callers, c.pointsCmd(), c.modelsCmd()),
 	)

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -162,7 +163,7 @@ func hits(v *api.Correction, now time.Time) string {
 
 func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	now := c.Now()
-	rows := [][]string{{"ID", "STATE", "DOES", "REACHES", "ENFORCED", "HITS", "BY", "ENDS", "REASON"}}
+	rows := [][]string{{"ID", "STATE", "DOES", "REACHES", "ENFORCED", "PROBES", "HITS", "BY", "ENDS", "REASON"}}
 	for _, v := range vs {
 		ends := "when lifted"
 		if !v.ExpiresAt.IsZero() {
@@ -185,7 +186,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
+		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, verdictCell(v.Verified), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	term.Table(w, rows)
 }
@@ -362,6 +363,16 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	if v.Effect.Points != nil {
 		for _, p := range v.Effect.Points {
 			row("gateway", strings.TrimSpace(p.Name+" "+p.State+" "+p.Error))
+		}
+	}
+	if found := v.Verified; found != nil {
+		row("probes", verifiedWords(found, now))
+		for _, p := range found.Points {
+			row("probe", strings.Join(slices.DeleteFunc([]string{p.Name, p.Wire, term.Verdict(p.State) + ":", cmp.Or(p.Affected, p.Why), map[bool]string{true: "(it called itself)"}[p.Via == "itself"]},
+				func(s string) bool { return s == "" }), " "))
+		}
+		if found.Next != nil {
+			row("next", found.Next.Says+": "+found.Next.Command)
 		}
 	}
 	for _, h := range v.History {

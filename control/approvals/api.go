@@ -10,6 +10,7 @@ import (
 	"andon/authority"
 	"andon/control/casework"
 	"andon/control/core"
+	"andon/control/entry"
 	"andon/control/fleet"
 	"andon/control/state"
 	"andon/correction"
@@ -144,8 +145,24 @@ func (c *Service) postApprove(cl *core.Call) error {
 	if p := c.State.Authority.Acts[cl.R.PathValue("id")]; p != nil && (&api.PendingAct{Act: p.Act, Do: p.Do}).Final() {
 		reasoned = api.ReasonGiven
 	}
+	loosened := loosens(c.State.Authority.Acts[cl.R.PathValue("id")])
 	c.RUnlock()
+	c.fleet.Probes.Before(cl.R.Context(), loosened...)
 	return c.answerAct(cl, reasoned, c.approve)
+}
+
+// loosens returns the corrections that an open request for approval would loosen. p may be nil.
+func loosens(p *state.PendingAct) []string {
+	switch {
+	case p == nil || p.State != state.ActOpen || p.Act != authority.Loosen:
+		return nil
+	case p.Do == "restore":
+		b, _ := api.Read[entry.RestoredBody](p.What) // it was checked when it was asked for
+		return b.Corrections()
+	case len(p.Subjects) > 0:
+		return p.Subjects
+	}
+	return []string{p.Subject}
 }
 
 func (c *Service) postDecline(cl *core.Call) error {

@@ -9,6 +9,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
+	"andon/probe/verdict"
 )
 
 // factsOf returns what has become of an incident's corrections, and what waits for people. It
@@ -34,6 +35,10 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 				h.Since = since(r, now)
 			}
 			f.Corrections = append(f.Corrections, h)
+			if found := s.Verdicts.Of(r.ID); h.Stands && verdict.Failed(found.State) {
+				step := verdict.Next(&r.Correction, found.State, in.ID)
+				f.Failing = append(f.Failing, incident.Failing{Since: found.At, Says: r.ID + " is " + verdict.Words(found.State) + "; " + step.Says, Command: step.Command, Applies: step.Applies})
+			}
 		}
 	}
 	for _, id := range s.Open[state.OpenDecision].IDs() {

@@ -95,6 +95,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 			x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
 			if rec := s.Corrections[l.ID]; rec != nil {
 				x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction), rec.StateAt(early)
+				x.Verified = s.Verdicts.Of(l.ID).State
 			}
 			v.Corrections = append(v.Corrections, x)
 		}

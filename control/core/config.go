@@ -139,6 +139,8 @@ type Config struct {
 	Webhooks   map[string][][]byte // keys that sign the webhooks of providers, by provider; none: they are refused
 	Thresholds measure.Thresholds  // of the metrics; default measure.DefaultThresholds
 
+	Probes Probes // the zero value: probes are sent on request only, and each gateway calls itself
+
 	AlertRetry time.Duration // default alertRetry
 	Hearing    time.Duration // default HearingTime
 

@@ -178,6 +178,7 @@ func (c *Service) getCorrection(cl *core.Call) error {
 
 func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
 	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.LiftCorrections, glass bool) error {
+		c.fleet.Probes.Before(ctx, x.Also...)
 		return c.LiftAll(ctx, cl.Op, append([]string{id}, x.Also...), x.Reason, glass)
 	}), c.unmetWarnings)
 }
@@ -194,6 +195,7 @@ func loosening[T any](c *Service, cl *core.Call, do func(ctx context.Context, id
 		if err != nil {
 			return err
 		}
+		c.fleet.Probes.Before(ctx, id)
 		return do(ctx, id, x, glass)
 	}
 }

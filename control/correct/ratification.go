@@ -18,6 +18,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
+	"andon/probe/verdict"
 	"andon/words"
 )
 
@@ -166,14 +167,16 @@ func Unmet(s *state.State, op *state.Operator, id string) []string {
 	return unmet
 }
 
-// UnmetWords notes that a correction is lifted before its criteria are met; "" if they are.
-func UnmetWords(s *state.State, id string) string {
-	d, unmet := criteriaUnmet(s, id)
-	if len(unmet) == 0 {
-		return ""
+// UnmetWords notes that a correction is lifted before its criteria are met, or although probes find that
+// it does not work; "" if neither is so.
+func UnmetWords(s *state.State, id string) (note string) {
+	if d, unmet := criteriaUnmet(s, id); len(unmet) > 0 {
+		note = fmt.Sprintf(" [criteria unmet: %d of %d of %s]", len(unmet), len(s.Decision.All.Get(d).Criteria), d)
 	}
-	n := len(s.Decision.All.Get(d).Criteria)
-	return fmt.Sprintf(" [criteria unmet: %d of %d of %s]", len(unmet), n, d)
+	if found := s.Verdicts.Of(id).State; verdict.Failed(found) {
+		note += " [probes: " + verdict.Words(found) + "]"
+	}
+	return note
 }
 
 // liftReason returns the reason of a lift with a note about unmet criteria, for the ledger.
@@ -205,6 +208,9 @@ func (c *Service) unmetWarnings(op *state.Operator, id string) []api.Warning {
 			text = "a criterion that you may not see"
 		}
 		out = append(out, api.Warning{Code: "criteria_unmet", Field: "reason", Detail: fmt.Sprintf("%s has an unmet criterion for lifting %s: %s. The reason has to explain why it was lifted anyway, or mark the criterion as met (andon decide criteria %s)", d, id, text, d)})
+	}
+	if v := c.fleet.Probes.Verified(c.State.Corrections[id], "", 0); v != nil && verdict.Failed(v.State) {
+		out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("probes found %s %s before it was lifted (%s), so it did not restrict exactly what it says", id, verdict.Words(v.State), v.Why)})
 	}
 	return out
 }

@@ -255,11 +255,14 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}
 		return b
 	}
+	c.RLock()
+	planned := show(c.State, c.EarliestNow())
+	c.RUnlock()
 	if ask.Preview {
-		c.RLock()
-		show(c.State, c.EarliestNow())
-		c.RUnlock()
 		return cl.Reply(http.StatusOK, v)
+	}
+	if len(planned.Reinstate) == 0 { // what restricts again does not wait
+		c.fleet.Probes.Before(cl.R.Context(), planned.Corrections()...)
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		b := show(s, c.EarliestNow())

@@ -24,6 +24,7 @@ type Service struct {
 	trackers  map[uint64]*tracker        // effects that are not complete, by revision
 	names     atomic.Pointer[ModelNames] // nil: must be computed again
 	Displaced map[string]int             // by block: how many callers have come back under another name; package related sets it
+	Probes    Probes                     // package probes sets it
 	syncs     stateCache
 }
 

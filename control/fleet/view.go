@@ -3,6 +3,7 @@ package fleet
 import (
 	"cmp"
 	"context"
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
@@ -92,6 +93,9 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
 	}
 	v := c.ViewFor(op, r)
+	if v.Verified != nil && len(v.Verified.Points) == listedPoints || len(v.Effect.Points) == 0 {
+		v.Verified = c.Probes.Verified(r, v.Incident, math.MaxInt)
+	}
 	if until := core.UndoAlone(c.State, op, r); c.EarliestNow().Before(until) {
 		v.UndoAlone = until
 	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.Gone != "" {
@@ -167,6 +171,7 @@ func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*sta
 	if !Knows(c.State, op, v.Incident) {
 		v.Incident = ""
 	}
+	v.Verified = c.Probes.Verified(r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
 	return v
 }
 

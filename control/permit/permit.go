@@ -19,7 +19,7 @@ var (
 // also depends on the authority rules.
 var Actions = map[string]authority.Set{
 	"correction.create": Actors, "correction.extend": Actors, "correction.share": Actors, "correction.unlink": Actors, "correction.acknowledge": Actors,
-	"correction.lift": Actors, "correction.ratify": deciders, "correction.preview": authority.All, "correction.read": authority.All,
+	"correction.lift": Actors, "correction.ratify": deciders, "correction.preview": authority.All, "correction.probe": Readers, "correction.read": authority.All,
 	"list.put": Actors, "list.add": Actors, "list.remove": Actors, "list.remove_entries": Actors, "list.read": authority.All,
 	"hold.decide": Actors, "hold.read": Readers, "work.read": authority.All, "request.explain": Readers,
 	"key.revoke": Actors, "key.read": authority.All, "point.read": authority.All, "app.read": authority.All, "model.read": authority.All,

@@ -114,11 +114,11 @@ func (c *Service) probeable(p *fleet.Point) error {
 
 // addresses returns the addresses at which the control plane may call a gateway. The caller holds mu.
 func (c *Service) addresses(p *fleet.Point) (all []address) {
-	if at := c.settings.Points[p.Gateway]; at != "" {
+	if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
 		all = append(all, address{at, ViaConfigured})
 	}
 	for _, at := range announced(p) {
-		if slices.ContainsFunc(c.settings.Networks, func(n netip.Prefix) bool { return n.Contains(at.ip) }) {
+		if slices.ContainsFunc(c.Cfg.Probes.Networks, func(n netip.Prefix) bool { return n.Contains(at.ip) }) {
 			all = append(all, address{at.url, ViaAnnounced})
 		}
 	}
@@ -175,13 +175,28 @@ func (c *Service) newClient() *http.Client {
 	}}
 	return &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, MaxIdleConnsPerHost: atOnce, IdleConnTimeout: 5 * time.Second,
 		DialTLSContext: func(ctx context.Context, network, to string) (net.Conn, error) {
-			roots, err := x509.SystemCertPool()
-			if err != nil {
-				roots = x509.NewCertPool()
-			}
-			if j := c.Cfg.Joining; j != nil && j.CA != nil {
-				roots.AppendCertsFromPEM(j.CA.PEM())
-			}
-			return (&tls.Dialer{NetDialer: dialer, Config: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}).DialContext(ctx, network, to)
+			host, _, _ := net.SplitHostPort(to)
+			config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, // verify does it
+				VerifyConnection: func(s tls.ConnectionState) error { return c.verify(s.PeerCertificates, host) }}
+			return (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, network, to)
 		}}}
+}
+
+// verify accepts a certificate for the host from one of the system's authorities, and any server certificate
+// from the installation's own: a gateway that has joined has one for its name, not for its addresses.
+func (c *Service) verify(chain []*x509.Certificate, host string) error {
+	o := x509.VerifyOptions{Intermediates: x509.NewCertPool()}
+	for _, cert := range chain[1:] {
+		o.Intermediates.AddCert(cert)
+	}
+	if j := c.Cfg.Joining; j != nil && j.CA != nil {
+		own := o
+		own.Roots = j.CA.Pool()
+		if _, err := chain[0].Verify(own); err == nil {
+			return nil
+		}
+	}
+	o.DNSName = host
+	_, err := chain[0].Verify(o)
+	return err
 }

@@ -91,7 +91,7 @@ const (
 	AlertDetector = triage.EventDetector // a source of signals is mostly wrong
 )
 
-var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertRevoked, AlertEndpoint,
+var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertRevoked, AlertEndpoint,
 	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
@@ -104,7 +104,7 @@ type declared interface {
 }
 
 // declarations has all types of entries. Each is declared next to its fold function.
-var declarations = slices.Concat(correctionEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
+var declarations = slices.Concat(correctionEvents, verdictEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
 	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, backupEvents, drillEvents, triggerEvents, noticeEvents)
 
 var events = func() map[string]declared {

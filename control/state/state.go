@@ -36,6 +36,7 @@ import (
 	"andon/measure"
 	"andon/notice"
 	"andon/order"
+	"andon/probe/verdict"
 	"andon/report"
 	"andon/trigger"
 )
@@ -193,6 +194,7 @@ type parts struct {
 	Reports   report.Book
 	Measures  measure.Book
 	Notices   notice.Book
+	Verdicts  verdict.Book
 	Retention retentionState
 	Restored  restoredState
 

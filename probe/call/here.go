@@ -54,6 +54,11 @@ func (f *Foreign) Error() string {
 	return fmt.Sprintf("GET %s gets status %d and no gateway's signature", HerePath, f.Status)
 }
 
+// NoBackend reports whether the answer is that of a proxy which reaches nothing.
+func (f *Foreign) NoBackend() bool {
+	return f.Status >= http.StatusBadGateway && f.Status <= http.StatusGatewayTimeout
+}
+
 // AskHere asks who answers at base, with a new nonce. It calls no model. The error is a *Foreign if
 // something answered. The caller checks the signature, with the key of the gateway that is named.
 func AskHere(ctx context.Context, client *http.Client, base string) (Here, error) {

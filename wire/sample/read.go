@@ -14,7 +14,7 @@ func match(path string) (wire.Wire, wire.Route, bool) {
 	return wires.Match(http.MethodPost, path, query, func(string) string { return "" })
 }
 
-// Read returns what a POST request asks for, without a caller. Model is the name as it is written; "" if
+// Read returns what a POST request asks for, and the users that its body names. Model is the name as it is written; "" if
 // the request goes to the provider's account. ok is false if no wire can read the request.
 func Read(path, body string) (q correction.Request, ok bool) {
 	w, rt, ok := match(path)
@@ -27,6 +27,9 @@ func Read(path, body string) (q correction.Request, ok bool) {
 		OutputTokens: e.MaxTokens, Messages: e.Messages, Choices: e.Choices, Temperature: e.Temperature, Reasoning: e.Reasoning, Effort: e.Effort}
 	if q.Model == "" {
 		q.Model = rt.Model
+	}
+	for _, user := range e.Users {
+		q.AddUser(user)
 	}
 	if e.HasTools {
 		q.Features |= correction.Tools

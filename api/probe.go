@@ -1,0 +1,86 @@
+package api
+
+import (
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// Verified is what probes have found about a correction.
+type Verified struct {
+	State     string          `json:"state" enum:"effective,ineffective,too_wide,bypassed,unknown"` // the worst verdict of its points
+	Why       string          `json:"why,omitempty"`                                                // where and why it is not effective
+	At        time.Time       `json:"at,omitzero"`                                                  // when the oldest of the points was probed
+	Gateways  int             `json:"gateways"`                                                     // number of gateways that serve something in its scope
+	Effective int             `json:"effective"`                                                    // number of those at which it is effective on every wire
+	Itself    int             `json:"itself,omitzero"`                                              // number of those that probed themselves, which proves less
+	Points    []VerifiedPoint `json:"points"`                                                       // the worst first. Lists have at most 30 for each correction, and with brief none
+	Next      *ProbeStep      `json:"next,omitempty"`                                               // what to do, if it is ineffective, too wide or bypassed
+}
+
+// VerifiedPoint is the verdict about one wire of one gateway, or about a surface's public address.
+type VerifiedPoint struct {
+	Name      string    `json:"name"`                                                         // of the gateway, or with via public of the surface
+	Wire      string    `json:"wire"`                                                         // openai, anthropic or gemini; empty if no probe was sent
+	Via       string    `json:"via" enum:",configured,announced,itself,public,client"`        // the address in control.probes.points, one in the gateway's heartbeat, the gateway's own call, a surface's url, or a call by andon probe; empty if no probe was sent
+	State     string    `json:"state" enum:"effective,ineffective,too_wide,bypassed,unknown"` // the verdict
+	Affected  string    `json:"affected"`                                                     // what came back for callers in scope
+	Neighbour string    `json:"neighbour"`                                                    // what came back for their neighbours; empty if there are none
+	Why       string    `json:"why"`                                                          // why it is not effective, or why the gateway probed itself
+	At        time.Time `json:"at,omitzero"`                                                  // when it was probed
+}
+
+// ProbeStep is what to do about a verdict.
+type ProbeStep struct {
+	Says    string `json:"says"`    // what it does, in one line
+	Command string `json:"command"` // command that does it, or shows how
+}
+
+// ProbeFinding is a verdict that says that something is wrong.
+type ProbeFinding struct {
+	Correction string    `json:"correction,omitempty"` // id of the correction that it is about
+	Surface    string    `json:"surface,omitempty"`    // or the name of the surface
+	State      string    `json:"state" enum:"ineffective,too_wide,bypassed"`
+	Why        string    `json:"why"`
+	Since      time.Time `json:"since"`
+	Next       ProbeStep `json:"next"`
+}
+
+// Probes says what probes have found to be wrong, and what answers at the public addresses of surfaces.
+type Probes struct {
+	Findings []ProbeFinding  `json:"findings"` // the oldest first
+	Surfaces []VerifiedPoint `json:"surfaces"` // those of the plan that have a url
+}
+
+// ProbeCallsAsk asks for signed probes.
+type ProbeCallsAsk struct {
+	Gateway string `json:"gateway"` // name of the gateway that they are for
+}
+
+// ProbeCalls holds the probes of a correction for the current process of one gateway. Each can be sent once, within 30 seconds.
+type ProbeCalls struct {
+	Revision uint64       `json:"revision"`      // answers under an older one prove nothing
+	Key      string       `json:"key"`           // signs that process's answers to GET /andon/here. Send probes only to an address where it does
+	URLs     []string     `json:"urls"`          // addresses at which the gateway may answer
+	Checks   []ProbeCheck `json:"checks"`        // ordered by wire
+	Why      string       `json:"why,omitempty"` // why there are no checks
+
+	Elsewhere bool `json:"elsewhere,omitzero"` // there are none because the gateway serves nothing in the correction's scope
+}
+
+// ProbeCheck is one or two calls that are sent in this order, and what must come back.
+type ProbeCheck struct {
+	Wire  string         `json:"wire"`
+	Says  string         `json:"says,omitempty"` // what is special about the call
+	Calls []ProbeCall    `json:"calls"`
+	Want  jsontext.Value `json:"want"` // what must come back, for andon probe
+}
+
+// ProbeCall is a POST request to a gateway, with the content type application/vnd.andon.probe+json.
+type ProbeCall struct {
+	Path      string            `json:"path"`
+	Header    map[string]string `json:"header,omitempty"`
+	Body      string            `json:"body"`
+	Statement string            `json:"statement"`          // value of the header andon-probe
+	KeepOpen  bool              `json:"keep_open,omitzero"` // its answer stays open while the next call is sent
+}

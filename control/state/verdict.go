@@ -1,0 +1,20 @@
+package state
+
+import (
+	"andon/ledger"
+	"andon/probe/verdict"
+)
+
+// AlertProbe is the event of a correction that probes find ineffective or too wide, and of a surface that is bypassed.
+const AlertProbe = "probe"
+
+var verdictEvents = []declared{
+	Event[verdict.Change]{Type: verdict.Type, Fold: into(func(s *State) *verdict.Book { return &s.Verdicts }, (*verdict.Book).Fold), Text: verdict.Change.Text,
+		About: func(b verdict.Change) Subject { return Subject{Corrections: b.Corrections()} },
+		Alert: func(_ *State, _ ledger.Entry, b verdict.Change) []Alert {
+			if failed := verdict.Failed(b.State); failed || verdict.Failed(b.Was) {
+				return []Alert{{Event: AlertProbe, Text: b.Text(), Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
+			}
+			return nil
+		}},
+}
