@@ -181,6 +181,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/notices":            `{"notices":[{"id":"n-1","audience":"customers","recipients":3,"subject":"s"}]}`,
 		"/notices/unanswered": `{"contacts":[{"notice":"n-2","contact":"desk","channel":"email"}],"more":9,"overdue":[{"id":"n-3"}]}`,
 		"/concerns":           `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
+		"/drills":             `{"schedule":[{"what":"halt","last":{"id":"dr-1","summary":"s"}},{"what":"backup","due":"2026-11-01T00:00:00Z","owner":"operations"}]}`,
 		"/on-call":            `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
 		"/plan":               `{"version":2,"plan":{"review_by":"2026-11-01"}}`,
 		"/alerts":             `{"alerts":[{"name":"pager","state":"failing"}]}`,
