@@ -65,6 +65,9 @@ func TestAPlaybookSendsItsNotices(t *testing.T) {
 	w.do(409, "POST /notices/"+report.ID+"/release", "", nil)
 	w.hears("regulator")
 	w.token = bea.Token
+	w.do(403, "POST /notices/"+report.ID+"/release", "", nil) // ann has seen this token
+	w.do(201, "POST /enrol", "", &bea)
+	w.token = bea.Token
 	w.do(200, "POST /notices/"+report.ID+"/release", "", nil)
 	w.hears("regulator", "first")
 }
