@@ -64,6 +64,9 @@ func (in *installation) night(say wording) map[string]string {
 	post("/incidents", `{"title":%s,"subject":{"models":["sim-small"],"orgs":[%s]},"harm":[{"harm":"serious_health","status":"suspected"}]}`, say("sim-small gives wrong doses", incident.MaxTitle), org)
 	post("/incidents/i-1/notes", `{"text":%s}`, say("Three reports from the help desk, all since the new version", 10_000))
 	post("/incidents/i-1/tasks", `{"text":%s}`, say("Call the provider", incident.MaxTitle))
+	var held api.Notice
+	in.command(in.a.OperatorToken, "POST", "/notices", `{"to":["globex-desk","operations-phone"],"incident":"i-1","hold":true,"text":`+quoted(say("We are looking into wrong answers.", 200))+`}`, &held)
+	post("/notices", `{"to":["leads-phone"],"incident":"i-1","text":%s}`, say("Please call in.", 200))
 	post("/incidents/i-1/hypotheses", `{"text":%s,"confidence":0.6}`, say("The new version", incident.MaxTitle))
 	post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":[%s]},"reason":%s}`, org, reason)
 	post("/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"incident":"i-1","reason":%s}`, say("wrong doses", api.MaxReason))
@@ -87,7 +90,7 @@ func (in *installation) night(say wording) map[string]string {
 	in.recorded("correction=c-1", 1)
 	in.hold("project zebra " + say("starts when?", 1000))
 	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "mild": "t-2"}
+		"notice": held.ID, "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "mild": "t-2"}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.

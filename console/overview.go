@@ -48,6 +48,11 @@ func place(t api.WaitingItem) string {
 			return "/corrections/" + t.ID + "/ratify"
 		}
 		return "/corrections/" + t.ID
+	case "notice":
+		if strings.HasSuffix(t.Route, "/release") {
+			return "/notices/" + t.ID
+		}
+		return "/notices"
 	case "hold":
 		return "/holds"
 	case "review":

@@ -32,7 +32,7 @@ type large struct {
 // largeThings are what its pages are about.
 var largeThings = map[string]string{
 	"model": "model-0", "org": "org-7", "gateway": "gw-7", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
-	"correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "mild": "t-9981",
+	"notice": "n-1", "correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "mild": "t-9981",
 }
 
 func newLarge(b *testing.B) *large {
@@ -45,6 +45,7 @@ func newLarge(b *testing.B) *large {
 	l.world = newWorld(b, func(c *core.Config) {
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(l.ahead.Load())) }
 		withConsole(c)
+		c.Notices.Dir = b.TempDir()
 		c.Lease, c.Models = 2*time.Hour, nil // the gateways send one heartbeat
 		for _, name := range models {
 			c.Models = append(c.Models, api.Model{Name: name})
@@ -79,6 +80,7 @@ func newLarge(b *testing.B) *large {
 	l.ok(201, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-9981","within":"24h","options":[{"title":"lift it","lift":["c-11001"]}]}`, nil)
 	l.ok(201, "POST", "/playbooks/misused-account/stop-gap", `{"incident":"i-9981","vars":{"key":"k-7"},"reason":"misuse"}`, nil)
 	l.ok(201, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
+	l.ok(201, "POST", "/notices", `{"to":["operations-phone","leads-phone"],"incident":"i-9981","hold":true,"text":"Please call in."}`, nil)
 	l.connect(100, models)
 	l.catchUp()
 	return l

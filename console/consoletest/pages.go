@@ -39,6 +39,8 @@ var Pages = []Page{
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},
+	{"notices", "/notices?incident={incident}"},
+	{"notice", "/notices/{notice}"},
 	{"decision", "/decisions/{decision}?option=1"},
 	{"playbook", "/playbooks/misused-account?incident={incident}&do=stop-gap&var.key=k-7"},
 	{"run", "/runs/{run}"},
