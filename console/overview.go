@@ -53,6 +53,8 @@ func place(t api.WaitingItem) string {
 			return "/notices/" + t.ID
 		}
 		return "/notices"
+	case "appeal":
+		return "/appeals#" + t.ID
 	case "hold":
 		return "/holds"
 	case "review":

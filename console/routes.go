@@ -39,6 +39,8 @@ func routes() map[string]func(*visit) error {
 		"GET /corrections/{id}/ratify":     (*visit).ratify,
 		"POST /corrections/{id}/ratify":    postRatify,
 		"GET /reports":                     (*visit).reports,
+		"GET /appeals":                     appeals,
+		"POST /appeals/{id}":               postAppeal,
 		"GET /holds":                       (*visit).holds,
 		"POST /holds/{id}":                 postHold,
 		"GET /reviews":                     (*visit).reviews,

@@ -67,15 +67,13 @@ func MeasureOf(v *api.Correction) (Measure, error) {
 	for _, h := range v.History {
 		m.Changes = append(m.Changes, fmt.Sprintf("%s at %s, entry %d", h.Action, h.At.UTC().Format(time.RFC3339), h.Entry))
 	}
-	data, err := json.Marshal(v)
-	if err != nil {
-		return m, err
+	if v.Verified == nil {
+		return m, nil
 	}
-	var probed struct {
-		Verified jsontext.Value `json:"verified"`
-	}
-	err = json.Unmarshal(data, &probed)
-	m.Verified = probed.Verified
+	verdicts := *v.Verified
+	verdicts.Next = nil // advice for operators
+	var err error
+	m.Verified, err = json.Marshal(verdicts)
 	return m, err
 }
 

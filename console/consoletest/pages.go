@@ -36,6 +36,7 @@ var Pages = []Page{
 	{"case", "/triage/{case}"},
 	{"case-mute", "/triage/{mild}?do=mute"},
 	{"reports", "/reports"},
+	{"appeals", "/appeals"},
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},

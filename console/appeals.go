@@ -1,0 +1,61 @@
+package console
+
+import (
+	"net/url"
+	"strings"
+
+	"andon/api"
+)
+
+// appealsShown is how many appeals each part of the page has.
+const appealsShown = "20"
+
+// appealsData are the appeals that wait, oldest first, and those that were decided last.
+type appealsData struct {
+	Waiting  api.AppealList
+	Decided  []api.Appeal
+	Outcomes api.AppealOutcomes
+	Form     incidentForm // Act is the id of the appeal
+}
+
+func appeals(v *visit) error { return showAppeals(v, incidentForm{}) }
+
+func showAppeals(v *visit, form incidentForm) (err error) {
+	d := &appealsData{Form: form}
+	if d.Waiting, err = get[api.AppealList](v, "/appeals?status=waiting&order=oldest&limit="+appealsShown); err != nil {
+		return err
+	}
+	for i, line := range d.Waiting.Appeals {
+		if d.Waiting.Appeals[i], err = get[api.Appeal](v, "/appeals/"+url.PathEscape(line.ID)); err != nil {
+			return err
+		}
+	}
+	listed := map[string]bool{}
+	for _, which := range []string{"remedies=true", "status=overturned", "status=upheld"} {
+		list, err := get[api.AppealList](v, "/appeals?"+which+"&limit="+appealsShown)
+		if err != nil {
+			return err
+		}
+		for _, a := range list.Appeals {
+			if !listed[a.ID] {
+				listed[a.ID], d.Decided = true, append(d.Decided, a)
+			}
+		}
+	}
+	if d.Outcomes, err = get[api.AppealOutcomes](v, "/appeals/outcomes"); err != nil {
+		return err
+	}
+	return v.show("appeals", "triage", "Appeals", d)
+}
+
+// postAppeal decides an appeal.
+func postAppeal(v *visit) error {
+	id, value := v.r.PathValue("id"), func(name string) string { return strings.TrimSpace(v.r.PostFormValue(name)) }
+	_, err := post[api.Appeal](v, "/appeals/"+url.PathEscape(id)+"/decide", api.AppealDecision{Outcome: value("outcome"), Reason: value("reason"), Answer: value("answer"), Correction: value("correction")})
+	if p := correctable(err); p != nil {
+		return showAppeals(v, incidentForm{id, v.r.PostForm, "Nothing was decided: " + explained(p)})
+	} else if err != nil {
+		return err
+	}
+	return v.goTo("/appeals#" + url.PathEscape(id))
+}
