@@ -123,8 +123,8 @@ var may = map[string][]string{
 	"playbook":   {"field", "correction", "openc2", "textfile"},
 	"incident":   {"field", "authority", "correction", "words"},
 	"triage":     {"authority", "correction", "incident", "plan", "signaltype", "words"},
-	"notice":     {"correction", "field", "incident", "words"},
-	"delivery":   {"durable", "notice"},
+	"notice":     {"correction", "field", "incident", "words", "plan"}, // plan: only notice/thread
+	"delivery":   {"durable", "notice", "words"},
 	"openc2":     {"correction"},
 	"api":        {"notice", "field", "authority", "correction", "credential", "incident", "ledger", "order", "plan", "playbook", "propose", "schema", "signaltype", "words"},
 	"report":     {"ledger"},

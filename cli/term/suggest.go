@@ -45,7 +45,7 @@ func likeCommands(cmd *cobra.Command, name string) (like []string) {
 	}
 	cmd.SuggestionsMinimumDistance = mistakes(name)
 	for _, s := range cmd.SuggestionsFor(name) {
-		if strings.HasPrefix(name, "un") == strings.HasPrefix(s, "un") { // else it is the opposite
+		if strings.HasPrefix(name, "un") == strings.HasPrefix(s, "un") || s == "u"+name { // else it is the opposite
 			like = append(like, cmd.CommandPath()+" "+s)
 		}
 	}

@@ -71,7 +71,7 @@ func (all *records) current() int {
 }
 
 // runRecords asks the gateways about one correction at a time, so that no message to staff waits for it.
-func (c *Service) runRecords() {
+func (c *writer) runRecords() {
 	if c.outbox == nil {
 		return
 	}
@@ -103,7 +103,7 @@ func (c *Service) runRecords() {
 	}
 }
 
-func (c *Service) ask(ctx context.Context, x *record) error {
+func (c *writer) ask(ctx context.Context, x *record) error {
 	all := &c.records
 	all.mu.Lock()
 	cor := x.cor
@@ -125,7 +125,7 @@ func (c *Service) ask(ctx context.Context, x *record) error {
 
 // askNow has the gateways asked about the corrections in force of a thread, and waits for them. The
 // caller holds no lock.
-func (c *Service) askNow(ctx context.Context, root string, again bool) error {
+func (c *writer) askNow(ctx context.Context, root string, again bool) error {
 	var wanted []*thread.Restriction
 	c.RLock()
 	ids, _ := members(c.State, root)

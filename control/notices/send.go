@@ -17,7 +17,7 @@ import (
 )
 
 // paused returns why nothing is sent; "" if notices are sent. The caller holds mu.
-func (c *Service) paused() string {
+func (c *writer) paused() string {
 	switch {
 	case c.Cfg.Notices.Paused:
 		return "control.notices.paused is set"
@@ -28,7 +28,7 @@ func (c *Service) paused() string {
 }
 
 // queue hands the released notices to the outbox, in the order of their release.
-func (c *Service) queue(ctx context.Context) {
+func (c *writer) queue(ctx context.Context) {
 	c.queuing.Lock()
 	defer c.queuing.Unlock()
 	var fresh []*notice.Notice
@@ -64,7 +64,7 @@ func (c *Service) queue(ctx context.Context) {
 }
 
 // runResults writes the totals of finished notices to the ledger, at most one entry a second.
-func (c *Service) runResults() {
+func (c *writer) runResults() {
 	if c.outbox == nil {
 		return
 	}
@@ -84,7 +84,7 @@ func (c *Service) runResults() {
 	}
 }
 
-func (c *Service) settle(ctx context.Context) error {
+func (c *writer) settle(ctx context.Context) error {
 	c.settling.Lock()
 	defer c.settling.Unlock()
 	totals, err := c.outbox.Finished()
@@ -104,7 +104,7 @@ func (c *Service) settle(ctx context.Context) error {
 }
 
 // target returns a contact's channel with its secret, or why nothing can be sent on it.
-func (c *Service) target(contact string, ch *thread.Channel) (channel.Target, *channel.Failure) {
+func (c *writer) target(contact string, ch *thread.Channel) (channel.Target, *channel.Failure) {
 	to := channel.Target{Kind: ch.Kind, Address: ch.Address, Secret: c.Cfg.Notices.Secrets[ch.Secret]}
 	switch {
 	case ch.Secret != "" && to.Secret == "":
@@ -116,7 +116,7 @@ func (c *Service) target(contact string, ch *thread.Channel) (channel.Target, *c
 }
 
 // send makes an attempt of the outbox.
-func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
+func (c *writer) send(ctx context.Context, a *delivery.Attempt) (err error) {
 	err = errors.New("the attempt failed; the log says why")
 	c.Guard.Do("sending a notice", func() {
 		n := a.Notice
@@ -135,7 +135,7 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 }
 
 // filled returns the subject and the text of a notice as a recipient reads them.
-func (c *Service) filled(n *notice.Written, to *thread.Party) (subject, text string) {
+func (c *writer) filled(n *notice.Written, to *thread.Party) (subject, text string) {
 	page := ""
 	if strings.Contains(n.Subject+n.Text, notice.PageMark) {
 		page = c.page(n, to)
@@ -144,7 +144,7 @@ func (c *Service) filled(n *notice.Written, to *thread.Party) (subject, text str
 }
 
 // page returns the address of the page with the details for a recipient; "" if there is none.
-func (c *Service) page(n *notice.Written, to *thread.Party) string {
+func (c *writer) page(n *notice.Written, to *thread.Party) string {
 	about, org := cmp.Or(n.Incident, n.Thread), ""
 	switch {
 	case about == "":

@@ -64,7 +64,7 @@ func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text
 }
 
 // trouble returns why a channel cannot be used, or failed last time; "" if nothing is known.
-func (c *Service) trouble(contact string, ch *thread.Channel) string {
+func (c *writer) trouble(contact string, ch *thread.Channel) string {
 	if _, unusable := c.target(contact, ch); unusable != nil {
 		return unusable.Cause
 	}
@@ -78,7 +78,7 @@ func (c *Service) trouble(contact string, ch *thread.Channel) string {
 }
 
 // status returns the deliveries of a notice; none if its recipients are lost.
-func (c *Service) status(n *notice.Notice) ([]delivery.Status, error) {
+func (c *writer) status(n *notice.Notice) ([]delivery.Status, error) {
 	all, err := c.outbox.Status(n)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
