@@ -73,12 +73,23 @@ func install(t testing.TB, probes core.Probes) *installation {
 	return in
 }
 
+// apart is a bus on which gateways do not talk to each other. Probes do not need that, and between 100 gateways
+// in one process it would take all processors.
+type apart struct{ *bus.Bus }
+
+func (b apart) Publish(subject string, data []byte) error {
+	if subject == order.SubjectUsage || subject == order.SubjectVouched {
+		return nil
+	}
+	return b.Bus.Publish(subject, data)
+}
+
 // gateways starts gateways, and waits until the control plane knows them.
 func (in *installation) gateways(names ...string) (all []*gateway.Gateway) {
 	for _, name := range names {
 		b := must(in.server.Connect(name))
 		in.t.Cleanup(b.Close)
-		cfg := gateway.Config{Gateway: settings.Default(), Data: in.t.TempDir(), Bus: b, Trust: order.Trust{Control: []order.PublicKey{in.signer.Public()}}}
+		cfg := gateway.Config{Gateway: settings.Default(), Data: in.t.TempDir(), Bus: apart{b}, Trust: order.Trust{Control: []order.PublicKey{in.signer.Public()}}}
 		cfg.Name, cfg.Listen, cfg.Admin, cfg.Lease = name, "127.0.0.1:0", "127.0.0.1:0", time.Minute
 		cfg.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: in.provider}}
 		cfg.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", Fallback: "sim-small"}, {Name: "sim-small", Upstream: "sim"}}
@@ -311,7 +322,7 @@ func BenchmarkVerdictOf100Gateways(b *testing.B) {
 				})
 				worst = max(worst, time.Since(began))
 				b.StopTimer()
-				ask[api.Correction](in, "POST", "/corrections/"+id+"/lift?wait=30s", api.Lift{Reason: "r"})
+				ask[api.Correction](in, "POST", "/corrections/"+id+"/lift", api.Lift{Reason: "r"})
 				b.StartTimer()
 			}
 			b.ReportMetric(float64(worst.Milliseconds()), "worst-ms")
