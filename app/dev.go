@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,14 +41,21 @@ type DevFile struct {
 // sim-large and sim-small, an operator and a caller key. The tokens stay valid when it is
 // started again on the same data folder.
 func Dev(ctx context.Context, cfg *config.Config, out io.Writer) error {
-	if err := devConfig(cfg); err != nil {
+	forms := lastFormsAddress(cfg.Layout().Dev())
+	defaults := func(cfg *config.Config) error {
+		if !cfg.Given("control.reports.listen") && cfg.Control.Reports.Listen == "" {
+			cfg.Control.Reports.Listen = forms
+		}
+		return devConfig(cfg)
+	}
+	if err := defaults(cfg); err != nil {
 		return err
 	}
 	a, err := New(cfg, Control|Gateway|Sim, logger(slog.LevelWarn))
 	if err != nil {
 		return err
 	}
-	a.check, a.dev = devConfig, true
+	a.check, a.dev = defaults, true
 	var d DevFile
 	a.beforeGateway = func() error {
 		d, err = a.devTokens()
@@ -63,6 +71,20 @@ func Dev(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		a.printDev(out, &d)
 		return nil
 	})
+}
+
+// lastFormsAddress returns the address that the public forms had in the last run, so that the links in
+// refusals and notices stay valid. It returns "" if there is none, or if it is in use.
+func lastFormsAddress(devFile string) string {
+	var last DevFile
+	if data, err := os.ReadFile(devFile); err == nil && json.Unmarshal(data, &last) == nil {
+		if port, ok := strings.CutPrefix(last.Reports, "http://127.0.0.1:"); ok {
+			if l, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil && l.Close() == nil {
+				return "127.0.0.1:" + port
+			}
+		}
+	}
+	return ""
 }
 
 // devConfig adds the defaults of `make run` for what the configuration does not set.
