@@ -73,4 +73,9 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 	in.says(shows(base+"/", "No ongoing incident"), "Resolved")
 	in.says(read(base+"/feed.atom"), "it is over", "for everyone")
 	in.says(in.printed("status-pages", "show", "i-1"), own)
+
+	in.printed("stop", "sim-large", "--incident", "i-1", "--reason", "internal reason") // with the model's own fallback
+	send(`{"to":["acme-apps"],"incident":"i-1","text":"about the stop"}`)
+	in.command(token, http.MethodGet, "/status-pages/i-1?org=acme", "", &pages)
+	shows(pages.Links[0].URL, "<dt>Served instead</dt><dd>sim-small</dd>")
 }

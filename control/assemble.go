@@ -64,7 +64,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.intake = intake.New(k, c.casework, c.operators)
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
 	c.appeals = appeals.New(k, c.fleet)
-	c.statusPages = statuspages.New(k, c.callers)
+	c.statusPages = statuspages.New(k, c.callers, c.preview)
 	c.measures = measures.New(k, c.traffic)
 	c.probes = probes.New(k, c.fleet)
 	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox)

@@ -35,12 +35,20 @@ var pages = sync.OnceValue(func() *template.Template {
 		"policy": func() string {
 			return "default-src 'none'; img-src data:; base-uri 'none'; form-action 'none'; style-src " + allowed(style) + "; script-src " + allowed(script)
 		},
-		"instant":    func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
-		"clock":      func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") },
-		"paragraphs": func(text string) []string { return strings.Split(strings.TrimSpace(text), "\n\n") },
-		"path":       IncidentPath,
+		"instant":        func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
+		"clock":          clock,
+		"paragraphs":     func(text string) []string { return strings.Split(strings.TrimSpace(text), "\n\n") },
+		"withoutPromise": withoutPromise,
+		"path":           IncidentPath,
 	}).Parse(source))
 })
+
+func clock(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") }
+
+// withoutPromise returns the text of an update for a place that shows the time of the next one beside it.
+func withoutPromise(u *Update) string {
+	return strings.Replace(u.Text, "\nNext update: by "+clock(u.NextUpdate), "", 1)
+}
 
 // recent is how long the front page lists an incident that is over.
 const recent = 14 * 24 * time.Hour

@@ -29,6 +29,7 @@ func expired(ns []*notice.Notice, now time.Time) bool {
 // customers returns the page of each org that got a message. It holds the lock for one page at a time.
 func (c *Service) customers(threads []*history, key statuspage.Key, base string, now time.Time) iter.Seq2[*statuspage.Customer, error] {
 	return func(yield func(*statuspage.Customer, error) bool) {
+		instead := map[string]string{} // by correction; many pages share one
 		for _, t := range threads {
 			for org, ns := range t.byOrg() {
 				select {
@@ -42,7 +43,15 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 				}
 				page := &statuspage.Customer{Token: key.Customer(t.id, org), Org: org}
 				page.Incident = incidentOf(ns, key.Incident(t.id), org, address(base, statuspage.CustomerPath(page.Token)))
-				if c.addRestrictions(page, ns); !yield(page, nil) {
+				for i, cor := range c.addRestrictions(page, ns) {
+					if _, known := instead[cor.ID]; !known {
+						instead[cor.ID] = c.instead(&cor)
+					}
+					if x := &page.Restrictions[i]; x.State != "ended" {
+						x.Instead = instead[cor.ID]
+					}
+				}
+				if !yield(page, nil) {
 					return
 				}
 			}
@@ -50,7 +59,19 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 	}
 }
 
-func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice) {
+// instead returns the models that answer the calls which a correction refuses. The caller must not hold mu.
+func (c *Service) instead(cor *correction.Correction) string {
+	var models []string
+	for _, x := range c.preview.Instead(cor) {
+		if x.By != "" && !slices.Contains(models, x.By) {
+			models = append(models, x.By)
+		}
+	}
+	return strings.Join(models, ", ")
+}
+
+// addRestrictions adds the org's restrictions to its page, and returns their corrections in the same order.
+func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice) (added []correction.Correction) {
 	c.RLock()
 	defer c.RUnlock()
 	s, now := c.State, c.EarliestNow()
@@ -61,8 +82,10 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 	for _, id := range spokenOf(s, ns) {
 		if r := s.Corrections[id]; r != nil && r.Mode != correction.Shadow && core.Reaches(s, &r.Correction, page.Org) {
 			page.Restrictions = append(page.Restrictions, restriction(r, terms, now))
+			added = append(added, r.Correction)
 		}
 	}
+	return added
 }
 
 // spokenOf returns the corrections that messages name. A message in an operator's own words names

@@ -20,6 +20,7 @@ import (
 	"andon/api"
 	"andon/control/callers"
 	"andon/control/core"
+	"andon/control/preview"
 	"andon/durable"
 	"andon/statuspage"
 )
@@ -38,6 +39,7 @@ type Config struct {
 type Service struct {
 	*core.Core
 	callers *callers.Service
+	preview *preview.Service
 
 	mu        sync.Mutex // guards the following; no other lock is taken while it is held
 	config    Config
@@ -47,7 +49,9 @@ type Service struct {
 }
 
 // New returns the service. It writes nothing until it is configured.
-func New(c *core.Core, callers *callers.Service) *Service { return &Service{Core: c, callers: callers} }
+func New(c *core.Core, callers *callers.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, callers: callers, preview: preview}
+}
 
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
