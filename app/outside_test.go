@@ -112,7 +112,7 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 	for range 2 { // as after a lost answer
 		in.says(in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
 			"--model", "sim-large", "--attribute", "region=north", "--beyond", "users under 18", "--text", "Not in the north."),
-			"lo-1  open", "can be enforced: partly", "unknown for 1 of 2 recorded requests: they are not restricted", "users under 18")
+			"lo-1  open", "it can be enforced only in part", "unknown for 1 of 2 recorded requests: they are not restricted", "users under 18")
 	}
 	in.expect("recording restricts nothing", 200, globex, "sim-large")
 	in.says(in.printed("status"), "legal order lo-1 of Example Court, 1 X 23/26 is not carried out")

@@ -103,7 +103,8 @@ func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 }
 
 func (c *command) printFeasibility(f *api.Feasibility) {
-	c.Printf("can be enforced: %s; it covers %d of %s\n", f.Enforceable, f.Reached, term.Plural(f.Recorded, "recorded request"))
+	verdict := map[string]string{legalorder.Fully: "it can be enforced fully", legalorder.Partly: "it can be enforced only in part", legalorder.Not: "it CANNOT be enforced"}[f.Enforceable]
+	c.Printf("%s; it covers %d of %s\n", cmp.Or(verdict, "it is unknown whether it can be enforced"), f.Reached, term.Plural(f.Recorded, "recorded request"))
 	for _, x := range f.Conditions {
 		if x.Enforceable == legalorder.Fully {
 			c.Printf("  the value of %s is known for all of them\n", x.Dimension)
