@@ -60,7 +60,17 @@ func troubles(all []api.NoticeDelivery) (text string) {
 }
 
 func previewText(p *api.NoticePreview) string {
-	text := quoted(p.Subject, p.Text) + "\n" + p.Kind + " message " + audience(p.Recipients, p.Audience, p.Public)
+	head := quoted(p.Subject, p.Text) + "\n" + p.Kind + " message "
+	text := head + audience(p.Recipients, p.Audience, p.Public)
+	if len(p.ByAudience) > 1 || p.Public && p.Recipients > 0 {
+		var counts []string
+		for _, name := range notice.Audiences {
+			if n := p.ByAudience[name]; n > 0 {
+				counts = append(counts, name+" "+term.Number(int64(n)))
+			}
+		}
+		text = head + audience(p.Recipients, notice.Named, p.Public) + " (" + strings.Join(counts, ", ") + ")"
+	}
 	if len(p.Contacts) > 0 {
 		text += ": " + strings.Join(p.Contacts, ", ")
 	}
@@ -91,6 +101,9 @@ func (c *command) printNotice(n *api.Notice) error {
 	}
 	if len(n.Deliveries) > maxRows {
 		c.Printf("in all: %s; every delivery: andon notices show %s -o json\n", totals(n), n.ID)
+	}
+	if n.Exercise {
+		c.Printf("it is an exercise: only channels with exercise: true get it, and never the status page\n")
 	}
 	switch {
 	case n.Withdrawn != "":

@@ -35,7 +35,7 @@ func HoldWarnings(s *state.State, cor *correction.Correction, by []string, unhel
 			text += ", by " + strings.Join(by, ", ")
 		}
 		if len(h.Contacts) > 0 {
-			text += "; tell " + strings.Join(h.Contacts, ", ")
+			text += "; contact: " + strings.Join(h.Contacts, ", ")
 		}
 		out = append(out, api.Warning{Code: "hold_down", Field: "fallback", Detail: text})
 	}

@@ -219,7 +219,7 @@ func (c *Service) tell(ctx context.Context, root string) (again bool, err error)
 	}
 	var events []notice.Event
 	for _, n := range outdated {
-		events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "the restrictions or the recipients have changed; see andon notices ls --incident " + root})
+		events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: t.whyOutdated(n)})
 	}
 	if len(drafts) == 0 && len(t.told.Open()) == 0 {
 		events = append(events, c.over(t.threads...)...)
@@ -243,6 +243,14 @@ func (c *Service) draftDue(t *topic, m *thread.Message, releaseAt time.Time) (*d
 // same reports whether a held notice is this draft.
 func (d *draft) same(n *notice.Notice) bool {
 	return n.Situation == d.Situation && n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.Text == d.Text && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero()
+}
+
+// whyOutdated returns why a held notice is no longer due.
+func (t *topic) whyOutdated(held *notice.Notice) string {
+	if n := t.notices[len(t.notices)-1]; n.Released() && n.Situation == "" && n.Audience == held.Audience {
+		return n.ID + " was sent instead"
+	}
+	return "the restrictions or the recipients have changed; see andon notices ls --incident " + t.Thread
 }
 
 // declined reports whether an operator has withdrawn this message, and its audience has heard nothing since.

@@ -44,6 +44,51 @@ func TestAStopThatIsSoonTakenBackAlarmsNoCustomer(t *testing.T) {
 	w.hears("initech-desk")
 }
 
+func TestNoTemplateAnnouncesAnEndThatHasNotCome(t *testing.T) {
+	w := newWorld(t)
+	w.pull("")
+	w.hears("globex-desk", "first")
+	for _, to := range []string{"public", "globex-desk", "staff"} {
+		if got := w.do(422, "POST /notices", `{"to":["`+to+`"],"incident":"c-1","kind":"last"}`, nil); !strings.Contains(got, "still in force: c-1") {
+			t.Errorf("%s: %s", to, got)
+		}
+	}
+	var p api.NoticePreview
+	w.do(200, "POST /notices/preview", `{"to":["globex-desk"],"incident":"c-1","kind":"last","text":"We continue by phone."}`, &p)
+	if len(p.Questions) != 1 || !strings.Contains(p.Questions[0], "c-1") {
+		t.Errorf("%+v", p)
+	}
+	w.lift("c-1")
+	w.do(200, "POST /notices/preview", `{"to":["public"],"incident":"c-1","kind":"last"}`, nil)
+}
+
+func TestAHeldNoticeNamesTheOneThatReplacedIt(t *testing.T) {
+	w := newWorld(t)
+	w.pull("")
+	draft := w.held("customers")
+	own := w.send(`{"to":["customers"],"incident":"c-1","text":"We are on it."}`)
+	w.says("/notices/"+draft.ID, own.ID+" was sent instead")
+}
+
+func TestAFailedTestAsksForNoCall(t *testing.T) {
+	w := newWorld(t)
+	w.answer("globex-desk", 404)
+	w.do(201, "POST /contact-tests", `{"contacts":["globex-desk"]}`, nil)
+	w.says("/notices/unanswered", `"state":"failed"`)
+	var l api.UnansweredList
+	if w.do(200, "GET /notices/unanswered", "", &l); l.Contacts[0].Call {
+		t.Errorf("%+v", l)
+	}
+}
+
+func TestAnOperatorCannotVerifyAChannelThatFailedItsTest(t *testing.T) {
+	w := newWorld(t)
+	w.answer("press", 404)
+	w.do(201, "POST /contact-tests", `{"contacts":["press"]}`, nil)
+	w.do(409, "POST /notices/n-1/answers", `{"contact":"press"}`, nil)
+	w.says("/contacts/press", `"verified_by":"plan"`)
+}
+
 func TestAPlaybookSendsItsNotices(t *testing.T) {
 	w := newWorld(t)
 	var bea api.NamedOperator
@@ -181,6 +226,7 @@ func TestBadNoticesNameTheirField(t *testing.T) {
 	w := newWorld(t)
 	for body, want := range map[string]string{
 		`{"to":["globex-dsk"],"text":"x"}`:                               `did you mean \"globex-desk\"`,
+		`{"to":["press"],"text":"See {page}"}`:                           "no page for press",
 		`{"text":"x"}`:                                                   `"field":"to"`,
 		`{"to":["peers"],"text":"x"}`:                                    "no contact would get",
 		`{"to":["ann"],"text":" "}`:                                      `"field":"text"`,

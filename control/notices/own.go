@@ -245,6 +245,9 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 	if err != nil {
 		return err
 	}
+	if err := c.checkTrue(t, b, d); err != nil {
+		return err
+	}
 	h := sha256.New()
 	fmt.Fprintln(h, d.Subject, d.Text, d.Public, d.Kind)
 	for _, r := range d.to {
@@ -256,6 +259,38 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 		d.Subject, d.Text = fill.Replace(d.Subject), fill.Replace(d.Text)
 	}
 	return use(t, d, hex.EncodeToString(h.Sum(nil)[:16]))
+}
+
+// stillInForce returns the corrections that have not ended, although the draft is the last message about them.
+func (t *topic) stillInForce(d *draft) (ids []string) {
+	for _, r := range t.Restrictions {
+		if d.Kind == notice.Last && !r.Ended && slices.Contains(d.Corrections, r.ID) {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
+}
+
+// checkTrue refuses an operator's notice that would announce an end that has not come, or link to a
+// page that does not exist.
+func (c *Service) checkTrue(t *topic, b *api.NewNotice, d *draft) error {
+	if ids := t.stillInForce(d); len(ids) > 0 && b.Text == "" {
+		p := api.NewProblem("invalid_field", "the last message would say that the restrictions have ended; still in force: "+strings.Join(ids, ", "))
+		p.Field, p.Hint = "kind", "wait, since Andon writes the last message when they end; or give a text of your own"
+		return p
+	}
+	name := "text"
+	if strings.Contains(b.Subject, notice.PageMark) {
+		name = "subject"
+	} else if !strings.Contains(b.Text, notice.PageMark) {
+		return nil
+	}
+	for i := range d.to {
+		if c.page(&d.Written, &d.to[i].Party) == "" {
+			return api.BadField(name, "has "+notice.PageMark+", but there is no page for "+d.to[i].Contact+": a page needs an incident and, except for staff, control.status_page.url")
+		}
+	}
+	return nil
 }
 
 func (c *Service) postNotice(cl *core.Call, b api.NewNotice) error {
@@ -281,6 +316,9 @@ func (c *Service) postPreview(cl *core.Call, b api.NewNotice) error {
 		v = api.NoticePreview{Kind: d.Kind, Audience: d.Audience, Public: d.Public, Exercise: d.Exercise, Recipients: d.Count, ByAudience: map[string]int{}, Needs: d.Needs,
 			Questions: questions(&d.Written), Digest: digest}
 		v.Subject, v.Text = c.shown(&d.Written, d.to)
+		if ids := t.stillInForce(d); len(ids) > 0 {
+			v.Questions = append(v.Questions, "Still in force: "+strings.Join(ids, ", ")+". Are you sure that the recipients need no message when that ends?")
+		}
 		for _, r := range d.to {
 			if v.ByAudience[r.Audience]++; len(v.Contacts) < maxListed {
 				v.Contacts = append(v.Contacts, r.Contact)

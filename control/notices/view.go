@@ -251,7 +251,7 @@ func (c *Service) getUnanswered(cl *core.Call) error {
 }
 
 // unanswered returns the contacts that have not acknowledged their latest notice in a thread, those
-// to call first. A last message that has arrived needs no answer.
+// to call first. A last message that has arrived needs no answer, and a test needs no call.
 func (c *Service) unanswered(newest []*notice.Notice, now time.Time, onlyCalls bool) ([]api.Unanswered, error) {
 	dir, err := c.directory()
 	if err != nil {
@@ -274,7 +274,8 @@ func (c *Service) unanswered(newest []*notice.Notice, now time.Time, onlyCalls b
 				continue
 			}
 			x := api.Unanswered{NoticeDelivery: viewDelivery(s, best, dir), Notice: n.ID, Incident: n.Incident, Since: n.ReleasedAt}
-			if x.Call = best.State == notice.Failed || !s.Reached() && now.Sub(n.ReleasedAt) >= callAfter; x.Call {
+			missed := best.State == notice.Failed || !s.Reached() && now.Sub(n.ReleasedAt) >= callAfter
+			if x.Call = missed && n.Kind != notice.Test; x.Call {
 				calls = append(calls, x)
 			} else if !onlyCalls {
 				others = append(others, x)

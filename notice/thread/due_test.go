@@ -163,19 +163,22 @@ func TestTextsAreInTheReadersWords(t *testing.T) {
 	subject, text := Write(s.Plan, notice.Customers, notice.First, &f)
 	const want = `Hello {you},
 
-These restrictions apply for your calls:
-- large: calls are stopped
+These restrictions apply to your calls:
+- large: the model is stopped
 - large: picture input is off
 - large: answers are checked, and some are refused or changed
 
 From: 15 Jan 2027, 08:01 UTC
 Until: further notice
 Reason: maintenance
-Answers instead: small. Shorter answers.`
+Served instead: small. Shorter answers.`
 	if subject != "Notice: restriction of large" || text != want {
 		t.Errorf("%s\n%s", subject, text)
 	}
 	for _, audience := range notice.Audiences {
+		if subject, _ := Write(s.Plan, audience, notice.Last, &f); !strings.HasPrefix(subject, "Over: ") {
+			t.Errorf("the subject of the last message to %s is %q", audience, subject)
+		}
 		for _, kind := range notice.Kinds {
 			if b := Builtin(audience, kind); notice.CheckTemplate(b.Subject) != nil || notice.CheckTemplate(b.Text) != nil {
 				t.Errorf("%s, %s: %v", audience, kind, notice.CheckTemplate(b.Subject+b.Text))

@@ -35,7 +35,7 @@ func Does(c *correction.Correction) string {
 	var parts []string
 	switch p := &c.Params; {
 	case c.Kind == correction.Stop:
-		return []string{"no new fine-tunes or deployments are possible", "no new sessions can begin", "new calls are stopped, and running ones can finish", "calls are stopped"}[min(max(c.Level(), 0), 3)]
+		return []string{"no new fine-tunes or deployments are possible", "no new sessions can begin", "new calls are stopped, and running ones can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
 	case p.Mode == "allow_only":
 		return "only selected callers have access"
 	case c.Kind == correction.Access:
@@ -141,7 +141,7 @@ const (
 {{with .Since}}From: {{.}}
 {{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}further notice{{end}}
 {{end}}{{with .Reason}}Reason: {{.}}
-{{end}}{{with .Instead}}Answers instead: {{.}}. {{$.Differences}}
+{{end}}{{with .Instead}}Served instead: {{.}}. {{$.Differences}}
 {{end}}`
 	next   = "{{with .NextUpdate}}Next update: by {{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
 	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
@@ -153,15 +153,19 @@ const (
 
 // Builtin returns Andon's own template for an audience and a kind of message.
 func Builtin(audience, kind string) plan.Template {
-	t := plan.Template{Audience: audience, Kind: kind, Subject: map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind] + topic}
+	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind]
+	t := plan.Template{Audience: audience, Kind: kind, Subject: prefix + topic}
 	greeting, whose, more := "Hello {{.You}},\n\n", "", next
 	switch audience {
 	case notice.Staff:
 		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
-	case notice.Public: // the subject is the title of a page
-		greeting, t.Subject = "", "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
+	case notice.Public: // the first subject is the title of a page, and each is the title of an entry in the feed
+		greeting, t.Subject = "", prefix+"{{with .Model}}restriction of {{.}}{{else}}service incident{{end}}"
+		if kind == notice.First {
+			t.Subject = "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
+		}
 	case notice.Customers, notice.Dependants:
-		whose, more = " for your calls", next+appeal
+		whose, more = " to your calls", next+appeal
 	}
 	switch kind {
 	case notice.First:
