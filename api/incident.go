@@ -232,9 +232,9 @@ type IncidentCorrection struct {
 	Kind     string `json:"kind"`
 	Says     string `json:"says"`
 	State    string `json:"state"`
-	Verified string `json:"verified,omitempty" enum:"effective,ineffective,too_wide,unknown"` // the last verdict of probes in the ledger
-	Owner    string `json:"owner,omitempty"`                                                  // who answers for it after the incident is closed
-	Incident string `json:"incident,omitempty"`                                               // the incident that it belongs to, if incidents were merged
+	Verified string `json:"verified,omitempty" enum:"effective,ineffective,bypassed,too_wide,unknown"` // the last verdict of probes in the ledger, about it or a surface that it has to hold on
+	Owner    string `json:"owner,omitempty"`                                                           // who answers for it after the incident is closed
+	Incident string `json:"incident,omitempty"`                                                        // the incident that it belongs to, if incidents were merged
 }
 
 // TriageCase is a triage case with its signals.

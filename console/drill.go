@@ -65,8 +65,7 @@ func (d *drillsData) read(v *visit, id string) (err error) {
 	var fleet api.DrillGateway
 	for i := range d.One.Gateways {
 		g := &d.One.Gateways[i]
-		slower := slices.ContainsFunc(g.Rows, func(r api.DrillRow) bool { return r.Slower })
-		d.Gateways = append(d.Gateways, drillBar{Name: g.Name, Cell: drill.Cell{HaltMS: g.HaltMS, PreviousMS: g.PreviousMS, Failed: g.HaltMS == nil, Slower: slower}})
+		d.Gateways = append(d.Gateways, drillBar{Name: g.Name, Cell: drill.Cell{HaltMS: g.HaltMS, PreviousMS: g.PreviousMS, Failed: g.HaltMS == nil, Slower: drill.Slower(g.HaltMS, g.PreviousMS)}})
 		d.Notes, fleet.Rows = append(d.Notes, drill.Notes(g)...), append(fleet.Rows, g.Rows...)
 	}
 	kinds := drill.KindsOf(d.One.Gateways)

@@ -109,6 +109,19 @@ func TestRowsAreComparedWithThePreviousResult(t *testing.T) {
 	}
 }
 
+func TestSlowerIsSaidOnceAndFitsTheTimesBesideIt(t *testing.T) {
+	row := func(wire, kind string, ms, before float64) api.DrillRow {
+		return api.DrillRow{Wire: wire, Kind: kind, HaltMS: &ms, PreviousMS: &before, Slower: Slower(&ms, &before)}
+	}
+	g := api.DrillGateway{Name: "gw-1", Rows: []api.DrillRow{row("a", Block, 40, 20), row("a", Stop, 24, 15), row("b", Block, 41, 19), row("b", Stop, 22, 22)}}
+	if got := Notes(&g); !slices.Equal(got, []string{"gw-1 block is slower on a, b: 41 ms, was 20 ms", "gw-1 stop is slower on a: 24 ms, was 15 ms"}) {
+		t.Errorf("%q", got)
+	}
+	if cells := Lines(&g, []string{Block, Stop}, false)[0].Cells; !cells[0].Slower || cells[1].Slower { // 24 ms beside 22 ms
+		t.Errorf("%+v", cells)
+	}
+}
+
 func TestAnExerciseIsScored(t *testing.T) {
 	s, err := ParseScenario("example", []byte(Example))
 	if err != nil {

@@ -3,6 +3,7 @@ package drill
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"andon/api"
 )
@@ -16,8 +17,9 @@ type Line struct {
 
 // Cell sums up the rows of one kind in a line.
 type Cell struct {
-	HaltMS, PreviousMS      *float64 // the slowest
-	Failed, Skipped, Slower bool     // any of them
+	HaltMS, PreviousMS *float64 // the slowest
+	Failed, Skipped    bool     // any of them
+	Slower             bool     // HaltMS against PreviousMS
 }
 
 // String returns the time, or what stands in its place.
@@ -60,7 +62,8 @@ func Lines(g *api.DrillGateway, kinds []string, byWire bool) (out []Line) {
 		l.HaltMS, l.PreviousMS = slowest(l.HaltMS, r.HaltMS), slowest(l.PreviousMS, r.PreviousMS)
 		if i := slices.Index(kinds, r.Kind); i >= 0 {
 			c := &l.Cells[i]
-			*c = Cell{slowest(c.HaltMS, r.HaltMS), slowest(c.PreviousMS, r.PreviousMS), c.Failed || r.Problem != "" && !r.Skipped, c.Skipped || r.Skipped, c.Slower || r.Slower}
+			*c = Cell{slowest(c.HaltMS, r.HaltMS), slowest(c.PreviousMS, r.PreviousMS), c.Failed || r.Problem != "" && !r.Skipped, c.Skipped || r.Skipped, false}
+			c.Slower = Slower(c.HaltMS, c.PreviousMS)
 		}
 	}
 	if out == nil {
@@ -72,7 +75,8 @@ func Lines(g *api.DrillGateway, kinds []string, byWire bool) (out []Line) {
 	return out
 }
 
-// Notes returns what is wrong at a gateway or slower than before, each problem once.
+// Notes returns what is wrong at a gateway or slower than before: each problem once, and each kind once,
+// with its slowest times on the wires that are slower.
 func Notes(g *api.DrillGateway) (out []string) {
 	said := map[string]bool{"": true, g.Problem: true}
 	if g.Problem != "" {
@@ -82,8 +86,17 @@ func Notes(g *api.DrillGateway) (out []string) {
 		if !said[r.Problem] {
 			said[r.Problem], out = true, append(out, fmt.Sprintf("%s %s %s: %s", g.Name, r.Wire, r.Kind, r.Problem))
 		}
-		if r.Slower {
-			out = append(out, fmt.Sprintf("%s %s %s is slower: %s, was %s", g.Name, r.Wire, r.Kind, Span(*r.HaltMS), Span(*r.PreviousMS)))
+	}
+	for _, kind := range append(slices.Clip(Kinds), Emergency) {
+		var wires []string
+		var ms, before *float64
+		for _, r := range g.Rows {
+			if r.Slower && r.Kind == kind {
+				wires, ms, before = append(wires, r.Wire), slowest(ms, r.HaltMS), slowest(before, r.PreviousMS)
+			}
+		}
+		if wires != nil {
+			out = append(out, fmt.Sprintf("%s %s is slower on %s: %s, was %s", g.Name, kind, strings.Join(wires, ", "), Span(*ms), Span(*before)))
 		}
 	}
 	return out

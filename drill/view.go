@@ -18,6 +18,11 @@ const (
 	slowerMS     = 5
 )
 
+// Slower reports whether a time to halt is slower than the one before. It is not if either is missing.
+func Slower(ms, before *float64) bool {
+	return ms != nil && before != nil && *ms > max(*before*slowerFactor, *before+slowerMS)
+}
+
 // MS returns a duration in milliseconds, to the microsecond.
 func MS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
@@ -44,7 +49,7 @@ func problems(gateways []api.DrillGateway, checks []api.DrillCheck) (out []strin
 	}
 	for _, c := range checks {
 		if !c.Passed {
-			out = append(out, c.Name+": "+c.Detail)
+			out = append(out, fmt.Sprintf("check %q: %s", c.Name, c.Detail))
 		}
 	}
 	return out
@@ -78,7 +83,7 @@ func (d *Drill) compared() (out []api.DrillGateway, slower []string) {
 			if at := slices.IndexFunc(old.Rows, func(o api.DrillRow) bool { return o.Wire == r.Wire && o.Kind == r.Kind }); at >= 0 {
 				r.PreviousMS = old.Rows[at].HaltMS
 			}
-			if r.Slower = r.HaltMS != nil && r.PreviousMS != nil && *r.HaltMS > max(*r.PreviousMS*slowerFactor, *r.PreviousMS+slowerMS); r.Slower {
+			if r.Slower = Slower(r.HaltMS, r.PreviousMS); r.Slower {
 				slower = append(slower, fmt.Sprintf("%s %s %s %s (was %s)", g.Name, r.Wire, r.Kind, Span(*r.HaltMS), Span(*r.PreviousMS)))
 			}
 		}
@@ -96,7 +101,7 @@ func (d *Drill) Summary() string {
 	case r.State == Aborted:
 		return "aborted: " + r.Why
 	case d.Scenario != nil:
-		return fmt.Sprintf("%d of %d points; %d pass", d.Points(), d.Scenario.Possible(), d.Scenario.Needed())
+		return fmt.Sprintf("%d of %d points; passing takes %d", d.Points(), d.Scenario.Possible(), d.Scenario.Needed())
 	}
 	if wrong := problems(r.Gateways, r.Checks); len(wrong) > 0 {
 		return some(wrong, 1)

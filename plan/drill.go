@@ -56,7 +56,11 @@ type DrillDue struct {
 func (d *DrillDue) Text() string {
 	text := "never held"
 	if d.Last != nil {
-		text = fmt.Sprintf("last on %s (%s): %s", d.Last.At.UTC().Format(dateForm), d.Last.ID, d.Last.Summary)
+		text = fmt.Sprintf("last on %s (%s)", d.Last.At.UTC().Format(dateForm), d.Last.ID)
+		if !d.Last.Passed {
+			text += ", FAILED"
+		}
+		text += ": " + d.Last.Summary
 	}
 	if !d.Due.IsZero() {
 		text += "; due " + d.Due.UTC().Format("2006-01-02 15:04 UTC")

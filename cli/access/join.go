@@ -33,7 +33,7 @@ func (c trustCommand) joinAddCmd() *cobra.Command {
 				ask["hosts"] = hosts
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/join-tokens", ask, func(t *api.JoinToken) error {
-				c.Printf("%s  for %s, until %s; control plane %s\n%s\nthe token is not shown again; anyone who has it can join as this gateway: keep it secret\n", t.ID, t.Gateway, term.Until(t.ExpiresAt, c.Now()), t.Control, t.Token)
+				c.Printf("%s  for %s, expires %s; control plane %s\n%s\nthe token is not shown again; anyone who has it can join as this gateway: keep it secret\n", t.ID, t.Gateway, term.Until(t.ExpiresAt, c.Now()), t.Control, t.Token)
 				if t.Replaces != "" {
 					c.Printf("%s already has a credential (%s), which ends when this token is used\n", t.Gateway, t.Replaces)
 				}

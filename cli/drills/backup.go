@@ -38,13 +38,13 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		source, needed := conf.Data, conf.Layout().Ledger()
+		source, needed, hint := conf.Data, conf.Layout().Ledger(), "run it on the control plane's machine, and name the data folder with --data"
 		if len(args) > 0 {
-			source, needed = args[0], args[0]
+			source, needed, hint = args[0], args[0], "name a file that andon backup has written, or take a new backup: andon drill backup"
 		}
 		f, err := os.Open(needed)
 		if err != nil { // a mistake in the command is no failed drill
-			return term.WithHint(err, term.Usage(cmd))
+			return term.WithHint(err, hint)
 		}
 		f.Close()
 		r, err := c.begin(cmd.Context(), what, source)

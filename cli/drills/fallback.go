@@ -61,6 +61,7 @@ money; the result says how much. Under make run, gateway and key are found witho
 			if l.calls < 1 || l.calls > maxCalls || l.parallel < 1 || l.parallel > maxParallel {
 				return term.Usagef("--calls 200 --parallel 16", "--calls is 1 to %d, and --parallel 1 to %d", maxCalls, maxParallel)
 			}
+			l.parallel = min(l.parallel, l.calls)
 			if err := c.prepare(cmd, l, model); err != nil {
 				return err
 			}
@@ -101,7 +102,7 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		}
 	}
 	if !made {
-		return term.Usagef("list the models with their fallbacks: andon models", "no gateway says how %q is called", model)
+		return term.Usagef("list the models with their fallbacks: andon models", "no connected gateway serves a model %q", model)
 	}
 	var dev struct {
 		Gateway string `json:"gateway"`
@@ -160,11 +161,22 @@ func (l *load) call(ctx context.Context) (wire.Usage, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	switch {
 	case resp.StatusCode != http.StatusOK:
-		err = fmt.Errorf("status %d: %.150s", resp.StatusCode, body)
+		err = fmt.Errorf("status %d: %s", resp.StatusCode, term.Shorten(errorMessage(body), 150))
 	case resp.Header.Get("Andon-Fallback-From") != "":
 		err = errors.New("it is stopped, and another model has answered")
 	}
 	return sample.Usage(l.request.Path, body), err
+}
+
+// errorMessage returns the message of an error, which every wire has in the same place, or else the whole body.
+func errorMessage(body []byte) string {
+	var v struct {
+		Error struct {
+			Message string `json:"message"`
+		} `json:"error"`
+	}
+	_ = json.Unmarshal(body, &v) // a proxy may answer in another form
+	return cmp.Or(v.Error.Message, string(body))
 }
 
 // judge adds the checks. capacity is that of the plan, in calls a second; 0 if it has none.

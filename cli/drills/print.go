@@ -48,6 +48,7 @@ func (c *command) print(v *api.Drill, all bool) {
 	c.Printf("\n%s", v.Summary)
 	switch {
 	case v.State == drill.Aborted || v.Previous == "":
+	case slices.ContainsFunc(v.Gateways, func(g api.DrillGateway) bool { return g.PreviousMS == nil }): // that drill has measured other gateways
 	case v.PreviousWorst != nil && v.State == drill.Passed:
 		c.Printf("; %s in %s", drill.Span(*v.PreviousWorst), v.Previous)
 	case v.Tabletop != nil && v.Tabletop.PreviousPoints != nil:
@@ -79,7 +80,16 @@ func (c *command) printGateways(v *api.Drill, all bool) {
 	kinds := drill.KindsOf(v.Gateways)
 	table := [][]string{strings.Fields(strings.ToUpper("gateway wire " + strings.Join(kinds, " ") + " slowest before"))}
 	var notes []string
+	var overBus, withoutEmergency int64 // of the gateways that have a time
 	for _, g := range v.Gateways {
+		if slices.ContainsFunc(g.Rows, func(r api.DrillRow) bool { return r.HaltMS != nil }) {
+			if g.Via == "itself" {
+				overBus++
+			}
+			if len(drill.KindsOf([]api.DrillGateway{g})) < len(kinds) {
+				withoutEmergency++
+			}
+		}
 		for _, l := range drill.Lines(&g, kinds, all) {
 			cells := []string{g.Name, l.Wire}
 			for _, cell := range l.Cells {
@@ -99,8 +109,11 @@ func (c *command) printGateways(v *api.Drill, all bool) {
 	for _, note := range notes {
 		c.Printf("! %s\n", note)
 	}
-	if n := len(slices.DeleteFunc(slices.Clone(v.Gateways), func(g api.DrillGateway) bool { return g.Via != "itself" })); n > 0 {
-		c.Printf("the times of %s include a trip over the bus; to call gateways directly, set control.probes.points\n", term.Plural(int64(n), "gateway"))
+	if overBus > 0 {
+		c.Printf("the times of %s include a trip over the bus; to call gateways directly, set control.probes.points\n", term.Plural(overBus, "gateway"))
+	}
+	if withoutEmergency > 0 {
+		c.Printf("%s got no emergency order; to include one, name its admin listener with --to NAME=URL\n", term.Plural(withoutEmergency, "gateway"))
 	}
 }
 

@@ -46,7 +46,7 @@ The exercise ends when its time is over, when its incidents are closed after the
 			if err != nil {
 				return err
 			}
-			c.say("EXERCISE %s, %s: it ends %s at the latest, or with: andon drill end %s", a.ID, s.Name, term.Until(a.Tabletop.EndsAt, c.Now()), a.ID)
+			c.say("EXERCISE %s, %s: it ends after %s at the latest, or with: andon drill end %s", a.ID, s.Name, term.Span(s.Duration()), a.ID)
 			c.say("open its incident with --exercise, and make corrections with --shadow and --incident")
 			if detach && c.Output == "json" {
 				return c.JSON(a.raw)
@@ -94,6 +94,6 @@ func (c *command) printScenario(s *drill.Scenario) error {
 	if c.Output == "json" {
 		return c.JSON(s)
 	}
-	c.Printf("%s is valid: %s in %s; %d points are possible, %d pass\n", s.Name, term.Plural(int64(len(s.Injects)), "inject"), term.Span(s.Duration()), s.Possible(), s.Needed())
+	c.Printf("%s is valid: %s in %s; %d points are possible, passing takes %d\n", s.Name, term.Plural(int64(len(s.Injects)), "inject"), term.Span(s.Duration()), s.Possible(), s.Needed())
 	return nil
 }

@@ -92,6 +92,9 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 		}
 		out.Corrections, effective = append(out.Corrections, probedCorrection{id, v}), effective && v.State == verdict.Effective
 		if c.Output != "json" {
+			if len(out.Corrections) > 1 {
+				c.Printf("\n")
+			}
 			c.printVerified(id, &v)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/control/entry"
+	"andon/control/fleet"
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
@@ -35,7 +36,10 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 				h.Since = since(r, now)
 			}
 			f.Corrections = append(f.Corrections, h)
-			if found := s.Verdicts.Of(r.ID); h.Stands && verdict.Failed(found.State) {
+			if found := fleet.RecordedVerdict(s, r.ID); h.Stands && verdict.Failed(found.State) {
+				if found.At.Before(h.Since) { // the surface was bypassed before
+					found.At = h.Since
+				}
 				step := verdict.Next(&r.Correction, found.State, in.ID)
 				f.Failing = append(f.Failing, incident.Failing{Since: found.At, Says: r.ID + " is " + verdict.Words(found.State) + "; " + step.Says, Command: step.Command, Applies: step.Applies})
 			}

@@ -95,7 +95,9 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 			x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
 			if rec := s.Corrections[l.ID]; rec != nil {
 				x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction), rec.StateAt(early)
-				x.Verified = s.Verdicts.Of(l.ID).State
+				if x.Verified = s.Verdicts.Of(l.ID).State; x.State == "active" {
+					x.Verified = fleet.RecordedVerdict(s, l.ID).State
+				}
 			}
 			v.Corrections = append(v.Corrections, x)
 		}

@@ -139,5 +139,6 @@ func restoreSays(s *state.State, b *entry.RestoredBody) string {
 	add("lift", restoreLines(s, b.Lift, nil))
 	add("apply again", restoreLines(s, nil, b.Reinstate))
 	add("undo changes of", restoreLines(s, nil, b.Change))
-	return text
+	loosened := entry.RestoredBody{Lift: b.Lift, Change: b.Change}
+	return text + probeWords(s, loosened.Corrections()...)
 }

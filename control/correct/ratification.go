@@ -173,10 +173,25 @@ func UnmetWords(s *state.State, id string) (note string) {
 	if d, unmet := criteriaUnmet(s, id); len(unmet) > 0 {
 		note = fmt.Sprintf(" [criteria unmet: %d of %d of %s]", len(unmet), len(s.Decision.All.Get(d).Criteria), d)
 	}
-	if found := s.Verdicts.Of(id).State; verdict.Failed(found) {
-		note += " [probes: " + verdict.Words(found) + "]"
+	return note + probeWords(s, id)
+}
+
+// probeWords notes the worst verdict about corrections that are loosened, if it has failed; else "". It names
+// the correction if there are several.
+func probeWords(s *state.State, ids ...string) string {
+	var worst, of string
+	for _, id := range ids {
+		if found := fleet.RecordedVerdict(s, id).State; verdict.Worse(found, worst) {
+			worst, of = found, id+" "
+		}
 	}
-	return note
+	if !verdict.Failed(worst) {
+		return ""
+	}
+	if len(ids) == 1 {
+		of = ""
+	}
+	return " [probes: " + of + verdict.Words(worst) + "]"
 }
 
 // liftReason returns the reason of a lift with a note about unmet criteria, for the ledger.

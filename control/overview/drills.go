@@ -2,15 +2,23 @@ package overview
 
 import (
 	"andon/api"
+	"andon/drill"
 	"andon/plan"
 	"andon/words"
 )
 
-// drills notes the last and the next drill of each kind, and returns those that have failed or are late.
+// drills notes the last and the next drill of each kind, and returns an exercise that runs, and the drills that
+// have failed or are late.
 func (m *maker) drills() (out []api.WaitingItem, err error) {
 	var got api.DrillList
-	err = m.read("/drills?limit=1", &got)
+	err = m.read("/drills?limit=1&what="+plan.DrillTabletop, &got)
 	m.out.Drills = got.Schedule
+	for _, d := range got.Drills {
+		if d.State == drill.Running {
+			out = append(out, api.WaitingItem{Kind: "drill", ID: d.ID, Says: "EXERCISE: the tabletop " + d.Subject + " is running",
+				Do: "andon drill show " + d.ID, Route: "GET /api/v1/drills/" + d.ID})
+		}
+	}
 	for _, d := range got.Schedule {
 		switch {
 		case d.Last != nil && !d.Last.Passed && d.What != plan.DrillTabletop:

@@ -286,6 +286,7 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 	}
 	p := must(plan.Load(files))
 	p.Surfaces[0].URL, p.Authority = public.URL, nil
+	incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
 	id, elsewhere := in.block("acme", ""), in.block("initech", `,"except":{"surfaces":["help-desk"]}`)
 	ask[api.PlanVersion](in, "POST", "/plan", api.NewPlan{Plan: must(json.Marshal(p)), Replaces: new(0), Reason: "r"})
 
@@ -294,9 +295,35 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 	}
 	in.verdict(elsewhere, verdict.Effective)
 	in.entries("surface help-desk bypassed")
+
+	// The incident and requests for approval say so too, also of a correction that came later.
+	later := in.block("globex", `,"incident":"`+incident+`"`)
+	in.entries("surface help-desk bypassed", later+" effective") // at the gateway
+	if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Bypassed || !strings.Contains(string(must(json.Marshal(i))), later+" is bypassed") {
+		t.Errorf("the incident: %+v", i)
+	}
+	for i, tc := range []struct {
+		path string
+		body any
+		note string
+	}{
+		{"/corrections/" + later + "/lift", api.Lift{Reason: "r"}, "bypassed]"},
+		{"/corrections/" + elsewhere + "/lift", api.Lift{Reason: "r"}, ""},
+		{"/restore", api.Restore{Before: elsewhere, Reason: "r"}, later + " bypassed]"},
+	} {
+		_, err := client.Call[jsontext.Value](context.Background(), in.api, "POST", tc.path, tc.body)
+		if err == nil {
+			t.Fatalf("%s needed no approval", tc.path)
+		}
+		says := ask[api.PendingAct](in, "GET", fmt.Sprint("/approvals/a-", i+1), nil).Says
+		if _, note, _ := strings.Cut(says, " [probes: "); note != tc.note {
+			t.Errorf("%s: %v: %q", tc.path, err, says)
+		}
+	}
+
 	public.leadTo(g)
 	in.verdict(id, verdict.Effective)
-	in.entries("surface help-desk bypassed", "surface help-desk effective")
+	in.entries("surface help-desk bypassed", later+" effective", "surface help-desk effective")
 
 	public.leadTo(install(t, core.Probes{}).gateways("gw-1")[0]) // of another installation, with the same name
 	in.verdict(id, verdict.Bypassed)

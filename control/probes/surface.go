@@ -12,7 +12,6 @@ import (
 	"andon/api"
 	"andon/control/fleet"
 	"andon/control/state"
-	"andon/correction"
 	"andon/guard"
 	"andon/plan"
 	"andon/probe"
@@ -71,27 +70,11 @@ func (c *Service) surfacePoint(s *plan.Surface) api.VerifiedPoint {
 // surfacesOf returns the verdicts about the surfaces on which a correction has to hold. The caller holds both locks.
 func (c *Service) surfacesOf(r *state.Record) (all []api.VerifiedPoint) {
 	for _, s := range c.planned() {
-		if holdsOn(&r.Correction, c.State.Plan.Current, s.Name) {
+		if fleet.HoldsOn(&r.Correction, c.State.Plan.Current, s.Name) {
 			all = append(all, c.surfacePoint(&s))
 		}
 	}
 	return all
-}
-
-// holdsOn reports whether a correction restricts calls on a surface. A model that the plan does not have may be on any.
-func holdsOn(c *correction.Correction, p *plan.Plan, surface string) bool {
-	if c.Mode == correction.Shadow || len(c.Scope.Surfaces) > 0 && !slices.Contains(c.Scope.Surfaces, surface) {
-		return false
-	}
-	for _, except := range c.Except.Alternatives() {
-		if only := (correction.Scope{Surfaces: except.Surfaces}); slices.Contains(except.Surfaces, surface) && (except.Or == nil && except.String() == only.String()) {
-			return false
-		}
-	}
-	return len(c.Scope.Models) == 0 || slices.ContainsFunc(c.Scope.Models, func(name string) bool {
-		i := slices.IndexFunc(p.Models, func(m plan.Model) bool { return m.Name == name })
-		return i < 0 || slices.Contains(p.Models[i].Surfaces, surface)
-	})
 }
 
 // watchSurfaces asks the addresses that are due, and ends the verdicts about surfaces that have left the plan.
