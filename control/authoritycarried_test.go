@@ -63,3 +63,16 @@ func TestWhoCarriesAnActIsToldItsEffect(t *testing.T) {
 		t.Errorf("after a restart: %s", jsonText(v))
 	}
 }
+
+// An approver must not take the lift of a real stop for a part of an exercise.
+func TestARequestWithARealCorrectionIsNoExercise(t *testing.T) {
+	w := newWorld(t, nil)
+	tok := w.rules(house, nil)
+	w.ok(201, "POST", "/incidents", `{"title":"drill","kind":"exercise"}`, nil)
+	w.create(stopLarge)
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow","incident":"i-1","reason":"r"}`)
+	a := w.asked(tok["com"], "/restore", `{"before":"c-1","reason":"fixed"}`)
+	if v := w.act(a.ID); v.Exercise || !slices.Equal(v.Incidents, []string{"i-1"}) {
+		t.Error(jsonText(v))
+	}
+}

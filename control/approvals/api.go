@@ -27,6 +27,9 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 			v.Incidents = append(v.Incidents, id)
 		}
 	}
+	v.Exercise = v.Exercise && !slices.ContainsFunc(subjectsOf(p), func(id string) bool { // one real correction makes it real
+		return s.Corrections[id] != nil && !s.InExercise(s.Book().IncidentOf(id))
+	})
 	answered, takes := map[string]bool{}, takesNow(s, p)
 	v.Takes = takes
 	asks, kin := p.Consent(takes), s.RelationshipsInAct(p)
@@ -153,9 +156,15 @@ func (c *Service) postApprove(cl *core.Call) error {
 
 // loosens returns the corrections that an open request for approval would loosen. p may be nil.
 func loosens(p *state.PendingAct) []string {
-	switch {
-	case p == nil || p.State != state.ActOpen || p.Act != authority.Loosen:
+	if p == nil || p.State != state.ActOpen || p.Act != authority.Loosen {
 		return nil
+	}
+	return subjectsOf(p)
+}
+
+// subjectsOf returns the ids of what a request for approval is about.
+func subjectsOf(p *state.PendingAct) []string {
+	switch {
 	case p.Do == "restore":
 		b, _ := api.Read[entry.RestoredBody](p.What) // it was checked when it was asked for
 		return b.Corrections()
