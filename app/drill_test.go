@@ -243,7 +243,7 @@ func TestACopyOfAnotherLedgerFailsItsDrill(t *testing.T) {
 	} {
 		var v api.Drill
 		in.command(in.a.OperatorToken, "POST", "/drills/results", `{"what":"restore","subject":"a.tar","checks":[{"name":"restored","passed":true}],"copy":`+held+`}`, &v)
-		if v.State != drill.Failed || !strings.HasPrefix(v.Summary, want) {
+		if v.State != drill.Failed || !strings.HasPrefix(v.Summary, `check "`+want) {
 			t.Errorf("%+v", v)
 		}
 	}
