@@ -180,12 +180,16 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/mutes":     `{"mutes":[{"id":"m-1","says":"drift from monitor"}]}`, "/signals/outcomes/tasks": `{"tasks":[{"source":"monitor","type":"drift","judged":10}]}`,
 		"/notices":            `{"notices":[{"id":"n-1","audience":"customers","recipients":3,"subject":"s"}]}`,
 		"/notices/unanswered": `{"contacts":[{"notice":"n-2","contact":"desk","channel":"email"}],"more":9,"overdue":[{"id":"n-3"}]}`,
-		"/concerns":           `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
-		"/drills":             `{"schedule":[{"what":"halt","last":{"id":"dr-1","summary":"s"}},{"what":"backup","due":"2026-11-01T00:00:00Z","owner":"operations"}]}`,
-		"/on-call":            `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
-		"/plan":               `{"version":2,"plan":{"review_by":"2026-11-01"}}`,
-		"/alerts":             `{"alerts":[{"name":"pager","state":"failing"}]}`,
-		"/ca":                 `{"authorities":[{"fingerprint":"ab","state":"current","ends_at":"2026-12-01T00:00:00Z"}],"listeners":[{"listener":"control.listen","ends_at":"2026-11-21T00:00:00Z"}]}`,
+		"/probes": `{"findings":[{"correction":"c-1","state":"ineffective","why":"served","next":{"says":"stop it","command":"andon stop sim-large"}},
+			{"surface":"help-desk","state":"bypassed","why":"no gateway","next":{"says":"check it","command":"andon probe"}}]}`,
+		"/legal-orders": `{"orders":[{"id":"lo-1","state":"open"},{"id":"lo-2","state":"closed","standing":["c-1"]}]}`,
+		"/appeals":      `{"total":1,"appeals":[{"id":"ap-1","remedies":[{"correction":"c-1","do":"except","says":"spare acme","command":"andon except c-1 org=acme"}]}]}`,
+		"/concerns":     `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
+		"/drills":       `{"schedule":[{"what":"halt","last":{"id":"dr-1","summary":"s"}},{"what":"backup","due":"2026-11-01T00:00:00Z","owner":"operations"}]}`,
+		"/on-call":      `{"gaps":[{"duty":"role/approver","whom":"nobody","now":true}],"people":[{"name":"bea","now":true,"trouble":"has no account"}]}`,
+		"/plan":         `{"version":2,"plan":{"review_by":"2026-11-01"}}`,
+		"/alerts":       `{"alerts":[{"name":"pager","state":"failing"}]}`,
+		"/ca":           `{"authorities":[{"fingerprint":"ab","state":"current","ends_at":"2026-12-01T00:00:00Z"}],"listeners":[{"listener":"control.listen","ends_at":"2026-11-21T00:00:00Z"}]}`,
 	}
 	o, err := overview.Make(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")

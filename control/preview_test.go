@@ -209,7 +209,7 @@ func TestACorrectionShowsItsHits(t *testing.T) {
 	if v := w.get("c-1"); v.Counted == nil || *v.Counted != 7 {
 		t.Errorf("%s", jsonText(v))
 	}
-	if v := w.get("c-2"); v.Counted != nil || v.Hits == nil || *v.Hits != (api.Hits{Calls: 20, Users: 1, Last: last.Add(time.Minute), Since: last}) {
+	if v := w.get("c-2"); v.Counted != nil || v.Hits == nil || *v.Hits != (api.Hits{Calls: 20, Users: 1, Last: last.Add(time.Minute), Since: last, Unheard: 2}) {
 		t.Errorf("%s", jsonText(v))
 	}
 }
