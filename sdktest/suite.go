@@ -35,7 +35,7 @@ func client(t *testing.T) *http.Client {
 
 // within bounds a check, so that a stream that never ends fails instead of hanging.
 func within(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute) // Python first compiles its SDKs
 	t.Cleanup(cancel)
 	return ctx
 }
