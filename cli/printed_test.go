@@ -36,6 +36,9 @@ func TestPrintedCommandsExist(t *testing.T) {
 			texts(file, func(at gotoken.Pos, text string, usage bool) {
 				for _, line := range printed(text) {
 					count++
+					if i := slices.Index(line, ">"); i >= 0 { // the rest is for the shell
+						line = line[:i]
+					}
 					wrong := wrongCommand(andon, line, usage)
 					if wrong == "" && !usage {
 						wrong = placeholder(line)

@@ -15,14 +15,18 @@ import (
 	"andon/api"
 	"andon/bus"
 	"andon/control/core"
+	"andon/control/notices"
 	"andon/correction"
 	"andon/order"
 )
 
+// declared returns the modules of a control plane that does not run.
+func declared() []core.Module { return (&Control{notices: new(notices.Service)}).allModules() }
+
 func document(t *testing.T) map[string]any {
 	t.Helper()
 	var doc map[string]any
-	must(t, json.Unmarshal(describe(new(Control).allModules()), &doc))
+	must(t, json.Unmarshal(describe(declared()), &doc))
 	return doc
 }
 
@@ -59,7 +63,7 @@ func TestOpenAPIListsEveryRouteAndNoOther(t *testing.T) {
 			}
 		}
 	}
-	for _, rt := range core.Table(new(Control).allModules()) {
+	for _, rt := range core.Table(declared()) {
 		key := fmt.Sprint(rt.Method, " ", strings.ReplaceAll(rt.Path, "...}", "}"), " ", rt.Open)
 		if !said[key] {
 			t.Error("not in the document:", key)

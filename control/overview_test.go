@@ -199,7 +199,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 	if i := waits(t, o, "incident", "i-1"); len(o.Unread) > 0 || !strings.HasSuffix(i.Effect, "next: andon incident close i-1 resolved") {
 		t.Errorf("%v %s", o.Unread, jsonText(i))
 	}
-	isRoute, kinds := known(core.Table(new(Control).allModules())), map[string]bool{}
+	isRoute, kinds := known(core.Table(declared())), map[string]bool{}
 	for _, x := range o.Waiting {
 		kinds[x.Kind] = true
 		for _, route := range []string{x.Route, x.OrRoute} {

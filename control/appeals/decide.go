@@ -51,7 +51,7 @@ func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
 			b.Corrections = []string{x.Correction}
 		case len(b.Corrections) == 0 && x.Outcome == appeal.Overturned:
 			p := api.BadField("correction", "is needed: no correction is known to have affected the request of "+id+", so name the one that was wrong")
-			p.Hint = "andon corrections --all lists them"
+			p.Hint = "list them with: andon corrections --all"
 			return nil, p
 		}
 		b.Origins = origins(s, b.Corrections)

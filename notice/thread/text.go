@@ -134,7 +134,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction) notice.F
 }
 
 const (
-	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restriction of all models{{else}}incident {{.Incident}}{{end}}{{end}}`
+	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}incident {{.Incident}}{{end}}{{end}}`
 	facts = `{{range .What}}
 - {{.}}{{end}}
 
