@@ -118,7 +118,7 @@ type Probes struct {
 	// The least time between two rounds of probes for a correction that has not changed, 1s to 24h. With
 	// `0s`, only `andon probe` sends probes.
 	Every time.Duration `yaml:"every"`
-	// The networks, besides loopback, in which the control plane may call the addresses that gateways announce.
+	// The networks in which the control plane may call the addresses that gateways announce. Without any: loopback.
 	Networks []string `yaml:"networks"`
 	// The addresses of single gateways. They are tried first.
 	Points []ProbePoint `yaml:"points"`
