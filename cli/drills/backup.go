@@ -40,7 +40,7 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 		}
 		source, needed, hint := conf.Data, conf.Layout().Ledger(), "run it on the control plane's machine, and name the data folder with --data"
 		if len(args) > 0 {
-			source, needed, hint = args[0], args[0], "name a file that andon backup has written, or take a new backup: andon drill backup"
+			source, needed, hint = args[0], args[0], "name the file of a backup, or take a new one: andon drill backup"
 		}
 		f, err := os.Open(needed)
 		if err != nil { // a mistake in the command is no failed drill
