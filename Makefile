@@ -29,8 +29,8 @@ dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them
 test: ## all set-up and every test, the long ones with fewer rounds; ends with what ran and what did not
 	@GO="$(GO)" RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m
 
-test-sdks: ## the tests with the providers' Go SDKs, which take minutes to compile; make test has those with npm and Python
-	@GO="$(GO)" PACKAGES="./sdktest ./wire/wires" sh .ci/test.sh -tags gosdk -short -timeout 12m
+test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start; make test has those with npm
+	@GO="$(GO)" PACKAGES="./sdktest ./wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
 
 test-long: ## both with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" sh .ci/test.sh -tags gosdk -count=1 -timeout 60m

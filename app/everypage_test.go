@@ -136,10 +136,12 @@ func TestEveryPageInTheBrowser(t *testing.T) {
 func TestHostileTextInTheBrowser(t *testing.T) {
 	check := func(b *browser, name string) {
 		b.onlyText(name)
-		b.fits(name)
 		b.size(390)
 		b.fits(name + ", on a phone")
-		b.size(1440)
+		if !testing.Short() { // a short run stays at one size
+			b.size(1440)
+			b.fits(name)
+		}
 	}
 	b := everyPage(t, hostile, check)
 	long := neturl.QueryEscape(hostile("", 10_000)) // in links that others send

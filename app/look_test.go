@@ -26,6 +26,11 @@ func (b *browser) look(name string) {
 	if b.how != withMouse {
 		return
 	}
+	if testing.Short() { // each theme and size costs a layout of the page
+		b.usable(name, "")
+		b.fits(name)
+		return
+	}
 	b.theme("light")
 	b.usable(name+", light", "runOnly: ['color-contrast', 'link-in-text-block']") // the others do not depend on colours
 	b.shot(name + "-light")

@@ -47,7 +47,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-1","within":"1h","options":[{"title":"lift it","lift":["c-1"]},{"title":"block initech, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"it asked for doses"}]}]}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"key_misuse","source":"pager","title":"a key of initech is misused","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
 	v.opens("/").reads("Wrong <b>doses</b>", "A decision is due").follows("Answer it").reads("a key of initech is misused", "What it reaches")
-	v.opens("/incidents/i-1").reads("Does the stop stay?", "lift it", "c-1 ends", "do nothing", "as now")
+	v.opens("/incidents/i-1").reads("Does the stop stay?", "Lift it", "c-1 ends", "Do nothing", "as now")
 	v.follows("lift it").reads("c-1 ends").follows("Back")
 	v.follows("block initech, too").reads("in force now c-1 stop L3", "then", "org initech").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Before it is lifted")
 	v.presses("Met", "evidence", "the help desk").reads("met", "the help desk")

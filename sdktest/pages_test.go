@@ -4,7 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -29,9 +28,6 @@ func TestPages(t *testing.T) {
 		}
 	}
 	equal(t, "programs", len(programs), 13)
-	if testing.Short() { // starting an SDK takes seconds
-		programs = slices.DeleteFunc(programs, func(p program) bool { return p.page != "openai" })
-	}
 	run := func(p program, key string) string {
 		cmd := exec.CommandContext(within(t), p.runs, append(strings.Fields(p.from), p.text)...)
 		cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "KEY="+key)

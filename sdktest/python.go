@@ -41,6 +41,9 @@ var venv struct {
 // state of that file, and returns its interpreter. If that is not possible, the test is skipped.
 func python(t *testing.T) string {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("Python SDKs: in make test-sdks")
+	}
 	dir := folder(t, "python")
 	interpreter := filepath.Join(dir, ".venv", "bin", "python")
 	venv.once.Do(func() { venv.missing = installPython(dir, interpreter) })
