@@ -203,14 +203,15 @@ func (f *drillFleet) orders(v *api.Drill) map[string]time.Time {
 	return out
 }
 
-// realStop stops the org acme, and returns the ms from the request to the last byte of each of its streams.
+// realStop stops the org acme, and returns the ms from the request to the last event of each of its streams.
 func (f *drillFleet) realStop() (took []float64) {
 	var wg sync.WaitGroup
 	ends := make([]time.Time, 0, 3*len(f.taps))
 	for _, t := range f.taps {
 		for _, wire := range sample.Wires("all") {
 			r, _ := sample.Make(wire, sample.Spec{Model: "sim-large", Text: "sim: tokens=3000 interval=10ms", Stream: true})
-			neighbour := f.send("http://"+t.Addr().String()+r.Path, f.keys["globex"], r.Body, r.Header)
+			slow, _ := sample.Make(wire, sample.Spec{Model: "sim-large", Text: "sim: tokens=500 interval=60ms", Stream: true})
+			neighbour := f.send("http://"+t.Addr().String()+slow.Path, f.keys["globex"], slow.Body, slow.Header)
 			defer neighbour.Body.Close()
 			go io.Copy(io.Discard, neighbour.Body)
 			stream := f.send("http://"+t.Addr().String()+r.Path, f.keys["acme"], r.Body, r.Header)
@@ -219,8 +220,8 @@ func (f *drillFleet) realStop() (took []float64) {
 			wg.Go(func() {
 				defer stream.Body.Close()
 				for buf, err := make([]byte, 4096), error(nil); err == nil; {
-					var n int
-					if n, err = stream.Body.Read(buf); n > 0 {
+					var n int // Gemini's wire repeats its last event after a pause, which the drill leaves out, too
+					if n, err = stream.Body.Read(buf); last.IsZero() && bytes.Contains(buf[:n], []byte("andon_correction")) {
 						*last = time.Now()
 					}
 				}

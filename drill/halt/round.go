@@ -19,11 +19,11 @@ import (
 // neighbourOrg is the org of the caller whom no order of a drill may touch.
 const neighbourOrg = order.DrillOrg + "-neighbour"
 
-// The pace of streams. A filter acts on the next token, so its stream is faster: the wait for that
-// token is part of the time.
+// The time between two tokens. A neighbour's stream only has to go on, so it is slower: the drill's own
+// load would add to the times.
 const (
-	interval       = 10 * time.Millisecond
-	filterInterval = 2 * time.Millisecond
+	interval          = 10 * time.Millisecond
+	neighbourInterval = 60 * time.Millisecond
 )
 
 // maxModels is how many models of a wire are tried.
@@ -118,8 +118,8 @@ func (r *round) order(ctx context.Context, gateways []*gateway, rows []*row) err
 func (r *round) call(ctx context.Context, w *row, org string, long bool) (*stream, error) {
 	c := Call{Gateway: w.gateway.Name, Wire: w.Wire, Model: w.Model, Org: org, User: r.user, Prompt: "sim: tokens=4"}
 	if pace := interval; long {
-		if r.kind == drill.Filter && org == order.DrillOrg {
-			pace = filterInterval
+		if org == neighbourOrg {
+			pace = neighbourInterval
 		}
 		c.Prompt = fmt.Sprintf("sim: tokens=%d interval=%s", 4*r.Patience/pace, pace)
 	}
