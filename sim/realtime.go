@@ -33,6 +33,7 @@ type realtime struct {
 	n       uint64             // number of ids that were assigned
 	stop    context.CancelFunc // cancels the current response; nil: there is none
 	said    chan struct{}      // closed when that response has ended
+	ending  bool               // its last event is being sent, so the client may ask for the next
 }
 
 func (c *call) realtime() {
@@ -228,6 +229,11 @@ func (r *realtime) add(raw jsontext.Value) {
 // respond starts a response, unless one is in progress.
 func (r *realtime) respond(e *realtimeEvent) {
 	r.mu.Lock()
+	if said := r.said; r.ending {
+		r.mu.Unlock()
+		<-said
+		r.mu.Lock()
+	}
 	if r.said != nil {
 		select {
 		case <-r.said:
@@ -276,7 +282,7 @@ func (r *realtime) respond(e *realtimeEvent) {
 	ctx, cancel := context.WithCancel(r.ctx)
 	said := make(chan struct{})
 	r.mu.Lock()
-	r.stop, r.said = cancel, said
+	r.stop, r.said, r.ending = cancel, said, false
 	r.mu.Unlock()
 	// Send the response in a goroutine, since the session also has to read events meanwhile.
 	go func() {
@@ -373,5 +379,8 @@ func (r *realtime) speak(ctx context.Context, a *answer, aloud bool) {
 	}
 	r.send(done, place+named+`"`+whole+`":"`+string(said)+`"`)
 	r.send("response.output_item.done", `"response_id":"`+id+`","output_index":0,"item":`+shown(status))
+	r.mu.Lock()
+	r.ending = true
+	r.mu.Unlock()
 	r.send("response.done", response(status, shown(status), n))
 }
