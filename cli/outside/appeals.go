@@ -186,28 +186,7 @@ func (c *command) appealEraseCmd() *cobra.Command {
 			if err := c.Need(&reason, "--reason", "asked for by the appellant"); err != nil {
 				return err
 			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var v api.Appeal
-			if err := cl.Do(cmd.Context(), http.MethodGet, "/appeals/"+url.PathEscape(args[0]), nil, nil, &v); err != nil {
-				return err
-			}
-			for _, field := range []string{"contact", "text"} {
-				if v.Personal[field] == "" {
-					continue
-				}
-				if err := cl.Do(cmd.Context(), http.MethodPost, "/personal/"+v.Personal[field]+"/erase", nil, api.Lift{Reason: reason}, nil); err != nil {
-					return err
-				}
-				v.Erased = append(v.Erased, field)
-			}
-			if c.Output == "json" {
-				return c.JSON(map[string]any{"id": v.ID, "erased": v.Erased})
-			}
-			c.Printf("%s: %s erased; this cannot be undone\n", v.ID, strings.Join(v.Erased, " and "))
-			return nil
+			return term.EraseSubmitted(cmd.Context(), c.Command, "/appeals", args[0], reason, false)
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")

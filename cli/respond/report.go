@@ -1,10 +1,7 @@
 package respond
 
 import (
-	"fmt"
-	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -80,36 +77,7 @@ func (c reportCommand) reportEraseCmd() *cobra.Command {
 			if err := c.Need(&reason, "--reason", "asked for by the reporter"); err != nil {
 				return err
 			}
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
-			var v api.Report
-			if err := cl.Do(cmd.Context(), http.MethodGet, "/reports/"+url.PathEscape(args[0]), nil, nil, &v); err != nil {
-				return err
-			}
-			erased := []string{}
-			for _, field := range []string{"contact", "text"} {
-				if v.Personal[field] == "" || onlyContact && field != "contact" {
-					continue
-				}
-				if err := cl.Do(cmd.Context(), http.MethodPost, "/personal/"+v.Personal[field]+"/erase", nil, api.Lift{Reason: reason}, nil); err != nil {
-					if !onlyContact && field == "contact" && v.Personal["text"] != "" {
-						fmt.Fprintf(c.Stderr, "the text of %s is not erased either: run this command again once the contact is\n", v.ID)
-					}
-					return err
-				}
-				erased = append(erased, field)
-			}
-			switch {
-			case c.Output == "json":
-				return c.JSON(map[string]any{"id": v.ID, "erased": slices.Concat(v.Erased, erased)})
-			case len(erased) == 0:
-				c.Printf("%s: nothing is left to erase\n", v.ID)
-			default:
-				c.Printf("%s: %s erased; this cannot be undone\n", v.ID, strings.Join(erased, " and "))
-			}
-			return nil
+			return term.EraseSubmitted(cmd.Context(), c.Command, "/reports", args[0], reason, onlyContact)
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
