@@ -77,6 +77,7 @@ const (
 	AlertGateway   = "gateway"    // a gateway refused an order, is ahead of this control plane, or runs twice
 	AlertSplitView = "split_view" // a gateway has seen another history of the ledger
 	AlertRosterGap = "roster_gap" // no one is on call, or soon will not be
+	AlertProbe     = "probe"      // a correction is ineffective or too wide, or a surface is bypassed
 	AlertRevoked   = "revoked"    // a key, token, credential or signing key was revoked
 	AlertEndpoint  = "endpoint"   // another endpoint was disabled
 	AlertIncident  = "incident"   // an incident of severity SEV-1 or SEV-2

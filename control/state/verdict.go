@@ -5,9 +5,6 @@ import (
 	"andon/probe/verdict"
 )
 
-// AlertProbe is the event of a correction that probes find ineffective or too wide, and of a surface that is bypassed.
-const AlertProbe = "probe"
-
 var verdictEvents = []declared{
 	Event[verdict.Change]{Type: verdict.Type, Fold: into(func(s *State) *verdict.Book { return &s.Verdicts }, (*verdict.Book).Fold), Text: verdict.Change.Text,
 		About: func(b verdict.Change) Subject { return Subject{Corrections: b.Corrections()} },

@@ -35,7 +35,7 @@ func code(p *wire.Problem) string {
 	case s == 429:
 		return "rate_limit_exceeded"
 	case s == 501:
-		return "unimplemented"
+		return "unimplemented" // Google's name for this status
 	case s == 503:
 		return "service_unavailable"
 	case s == 504:
