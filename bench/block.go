@@ -100,7 +100,7 @@ func (b *bench) blocks(n, rounds int) (*blocks, error) {
 		defer clients[i].close()
 	}
 	s := &blocks{inForce: n}
-	return s, b.profiled(fmt.Sprintf("block-%d", n), gs[0], func() error {
+	return s, b.profiled(fmt.Sprintf("block-%d", n), func() error {
 		for r := range rounds {
 			if b.ctx.Err() != nil {
 				return b.ctx.Err()
@@ -121,7 +121,7 @@ func (b *bench) blocks(n, rounds int) (*blocks, error) {
 			s.effects = append(s.effects, m.TimeToEffect)
 		}
 		return nil
-	})
+	}, append(children(gs), p.child)...)
 }
 
 // blockOnce blocks user while every client calls as that user. It returns when each client has

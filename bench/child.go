@@ -53,13 +53,14 @@ func (t *tail) String() string {
 	return string(bytes.TrimSpace(t.buf))
 }
 
-// start runs a program. It ends with stop or, where the kernel supports that, with this
+// start runs a program, with env added to the environment. It ends with stop or, where the kernel supports that, with this
 // process.
-func (b *bench) start(name, path string, args ...string) (*child, error) {
+func (b *bench) start(name string, env []string, path string, args ...string) (*child, error) {
 	c := &child{name: name, cmd: exec.Command(path, args...), errs: &tail{}, exited: make(chan struct{})}
 	c.cmd.SysProcAttr = ownGroup()
 	c.cmd.Stderr = c.errs
 	c.cmd.Dir = b.dir
+	c.cmd.Env = append(os.Environ(), env...)
 	var err error
 	if c.in, err = c.cmd.StdinPipe(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
@@ -89,7 +90,7 @@ func (b *bench) self(role string, cfg, hello any) (*child, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", role, err)
 	}
-	c, err := b.start(role, exe, childArg, role)
+	c, err := b.start(role, nil, exe, childArg, role)
 	if err != nil {
 		return nil, err
 	}

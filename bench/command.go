@@ -17,7 +17,8 @@ func commandRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := b.gateway(p, andon, provider.addr); err != nil {
+	g, err := b.gateway(p, andon, provider.addr)
+	if err != nil {
 		return nil, err
 	}
 	n := pick(b, 400, 100)
@@ -28,24 +29,30 @@ func commandRow(b *bench) (*result, error) {
 	}
 	defer probe.Close()
 	page := make([]byte, 4096)
-	for i := range n {
-		if b.ctx.Err() != nil {
-			return nil, b.ctx.Err()
+	err = b.profiled("command", func() error {
+		for i := range n {
+			if b.ctx.Err() != nil {
+				return b.ctx.Err()
+			}
+			_, at, err := p.correct(scopedText(10_000 + i))
+			if err != nil {
+				return err
+			}
+			took = append(took, at.accepted.Sub(at.sent))
+			from := time.Now()
+			if _, err := probe.WriteAt(page, 0); err != nil {
+				return err
+			}
+			if err := probe.Sync(); err != nil {
+				return err
+			}
+			syncs = append(syncs, time.Since(from))
+			time.Sleep(2 * time.Millisecond) // the gateway has put it in force by then
 		}
-		_, at, err := p.correct(scopedText(10_000 + i))
-		if err != nil {
-			return nil, err
-		}
-		took = append(took, at.accepted.Sub(at.sent))
-		from := time.Now()
-		if _, err := probe.WriteAt(page, 0); err != nil {
-			return nil, err
-		}
-		if err := probe.Sync(); err != nil {
-			return nil, err
-		}
-		syncs = append(syncs, time.Since(from))
-		time.Sleep(2 * time.Millisecond) // the gateway has put it in force by then
+		return nil
+	}, p.child, g.child)
+	if err != nil {
+		return nil, err
 	}
 	p50 := median(took)
 	return &result{what: "a command with its ledger entry, signed and durable", target: "under 5 ms at the median",

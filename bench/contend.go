@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 )
@@ -104,27 +103,6 @@ func (b *bench) rounds(n int, f *field, measure func(round int, t *target) error
 	}
 	fmt.Fprint(os.Stderr, " ")
 	return nil
-}
-
-// profiled runs f. If profiles were requested and t is a gateway, the gateway profiles itself
-// meanwhile.
-func (b *bench) profiled(row string, t *target, f func() error) error {
-	if b.profile == "" || !t.gateway {
-		return f()
-	}
-	dir, err := filepath.Abs(b.profile)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	var ok bool
-	file := filepath.Join(dir, fmt.Sprintf("%s-%d.pprof", row, b.count.Add(1)))
-	if err := t.child.ask(question{Do: "profile", File: file}, &ok); err != nil {
-		return err
-	}
-	return errors.Join(f(), t.child.ask(question{Do: "stop-profile"}, &ok))
 }
 
 // spent returns the processor time that a target's processes have used. It is zero for the

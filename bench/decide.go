@@ -4,7 +4,7 @@ import "fmt"
 
 // decideRow runs the benchmarks of the decision core.
 func decideRow(b *bench) (*result, error) {
-	figures, err := b.benchmark("./correction", "^BenchmarkDecide(OneRule|ManyRules)", pick(b, "300ms", "100ms"))
+	figures, err := b.benchmark("decide", "./correction", "^BenchmarkDecide(OneRule|ManyRules)", pick(b, "300ms", "100ms"))
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -13,8 +14,12 @@ import (
 )
 
 // benchmark runs a package's benchmarks and returns their figures by benchmark name and unit.
-func (b *bench) benchmark(pkg, pattern, lasting string) (map[string]map[string]float64, error) {
-	cmd := exec.CommandContext(b.ctx, "go", "test", "-run", "^$", "-bench", pattern, "-benchtime", lasting, pkg)
+func (b *bench) benchmark(row, pkg, pattern, lasting string) (map[string]map[string]float64, error) {
+	args := []string{"test", pkg, "-run", "^$", "-bench", pattern, "-benchtime", lasting}
+	if b.profile != "" {
+		args = append(args, "-o", filepath.Join(b.dir, "test"), "-cpuprofile", b.profilePart(row))
+	}
+	cmd := exec.CommandContext(b.ctx, "go", args...)
 	var errs bytes.Buffer
 	cmd.Stderr = &errs
 	out, err := cmd.Output()
@@ -44,7 +49,7 @@ func (b *bench) benchmark(pkg, pattern, lasting string) (map[string]map[string]f
 // filterRow measures the filter on its own, and how much it adds to the time to the first token
 // of a stream.
 func filterRow(b *bench) (*result, error) {
-	figures, err := b.benchmark("./detect", "^BenchmarkScan10000$", pick(b, "300ms", "100ms"))
+	figures, err := b.benchmark("filter", "./detect", "^BenchmarkScan10000$", pick(b, "300ms", "100ms"))
 	if err != nil {
 		return nil, err
 	}
@@ -153,7 +158,7 @@ func (c *client) firstEvent(req []byte) (time.Duration, error) {
 
 // previewRow measures the preview over a full record of calls.
 func previewRow(b *bench) (*result, error) {
-	figures, err := b.benchmark("./gateway/record", "^BenchmarkPreviewMillion$", pick(b, "3x", "1x"))
+	figures, err := b.benchmark("preview", "./gateway/record", "^BenchmarkPreviewMillion$", pick(b, "3x", "1x"))
 	if err != nil {
 		return nil, err
 	}

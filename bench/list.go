@@ -173,7 +173,11 @@ func listRow(b *bench) (*result, error) {
 		time.Sleep(time.Second) // let the effects of generating the text pass
 		r := round{began: time.Now()}
 		time.Sleep(pick(b, 3*time.Second, time.Second))
-		if r.sent, r.taken, r.held, err = p.load(text); err != nil {
+		err := b.profiled("list", func() (err error) {
+			r.sent, r.taken, r.held, err = p.load(text)
+			return err
+		}, t.child, p.child)
+		if err != nil {
 			return nil, err
 		}
 		rounds = append(rounds, r)

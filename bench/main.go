@@ -37,11 +37,12 @@ type bench struct {
 	only    string
 	against string // the commit to compare with; "": none
 	load    string // load of the machine before the run
-	profile string // folder for CPU profiles of gateways; "": none
+	profile string // folder for CPU profiles; "": none
 	files   uint64 // how many files a process may have open
 	count   atomic.Int64
 	years   *record // made when the first row needs it
 	notRun  []string
+	parts   map[string][]string // files of the current row's profiles, by name
 
 	mu       sync.Mutex
 	children []*child
@@ -87,7 +88,7 @@ func main() {
 	only := flag.String("only", "", "rows to measure, by name, separated by commas: "+strings.Join(names(), ", "))
 	quick := flag.Bool("quick", false, "run fewer and shorter rounds: under two minutes")
 	out := flag.String("o", "", "file for the result, besides stdout (default: docs/benchmarks.md if every row is measured in full)")
-	profile := flag.String("cpuprofile", "", "folder for CPU profiles of the gateway, one for each row")
+	profile := flag.String("cpuprofile", "", "folder for CPU profiles of Andon's processes in each row; their top lines are printed")
 	against := flag.String("against", "", "compare with the build of this commit; the default rows are "+strings.Join(compared, ", "))
 	flag.Parse()
 	if err := run(*only, *against, *quick, *out, *profile); err != nil {
@@ -139,7 +140,7 @@ func run(only, against string, quick bool, out, profile string) error {
 		return failed
 	}
 	fmt.Println(report)
-	if out == "" && only == "" && !quick && len(b.notRun) == 0 {
+	if out == "" && only == "" && !quick && profile == "" && len(b.notRun) == 0 {
 		out = "docs/benchmarks.md"
 	}
 	if out != "" {
@@ -209,7 +210,9 @@ func (b *bench) measure(chosen []row) (string, error) {
 		fmt.Fprintf(os.Stderr, "%s · %s · %s  (%.1f s)\n", res.measured, res.ratio, res.verdict, time.Since(since).Seconds())
 		if err != nil {
 			fmt.Fprintf(os.Stderr, "%-11s %v\n", "", err)
+			b.parts = nil
 		}
+		res.failed = errors.Join(res.failed, b.writeProfiles())
 	}
 	var failed []error
 	for _, r := range results {

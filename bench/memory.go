@@ -34,7 +34,11 @@ func memoryRow(b *bench) (*result, error) {
 				return nil, err
 			}
 		}
-		c, err := hold([]string{t.addr}, req, n)
+		var c *crowd
+		err := b.profiled("memory", func() (err error) {
+			c, err = hold([]string{t.addr}, req, n)
+			return err
+		}, t.child)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.name, err)
 		}
@@ -46,6 +50,9 @@ func memoryRow(b *bench) (*result, error) {
 			own = one
 			var live memory
 			err = t.child.ask(question{Do: "memory"}, &live)
+			if err == nil && b.profile != "" {
+				err = t.child.ask(question{Do: "heap", File: b.profilePart("memory-heap")}, new(bool))
+			}
 			heap, stacks := float64(live.Heap-idle.Heap)/float64(n)/1000, float64(live.Stacks-idle.Stacks)/float64(n)/1000
 			r.detail = fmt.Sprintf("\nOf Andon's, %s KB is live heap and %s KB goroutine stacks, after a collection; %s goroutines a stream. The rest is garbage not yet collected and what the runtime keeps.\n",
 				digits(heap), digits(stacks), digits(float64(live.Count-idle.Count)/float64(n)))

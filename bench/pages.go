@@ -126,7 +126,7 @@ func pagesRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := b.serve(r)
+	p, err := b.serve("pages", r)
 	if err != nil {
 		return nil, err
 	}

@@ -68,14 +68,14 @@ func (l latencies) added(name, over string) time.Duration {
 func (b *bench) latency(row string, f *field, req []byte, rounds, calls int) (latencies, error) {
 	l := latencies{}
 	err := b.rounds(rounds, f, func(_ int, t *target) error {
-		return b.profiled(row, t, func() error {
+		return b.profiled(row, func() error {
 			took, err := oneByOne(t.addr, req, calls)
 			if err != nil {
 				return err
 			}
 			l[t.name] = append(l[t.name], median(took))
 			return nil
-		})
+		}, t.child)
 	})
 	return l, err
 }
@@ -187,7 +187,7 @@ type rates struct {
 func (b *bench) rates(row string, f *field, rounds, conns int, lasting time.Duration, one func(*client) error) (rates, error) {
 	rs := rates{map[string][]float64{}, map[string][]float64{}}
 	err := b.rounds(rounds, f, func(_ int, t *target) error {
-		return b.profiled(row, t, func() error {
+		return b.profiled(row, func() error {
 			before := t.spent()
 			rate, n, err := flood(t.addr, conns, lasting, one)
 			if err != nil {
@@ -196,7 +196,7 @@ func (b *bench) rates(row string, f *field, rounds, conns int, lasting time.Dura
 			rs.rate[t.name] = append(rs.rate[t.name], rate)
 			rs.cost[t.name] = append(rs.cost[t.name], float64((t.spent()-before).Microseconds())/float64(max(1, n)))
 			return nil
-		})
+		}, t.child)
 	})
 	return rs, err
 }

@@ -22,11 +22,19 @@ import (
 
 // target is something that accepts calls: the provider itself, or a proxy in front of it.
 type target struct {
-	name    string
-	addr    string
-	child   *child
-	admin   string // HAProxy's socket, or a gateway's admin listener
-	gateway bool
+	name  string
+	addr  string
+	child *child
+	admin string // HAProxy's socket, or a gateway's admin listener
+}
+
+// children returns the processes of targets.
+func children(ts []*target) []*child {
+	cs := make([]*child, len(ts))
+	for i, t := range ts {
+		cs[i] = t.child
+	}
+	return cs
 }
 
 // errAbsent reports that a program to compare with is not installed.
@@ -120,7 +128,7 @@ func (b *bench) nginx(provider string) (*target, error) {
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 			return nil, err
 		}
-		return b.start("nginx", path, "-e", "stderr", "-p", b.dir, "-c", conf)
+		return b.start("nginx", nil, path, "-e", "stderr", "-p", b.dir, "-c", conf)
 	})
 }
 
@@ -156,7 +164,7 @@ func (b *bench) haproxy(provider string) (*target, error) {
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 			return nil, err
 		}
-		return b.start("haproxy", path, "-db", "-f", conf)
+		return b.start("haproxy", nil, path, "-db", "-f", conf)
 	})
 	if t != nil {
 		t.admin = socket

@@ -34,7 +34,15 @@ func (b *bench) record() (*record, error) {
 		return b.years, nil
 	}
 	r := &record{andon: filepath.Join(b.dir, "andon"), data: filepath.Join(b.dir, "years"), incidents: pick(b, 10_000, 1000)}
-	if out, err := exec.CommandContext(b.ctx, "go", "build", "-o", r.andon, "./cmd/andon").CombinedOutput(); err != nil {
+	args := []string{"build", "-o", r.andon}
+	if b.profile != "" {
+		overlay, err := b.profilingOverlay()
+		if err != nil {
+			return nil, fmt.Errorf("build andon: %w", err)
+		}
+		args = append(args, "-overlay", overlay)
+	}
+	if out, err := exec.CommandContext(b.ctx, "go", append(args, "./cmd/andon")...).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("build andon: %w: %s", err, bytes.TrimSpace(out))
 	}
 	began := time.Now()
@@ -77,9 +85,9 @@ type running struct {
 }
 
 // serve starts the program as operators do and waits until it is healthy.
-func (b *bench) serve(r *record) (*running, error) {
+func (b *bench) serve(row string, r *record) (*running, error) {
 	began := time.Now()
-	c, err := b.start("andon control", r.andon, "control", "--data", r.data, "--control-listen", "127.0.0.1:0", "--set", "control.bus_listen=localhost:0")
+	c, err := b.start("andon control", b.profilingEnv(row), r.andon, "control", "--data", r.data, "--control-listen", "127.0.0.1:0", "--set", "control.bus_listen=localhost:0")
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +129,7 @@ func startupRow(b *bench) (*result, error) {
 	var took, spent []time.Duration
 	resident := uint64(0)
 	for range pick(b, 4, 2) {
-		p, err := b.serve(r)
+		p, err := b.serve("startup", r)
 		if err != nil {
 			return nil, err
 		}
@@ -152,7 +160,7 @@ func verifyRow(b *bench) (*result, error) {
 		began := time.Now()
 		var out, said bytes.Buffer
 		cmd := exec.CommandContext(b.ctx, r.andon, "ledger", "verify", "--data", r.data)
-		cmd.Stdout, cmd.Stderr = &out, &said
+		cmd.Stdout, cmd.Stderr, cmd.Env = &out, &said, append(os.Environ(), b.profilingEnv("verify")...)
 		if err := cmd.Run(); err != nil {
 			return nil, fmt.Errorf("andon ledger verify: %w: %s%s", err, &out, &said)
 		}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	"runtime/debug"
 	"runtime/pprof"
 	"syscall"
 
@@ -31,7 +30,7 @@ var roles = map[string]func(cfg jsontext.Value) (hello any, stop func(), err err
 
 // question is a request from the parent to a running child.
 type question struct {
-	Do   string `json:"do"` // memory | profile | stop-profile
+	Do   string `json:"do"` // memory | heap | profile | stop-profile
 	File string `json:"file,omitempty"`
 }
 
@@ -91,9 +90,12 @@ func (q *question) answer() (any, error) {
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
 		return memory{Heap: m.HeapAlloc, Stacks: m.StackInuse, Count: runtime.NumGoroutine()}, nil
-	case "trim":
-		debug.FreeOSMemory()
-		return true, nil
+	case "heap":
+		f, err := os.Create(q.File)
+		if err != nil {
+			return nil, err
+		}
+		return true, errors.Join(pprof.WriteHeapProfile(f), f.Close())
 	case "profile":
 		f, err := os.Create(q.File)
 		if err != nil {

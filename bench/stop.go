@@ -77,12 +77,12 @@ func (b *bench) stopped(e *ending, sim *target, ts []*target, req []byte, n int,
 	}
 	proxies, provider, client := spent(), sim.spent(), ownTime()
 	var at moment
-	err = b.profiled(fmt.Sprintf("stop-%d", n), ts[0], func() error {
+	err = b.profiled(fmt.Sprintf("stop-%d", n), func() error {
 		if at, err = command(); err != nil {
 			return err
 		}
 		return c.wait(patience)
-	})
+	}, children(ts)...)
 	if err != nil {
 		return err
 	}

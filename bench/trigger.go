@@ -24,17 +24,23 @@ func triggerRow(b *bench) (*result, error) {
 	}
 	names := []string{"seen to sent", "sent to counted", "counted to fired", "fired to in force", "first call to refusal on both gateways, at the client"}
 	took := make([][]time.Duration, len(names))
-	for round := range rounds {
-		if b.ctx.Err() != nil {
-			return nil, b.ctx.Err()
+	err = b.profiled("trigger", func() error {
+		for round := range rounds {
+			if b.ctx.Err() != nil {
+				return b.ctx.Err()
+			}
+			steps, err := fireOnce(p, clients, round/firingsEach)
+			if err != nil {
+				return err
+			}
+			for i, d := range steps {
+				took[i] = append(took[i], d)
+			}
 		}
-		steps, err := fireOnce(p, clients, round/firingsEach)
-		if err != nil {
-			return nil, err
-		}
-		for i, d := range steps {
-			took[i] = append(took[i], d)
-		}
+		return nil
+	}, p.child)
+	if err != nil {
+		return nil, err
 	}
 	lines := [][]string{{"", "p50", "p99"}}
 	for i, name := range names {
