@@ -98,7 +98,7 @@ func TestOpenAPIOfCorrectionsAndProblems(t *testing.T) {
 	props := at(doc, "components", "schemas", "NewCorrection", "properties").(map[string]any)
 	for i := range reflect.TypeFor[correction.Correction]().NumField() {
 		name, _, _ := strings.Cut(reflect.TypeFor[correction.Correction]().Field(i).Tag.Get("json"), ",")
-		if (props[name] == nil) != slices.Contains([]string{"id", "applied_at", "links", "acknowledged", "needs", "pseudonym_key", "reached_sessions", "reached_more"}, name) {
+		if (props[name] == nil) != slices.Contains([]string{"id", "applied_at", "links", "acknowledged", "needs", "pseudonym_key", "reached_sessions", "reached_more", "returned"}, name) {
 			t.Error("NewCorrection:", name)
 		}
 	}

@@ -65,6 +65,12 @@
 //   - in mode shadow, requests that would have been refused or changed are counted. Limits,
 //     session clamps and filters are returned for the gateway to try.
 //
+// # Staged restoration
+//
+// A correction does nothing to a request that one of its clauses reaches (Clause). The verdict then
+// names the rule in Returned, so that the gateway can count the call and try a filter on it, and has
+// the clause's cap among its limits.
+//
 // # Names of a model
 //
 // The models of a scope match a request's model and the derivative that was called: a stop of a
@@ -173,6 +179,10 @@ type Correction struct {
 	// PseudonymKey is the id of the key with which gateways made pseudonyms when a correction that
 	// names one was accepted. The control plane sets it; orders do not carry it.
 	PseudonymKey string `json:"pseudonym_key,omitempty"`
+
+	// Returned holds the stages in which access has been given back, oldest first. The control plane
+	// sets it.
+	Returned []Clause `json:"returned,omitempty"`
 }
 
 // text is a field of free text. If link is set, it must be a URL.
@@ -198,7 +208,7 @@ func (c *Correction) texts() []text {
 // without AppliedAt unless it is a drain. Gateways compare StartsAt with their own
 // clock, so only a drain, which counts from AppliedAt, needs it.
 func (c Correction) Ordered() Correction {
-	c.Ticket, c.PseudonymKey = "", ""
+	c.Ticket, c.PseudonymKey, c.Needs = "", "", c.needs()
 	if c.Level() != 2 {
 		c.AppliedAt = time.Time{}
 	}
@@ -280,6 +290,43 @@ type Scope struct {
 	// Or, only in an except, lists further scopes: a request that matches any of them is
 	// spared, too. They cannot have an Or of their own.
 	Or []Scope `json:"or,omitempty"`
+}
+
+// Clause gives access back to some of the callers that a correction restricts: one stage of a
+// restoration.
+//
+// Its scope matches like an except, so only by verified values. Its share is drawn from the seed
+// and a verified subject: the one that By names, else the first known of user, key and org (for
+// "key" and "org": of key, org and user). Callers without any are only inside a share of 1. With
+// the same seed and By, a larger share contains every smaller one.
+//
+// Of the clauses that reach a call, the newest sets the cap, and the call counts for the oldest:
+// the stage that gave it back. A clause that a later one repeats, with another cap for example,
+// leaves its callers to that one.
+type Clause struct {
+	// Stage names the counts and the cap. Clauses of several corrections with the same Stage
+	// count a call once, and share one cap. A new name starts both from zero.
+	Stage string `json:"stage"`
+
+	Scope Scope   `json:"scope"`          // {"all": true} for all; no lists, sessions, tools, unknown, or, or pseudonyms
+	Share float64 `json:"share,omitzero"` // 0 < share <= 1; 0 means all
+	Seed  string  `json:"seed,omitempty"` // required for a share below 1
+	By    string  `json:"by,omitempty"`   // user (default) | key | org
+	Cap   *Cap    `json:"cap,omitzero"`   // a rate limit on the callers that it reaches
+
+	Watch []string `json:"watch,omitempty"` // detectors that score every call which counts for the stage
+
+	Proven    bool     `json:"proven,omitzero"`    // the stage has passed its gate
+	Unwatched Duration `json:"unwatched,omitzero"` // how long a gateway obeys an unproven clause without its control plane: 2s to 24h, default 5m
+}
+
+// Cap is a rate limit on the callers whom a clause reaches. Its fields are those of a rate
+// correction. Calls beyond it get the fallback that the correction would have given them, if any.
+type Cap struct {
+	Metric string   `json:"metric"`          // what is counted
+	Limit  int64    `json:"limit"`           // at least 1
+	Window Duration `json:"window,omitzero"` // 1s to 31d; not for concurrent
+	Per    string   `json:"per,omitempty"`   // user | org | key | ip | model | global; default global
 }
 
 // Features is a set of features that a request uses or a route implies.

@@ -209,7 +209,7 @@ func (r *Rule) judge(q *query, now Span, v *Verdict) {
 		}
 		waits = now.Late < d.due
 	}
-	if d != nil && !d.reaches(r.Correction, q) {
+	if d != nil && (!d.reaches(r.Correction, q) || d.returned != nil && d.returned.giveBack(r, q, v)) {
 		return
 	}
 	switch {

@@ -24,6 +24,9 @@ type effect struct {
 	filter *Filter
 
 	orgs, keys cond // that have acknowledged
+
+	counter string // of a cap: see Rule.Counter
+	ofStop  bool   // a cap belongs to a stop
 }
 
 // textCond returns the cond of a set of texts, which cannot fail.

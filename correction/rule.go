@@ -29,6 +29,7 @@ type detail struct {
 	sessions *sessions // nil if the scope names none
 	listed   *spared   // allow_only: who is allowed
 	except   *spared   // nil if there is none
+	returned *clauses  // nil if there are none
 	share    uint64    // see shareLimit
 	due      int64     // actDrain: when running requests end, too; actAcknowledge: the deadline; Unix ns
 	effect   *effect   // nil if act says everything
@@ -104,6 +105,9 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 		}
 		next.or, d.except = d.except, next
 	}
+	if d.returned, err = newClauses(c); err != nil {
+		return err
+	}
 	if len(reach) > 0 || d.needed(r.act) {
 		own := d
 		own.reach = append(own.first[:0], reach...)
@@ -159,7 +163,7 @@ func (d *detail) setReach(c *Correction, settled dim, ls []literal, lists Lists,
 // needed reports whether a rule with this detail has conditions or effects beyond its act and
 // the dimensions of its scope.
 func (d *detail) needed(a act) bool {
-	return d.when != nil || d.listed != nil || d.except != nil || d.linked != nil || d.sessions != nil || d.share != math.MaxUint64 || d.effect != nil || a == actDrain
+	return d.when != nil || d.listed != nil || d.except != nil || d.returned != nil || d.linked != nil || d.sessions != nil || d.share != math.MaxUint64 || d.effect != nil || a == actDrain
 }
 
 // setAct returns what a correction does and sets the details for it.

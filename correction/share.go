@@ -55,12 +55,15 @@ func inShare(id string, limit uint64, q *query) bool {
 	} else {
 		return true
 	}
+	return scramble(h)>>11 < limit
+}
+
+func scramble(h uint64) uint64 {
 	h ^= h >> 33
 	h *= 0xff51afd7ed558ccd
 	h ^= h >> 33
 	h *= 0xc4ceb9fe1a85ec53
-	h ^= h >> 33
-	return h>>11 < limit
+	return h ^ h>>33
 }
 
 func hashByte(h uint64, b byte) uint64 { return (h ^ uint64(b)) * fnvPrime }

@@ -27,6 +27,7 @@ type meaning struct {
 
 // meanings lists the features in the order in which stand-ins are made.
 var meanings = []meaning{
+	{NeedsReturned, func(*Correction) bool { return false }, withoutReturned}, // see Correction.needs
 	{NeedsSessions, func(c *Correction) bool { return c.Scope.Sessions != nil }, withoutSessions},
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},
@@ -81,7 +82,7 @@ func (c *Correction) checkNeeds() *FieldError {
 // Lacks returns the features that the correction needs and that are not in features.
 func (c *Correction) Lacks(features []string) []string {
 	var lacks []string
-	for _, name := range c.Needs {
+	for _, name := range c.needs() {
 		if !slices.Contains(features, name) {
 			lacks = append(lacks, name)
 		}

@@ -37,7 +37,7 @@ func (c *Correction) notYetKept() error {
 	for _, f := range []struct {
 		name  string
 		given bool
-	}{{"links", c.Links != nil}, {"acknowledged", c.Acknowledged != nil}, {"needs", c.Needs != nil}, {"pseudonym_key", c.PseudonymKey != ""}} {
+	}{{"links", c.Links != nil}, {"acknowledged", c.Acknowledged != nil}, {"needs", c.Needs != nil}, {"pseudonym_key", c.PseudonymKey != ""}, {"returned", c.Returned != nil}} {
 		if f.given {
 			return wrong(f.name, "is set by the control plane; leave it out")
 		}
@@ -111,6 +111,9 @@ func (c *Correction) check(direct bool) *FieldError {
 		return err
 	}
 	if err := c.checkNeeds(); err != nil {
+		return err
+	}
+	if err := c.checkReturned(); err != nil {
 		return err
 	}
 	return c.checkKept()

@@ -61,6 +61,10 @@ type Verdict struct {
 	// then by id.
 	Shadow []*Rule
 
+	// Returned holds the rules that would have applied to the request but for a clause, most severe
+	// first, then by id. They are in no other list. The caps of their clauses are the last of Limits.
+	Returned []Return
+
 	// Drain is when the first enforced L2 that reaches a running request ends its drain and
 	// refuses it, in Unix ns; 0 means none.
 	Drain int64
@@ -100,14 +104,14 @@ func (r *Rule) fallback(own string) string {
 		return ""
 	case f != "":
 		return f
-	case r.Correction.Kind == Stop:
+	case r.Correction.Kind == Stop, r.IsCap() && r.detail.effect.ofStop:
 		return own
 	}
 	return ""
 }
 
-// Join adds the limits, clamps, strips, guards, filters, sessions and acknowledgements of o to
-// v, if one call needs both verdicts. o must allow the call, too. Pins are left out, since one
+// Join adds the limits, clamps, strips, guards, filters, sessions, acknowledgements and returns of o
+// to v, if one call needs both verdicts. o must allow the call, too. Pins are left out, since one
 // version cannot apply to two models.
 func (v *Verdict) Join(o *Verdict) {
 	v.Limits = inOrder(append(v.Limits, o.Limits...))
@@ -117,6 +121,7 @@ func (v *Verdict) Join(o *Verdict) {
 	v.Filters = inOrder(append(v.Filters, o.Filters...))
 	v.Sessions = inOrder(append(v.Sessions, o.Sessions...))
 	v.Acknowledge = inOrder(append(v.Acknowledge, o.Acknowledge...))
+	v.Returned = inOrderReturns(append(v.Returned, o.Returned...))
 	v.Strip |= o.Strip
 	e := effect{output: o.OutputTokens, choices: o.Choices, reasoning: o.ReasoningTokens, temperature: o.Temperature}
 	v.clamp(&e)
@@ -125,7 +130,7 @@ func (v *Verdict) Join(o *Verdict) {
 func (v *Verdict) reset() {
 	v.Refused, v.Limits, v.Clamps, v.Shadow = v.Refused[:0], v.Limits[:0], v.Clamps[:0], v.Shadow[:0]
 	v.Strips, v.Guards, v.Filters, v.Pins = v.Strips[:0], v.Guards[:0], v.Filters[:0], v.Pins[:0]
-	v.Sessions, v.Acknowledge = v.Sessions[:0], v.Acknowledge[:0]
+	v.Sessions, v.Acknowledge, v.Returned = v.Sessions[:0], v.Acknowledge[:0], v.Returned[:0]
 	v.OutputTokens, v.Choices, v.ReasoningTokens, v.Temperature = 0, 0, 0, -1
 	v.Strip, v.Drain, v.NoneNew = 0, 0, false
 }
@@ -149,6 +154,9 @@ func (v *Verdict) settle() {
 	order(&v.Sessions)
 	order(&v.Acknowledge)
 	order(&v.Shadow)
+	if len(v.Returned) > 1 {
+		v.Returned = inOrderReturns(v.Returned)
+	}
 }
 
 // order sorts a list if it has more than one rule, which is rare.
@@ -158,7 +166,13 @@ func order(rules *[]*Rule) {
 	}
 }
 
+// inOrder sorts rules and removes duplicates. Caps have the same rank, and those of one stage count once.
 func inOrder(rules []*Rule) []*Rule {
-	slices.SortFunc(rules, func(a, b *Rule) int { return cmp.Compare(a.rank, b.rank) })
-	return slices.Compact(rules)
+	slices.SortFunc(rules, func(a, b *Rule) int {
+		if !a.IsCap() || !b.IsCap() {
+			return cmp.Compare(a.rank, b.rank)
+		}
+		return cmp.Or(cmp.Compare(a.Counter(), b.Counter()), cmp.Compare(a.Correction.ID, b.Correction.ID))
+	})
+	return slices.CompactFunc(rules, func(a, b *Rule) bool { return a == b || a.IsCap() && b.IsCap() && a.Counter() == b.Counter() })
 }

@@ -2,6 +2,7 @@ package order
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -160,7 +161,8 @@ func Forgotten(held, now *State, since Since) Kept {
 			slices.ContainsFunc(others[c.ID], func(o *correction.Correction) bool { return covers(o, c) }) {
 			continue
 		}
-		k.Corrections = append(k.Corrections, renamed(c, names))
+		// No control plane watches the unproven stage of a correction that it has lost.
+		k.Corrections = append(k.Corrections, renamed(c.Keeping(func(cl *correction.Clause) bool { return cl.Proven }), names))
 		for _, name := range lists {
 			needed[name] = true
 		}
@@ -234,13 +236,16 @@ func renamed(c *correction.Correction, names map[string]string) *correction.Corr
 
 // covers reports whether a certainly refuses everything that b refuses: they are equal except
 // for texts for operators, a does not end earlier, reaches at least the same linked accounts,
-// and has no further acknowledgements.
+// and has no further acknowledgements or clauses.
 func covers(a, b *correction.Correction) bool {
 	if !a.ExpiresAt.IsZero() && (b.ExpiresAt.IsZero() || b.ExpiresAt.After(a.ExpiresAt)) || !within(b.Links, a.Links) || !within(a.Acknowledged, b.Acknowledged) {
 		return false
 	}
+	if len(a.Returned) > len(b.Returned) || len(a.Returned) > 0 && !reflect.DeepEqual(a.Returned, b.Returned[:len(a.Returned)]) {
+		return false
+	}
 	plain := func(c *correction.Correction) string {
-		p := *c
+		p := *c.Keeping(func(*correction.Clause) bool { return false })
 		p.Reason, p.PublicReason, p.Incident, p.Links, p.Acknowledged = "", "", "", nil, nil
 		p.ReviewBy, p.ExpiresAt, p.AppliedAt = time.Time{}, time.Time{}, time.Time{}
 		text, err := canonical(&p)

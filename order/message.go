@@ -55,6 +55,8 @@ type Beat struct {
 	Hits    map[string]Hits  `json:"hits,omitempty"`    // the same for all corrections
 	Started time.Time        `json:"started,omitzero"`  // when it began to count; older gateways do not send it
 
+	Stages map[string]Stage `json:"stages,omitempty"` // by name, at most MaxStages: the stages of restorations in its order
+
 	Forgotten []string `json:"forgotten,omitempty"` // ids of corrections that it keeps in force and the control plane has lost
 }
 

@@ -115,6 +115,8 @@ type TrafficAsk struct {
 	Since time.Time `json:"since"`           // start of the first slot
 	Slot  int       `json:"slot"`            // seconds: 10, or a multiple of 60
 	Slots int       `json:"slots"`           // at most MaxTrafficSlots
+
+	Baseline *BaselineAsk `json:"baseline,omitempty"` // older gateways ignore it
 }
 
 // Traffic is a gateway's answer to TrafficAsk.
@@ -125,6 +127,8 @@ type Traffic struct {
 	Deleted bool           `json:"deleted,omitempty"` // it had counted earlier ones, and has deleted the counts
 	Lost    int64          `json:"lost,omitempty"`    // requests since its start that it could not count
 	Models  []ModelTraffic `json:"models"`
+
+	Baseline *StageCounts `json:"baseline,omitempty"` // if it was asked for, and the gateway records calls
 }
 
 // ModelTraffic counts the requests for one model that have ended. Each list has one number for

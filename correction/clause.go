@@ -1,0 +1,133 @@
+package correction
+
+import (
+	"cmp"
+	"math"
+	"reflect"
+	"slices"
+)
+
+// Return says that a rule would have applied to a request, and that a clause gave it back.
+type Return struct {
+	Rule   *Rule
+	Clause *Clause // the one for which the call counts; read-only
+}
+
+// clause is a compiled Clause.
+type clause struct {
+	*Clause
+	who      *spared
+	share    uint64 // see shareLimit
+	seed     uint64 // hash of the seed
+	repeated bool   // a later clause reaches exactly the same requests
+	cap      *Rule  // nil: none
+}
+
+// clauses are those of one rule, oldest first.
+type clauses []clause
+
+func newClauses(c *Correction) (*clauses, error) {
+	if len(c.Returned) == 0 {
+		return nil, nil
+	}
+	all := make(clauses, len(c.Returned))
+	for i := range all {
+		cl := &c.Returned[i]
+		who, err := newSpared(&cl.Scope, func(*dimension) bool { return true }, nil)
+		if err == nil && cl.Scope.When != "" {
+			who.when, err = compileWhen(cl.Scope.When)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if len(cl.Scope.Models) > 0 && len(c.Scope.Models) > 0 {
+			who.models = new(textCond(dimModel, c.Scope.Models))
+		}
+		all[i] = clause{Clause: cl, who: who, share: shareLimit(cl.Share), seed: hashText(fnvOffset, cl.Seed) * fnvPrime,
+			repeated: slices.ContainsFunc(c.Returned[i+1:], cl.sameCallers)}
+		if cl.Cap != nil && c.Mode != Shadow {
+			all[i].cap = newCap(c, cl)
+		}
+	}
+	return &all, nil
+}
+
+func (cl *Clause) sameCallers(o Clause) bool {
+	share := shareLimit(cl.Share)
+	return share == shareLimit(o.Share) && reflect.DeepEqual(cl.Scope, o.Scope) &&
+		(share == math.MaxUint64 || cl.Seed == o.Seed && cmp.Or(cl.By, ByUser) == cmp.Or(o.By, ByUser))
+}
+
+// newCap returns the rate rule of a cap. It has the id of the correction, which callers are told.
+func newCap(c *Correction, cl *Clause) *Rule {
+	limit := &Correction{ID: c.ID, Kind: Rate, Params: cl.Cap.Params(), Scope: c.Scope, ReviewBy: c.ReviewBy, ExpiresAt: c.ExpiresAt,
+		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback}
+	return &Rule{Correction: limit, start: math.MinInt64, end: math.MaxInt64, rank: capRank, act: actLimit, compiled: true,
+		detail: &detail{effect: &effect{counter: "cap of " + cl.Stage, ofStop: c.Kind == Stop}}}
+}
+
+// capRank is the rank of all caps: behind every rule of a policy.
+const capRank = math.MaxUint32
+
+// IsCap reports whether a rule in Verdict.Limits stands for the Cap of a clause.
+func (r *Rule) IsCap() bool { return r.rank == capRank }
+
+// Counter returns the name under which a rate rule counts: the id of its correction, or for a cap a
+// name that all caps of the stage share.
+func (r *Rule) Counter() string {
+	if r.IsCap() {
+		return r.detail.effect.counter
+	}
+	return r.Correction.ID
+}
+
+// giveBack reports whether a clause reaches the request, and then writes the stage and its cap into v.
+func (all clauses) giveBack(r *Rule, q *query, v *Verdict) bool {
+	var oldest, newest *clause
+	for i := range all {
+		if cl := &all[i]; !cl.repeated && cl.inside(q.r) && cl.who.holds(q) {
+			oldest, newest = cmp.Or(oldest, cl), cl
+		}
+	}
+	if oldest == nil {
+		return false
+	}
+	v.Returned = append(v.Returned, Return{r, oldest.Clause})
+	if free := q.r.Live || r.act == actRefuseNew && q.r.Continues; newest.cap != nil && !free {
+		v.Limits = append(v.Limits, newest.cap)
+	}
+	return true
+}
+
+// inside reports whether the request's subject is in the clause's share. The draw is that of a
+// correction's share (see inShare), over: seed, 0x00, tag, subject. A user is drawn together with
+// its org, so that the users "1" of all orgs are independent.
+func (cl *clause) inside(r *Request) bool {
+	if cl.share == math.MaxUint64 {
+		return true
+	}
+	user := ""
+	if len(r.Users) > r.ClaimedUsers {
+		user = r.Users[0]
+	}
+	var h uint64
+	switch {
+	case user != "" && (cl.By != ByKey && cl.By != ByOrg || r.Key == "" && r.Org == ""):
+		h = hashText(hashText(hashByte(cl.seed, 'u'), r.Org)*fnvPrime, FoldUser(user))
+	case r.Key != "" && (cl.By != ByOrg || r.Org == ""):
+		h = hashText(hashByte(cl.seed, 'k'), r.Key)
+	case r.Org != "":
+		h = hashText(hashByte(cl.seed, 'o'), r.Org)
+	default:
+		return false
+	}
+	return scramble(h)>>11 < cl.share
+}
+
+// inOrderReturns sorts by the rank of the rules and removes duplicates.
+func inOrderReturns(all []Return) []Return {
+	slices.SortFunc(all, func(a, b Return) int {
+		return cmp.Or(cmp.Compare(a.Rule.rank, b.Rule.rank), cmp.Compare(a.Clause.Stage, b.Clause.Stage))
+	})
+	return slices.Compact(all)
+}

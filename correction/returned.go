@@ -1,0 +1,175 @@
+package correction
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// NeedsReturned is the feature of gateways that know Correction.Returned. Any other gateway
+// gets the correction without its clauses, and so restricts all callers in scope.
+const NeedsReturned = "returned"
+
+// Bounds of clauses.
+const (
+	MaxClauses       = 64 // of one correction
+	MaxWatched       = 8  // detectors of one clause
+	MinUnwatched     = 2 * time.Second
+	MaxUnwatched     = 24 * time.Hour
+	DefaultUnwatched = 5 * time.Minute
+)
+
+// The subjects by which a clause draws its share.
+const (
+	ByUser = "user"
+	ByKey  = "key"
+	ByOrg  = "org"
+)
+
+// Patience returns Unwatched, or its default.
+func (cl *Clause) Patience() time.Duration {
+	return cmp.Or(time.Duration(cl.Unwatched), DefaultUnwatched)
+}
+
+// Params returns the cap as the parameters of a rate correction.
+func (c *Cap) Params() Params {
+	return Params{Metric: c.Metric, Limit: new(c.Limit), Window: c.Window, Per: c.Per}
+}
+
+// Keeping returns the correction with only the clauses for which keep is true; c itself if that
+// is all of them.
+func (c *Correction) Keeping(keep func(*Clause) bool) *Correction {
+	var kept []Clause
+	for i := range c.Returned {
+		if keep(&c.Returned[i]) {
+			kept = append(kept, c.Returned[i])
+		}
+	}
+	if len(kept) == len(c.Returned) {
+		return c
+	}
+	next := *c
+	next.Returned = kept
+	next.Needs = next.needs()
+	return &next
+}
+
+// needs returns Needs, with NeedsReturned exactly if there are clauses.
+func (c *Correction) needs() []string {
+	switch at := slices.Index(c.Needs, NeedsReturned); {
+	case at < 0 && len(c.Returned) > 0:
+		return append(slices.Clip(c.Needs), NeedsReturned)
+	case at < 0 || len(c.Returned) > 0:
+		return c.Needs
+	case len(c.Needs) == 1:
+		return nil
+	default:
+		return slices.Concat(c.Needs[:at], c.Needs[at+1:])
+	}
+}
+
+func withoutReturned(c *Correction) string {
+	if len(c.Returned) == 0 {
+		return ""
+	}
+	c.Returned = nil
+	return "still restricts the callers that a restoration has given back"
+}
+
+// CheckReturned returns a *FieldError if gateways would refuse the correction's clauses.
+func (c *Correction) CheckReturned() error {
+	if err := c.checkReturned(); err != nil {
+		return err
+	}
+	return nil
+}
+
+func (c *Correction) checkReturned() *FieldError {
+	switch {
+	case len(c.Returned) == 0:
+		return nil
+	case len(c.Returned) > MaxClauses:
+		return wrong("returned", fmt.Sprintf("has %d clauses; at most %d", len(c.Returned), MaxClauses))
+	case c.Level() >= 5:
+		return wrong("returned", c.Params.Level+" ends only with its custody case")
+	}
+	for i := range c.Returned {
+		cl := &c.Returned[i]
+		err := cl.check()
+		if err == nil && slices.ContainsFunc(c.Returned[:i], func(o Clause) bool { return o.Stage == cl.Stage }) {
+			err = wrong("stage", quote(cl.Stage)+" is used more than once")
+		}
+		if err != nil {
+			err.Field = fmt.Sprintf("returned[%d].%s", i, err.Field)
+			return err
+		}
+	}
+	return nil
+}
+
+// Validate returns a *FieldError about the first fault of a clause.
+func (cl *Clause) Validate() error {
+	if err := cl.check(); err != nil {
+		return err
+	}
+	return nil
+}
+
+func (cl *Clause) check() *FieldError {
+	if err := checkName("stage", cl.Stage, MaxValueBytes); err != nil {
+		return err
+	}
+	if err := cl.checkScope(); err != nil {
+		return err
+	}
+	if !(cl.Share >= 0 && cl.Share <= 1) {
+		return wrong("share", fmt.Sprintf("%v is out of bounds; give 0 < share <= 1", cl.Share))
+	}
+	if cl.Seed != "" || cl.Share > 0 && cl.Share < 1 {
+		if err := checkName("seed", cl.Seed, MaxValueBytes); err != nil {
+			return err
+		}
+	}
+	if err := oneOf("by", "subject", cmp.Or(cl.By, ByUser), []string{ByUser, ByKey, ByOrg}); err != nil {
+		return err
+	}
+	if cl.Cap != nil {
+		if err := (&Correction{Params: cl.Cap.Params()}).checkRate(); err != nil {
+			err.Field = "cap" + err.Field[len("params"):]
+			return err
+		}
+	}
+	if len(cl.Watch) > MaxWatched {
+		return wrong("watch", fmt.Sprintf("names %d detectors; at most %d", len(cl.Watch), MaxWatched))
+	}
+	for i, name := range cl.Watch {
+		if err := checkName(fmt.Sprintf("watch[%d]", i), name, MaxValueBytes); err != nil {
+			return err
+		}
+	}
+	if d := cl.Patience(); d < MinUnwatched || d > MaxUnwatched {
+		return wrong("unwatched", d.String()+" is out of bounds; give 2s to 24h")
+	}
+	return nil
+}
+
+func (cl *Clause) checkScope() *FieldError {
+	s := &cl.Scope
+	for _, f := range []struct {
+		name, why string
+		given     bool
+	}{
+		{"lists", "a list can change after the stage was approved; name the orgs, users or keys", s.Lists != nil},
+		{"sessions", "callers choose them", s.Sessions != nil},
+		{"tools", "callers choose them", s.Tools != nil},
+		{"unknown", "unknown callers come last", s.Unknown != ""},
+		{"or", "add a stage for each scope", s.Or != nil},
+		{"users", "a pseudonym is not a verified name; give the user's name", slices.ContainsFunc(s.Users, IsPseudonym)},
+	} {
+		if f.given {
+			return wrong("scope."+f.name, "cannot select the callers of a stage: "+f.why)
+		}
+	}
+	return s.check("scope", true)
+}
