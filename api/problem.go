@@ -53,6 +53,7 @@ type Extend struct {
 	ExpiresAt time.Time           `json:"expires_at,omitzero"` // when it ends; not before its current end
 	For       correction.Duration `json:"for,omitempty"`       // instead of expires_at: how long from now, such as 2h or 7d
 	ReviewBy  time.Time           `json:"review_by,omitzero"`  // when an operator looks at it again
+	ReviewIn  correction.Duration `json:"review_in,omitzero"`  // instead of review_by: how long from now
 }
 
 // Ratify ratifies a correction.

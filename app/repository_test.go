@@ -131,14 +131,17 @@ var may = map[string][]string{
 	"appeal":     {"api", "ledger", "report"},
 	"legalorder": {"api", "correction", "field", "incident", "ledger", "words"},
 	"statuspage": {"durable"},
-	"measure":    {"api", "ledger", "words"},
-	"custody":    {"api", "authority", "correction", "ledger", "words"},
-	"control":    {"appeal", "legalorder", "statuspage", "field", "drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
-	"console":    {"appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
-	"app":        {"delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
-	"cli":        {"appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
-	"cmd":        {"app", "cli"},
-	"packaging":  {"app", "cli"},
+
+	"afteraction": {"api", "appeal", "correction", "field", "incident", "ledger", "measure", "plan", "playbook", "probe", "recovery", "trigger", "words", "yamlfile"},
+
+	"measure":   {"api", "ledger", "words"},
+	"custody":   {"api", "authority", "correction", "ledger", "words"},
+	"control":   {"afteraction", "appeal", "legalorder", "statuspage", "field", "drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
+	"console":   {"afteraction", "appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
+	"app":       {"delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
+	"cli":       {"afteraction", "appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
+	"cmd":       {"app", "cli"},
+	"packaging": {"app", "cli"},
 }
 
 func TestImportsOnlyPointDown(t *testing.T) {

@@ -2,8 +2,11 @@ package entry
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+
+	"andon/afteraction"
 )
 
 // TypeReminded tells operators what they should look at. It changes nothing else.
@@ -17,6 +20,46 @@ type RemindedBody struct {
 	Ratify  []string `json:"ratify,omitempty"`  // corrections that have to be ratified
 	Overdue []string `json:"overdue,omitempty"` // items
 	Still   []string `json:"still,omitempty"`   // items that operators were told about before
+
+	To []Addressed `json:"to,omitempty"` // the operators who answer for items, if any do
+}
+
+// Addressed says who is reminded of an item in person. Those of Ending and Ended are "ending c-1" and
+// "ended c-1".
+type Addressed struct {
+	Item      string   `json:"item"`
+	Operators []string `json:"operators"`          // ids
+	Escalated bool     `json:"escalated,omitzero"` // they are commanders, and its owner was reminded before
+}
+
+// Whom returns the end of a text about these items that says who was reminded; "" if it went to no
+// operator in person. name returns the name for an id.
+func (b RemindedBody) Whom(name func(id string) string, items ...string) (text string) {
+	to := map[bool][]string{}
+	for _, a := range b.To {
+		for _, id := range a.Operators {
+			if slices.Contains(items, a.Item) && !slices.Contains(to[a.Escalated], name(id)) {
+				to[a.Escalated] = append(to[a.Escalated], name(id))
+			}
+		}
+	}
+	if len(to[false]) > 0 {
+		text = " (owner: " + Few(to[false]) + ")"
+	}
+	if len(to[true]) > 0 {
+		text += " (escalated to " + Few(to[true]) + ")"
+	}
+	return text
+}
+
+// Incidents returns the ids in its items that may be those of incidents.
+func (b RemindedBody) Incidents() (ids []string) {
+	for _, item := range slices.Concat(b.Overdue, b.Still) {
+		if of := strings.Fields(item); len(of) > 1 && strings.HasPrefix(of[1], "i-") {
+			ids = append(ids, of[1])
+		}
+	}
+	return ids
 }
 
 // Ending is a correction and when it ends.
@@ -42,13 +85,20 @@ func (b RemindedBody) Text() string {
 	add("to be ratified: ", b.Ratify)
 	add("overdue: ", each(b.Overdue, ItemWords))
 	add("still overdue: ", each(b.Still, ItemWords))
-	return strings.Join(parts, "; ")
+	return strings.Join(parts, "; ") + b.Whom(func(id string) string { return id }, slices.Concat(b.Overdue, b.Still)...)
 }
 
 // ItemWords describes an item of RemindedBody.Overdue: "task k-1 of incident i-1".
 func ItemWords(item string) string {
-	if of := strings.Fields(item); len(of) == 3 && of[0] == "task" {
+	switch of := strings.Fields(item); {
+	case len(of) == 3 && of[0] == "task":
 		return "task " + of[2] + " of incident " + of[1]
+	case len(of) == 3 && of[0] == afteraction.ItemAction:
+		return "action " + of[2] + " of the after-action review of " + of[1]
+	case len(of) == 2 && of[0] == afteraction.ItemReview:
+		return "the after-action review of " + of[1]
+	case len(of) == 2 && of[0] == afteraction.ItemDisclosure:
+		return "the decision on the disclosure of " + of[1]
 	}
 	return item
 }

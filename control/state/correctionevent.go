@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/control/entry"
 	"andon/correction"
@@ -41,7 +40,7 @@ var correctionEvents = []declared{
 			return append(out, s.over(b.ID, "was lifted by "+s.NameOf(e.Actor)+": "+b.Reason)...)
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeExtended, Fold: foldChanged, About: aboutChanged,
-		Text: func(b entry.ChangedBody) string { return b.ID + " extended" + until(b.ExpiresAt) + because(b.Reason) },
+		Text: entry.ChangedBody.Extended,
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
 			if r := s.Corrections[b.ID]; r != nil && r.With == "" {
 				return s.settled(r, "was extended by "+s.NameOf(e.Actor), false)
@@ -103,7 +102,7 @@ var correctionEvents = []declared{
 			return out
 		}},
 	Event[entry.MeasuredBody]{Type: entry.TypeMeasured, Fold: foldMeasured,
-		About: func(b entry.MeasuredBody) Subject { return Subject{Corrections: b.Corrections} }, Text: measuredText},
+		About: func(b entry.MeasuredBody) Subject { return Subject{Corrections: b.Corrections} }, Text: entry.MeasuredBody.Text},
 	Event[entry.HoldBody]{Type: entry.TypeHold, Text: func(b entry.HoldBody) string {
 		return "request " + b.RequestID + ", which " + b.Correction + " had held at " + b.Gateway + ", was " + map[bool]string{true: "let through", false: "refused"}[b.Let] + because(b.Reason)
 	}},
@@ -167,29 +166,6 @@ func listed(cs []correction.Correction) string {
 		out = append(out, cs[i].ID+" ("+CorrectionFully(&cs[i])+")")
 	}
 	return strings.Join(out, ", ")
-}
-
-func measuredText(b entry.MeasuredBody) string {
-	var on, not []string
-	cut := 0
-	for _, p := range b.Points {
-		if cut += p.Cut; p.EnforcingAt.IsZero() {
-			not = append(not, p.Name)
-		} else {
-			on = append(on, p.Name)
-		}
-	}
-	text := fmt.Sprintf("revision %d in force on %s", b.Revision, cmp.Or(strings.Join(on, ", "), "no gateway"))
-	if b.TimeToEffect != nil {
-		text += " after " + words.Span(time.Duration(*b.TimeToEffect*float64(time.Millisecond)))
-	}
-	if cut > 0 {
-		text += ", cut " + words.Plural(int64(cut), "running request")
-	}
-	if len(not) > 0 {
-		text += "; NOT on " + strings.Join(not, ", ") + ", whose lease has run out"
-	}
-	return text
 }
 
 // HardStop reports whether a correction ends running requests.

@@ -74,6 +74,7 @@ func metaOf(e ledger.Entry) incident.Meta {
 // follow adds an entry to the timelines of the incidents that it is about.
 func (s *State) follow(e ledger.Entry, about Subject) {
 	s.Retention.see(s, e, about)
+	s.AfterActions.See(e, about.Corrections)
 	if s.Incident.Entries == nil {
 		s.Incident.told = len(s.List)
 		return // there is no incident

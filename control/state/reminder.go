@@ -33,14 +33,7 @@ const (
 
 var reminderEvents = []declared{
 	Event[entry.RemindedBody]{Type: entry.TypeReminded, Fold: foldReminded, Text: entry.RemindedBody.Text, Alert: alertReminded,
-		About: func(b entry.RemindedBody) (x Subject) {
-			for _, item := range slices.Concat(b.Overdue, b.Still) {
-				if of := strings.Fields(item); of[0] == "task" && len(of) > 1 {
-					x.Inside = append(x.Inside, of[1])
-				}
-			}
-			return x
-		}},
+		About: func(b entry.RemindedBody) Subject { return Subject{Inside: b.Incidents()} }},
 }
 
 func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order) (func(), error) {
@@ -71,6 +64,7 @@ func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order
 		}
 		for _, item := range slices.Concat(b.Overdue, b.Still) {
 			s.Reminder.Sent[item] = Reminded{e.At.UTC(), s.Reminder.Sent[item].Times + 1}
+			s.AfterActions.Reminded(item)
 		}
 	}, nil
 }
@@ -112,13 +106,13 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 	}
 	for _, item := range b.Overdue {
 		if id, ok := strings.CutPrefix(item, "correction "); ok {
-			add(AlertOverdue, "the review of "+id+" is overdue: is it still needed?", id, "")
+			add(AlertOverdue, "the review of "+id+" is overdue: is it still needed?"+b.Whom(s.NameOf, item), id, "")
 		} else {
-			add(AlertOverdue, entry.ItemWords(item)+" is overdue", "", item)
+			add(AlertOverdue, entry.ItemWords(item)+" is overdue"+b.Whom(s.NameOf, item), "", item)
 		}
 	}
 	if len(b.Still) > 0 {
-		add(AlertOverdue, entry.RemindedBody{Still: b.Still}.Text(), "", fmt.Sprintf("entry %d", e.Seq))
+		add(AlertOverdue, entry.RemindedBody{Still: b.Still}.Text()+b.Whom(s.NameOf, b.Still...), "", fmt.Sprintf("entry %d", e.Seq))
 	}
 	return out
 }

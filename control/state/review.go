@@ -41,6 +41,7 @@ func openReview(s *State, v api.Review) {
 	a.Reviews[v.ID] = &v
 	a.Reviewed = append(a.Reviewed, v.ID)
 	s.Open.review(&v)
+	s.AfterActions.RequireFor(&v, s.Decision.All.Get(v.Subject))
 }
 
 // CorrectionWords describes a correction briefly: "stop L3 of sim-large".

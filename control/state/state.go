@@ -19,6 +19,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/afteraction"
 	"andon/api"
 	"andon/appeal"
 	"andon/control/certs"
@@ -197,6 +198,8 @@ type parts struct {
 	Verdicts  verdict.Book
 	Retention retentionState
 	Restored  restoredState
+
+	AfterActions afteraction.Book
 
 	Disclosures disclosure.Log
 	Appeals     appeal.Book
