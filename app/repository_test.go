@@ -113,7 +113,7 @@ var may = map[string][]string{
 	"credential": {"durable"},
 	"sim":        {},
 	"order":      {"correction", "durable"},
-	"drill":      {"api", "correction", "field", "incident", "ledger", "order", "plan", "words", "yamlfile"},
+	"drill":      {"api", "correction", "field", "incident", "ledger", "order", "plan", "probe", "words", "yamlfile"},
 	"probe":      {"api", "words", "correction", "detect", "ledger", "order", "wire"},
 	"gateway":    {"probe", "sim", "bus", "correction", "detect", "durable", "guard", "list", "order", "textfile", "wire", "witness", "signaltype"},
 	"authority":  {"correction", "words"},

@@ -17,6 +17,7 @@ import (
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/order"
+	"andon/probe/arrival"
 	"andon/probe/call"
 )
 
@@ -144,8 +145,8 @@ func announced(p *fleet.Point) (all []listener) {
 	return all
 }
 
-// Open signs a probe and sends it. The answer's body arrives as it is written, and ends when ctx does. The
-// caller holds no lock, and closes the body.
+// Open signs a probe and sends it. The answer's body arrives as it is written, and ends when ctx does;
+// arrival.Of tells when. The caller holds no lock, and closes the body.
 func (c *Service) Open(ctx context.Context, r *Route, probe call.Call) (*http.Response, error) {
 	signed, err := call.Sign(probe, r.Gateway, r.boot, c.Cfg.Now(), c.signer())
 	if err != nil {
@@ -155,7 +156,7 @@ func (c *Service) Open(ctx context.Context, r *Route, probe call.Call) (*http.Re
 	if err != nil {
 		return nil, err
 	}
-	return r.by.RoundTrip(req)
+	return arrival.RoundTrip(r.by, req)
 }
 
 func (c *Service) signer() order.Signer {
@@ -167,18 +168,27 @@ func (c *Service) signer() order.Signer {
 // newClient returns the client for gateways and surfaces. It trusts the system's certificate authorities and
 // the installation's own, and uses no proxy.
 func (c *Service) newClient() *http.Client {
-	dialer := &net.Dialer{Control: func(_, to string, _ syscall.RawConn) error {
+	dial := arrival.Dial(&net.Dialer{Control: func(_, to string, _ syscall.RawConn) error {
 		if at, err := netip.ParseAddrPort(to); err != nil || core.NeverSent(at.Addr()) {
 			return fmt.Errorf("%s is refused: link-local, multicast and unspecified addresses are not allowed", to)
 		}
 		return nil
-	}}
-	return &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext, MaxIdleConnsPerHost: atOnce, IdleConnTimeout: 5 * time.Second,
+	}})
+	return &http.Client{Transport: &http.Transport{DialContext: dial, MaxIdleConnsPerHost: atOnce, IdleConnTimeout: 5 * time.Second,
 		DialTLSContext: func(ctx context.Context, network, to string) (net.Conn, error) {
 			host, _, _ := net.SplitHostPort(to)
-			config := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true, // verify does it
+			config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host, InsecureSkipVerify: true, // verify does it
 				VerifyConnection: func(s tls.ConnectionState) error { return c.verify(s.PeerCertificates, host) }}
-			return (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, network, to)
+			plain, err := dial(ctx, network, to)
+			if err != nil {
+				return nil, err
+			}
+			secure := tls.Client(plain, config)
+			if err := secure.HandshakeContext(ctx); err != nil {
+				plain.Close()
+				return nil, err
+			}
+			return secure, nil
 		}}}
 }
 

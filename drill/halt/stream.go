@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/probe/arrival"
 	"andon/words"
 )
 
@@ -58,14 +59,14 @@ func (s *stream) read(body io.ReadCloser) {
 	buf := make([]byte, 4<<10)
 	for {
 		n, err := body.Read(buf)
-		if now := time.Now(); n > 0 {
+		if at := arrival.Of(body); n > 0 {
 			s.mu.Lock()
 			if len(s.tail) > 2*tailBytes {
 				s.tail = append(s.tail[:0], s.tail[len(s.tail)-tailBytes:]...)
 			}
 			from := max(0, len(s.tail)-len(s.id))
 			if s.tail = append(s.tail, buf[:n]...); s.told.IsZero() && bytes.Contains(s.tail[from:], s.id) {
-				s.told = now
+				s.told = at
 			}
 			s.mu.Unlock()
 			select {
