@@ -50,7 +50,23 @@ func (o *Outbox) Save(all []thread.Recipient) (string, error) {
 	return digest, nil
 }
 
+// inUse returns a list of recipients that a live batch has already; nil if there is none.
+func (o *Outbox) inUse(digest string) []thread.Recipient {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, b := range o.batches {
+		if b.live && b.notice.Recipients == digest {
+			return b.to
+		}
+	}
+	return nil
+}
+
+// recipients returns a stored list with its addresses. Batches share it.
 func (o *Outbox) recipients(digest string) (all []thread.Recipient, err error) {
+	if all = o.inUse(digest); all != nil {
+		return all, nil
+	}
 	data, err := os.ReadFile(o.recipientsFile(digest))
 	if err != nil {
 		return nil, err
@@ -84,7 +100,7 @@ func (o *Outbox) read(n *notice.Notice) (*batch, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &batch{notice: *n, status: make([]Status, len(all))}
+	b := &batch{notice: *n, to: all, status: make([]Status, len(all))}
 	for i := range all {
 		b.status[i] = Status{&all[i], make([]Result, len(all[i].Channels))}
 		for j, c := range all[i].Channels {
@@ -147,12 +163,29 @@ func (o *Outbox) record(b *batch, results ...Result) error {
 		}
 		data = append(append(data, '\n'), line...)
 	}
-	f, err := os.OpenFile(o.journal(&b.notice), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
+	if o.open.of != b {
+		o.open.close()
+		f, err := os.OpenFile(o.journal(&b.notice), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+		if err != nil {
+			return err
+		}
+		o.open = openJournal{b, f}
 	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Close())
+	_, err := o.open.file.Write(data)
+	return err
+}
+
+// openJournal is the journal that was written last. Most results in a row are of the same notice.
+type openJournal struct {
+	of   *batch
+	file *os.File
+}
+
+func (j *openJournal) close() {
+	if j.file != nil {
+		_ = j.file.Close() // Sync finds what was not written
+	}
+	*j = openJournal{}
 }
 
 // Sync makes all results durable, including those that could not be written before.
@@ -174,6 +207,7 @@ func (o *Outbox) Sync() (err error) {
 			b.dirty, dirty[o.journal(&b.notice)] = false, b
 		}
 	}
+	o.open.close()
 	health := o.health.take()
 	o.mu.Unlock()
 	for name, b := range dirty {

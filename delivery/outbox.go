@@ -100,6 +100,7 @@ func Count(all []Status) (t notice.Totals) {
 // batch is a notice with its deliveries.
 type batch struct {
 	notice  notice.Notice
+	to      []thread.Recipient // never changed
 	status  []Status
 	live    bool // it was added, and is not finished
 	queued  int
@@ -127,6 +128,7 @@ type Outbox struct {
 	lanes   map[laneKey]*lane
 	threads map[[2]string][]*row // by contact and thread: recipients in live batches, in order
 	pools   [2]pool
+	open    openJournal
 	health  health
 	paused  bool
 }
