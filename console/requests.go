@@ -113,6 +113,7 @@ type requestsData struct {
 	Begins  time.Time // of the chart
 	Live    string    // address of the newest requests
 	Older   string
+	Every   int // seconds until the page is read again
 
 	One      *requestRow // whose details are shown
 	Decision *order.Decision
@@ -125,8 +126,14 @@ type requestsData struct {
 	Command     string
 }
 
-// listAge is how many seconds old the list may be when an open page reads itself again.
-const listAge = "4"
+// listEvery returns after how many seconds an open page reads the list again. Each list is a question
+// to every gateway, so a large fleet is asked less often.
+func listEvery(gateways int) int {
+	if gateways > 32 {
+		return 10
+	}
+	return 5
+}
 
 const mostNamed = 8 // callers that the page names
 
@@ -135,6 +142,11 @@ func (v *visit) requests() error {
 	q := v.r.URL.Query()
 	now := v.Now().UTC()
 	d := &requestsData{Periods: periods, requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: strings.TrimSpace(q.Get("who")), Outcome: q.Get("outcome"), Correction: q.Get("correction"), After: q.Get("after")}}
+	o, err := v.briefCounts()
+	if err != nil {
+		return err
+	}
+	d.Every = listEvery(len(o.Points))
 	var since time.Time
 	d.Since, since = periodOf(q.Get("since"), now)
 	ask := d.ask(since)
@@ -142,7 +154,7 @@ func (v *visit) requests() error {
 		if d.Offered() { // such a period moves with the clock, and the page names its beginning to the minute
 			ask = d.ask(since.Truncate(time.Minute))
 		}
-		ask.Set("max_age", listAge)
+		ask.Set("max_age", strconv.Itoa(d.Every-1))
 	}
 	if q.Get("id") != "" { // the page then names who else did the same
 		ask.Set("brief", "true")
@@ -182,7 +194,7 @@ func (v *visit) requests() error {
 		return err
 	}
 	d.Command = d.command()
-	return v.show("requests", "requests", "Requests", d)
+	return v.around(http.StatusOK, "requests", "requests", "Requests", o, d)
 }
 
 // above returns the place right before a request: a page that continues there begins with it, also

@@ -139,9 +139,14 @@ func (v *visit) counts() (*api.Overview, error) {
 	return get[*api.Overview](v, "/overview?counts=true")
 }
 
+// briefCounts is counts without the details of each gateway.
+func (v *visit) briefCounts() (*api.Overview, error) {
+	return get[*api.Overview](v, "/overview?counts=true&brief=true")
+}
+
 // show writes a page with what surrounds it. Its Overview has only the counts.
 func (v *visit) show(name, nav, title string, data any) error {
-	o, err := get[*api.Overview](v, "/overview?counts=true&brief=true")
+	o, err := v.briefCounts()
 	if err != nil {
 		return err
 	}
