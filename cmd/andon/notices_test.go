@@ -212,6 +212,8 @@ func BenchmarkStopWhileNotifying(b *testing.B) {
 		posting.Wait()
 	}
 	b.ReportMetric(float64(len(with)), "stops")
+	b.ReportMetric(percentile(with, 50), "ms-p50")
+	b.ReportMetric(percentile(without, 50), "ms-p50-idle")
 	b.ReportMetric(percentile(with, 99), "ms-p99")
 	b.ReportMetric(percentile(without, 99), "ms-p99-idle")
 	b.ReportMetric(percentile(with, 99)/percentile(without, 99), "ratio")

@@ -32,6 +32,7 @@ type Core struct {
 	Broken      error        // set if the state could not apply a durable entry: no more commands
 	Last        []byte       // the last signed order
 	Unwritten   atomic.Bool  // the last command could not be written: the disk is full
+	Priority    Priority
 	Hub         *hub
 	Listener    net.Listener
 	Wake        chan struct{}

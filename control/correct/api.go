@@ -16,6 +16,7 @@ import (
 )
 
 func (c *Service) PostCorrection(cl *core.Call) error {
+	defer c.Priority.Begin()()
 	cor, hash, err := cl.DecodeCorrection(c.preview.SpanStart())
 	if err != nil {
 		return err

@@ -231,6 +231,7 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 	if err != nil {
 		return err
 	}
+	c.Priority.Yield(cl.R.Context())
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	t, err := c.topic(root)
@@ -245,6 +246,7 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 	if err != nil {
 		return err
 	}
+	c.Priority.Yield(cl.R.Context())
 	if err := c.checkTrue(t, b, d); err != nil {
 		return err
 	}

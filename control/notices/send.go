@@ -46,6 +46,7 @@ func (c *writer) queue(ctx context.Context) {
 	}
 	slices.SortFunc(fresh, func(a, b *notice.Notice) int { return cmp.Compare(a.Order, b.Order) })
 	for _, n := range fresh {
+		c.Priority.Yield(ctx)
 		var err error
 		if n.Order < stale {
 			err = c.outbox.Abandon(n, "it was queued in a backup, and may have been sent before the restore")
@@ -87,6 +88,7 @@ func (c *writer) runResults() {
 func (c *writer) settle(ctx context.Context) error {
 	c.settling.Lock()
 	defer c.settling.Unlock()
+	c.Priority.Yield(ctx)
 	totals, err := c.outbox.Finished()
 	if err != nil || len(totals) == 0 {
 		return err
@@ -117,6 +119,9 @@ func (c *writer) target(contact string, ch *thread.Channel) (channel.Target, *ch
 
 // send makes an attempt of the outbox.
 func (c *writer) send(ctx context.Context, a *delivery.Attempt) (err error) {
+	if !a.Urgent {
+		c.Priority.Yield(ctx)
+	}
 	err = errors.New("the attempt failed; the log says why")
 	c.Guard.Do("sending a notice", func() {
 		n := a.Notice

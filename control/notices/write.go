@@ -21,6 +21,7 @@ func (c *writer) write(ctx context.Context, actor string, events ...notice.Event
 	if len(events) == 0 {
 		return nil
 	}
+	c.Priority.Yield(ctx)
 	_, err := c.Execute(ctx, actor, func(s *state.State, now time.Time) (out []core.Draft, err error) {
 		written := 0
 		for _, e := range events {

@@ -190,6 +190,7 @@ func (c *Service) probeGateway(ctx context.Context, j *job, t *target, plan *pro
 
 // check sends the calls of a check, and judges their answers. answered is false if one is missing.
 func (c *Service) check(ctx context.Context, j *job, r *Route, k *probe.Check) (o probe.Outcome, answered bool) {
+	c.Priority.Yield(ctx)
 	signed, err := c.sign(k, r.Gateway, r.boot)
 	if err != nil {
 		return probe.Outcome{State: verdict.Unknown, Text: "the probe cannot be signed"}, false

@@ -57,6 +57,7 @@ func (c *Service) watch() {
 		}
 		began := time.Now()
 		for _, id := range c.dueBlocks(blocks) {
+			c.Priority.Yield(ctx)
 			if err := c.findDisplaced(ctx, id, blocks[id]); err != nil && ctx.Err() == nil && c.Complaints.First("displaced callers of "+id) {
 				c.Log.Warn("cannot search for callers who came back after a block", "correction", id, "error", err)
 			}

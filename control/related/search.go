@@ -98,9 +98,13 @@ func ask[T any](w *search, subject string, question any, add func(*T) (gateway, 
 		answered[gateway] = true
 		return gateway, why
 	})
+	named := make(map[string]bool, len(w.missing))
+	for _, m := range w.missing {
+		named[m.Gateway] = true
+	}
 	for _, m := range missing {
-		if !slices.ContainsFunc(w.missing, func(had api.MissingRecord) bool { return had.Gateway == m.Gateway }) {
-			w.missing = append(w.missing, m)
+		if !named[m.Gateway] {
+			named[m.Gateway], w.missing = true, append(w.missing, m)
 			if !answered[m.Gateway] {
 				w.silent = append(w.silent, m.Gateway)
 			}
