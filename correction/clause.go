@@ -63,8 +63,11 @@ func newCap(c *Correction, cl *Clause) *Rule {
 	limit := &Correction{ID: c.ID, Kind: Rate, Params: cl.Cap.Params(), Scope: c.Scope, ReviewBy: c.ReviewBy, ExpiresAt: c.ExpiresAt,
 		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback}
 	return &Rule{Correction: limit, start: math.MinInt64, end: math.MaxInt64, rank: capRank, act: actLimit, compiled: true,
-		detail: &detail{effect: &effect{counter: "cap of " + cl.Stage, ofStop: c.Kind == Stop}}}
+		detail: &detail{effect: &effect{counter: cl.Counter(), ofStop: c.Kind == Stop}}}
 }
+
+// Counter returns the name under which the clause's cap counts.
+func (cl *Clause) Counter() string { return "cap of " + cl.Stage }
 
 // capRank is the rank of all caps: behind every rule of a policy.
 const capRank = math.MaxUint32

@@ -22,20 +22,21 @@ func distinct(metric string) bool { return metric == "distinct_users" || metric 
 // each user whom the caller names. A request without the value that the limit counts by is
 // counted by its key, else by its org: so leaving the value out does not evade the limit, and
 // does not use up what other callers have. Requests without any of these share one bucket.
-func (g accounts) bucketsOf(c *correction.Correction, q *correction.Request) (all []bucket) {
+func (g accounts) bucketsOf(r *correction.Rule, q *correction.Request) (all []bucket) {
+	c := r.Correction
 	switch {
 	case c.Params.Per == "user":
 		for _, u := range countedUsers(q) {
-			own, past := limit.User(c.ID, u, q.Org, q.Key), limit.Key{Rule: c.ID, Value: u}
+			own, past := limit.User(r.Counter(), u, q.Org, q.Key), limit.Key{Rule: r.Counter(), Value: u}
 			if all = append(all, bucket{key: own}); own != past {
 				all = append(all, bucket{key: past, past: !g.limits.Mixed()})
 			}
 		}
 		if all == nil {
-			all = []bucket{{key: limit.Caller(c.ID, q.Key, q.Org)}}
+			all = []bucket{{key: limit.Caller(r.Counter(), q.Key, q.Org)}}
 		}
 	default:
-		all = []bucket{{key: bucketOf(c, q)}}
+		all = []bucket{{key: bucketOf(r, q)}}
 	}
 	switch c.Params.Metric {
 	case "distinct_apps":
@@ -58,8 +59,8 @@ func (g accounts) bucketsOf(c *correction.Correction, q *correction.Request) (al
 
 // bucketOf returns the bucket of a request under a limit that is not per user. IPv6 addresses
 // count by their /64 network, since one caller usually has all of its addresses.
-func bucketOf(c *correction.Correction, q *correction.Request) limit.Key {
-	value := ""
+func bucketOf(r *correction.Rule, q *correction.Request) limit.Key {
+	c, value := r.Correction, ""
 	switch c.Params.Per {
 	case "org":
 		value = q.Org
@@ -74,14 +75,14 @@ func bucketOf(c *correction.Correction, q *correction.Request) limit.Key {
 			value = q.IP.String()
 		}
 	case "model":
-		return limit.Key{Rule: c.ID, Value: q.CountedAs(c)}
+		return limit.Key{Rule: r.Counter(), Value: q.CountedAs(c)}
 	default:
-		return limit.Key{Rule: c.ID}
+		return limit.Key{Rule: r.Counter()}
 	}
 	if value == "" {
-		return limit.Caller(c.ID, q.Key, q.Org)
+		return limit.Caller(r.Counter(), q.Key, q.Org)
 	}
-	return limit.Key{Rule: c.ID, Value: value}
+	return limit.Key{Rule: r.Counter(), Value: value}
 }
 
 // countedUsers returns the users as whom a request counts, without differences in spelling. A

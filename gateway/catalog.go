@@ -26,7 +26,8 @@ type catalog struct {
 	unknown   *model               // the model as which unknown model names are decided; nil: they are refused
 	detectors map[string]filter.Scorer
 	monitors  []*monitor.Monitor
-	settings  settings.Gateway // only what Reload can change
+	watchers  map[string]*monitor.Monitor // by detector: they score the calls of restorations' stages
+	settings  settings.Gateway            // only what Reload can change
 	pools     map[string]*x509.CertPool
 }
 
@@ -43,6 +44,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		return nil, err
 	}
 	k.monitors = g.observer().newMonitors(k, cfg.Detectors)
+	k.watchers = g.observer().newWatchers(k, cfg.Detectors)
 	mode := g.cfg.Identity.Mode
 	for _, configured := range cfg.Upstreams {
 		if err := k.addUpstream(configured, mode, before); err != nil {

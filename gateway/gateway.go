@@ -48,6 +48,7 @@ import (
 	"andon/gateway/observe"
 	"andon/gateway/record"
 	"andon/gateway/settings"
+	"andon/gateway/stage"
 	"andon/gateway/sysprompt"
 	"andon/gateway/trait"
 	"andon/guard"
@@ -71,6 +72,7 @@ type Gateway struct {
 	countryHeader string // canonical; empty: no such header is trusted
 	clock         *follow.Clock
 	lease         *follow.Lease
+	stages        *stage.Set // nil in the sandbox of a probe
 	live          *registry
 	patience      time.Duration // see the constant
 	limits        *limit.Limiter
@@ -147,7 +149,7 @@ func create(cfg Config) (*Gateway, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
 	}
-	g.agent, g.clock, g.lease = a, a.Clock, &a.Lease
+	g.agent, g.clock, g.lease, g.stages = a, a.Clock, &a.Lease, a.Stages
 	if err := g.openGeo(); err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
 	}
@@ -274,6 +276,9 @@ func (g *Gateway) tidy(ctx context.Context) {
 			inForce := map[string]bool{}
 			rl.policy.Each(func(r *correction.Rule) bool {
 				inForce[r.Correction.ID] = true
+				for _, cl := range r.Correction.Returned {
+					inForce[cl.Counter()] = true
+				}
 				return true
 			})
 			g.limits.Sweep(g.limits.Now(g.clock.Mono()), func(id string) bool { return inForce[id] })

@@ -210,6 +210,7 @@ func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 		policy = x.g.jobs.policy(x.g, rl)
 	}
 	policy.Decide(&q, now, &v)
+	x.returned().batch(c, &v)
 	if why := x.refuses(rl, f.model, &q, &v); why != nil {
 		return why
 	}
@@ -251,7 +252,7 @@ func (x jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correcti
 		if f.Unknown {
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A limit is in force for now, and this gateway does not know the requests of this batch: upload its file again through this gateway."}
 		}
-		grants, no, ok := x.takeShared(c, x.g.accounts().bucketsOf(r.Correction, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
+		grants, no, ok := x.takeShared(c, x.g.accounts().bucketsOf(r, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
 		if !ok {
 			c.retryAfter = no.RetryAfter()
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no)}

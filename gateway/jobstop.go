@@ -130,6 +130,7 @@ func (s *jobStore) policy(g *Gateway, rl *ruleset) *correction.Policy {
 			s.Users = g.jobRunner().mask(s.Users, &masked)
 			return s, true
 		})
+		c.Returned = g.jobRunner().maskClauses(c.Returned, &masked)
 		all = append(all, c)
 		return true
 	})
@@ -143,6 +144,19 @@ func (s *jobStore) policy(g *Gateway, rl *ruleset) *correction.Policy {
 	}
 	s.masked.Store(&maskedPolicy{rl, p})
 	return p
+}
+
+// maskClauses leaves out the clauses that draw a share of users: a pseudonym would be drawn differently.
+func (g jobRunner) maskClauses(all []correction.Clause, masked *bool) (kept []correction.Clause) {
+	for _, cl := range all {
+		if cl.Share > 0 && cl.Share < 1 && (cl.By == "" || cl.By == correction.ByUser) {
+			*masked = true
+			continue
+		}
+		cl.Scope.Users = g.mask(cl.Scope.Users, masked)
+		kept = append(kept, cl)
+	}
+	return kept
 }
 
 func (g jobRunner) mask(users []string, masked *bool) []string {

@@ -147,7 +147,9 @@ func (x limitStage) boundAnswer(now int64) {
 
 func (x limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
 	c.retryAfter = no.RetryAfter()
-	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: held(rule, no)}, fallbackOf(rule)
+	x.returned().join(c, &x.verdict)
+	v := correction.Verdict{Refused: []*correction.Rule{rule}} // beyond the cap of a stop, the model's own fallback answers
+	return &reason{ruleset: rl, refused: v.Refused, detail: held(rule, no)}, v.Fallback(c.model.Fallback)
 }
 
 // held explains that the rest of a limit is reserved for running calls. It returns "" if the
@@ -239,7 +241,7 @@ func (x limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, li
 	p := &r.Correction.Params
 	in, n := x.estimate(p.Metric)
 	a := limit.Ask{N: n, AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
-	buckets := x.g.accounts().bucketsOf(r.Correction, q)
+	buckets := x.g.accounts().bucketsOf(r, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {
 		for i := range buckets {
 			buckets[i].key.Value += counting
@@ -247,7 +249,7 @@ func (x limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, li
 	}
 	spec := limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}
 	if x.probe != nil {
-		spec.Limit = max(0, spec.Limit-x.probe.Used[r.Correction.ID])
+		spec.Limit = max(0, spec.Limit-x.probe.Used[r.Counter()])
 	}
 	return buckets, spec, a, in
 }

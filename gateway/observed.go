@@ -190,6 +190,7 @@ func (x signalStage) observeEnd(c *call) {
 		outcome = record.Failed
 		x.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": cause}})
 	}
+	x.returned().end(c, outcome)
 	output := max(x.usage.Output, min(x.counted, 1<<31))
 	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[outcome], Request: x.id,
 		ToolCalls: max(x.acct.outcome.ToolCalls, x.usage.Tools), Session: x.observed.session}

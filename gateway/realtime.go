@@ -117,7 +117,7 @@ func (x *exchange) inside(rl *ruleset) *reason {
 		return nil
 	}
 	v := &x.verdict
-	rules := slices.Concat(v.Filters, v.Guards, v.Clamps, v.Sessions)
+	rules := slices.Concat(v.Filters, v.Guards, v.Clamps, v.Sessions, unproven(v)) // such a session could not be ended
 	for _, r := range v.Limits {
 		if r.Correction.Params.Metric != "requests" {
 			rules = append(rules, r)

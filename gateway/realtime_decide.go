@@ -53,6 +53,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 	if len(s.redacted) > 0 {
 		s.x.g.observer().record(s.x, c, order.ActionClamped, http.StatusOK, s.redacted)
 	}
+	s.x.returned().clientEvent(s, data)
 	c.asked.prompts.Note(s.x.rt.API, data, e.System)
 	if c.state.Load() == running {
 		s.note(e)

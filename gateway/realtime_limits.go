@@ -81,7 +81,7 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 		default:
 			continue // a limit on the whole session
 		}
-		grants, no, ok := x.g.accounts().takeAll(t.grants, x.g.accounts().bucketsOf(r.Correction, &c.req),
+		grants, no, ok := x.g.accounts().takeAll(t.grants, x.g.accounts().bucketsOf(r, &c.req),
 			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, a, r, input)
 		if !ok {
 			for i := range t.grants {
@@ -250,7 +250,7 @@ func (s *socket) count(rl *ruleset, v *correction.Verdict, u wire.Usage) *reason
 		default:
 			continue
 		}
-		grants, no, ok := s.x.g.accounts().takeAll(nil, s.x.g.accounts().bucketsOf(r.Correction, &s.c.req),
+		grants, no, ok := s.x.g.accounts().takeAll(nil, s.x.g.accounts().bucketsOf(r, &s.c.req),
 			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
 		if !ok {
 			s.c.retryAfter = no.RetryAfter()

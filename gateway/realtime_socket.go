@@ -148,6 +148,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	if known {
 		x.signals().observeAnswer(data)
 	}
+	x.returned().serverEvent(&e, known, data)
 	s.mu.Lock()
 	if x.answer.under != x.g.current.Load() || s.stale {
 		s.stale = false

@@ -21,7 +21,7 @@ func (g observer) listenRecorded(b Bus) error {
 	}
 	return answers(b, order.SubjectTraffic, func(q *order.TrafficAsk) any {
 		a := g.recorder.Traffic(q)
-		a.Gateway = g.cfg.Name
+		a.Gateway, a.Baseline = g.cfg.Name, g.recorder.Baseline(q.Baseline)
 		return a
 	})
 }

@@ -2,10 +2,12 @@ package gateway
 
 import (
 	"cmp"
+	"sync/atomic"
 
 	"andon/correction"
 	"andon/gateway/monitor"
 	"andon/gateway/settings"
+	"andon/gateway/stage"
 	"andon/order"
 	"andon/wire"
 )
@@ -15,10 +17,14 @@ type tap struct {
 	id      bool            // the id of its response has yet to be linked to its session
 	drawn   bool            // monitors have had their draw
 	answers *monitor.Sample // nil: no monitor scores its answer
+
+	staged  atomic.Pointer[stage.Call] // nil: no restoration has given the call back
+	checked bool                       // a detector of its stage checks its answer
+	batch   []correction.Return        // what was given back of the requests of its batch
 }
 
 // reads reports whether the answer has to be passed to tapAnswer or tapEvent.
-func (t *tap) reads() bool { return t.id || t.answers != nil }
+func (t *tap) reads() bool { return t.id || t.answers != nil || t.checked }
 
 // newMonitors creates the monitors of the detectors that have one.
 func (g observer) newMonitors(k *catalog, list []settings.Detector) (all []*monitor.Monitor) {
@@ -31,8 +37,11 @@ func (g observer) newMonitors(k *catalog, list []settings.Detector) (all []*moni
 	return all
 }
 
-// tapPrompt lets monitors draw a call that is about to be sent to its provider.
+// tapPrompt passes on a call that is about to be sent to its provider, and lets monitors draw it.
 func (x signalStage) tapPrompt(c *call) {
+	if len(x.verdict.Returned) > 0 || x.tap.staged.Load() != nil {
+		x.returned().send(c)
+	}
 	if x.tap.drawn || len(x.catalog.monitors) == 0 || !c.req.Generates || x.rt.Upgrade || x.env.Form || x.rt.Body == wire.BodyAny {
 		return
 	}
@@ -57,6 +66,9 @@ func (x signalStage) tapAnswer(c *call, body []byte) {
 	if x.tap.answers != nil {
 		x.tap.answers.Answer(body)
 	}
+	if x.tap.checked {
+		x.tap.staged.Load().Answer(body)
+	}
 }
 
 // tapEvent passes on an event of a stream.
@@ -67,5 +79,8 @@ func (x signalStage) tapEvent(c *call, framer *wire.Framer, event []byte) {
 	}
 	if ok && x.tap.answers != nil {
 		x.tap.answers.Event(data)
+	}
+	if x.tap.checked {
+		x.tap.staged.Load().Event(event, data, ok)
 	}
 }

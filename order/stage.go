@@ -24,7 +24,7 @@ type Stage struct {
 
 // StageCounts counts the calls that one stage gave back, since the gateway's process started, so
 // no number ever falls. Probes and calls of reserved orgs are left out. A call counts in one of
-// the first four when it ends, unless its caller left before an answer.
+// the first four when it ends, unless its caller has left or the provider has refused it as invalid.
 type StageCounts struct {
 	Served  int64 `json:"served,omitzero"`
 	Errors  int64 `json:"errors,omitzero"`  // the provider failed, also if a fallback answered then

@@ -33,6 +33,7 @@ type planner struct {
 
 	budget  int
 	parts   map[partKey]*correction.Policy
+	draws   []*correction.Policy // for each clause: allows the subjects in its share
 	verdict correction.Verdict
 }
 
@@ -49,6 +50,9 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 	p.namesModels = names(&c.Scope)
 	for _, except := range c.Except.Alternatives() {
 		p.namesModels = p.namesModels || names(except)
+	}
+	for _, cl := range c.Returned {
+		p.namesModels = p.namesModels || names(&cl.Scope)
 	}
 	for _, t := range targets(g, &c.Scope) {
 		var q correction.Request
@@ -86,7 +90,7 @@ func on(wire string, all []target) (some []target) {
 // checks returns the checks of a trial on one wire: of a caller in scope, of that caller's call without what is
 // restricted, and with neighbours also of callers outside the scope. It returns none if no caller can be made.
 func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
-	affected, ok := p.find(wire, p.candidates(wire), t.change, yes)
+	affected, ok := p.find(wire, p.stillRestricted(p.candidates(wire)), t.change, func(q *correction.Request) bool { return p.reaches(q) == yes })
 	if !ok {
 		return nil
 	}
@@ -103,7 +107,7 @@ func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
 	for _, spared := range t.spared {
 		s := affected.subject
 		spared.change(&s)
-		if m, ok := p.make(wire, s); ok && p.hidden(&m.q) < refused && (spared.fits == nil || spared.fits(&m)) {
+		if m, ok := p.make(wire, s); ok && p.hidden(&m.q) < refused && p.givenBack(&m.q) == no && (spared.fits == nil || spared.fits(&m)) {
 			calls := []call.Call{m.call}
 			if spared.calls != nil {
 				calls = spared.calls(&affected, &m)
@@ -116,7 +120,7 @@ func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
 	}
 	if neighbours {
 		for says, near := range p.neighbours(wire, affected.subject) {
-			if m, ok := p.find(wire, near, t.change, no); ok && p.hidden(&m.q) < refused {
+			if m, ok := p.find(wire, near, t.change, func(q *correction.Request) bool { return p.inScope(q) == no }); ok && p.hidden(&m.q) < refused {
 				add(says, &m, t.callsOf(&m), t.want.Withheld)
 			}
 		}
@@ -126,7 +130,7 @@ func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
 
 // candidates returns subjects that may be in the scope.
 func (p *planner) candidates(wire string) iter.Seq[subject] {
-	scope, values := &p.c.Scope, 1
+	scope, values := p.unreturnedFirst(), 1
 	for _, d := range dimensions {
 		values = max(values, min(len(d.values(scope)), mostValues))
 	}
@@ -246,15 +250,15 @@ func (p *planner) hidden(q *correction.Request) int {
 
 func (p *planner) isOther(r *correction.Rule) bool { return r.Correction.ID != p.c.ID }
 
-// find returns the call of a subject whom the correction clearly reaches, or clearly does not. Of the first
+// find returns the call of a subject whose request is wanted. Of the first
 // that are, it takes the one that other corrections hide least.
-func (p *planner) find(wire string, subjects iter.Seq[subject], change func(*subject), want match) (best made, found bool) {
+func (p *planner) find(wire string, subjects iter.Seq[subject], change func(*subject), wanted func(*correction.Request) bool) (best made, found bool) {
 	least, fitting := 0, 0
 	try := func(s subject) (m made, ok bool) {
 		if change != nil {
 			change(&s)
 		}
-		if m, ok = p.make(wire, s); !ok || p.reaches(&m.q) != want {
+		if m, ok = p.make(wire, s); !ok || !wanted(&m.q) {
 			return m, false
 		}
 		if h := p.hidden(&m.q); !found || h < least {

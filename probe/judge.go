@@ -19,6 +19,8 @@ import (
 type Want struct {
 	Correction string             `json:"correction"`
 	Neighbour  bool               `json:"neighbour,omitzero"` // the call must be served, and the correction must not act
+	Returned   bool               `json:"returned,omitzero"`  // for a neighbour: it is in scope, and a stage has given it back
+	Unproven   bool               `json:"unproven,omitzero"`  // and the gateway may have closed that stage by itself
 	Arrives    string             `json:"arrives,omitempty"`  // for a neighbour: text that the answer must have
 	Counted    bool               `json:"counted,omitzero"`   // for a neighbour: it has a bucket of its own under the limit, which may bound its answer
 	Keeps      map[string]float64 `json:"keeps,omitempty"`    // for a neighbour within a clamp: the provider must get no less of these
@@ -73,7 +75,11 @@ func (w *Want) Judge(path string, answers []call.Answer, revision uint64, took t
 	case w.Shadow && w.refusedAlone(a):
 		return Outcome{verdict.TooWide, w.refusal(a) + " in shadow mode"}
 	case w.Neighbour:
-		return w.neighbour(path, a)
+		o := w.neighbour(path, a)
+		if o.State == verdict.TooWide && w.Unproven {
+			o = Outcome{verdict.Unknown, o.Text + "; the gateway may have closed the stage"}
+		}
+		return o
 	}
 	o := w.affected(path, a)
 	if o.State == verdict.Ineffective && w.Within > 0 && took > time.Duration(w.Within) {
@@ -262,7 +268,8 @@ func Rows(checks []Check, outcomes []Outcome) (rows []Row) {
 		o, text, who := outcomes[i], &row.Affected, "a caller in scope"
 		if k.Want.Neighbour {
 			text, who = &row.Neighbour, "a neighbour"
-		} else {
+		}
+		if !k.Want.Neighbour || k.Want.Returned { // the last stage leaves no other caller in scope
 			applies = applies || o.State != ""
 		}
 		said := o.Text

@@ -27,6 +27,7 @@ type Gateway struct {
 	Knows    order.Knows
 	Models   []order.ModelNames
 	Unpriced []string
+	NoStages bool // it gets corrections without their clauses
 }
 
 // World is what probes depend on besides the correction and the gateway.
@@ -75,6 +76,9 @@ func (k *Check) Fresh() []call.Call {
 
 // For plans the probes of a correction in force at a gateway.
 func For(c *correction.Correction, g *Gateway, w *World) Plan {
+	if g.NoStages {
+		c = c.Keeping(func(*correction.Clause) bool { return false })
+	}
 	p, err := newPlanner(c, g, w)
 	if err != nil {
 		return Plan{Why: "it cannot be compiled: " + err.Error()}
@@ -88,11 +92,15 @@ func For(c *correction.Correction, g *Gateway, w *World) Plan {
 	trials, why := p.trials()
 	var plan Plan
 	for _, wire := range p.wires() {
-		first := true
+		first, returned := true, []Check(nil)
 		for i := range trials {
 			checks := p.checks(wire, &trials[i], first)
 			plan.Checks, first = append(plan.Checks, checks...), first && len(checks) == 0
+			if returned == nil {
+				returned = p.returnedChecks(wire, &trials[i])
+			}
 		}
+		plan.Checks = append(plan.Checks, returned...)
 	}
 	if len(plan.Checks) == 0 {
 		if plan.Why = why; why == "" {

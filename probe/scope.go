@@ -28,6 +28,11 @@ func (m match) not() match { return yes - m }
 
 // reaches says whether the correction is meant for the request's caller and model, whatever else it asks for.
 func (p *planner) reaches(q *correction.Request) match {
+	return min(p.inScope(q), p.givenBack(q).not())
+}
+
+// inScope is reaches without the correction's clauses.
+func (p *planner) inScope(q *correction.Request) match {
 	c, s := p.c, &p.c.Scope
 	m := p.called(s, q, false)
 	if c.Params.Mode == "allow_only" {

@@ -18,6 +18,9 @@ type Probes interface {
 	Verified(r *state.Record, incident string, most int) *api.Verified
 	// Before probes corrections that are about to be loosened. The caller holds no lock.
 	Before(ctx context.Context, ids ...string)
+	// Fit says whether the verdicts about corrections fit their stages as they are now: yes, no or unknown, and
+	// unless it is yes, why. The caller holds mu.
+	Fit(ids ...string) (holds, why string)
 }
 
 // listedPoints is how many points of a verdict a list of corrections has for each.

@@ -62,11 +62,14 @@ func (c *Service) waitsFor(p *fleet.Point, r *state.Record) string {
 	if p.Revision < r.Revision || p.Diverged {
 		return "it has not acknowledged the correction's revision"
 	}
+	if p.HasClosed(&r.Correction) {
+		return "it has closed the stage, since it was without the control plane"
+	}
 	return fleet.Awaits(c.fleet, p, &r.Correction)
 }
 
 func targetOf(p *fleet.Point) target {
-	t := target{name: p.Gateway, boot: p.Boot(), Gateway: probe.Gateway{Models: p.Names(), Unpriced: p.Unpriced}}
+	t := target{name: p.Gateway, boot: p.Boot(), Gateway: probe.Gateway{Models: p.Names(), Unpriced: p.Unpriced, NoStages: !p.KnowsStages()}}
 	if k := p.Knows; k != nil {
 		t.Knows.Identity, t.Knows.Countries, t.Knows.Surface = k.Identity, k.Countries, k.Surface
 	}
@@ -198,8 +201,11 @@ func (c *Service) check(ctx context.Context, j *job, r *Route, k *probe.Check) (
 	j.calls.Add(int64(len(signed)))
 	began := time.Now()
 	answers := call.Send(ctx, r.by, r.base, signed)
-	return k.Want.Judge(signed[len(signed)-1].Path, answers, j.revision, time.Since(began)),
-		!slices.ContainsFunc(answers, func(a call.Answer) bool { return a.Error != "" || a.Revision < j.revision })
+	o = k.Want.Judge(signed[len(signed)-1].Path, answers, j.revision, time.Since(began))
+	if k.Want.Unproven && o.State == verdict.Unknown { // a gateway that has just started opens the stage with its first lease
+		return o, false
+	}
+	return o, !slices.ContainsFunc(answers, func(a call.Answer) bool { return a.Error != "" || a.Revision < j.revision })
 }
 
 // sign signs the calls of a check, as a run of their own.

@@ -12,13 +12,23 @@ type Trial struct {
 	Guard  *Guard
 	stream *Stream
 	over   bool
+	unread bool
 }
 
 // Finds reports whether a whole request or answer has a match of a pattern.
 func (g *Guard) Finds(w wire.Wire, rt wire.Route, input bool, body []byte) bool {
-	_, hit, redacted := g.all(context.Background(), w, rt, input, body)
-	return hit.Matched() || len(redacted) > 0
+	found, _ := g.Try(w, rt, input, body)
+	return found
 }
+
+// Try is Finds, and also reports whether the body could be read.
+func (g *Guard) Try(w wire.Wire, rt wire.Route, input bool, body []byte) (found, read bool) {
+	_, hit, redacted := g.all(context.Background(), w, rt, input, body)
+	return hit.Matched() || len(redacted) > 0, hit == nil || hit.Matched()
+}
+
+// Unread reports whether the trial has ended at an event that it could not check.
+func (t *Trial) Unread() bool { return t.unread }
 
 // Event looks at one whole event of a stream, or with nil at its end. It returns true once, at the first match.
 func (t *Trial) Event(w wire.Wire, rt wire.Route, event []byte) bool {
@@ -35,7 +45,7 @@ func (t *Trial) Event(w wire.Wire, rt wire.Route, event []byte) bool {
 		_, hit = t.stream.Write(event)
 	}
 	matched := hit.Matched() || len(t.stream.Redacted()) > 0
-	t.over = matched || hit != nil
+	t.over, t.unread = matched || hit != nil, hit != nil && !matched
 	return matched
 }
 

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"andon/bus"
+	"andon/gateway/stage"
 	"andon/guard"
 	"andon/order"
 )
@@ -24,8 +26,9 @@ import (
 //	            │ gap, mismatch, compile error
 //	            └──► resync, and until then the last good order stays in force
 type Agent struct {
-	Clock *Clock // the time according to the control plane and this machine
-	Lease Lease  // expired until the control plane has answered
+	Clock  *Clock     // the time according to the control plane and this machine
+	Lease  Lease      // expired until the control plane has answered
+	Stages *stage.Set // of restorations; requests may use its counters
 
 	cfg      Config
 	log      *slog.Logger
@@ -48,6 +51,9 @@ type Agent struct {
 	descents atomic.Bool   // the control plane reports whether its states continue the ones held here
 	ahead    bool          // the control plane does not know the revision held here, and has no later one
 	wake     *time.Timer   // fires when a verdict changes without a new order
+	last     Ordered       // what was last put in force, with all its clauses
+	restage  bool          // a stage has opened or closed since then
+	stageDue *time.Timer   // fires when a stage may have to be closed
 }
 
 // Open reads the orders that an earlier process has stored in the data folder. Damaged files
@@ -56,7 +62,7 @@ type Agent struct {
 func Open(cfg Config) (*Agent, error) {
 	a := &Agent{cfg: cfg, log: cfg.Log, guard: cfg.Guard, gateway: cfg.Gateway, jobs: make(chan func(), 4096), unkept: -1,
 		resync: make(chan struct{}, 1), keys: make(chan struct{}, 1), beat: make(chan struct{}, 1), handing: make(chan struct{}, 1),
-		wake: time.NewTimer(time.Hour), lists: newListStore(cfg.Data, cfg.Log),
+		wake: time.NewTimer(time.Hour), stageDue: time.NewTimer(0), Stages: stage.Open(filepath.Join(cfg.Data, stagesFile), cfg.Log), lists: newListStore(cfg.Data, cfg.Log),
 		orders: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_orders_total", Help: "Orders received, by result."}, []string{"result"})}
 	a.Lease.end()
 	trust := cfg.Trust
@@ -96,7 +102,9 @@ func (a *Agent) run(ctx context.Context) {
 			a.job(job)
 		case <-a.wake.C:
 			a.job(a.gateway.Recheck)
+		case <-a.stageDue.C:
 		}
+		a.job(a.watchStages)
 		a.wake.Reset(time.Minute) // in case schedule fails
 		a.job(a.schedule)
 	}
@@ -203,7 +211,7 @@ func (a *Agent) offer(signed []byte) bool {
 // many running calls it has ended.
 func (a *Agent) enforce(received time.Time) int {
 	s, before := a.follower.InForce(), a.gateway.InForce()
-	cut, err := a.gateway.Enforce(&Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, before), Afresh: a.undone})
+	cut, err := a.put(Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, before)})
 	if err != nil {
 		a.trouble = err.Error()
 		a.log.Error("cannot put an order in force; the last good one stays in force", "error", err)
@@ -216,8 +224,8 @@ func (a *Agent) enforce(received time.Time) int {
 	a.log.Info("order in force", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
 	a.unkept, a.undone = cut, false
 	a.keep(received, took)
-	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 {
-		a.ask(a.beat) // reports which lists are held
+	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() {
+		a.ask(a.beat) // reports which lists are held, and the stages
 	}
 	if a.follower.NeedsState() {
 		a.ask(a.resync)

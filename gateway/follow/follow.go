@@ -10,6 +10,7 @@
 //   - Only one goroutine changes what is in force, by Enforcer.Enforce. No request waits for
 //     it, for the bus or for the disk: requests read the Clock and the Lease without locks.
 //   - An order is acknowledged as enforced only when it is in force and on disk.
+//   - An unproven stage of a restoration is closed if the control plane stays away; see package stage.
 //   - The lease is valid only while the control plane and this gateway have the same order, and
 //     never for longer here than the control plane assumes.
 package follow
@@ -121,7 +122,10 @@ func (a *Agent) Resume(put func(o *Ordered) error) {
 	var err error
 	if broke := a.guard.Do("stored order", func() {
 		s := a.follower.InForce()
-		err = put(&Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, nil)})
+		a.last = Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, nil)}
+		err = a.Stages.Resume(s, a.Clock.stageTime(), func(obeyed *order.State) error {
+			return put(&Ordered{State: obeyed, Emergencies: a.last.Emergencies, Lists: a.last.Lists})
+		})
 	}); broke != nil {
 		err = broke
 	}

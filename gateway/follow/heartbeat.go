@@ -50,7 +50,11 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 				a.ask(a.resync)
 			}
 			trouble = ""
-			next.Reset(every)
+			if a.Stages.Any() { // heartbeats carry their counts
+				next.Reset(min(every, order.StageEvery))
+			} else {
+				next.Reset(every)
+			}
 			continue
 		}
 		if trouble != err.Error() && ctx.Err() == nil {
@@ -112,7 +116,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	var beat order.Beat
 	var emergencies [][]byte
 	var sent int64
-	undone := false
+	undone, began := false, a.Clock.stageTime()
 	if err := a.Do(ctx, func() { beat, emergencies, sent = a.report(); undone = a.undone }); err != nil {
 		return err
 	}
@@ -153,6 +157,9 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		a.Lease.renew(sent + int64(ttl))
 		a.Clock.Heard(l.At, a.Clock.Mono(), sent+int64(ttl))
 		a.hand(func() { // so that the end of the new lease is scheduled
+			if a.Stages.Confirmed(l.Revision, began) {
+				a.restage = true
+			}
 			if a.trouble == untrusted || a.trouble == ahead {
 				a.trouble = ""
 			}
@@ -189,7 +196,7 @@ func (a *Agent) report() (order.Beat, [][]byte, int64) {
 	if now := a.gateway.InForce(); now != nil {
 		beat.Revision, beat.Head, beat.Lists = now.Revision, now.Head, a.lists.report(now.Lists)
 	}
-	beat.Trusts = a.trusts()
+	beat.Trusts, beat.Stages = a.trusts(), a.Stages.Report()
 	if w := a.witness.report.Load(); w != nil {
 		beat.Witness = *w
 	}

@@ -62,9 +62,10 @@ type Pool struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 
-	mu      sync.Mutex
-	queues  map[string]*queue
-	workers sync.WaitGroup
+	mu       sync.Mutex
+	queues   map[string]*queue
+	unlisted map[string]*queue
+	workers  sync.WaitGroup
 }
 
 // queue holds the texts and counts of the monitors of one name, across reloads.
@@ -83,23 +84,45 @@ type job struct {
 	about     *order.GatewaySignal
 	direction string
 	source    *source
+	listener  Listener
+}
+
+// Listener is told what becomes of the texts of a sample. Its methods must not block.
+type Listener interface {
+	// Offered is called for each text and monitor, before Scored.
+	Offered()
+	// Scored is called once for each of these, on any goroutine. ok is false if the text was dropped
+	// or could not be scored.
+	Scored(direction string, score float64, ok bool)
 }
 
 // NewPool returns a pool that passes findings to report, and panics of its workers to g.
 func NewPool(report func(order.GatewaySignal), g *guard.Guard) *Pool {
-	p := &Pool{report: report, guard: g, queues: map[string]*queue{}}
+	p := &Pool{report: report, guard: g, queues: map[string]*queue{}, unlisted: map[string]*queue{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p
 }
 
 // Monitor returns a monitor. It shares queue and counts with earlier ones of the same name.
-func (p *Pool) Monitor(c Config) *Monitor {
+func (p *Pool) Monitor(c Config) *Monitor { return p.monitor(p.queues, c) }
+
+// Unlisted is Monitor for samples with a Listener. Its queue is another one, and not in the metrics.
+func (p *Pool) Unlisted(c Config) *Monitor { return p.monitor(p.unlisted, c) }
+
+func (p *Pool) monitor(queues map[string]*queue, c Config) *Monitor {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.queues[c.Name] == nil {
-		p.queues[c.Name] = &queue{pool: p, jobs: make(chan job, MaxWaiting)}
+	if queues[c.Name] == nil {
+		queues[c.Name] = &queue{pool: p, jobs: make(chan job, MaxWaiting)}
 	}
-	return &Monitor{c, p.queues[c.Name]}
+	return &Monitor{c, queues[c.Name]}
+}
+
+// At returns the monitor with another threshold, for texts of both directions.
+func (m *Monitor) At(threshold float64) *Monitor {
+	other := *m
+	other.Threshold, other.Direction = threshold, "both"
+	return &other
 }
 
 // Close ends the workers. Texts that wait are not scored.
@@ -141,18 +164,23 @@ func (m *Monitor) scores(direction string) bool {
 
 // offer queues a text of this many bytes, or counts it as dropped. get is only called if there is
 // room for it.
-func (m *Monitor) offer(about *order.GatewaySignal, direction string, size int, get func() *source) {
+func (m *Monitor) offer(s *Sample, direction string, size int, get func() *source) {
 	q := m.queue
+	if s.Listener != nil {
+		s.Listener.Offered()
+	}
 	q.start.Do(q.run)
 	if q.bytes.Add(int64(size)) <= MaxBytes && len(q.jobs) < MaxWaiting {
 		select {
-		case q.jobs <- job{m, about, direction, get()}:
+		case q.jobs <- job{m, &s.about, direction, get(), s.Listener}:
 			return
 		default:
 		}
 	}
 	q.bytes.Add(-int64(size))
-	q.dropped.Add(1)
+	if q.dropped.Add(1); s.Listener != nil {
+		s.Listener.Scored(direction, 0, false)
+	}
 }
 
 // run starts the queue's workers.
@@ -182,6 +210,10 @@ func (q *queue) score(j job) {
 	var score float64
 	if err == nil {
 		score, err = j.monitor.Scorer.Score(q.pool.ctx, text)
+	}
+	if j.listener != nil {
+		j.listener.Scored(j.direction, score, err == nil)
+		return
 	}
 	if err != nil {
 		why := err.Error()

@@ -19,6 +19,8 @@ const (
 
 // Sample is a call that monitors have drawn. It is not safe for concurrent use.
 type Sample struct {
+	Listener Listener // gets the scores, in place of the pool's report and counts; may be nil
+
 	monitors []*Monitor
 	about    order.GatewaySignal
 	wire     wire.Wire
@@ -69,7 +71,7 @@ func (s *Sample) offer(direction string, size int, keep func(), read func() (str
 	var shared *source
 	for _, m := range s.monitors {
 		if m.scores(direction) {
-			m.offer(&s.about, direction, size, func() *source {
+			m.offer(s, direction, size, func() *source {
 				if shared == nil {
 					keep()
 					shared = &source{size: size, reader: read}

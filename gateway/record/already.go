@@ -40,6 +40,7 @@ func (r *Recorder) inForce(b Beside, lists correction.Lists, but string) *correc
 		c.Scope, _ = mask(&c.Scope, !allowOnly)
 		whole(&c.Scope)
 		c.Except = c.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) { return mask(&s, false) })
+		c.Returned = r.maskClauses(&c, &plan{})
 		all = append(all, c)
 		return true
 	})

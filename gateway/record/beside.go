@@ -66,7 +66,7 @@ func namesVersions(c *correction.Correction) bool {
 
 // ofProfiles reports whether a correction has the same effect on all calls of a profile.
 func ofProfiles(c *correction.Correction) bool {
-	if c.Mode == correction.Shadow || c.Level() == 1 || c.Share > 0 && c.Share < 1 || c.ReachesByClaim() {
+	if c.Mode == correction.Shadow || c.Level() == 1 || c.Share > 0 && c.Share < 1 || c.ReachesByClaim() || c.Returned != nil {
 		return false
 	}
 	rows := func(s *correction.Scope) bool { return len(s.IPs)+len(s.Countries) > 0 || s.When != "" }

@@ -69,6 +69,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 			open.Except = nil
 		}
 	}
+	c.Returned, open.Returned = r.maskClauses(&c, p), nil
 	if allowOnly {
 		s := &c.Scope
 		open.Params.Mode, open.Except = "block", nil
@@ -89,7 +90,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 		}
 	}
 	p.c = c
-	p.byProfile = !p.doubts() && !p.byList && c.Params.Clamp == nil && c.Level() != 1 && (c.Share == 0 || c.Share == 1)
+	p.byProfile = !p.doubts() && !p.byList && c.Params.Clamp == nil && c.Level() != 1 && (c.Share == 0 || c.Share == 1) && c.Returned == nil
 	asks := func(s *correction.Scope) {
 		p.byProfile = p.byProfile && s.When == "" && len(s.Users) == 0 && len(s.IPs) == 0 && len(s.Countries) == 0
 		p.cutUsers = p.cutUsers || len(s.Users) > 0
@@ -99,6 +100,11 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	for _, s := range c.Except.Alternatives() {
 		asks(s)
 	}
+	drawn := c.Share > 0 && c.Share < 1
+	for _, cl := range c.Returned {
+		asks(&cl.Scope)
+		drawn = drawn || cl.Share > 0 && cl.Share < 1 && cmp.Or(cl.By, correction.ByUser) == correction.ByUser
+	}
 	p.names = p.names || c.Params.UseCase != "" || c.NamesTools()
 	if dim := c.Params.PerCaller(); dim != "" {
 		p.dims = add(p.dims, dim, "")
@@ -106,7 +112,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	if c.Scope.Sessions != nil {
 		p.unknown = append(p.unknown, "past requests of these sessions: recorded calls have no sessions, so only running ones are counted")
 	}
-	if c.Share > 0 && c.Share < 1 {
+	if drawn {
 		p.notes = append(p.notes, "recorded calls have pseudonyms for end users: the percentage of affected users is right, but they will not be the same users")
 	}
 	return p, nil
