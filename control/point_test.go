@@ -100,6 +100,24 @@ func TestPointStates(t *testing.T) {
 	}
 }
 
+func TestAGatewayThatComesBackVoidsTheTimeMeasuredWithoutIt(t *testing.T) {
+	w := frozen(t)
+	a, b := w.gate("gw-a", true), w.gate("gw-b", false)
+	w.create(stopLarge)
+	a.next()
+	b.next()
+	w.clock.advance(15 * time.Second)
+	a.beat()
+	w.clock.advance(time.Second)
+	if v := w.get("c-1"); v.TimeToEffect == nil || v.Effect.Stale != 1 {
+		t.Fatalf("%s", jsonText(v))
+	}
+	b.beat()
+	if v := w.get("c-1"); v.TimeToEffect != nil || v.Effect.Enforcing != 2 {
+		t.Errorf("%s", jsonText(v))
+	}
+}
+
 func TestRefusedByAGateway(t *testing.T) {
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)

@@ -1,7 +1,6 @@
 package fleet
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -222,16 +221,24 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 	return v, c.timeToEffect(r, now)
 }
 
-func (c *Service) timeToEffect(r *state.Record, now time.Time) (ms *float64) {
+// timeToEffect returns how long the last change took to the gateways, in ms. A measurement leaves out
+// stale gateways, so it no longer counts once one of them has come back: that one took longer.
+func (c *Service) timeToEffect(r *state.Record, now time.Time) *float64 {
+	m := r.Measured
 	if t := c.trackers[r.Revision]; t != nil {
-		if c.complete(t, now); t.done != nil {
-			ms = t.done.TimeToEffect
+		if c.complete(t, now); t.done != nil && t.done.TimeToEffect != nil {
+			m = t.done
 		}
 	}
-	if r.Measured != nil {
-		ms = cmp.Or(ms, r.Measured.TimeToEffect)
+	if m == nil {
+		return nil
 	}
-	return ms
+	for i := range m.Points {
+		if e := &m.Points[i]; e.State == PointStale && c.Points[e.Name] != nil && c.Points[e.Name].Revision >= r.Revision {
+			return nil
+		}
+	}
+	return m.TimeToEffect
 }
 
 // Tally returns a function like Effect that counts the gateways without listing them. For a list of
