@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"net/http"
 	"slices"
+	"strings"
 
 	"andon/api"
 	"andon/control/core"
@@ -91,6 +92,9 @@ func (c *Service) answer(ctx context.Context, actor string, n *notice.Notice, to
 	if !known && (n.Count <= maxAnswersKept || n.Kind == notice.Test || actor != core.System) {
 		if err := c.write(ctx, actor, e); err != nil {
 			return err
+		}
+		if n.Kind == notice.Test && on.Kind == channel.PagerDuty {
+			c.Background("resolving a test alert", func() { c.resolveTest(n, to.Recipient, on) })
 		}
 	}
 	return c.outbox.Acknowledge(n, p)
@@ -186,7 +190,7 @@ var ackPage = template.Must(template.New("ack").Parse(`<!doctype html>
 <style>body{font:1rem/1.5 system-ui,sans-serif;max-width:40rem;margin:2rem auto;padding:0 1rem}h1{font-size:1.4rem}p{white-space:pre-wrap;overflow-wrap:anywhere}button{font:inherit;padding:.7rem 1.4rem}</style>
 <main><h1>{{.Subject}}</h1><p>{{.Text}}</p>
 {{if .Answered}}<p role="status"><strong>Thank you. The sender knows that you have read this.</strong></p>
-{{else}}<form method="post"><button>I have read this</button></form>{{end}}</main></html>
+{{else if not .Invalid}}<form method="post"><button>I have read this</button></form>{{end}}</main></html>
 `))
 
 // getAck changes nothing, since mail scanners open every link.
@@ -196,7 +200,10 @@ func (c *Service) postAck(cl *core.Call) error { return c.ack(cl, true) }
 
 func (c *Service) ack(cl *core.Call, answers bool) error {
 	n, to, p, err := c.find(delivery.AckLink, cl.R.PathValue("token"))
-	if n == nil {
+	if n == nil && err == nil && strings.Contains(cl.R.Header.Get("Accept"), "text/html") {
+		showAck(cl.W, http.StatusNotFound, map[string]any{"Subject": "No such message", "Text": "This link is not valid. Copy all of it from the message.", "Invalid": true})
+		return nil
+	} else if n == nil {
 		return cmp.Or[error](err, api.NewProblem("not_found", "this link is not valid; copy all of it from the message"))
 	}
 	answered := to.Results[p.Channel].State == notice.Answered
@@ -206,10 +213,15 @@ func (c *Service) ack(cl *core.Call, answers bool) error {
 		}
 	}
 	subject, text := c.filled(&n.Written, &to.Party)
-	h := cl.W.Header()
+	showAck(cl.W, http.StatusOK, map[string]any{"Subject": subject, "Text": text, "Answered": answered || answers})
+	return nil
+}
+
+func showAck(w http.ResponseWriter, status int, page map[string]any) {
+	h := w.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'")
 	h.Set("Referrer-Policy", "no-referrer")
-	_ = ackPage.Execute(cl.W, map[string]any{"Subject": subject, "Text": text, "Answered": answered || answers}) // the reader may have gone
-	return nil
+	w.WriteHeader(status)
+	_ = ackPage.Execute(w, page) // the reader may have gone
 }

@@ -1,6 +1,7 @@
 package notices_test
 
 import (
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -168,6 +169,26 @@ func TestAnAnsweredTestVerifiesAChannel(t *testing.T) {
 	w.apply("HOOKS/press", "HOOKS/moved")
 	w.says("/contacts/press", `"verified_by":"plan"`)
 	w.until("readiness forgets it", func() bool { return !strings.Contains(w.do(200, "GET /readiness/observed", "", nil), `"verified"`) })
+}
+
+func TestAnAnsweredTestResolvesItsAlert(t *testing.T) {
+	w := newWorld(t)
+	w.apply(`{kind: webhook, address: "HOOKS/press"}`, `{kind: pagerduty, address: "HOOKS/press", secret: pager}`)
+	w.do(201, "POST /contact-tests", `{"contacts":["press"]}`, nil)
+	opened := w.hears("press", "trigger")
+	w.do(200, "POST "+opened.AckURL, "", nil)
+	if got := w.hears("press", "trigger", "resolve"); got.Thread != opened.Thread {
+		t.Errorf("%s was opened, and %s resolved", opened.Thread, got.Thread)
+	}
+}
+
+func TestABrokenLinkShowsAPage(t *testing.T) {
+	req, rec := httptest.NewRequest("GET", "/ack/ack_n-1_0", nil), httptest.NewRecorder()
+	req.Header.Set("Accept", "text/html,*/*")
+	newWorld(t).c.Handler().ServeHTTP(rec, req)
+	if page := rec.Body.String(); rec.Code != 404 || !strings.Contains(page, "<h1>") || strings.Contains(page, "<form") {
+		t.Errorf("%d %s", rec.Code, page)
+	}
 }
 
 func TestARestoredCopyWritesToNoContact(t *testing.T) {

@@ -139,6 +139,16 @@ func (c *writer) send(ctx context.Context, a *delivery.Attempt) (err error) {
 	return err
 }
 
+// resolveTest resolves the alert that an answered test has opened. It tries once: an alert that stays
+// open does no harm.
+func (c *writer) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	if target, unusable := c.target(to.Contact, on); unusable == nil {
+		c.complain("the alert of a test cannot be resolved", c.sender.Send(ctx, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
+	}
+}
+
 // filled returns the subject and the text of a notice as a recipient reads them.
 func (c *writer) filled(n *notice.Written, to *thread.Party) (subject, text string) {
 	page := ""

@@ -92,7 +92,7 @@ func newWorld(t *testing.T) *world {
 	must(t, err)
 	w.signer, err = note.NewSigner(key)
 	must(t, err)
-	w.cfg = core.Config{Listen: "127.0.0.1:0", Models: []api.Model{{Name: "large"}}, Hearing: time.Millisecond, Notices: core.Notices{Dir: filepath.Join(w.dir, "notices")},
+	w.cfg = core.Config{Listen: "127.0.0.1:0", Models: []api.Model{{Name: "large"}}, Hearing: time.Millisecond, Notices: core.Notices{Dir: filepath.Join(w.dir, "notices"), Secrets: map[string]string{"pager": "routing-key"}},
 		Now: func() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }}
 	w.cfg.Signer, err = order.GenerateSigner()
 	must(t, err)
@@ -131,13 +131,22 @@ func (w *world) apply(replace ...string) {
 
 func (w *world) receive(out http.ResponseWriter, r *http.Request) {
 	var payload struct {
-		Data channel.Message `json:"data"`
+		Data   channel.Message     `json:"data"`
+		Action string              `json:"event_action"` // PagerDuty's
+		Key    string              `json:"dedup_key"`
+		Links  []map[string]string `json:"links"`
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if name := r.URL.Path[1:]; w.status[name] != 0 {
 		out.WriteHeader(w.status[name])
 	} else if json.UnmarshalRead(r.Body, &payload) == nil {
+		if payload.Action != "" {
+			payload.Data = channel.Message{Kind: payload.Action, Thread: payload.Key}
+		}
+		for _, link := range payload.Links {
+			payload.Data.AckURL = link["href"]
+		}
 		w.got[name] = append(w.got[name], payload.Data)
 	}
 }
