@@ -101,6 +101,8 @@ var Codes = map[string]code{
 	"unknown_caller": {401, "The key is not known"},
 
 	"nothing_to_restore": {409, "There is nothing to restore"},
+	"restoration_state":  {409, "The restoration is in another state"},
+	"way_back_required":  {409, "Access has to return in stages"},
 	"changed_since":      {409, "What is in force has changed meanwhile"},
 
 	"too_many_concerns": {429, "Too many reports at once"},

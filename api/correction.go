@@ -20,21 +20,23 @@ type Correction struct {
 	CreatedBy    string        `json:"created_by"`
 	LiftedAt     time.Time     `json:"lifted_at,omitzero"` // when it was lifted
 	History      []Change      `json:"history"`
-	Ratification *Ratification `json:"ratification,omitempty"`    // what others have to ratify; missing: nothing
-	Held         []string      `json:"held,omitempty"`            // stops that were made with this one, to give dependent systems their fallback first; they are extended, ratified and lifted with it
-	With         string        `json:"with,omitempty"`            // the stop that this one was made with (see held), while that is in force
-	Linked       *Links        `json:"linked,omitempty"`          // how linked accounts were found
-	Displaced    int           `json:"displaced,omitempty"`       // in the week after a block: new callers that share a rare trait with the blocked ones
-	Warnings     []Warning     `json:"warnings,omitempty"`        // only in the answer that created it
-	Named        []NamedModel  `json:"named,omitempty"`           // only in the answer that created it: how names of models were read
-	Instead      []Instead     `json:"instead,omitempty"`         // only in the answer that created it: what callers of the refused models get instead
-	Counted      *int64        `json:"counted,omitempty"`         // in mode shadow: how many requests it would have refused or changed since the gateways started
-	Hits         *Hits         `json:"hits,omitempty"`            // what it has done; missing: no gateway counts it
-	LiftedBy     []string      `json:"lifted_by,omitempty"`       // only of a single one that you may not lift: the roles that may
-	LiftTakes    int           `json:"lift_approvals,omitempty"`  // only of a single one that you may lift: how many others have to approve that
-	UndoAlone    time.Time     `json:"undo_alone_until,omitzero"` // only of a single one: until then you can lift it without others, by undo_alone in the plan
-	Exercise     bool          `json:"exercise,omitempty"`        // it belongs to an exercise
-	Recovered    bool          `json:"recovered,omitempty"`       // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
+	Ratification *Ratification `json:"ratification,omitempty"`      // what others have to ratify; missing: nothing
+	Held         []string      `json:"held,omitempty"`              // stops that were made with this one, to give dependent systems their fallback first; they are extended, ratified and lifted with it
+	With         string        `json:"with,omitempty"`              // the stop that this one was made with (see held), while that is in force
+	Linked       *Links        `json:"linked,omitempty"`            // how linked accounts were found
+	Displaced    int           `json:"displaced,omitempty"`         // in the week after a block: new callers that share a rare trait with the blocked ones
+	Warnings     []Warning     `json:"warnings,omitempty"`          // only in the answer that created it
+	Named        []NamedModel  `json:"named,omitempty"`             // only in the answer that created it: how names of models were read
+	Instead      []Instead     `json:"instead,omitempty"`           // only in the answer that created it: what callers of the refused models get instead
+	Counted      *int64        `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started
+	Hits         *Hits         `json:"hits,omitempty"`              // what it has done; missing: no gateway counts it
+	LiftedBy     []string      `json:"lifted_by,omitempty"`         // only of a single one that you may not lift: the roles that may
+	LiftTakes    int           `json:"lift_approvals,omitempty"`    // only of a single one that you may lift: how many others have to approve that
+	UndoAlone    time.Time     `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan
+	Restoration  string        `json:"restoration,omitempty"`       // id of its latest restoration
+	Staged       bool          `json:"way_back_required,omitempty"` // by way_back in the plan, a lift needs at_once
+	Exercise     bool          `json:"exercise,omitempty"`          // it belongs to an exercise
+	Recovered    bool          `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
 }
 
 // Hits counts the calls that a correction has refused, limited or changed. For one in shadow mode
@@ -62,8 +64,9 @@ type Lift struct {
 
 // LiftCorrections lifts a correction, and others with it.
 type LiftCorrections struct {
-	Reason string   `json:"reason"`         // why
-	Also   []string `json:"also,omitempty"` // ids of others to lift with it: what needs approval is one request. Those that have ended are left out
+	Reason string   `json:"reason"`            // why
+	Also   []string `json:"also,omitempty"`    // ids of others to lift with it: what needs approval is one request. Those that have ended are left out
+	AtOnce bool     `json:"at_once,omitempty"` // lift in one step although the plan has way_back: required
 }
 
 // NewExcept is an exception that is added to a correction in force.
@@ -135,9 +138,9 @@ type Effect struct {
 
 // Change is one step in the history of a correction.
 type Change struct {
-	At     time.Time `json:"at"`                                                                                                                 // when it happened
-	By     string    `json:"by"`                                                                                                                 // operator, or control for the control plane
-	Action string    `json:"action" enum:"created,adopted,extended,ratified,raised,shared,excepted,linked,unlinked,acknowledged,lifted,expired"` // what was done
+	At     time.Time `json:"at"`                                                                                                                        // when it happened
+	By     string    `json:"by"`                                                                                                                        // operator, or control for the control plane
+	Action string    `json:"action" enum:"created,adopted,extended,ratified,raised,shared,excepted,staged,linked,unlinked,acknowledged,lifted,expired"` // what was done
 	Reason string    `json:"reason,omitempty"`
 	Entry  uint64    `json:"entry"` // number of the ledger entry
 }

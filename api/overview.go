@@ -21,6 +21,8 @@ type Overview struct {
 	Rosters     []OnCallRoster `json:"rosters"`           // the same rosters with their role, until when it lasts, and who is next
 	Unread      []string       `json:"unread,omitempty"`  // what could not be read, and why
 
+	Restorations []Restoration `json:"restorations,omitempty"` // those that have not ended
+
 	Drills []plan.DrillDue `json:"drills,omitempty"` // the last and the next drill of each kind
 
 	InForce       int `json:"in_force"`                 // number of corrections in force, including those that are not listed; without shadow mode
@@ -31,7 +33,7 @@ type Overview struct {
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,drill,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,on-call,plan,alerts,authority,probe,gateway"`
+	Kind    string    `json:"kind" enum:"control,drill,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,on-call,plan,alerts,authority,probe,restoration,gateway"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences

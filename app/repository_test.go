@@ -113,20 +113,21 @@ var may = map[string][]string{
 	"credential": {"durable"},
 	"sim":        {},
 	"order":      {"correction", "durable"},
+	"recovery":   {"correction", "field", "incident", "order", "words"}, // plan, playbook and api: only recovery/stage
 	"drill":      {"api", "correction", "field", "incident", "ledger", "order", "plan", "probe", "words", "yamlfile"},
 	"probe":      {"api", "words", "correction", "detect", "ledger", "order", "wire"},
 	"gateway":    {"probe", "sim", "bus", "correction", "detect", "durable", "guard", "list", "order", "textfile", "wire", "witness", "signaltype"},
 	"authority":  {"correction", "words"},
 	"blob":       {"durable"},
 	"people":     {"authority"},
-	"plan":       {"notice", "field", "authority", "correction", "playbook", "propose", "schema", "textfile", "yamlfile", "signaltype", "trigger"},
-	"playbook":   {"field", "correction", "openc2", "textfile"},
+	"plan":       {"recovery", "notice", "field", "authority", "correction", "playbook", "propose", "schema", "textfile", "yamlfile", "signaltype", "trigger"},
+	"playbook":   {"recovery", "field", "correction", "openc2", "textfile"},
 	"incident":   {"field", "authority", "correction", "words"},
 	"triage":     {"authority", "correction", "incident", "plan", "signaltype", "words"},
 	"notice":     {"correction", "field", "incident", "words", "plan"}, // plan: only notice/thread
 	"delivery":   {"durable", "notice", "words"},
 	"openc2":     {"correction"},
-	"api":        {"notice", "field", "authority", "correction", "credential", "incident", "ledger", "order", "plan", "playbook", "propose", "schema", "signaltype", "words"},
+	"api":        {"recovery", "notice", "field", "authority", "correction", "credential", "incident", "ledger", "order", "plan", "playbook", "propose", "schema", "signaltype", "words"},
 	"report":     {"ledger"},
 	"appeal":     {"api", "ledger", "report"},
 	"legalorder": {"api", "correction", "field", "incident", "ledger", "words"},
@@ -136,10 +137,10 @@ var may = map[string][]string{
 
 	"measure":   {"api", "ledger", "words"},
 	"custody":   {"api", "authority", "correction", "ledger", "words"},
-	"control":   {"afteraction", "appeal", "legalorder", "statuspage", "field", "drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
-	"console":   {"afteraction", "appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
+	"control":   {"recovery", "afteraction", "appeal", "legalorder", "statuspage", "field", "drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
+	"console":   {"recovery", "afteraction", "appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
 	"app":       {"delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
-	"cli":       {"afteraction", "appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
+	"cli":       {"recovery", "afteraction", "appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
 	"cmd":       {"app", "cli"},
 	"packaging": {"app", "cli"},
 }
@@ -208,7 +209,7 @@ func TestOnlyWireKnowsProvidersByName(t *testing.T) {
 // TestPurePackagesDoNoIO checks that pure packages do no I/O.
 func TestPurePackagesDoNoIO(t *testing.T) {
 	for dir, files := range packages(t) {
-		if top, _, _ := strings.Cut(dir, "/"); top != "correction" && top != "list" && top != "textfile" && top != "wire" && top != "yamlfile" {
+		if top, _, _ := strings.Cut(dir, "/"); top != "correction" && top != "list" && top != "textfile" && top != "wire" && top != "yamlfile" && top != "recovery" {
 			continue
 		}
 		for _, f := range files {

@@ -84,6 +84,7 @@ const (
 	rulePartnerCannot  = "ANDON-PLAN-408"
 	ruleDrillMissed    = "ANDON-PLAN-451"
 	ruleDrillFailed    = "ANDON-PLAN-452"
+	ruleFewSamples     = "ANDON-PLAN-461"
 
 	ruleNoFallback       = "ANDON-PLAN-501"
 	ruleSharesFlaw       = "ANDON-PLAN-502"
@@ -177,6 +178,7 @@ var rules = []Rule{
 	{rulePartnerCannot, Warning, "Each correction can be carried out by the partners that serve the model", "agree the kind with the partner, and list it in controls", nil},
 	{ruleDrillMissed, Warning, "Each drill that the plan schedules was held in time", "hold it: andon drill --help", needsServer},
 	{ruleDrillFailed, Warning, "The last drill of each kind has passed", "repair what it found (andon drill ls), and hold it again", needsServer},
+	{ruleFewSamples, Warning, "Each stage of a restoration will see the calls that it needs", "give it a longer soak, a larger share or a higher cap, or ask for fewer samples", nil},
 
 	{ruleNoFallback, Blocking, "Each model has a fallback, or a reason for none", "name a fallback; or write fallback: none, and why into no_fallback", nil},
 	{ruleSharesFlaw, Blocking, "No fallback has the same flaw as its model", "choose a fallback that does not share it", nil},

@@ -90,6 +90,9 @@ contacts:
   - {name: desk, channels: [{kind: email, address: desk@example.com}], verified_at: 2026-11-01}
 drills:
   - {what: halt, every: 30d, at: "Tue 10:00", owner: safety}
+restoration:
+  steps:
+    - {share: 1, soak: 10h, samples: 10}
 retention:
   - {class: requests, keep: 30d, basis: policy 7}
   - {class: incidents, keep: 3650d, basis: policy 7}
@@ -245,6 +248,7 @@ var gapCases = []struct {
 		w.o.Held = []DrillHeld{{What: DrillBackup, ID: "dr-1", At: checkedAt.AddDate(0, 0, -5), Passed: true}}
 	}},
 	{ruleDrillFailed, "drill/halt", "dr-2 has failed", "", func(w world) { w.o.Held = []DrillHeld{{What: DrillHalt, ID: "dr-2", At: checkedAt}} }},
+	{ruleFewSamples, "plan", "stage 1 needs 2995731 calls, and will see about", "    - {share: 1", func(w world) { w.p.Restoration.Steps[0].Pass = "under(finds, served, 0.000001)" }},
 	{ruleNoEvidence, "playbook/jailbreak", "before it takes evidence", "      - {name: ", func(w world) {
 		s := w.p.Playbooks[0].Steps
 		s[0], s[1] = s[1], s[0]

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/authority"
@@ -77,6 +78,15 @@ func weaker(section, path string, a, b any) string {
 	if at == "surfaces.route" {
 		if scale(a) < scale(b) {
 			return "the way is less controlled"
+		}
+		return ""
+	}
+	if strings.HasPrefix(at+".", section+".restoration.") && (a != nil || path != "restoration") {
+		return "access may return sooner, or through weaker gates"
+	}
+	if at == "plan.way_back" {
+		if a == WayBackRequired {
+			return "a lift in one step no longer needs --at-once"
 		}
 		return ""
 	}

@@ -9,6 +9,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/playbook"
+	"andon/recovery/stage"
 	"andon/yamlfile"
 )
 
@@ -26,6 +27,13 @@ type Plan struct {
 	// UndoAlone is how long the operator who applied a correction can lift it without others, 1m to 1h. It
 	// ends when another operator ratifies the correction, or something depends on it. Default: never.
 	UndoAlone correction.Duration `json:"undo_alone,omitzero" yaml:"undo_alone,omitempty"`
+
+	// WayBack is optional (default) or required: a lift in one step then has to be asked for with --at-once.
+	WayBack string `json:"way_back,omitempty" yaml:"way_back,omitempty"`
+
+	// Restoration has the stages in which access returns after corrections that are applied under this version, unless
+	// their playbook has its own.
+	Restoration *stage.Stages `json:"restoration,omitzero" yaml:"restoration,omitempty"`
 
 	Models     []Model             `json:"models,omitempty" yaml:"models,omitempty"`
 	Surfaces   []Surface           `json:"surfaces,omitempty" yaml:"surfaces,omitempty"`

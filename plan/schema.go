@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/notice"
 	"andon/playbook"
+	"andon/recovery/stage"
 	"andon/schema"
 )
 
@@ -37,8 +38,8 @@ var allowed = map[string]map[string][]string{
 	"plan.Surface": {"route": routes}, "plan.Derivative": {"kind": derivativeKinds}, "plan.Partner": {"controls": Kinds}, "plan.Threat": {"class": Classes()},
 	"plan.Trigger": {"per": pers, "ceiling": ceilings}, "plan.Shift": {"days": append(slices.Clone(Days), Daily)}, "plan.Dependant": {"criticality": Criticalities},
 	"plan.Terms": {"default": termWords}, "plan.TermClause": {"word": termWords}, "plan.Channel": {"kind": channelKinds}, "plan.Retention": {"class": RetentionClasses},
-	"plan.DrillSchedule": {"what": DrillKinds},
-	"authority.Rule":     {"then": {authority.Lapse, authority.Stay}}, "playbook.StopGap": {"then": {playbook.Stay, playbook.Lapse}},
+	"plan.DrillSchedule": {"what": DrillKinds}, "plan.Plan": {"way_back": WayBacks}, "stage.Stage": {"by": stage.Bys},
+	"authority.Rule": {"then": {authority.Lapse, authority.Stay}}, "playbook.StopGap": {"then": {playbook.Stay, playbook.Lapse}},
 	"plan.Contact": {"audience": contactAudiences}, "plan.Template": {"audience": notice.Audiences, "kind": notice.Kinds}, "playbook.Playbook": {"release": playbook.Releases},
 	"correction.Correction": {"kind": Kinds, "mode": {string(correction.Enforce), string(correction.Shadow)}}, "correction.Params": {"level": ceilings},
 }
@@ -59,7 +60,7 @@ var makeSchema = sync.OnceValue(func() []byte {
 			texts[name].Fields[f] = schema.Field{One: values}
 		}
 	}
-	for _, s := range []string{planSource, drillSource, playbook.Source, authority.Source, correction.Source} {
+	for _, s := range []string{planSource, drillSource, playbook.Source, stage.Source, authority.Source, correction.Source} {
 		schema.ReadComments(texts, s)
 	}
 	defs := schema.New("#/$defs/", texts)

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/recovery/stage"
 )
 
 // Limits of a playbook. They are wide for people and narrow for programs.
@@ -35,6 +36,9 @@ type Playbook struct {
 	Exit        []string `json:"exit" yaml:"exit"`                               // criteria that must all be met before the run ends
 	TestedAt    string   `json:"tested_at,omitempty" yaml:"tested_at,omitempty"` // day of the last drill, such as 2026-10-01
 	Release     string   `json:"release,omitempty" yaml:"release,omitempty"`     // of notices to customers: person (default), or auto: after two minutes
+
+	// Restoration has the stages in which access returns after its corrections. Default: those of the plan.
+	Restoration *stage.Stages `json:"restoration,omitzero" yaml:"restoration,omitempty"`
 }
 
 // ReleaseAuto, in Playbook.Release, sends the notices to customers without an operator.

@@ -80,6 +80,11 @@ func (p *Playbook) Validate(known Known) []Fault {
 		}
 	}
 	c.vars(p)
+	if p.Restoration != nil {
+		for _, f := range p.Restoration.Validate(nil) {
+			c.add("restoration."+f.Field, f.Detail, f.Allowed...)
+		}
+	}
 	if len(p.Steps) == 0 && p.StopGap == nil {
 		c.add("steps", "there are neither steps nor a stop_gap: it would do nothing")
 	}

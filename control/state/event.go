@@ -88,11 +88,12 @@ const (
 	AlertEnding    = "ending"     // a timed restriction ends soon, or has ended
 	AlertAlarm     = "alarm"      // any other alarm
 
-	AlertPage     = triage.EventPage     // a message about a triage case for the person on call
-	AlertDetector = triage.EventDetector // a source of signals is mostly wrong
+	AlertRestoration = "restoration"        // a stage was breached, has no data, or does not pass
+	AlertPage        = triage.EventPage     // a message about a triage case for the person on call
+	AlertDetector    = triage.EventDetector // a source of signals is mostly wrong
 )
 
-var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertRevoked, AlertEndpoint,
+var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertRestoration, AlertRevoked, AlertEndpoint,
 	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
@@ -106,7 +107,7 @@ type declared interface {
 
 // declarations has all types of entries. Each is declared next to its fold function.
 var declarations = slices.Concat(correctionEvents, verdictEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
-	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, backupEvents, drillEvents, triggerEvents, noticeEvents)
+	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, backupEvents, drillEvents, restorationEvents, triggerEvents, noticeEvents)
 
 var events = func() map[string]declared {
 	out := make(map[string]declared, len(declarations))

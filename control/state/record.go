@@ -11,6 +11,7 @@ import (
 	"andon/custody"
 	"andon/ledger"
 	"andon/order"
+	"andon/plan"
 )
 
 // Record is a correction with its history.
@@ -27,6 +28,7 @@ type Record struct {
 	With         string              // the stop with which this one was applied; it is in that one's Held
 	Learned      *Links              // linked accounts that a block has learned
 	Receipts     []order.Receipt
+	Plan         *plan.Plan // in force when it was applied, which sets its way back; nil: none
 
 	Replaced   bool      // it replaced others, which do not come back when it is lifted
 	LiftedWith bool      // lifted by the command that lifted With
@@ -86,7 +88,7 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 		if c.ID == "" || s.Corrections[c.ID] != nil {
 			return nil, fmt.Errorf("correction %q already exists: %w", c.ID, api.ErrInconsistent)
 		}
-		r := &Record{Correction: c, CreatedBy: e.Actor}
+		r := &Record{Correction: c, CreatedBy: e.Actor, Plan: s.Plan.Current}
 		r.History = []api.Change{{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq}}
 		r.weight = EncodedSize(&c)
 		if ru != nil {

@@ -255,6 +255,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Decision.All.Reserve()
 		s.LegalOrders.Reserve()
 		s.Notices.Restored(e.Seq)
+		s.Restorations.Restored(e.Seq)
 	}, nil
 }
 

@@ -38,6 +38,7 @@ import (
 	"andon/notice"
 	"andon/order"
 	"andon/probe/verdict"
+	"andon/recovery"
 	"andon/report"
 	"andon/trigger"
 )
@@ -201,8 +202,9 @@ type parts struct {
 
 	AfterActions afteraction.Book
 
-	Disclosures disclosure.Log
-	Appeals     appeal.Book
-	LegalOrders legalorder.Book
-	Drills      drill.Book
+	Disclosures  disclosure.Log
+	Appeals      appeal.Book
+	LegalOrders  legalorder.Book
+	Drills       drill.Book
+	Restorations recovery.Book
 }

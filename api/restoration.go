@@ -1,0 +1,113 @@
+package api
+
+import (
+	"time"
+
+	"andon/recovery/stage"
+)
+
+// NewRestoration asks to give access back in stages. Without steps, the stages are those of the playbook that
+// applied the corrections, else those of the plan at that time, else Andon's own.
+type NewRestoration struct {
+	Corrections []string `json:"corrections"`        // ids of corrections in force; they come back together
+	Incident    string   `json:"incident,omitempty"` // whose cases the gates read; default: that of the corrections
+	Reason      string   `json:"reason,omitzero"`    // why; not needed with preview
+	stage.Stages
+	Preview bool `json:"preview,omitempty"` // change nothing
+}
+
+// ResumeRestoration lets a paused or tightened restoration go on.
+type ResumeRestoration struct {
+	Reason       string `json:"reason"` // why
+	stage.Stages        // with steps: these replace the stages that have not passed, and need approval as at the start
+}
+
+// TightenRestoration closes stages.
+type TightenRestoration struct {
+	Reason string `json:"reason"`        // why
+	Step   *int   `json:"step,omitzero"` // the widest stage that stays open; 0 closes all. Default: one less than now
+}
+
+// Restoration gives access back in stages.
+type Restoration struct {
+	ID    string `json:"id"` // empty in a preview
+	State string `json:"state" enum:"waiting,running,paused,tightened,done,aborted"`
+	Cause string `json:"cause,omitempty" enum:"operator,breach,no_data,inconclusive,failing,backup,declined,overtaken"` // why it is paused, tightened or aborted, or done without its gates
+	Why   string `json:"why,omitempty"`                                                                                 // the same in words
+	Says  string `json:"says"`                                                                                          // its state in one line
+
+	Step   int             `json:"step"`   // the widest open stage, from 1; 0: none
+	Proven int             `json:"proven"` // number of stages that have passed and are open
+	Needs  []string        `json:"needs"`  // everything that has to happen before more access returns
+	Gates  []stage.Reading `json:"gates"`  // all must hold for the open stage to pass. While none is open: as they were last recorded
+	Breach []stage.Reading `json:"breach"` // if one holds, access is restricted again. After a breach, while no stage is open: those that held
+	Next   RestorationNext `json:"next"`
+
+	Corrections []string           `json:"corrections"`
+	Models      []string           `json:"models,omitempty"` // of its corrections; missing: all
+	Incident    string             `json:"incident,omitempty"`
+	Steps       []RestorationStage `json:"steps"`
+	Watch       []string           `json:"watch,omitempty"`  // detectors whose matches count as finds
+	Unwatched   string             `json:"unwatched"`        // how long a stage that has not passed stays open without data
+	Source      string             `json:"source"`           // where the stages come from
+	Digest      string             `json:"digest"`           // SHA-256 of the corrections' ids and the stages; approvals name it
+	Counts      *RestorationCounts `json:"counts,omitempty"` // of the widest open stage; missing: none is open
+	Breaches    int                `json:"breaches"`
+	OnBreach    int                `json:"on_breach"`          // stages that stay open after a breach now
+	Warnings    []string           `json:"warnings,omitempty"` // such as gateways that are too old for stages
+
+	Approval *PendingAct `json:"approval,omitempty"` // the open request to start, resume or advance it
+	Command  *Trial      `json:"command,omitempty"`  // only in a preview: what the request would do
+	Revision uint64      `json:"revision,omitempty"` // of the last change of its corrections
+	Effect   *Effect     `json:"effect,omitempty"`   // on which gateways that is enforced; not in lists
+
+	RequestedBy string              `json:"requested_by"` // name of the operator
+	RequestedAt time.Time           `json:"requested_at"`
+	History     []RestorationChange `json:"history,omitempty"` // the last 200 entries, oldest first; not in lists
+}
+
+// RestorationStage is a stage with all its defaults, and its state.
+type RestorationStage struct {
+	stage.Stage
+	Whom  string    `json:"whom"`                            // its callers, in words
+	State string    `json:"state" enum:"closed,open,passed"` // passed ones are open, too
+	Since time.Time `json:"since,omitzero"`                  // when it opened or passed; missing: it is closed
+}
+
+// RestorationCounts counts the calls that one stage has given back.
+type RestorationCounts struct {
+	Since     time.Time `json:"since"`
+	Served    int64     `json:"served"`
+	Errors    int64     `json:"errors"`     // the provider failed
+	Cut       int64     `json:"cut"`        // ended by a correction or a filter
+	Refused   int64     `json:"refused"`    // by the cap or by another correction
+	Finds     int64     `json:"finds"`      // by the restored filters and the watched detectors
+	WatchedMS int64     `json:"watched_ms"` // time in which every gateway has reported
+}
+
+// RestorationNext is what comes next.
+type RestorationNext struct {
+	Says    string    `json:"says"`
+	Step    int       `json:"step,omitempty"`    // the stage that opens next; missing: there is none
+	At      time.Time `json:"at,omitzero"`       // the open stage passes then at the earliest
+	Command string    `json:"command,omitempty"` // what an operator has to run; missing: it goes on by itself, or has ended
+}
+
+// RestorationChange is an entry in the history of a restoration.
+type RestorationChange struct {
+	At    time.Time `json:"at"`
+	By    string    `json:"by"`   // name of the operator, or control for the control plane
+	Type  string    `json:"type"` // of the ledger entry
+	Step  int       `json:"step,omitempty"`
+	Says  string    `json:"says"`
+	Entry uint64    `json:"entry"` // number of the ledger entry
+}
+
+// RestorationList is a page of restorations.
+type RestorationList struct {
+	Restorations []Restoration `json:"restorations"`   // newest first
+	Next         string        `json:"next,omitempty"` // there are more: send this value as after to get them
+}
+
+// Live reports whether the restoration has not ended.
+func (r *Restoration) Live() bool { return r.State != "done" && r.State != "aborted" }

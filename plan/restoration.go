@@ -1,0 +1,78 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"andon/recovery/stage"
+	"andon/signaltype"
+)
+
+// WayBackRequired, in Plan.WayBack, lets a correction be lifted in one step only on explicit request.
+const WayBackRequired = "required"
+
+// WayBacks lists the values of Plan.WayBack, the default first.
+var WayBacks = []string{"optional", WayBackRequired}
+
+// RequiresStages reports whether access has to return in stages. p may be nil.
+func (p *Plan) RequiresStages() bool { return p != nil && p.WayBack == WayBackRequired }
+
+// staged calls f for the plan's own stages and those of each playbook, with their path and their subject in findings.
+func (p *Plan) staged(f func(path, subject string, s *stage.Stages)) {
+	if p.Restoration != nil {
+		f("restoration", "plan", p.Restoration)
+	}
+	for i := range p.Playbooks {
+		if b := &p.Playbooks[i]; b.Restoration != nil {
+			f(at("playbooks", i, "restoration"), "playbook/"+b.Name, b.Restoration)
+		}
+	}
+}
+
+func (c *checker) restorations() {
+	c.word("way_back", c.p.WayBack, false, WayBacks...)
+	c.p.staged(func(path, _ string, s *stage.Stages) {
+		if s != c.p.Restoration && len(s.Validate(nil)) > 0 {
+			return // the playbook's own check has reported that
+		}
+		for _, f := range s.Validate(c.unknownSignal) {
+			c.wrong(path+"."+f.Field, f.Detail, f.Allowed...)
+		}
+		for i := range s.Steps {
+			for j, name := range s.Steps[i].Surfaces {
+				c.ref(at(at(path+".steps", i, "surfaces"), j, ""), "surfaces", name, true)
+			}
+		}
+	})
+}
+
+// unknownSignal returns why a gate cannot read a type of signal; "" if it can.
+func (c *checker) unknownSignal(name string) string {
+	if _, known := c.p.SignalType(name); known {
+		return ""
+	}
+	if near := signaltype.Nearest(name, c.p.SignalNames()...); near != "" {
+		return "there is no type of signal " + quote(name) + "; did you mean " + near + "?"
+	}
+	return "there is no type of signal " + quote(name) + "; declare it under signals"
+}
+
+// restorations checks that each stage can see the calls that it needs, by its cap and the recorded traffic.
+func (g *gate) restorations() {
+	perSecond := 0.0
+	if t := g.seen.Traffic; t != nil && t.Until.After(t.Since) {
+		perSecond = float64(t.Requests) / t.Until.Sub(t.Since).Seconds()
+	}
+	g.p.staged(func(path, subject string, s *stage.Stages) {
+		filled := s.Filled()
+		short, first := filled.Short(perSecond), 0
+		var says []string
+		for n, i := range slices.Sorted(maps.Keys(short)) {
+			if says = append(says, short[i]); n == 0 {
+				first = i
+			}
+		}
+		g.ask(ruleFewSamples, subject, at(path+".steps", first, ""), len(short) > 0, "%s", strings.Join(says, "; "))
+	})
+}

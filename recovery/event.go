@@ -1,0 +1,129 @@
+package recovery
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/correction"
+	"andon/order"
+	"andon/recovery/stage"
+)
+
+// Types of ledger entries. Those that change clauses make a revision.
+const (
+	TypeRequested = "restoration.requested"
+	TypeAgreed    = "restoration.agreed" // to all stages that have not passed
+	TypeOpened    = "restoration.opened" // a stage opens, or its count starts again
+	TypePassed    = "restoration.passed" // the open stage is proven
+	TypePaused    = "restoration.paused"
+	TypeResumed   = "restoration.resumed" // after a pause
+	TypeClosed    = "restoration.closed"  // the open stage had no data; it opens again once there is
+	TypeBreached  = "restoration.breached"
+	TypeTightened = "restoration.tightened" // for another cause than a breach
+	TypeAborted   = "restoration.aborted"
+	TypeDone      = "restoration.done"     // the lifts of its corrections follow
+	TypeSoaked    = "restoration.soaked"   // saves watched time and counts for a restart
+	TypeBaseline  = "restoration.baseline" // of one correction, whose stages will read it; it has no id
+)
+
+// Types lists the types of entries.
+var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline}
+
+// Event is the body of an entry.
+type Event struct {
+	Type        string   `json:"-"`
+	ID          string   `json:"id,omitempty"`
+	Corrections []string `json:"corrections"`
+	Step        int      `json:"step,omitzero"`   // the stage that it is about, from 1
+	To          int      `json:"to,omitzero"`     // breached, tightened: stages that stay open; agreed: those that have passed
+	Cause       string   `json:"cause,omitempty"` // passed and done have one only if the gates were not waited for
+	Reason      string   `json:"reason,omitempty"`
+	Settles     bool     `json:"settles,omitzero"` // it ends an alert
+
+	Gates []stage.Reading `json:"gates,omitempty"` // passed, done, paused: the conditions to pass; breached: the terms that were true
+
+	Stages   *stage.Stages `json:"stages,omitzero"`    // requested, agreed
+	Digest   string        `json:"digest,omitempty"`   // requested, agreed
+	Source   string        `json:"source,omitempty"`   // requested; agreed, if the stages are others
+	Incident string        `json:"incident,omitempty"` // requested
+	Seed     string        `json:"seed,omitempty"`     // requested
+	Before   *Baseline     `json:"before,omitzero"`    // requested, baseline
+
+	Whom     string `json:"whom,omitempty"`     // opened: the stage's callers, in words
+	Versions string `json:"versions,omitempty"` // opened: of the models that are served
+
+	Soaked correction.Duration `json:"soaked,omitzero"` // soaked, resumed: watched time
+	Ended  *order.StageCounts  `json:"ended,omitzero"`  // soaked: counts of gateway processes that have ended
+}
+
+// Read parses the body of an entry strictly.
+func Read(kind string, body jsontext.Value) (*Event, error) {
+	e := &Event{}
+	err := json.Unmarshal(body, e, json.RejectUnknownMembers(true))
+	e.Type = kind
+	return e, err
+}
+
+// Alarms reports whether operators have to be told: the restoration has stopped, and none of them did that.
+func (e *Event) Alarms() bool {
+	return e.Type == TypeBreached || e.Type == TypeClosed || (e.Type == TypePaused || e.Type == TypeTightened) && e.Cause != ByOperator
+}
+
+// Incidents returns those that the body names.
+func (e *Event) Incidents() []string {
+	if e.Incident == "" {
+		return nil
+	}
+	return []string{e.Incident}
+}
+
+// Says describes the entry.
+func (e *Event) Says() string {
+	step, all := fmt.Sprintf("stage %d of %s", e.Step, e.ID), strings.Join(e.Corrections, ", ")
+	left := "every stage is closed"
+	if e.To > 0 {
+		left = fmt.Sprintf("back to stage %d", e.To)
+	}
+	passed := " passed"
+	if e.Cause == ByOperator {
+		passed = " was advanced without its gates"
+	}
+	var text string
+	switch e.Type {
+	case TypeRequested:
+		text = "restoration " + e.ID + " of " + all + " requested"
+	case TypeAgreed:
+		text = fmt.Sprintf("the stages of %s were agreed to (digest %.12s)", e.ID, e.Digest)
+	case TypeOpened:
+		text = step + " opened for " + e.Whom
+	case TypePassed:
+		text = step + passed
+	case TypePaused:
+		text = e.ID + " paused"
+	case TypeResumed:
+		text = e.ID + " resumed"
+	case TypeClosed:
+		text = step + " closed until there is data"
+	case TypeBreached:
+		text = step + " was breached, " + left
+	case TypeTightened:
+		text = e.ID + " tightened, " + left
+	case TypeAborted:
+		text = e.ID + " aborted, every stage of " + all + " is closed"
+	case TypeDone:
+		if text = e.ID + " is done"; e.Cause != Overtaken {
+			text += ", its last stage" + passed
+		}
+	case TypeSoaked:
+		text = step + " has been watched for " + e.Soaked.String()
+	case TypeBaseline:
+		text = "the error rate and latency before " + all + " were recorded"
+	}
+	if e.Reason != "" {
+		text += ": " + e.Reason
+	}
+	return text
+}
