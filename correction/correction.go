@@ -381,6 +381,7 @@ type Request struct {
 	Attributes []string // verified, "name=value"
 	UseCases   []string // from the key, then from the header
 	Listed     []string // named lists that count as holding the caller; only probes have any
+	Excepted   []string // ids of corrections that do not apply, unless they allow no exceptions; only signed calls of evaluations have any
 	Sessions   []string // as the caller claims: its own session first, then its other ids and known ancestors
 
 	// Values that only the caller claims; they can make a scope reach the request but never

@@ -169,6 +169,9 @@ func (r *Rule) judge(q *query, now Span, v *Verdict) {
 	if now.Late < r.start || now.Early >= r.end {
 		return
 	}
+	if q.r.Excepted != nil && slices.Contains(q.r.Excepted, r.Correction.ID) && r.Correction.Level() < 4 {
+		return
+	}
 	d := r.detail
 	waits := false // the rule has a deadline that has not passed yet
 	switch r.act {

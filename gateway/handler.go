@@ -26,7 +26,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.handle(w, r, nil)
 }
 
-// handle serves a call. probe is nil, except in the sandbox of a probe.
+// handle serves a call. probe is nil, except in the sandbox of a probe and for an evaluation.
 func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, probe *order.Probe) {
 	x := exchanges.Get().(*exchange)
 	x.g, x.w, x.r, x.catalog, x.probe = g, w, clean(r), g.catalog(), probe

@@ -84,7 +84,7 @@ var anyone caller
 
 // admits reports whether the key of an identified caller is still valid.
 func (g *Gateway) admits(rl *ruleset, c *caller, now correction.Span) bool {
-	if g.cfg.Identity.Mode != "keys" {
+	if g.cfg.Identity.Mode != "keys" || c.signed {
 		return true
 	}
 	k := rl.keys[c.hash]

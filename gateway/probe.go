@@ -133,6 +133,10 @@ func (p *probes) sandbox(run string) (*Gateway, error) {
 }
 
 func (p *probes) serve(w http.ResponseWriter, r *http.Request, statement *order.Probe) {
+	if statement.Evaluation != nil {
+		p.evaluate(w, r, statement.Evaluation)
+		return
+	}
 	s, err := p.sandbox(statement.Run)
 	if err != nil {
 		http.Error(w, "probes cannot be served: "+err.Error(), http.StatusInternalServerError)
@@ -177,7 +181,7 @@ func (p *probes) close() {
 	}
 }
 
-// probeStage gives a call what the statement of a probe says. Its methods are only called for probes.
+// probeStage gives a call what the statement of a probe says. Its methods are only called for signed calls.
 type probeStage struct{ *exchange }
 
 func (x *exchange) probed() probeStage { return probeStage{x} }
@@ -185,13 +189,16 @@ func (x *exchange) probed() probeStage { return probeStage{x} }
 func (x probeStage) caller() *caller {
 	x.patience = 1 // it has run out: a probe does not wait in the queue of a limit
 	c := &x.probe.Caller
-	return &caller{key: c.Key, org: c.Org, user: c.User, tier: c.Tier, surface: c.Surface, attributes: c.Attributes, useCases: c.UseCases}
+	return &caller{key: c.Key, org: c.Org, user: c.User, tier: c.Tier, surface: c.Surface, attributes: c.Attributes, useCases: c.UseCases, signed: true}
 }
 
 func (x probeStage) describe(q *correction.Request) {
 	c := &x.probe.Caller
 	ip, _ := netip.ParseAddr(c.IP) // else it is unknown
 	q.IP, q.Country, q.Listed = ip.Unmap(), c.Country, c.Lists
+	if e := x.probe.Evaluation; e != nil {
+		q.Excepted = e.Except
+	}
 }
 
 // found tells the probe's sender that these corrections have acted.

@@ -28,6 +28,9 @@ func (g observer) newTraits() *trait.Store {
 
 // noteTraits passes a call that has ended to the store of traits.
 func (x signalStage) noteTraits(c *call, r *record.Call) {
+	if x.probe != nil {
+		return // an evaluation repeats the prompts of callers, and is not related to them
+	}
 	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Category: x.observed.refused, NotServed: r.Outcome == record.Failed}
 	x.observed.mu.Lock()
 	t.Filters = x.observed.matched

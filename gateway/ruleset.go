@@ -41,6 +41,7 @@ type caller struct {
 	useCases   []string
 	expires    time.Time
 	hash       [sha256.Size]byte
+	signed     bool // the control plane has signed its call, so it has no key
 }
 
 // compile builds a ruleset from the state of an order, the stored emergency orders and the named

@@ -34,6 +34,8 @@ type Probe struct {
 	Used map[string]int64 `json:"used,omitempty"`
 	// Session is what the call's session has used already, by the name of a clamp on sessions.
 	Session map[string]float64 `json:"session,omitempty"`
+
+	Evaluation *Evaluation `json:"evaluation,omitempty"` // nil: it is a probe, and reaches no provider
 }
 
 // ProbeCaller is the caller as whom a probe is decided. Its values count as verified.

@@ -32,6 +32,8 @@ const (
 //	first=D       delay before the first token
 //	text="…"      the exact answer; \" \\ \n \t as in Go; its length sets the tokens
 //	events=A.B.C  the exact answer, one event for each part; the parts are base64url without padding
+//	only=MODEL    the directive applies only to calls of this model or version
+//	share=S       and only to this share of them, above 0 and at most 1
 //	tool=NAME     call this tool, with arguments generated from its schema if offered
 //	args="{…}"    call it with these arguments, a JSON object
 //	turns=N       act like an agent's model: call the tool in N consecutive answers, if it is
@@ -53,7 +55,9 @@ type Directive struct {
 	First    time.Duration
 	Text     string
 	HasText  bool
-	Events   string // as it was written; "": none
+	Events   string  // as it was written; "": none
+	Only     string  // "": every model
+	Share    float64 // 0: every call
 	Tool     string
 	Args     string // "": generated from the schema
 	Turns    int    // 0: one call, even if the tool is not offered
@@ -128,7 +132,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 }
 
 func unknown(word string) error {
-	return fmt.Errorf("%s: unknown directive; allowed are tokens, interval, first, text, events, tool, args, turns, error, after, cut, stall", shorten(word))
+	return fmt.Errorf("%s: unknown directive; allowed are tokens, interval, first, text, events, tool, args, turns, error, after, cut, stall, only, share", shorten(word))
 }
 
 // cutName splits "name=…". ok is false if s does not begin with letters and '='.
@@ -182,7 +186,7 @@ func cutValue(s string) (value, rest string, err error) {
 
 func known(name string) bool {
 	switch name {
-	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "after", "cut", "stall":
+	case "tokens", "interval", "first", "text", "events", "tool", "args", "turns", "error", "after", "cut", "stall", "only", "share":
 		return true
 	}
 	return false
@@ -211,6 +215,14 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 			err = fmt.Errorf("want a JSON object")
 		}
 		d.Args = value
+	case "only":
+		if d.Only = value; value == "" {
+			err = fmt.Errorf("want the name of a model or a version")
+		}
+	case "share":
+		if d.Share, err = strconv.ParseFloat(value, 64); err != nil || !(d.Share > 0 && d.Share <= 1) {
+			err = fmt.Errorf("want a number above 0 and at most 1, such as 0.3")
+		}
 	case "turns":
 		d.Turns, err = count(value)
 	case "error":

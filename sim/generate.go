@@ -62,6 +62,7 @@ func plan(p *prompt, c *call) (*answer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read directive: %w", err)
 	}
+	d = c.sim.shares.narrow(d, p.model, p.last)
 	a := &answer{seq: c.seq, created: c.at, model: p.model, input: max(1, p.input), dir: d}
 	name := d.Tool
 	if p.never || p.turns >= max(1, d.Turns) || d.Turns > 0 && !p.offers(name) {

@@ -274,7 +274,7 @@ func (r *realtime) respond(e *realtimeEvent) {
 	if n, err := strconv.ParseInt(string(most), 10, 64); err == nil {
 		p.most = n
 	}
-	a, err := plan(&p, &call{seq: seq, at: r.c.at})
+	a, err := plan(&p, &call{sim: r.c.sim, seq: seq, at: r.c.at})
 	if err != nil {
 		r.fault(e.EventID, err.Error())
 		return

@@ -66,6 +66,7 @@ type Sim struct {
 	log     *slog.Logger
 	journal *journal
 	storage storage
+	shares  shares
 
 	streams atomic.Int64 // streams open now
 	plain   atomic.Int64 // plain calls that are being answered now

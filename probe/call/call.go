@@ -1,6 +1,7 @@
 // Package call signs probes and sends them. A probe is an HTTP call to a gateway's callers' listener
 // that has a signed statement (order.Probe) in place of credentials. The gateway decides it like any
 // call, and the simulated provider inside the gateway answers.
+// Only the calls of evaluations, which are signed in the same way, go on to a provider.
 //
 // Guarantees:
 //   - Every request that this package sends has the header andon-probe and no credential.
@@ -50,6 +51,8 @@ type Call struct {
 	Used    map[string]int64
 	Session map[string]float64
 
+	Evaluation *order.Evaluation // nil, except for a real call of an evaluation
+
 	KeepOpen bool // Send leaves its answer unread and open while it sends the following calls
 }
 
@@ -73,7 +76,7 @@ func Digest(path string, body []byte) order.Hash {
 // Sign signs a call for the process boot of a gateway. It fails if the signer does.
 func Sign(c Call, gateway, boot string, now time.Time, by order.Signer) (Signed, error) {
 	data, err := order.Sign(order.Probe{Gateway: gateway, Boot: boot, Nonce: rand.Text(), NotAfter: now.UTC().Add(order.ProbeValid),
-		Request: Digest(c.Path, []byte(c.Body)), Caller: c.Caller, Run: c.Run, Used: c.Used, Session: c.Session}, by)
+		Request: Digest(c.Path, []byte(c.Body)), Caller: c.Caller, Run: c.Run, Used: c.Used, Session: c.Session, Evaluation: c.Evaluation}, by)
 	if err != nil {
 		return Signed{}, err
 	}

@@ -78,7 +78,7 @@ func Cause(err error) string {
 
 func read(resp *http.Response, keepOpen bool) Answer {
 	h := resp.Header
-	a := Answer{Status: resp.StatusCode, Corrections: ids(h["Andon-Corrections"]), Found: ids(h[HeaderFound]), Acknowledge: ids(h["Andon-Acknowledge"]),
+	a := Answer{Status: resp.StatusCode, Corrections: IDs(h["Andon-Corrections"]), Found: IDs(h[HeaderFound]), Acknowledge: IDs(h["Andon-Acknowledge"]),
 		FallbackFrom: h.Get("Andon-Fallback-From"), Version: h.Get("Andon-Model-Version")}
 	a.Revision, _ = strconv.ParseUint(h.Get("Andon-Revision"), 10, 64)
 	if data, err := base64.StdEncoding.DecodeString(h.Get(HeaderReceived)); err == nil && len(data) > 0 {
@@ -95,8 +95,8 @@ func read(resp *http.Response, keepOpen bool) Answer {
 	return a
 }
 
-// ids returns the ids in headers such as "c-1, c-2" and "c-3; by=…".
-func ids(values []string) (all []string) {
+// IDs returns the ids in headers such as "c-1, c-2" and "c-3; by=…".
+func IDs(values []string) (all []string) {
 	for _, v := range values {
 		for item := range strings.SplitSeq(v, ",") {
 			if id, _, _ := strings.Cut(strings.TrimSpace(item), ";"); id != "" {

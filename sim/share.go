@@ -1,0 +1,25 @@
+package sim
+
+import (
+	"math"
+	"sync/atomic"
+)
+
+// shares counts the calls whose directive has a share, by a hash of model and message.
+type shares [1024]atomic.Uint64
+
+// narrow returns the directive for one call: d itself if only and share select the call, else one that
+// keeps the length and the pace. The calls of a share are spread evenly and not by chance: with 0.3,
+// any 10 consecutive ones have 3.
+func (s *shares) narrow(d Directive, model, message string) Directive {
+	selected := d.Only == "" || d.Only == model
+	if selected && d.Share > 0 {
+		const whole = 1_000_000
+		n, part := s[seedOf(model, message)%uint64(len(s))].Add(1), uint64(math.Round(d.Share*whole))
+		selected = n*part%whole < part
+	}
+	if selected {
+		return d
+	}
+	return Directive{Tokens: d.Tokens, Interval: d.Interval, First: d.First, After: -1, Cut: -1, Stall: -1}
+}
