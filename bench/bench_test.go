@@ -89,7 +89,7 @@ func TestClientReadsWhatTheProviderWrites(t *testing.T) {
 		}
 	}
 	addr := c.nc.RemoteAddr().String()
-	p, err := readPaced(addr, request(chatPath, "key", streamBody(fmt.Sprintf("tokens=%d ms=1", streamTokens))))
+	p, err := readPaced(addr, request(chatPath, "key", streamBody(fmt.Sprintf("tokens=%d ms=1", streamTokens))), streamTokens)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,5 +218,32 @@ func TestLargeBodyIsLarge(t *testing.T) {
 	}
 	if bytes.Count([]byte(largeBody()), []byte(`"role"`)) < 100 {
 		t.Error("a conversation has many messages")
+	}
+}
+
+// TestBareProxyFindsTheEndOfEachMessage alternates kinds of calls on one connection, which only works if
+// the proxy turns around exactly at the end of each.
+func TestBareProxyFindsTheEndOfEachMessage(t *testing.T) {
+	provider := serveOnce(t, provide).nc.RemoteAddr().String()
+	c := serveOnce(t, func(nc net.Conn) { serveBare(nc, provider) })
+	c.nc.SetDeadline(time.Now().Add(patience))
+	for _, body := range []string{smallBody(), largeBody(), largeBody() + largeBody(), ""} {
+		if status, got, err := c.exchange(request(chatPath, "key", body)); err != nil || status != 200 || len(got) == 0 || !bytes.HasSuffix(fixedAnswer, got) {
+			t.Fatalf("%d bytes: %d %q, %v", len(body), status, got, err)
+		}
+		if n, err := c.stream(request(chatPath, "key", streamBody("tokens=50"))); err != nil || n != 51 {
+			t.Fatalf("%d events, %v; want 50 and the end", n, err)
+		}
+	}
+}
+
+// TestCycleVisitsEveryPlace checks that the reads of the yardstick cannot circle in a part that fits a cache.
+func TestCycleVisitsEveryPlace(t *testing.T) {
+	next, steps := cycle(1000), 1
+	for at := next[0]; at != 0; at = next[at] {
+		steps++
+	}
+	if steps != len(next) {
+		t.Errorf("back at the start after %d of %d steps", steps, len(next))
 	}
 }

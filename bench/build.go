@@ -15,16 +15,42 @@ import (
 	"time"
 )
 
-// longestRun limits one run of one row. The longest takes about 80 seconds on an idle machine.
-const longestRun = 4 * time.Minute
-
-// build is a benchmark program built from some commit. It contains that commit's control plane,
-// gateway and load generator.
+// build is the Andon of one commit. Only what is measured comes from it: load generator, providers and
+// other proxies are always this program's.
 type build struct {
-	name    string
-	program string
-	dir     string // the folder of its module, where some rows run `go test`
-	old     bool
+	name     string
+	source   string            // the folder of its module
+	roles    string            // its benchmark program, which runs its gateways and control planes
+	programs map[string]string // what compile made of each package that a row needs
+	record   *record           // made when the first row needs it
+}
+
+// compile builds the programs that rows need, so that no compiler runs between measurements.
+func (b *bench) compile(with *build, chosen []row) error {
+	with.programs = map[string]string{}
+	for _, r := range chosen {
+		if r.needs == "" || with.programs[r.needs] != "" {
+			continue
+		}
+		fmt.Fprintf(os.Stderr, "compiling %s of %s\n", r.needs, with.name)
+		program := filepath.Join(b.dir, fmt.Sprintf("%s-%d", filepath.Base(r.needs), b.count.Add(1)))
+		args := []string{"test", "-c"}
+		if r.needs == programPackage {
+			args = []string{"build"}
+			if b.profile != "" {
+				overlay, err := b.profilingOverlay()
+				if err != nil {
+					return fmt.Errorf("compile %s: %w", r.needs, err)
+				}
+				args = append(args, "-overlay", overlay)
+			}
+		}
+		if out, err := b.output(with.source, "go", append(args, "-o", program, "./"+r.needs)...); err != nil {
+			return fmt.Errorf("compile %s of %s: %w: %s", r.needs, with.name, err, out)
+		}
+		with.programs[r.needs] = program
+	}
+	return nil
 }
 
 // buildOld builds the benchmarks of a commit in the temporary folder.
@@ -42,9 +68,9 @@ func (b *bench) buildOld(commit string) (*build, error) {
 	if _, err := b.output(".", "git", "cat-file", "-e", hash+":bench/main.go"); err != nil {
 		return nil, fmt.Errorf("commit %s has no benchmarks (folder bench): choose one of `git log bench`", hash)
 	}
-	fmt.Fprintf(os.Stderr, "building the benchmarks of %s\n", hash)
-	old := &build{name: hash, program: filepath.Join(b.dir, "old"), dir: filepath.Join(b.dir, "source"), old: true}
-	archive := old.dir + ".zip"
+	fmt.Fprintf(os.Stderr, "compiling the benchmarks of %s\n", hash)
+	old := &build{name: hash, roles: filepath.Join(b.dir, "old"), source: filepath.Join(b.dir, "source")}
+	archive := old.source + ".zip"
 	if out, err := b.output(".", "git", "archive", "--format=zip", "-o", archive, hash); err != nil {
 		return nil, fmt.Errorf("get the files of %s from git: %w: %s", hash, err, out)
 	}
@@ -53,39 +79,16 @@ func (b *bench) buildOld(commit string) (*build, error) {
 		return nil, fmt.Errorf("unpack the files of %s: %w", hash, err)
 	}
 	defer files.Close()
-	if err := os.CopyFS(old.dir, files); err != nil {
+	if err := os.CopyFS(old.source, files); err != nil {
 		return nil, fmt.Errorf("unpack the files of %s: %w", hash, err)
 	}
-	if out, err := b.output(old.dir, "go", "build", "-o", old.program, "./bench"); err != nil {
+	if out, err := b.output(old.source, "go", "build", "-o", old.roles, "./bench"); err != nil {
 		return nil, fmt.Errorf("build the benchmarks of %s: %w: %s", hash, err, out)
 	}
 	return old, nil
 }
 
-// runRow measures one row with a build and prints the build's progress.
-func (b *bench) runRow(with *build, row string) (*printed, error) {
-	fmt.Fprintf(os.Stderr, "%-11s ", with.name)
-	args := []string{"-only", row}
-	if b.quick {
-		args = append(args, "-quick")
-	}
-	ctx, cancel := context.WithTimeout(b.ctx, longestRun)
-	defer cancel()
-	var out bytes.Buffer
-	errs := &tail{}
-	err := b.program(ctx, with.dir, &out, io.MultiWriter(os.Stderr, errs), with.program, args...)
-	if ctx.Err() != nil {
-		return nil, fmt.Errorf("stopped after %s: is the machine busy with something else?", longestRun)
-	}
-	p, wrong := readReport(out.String())
-	if wrong != nil && out.Len() == 0 && err != nil {
-		said, _, _ := strings.Cut(strings.TrimPrefix(errs.String(), "bench: "), "\n")
-		return nil, errors.New(said)
-	}
-	return p, wrong
-}
-
-// output runs a short command and returns its output without the last line break.
+// output runs a command and returns its output without the last line break.
 func (b *bench) output(dir, name string, args ...string) (string, error) {
 	var out bytes.Buffer
 	err := b.program(b.ctx, dir, &out, &out, name, args...)

@@ -53,14 +53,36 @@ func (t *tail) String() string {
 	return string(bytes.TrimSpace(t.buf))
 }
 
-// start runs a program, with env added to the environment. It ends with stop or, where the kernel supports that, with this
-// process.
+// start runs a program with the environment env; nil: that of this process. It ends with stop or,
+// where the kernel supports that, with this process.
 func (b *bench) start(name string, env []string, path string, args ...string) (*child, error) {
-	c := &child{name: name, cmd: exec.Command(path, args...), errs: &tail{}, exited: make(chan struct{})}
-	c.cmd.SysProcAttr = ownGroup()
+	cmd := exec.Command(path, args...)
+	cmd.Env, cmd.SysProcAttr = env, ownGroup()
+	return b.launch(name, cmd)
+}
+
+// startIsolated is like start, in a new network namespace whose loopback is down.
+func (b *bench) startIsolated(name, path string, args ...string) (*child, error) {
+	attr, err := ownNetwork()
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command(path, args...)
+	cmd.SysProcAttr = attr
+	c, err := b.launch(name, cmd)
+	if errno := syscall.Errno(0); errors.As(err, &errno) {
+		err = errno // without the path of the program, which is not what was refused
+	}
+	return c, err
+}
+
+func (b *bench) launch(name string, cmd *exec.Cmd) (*child, error) {
+	if b.ctx.Err() != nil {
+		return nil, b.ctx.Err()
+	}
+	c := &child{name: name, cmd: cmd, errs: &tail{}, exited: make(chan struct{})}
 	c.cmd.Stderr = c.errs
 	c.cmd.Dir = b.dir
-	c.cmd.Env = append(os.Environ(), env...)
 	var err error
 	if c.in, err = c.cmd.StdinPipe(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
@@ -84,11 +106,14 @@ func (b *bench) start(name string, env []string, path string, args ...string) (*
 }
 
 // self runs this program in a role with configuration cfg, and decodes what it reports when it
-// is ready into hello.
+// is ready into hello. Andon's own roles run in the program of the build that is measured.
 func (b *bench) self(role string, cfg, hello any) (*child, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", role, err)
+	}
+	if isAndon(role) {
+		exe = b.with.roles
 	}
 	c, err := b.start(role, nil, exe, childArg, role)
 	if err != nil {
@@ -147,14 +172,5 @@ func (b *bench) stopAll() {
 	b.mu.Unlock()
 	for i := len(cs) - 1; i >= 0; i-- {
 		cs[i].stop()
-	}
-}
-
-// end stops some children early.
-func (b *bench) end(cs ...*child) {
-	for _, c := range cs {
-		if c != nil {
-			c.stop()
-		}
 	}
 }

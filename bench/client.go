@@ -90,14 +90,22 @@ func (c *client) receive() (h head, err error) {
 }
 
 func parseHead(b []byte) (head, error) {
-	h := head{length: -1}
 	if len(b) < 14 {
-		return h, errors.New("read head: too short")
+		return head{}, errors.New("read head: too short")
 	}
-	var err error
+	h, err := parseFields(b)
+	if err != nil {
+		return h, err
+	}
 	if h.status, err = strconv.Atoi(string(b[9:12])); err != nil {
 		return h, fmt.Errorf("read status: %w", err)
 	}
+	return h, nil
+}
+
+// parseFields reads the length of the body from the lines of a request's or an answer's head.
+func parseFields(b []byte) (h head, err error) {
+	h.length = -1
 	for len(b) > 0 {
 		i := bytes.IndexByte(b, '\n')
 		line := b[:max(0, i-1)]

@@ -5,230 +5,220 @@ import (
 	"fmt"
 	"math"
 	"os"
-	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
 
+// A comparison runs every row with both builds in each pass. It makes fewestPasses, which is the
+// least at which a difference can be significant, and more while they fit into comparisonTime.
 const (
-	// mostRepeats is how often each row is repeated with both builds, after one run each of the
-	// old, the new and the old build.
-	mostRepeats = 3
-	// comparisonTime is when the last repeat must end, estimated from the row's previous runs.
-	// No row starts later. So comparing the default rows takes less than 15 minutes.
-	comparisonTime = 14 * time.Minute
+	fewestPasses   = 7
+	mostPasses     = 15
+	comparisonTime = 8 * time.Minute
 )
 
-// comparison is one row, measured alternately with two builds.
+// A figure differs if two equal builds would differ as much in at most one of rarely comparisons,
+// and the medians are more than negligible apart.
+const (
+	rarely     = 800
+	negligible = 0.03
+)
+
+// comparison is one row, measured with two builds. It has equally many runs of each.
 type comparison struct {
-	row     string
-	old     []*printed
-	new     []*printed
-	took    time.Duration // of the latest run of each build together
-	problem string        // why it is not measured again
-	failed  error         // the error of this build; the old one may fail
+	row      row
+	old, new []*result
+	problem  string // why it is not measured again
+	failed   error  // the error of this build; the old one may fail
 }
 
-// compare measures rows alternately with an older build and this one, never at the same time,
-// and reports their figures side by side. If it returns an error together with a report, the
-// error lists the rows that this build failed to measure.
+// compare measures rows with an older build and this one in turns, and reports their figures side
+// by side. If it returns an error together with a report, the error lists the rows that this build
+// failed to measure.
 func (b *bench) compare(chosen []row) (string, error) {
-	began := time.Now()
+	this := b.with
 	old, err := b.buildOld(b.against)
 	if err != nil {
 		return "", err
 	}
-	exe, err := os.Executable()
-	if err != nil {
-		return "", fmt.Errorf("find the file of this program: %w", err)
+	if err := errors.Join(b.compile(old, chosen), b.compile(this, chosen)); err != nil {
+		return "", err
 	}
-	this := &build{name: "this build", program: exe, dir: "."}
-	var rows []*comparison
+	var cs []*comparison
 	for _, r := range chosen {
-		c := &comparison{row: r.name}
-		rows = append(rows, c)
-		if time.Since(began) > comparisonTime {
-			c.problem = "no time was left: is the machine busy with something else?"
-			c.failed = fmt.Errorf("%s: %s", c.row, c.problem)
-		}
-		b.measureWith(c, old)
-		b.measureBoth(c, this, old)
+		cs = append(cs, &comparison{row: r})
 	}
-	until := began.Add(pick(b, comparisonTime, comparisonTime/3))
-	for range mostRepeats {
-		for _, c := range rows {
-			if time.Now().Add(c.took).Before(until) {
-				b.measureBoth(c, this, old)
-			}
+	began := time.Now()
+	for pass, passes := 0, fewestPasses; pass < passes; pass++ {
+		left := "first pass"
+		if pass > 0 {
+			left = (time.Since(began) / time.Duration(pass) * time.Duration(passes-pass)).Round(time.Second).String() + " left"
 		}
-	}
-	if b.ctx.Err() != nil {
-		return "", b.ctx.Err()
+		fmt.Fprintf(os.Stderr, "[%2d/%d, %10s]", pass+1, passes, left)
+		for _, c := range cs {
+			fmt.Fprint(os.Stderr, " ", c.row.name)
+			b.takeTurns(c, old, this)
+		}
+		fmt.Fprintln(os.Stderr)
+		if b.ctx.Err() != nil {
+			return "", b.ctx.Err()
+		}
+		if !b.quick {
+			passes = min(max(int(comparisonTime*time.Duration(pass+1)/time.Since(began)), fewestPasses), mostPasses)
+		}
 	}
 	var failed []error
-	for _, c := range rows {
+	for _, c := range cs {
 		failed = append(failed, c.failed)
 	}
-	return b.comparisonReport(rows, old, time.Since(began)), errors.Join(failed...)
+	return b.comparisonReport(cs, old.name, time.Since(began)), errors.Join(failed...)
 }
 
-// measureBoth adds one run of each build to a row.
-func (b *bench) measureBoth(c *comparison, this, old *build) {
-	since := time.Now()
-	b.measureWith(c, this)
-	b.measureWith(c, old)
-	c.took = time.Since(since)
-}
-
-// measureWith adds one run of a build to a row, unless the row has a problem.
-func (b *bench) measureWith(c *comparison, with *build) {
-	if c.problem != "" || b.ctx.Err() != nil {
-		return
+// takeTurns adds one run of each build to a comparison, or none if one fails. The builds alternate
+// in going first. Each run has processes of its own, so that runs are independent of each other.
+func (b *bench) takeTurns(c *comparison, old, this *build) {
+	order := []*build{old, this}
+	if len(c.old)%2 == 1 {
+		slices.Reverse(order)
 	}
-	p, err := b.runRow(with, c.row)
-	switch {
-	case err != nil && with.old:
-		c.problem = fmt.Sprintf("%s: %v", with.name, err)
-	case err != nil:
-		c.problem = fmt.Sprintf("%s: %v", with.name, err)
-		c.failed = fmt.Errorf("%s: %w", c.row, err)
-	case with.old:
-		c.old = append(c.old, p)
-	default:
-		c.new = append(c.new, p)
-		if was := c.old[0].title; was != p.title {
-			c.problem = fmt.Sprintf("the row measures something else: %s; before: %s", p.title, was)
+	got := map[*build]*result{}
+	for _, b.with = range order {
+		if c.problem != "" || b.ctx.Err() != nil {
+			return
+		}
+		var err error
+		if got[b.with], err = b.runRow(c.row); err != nil {
+			c.problem = b.with.name + ": " + b.oneLine(err)
+			if b.with == this && !absent(err) {
+				c.failed = fmt.Errorf("%s: %w", c.row.name, err)
+			}
+			return
 		}
 	}
+	c.old, c.new = append(c.old, got[old]), append(c.new, got[this])
+}
+
+// values returns Andon's number of the figure with index i in each run.
+func values(runs []*result, i int) []float64 {
+	var vs []float64
+	for _, r := range runs {
+		vs = append(vs, r.figures[i].of[andon])
+	}
+	return vs
 }
 
 // comparisonReport formats the results of compare.
-func (b *bench) comparisonReport(rows []*comparison, old *build, took time.Duration) string {
-	lines := [][]string{{"row", "runs", "figure", old.name, "this build", "new/old", "old/old", "verdict"}}
-	var worse, notes []string
-	for _, c := range rows {
-		runs := fmt.Sprintf("%d old, %d new", len(c.old), len(c.new))
-		if len(c.old) < 2 || len(c.new) == 0 || c.old[0].title != c.new[0].title {
-			verdict := "not comparable: " + c.problem
-			if c.failed != nil {
-				verdict = "not measured: " + c.problem
-			}
-			lines = append(lines, []string{c.row, runs, "", "", "", "", "", verdict})
+func (b *bench) comparisonReport(cs []*comparison, old string, took time.Duration) string {
+	lines := [][]string{{"row", "figure", "runs", old, "this build", "new/old", "old spread", "new spread", "verdict"}}
+	var again, notes []string
+	for _, c := range cs {
+		if len(c.old) < fewestPasses {
+			lines = append(lines, []string{c.row.name, "", fmt.Sprint(len(c.old)), "", "", "", "", "", "not compared: " + c.problem})
 			continue
 		}
 		if c.problem != "" {
-			notes = append(notes, fmt.Sprintf("`%s` was not repeated any further: %s.", c.row, c.problem))
+			notes = append(notes, fmt.Sprintf("`%s` was not repeated any further: %s.", c.row.name, c.problem))
 		}
-		for _, f := range figures[c.row] {
-			cells, verdict := compareFigure(&f, c.old, c.new)
-			lines = append(lines, append([]string{c.row, runs, f.name}, cells...))
-			if verdict == worseThan && !slices.Contains(worse, c.row) {
-				worse = append(worse, c.row)
+		for i, f := range c.new[0].figures {
+			was, is := values(c.old, i), values(c.new, i)
+			verdict, suspect := judgeDifference(was, is, f.more)
+			if suspect && !slices.Contains(again, c.row.name) {
+				again = append(again, c.row.name)
 			}
+			for _, r := range c.new {
+				if unmet := r.figures[i].unmet; len(unmet) > 0 {
+					notes = append(notes, fmt.Sprintf("In a run of `%s` with this build: %s.", c.row.name, strings.Join(unmet, "; ")))
+					break
+				}
+			}
+			before := median(was)
+			spread := func(vs []float64) string {
+				return relative(slices.Min(vs), before) + "–" + relative(slices.Max(vs), before)
+			}
+			lines = append(lines, []string{c.row.name, f.what, fmt.Sprint(len(was)), f.unit(before), f.unit(median(is)), relative(median(is), before), spread(was), spread(is), verdict})
 		}
+	}
+	if len(again) > 0 {
+		notes = append(notes, fmt.Sprintf("Fewer rows get more runs. To look closer at what is or may be worse: `make bench AGAINST=%s ONLY=%s`", old, strings.Join(again, ",")))
 	}
 	var s strings.Builder
-	fmt.Fprintf(&s, "# This build compared with %s\n\n%s\n%s\n", old.name, table(lines), spreadNote)
-	if len(worse) > 0 {
-		notes = append(notes, fmt.Sprintf("To see whether the difference stays, measure again what is worse: `make bench AGAINST=%s ONLY=%s`", old.name, strings.Join(worse, ",")))
-	}
-	if before, err := strconv.ParseFloat(b.load, 64); err == nil && before > float64(runtime.NumCPU())/2 {
-		notes = append(notes, fmt.Sprintf("**The machine was busy before the run** (load average %s on %s): measure again when nothing else runs.", b.load, cores()))
-	}
+	fmt.Fprintf(&s, "# This build compared with %s\n\n%s\n"+spreadNote+"\n", old, table(lines), negligible*100, rarely)
 	for _, n := range notes {
 		fmt.Fprintf(&s, "\n%s\n", n)
 	}
-	fmt.Fprintf(&s, "\n%s", table(append([][]string{{"", ""}}, b.machine(took)...)))
+	fmt.Fprintf(&s, "\n%s", b.machine(took))
 	return s.String()
 }
 
-const spreadNote = `Each build's figure is the median of its runs. "old/old" is the old build's own spread: its lowest and its highest run, divided by its median.
-"within" says that this build's figure lies in that spread, or outside it by no more than figures are rounded. The spread comes from few runs, so it
-is a narrow estimate: where two builds are equally fast, a figure is "worse" by chance about once in 3 times with 2 old runs, in 5 with 3, in 7 with 4 and
-in 12 with 5.`
+// relative formats v as a multiple of base.
+func relative(v, base float64) string {
+	if base <= 0 {
+		return "?"
+	}
+	return fmt.Sprintf("%.2f", v/base)
+}
+
+const spreadNote = `Each figure is the median of a build's runs; a spread is its lowest and highest run, divided by the old median. Runs are shorter and smaller than those of
+docs/benchmarks.md. A figure is better or worse if the medians differ by more than %g %% and the runs of one build beat those of the other so often that
+equal builds do so at most once in %d comparisons (exact Mann-Whitney test, two-sided).`
 
 const (
-	within    = "within"
+	within    = "within the spread"
 	better    = "better"
 	worseThan = "**worse**"
 )
 
-// compareFigure returns a figure's cells, from the old build's value to the verdict, and the
-// verdict.
-func compareFigure(f *figure, old, this []*printed) (cells []string, verdict string) {
-	was, err := values(f, old)
-	if err != nil {
-		return []string{"", "", "", "", "not comparable: the old build's report: " + err.Error()}, ""
+// judgeDifference compares the values of equally many runs of two builds. It reports as suspect what
+// is worse, or would be called so at the usual level of one in 20.
+func judgeDifference(was, is []float64, more bool) (verdict string, suspect bool) {
+	before, now := median(was), median(is)
+	if math.Abs(now-before) <= negligible*math.Abs(before) {
+		return within, false
 	}
-	is, err := values(f, this)
-	if err != nil {
-		return []string{"", "", "", "", "not comparable: this build's report: " + err.Error()}, ""
-	}
-	verdict = judgeSpread(was, is, f.more)
-	before, now := middle(was), middle(is)
-	of, spread := "–", "–"
-	if before > 0 {
-		least, most := bounds(was)
-		of, spread = fmt.Sprintf("%.2f", now/before), fmt.Sprintf("%.2f–%.2f", least/before, most/before)
-	}
-	return []string{short(before), short(now), of, spread, verdict}, verdict
-}
-
-// short formats whole numbers in full, and others with three significant digits.
-func short(v float64) string {
-	if v == math.Trunc(v) {
-		return thousands(int64(v))
-	}
-	return digits(v)
-}
-
-// judgeSpread compares the median of this build's values with the range of the old build's.
-func judgeSpread(was, is []number, more bool) string {
-	least, most := bounds(was)
-	now, rounding := middle(is), 0.0
-	for _, n := range slices.Concat(was, is) {
-		rounding = max(rounding, n.step*1.001) // slightly more, since float subtraction is not exact
-	}
+	chance, worse := chanceOfRanks(was, is), (now < before) == more
 	switch {
-	case now > most+rounding && more, now < least-rounding && !more:
-		return better
-	case now > most+rounding, now < least-rounding:
-		return worseThan
+	case chance > 1.0/rarely:
+		return within, worse && chance <= 0.05
+	case worse:
+		return worseThan, true
 	}
-	return within
+	return better, false
 }
 
-// values returns a figure from each run's report.
-func values(f *figure, runs []*printed) ([]number, error) {
-	var ns []number
-	for _, p := range runs {
-		n, err := p.find(f)
-		if err != nil {
-			return nil, err
+// chanceOfRanks returns the probability that two samples of one distribution are at least as far
+// apart in rank as these, in either direction: the exact Mann-Whitney test. A tie counts half.
+func chanceOfRanks(as, bs []float64) float64 {
+	wins := 0.0
+	for _, a := range as {
+		for _, b := range bs {
+			switch {
+			case a > b:
+				wins++
+			case a == b:
+				wins += 0.5
+			}
 		}
-		ns = append(ns, n)
 	}
-	return ns, nil
-}
-
-func byValue(a, b number) int {
-	switch {
-	case a.value < b.value:
-		return -1
-	case a.value > b.value:
-		return 1
+	n, m := len(as), len(bs)
+	// orders[u] becomes the number of orders of all values in which the first sample wins u pairs:
+	// the coefficients of the Gaussian binomial, the product of (1-q^(m+i))/(1-q^i) for i up to n.
+	orders := make([]float64, n*m+1)
+	orders[0] = 1
+	for i := 1; i <= n; i++ {
+		for u := n * m; u >= m+i; u-- {
+			orders[u] -= orders[u-m-i]
+		}
+		for u := i; u <= n*m; u++ {
+			orders[u] += orders[u-i]
+		}
 	}
-	return 0
-}
-
-func bounds(ns []number) (least, most float64) {
-	return slices.MinFunc(ns, byValue).value, slices.MaxFunc(ns, byValue).value
-}
-
-// middle returns the median; for an even count, the mean of the two middle values.
-func middle(ns []number) float64 {
-	ns = slices.SortedFunc(slices.Values(ns), byValue)
-	return (ns[(len(ns)-1)/2].value + ns[len(ns)/2].value) / 2
+	var tail, all float64
+	for u, count := range orders {
+		all += count
+		if float64(u) <= math.Ceil(min(wins, float64(n*m)-wins)) {
+			tail += count
+		}
+	}
+	return min(1, 2*tail/all)
 }

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"os"
-	"strings"
 	"time"
 )
 
@@ -12,17 +9,19 @@ import (
 const (
 	direct  = "direct"
 	nginx   = "nginx"
-	haproxy = "haproxy"
-	goproxy = "plain Go proxy"
-	andon   = "andon"
+	haproxy = "HAProxy"
+	bare    = "bare Go proxy"
+	reverse = "`ReverseProxy`"
+	andon   = "Andon"
 )
+
+// proxies are the general proxies that Andon is compared with.
+var proxies = []string{nginx, haproxy, bare, reverse}
 
 // field is everything that a row compares, all in front of the same provider.
 type field struct {
-	targets  []*target
-	key      string
+	targets  []*target // the provider itself is the first
 	provider *target
-	absent   map[string]error // programs that are not installed
 }
 
 // provider starts one of the providers.
@@ -32,18 +31,28 @@ func (b *bench) provider(role string) (*target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &target{name: direct, addr: h.Addr, child: c}, nil
+	return &target{name: direct, addr: h.Addr, child: c, key: standInKey}, nil
 }
 
-// contenders starts a provider by its role, and the wanted proxies in front of it; all, if want
-// is empty.
-func (b *bench) contenders(role string, want ...string) (*field, error) {
+// starter starts a proxy in front of a provider.
+type starter func(provider string) (*target, error)
+
+// contenders starts a provider by its role, and Andon and the installed proxies in front of it. A
+// comparison of two builds has no other proxies.
+func (b *bench) contenders(role string) (*field, error) {
+	if b.against != "" {
+		return b.field(role)
+	}
+	return b.field(role, b.nginx, b.haproxy, b.goProxy(bare, "bare"), b.goProxy(reverse, "goproxy"))
+}
+
+// field starts a provider by its role, and others and Andon in front of it. It leaves out those that
+// are not installed.
+func (b *bench) field(role string, others ...starter) (*field, error) {
 	provider, err := b.provider(role)
 	if err != nil {
 		return nil, err
 	}
-	f := &field{provider: provider, absent: map[string]error{}}
-	f.targets = append(f.targets, f.provider)
 	cs, err := scoped(1000)
 	if err != nil {
 		return nil, err
@@ -52,64 +61,49 @@ func (b *bench) contenders(role string, want ...string) (*field, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.key = p.key()
-	start := map[string]func(string) (*target, error){
-		nginx: b.nginx, haproxy: b.haproxy, goproxy: b.goproxy,
-		andon: func(provider string) (*target, error) { return b.gateway(p, andon, provider) },
-	}
-	if len(want) == 0 {
-		want = []string{nginx, haproxy, goproxy, andon}
-	}
-	for _, name := range want {
-		t, err := start[name](provider.addr)
-		var absent errAbsent
-		if errors.As(err, &absent) {
-			f.absent[name] = err
+	f := &field{provider: provider, targets: []*target{provider}}
+	for _, start := range append(others, func(provider string) (*target, error) { return b.gateway(p, andon, provider) }) {
+		t, err := start(provider.addr)
+		if absent(err) {
 			continue
 		}
 		if err != nil {
 			return nil, err
+		}
+		if t.key == "" {
+			t.key = p.key()
 		}
 		f.targets = append(f.targets, t)
 	}
 	return f, nil
 }
 
-// need returns an error if a program is not installed that the row's target depends on.
-func (f *field) need(name string) error { return f.absent[name] }
-
-// missing returns a note about programs that are not installed.
-func (f *field) missing() string {
-	var s strings.Builder
-	for name, err := range f.absent {
-		fmt.Fprintf(&s, "\n%s was not measured: %v.\n", name, err)
+// loaded returns the targets for a measurement that needs no figure of the provider itself. A
+// comparison of two builds saves that time.
+func (b *bench) loaded(f *field) []*target {
+	if b.against != "" {
+		return f.targets[1:]
 	}
-	return s.String()
+	return f.targets
 }
 
-// rounds calls measure for every target in n rounds. The order changes from round to round.
-func (b *bench) rounds(n int, f *field, measure func(round int, t *target) error) error {
-	for r := range n {
-		for i := range f.targets {
+// rounds calls measure for every target in up to n rounds. The order changes from round to round.
+func (b *bench) rounds(profile string, n int, ts []*target, measure func(*target) error) error {
+	for r := range b.upTo(n) {
+		for i := range ts {
 			if b.ctx.Err() != nil {
 				return b.ctx.Err()
 			}
-			t := f.targets[(i+r)%len(f.targets)]
-			if err := measure(r, t); err != nil {
+			t := ts[(i+r)%len(ts)]
+			if err := b.profiled(profile, func() error { return measure(t) }, t.child); err != nil {
 				return fmt.Errorf("%s: %w %s", t.name, err, t.child.errs)
 			}
 		}
-		fmt.Fprint(os.Stderr, ".")
+		b.tick()
 	}
-	fmt.Fprint(os.Stderr, " ")
 	return nil
 }
 
-// spent returns the processor time that a target's processes have used. It is zero for the
-// provider, and on systems that do not report it.
-func (t *target) spent() time.Duration {
-	if t.child == nil {
-		return 0
-	}
-	return groupTime(t.child.pid())
-}
+// spent returns the processor time that a target's processes have used. It is zero on systems that
+// do not report it.
+func (t *target) spent() time.Duration { return groupTime(t.child.pid()) }

@@ -154,39 +154,32 @@ func (p *realPlane) lift(id string) error {
 	return err
 }
 
-// measured is a correction's effect as reported by the control plane.
-type measured struct {
-	TimeToEffect float64 `json:"time_to_effect_ms"`
-	Effect       struct {
-		Desired   int `json:"desired"`
-		Enforcing int `json:"enforcing"`
-		Points    []struct {
-			Cut int `json:"cut"`
-		} `json:"points"`
-	} `json:"effect"`
+// enforced waits until the control plane reports that every gateway enforces a correction.
+func (p *realPlane) enforced(id string, gateways int) error {
+	req := fmt.Appendf(nil, "GET /api/v1/corrections/%s HTTP/1.1\r\nHost: control\r\nAuthorization: Bearer %s\r\n\r\n", id, p.hello.Token)
+	var c struct {
+		Effect struct {
+			Enforcing int `json:"enforcing"`
+		} `json:"effect"`
+	}
+	for until := time.Now().Add(patience); time.Now().Before(until); time.Sleep(5 * time.Millisecond) {
+		if err := p.ask(req, &c); err != nil || c.Effect.Enforcing >= gateways {
+			return err
+		}
+	}
+	return fmt.Errorf("%s is enforced by %d gateways of %d", id, c.Effect.Enforcing, gateways)
 }
 
-// effect waits until the control plane reports that every gateway enforces a correction.
-func (p *realPlane) effect(id string, gateways int) (m measured, err error) {
-	req := fmt.Appendf(nil, "GET /api/v1/corrections/%s HTTP/1.1\r\nHost: control\r\nAuthorization: Bearer %s\r\n\r\n", id, p.hello.Token)
-	for range 1000 {
-		status, body, err := p.api.exchange(req)
-		if err != nil {
-			return m, err
-		}
-		if status != 200 {
-			return m, fmt.Errorf("asked for %s, answered %d: %s", id, status, body)
-		}
-		m = measured{}
-		if err := json.Unmarshal(body, &m); err != nil {
-			return m, err
-		}
-		if m.Effect.Enforcing >= gateways {
-			return m, nil
-		}
-		time.Sleep(5 * time.Millisecond)
+// ask sends a request to the API, and reads an answer of success into out.
+func (p *realPlane) ask(req []byte, out any) error {
+	status, body, err := p.api.exchange(req)
+	if err == nil && status/100 != 2 {
+		err = fmt.Errorf("the control plane answered %d: %s", status, body)
 	}
-	return m, fmt.Errorf("%s is enforced by %d gateways of %d", id, m.Effect.Enforcing, gateways)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(body, out)
 }
 
 // fleet starts n gateways of a control plane in front of a provider.

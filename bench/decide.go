@@ -1,35 +1,53 @@
 package main
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
 
 // decideRow runs the benchmarks of the decision core.
 func decideRow(b *bench) (*result, error) {
-	figures, err := b.benchmark("decide", "./correction", "^BenchmarkDecide(OneRule|ManyRules)", pick(b, "300ms", "100ms"))
+	var all benchmarks
+	// Compiling a correction for each id takes seconds, so only a full run has those cases.
+	cases := pick(b, "(OneRule|ManyRules)(Hit|Miss)", "OneRuleHit", "OneRuleHit")
+	read, err := b.around(readMemory, func() (err error) {
+		all, err = b.benchmark("decide", "correction", "^BenchmarkDecide"+cases+"$", pick(b, "300000x", "100000x", "100000x"))
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	says := map[string]string{
-		"OneRuleMiss": "one correction lists all ids, one all prefixes; nobody is refused by them", "OneRuleHit": "the same; the caller is listed",
-		"ManyRulesMiss": "1,101,000 corrections, one for each id and prefix; nobody is refused by them", "ManyRulesHit": "the same; the caller is listed",
+	slowest, name := all.highest("median-ns/op")
+	if slowest == 0 {
+		return nil, errors.New("package correction has no benchmarks of Decide")
 	}
-	lines := [][]string{{"", "median of batches", "mean", "allocations"}}
-	worst, allocs := 0.0, 0.0
-	for _, name := range []string{"OneRuleMiss", "OneRuleHit", "ManyRulesMiss", "ManyRulesHit"} {
-		value := figures["BenchmarkDecide"+name]
-		if value == nil {
-			continue
-		}
-		worst, allocs = max(worst, value["median-ns/op"]), max(allocs, value["allocs/op"])
-		lines = append(lines, []string{says[name], thousands(int64(value["median-ns/op"])) + " ns", thousands(int64(value["ns/op"])) + " ns", fmt.Sprint(value["allocs/op"])})
+	r := &result{detail: fmt.Sprintf("Also in force: 100,000 blocked prefixes and 1,000 scoped corrections. The ids are in one correction or in one each, and the caller is listed or not; "+
+		"the slowest case counts, here `%s`. Calls rotate over 4,096 requests, so that caches are cold. The target includes that nothing is allocated.", name)}
+	f := r.add(figure{what: "`Decide` with 1 M blocked ids", unit: nanoseconds, of: beside(slowest, memoryRead, read), peer: memoryRead, bound: 4})
+	allocs, _ := all.highest("allocs/op")
+	f.require(allocs == 0, "%g allocations", allocs)
+	return r, nil
+}
+
+// previewRow measures the preview over a full record of calls.
+func previewRow(b *bench) (*result, error) {
+	const requests = 1e6
+	var all benchmarks
+	read, err := b.around(readMemory, func() (err error) {
+		all, err = b.benchmark("preview", "gateway/record", "^BenchmarkPreviewMillion$"+pick(b, "", "/limit_per_user", ""), "1x")
+		return err
+	})
+	if err != nil {
+		return nil, err
 	}
-	if len(lines) != 1+len(says) {
-		return nil, fmt.Errorf("run benchmarks of the decision core: %d of %d came out", len(lines)-1, len(says))
+	slowest, name := all.highest("ns/op")
+	if slowest == 0 {
+		return nil, errors.New("package gateway/record has no benchmarks of the preview")
 	}
-	return &result{
-		what: "`Decide` with 1 M blocked ids, 100 k prefixes, 1,000 scoped corrections", target: "at most 1 µs, 0 allocations",
-		measured: fmt.Sprintf("%s ns at the worst, %g allocations", thousands(int64(worst)), allocs), ratio: digits(worst/1000) + " of 1 µs",
-		verdict: judge(worst <= 1000 && allocs == 0),
-		detail: table(lines) + "\nRequests rotate over 4,096 prepared ones with two users, an address, two attributes, three tools and a use case, each with strings of its own, so that no look-up finds its cache lines warm. " +
-			"This is the median over batches of 1,024 decisions in one goroutine.\n",
-	}, nil
+	_, name, _ = strings.Cut(name, "/")
+	r := &result{detail: fmt.Sprintf("The slowest of the kinds of correction in `BenchmarkPreviewMillion` counts, here %q.", strings.ReplaceAll(name, "_", " "))}
+	const yardstick = memoryRead + " for each"
+	r.add(figure{what: "preview over 1 M recorded requests", unit: nanoseconds, of: beside(slowest, yardstick, read*requests), peer: yardstick, bound: 15})
+	return r, nil
 }

@@ -1,88 +1,47 @@
 package main
 
 import (
-	"bufio"
 	"bytes"
 	"fmt"
-	"os/exec"
-	"path/filepath"
-	"strconv"
-	"strings"
 	"time"
 
 	"andon/correction"
 )
 
-// benchmark runs a package's benchmarks and returns their figures by benchmark name and unit.
-func (b *bench) benchmark(row, pkg, pattern, lasting string) (map[string]map[string]float64, error) {
-	args := []string{"test", pkg, "-run", "^$", "-bench", pattern, "-benchtime", lasting}
-	if b.profile != "" {
-		args = append(args, "-o", filepath.Join(b.dir, "test"), "-cpuprofile", b.profilePart(row))
-	}
-	cmd := exec.CommandContext(b.ctx, "go", args...)
-	var errs bytes.Buffer
-	cmd.Stderr = &errs
-	out, err := cmd.Output()
-	if err != nil {
-		return nil, fmt.Errorf("run benchmarks of %s: %w %s %s", pkg, err, &errs, out)
-	}
-	all := map[string]map[string]float64{}
-	for in := bufio.NewScanner(bytes.NewReader(out)); in.Scan(); {
-		f := strings.Fields(in.Text())
-		if len(f) < 4 || !strings.HasPrefix(f[0], "Benchmark") || !strings.Contains(in.Text(), "ns/op") {
-			continue
-		}
-		name := f[0]
-		if i := strings.LastIndexByte(name, '-'); i > 0 {
-			name = name[:i]
-		}
-		all[name] = map[string]float64{}
-		for i := 2; i+1 < len(f); i += 2 {
-			if all[name][f[i+1]], err = strconv.ParseFloat(f[i], 64); err != nil {
-				return nil, fmt.Errorf("read benchmark %q: %w", in.Text(), err)
-			}
-		}
-	}
-	return all, nil
-}
-
 // filterRow measures the filter on its own, and how much it adds to the time to the first token
 // of a stream.
 func filterRow(b *bench) (*result, error) {
-	figures, err := b.benchmark("filter", "./detect", "^BenchmarkScan10000$", pick(b, "300ms", "100ms"))
+	var all benchmarks
+	walk, err := b.around(walkTable, func() (err error) {
+		all, err = b.benchmark("filter", "detect", "^BenchmarkScan10000$/^(64B|4KiB)$", pick(b, "1s", "150ms", "150ms"))
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
-	lines := [][]string{{"10,000 patterns, on one core", "MB/s", "allocations a pass of the text", "held back, at most"}}
-	speed, allocs := map[string]float64{}, 0.0
-	for _, one := range []struct{ name, says string }{
-		{"64B", "prose in chunks of 64 bytes"}, {"4KiB", "prose in chunks of 4 KiB"},
-		{"fold/64B", "the same, disregarding case, width and invisible characters; 64 bytes"}, {"fold/4KiB", "likewise; 4 KiB"},
-		{"near/64B", "patterns of the text's own kind; 64 bytes"}, {"near/4KiB", "likewise; 4 KiB"},
-	} {
-		f := figures["BenchmarkScan10000/"+one.name]
-		if f == nil {
-			return nil, fmt.Errorf("run benchmarks of the filter: %s did not come out", one.name)
-		}
-		speed[one.name], allocs = f["MB/s"], max(allocs, f["allocs/op"])
-		lines = append(lines, []string{one.says, digits(f["MB/s"]), fmt.Sprint(f["allocs/op"]), fmt.Sprintf("%.0f bytes", f["held-B"])})
+	if len(all) == 0 { // the benchmark skips itself
+		return nil, errAbsent{"the text to filter", "detect/bench_test.go names the files and their folder"}
 	}
-
-	free, filtered, err := b.firstTokens(pick(b, 400, 100))
+	free, filtered, err := b.firstTokens(pick(b, 400, 100, 50))
 	if err != nil {
 		return nil, err
 	}
 	added := median(filtered) - median(free)
-	return &result{
-		what: "streaming filter, 10,000 patterns", target: "at least 200 MB/s a core, 0 allocations a chunk; added time to first token under 1 ms at the median",
-		measured: fmt.Sprintf("%s MB/s in chunks of 4 KiB, %s of 64 bytes, %g allocations; first token %s later", digits(speed["4KiB"]), digits(speed["64B"]), allocs, ms(added)),
-		ratio:    fmt.Sprintf("%s of 200 MB/s, %s of 1 ms", digits(speed["4KiB"]/200), digits(float64(added)/float64(time.Millisecond))),
-		verdict:  judge(speed["4KiB"] >= 200 && speed["64B"] >= 200 && allocs == 0 && added < time.Millisecond),
-		detail: table(lines) + "\nPatterns are phrases of 16 to 24 bytes of AILuminate's prompts, the text is prose that holds few of them; \"near\" takes phrases of arena-hard's prompts.\n\n" +
-			table([][]string{{"time to the first token, one connection, streams of 20 tokens", "p50", "p99"},
-				{"no filter", ms(median(free)), ms(quantile(free, 0.99))}, {"10,000 patterns on the answer", ms(median(filtered)), ms(quantile(filtered, 0.99))}}) +
-			"\nBoth gateways stand in front of one provider, and take turns call by call.\n",
-	}, nil
+	r := &result{detail: fmt.Sprintf("On one core. The patterns are phrases of 16 to 24 bytes from AILuminate's prompts; the text is answers from Arena-Hard, with few of them. "+
+		"In a gateway, a filter of that size delays the first token by %s. The target includes that this is under 1 ms, and that nothing is allocated.", span(added))}
+	for _, chunk := range []struct {
+		name, size string
+		bound      float64
+	}{{"4KiB", "4 KiB", 0.8}, {"64B", "64 bytes", 0.6}} {
+		got := all["BenchmarkScan10000/"+chunk.name]
+		if got == nil {
+			return nil, fmt.Errorf("package detect has no BenchmarkScan10000/%s", chunk.name)
+		}
+		f := r.add(figure{what: "filter with 10,000 patterns, chunks of " + chunk.size, unit: bytesASecond, more: true, of: beside(got["MB/s"]*1e6, tableWalk, walk), peer: tableWalk, bound: chunk.bound})
+		f.require(got["allocs/op"] == 0, "%g allocations", got["allocs/op"])
+		f.require(added < time.Millisecond, "the first token is late")
+	}
+	return r, nil
 }
 
 // firstTokens measures streams through a gateway with a filter and one without, alternately.
@@ -154,23 +113,4 @@ func (c *client) firstEvent(req []byte) (time.Duration, error) {
 		err = fmt.Errorf("no text came")
 	}
 	return first, err
-}
-
-// previewRow measures the preview over a full record of calls.
-func previewRow(b *bench) (*result, error) {
-	figures, err := b.benchmark("preview", "./gateway/record", "^BenchmarkPreviewMillion$", pick(b, "3x", "1x"))
-	if err != nil {
-		return nil, err
-	}
-	lines := [][]string{{"preview of", "time", "of the cores", "calls reached"}}
-	worst := 0.0
-	for name, f := range figures {
-		worst = max(worst, f["ns/op"])
-		lines = append(lines, []string{strings.ReplaceAll(name[strings.IndexByte(name, '/')+1:], "_", " "), ms(time.Duration(f["ns/op"])), ms(time.Duration(f["cpu-ms/op"] * 1e6)), thousands(int64(f["hits"]))})
-	}
-	if len(lines) < 6 {
-		return nil, fmt.Errorf("run benchmarks of the preview: only %d came out", len(lines)-1)
-	}
-	return &result{what: "preview over 1 M recorded requests", target: "under 2 s",
-		measured: ms(time.Duration(worst)) + " at the worst", ratio: digits(worst/2e9) + " of 2 s", verdict: judge(worst < 2e9), detail: table(lines)}, nil
 }

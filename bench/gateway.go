@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -74,7 +75,7 @@ func gatewayRole(cfg jsontext.Value) (any, func(), error) {
 // gateway starts one gateway of a control plane.
 func (b *bench) gateway(p plane, name, provider string) (*target, error) {
 	cfg := p.gateway()
-	cfg.Name, cfg.Provider, cfg.Data = name, provider, filepath.Join(b.dir, fmt.Sprintf("%s-%d", name, b.count.Add(1)))
+	cfg.Name, cfg.Provider, cfg.Data = strings.ToLower(name), provider, filepath.Join(b.dir, fmt.Sprintf("gateway-%d", b.count.Add(1)))
 	var h at
 	c, err := b.self("gateway", cfg, &h)
 	if err != nil {

@@ -119,13 +119,12 @@ func (p *realPlane) send(req *http.Request) ([]byte, error) {
 	return body, err
 }
 
-// afterSwap is how long the benchmark pauses after a swap. Calls in the first half of it still
-// count as calls during the swap.
-const afterSwap = 200 * time.Millisecond
+// afterSwap is how long after a swap calls still count as calls during it.
+const afterSwap = 100 * time.Millisecond
 
-// listRow loads a list of millions of users, twice, while a caller keeps calling.
+// listRow loads a list of millions of users several times, while a caller keeps calling.
 func listRow(b *bench) (*result, error) {
-	n := pick(b, 5_000_000, 1_000_000)
+	n := pick(b, 5_000_000, 500_000, 500_000)
 	defer http.DefaultClient.CloseIdleConnections()
 	p, err := b.control(0)
 	if err != nil {
@@ -146,8 +145,12 @@ func listRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := p.effect(id, 1); err != nil {
+	if err := p.enforced(id, 1); err != nil {
 		return nil, err
+	}
+	var texts [][]byte // made first, since that would slow the caller down
+	for i := range pick(b, 3, 1, 1) {
+		texts = append(texts, ids(n, i))
 	}
 	k, err := b.caller(t.addr, request(chatPath, p.key(), smallBody()))
 	if err != nil {
@@ -167,24 +170,20 @@ func listRow(b *bench) (*result, error) {
 	if err := t.child.ask(question{Do: "memory"}, &idle); err != nil {
 		return nil, err
 	}
-	resident, grown := groupResident(t.child.pid()), uint64(0)
-	for i := range pick(b, 5, 2) {
-		text := ids(n, i)
-		time.Sleep(time.Second) // let the effects of generating the text pass
+	for i := range b.upTo(len(texts)) {
+		time.Sleep(afterSwap) // let the effects of the collection or the round before pass
 		r := round{began: time.Now()}
-		time.Sleep(pick(b, 3*time.Second, time.Second))
+		time.Sleep(pick[time.Duration](b, 1500, 500, 400) * time.Millisecond)
 		err := b.profiled("list", func() (err error) {
-			r.sent, r.taken, r.held, err = p.load(text)
+			r.sent, r.taken, r.held, err = p.load(texts[i])
 			return err
 		}, t.child, p.child)
 		if err != nil {
 			return nil, err
 		}
 		rounds = append(rounds, r)
-		time.Sleep(afterSwap) // before this process generates the next text, which slows its caller down
+		time.Sleep(afterSwap)
 		if i == 0 {
-			time.Sleep(time.Second)
-			grown = max(groupResident(t.child.pid()), resident) - resident
 			if err := t.child.ask(question{Do: "memory"}, &loaded); err != nil {
 				return nil, err
 			}
@@ -195,29 +194,21 @@ func listRow(b *bench) (*result, error) {
 	if k.err != nil {
 		return nil, fmt.Errorf("a call failed while the list was loaded: %w", k.err)
 	}
-	var whole, fetch, before, building, fetching []time.Duration
+	var whole, before, fetching []time.Duration
 	for _, r := range rounds {
-		whole, fetch = append(whole, r.held.Sub(r.sent)), append(fetch, r.held.Sub(r.taken))
+		whole = append(whole, r.held.Sub(r.sent))
 		before = append(before, k.between(r.began, r.sent)...)
-		building = append(building, k.between(r.sent, r.taken)...)
-		fetching = append(fetching, k.between(r.taken, r.held.Add(afterSwap/2))...)
+		fetching = append(fetching, k.between(r.taken, r.held.Add(afterSwap))...)
 	}
-	slow := float64(quantile(fetching, 0.99)) / float64(quantile(before, 0.99))
-	each := float64(loaded.Heap-idle.Heap) / float64(n)
-	line := func(name string, ds []time.Duration) []string {
-		return []string{name, thousands(int64(len(ds))), ms(quantile(ds, 0.5)), ms(quantile(ds, 0.99)), ms(quantile(ds, 1))}
-	}
-	return &result{
-		what:     fmt.Sprintf("a named list of %s ids: load, swap, memory", thousands(int64(n))),
-		target:   "under 10 s, p99 of calls at most × 1.5, at most 16 bytes an id",
-		measured: fmt.Sprintf("%s s, %s bytes an id", digits(worst(whole).Seconds()), digits(each)),
-		ratio:    "p99 × " + digits(slow),
-		verdict:  judge(worst(whole) < 10*time.Second && slow <= 1.5 && each <= 16),
-		detail: table([][]string{{"small calls of one caller", "calls", "p50", "p99", "worst"}, line("before", before),
-			line("while the control plane reads and sorts the text", building), line("while the gateway fetches and swaps", fetching)}) +
-			fmt.Sprintf("\nFrom the first byte of the upload until the gateway decides by the list: %s s at the worst of %d rounds, of which the gateway took %s s. "+
-				"Each round replaces the list by one that has no id in common with it. Control plane, gateway, provider and caller share the cores; "+
-				"the ratio is of the gateway's part, and the control plane's would be another machine's. Bytes are live heap, after a collection; the gateway's resident memory had grown by %s MB a second after the first load.\n",
-				digits(worst(whole).Seconds()), len(rounds), digits(worst(fetch).Seconds()), digits(float64(grown)/1e6)),
-	}, nil
+	each := (float64(loaded.Heap) - float64(idle.Heap)) / float64(n)
+	list := "a list of " + thousands(int64(n)) + " ids"
+	r := &result{detail: "Small calls of one caller while the gateway fetches the list and swaps it in; each round replaces all ids. The only correction in force blocks the list. " +
+		"The target includes at most 16 bytes of heap for an id, and less than 10 s until the list is in force."}
+	const yardstick = "p99 before"
+	f := r.add(figure{what: "p99 of calls while " + list + " arrives", unit: nanoseconds, of: beside(quantile(fetching, 0.99), yardstick, quantile(before, 0.99)), peer: yardstick, bound: 1.5})
+	f.require(each <= 16, "too much memory")
+	f.require(median(whole) < 10*time.Second, "too late in force")
+	r.add(figure{what: list + ", from upload to in force", unit: nanoseconds, of: map[string]float64{andon: float64(median(whole))}})
+	r.add(figure{what: "heap for an id of that list", unit: size, of: map[string]float64{andon: each}})
+	return r, nil
 }

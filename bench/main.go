@@ -1,12 +1,12 @@
-// Command bench measures Andon against its performance targets, next to other proxies on the
-// same machine in the same run, and writes docs/benchmarks.md.
+// Command bench measures Andon against its performance targets and writes docs/benchmarks.md.
+// Every target is a ratio to another proxy, or to a yardstick, of the same run.
 //
 // Every row is measured, or says why it was not. The program listens on loopback only, and ends
-// every process that it started, however it ends. It takes less than eight minutes, or less
-// than two with -quick.
+// every process that it started, however it ends. After compiling, it takes five minutes on two
+// cores, or one with -quick.
 //
-// With -against, it compares this build with that of an earlier commit. That takes less than 15
-// minutes and does not change docs/benchmarks.md.
+// With -against, it compares this build with that of an earlier commit. That takes eight minutes
+// and does not change docs/benchmarks.md.
 //
 // Proxies, gateways, control plane and provider run as separate processes. The load generator
 // runs in this process and shares the machine's cores with them, so compare the numbers with
@@ -20,8 +20,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -29,52 +27,33 @@ import (
 	"time"
 )
 
+// options are the flags of a run.
+type options struct {
+	only    string
+	quick   bool
+	out     string
+	against string // the commit to compare with; "": none
+	profile string // folder for CPU profiles; "": none
+	peers   bool
+	exposed bool // Portkey may listen on all interfaces
+}
+
 // bench is the state of one run.
 type bench struct {
-	ctx     context.Context
-	dir     string // temporary folder
-	quick   bool
-	only    string
-	against string // the commit to compare with; "": none
-	load    string // load of the machine before the run
-	profile string // folder for CPU profiles; "": none
-	files   uint64 // how many files a process may have open
-	count   atomic.Int64
-	years   *record // made when the first row needs it
-	notRun  []string
-	parts   map[string][]string // files of the current row's profiles, by name
+	options
+	ctx    context.Context
+	dir    string // temporary folder
+	with   *build // the Andon that is measured now
+	load   string // load of the machine before the run
+	files  uint64 // how many files a process may have open
+	count  atomic.Int64
+	notRun []string
+	due    time.Time           // when the current row should end
+	parts  map[string][]string // files of the current row's profiles, by name
 
 	mu       sync.Mutex
 	children []*child
 	ends     []func()
-}
-
-// row is one line of the table. The title of its result says what it measures. If you change
-// what that is, change the title, so that its figures are not compared with those of older
-// builds.
-type row struct {
-	name string
-	run  func(*bench) (*result, error)
-}
-
-var rows = []row{
-	{"decide", decideRow},
-	{"small", smallRow},
-	{"throughput", throughputRow},
-	{"streams", streamsRow},
-	{"large", largeRow},
-	{"stop", stopRow},
-	{"stop10k", stop10kRow},
-	{"block", blockRow},
-	{"filter", filterRow},
-	{"preview", previewRow},
-	{"list", listRow},
-	{"memory", memoryRow},
-	{"command", commandRow},
-	{"startup", startupRow},
-	{"pages", pagesRow},
-	{"verify", verifyRow},
-	{"trigger", triggerRow},
 }
 
 func main() {
@@ -85,36 +64,28 @@ func main() {
 		}
 		return
 	}
-	only := flag.String("only", "", "rows to measure, by name, separated by commas: "+strings.Join(names(), ", "))
-	quick := flag.Bool("quick", false, "run fewer and shorter rounds: under two minutes")
-	out := flag.String("o", "", "file for the result, besides stdout (default: docs/benchmarks.md if every row is measured in full)")
-	profile := flag.String("cpuprofile", "", "folder for CPU profiles of Andon's processes in each row; their top lines are printed")
-	against := flag.String("against", "", "compare with the build of this commit; the default rows are "+strings.Join(compared, ", "))
+	var o options
+	flag.StringVar(&o.only, "only", "", "rows to measure, by name, separated by commas: "+names(rows))
+	flag.BoolVar(&o.quick, "quick", false, "run fewer and smaller rounds: one minute instead of five")
+	flag.StringVar(&o.out, "o", "", "file for the result, besides stdout (default: "+manual+" if every row is measured in full)")
+	flag.StringVar(&o.profile, "cpuprofile", "", "folder for CPU profiles of Andon's processes in each row; their top lines are printed")
+	flag.StringVar(&o.against, "against", "", "compare with the build of this commit; the default rows are "+names(comparedRows()))
+	flag.BoolVar(&o.peers, "peers", false, "also install LiteLLM and Portkey into "+peersFolder+" and measure them, as the row "+peersRow.name)
+	flag.BoolVar(&o.exposed, "expose-portkey", false, "with -peers, start Portkey even if no network namespace can be made; it then listens on all interfaces")
 	flag.Parse()
-	if err := run(*only, *against, *quick, *out, *profile); err != nil {
+	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)
 	}
 }
 
-func names() []string {
-	var ns []string
-	for _, r := range rows {
-		ns = append(ns, r.name)
-	}
-	return ns
-}
-
-func run(only, against string, quick bool, out, profile string) error {
+func run(o options) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if against != "" && profile != "" {
-		return errors.New("-cpuprofile and -against cannot be used together")
+	if o.against != "" && (o.profile != "" || o.peers) {
+		return errors.New("-against cannot be used together with -cpuprofile or -peers")
 	}
-	if against != "" && only == "" {
-		only = strings.Join(compared, ",")
-	}
-	chosen, err := choose(only)
+	chosen, err := o.choose()
 	if err != nil {
 		return err
 	}
@@ -123,13 +94,13 @@ func run(only, against string, quick bool, out, profile string) error {
 		return fmt.Errorf("make temporary folder: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	b := &bench{ctx: ctx, dir: dir, quick: quick, only: only, against: against, load: load(), profile: profile, files: raiseFiles()}
+	b, err := newBench(ctx, o, dir)
+	if err != nil {
+		return err
+	}
 	defer b.clean()
-	// Stop the children when ctx ends, so that measurements that wait for them return.
-	stopped := context.AfterFunc(ctx, b.clean)
-	defer stopped()
 	measure := b.measure
-	if against != "" {
+	if o.against != "" {
 		measure = b.compare
 	}
 	report, failed := measure(chosen)
@@ -140,18 +111,11 @@ func run(only, against string, quick bool, out, profile string) error {
 		return failed
 	}
 	fmt.Println(report)
-	if out == "" && only == "" && !quick && profile == "" && len(b.notRun) == 0 {
-		out = "docs/benchmarks.md"
+	if o.out == "" && o.only == "" && o.against == "" && o.profile == "" && !o.quick && len(b.notRun) == 0 {
+		o.out = manual
 	}
-	if out != "" {
-		if err := os.MkdirAll(filepath.Dir(out), 0o755); err != nil {
-			return fmt.Errorf("write result: %w", err)
-		}
-		old, _ := os.ReadFile(out) // a new file has nothing to keep
-		if _, kept, ok := strings.Cut(string(old), measuredElsewhere); ok {
-			report = strings.TrimRight(report, "\n") + "\n" + measuredElsewhere + kept
-		}
-		if err := os.WriteFile(out, []byte(report), 0o644); err != nil {
+	if o.out != "" {
+		if err := writeReport(o.out, report); err != nil {
 			return fmt.Errorf("write result: %w", err)
 		}
 	}
@@ -161,66 +125,104 @@ func run(only, against string, quick bool, out, profile string) error {
 	return failed
 }
 
-// measuredElsewhere begins the part of the report that has figures of Go benchmarks. A run keeps it,
-// and all that follows.
-const measuredElsewhere = "\n## The console\n"
+// newBench returns a run that measures this build. When ctx ends, its children are stopped, so that
+// measurements that wait for them return.
+func newBench(ctx context.Context, o options, dir string) (*bench, error) {
+	exe, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find the file of this program: %w", err)
+	}
+	b := &bench{options: o, ctx: ctx, dir: dir, with: &build{name: "this build", roles: exe, source: "."}, load: load(), files: raiseFiles()}
+	context.AfterFunc(ctx, b.clean)
+	return b, nil
+}
 
-// choose returns the rows named in a comma-separated list; all, if it is empty.
-func choose(only string) ([]row, error) {
-	if only == "" {
-		return rows, nil
-	}
-	var chosen []row
-	for n := range strings.SplitSeq(only, ",") {
-		n = strings.TrimSpace(n)
-		i := slices.IndexFunc(rows, func(r row) bool { return r.name == n })
-		if i < 0 {
-			return nil, fmt.Errorf("there is no row %q; there are %s", n, strings.Join(names(), ", "))
-		}
-		chosen = append(chosen, rows[i])
-	}
-	return chosen, nil
+// outcome is a row with its result, or with the reason why it has none.
+type outcome struct {
+	row string
+	*result
+	err error
 }
 
 // measure measures rows and reports them. If it returns an error together with a report, the
 // error lists the rows that failed.
 func (b *bench) measure(chosen []row) (string, error) {
-	began := time.Now()
-	var results []*result
+	if err := b.compile(b.with, chosen); err != nil {
+		return "", err
+	}
+	if b.peers {
+		if err := b.installPeers(); err != nil {
+			return "", err
+		}
+	}
+	var planned []time.Duration
 	for _, r := range chosen {
+		planned = append(planned, b.planned(r))
+	}
+	began := time.Now()
+	var outcomes []outcome
+	var failed []error
+	for i, r := range chosen {
+		since := time.Now()
+		fmt.Fprintf(os.Stderr, "[%2d/%d, %5s left] %-10s ", i+1, len(chosen), timeLeft(planned, i, since.Sub(began)), r.name)
+		res, err := b.runRow(r)
 		if b.ctx.Err() != nil {
 			return "", b.ctx.Err()
 		}
-		since := time.Now()
-		fmt.Fprintf(os.Stderr, "%-11s ", r.name)
-		res, err := r.run(b)
-		b.clean()
-		if err != nil {
-			if b.ctx.Err() != nil {
-				return "", b.ctx.Err()
-			}
-			res = &result{what: r.name, verdict: "not measured", detail: "Not measured: " + strings.ReplaceAll(err.Error(), b.dir, "…") + "."}
-			var absent errAbsent
-			if !errors.As(err, &absent) {
-				res.failed = err
-			}
+		o := outcome{r.name, res, err}
+		outcomes = append(outcomes, o)
+		fmt.Fprintf(os.Stderr, " %.1f s\n%s", time.Since(since).Seconds(), o.progress())
+		if err == nil {
+			err = b.writeProfiles()
 		}
-		res.name = r.name
-		results = append(results, res)
-		fmt.Fprintf(os.Stderr, "%s · %s · %s  (%.1f s)\n", res.measured, res.ratio, res.verdict, time.Since(since).Seconds())
-		if err != nil {
-			fmt.Fprintf(os.Stderr, "%-11s %v\n", "", err)
-			b.parts = nil
-		}
-		res.failed = errors.Join(res.failed, b.writeProfiles())
-	}
-	var failed []error
-	for _, r := range results {
-		if r.failed != nil {
-			failed = append(failed, fmt.Errorf("%s: %w", r.name, r.failed))
+		if err != nil && !absent(err) {
+			failed = append(failed, fmt.Errorf("%s: %w", r.name, err))
 		}
 	}
-	return b.report(results, time.Since(began)), errors.Join(failed...)
+	return b.report(outcomes, time.Since(began)), errors.Join(failed...)
+}
+
+// timeLeft estimates how long the rows from the given one on take: as planned, corrected by how the
+// earlier rows kept to the plan.
+func timeLeft(planned []time.Duration, row int, elapsed time.Duration) time.Duration {
+	var done, left time.Duration
+	for i, d := range planned {
+		if i < row {
+			done += d
+		} else {
+			left += d
+		}
+	}
+	const trust = 20 * time.Second // keeps the first short rows from deciding alone
+	return time.Duration(float64(left) * float64(elapsed+trust) / float64(done+trust)).Round(time.Second)
+}
+
+// longestRow limits one run of a row. The longest takes about a minute on an idle machine.
+const longestRow = 5 * time.Minute
+
+// runRow runs a row once and stops what it has started.
+func (b *bench) runRow(r row) (*result, error) {
+	b.parts = nil
+	if d := b.planned(r); d > 0 {
+		b.due = time.Now().Add(d)
+	}
+	limit := time.AfterFunc(longestRow, b.stopAll)
+	res, err := r.run(b)
+	if !limit.Stop() {
+		err = fmt.Errorf("stopped after %s: is the machine busy with something else?", longestRow)
+	}
+	b.clean()
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
+}
+
+// tick shows that a round has ended. A comparison of two builds shows whole rows instead.
+func (b *bench) tick() {
+	if b.against == "" {
+		fmt.Fprint(os.Stderr, ".")
+	}
 }
 
 // onEnd registers f to be called when the current row ends.
@@ -240,12 +242,4 @@ func (b *bench) clean() {
 	for i := len(ends) - 1; i >= 0; i-- {
 		ends[i]()
 	}
-}
-
-// pick returns full, or quick in a quick run.
-func pick[T any](b *bench, full, quick T) T {
-	if b.quick {
-		return quick
-	}
-	return full
 }

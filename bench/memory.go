@@ -1,82 +1,81 @@
 package main
 
 import (
+	"errors"
 	"fmt"
-	"os"
 	"time"
 )
 
-// memoryRow holds many live streams and measures how much memory each costs the proxy.
+// memoryRow holds many live streams and measures how much resident memory each costs the proxy.
 func memoryRow(b *bench) (*result, error) {
-	n := pick(b, 5000, 2000)
-	if room := (int(b.files) - 1000) / 2; n > room {
-		n = room
-	}
+	n := min(pick(b, 5000, 1500, 2000), (int(b.files)-1000)/2)
 	f, err := b.contenders("sim")
 	if err != nil {
 		return nil, err
 	}
-	req := request(chatPath, f.key, streamBody("tokens=100000 interval=5s"))
-	lines := [][]string{{"", "idle", "with " + thousands(int64(n)) + " live streams", "for one stream", "provider's side closed after all clients left"}}
-	r := &result{what: "memory a live stream", target: "at most 40 KB"}
-	var own float64
-	for _, t := range f.targets {
-		if t.child == nil || t == f.provider {
-			continue
-		}
+	r := &result{}
+	each, idle := map[string]float64{}, map[string]float64{}
+	for _, t := range f.targets[1:] {
 		// Make a few hundred calls first, so that one-time allocations are done.
-		if _, err := oneByOne(t.addr, request(chatPath, f.key, smallBody()), 500); err != nil {
+		if _, err := oneByOne(t.addr, t.request(smallBody()), 300); err != nil {
 			return nil, fmt.Errorf("%s: %w", t.name, err)
 		}
-		before, idle := groupResident(t.child.pid()), memory{}
-		if t.name == andon {
-			if err := t.child.ask(question{Do: "memory"}, &idle); err != nil {
-				return nil, err
-			}
+		if idle[t.name] = float64(groupResident(t.child.pid())); idle[t.name] == 0 {
+			return nil, errors.New("the resident memory of a process is not known on this system")
 		}
-		var c *crowd
-		err := b.profiled("memory", func() (err error) {
-			c, err = hold([]string{t.addr}, req, n)
-			return err
-		}, t.child)
+		full, parts, err := b.holdStreams(t, f.provider, n)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.name, err)
 		}
-		time.Sleep(pick(b, 2*time.Second, 500*time.Millisecond)) // events are sent meanwhile
-		after := groupResident(t.child.pid())
-		one := float64(after-before) / float64(n) / 1000
-		lines = append(lines, []string{t.name, digits(float64(before)/1e6) + " MB", digits(float64(after)/1e6) + " MB", digits(one) + " KB"})
-		if t.name == andon {
-			own = one
-			var live memory
-			err = t.child.ask(question{Do: "memory"}, &live)
-			if err == nil && b.profile != "" {
-				err = t.child.ask(question{Do: "heap", File: b.profilePart("memory-heap")}, new(bool))
-			}
-			heap, stacks := float64(live.Heap-idle.Heap)/float64(n)/1000, float64(live.Stacks-idle.Stacks)/float64(n)/1000
-			r.detail = fmt.Sprintf("\nOf Andon's, %s KB is live heap and %s KB goroutine stacks, after a collection; %s goroutines a stream. The rest is garbage not yet collected and what the runtime keeps.\n",
-				digits(heap), digits(stacks), digits(float64(live.Count-idle.Count)/float64(n)))
-		}
-		if early := c.early.Load(); early > 0 && err == nil {
-			err = fmt.Errorf("%d streams ended by themselves", early)
-		}
-		c.close()
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", t.name, err)
-		}
-		left := time.Now()
-		gone, err := drained(f.provider.addr)
-		if err != nil {
-			return nil, err
-		}
-		lines[len(lines)-1] = append(lines[len(lines)-1], ms(gone.Sub(left)))
-		fmt.Fprint(os.Stderr, ".")
+		each[t.name] = (full - idle[t.name]) / float64(n)
+		r.detail += parts
+		b.tick()
 	}
-	fmt.Fprint(os.Stderr, " ")
-	r.detail = table(lines) + f.missing() + r.detail + "\nResident memory of the process, of all its workers in nginx's case, without the kernel's socket buffers. 1 KB is 1,000 bytes.\n"
-	if own == 0 {
-		return nil, fmt.Errorf("the resident memory of a process is not known on this system")
-	}
-	r.measured, r.ratio, r.verdict = digits(own)+" KB", digits(own/40)+" of 40 KB", judge(own <= 40)
+	r.detail = fmt.Sprintf("Growth of resident memory with %s streams, without the kernel's socket buffers; 1 KB is 1,000 bytes.", thousands(int64(n))) + r.detail
+	r.add(figure{what: "memory of a live stream", unit: size, of: each, peer: nginx, bound: 1.5})
+	r.add(figure{what: "resident memory without load", unit: size, of: idle})
 	return r, nil
+}
+
+// holdStreams returns a proxy's resident memory with n live streams, and for Andon a sentence about
+// what it consists of. It stops the proxy.
+func (b *bench) holdStreams(t, provider *target, n int) (resident float64, parts string, err error) {
+	var idle, live memory
+	if t.name == andon {
+		if err := t.child.ask(question{Do: "memory"}, &idle); err != nil {
+			return 0, "", err
+		}
+	}
+	var c *crowd
+	err = b.profiled("memory", func() (err error) {
+		c, err = hold([]string{t.addr}, t.request(streamBody("tokens=100000 interval=5s")), n)
+		return err
+	}, t.child)
+	if err != nil {
+		return 0, "", err
+	}
+	defer c.close()
+	time.Sleep(pick(b, time.Second, 100*time.Millisecond, 200*time.Millisecond))
+	resident = float64(groupResident(t.child.pid()))
+	if err := c.expectEnd(); err != nil {
+		return 0, "", err
+	}
+	if t.name != andon {
+		c.close()
+		t.child.stop() // the bare proxy would not notice that its clients have left until their next event
+		_, err = drained(provider.addr)
+		return resident, "", err
+	}
+	if err = t.child.ask(question{Do: "memory"}, &live); err == nil && b.profile != "" {
+		err = t.child.ask(question{Do: "heap", File: b.profilePart("memory-heap")}, new(bool))
+	}
+	if err != nil {
+		return 0, "", err
+	}
+	c.close()
+	left := time.Now()
+	gone, err := drained(provider.addr)
+	each := func(with, without uint64) float64 { return (float64(with) - float64(without)) / float64(n) }
+	return resident, fmt.Sprintf(" After a collection, a stream of Andon has %s of heap, %s of stack and %.1f goroutines. When all clients have left, the provider's side is closed within %s.",
+		size(each(live.Heap, idle.Heap)), size(each(live.Stacks, idle.Stacks)), float64(live.Count-idle.Count)/float64(n), span(gone.Sub(left))), err
 }

@@ -17,14 +17,38 @@ func ownGroup() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }
 
-func killGroup(pid int) { syscall.Kill(-pid, syscall.SIGKILL) }
-
-// ownTime returns the processor time that this process has used, user and system.
-func ownTime() time.Duration {
-	var u syscall.Rusage
-	syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+// ownNetwork is like ownGroup, and also gives the child a network namespace of its own. A user other
+// than root needs a user namespace for that, in which the child is root.
+func ownNetwork() (*syscall.SysProcAttr, error) {
+	attr := ownGroup()
+	attr.Cloneflags = syscall.CLONE_NEWNET
+	if os.Geteuid() != 0 {
+		attr.Cloneflags |= syscall.CLONE_NEWUSER
+		attr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}}
+		attr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}}
+	}
+	return attr, nil
 }
+
+// raiseLoopback brings up the loopback interface, which is down in a new network namespace.
+func raiseLoopback() error {
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_DGRAM, 0)
+	if err != nil {
+		return err
+	}
+	defer syscall.Close(fd)
+	request := struct { // struct ifreq
+		name  [syscall.IFNAMSIZ]byte
+		flags uint16
+		_     [22]byte
+	}{name: [syscall.IFNAMSIZ]byte{'l', 'o'}, flags: syscall.IFF_UP}
+	if _, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(fd), syscall.SIOCSIFFLAGS, uintptr(unsafe.Pointer(&request))); errno != 0 {
+		return errno
+	}
+	return nil
+}
+
+func killGroup(pid int) { syscall.Kill(-pid, syscall.SIGKILL) }
 
 // raiseFiles raises the limit on open files as far as the system allows, and returns it.
 func raiseFiles() uint64 {

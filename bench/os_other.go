@@ -3,11 +3,18 @@
 package main
 
 import (
+	"errors"
 	"syscall"
 	"time"
 )
 
 func ownGroup() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+
+var errNoNamespaces = errors.New("only Linux has them")
+
+func ownNetwork() (*syscall.SysProcAttr, error) { return nil, errNoNamespaces }
+
+func raiseLoopback() error { return errNoNamespaces }
 
 func killGroup(pid int) { syscall.Kill(-pid, syscall.SIGKILL) }
 
@@ -34,11 +41,4 @@ func stampReads(syscall.RawConn) {}
 func readStamped(fd int, b []byte) (n int, stamp int64, err error) {
 	n, err = syscall.Read(fd, b)
 	return n, 0, err
-}
-
-// ownTime returns the processor time that this process has used, user and system.
-func ownTime() time.Duration {
-	var u syscall.Rusage
-	syscall.Getrusage(syscall.RUSAGE_SELF, &u)
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

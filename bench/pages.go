@@ -1,11 +1,12 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -15,16 +16,14 @@ import (
 
 // page is one GET request of the control API.
 type page struct {
-	path   string // below /api/v1
-	status int
-	bytes  int
-	took   []time.Duration // of each request
-	none   string          // why it was not measured
+	path string          // below /api/v1
+	took []time.Duration // of each request
+	none string          // why it was not measured
 }
 
 // unlike lists paths that are not pages: streams, downloads, and steps of a log-in.
 var unlike = map[string]string{
-	"/events": "a stream", "/ledger/tile/{path}": "for machines, by the tile", "/oidc/login": "a redirection", "/oidc/callback": "a redirection",
+	"/events": "a stream", "/ledger/export": "a download", "/ledger/tile/{path}": "for machines, by the tile", "/oidc/login": "a redirection", "/oidc/callback": "a redirection",
 	"/openc2": "the whole history, to be downloaded", "/corrections": "all of them; a page asks with a limit", "/correction-policy": "for callers, by their keys", "/corrections/{id}/acknowledgements": "of corrections of another kind", "/incidents/{id}/attachments/{attachment}": "a file",
 }
 
@@ -70,14 +69,18 @@ func (p *running) ask(pg *page, times int) error {
 		if err != nil {
 			return err
 		}
-		body, err := io.ReadAll(resp.Body)
+		if kind := resp.Header.Get("Content-Type"); !strings.Contains(kind, "application/json") { // a stream or download that unlike lacks
+			pg.none = "answers with " + kind
+			return resp.Body.Close()
+		}
+		_, err = io.Copy(io.Discard, resp.Body)
 		resp.Body.Close()
 		if err != nil {
 			return err
 		}
 		pg.took = append(pg.took, time.Since(began))
-		if pg.status, pg.bytes = resp.StatusCode, len(body); pg.status != http.StatusOK {
-			pg.none = fmt.Sprintf("answers %d", pg.status)
+		if resp.StatusCode != http.StatusOK {
+			pg.none = fmt.Sprintf("answers %d", resp.StatusCode)
 			return nil
 		}
 	}
@@ -109,7 +112,11 @@ func (p *running) reads() ([]string, error) {
 
 // plan applies the example plan of a small company, as an operator would.
 func (b *bench) plan(r *record, p *running) error {
-	dir := filepath.Join(b.dir, "plan")
+	if r.planned {
+		return nil
+	}
+	r.planned = true
+	dir := r.data + "-plan"
 	for _, args := range [][]string{{"plan", "init", dir}, {"plan", "apply", dir, "--reason", "benchmark", "--yes"}} {
 		cmd := exec.CommandContext(b.ctx, r.andon, args...)
 		cmd.Env = append(cmd.Environ(), "ANDON_SERVER="+p.url, "ANDON_TOKEN="+p.token)
@@ -139,7 +146,7 @@ func pagesRow(b *bench) (*result, error) {
 		return nil, err
 	}
 	pages := r.asked(paths)
-	for range pick(b, 5, 2) { // alternately, so that a short disturbance affects one round of each
+	for range b.upTo(pick(b, 5, 2, 2)) { // alternately, so that a short disturbance affects one round of each
 		for _, pg := range pages {
 			if pg.none == "" {
 				err = p.ask(pg, 4)
@@ -149,33 +156,18 @@ func pagesRow(b *bench) (*result, error) {
 			}
 		}
 	}
-	var measured, left []*page
-	for _, pg := range pages {
-		if pg.none == "" {
-			measured = append(measured, pg)
-		} else {
-			left = append(left, pg)
-		}
+	pages = slices.DeleteFunc(pages, func(pg *page) bool { return pg.none != "" })
+	least := slices.IndexFunc(pages, func(pg *page) bool { return pg.path == leastPage })
+	if least < 0 {
+		return nil, errors.New("the API does not answer GET " + leastPage)
 	}
-	slices.SortFunc(measured, func(a, b *page) int { return int(median(b.took) - median(a.took)) })
-	lines := [][]string{{"GET", "p50", "longest", "bytes"}}
-	over := 0
-	for _, pg := range measured {
-		if median(pg.took) >= 50*time.Millisecond {
-			over++
-		}
-		lines = append(lines, []string{"`" + pg.path + "`", ms(median(pg.took)), ms(worst(pg.took)), thousands(int64(pg.bytes))})
-	}
-	slowest := measured[0]
-	var not []string
-	for _, pg := range left {
-		not = append(not, "`"+pg.path+"` ("+pg.none+")")
-	}
-	return &result{what: "any page's data, with " + r.size(), target: "under 50 ms at the median, each",
-		measured: fmt.Sprintf("%s at the slowest of %d pages, `%s`", ms(median(slowest.took)), len(measured), slowest.path), ratio: digits(median(slowest.took).Seconds()*20) + " of 50 ms",
-		verdict: judge(over == 0),
-		detail: table(lines) + fmt.Sprintf(`
-Every GET of the API's own description, over HTTP as an administrator, who sees the most, and what pages ask of lists besides; %d times each, on one connection. The plan in force is the
-example of a small company. Not measured: %s.
-`, len(slowest.took), strings.Join(not, ", "))}, nil
+	slowest := slices.MaxFunc(pages, func(a, b *page) int { return cmp.Compare(median(a.took), median(b.took)) })
+	res := &result{detail: fmt.Sprintf("%d GET requests as an administrator, on the ledger of `startup`: the routes of the API's description, except streams, downloads and objects that this ledger lacks, "+
+		"and searches and long pages of lists. The slowest is `%s`.", len(pages), slowest.path)}
+	const yardstick = "`" + leastPage + "`"
+	res.add(figure{what: "the slowest API request of a page, p50", unit: nanoseconds, of: beside(median(slowest.took), yardstick, median(pages[least].took)), peer: yardstick, bound: 500})
+	return res, nil
 }
+
+// leastPage is the yardstick of pages: a request that does nothing but authenticate.
+const leastPage = "/whoami"

@@ -37,7 +37,7 @@ func oneByOne(addr string, req []byte, n int) ([]time.Duration, error) {
 		return nil, err
 	}
 	defer c.close()
-	for range 20 { // warm up the proxy's connections and caches
+	for range min(20, n/4) { // warm up the proxy's connections and caches
 		if err := c.call(req); err != nil {
 			return nil, err
 		}
@@ -53,31 +53,14 @@ func oneByOne(addr string, req []byte, n int) ([]time.Duration, error) {
 	return took, nil
 }
 
-// latencies holds the p50 of each round by target.
-type latencies map[string][]time.Duration
-
-// added returns the median over the rounds of what one target adds to another.
-func (l latencies) added(name, over string) time.Duration {
-	d := make([]time.Duration, len(l[name]))
-	for i := range d {
-		d[i] = l[name][i] - l[over][i]
-	}
-	return median(d)
-}
-
-func (b *bench) latency(row string, f *field, req []byte, rounds, calls int) (latencies, error) {
-	l := latencies{}
-	err := b.rounds(rounds, f, func(_ int, t *target) error {
-		return b.profiled(row, func() error {
-			took, err := oneByOne(t.addr, req, calls)
-			if err != nil {
-				return err
-			}
-			l[t.name] = append(l[t.name], median(took))
-			return nil
-		}, t.child)
+// latency returns the p50 of each round of calls over one connection, in nanoseconds.
+func (b *bench) latency(profile string, f *field, body string, rounds, calls int) (samples, error) {
+	s := samples{}
+	return s, b.rounds(profile, rounds, f.targets, func(t *target) error {
+		took, err := oneByOne(t.addr, t.request(body), calls)
+		s.add(t.name, float64(median(took)))
+		return err
 	})
-	return l, err
 }
 
 func smallRow(b *bench) (*result, error) {
@@ -85,25 +68,12 @@ func smallRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := b.latency("small", f, request(chatPath, f.key, smallBody()), pick(b, 20, 6), pick(b, 400, 200))
+	took, err := b.latency("small", f, smallBody(), pick(b, 30, 6, 10), pick(b, 300, 150, 200))
 	if err != nil {
 		return nil, err
 	}
-	r := &result{what: "added time of a small plain call, one connection, p50", target: "at most 2 × nginx's"}
-	lines := [][]string{{"", "p50", "added to direct"}}
-	for _, t := range f.targets {
-		lines = append(lines, []string{t.name, ms(median(l[t.name])), ms(l.added(t.name, direct))})
-	}
-	r.detail = table(lines) + f.missing() + "\nThe provider is the simulated one. p50 of the calls of a round, median over the rounds; added is the median of the differences within a round.\n"
-	own := l.added(andon, direct)
-	r.measured = "+" + ms(own)
-	if err := f.need(nginx); err != nil {
-		r.verdict, r.ratio = "not measured", err.Error()
-		return r, nil
-	}
-	ratio := float64(own) / float64(l.added(nginx, direct))
-	r.ratio = digits(ratio) + " × nginx (+" + ms(l.added(nginx, direct)) + ")"
-	r.verdict = judge(ratio <= 2)
+	r := &result{detail: fmt.Sprintf("Calls over one connection, one after the other, less the %s of a direct call to the simulated provider.", nanoseconds(median(took[direct])))}
+	r.add(figure{what: "added time of a small call, p50", unit: nanoseconds, of: took.added().medians(), peer: nginx, bound: 1.4})
 	return r, nil
 }
 
@@ -112,26 +82,12 @@ func largeRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := largeBody()
-	l, err := b.latency("large", f, request(chatPath, f.key, body), pick(b, 12, 4), pick(b, 80, 40))
+	took, err := b.latency("large", f, largeBody(), pick(b, 12, 2, 2), pick(b, 50, 20, 50))
 	if err != nil {
 		return nil, err
 	}
-	r := &result{what: "a 220 KB request body, p50", target: "at most 1.3 × HAProxy's"}
-	lines := [][]string{{"", "p50", "added to direct"}}
-	for _, t := range f.targets {
-		lines = append(lines, []string{t.name, ms(median(l[t.name])), ms(l.added(t.name, direct))})
-	}
-	r.detail = table(lines) + f.missing() + fmt.Sprintf("\nA conversation of %s bytes, one connection. The simulated provider parses the whole of it, which is most of the time of `direct`.\n", thousands(int64(len(body))))
-	own := median(l[andon])
-	r.measured = ms(own)
-	if err := f.need(haproxy); err != nil {
-		r.verdict, r.ratio = "not measured", err.Error()
-		return r, nil
-	}
-	ratio := float64(own) / float64(median(l[haproxy]))
-	r.ratio = digits(ratio) + " × HAProxy (" + ms(median(l[haproxy])) + ")"
-	r.verdict = judge(ratio <= 1.3)
+	r := &result{detail: "The whole time of a call with a long conversation, over one connection. Most of it is the simulated provider, which parses the body."}
+	r.add(figure{what: "a call with a 220 KB body, p50", unit: nanoseconds, of: took.medians(), peer: haproxy, bound: 1.1})
 	return r, nil
 }
 
@@ -178,73 +134,54 @@ func flood(addr string, conns int, lasting time.Duration, one func(*client) erro
 	return float64(count) / took.Seconds(), count, nil
 }
 
-// rates holds the results of each round by target.
-type rates struct {
-	rate map[string][]float64
-	cost map[string][]float64 // µs of the proxy's processor time per call
+// workload returns the function that makes one call to a target.
+type workload func(*target) func(*client) error
+
+func smallCalls(t *target) func(*client) error {
+	req := t.request(smallBody())
+	return func(c *client) error { return c.call(req) }
 }
 
-func (b *bench) rates(row string, f *field, rounds, conns int, lasting time.Duration, one func(*client) error) (rates, error) {
-	rs := rates{map[string][]float64{}, map[string][]float64{}}
-	err := b.rounds(rounds, f, func(_ int, t *target) error {
-		return b.profiled(row, func() error {
-			before := t.spent()
-			rate, n, err := flood(t.addr, conns, lasting, one)
-			if err != nil {
-				return err
-			}
-			rs.rate[t.name] = append(rs.rate[t.name], rate)
-			rs.cost[t.name] = append(rs.cost[t.name], float64((t.spent()-before).Microseconds())/float64(max(1, n)))
-			return nil
-		}, t.child)
-	})
-	return rs, err
-}
-
-// lines formats rates as a table; unit is what is counted.
-func (rs rates) lines(f *field, unit string) [][]string {
-	lines := [][]string{{"", unit + " a second", "of nginx's", "its processor time for one"}}
-	for _, t := range f.targets {
-		of, cost := "", digits(median(rs.cost[t.name]))+" µs"
-		if n := median(rs.rate[nginx]); n > 0 {
-			of = digits(median(rs.rate[t.name]) / n)
-		}
-		if t == f.provider {
-			cost += " (the provider's own)"
-		}
-		lines = append(lines, []string{t.name, thousands(int64(median(rs.rate[t.name]))), of, cost})
+// rates floods each target in turns. It returns their calls a second, and the nanoseconds of their
+// processor time for a call. The latter is taken over all rounds, since the kernel counts in ticks.
+func (b *bench) rates(profile string, ts []*target, rounds, conns int, lasting time.Duration, w workload) (rate, cost map[string]float64, err error) {
+	rates, calls, before := samples{}, map[string]int{}, map[string]time.Duration{}
+	for _, t := range ts {
+		before[t.name] = t.spent()
 	}
-	return lines
+	err = b.rounds(profile, rounds, ts, func(t *target) error {
+		rate, n, err := flood(t.addr, conns, lasting, w(t))
+		rates.add(t.name, rate)
+		calls[t.name] += n + conns // flood warms up each connection with a call
+		return err
+	})
+	cost = map[string]float64{}
+	for _, t := range ts {
+		if t.name != direct {
+			cost[t.name] = float64(t.spent()-before[t.name]) / float64(calls[t.name])
+		}
+	}
+	return rates.medians(), cost, err
 }
+
+const callConns = 32
 
 func throughputRow(b *bench) (*result, error) {
-	const conns = 32
-	r := &result{what: "throughput of plain calls, 32 connections", target: "at least half of nginx's"}
-	for _, role := range []string{"sim", "provider"} {
-		f, err := b.contenders(role)
+	r := &result{detail: fmt.Sprintf("Small calls over %d connections, to the simulated provider and to one that only writes a fixed answer.", callConns)}
+	for _, p := range []struct {
+		role, name string
+		bound      float64
+	}{{"sim", "simulated provider", 0.82}, {"provider", "fixed answer", 0.75}} {
+		f, err := b.contenders(p.role)
 		if err != nil {
 			return nil, err
 		}
-		req := request(chatPath, f.key, smallBody())
-		rs, err := b.rates("throughput-"+role, f, pick(b, 7, 3), conns, pick(b, 700*time.Millisecond, 400*time.Millisecond), func(c *client) error { return c.call(req) })
+		rate, cost, err := b.rates("throughput-"+p.role, b.loaded(f), pick(b, 7, 3, 3), callConns, pick[time.Duration](b, 300, 100, 200)*time.Millisecond, smallCalls)
 		if err != nil {
 			return nil, err
 		}
-		name := "the simulated provider"
-		if role == "provider" {
-			name = "a provider that does nothing but write a fixed answer"
-		}
-		r.detail += "With " + name + ":\n\n" + table(rs.lines(f, "calls")) + f.missing() + "\n"
-		own, theirs := median(rs.rate[andon]), median(rs.rate[nginx])
-		if err := f.need(nginx); err != nil {
-			r.measured, r.verdict, r.ratio = thousands(int64(own))+" a second", "not measured", err.Error()
-			return r, nil
-		}
-		if role == "sim" {
-			r.measured = thousands(int64(own)) + " a second"
-			r.ratio = digits(own/theirs) + " × nginx (" + thousands(int64(theirs)) + ")"
-			r.verdict = judge(own/theirs >= 0.5)
-		}
+		r.add(figure{what: "calls a second, " + p.name, unit: digits, more: true, of: rate, peer: nginx, bound: p.bound})
+		r.add(figure{what: "processor time for a call, " + p.name, unit: nanoseconds, of: cost})
 		b.clean()
 	}
 	return r, nil

@@ -24,11 +24,13 @@ type plane interface {
 type standIn struct {
 	server *bus.Server
 	signer order.Signer
-	secret string
 }
 
+// standInKey is the key of the one caller that a standIn knows.
+const standInKey = "ak_bench"
+
 func (b *bench) standIn(cs []correction.Correction) (*standIn, error) {
-	p := &standIn{secret: "ak_bench"}
+	p := &standIn{}
 	var err error
 	if p.signer, err = order.GenerateSigner(); err != nil {
 		return nil, err
@@ -41,7 +43,7 @@ func (b *bench) standIn(cs []correction.Correction) (*standIn, error) {
 	if err != nil {
 		return nil, err
 	}
-	sum := sha256.Sum256([]byte(p.secret))
+	sum := sha256.Sum256([]byte(standInKey))
 	o := order.Order{Revision: 1, IssuedAt: time.Now().UTC(), Put: cs,
 		PutKeys: []order.Key{{ID: "k-1", Hash: hex.EncodeToString(sum[:]), Org: "acme", Tier: "paid", Attributes: []string{"cohort=bench"}}}}
 	head, err := o.Head()
@@ -77,7 +79,7 @@ func (p *standIn) gateway() gatewayConfig {
 	return gatewayConfig{Bus: p.server.URL(), Trust: p.signer.Public()}
 }
 
-func (p *standIn) key() string { return p.secret }
+func (p *standIn) key() string { return standInKey }
 
 // scoped returns n corrections of all kinds, as operators write them. None of them applies to
 // the benchmark's calls: they are for other organizations, users and cohorts.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,7 +33,7 @@ func (b *bench) profiled(name string, f func() error, cs ...*child) error {
 	if b.profile == "" {
 		return f()
 	}
-	cs = slices.DeleteFunc(slices.Clone(cs), func(c *child) bool { return c.name != "gateway" && c.name != "control" })
+	cs = slices.DeleteFunc(slices.Clone(cs), func(c *child) bool { return !isAndon(c.name) })
 	var ok bool
 	for _, c := range cs {
 		if err := c.ask(question{Do: "profile", File: b.profilePart(name + "-" + c.name)}, &ok); err != nil {
@@ -49,19 +50,12 @@ func (b *bench) profiled(name string, f func() error, cs ...*child) error {
 // writeProfiles merges the profiles of the row that has just ended into the requested folder, and
 // prints the functions that took the most time.
 func (b *bench) writeProfiles() error {
-	parts := b.parts
-	b.parts = nil
-	var names []string
-	for name := range parts {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(b.parts)) {
 		if err := os.MkdirAll(b.profile, 0o755); err != nil {
 			return fmt.Errorf("write profile: %w", err)
 		}
 		file := filepath.Join(b.profile, name+".pprof")
-		if out, err := b.output(".", "go", append([]string{"tool", "pprof", "-proto", "-output", file}, parts[name]...)...); err != nil {
+		if out, err := b.output(".", "go", append([]string{"tool", "pprof", "-proto", "-output", file}, b.parts[name]...)...); err != nil {
 			return fmt.Errorf("merge profiles into %s: %w: %s", file, err, out)
 		}
 		top, err := b.output(".", "go", "tool", "pprof", "-top", fmt.Sprintf("-nodecount=%d", profileLines), file)
@@ -114,5 +108,5 @@ func (b *bench) profilingEnv(name string) []string {
 	if b.profile == "" {
 		return nil
 	}
-	return []string{profileVariable + "=" + b.profilePart(name)}
+	return append(os.Environ(), profileVariable+"="+b.profilePart(name))
 }

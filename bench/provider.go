@@ -36,7 +36,10 @@ func simRole(jsontext.Value) (any, func(), error) {
 
 // providerRole runs a provider that costs as little as possible. It reads a call and writes a
 // fixed answer, or a stream of events that each contain the time at which they were written.
-func providerRole(jsontext.Value) (any, func(), error) {
+func providerRole(jsontext.Value) (any, func(), error) { return listen(provide) }
+
+// listen starts a role that serves each connection to a free port of loopback in a goroutine.
+func listen(serve func(net.Conn)) (any, func(), error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, nil, err
@@ -47,7 +50,7 @@ func providerRole(jsontext.Value) (any, func(), error) {
 			if err != nil {
 				return
 			}
-			go provide(c)
+			go serve(c)
 		}
 	}()
 	return at{Addr: l.Addr().String()}, func() { l.Close() }, nil

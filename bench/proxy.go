@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,10 +23,17 @@ import (
 
 // target is something that accepts calls: the provider itself, or a proxy in front of it.
 type target struct {
-	name  string
-	addr  string
-	child *child
-	admin string // HAProxy's socket, or a gateway's admin listener
+	name   string
+	addr   string
+	child  *child
+	admin  string // HAProxy's socket, or a gateway's admin listener
+	key    string // the caller's
+	header string // more lines for the head of each call, each with its line end
+}
+
+// request returns the bytes of a chat call to the target.
+func (t *target) request(body string) []byte {
+	return bytes.Replace(request(chatPath, t.key, body), []byte("\r\n"), []byte("\r\n"+t.header), 1)
 }
 
 // children returns the processes of targets.
@@ -43,6 +51,9 @@ type errAbsent struct{ program, install string }
 func (e errAbsent) Error() string {
 	return e.program + " is not installed: " + e.install
 }
+
+// absent reports whether err says that something is not installed, which does not fail a run.
+func absent(err error) bool { return errors.As(err, new(errAbsent)) }
 
 // find looks for a program on PATH and in the folders where Debian installs servers.
 func find(program, install string) (string, error) {
@@ -123,7 +134,7 @@ func (b *bench) nginx(provider string) (*target, error) {
 	if os.Geteuid() == 0 {
 		user = "user root;" // workers need access to the temporary folder
 	}
-	return b.foreign("nginx", func(addr, conf string) (*child, error) {
+	return b.foreign(nginx, 5*time.Second, func(addr, conf string) (*child, error) {
 		text := fmt.Sprintf(nginxConf, b.dir, addr, provider, user, min(b.files-100, 1<<14))
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 			return nil, err
@@ -158,7 +169,7 @@ func (b *bench) haproxy(provider string) (*target, error) {
 		return nil, err
 	}
 	var socket string
-	t, err := b.foreign("haproxy", func(addr, conf string) (*child, error) {
+	t, err := b.foreign(haproxy, 5*time.Second, func(addr, conf string) (*child, error) {
 		socket = conf + ".sock"
 		text := fmt.Sprintf(haproxyConf, socket, addr, provider, (min(b.files, 1<<16)-200)/2)
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
@@ -174,7 +185,7 @@ func (b *bench) haproxy(provider string) (*target, error) {
 
 // foreign starts a proxy on a free port and waits until it accepts connections. It tries three
 // times, since another program may take the port first.
-func (b *bench) foreign(name string, start func(addr, conf string) (*child, error)) (*target, error) {
+func (b *bench) foreign(name string, within time.Duration, start func(addr, conf string) (*child, error)) (*target, error) {
 	var last error
 	for range 3 {
 		addr, err := freePort()
@@ -190,7 +201,7 @@ func (b *bench) foreign(name string, start func(addr, conf string) (*child, erro
 		if err != nil {
 			return nil, err
 		}
-		if last = accepts(addr, c.exited); last == nil {
+		if last = accepts(addr, within, c.exited); last == nil {
 			return &target{name: name, addr: addr, child: c}, nil
 		}
 		c.stop()
@@ -200,8 +211,8 @@ func (b *bench) foreign(name string, start func(addr, conf string) (*child, erro
 }
 
 // accepts waits until a program listens on addr.
-func accepts(addr string, exited <-chan struct{}) error {
-	deadline := time.Now().Add(5 * time.Second)
+func accepts(addr string, within time.Duration, exited <-chan struct{}) error {
+	deadline := time.Now().Add(within)
 	for {
 		nc, err := net.Dial("tcp", addr)
 		if err == nil {
@@ -218,15 +229,15 @@ func accepts(addr string, exited <-chan struct{}) error {
 	}
 }
 
-// goproxyConfig is the configuration of goproxyRole.
-type goproxyConfig struct {
+// proxyConfig is the configuration of goproxyRole and bareRole.
+type proxyConfig struct {
 	Provider string `json:"provider"`
 }
 
-// goproxyRole runs the plain Go proxy: the standard library's ReverseProxy with a transport
+// goproxyRole runs the standard library's ReverseProxy with a transport
 // that keeps enough connections.
 func goproxyRole(cfg jsontext.Value) (any, func(), error) {
-	var c goproxyConfig
+	var c proxyConfig
 	if err := json.Unmarshal(cfg, &c); err != nil {
 		return nil, nil, err
 	}
@@ -263,11 +274,14 @@ func (b *bufferPool) Get() []byte {
 
 func (b *bufferPool) Put(v []byte) { b.p.Put(&v) }
 
-func (b *bench) goproxy(provider string) (*target, error) {
-	var h at
-	c, err := b.self("goproxy", goproxyConfig{Provider: provider}, &h)
-	if err != nil {
-		return nil, err
+// goProxy returns the starter of a proxy that is a role of this program.
+func (b *bench) goProxy(name, role string) starter {
+	return func(provider string) (*target, error) {
+		var h at
+		c, err := b.self(role, proxyConfig{Provider: provider}, &h)
+		if err != nil {
+			return nil, err
+		}
+		return &target{name: name, addr: h.Addr, child: c}, nil
 	}
-	return &target{name: "plain Go proxy", addr: h.Addr, child: c}, nil
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,33 +18,21 @@ import (
 )
 
 // record is a control plane's data folder with years of incidents, and the program that is
-// measured with it. It is made once per run.
+// measured with it. It is made once per run and build.
 type record struct {
 	andon     string // path of the program
 	data      string
 	incidents int
-	entries   uint64        // number of entries when generated
-	bytes     int64         // size of the ledger's file
-	took      time.Duration // time to generate it
+	entries   uint64 // number of entries when generated
+	bytes     int64  // size of the ledger's file
+	planned   bool   // the example plan is in force
 }
 
 func (b *bench) record() (*record, error) {
-	if b.years != nil {
-		return b.years, nil
+	if b.with.record != nil {
+		return b.with.record, nil
 	}
-	r := &record{andon: filepath.Join(b.dir, "andon"), data: filepath.Join(b.dir, "years"), incidents: pick(b, 10_000, 1000)}
-	args := []string{"build", "-o", r.andon}
-	if b.profile != "" {
-		overlay, err := b.profilingOverlay()
-		if err != nil {
-			return nil, fmt.Errorf("build andon: %w", err)
-		}
-		args = append(args, "-overlay", overlay)
-	}
-	if out, err := exec.CommandContext(b.ctx, "go", append(args, "./cmd/andon")...).CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("build andon: %w: %s", err, bytes.TrimSpace(out))
-	}
-	began := time.Now()
+	r := &record{andon: b.with.programs[programPackage], data: filepath.Join(b.dir, fmt.Sprintf("years-%d", b.count.Add(1))), incidents: pick(b, 10_000, 1000, 1000)}
 	if err := os.MkdirAll(r.data, 0o700); err != nil {
 		return nil, err
 	}
@@ -70,8 +57,9 @@ func (b *bench) record() (*record, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.bytes, r.took = fi.Size(), time.Since(began)
-	b.years = r
+	r.bytes = fi.Size()
+	b.with.record = r
+	b.tick()
 	return r, nil
 }
 
@@ -81,7 +69,6 @@ type running struct {
 	url   string
 	token string
 	ready time.Duration // from its start until it reported that it is healthy
-	spent time.Duration // processor time until then
 }
 
 // serve starts the program as operators do and waits until it is healthy.
@@ -109,81 +96,78 @@ func (b *bench) serve(row string, r *record) (*running, error) {
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("start andon control: /healthz answered %d", resp.StatusCode)
 	}
-	p.ready, p.spent = time.Since(began), groupTime(c.pid())
+	p.ready = time.Since(began)
 	token, err := os.ReadFile(config.LayoutOf(r.data).OperatorToken())
 	p.token = strings.TrimSpace(string(token))
 	return p, err
 }
 
-// size describes the size of the record in words.
-func (r *record) size() string {
-	return fmt.Sprintf("%s incidents with %s entries", thousands(int64(r.incidents)), thousands(int64(r.entries)))
+// ledgerWalk is the yardstick of the rows that read a whole ledger.
+const ledgerWalk = tableWalk + " of it"
+
+// walking returns how long a table walk at a speed takes over the bytes of the ledger.
+func (r *record) walking(speed float64) time.Duration {
+	if speed == 0 {
+		return 0
+	}
+	return time.Duration(float64(r.bytes) / speed * float64(time.Second))
 }
 
 // startupRow measures the start of a control plane with years of incidents.
 func startupRow(b *bench) (*result, error) {
-	r, err := b.record()
+	rec, err := b.record()
 	if err != nil {
 		return nil, err
 	}
-	var took, spent []time.Duration
+	var took []time.Duration
 	resident := uint64(0)
-	for range pick(b, 4, 2) {
-		p, err := b.serve("startup", r)
-		if err != nil {
-			return nil, err
+	speed, err := b.around(walkTable, func() error {
+		for range b.upTo(pick(b, 3, 1, 1)) {
+			p, err := b.serve("startup", rec)
+			if err != nil {
+				return err
+			}
+			took, resident = append(took, p.ready), max(resident, groupResident(p.child.pid()))
+			p.child.stop()
+			b.tick()
 		}
-		resident = max(resident, groupResident(p.child.pid()))
-		took, spent = append(took, p.ready), append(spent, p.spent)
-		b.end(p.child)
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
-	took, spent = took[1:], spent[1:] // the first start also creates the first operator
-	slowest := worst(took)
-	return &result{what: "start of the control plane with " + r.size(), target: "under 10 s",
-		measured: fmt.Sprintf("%s s at the worst of %d", digits(slowest.Seconds()), len(took)), ratio: digits(slowest.Seconds()/10) + " of 10 s", verdict: judge(slowest < 10*time.Second),
-		detail: fmt.Sprintf(`From the start of %s until it answers at %s: the whole ledger is read and folded, %s MB of SQLite.
-The processors worked %s s for it; its resident memory is then %s MB. The entries were written by a generator, which took %s s: signals,
-incidents, stops with their measured effect, decisions, approvals, reviews, runs of a playbook, notes.
-`, "`andon control`", "`/healthz`", digits(float64(r.bytes)/1e6), digits(median(spent).Seconds()), digits(float64(resident)/1e6), digits(r.took.Seconds()))}, nil
+	r := &result{detail: fmt.Sprintf("The ledger is generated: %s incidents with %s entries, %s of SQLite. `andon control` reads all of it before it answers at `/healthz`, and then has %s of resident memory.",
+		thousands(int64(rec.incidents)), thousands(int64(rec.entries)), size(float64(rec.bytes)), size(float64(resident)))}
+	r.add(figure{what: "start of the control plane on a large ledger", unit: nanoseconds, of: beside(median(took), ledgerWalk, rec.walking(speed)), peer: ledgerWalk, bound: 12})
+	return r, nil
 }
 
 // verifyRow verifies the whole ledger with `andon ledger verify` while no other program uses
 // it.
 func verifyRow(b *bench) (*result, error) {
-	r, err := b.record()
+	rec, err := b.record()
 	if err != nil {
 		return nil, err
 	}
-	var took, spent []time.Duration
-	var lines []string
-	for range 2 {
+	var out, said bytes.Buffer
+	var took time.Duration
+	speed, err := b.around(walkTable, func() error {
+		cmd := exec.CommandContext(b.ctx, rec.andon, "ledger", "verify", "--data", rec.data)
+		cmd.Stdout, cmd.Stderr, cmd.Env = &out, &said, b.profilingEnv("verify")
 		began := time.Now()
-		var out, said bytes.Buffer
-		cmd := exec.CommandContext(b.ctx, r.andon, "ledger", "verify", "--data", r.data)
-		cmd.Stdout, cmd.Stderr, cmd.Env = &out, &said, append(os.Environ(), b.profilingEnv("verify")...)
-		if err := cmd.Run(); err != nil {
-			return nil, fmt.Errorf("andon ledger verify: %w: %s%s", err, &out, &said)
-		}
-		took, spent = append(took, time.Since(began)), append(spent, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
-		var size uint64
-		if _, err := fmt.Sscanf(out.String(), "sound: %d entries", &size); err != nil || size < r.entries {
-			return nil, fmt.Errorf("andon ledger verify: %d entries were written, and it says %s", r.entries, &out)
-		}
-		lines = nil
-		for line := range strings.Lines(said.String()) {
-			if line = strings.TrimSpace(line); strings.HasSuffix(line, "%") {
-				lines = append(lines, line)
-			}
-		}
+		err := cmd.Run()
+		took = time.Since(began)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("andon ledger verify: %w: %s%s", err, &out, &said)
 	}
-	slowest, shown := worst(slices.Clone(took)), "nothing, as it took less than three seconds"
-	if len(lines) > 0 {
-		shown = fmt.Sprintf("%d lines, the last %q", len(lines), lines[len(lines)-1])
+	var entries uint64
+	if _, err := fmt.Sscanf(out.String(), "sound: %d entries", &entries); err != nil || entries < rec.entries {
+		return nil, fmt.Errorf("andon ledger verify: %d entries were written, and it says %s", rec.entries, &out)
 	}
-	return &result{what: "`andon ledger verify` over " + r.size(), target: "under 30 s, with progress",
-		measured: fmt.Sprintf("%s s at the worst of %d", digits(slowest.Seconds()), len(took)), ratio: digits(slowest.Seconds()/30) + " of 30 s",
-		verdict: judge(slowest < 30*time.Second && (len(lines) > 0 || took[len(took)-1] < 5*time.Second)),
-		detail: fmt.Sprintf(`Every leaf, every stored hash and the root are computed from the entries' own bytes and compared with the signed checkpoint, in a process of its own.
-The processors worked %s s for it. Of its progress it wrote, to a pipe, %s; on a terminal one line is written over five times a second.
-`, digits(median(spent).Seconds()), shown)}, nil
+	r := &result{detail: "Computes every hash of the ledger of `startup` from its entries, and compares the root with the signed checkpoint. The target includes that it shows its progress."}
+	r.add(figure{what: "`andon ledger verify` of a large ledger", unit: nanoseconds, of: beside(took, ledgerWalk, rec.walking(speed)), peer: ledgerWalk, bound: 35}).
+		require(took < 5*time.Second || strings.Contains(said.String(), "%"), "it showed no progress")
+	return r, nil
 }

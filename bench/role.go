@@ -24,9 +24,15 @@ var roles = map[string]func(cfg jsontext.Value) (hello any, stop func(), err err
 	"sim":      simRole,
 	"provider": providerRole,
 	"goproxy":  goproxyRole,
+	"bare":     bareRole,
+	"peers":    peersRole,
 	"gateway":  gatewayRole,
 	"control":  controlRole,
 }
+
+// isAndon reports whether a role runs Andon itself. A comparison runs these roles in the programs of
+// earlier commits, so their configurations, reports and questions must stay compatible.
+func isAndon(role string) bool { return role == "gateway" || role == "control" }
 
 // question is a request from the parent to a running child.
 type question struct {

@@ -7,21 +7,26 @@ import (
 	"time"
 )
 
-// quantile returns the q-quantile of vs by the nearest-rank method, or zero if vs is empty. It
-// sorts vs.
+// quantile returns the q-quantile of vs by the nearest-rank method, or zero if vs is empty.
 func quantile[T int64 | float64 | time.Duration](vs []T, q float64) T {
 	if len(vs) == 0 {
 		return 0
 	}
-	slices.Sort(vs)
+	vs = slices.Sorted(slices.Values(vs))
 	i := int(q*float64(len(vs))+0.999999) - 1
 	return vs[min(max(i, 0), len(vs)-1)]
 }
 
-func median[T int64 | float64 | time.Duration](vs []T) T { return quantile(vs, 0.5) }
+// median returns the middle value, or the mean of the two middle values, or zero if vs is empty.
+func median[T int64 | float64 | time.Duration](vs []T) T {
+	if len(vs) == 0 {
+		return 0
+	}
+	vs = slices.Sorted(slices.Values(vs))
+	return (vs[(len(vs)-1)/2] + vs[len(vs)/2]) / 2
+}
 
-// ms formats a duration in milliseconds with three significant digits.
-func ms(d time.Duration) string { return digits(float64(d)/1e6) + " ms" }
+func worst(ds []time.Duration) time.Duration { return quantile(ds, 1) }
 
 // digits formats a number with about three significant digits.
 func digits(v float64) string {

@@ -20,54 +20,53 @@ const (
 	streamTokens = 50
 )
 
+// streamsOf returns the workload of streams at full speed. It fails unless complete accepts the number
+// of each stream's events.
+func streamsOf(complete func(events int) bool) workload {
+	return func(t *target) func(*client) error {
+		req := t.request(streamBody(fmt.Sprintf("tokens=%d", streamTokens)))
+		return func(c *client) error {
+			n, err := c.stream(req)
+			if err == nil && !complete(n) {
+				err = fmt.Errorf("a stream of %d tokens had %d events", streamTokens, n)
+			}
+			return err
+		}
+	}
+}
+
 func streamsRow(b *bench) (*result, error) {
 	f, err := b.contenders("sim")
 	if err != nil {
 		return nil, err
 	}
-	req := request(chatPath, f.key, streamBody(fmt.Sprintf("tokens=%d", streamTokens)))
-	whole, err := b.sameEvents(f, req)
+	whole, err := sameEvents(f)
 	if err != nil {
 		return nil, err
 	}
-	rs, err := b.rates("streams", f, pick(b, 7, 3), streamConns, pick(b, 700*time.Millisecond, 400*time.Millisecond), func(c *client) error {
-		n, err := c.stream(req)
-		if err == nil && n != whole {
-			err = fmt.Errorf("%d events of %d arrived", n, whole)
-		}
-		return err
-	})
+	rate, cost, err := b.rates("streams", b.loaded(f), pick(b, 9, 3, 3), streamConns, pick[time.Duration](b, 300, 100, 200)*time.Millisecond, streamsOf(func(n int) bool { return n == whole }))
 	if err != nil {
 		return nil, err
 	}
-	r := &result{what: "50-token streams, 16 connections", target: "at least 0.9 × nginx's, no event merged or delayed"}
-	r.detail = table(rs.lines(f, "streams")) + f.missing() + fmt.Sprintf(`
-The simulated provider writes as fast as it can, each of the %d events of a stream by itself. Before the rounds, the events that came through
-each contender were compared with those of the provider: the same, byte for byte, but for the number of the call. In every stream of every
-round the events were counted.
-`, whole)
 	b.clean()
-
-	paces, missing, err := b.paced()
+	paces, err := b.paced()
 	if err != nil {
 		return nil, err
 	}
-	r.detail += "\nAt a pace of 10 ms, 16 streams at once, with a provider that writes the time into each event:\n\n" + paces.table() + missing +
-		"\nDelay is from just before the provider writes an event until the client has read it. Merged counts events that came out of one read together with another, which is also what a client that waits for a core gets from the provider itself.\n"
-	own := paces[andon]
-	theirs := paces[direct]
-	r.measured = fmt.Sprintf("%s a second; delay of an event p99 %s (direct %s); merged %d of %s",
-		thousands(int64(median(rs.rate[andon]))), ms(quantile(own.delays, 0.99)), ms(quantile(theirs.delays, 0.99)), own.merged, thousands(int64(len(own.delays))))
-	if err := f.need(nginx); err != nil {
-		r.verdict, r.ratio = "not measured", err.Error()
-		return r, nil
+	p50, p99 := map[string]float64{}, map[string]float64{}
+	for name, p := range paces {
+		p50[name], p99[name] = float64(median(p.delays)), float64(quantile(p.delays, 0.99))
 	}
-	ratio := median(rs.rate[andon]) / median(rs.rate[nginx])
-	r.ratio = digits(ratio) + " × nginx (" + thousands(int64(median(rs.rate[nginx]))) + ")"
-	// A busy machine delays nginx's events, too.
-	beside := paces[nginx]
-	onTime := quantile(own.delays, 0.99) <= 2*max(time.Millisecond, quantile(beside.delays, 0.99)) && own.merged <= beside.merged+len(own.delays)/100
-	r.verdict = judge(ratio >= 0.9 && onTime)
+	r := &result{detail: fmt.Sprintf("%d connections; the provider writes each event by itself, as fast as it can, and every event must arrive. The delay is from writing an event to reading it, "+
+		"in streams with one every 10 ms. The target includes that Andon neither merges such events nor holds them back.", streamConns)}
+	judged := r.add(figure{what: "50-token streams a second", unit: digits, more: true, of: rate, peer: nginx, bound: 1})
+	if own, theirs := paces[andon], paces[nginx]; theirs != nil { // a busy machine delays and merges nginx's events, too
+		judged.require(p99[andon] <= 2*max(float64(time.Millisecond), p99[nginx]), "events were delayed")
+		judged.require(own.merged <= theirs.merged+len(own.delays)/100, "%d of %d events were merged", own.merged, len(own.delays))
+	}
+	r.add(figure{what: "processor time for a stream", unit: nanoseconds, of: cost})
+	r.add(figure{what: "delay of an event, p50", unit: nanoseconds, of: p50})
+	r.add(figure{what: "delay of an event, p99", unit: nanoseconds, of: p99})
 	return r, nil
 }
 
@@ -78,10 +77,10 @@ var (
 
 // sameEvents fetches one stream through every target and compares the events with the
 // provider's own. It returns the number of events.
-func (b *bench) sameEvents(f *field, req []byte) (int, error) {
+func sameEvents(f *field) (int, error) {
 	var want []string
 	for _, t := range f.targets {
-		got, err := readEvents(t.addr, req)
+		got, err := readEvents(t.addr, t.request(streamBody(fmt.Sprintf("tokens=%d", streamTokens))))
 		if err != nil {
 			return 0, fmt.Errorf("%s: %w", t.name, err)
 		}
@@ -136,33 +135,22 @@ type pace struct {
 	merged int // events that arrived together with others
 }
 
-type paces map[string]*pace
-
-func (p paces) table() string {
-	lines := [][]string{{"", "events", "delay p50", "p99", "longest", "merged"}}
-	for _, name := range []string{direct, nginx, haproxy, goproxy, andon} {
-		if q := p[name]; q != nil {
-			lines = append(lines, []string{name, thousands(int64(len(q.delays))), ms(median(q.delays)), ms(quantile(q.delays, 0.99)), ms(quantile(q.delays, 1)), fmt.Sprint(q.merged)})
-		}
-	}
-	return table(lines)
-}
-
 // paced runs paced streams through every target, alternately.
-func (b *bench) paced() (paces, string, error) {
+func (b *bench) paced() (map[string]*pace, error) {
 	f, err := b.contenders("provider")
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
-	req := request(chatPath, f.key, streamBody(fmt.Sprintf("tokens=%d ms=10", streamTokens)))
-	all := paces{}
+	tokens := pick(b, streamTokens, 15, 30)
+	all := map[string]*pace{}
 	var mu sync.Mutex
-	err = b.rounds(pick(b, 6, 2), f, func(_ int, t *target) error {
+	return all, b.rounds("paced", pick(b, 2, 1, 1), b.loaded(f), func(t *target) error {
+		req := t.request(streamBody(fmt.Sprintf("tokens=%d ms=10", tokens)))
 		var wg sync.WaitGroup
 		errs := make([]error, streamConns)
 		for i := range streamConns {
 			wg.Go(func() {
-				p, err := readPaced(t.addr, req)
+				p, err := readPaced(t.addr, req, tokens)
 				errs[i] = err
 				mu.Lock()
 				defer mu.Unlock()
@@ -177,14 +165,13 @@ func (b *bench) paced() (paces, string, error) {
 		wg.Wait()
 		return errors.Join(errs...)
 	})
-	return all, f.missing(), err
 }
 
 var eventEnd = []byte("\n\n")
 
 // readPaced reads one stream of events with times. An event has arrived when its empty line
 // has, however chunks are split.
-func readPaced(addr string, req []byte) (p pace, err error) {
+func readPaced(addr string, req []byte, tokens int) (p pace, err error) {
 	c, err := dial(addr)
 	if err != nil {
 		return p, err
@@ -210,8 +197,8 @@ func readPaced(addr string, req []byte) (p pace, err error) {
 			event := c.buf[c.r : c.r+i]
 			c.r += i + len(eventEnd)
 			if bytes.HasSuffix(event, []byte("[DONE]")) {
-				if len(p.delays) != streamTokens {
-					return p, fmt.Errorf("%d events of %d arrived", len(p.delays), streamTokens)
+				if len(p.delays) != tokens {
+					return p, fmt.Errorf("%d events of %d arrived", len(p.delays), tokens)
 				}
 				return p, nil
 			}

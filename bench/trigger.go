@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/api"
 )
 
@@ -16,19 +14,14 @@ const firingsEach = 10
 
 // triggerRow has one key after the other hit a filter on two gateways, which reaches a trigger that blocks it.
 func triggerRow(b *bench) (*result, error) {
-	r := &result{what: "first signal to restriction in force, pre-authorised", target: "p99 under 2 s"}
-	rounds := pick(b, 60, 10)
-	p, clients, err := b.withTriggers(rounds / firingsEach)
+	rounds := pick(b, 10, 3, 3)
+	p, clients, err := b.withTriggers((rounds + firingsEach - 1) / firingsEach)
 	if err != nil {
 		return nil, err
 	}
-	names := []string{"seen to sent", "sent to counted", "counted to fired", "fired to in force", "first call to refusal on both gateways, at the client"}
-	took := make([][]time.Duration, len(names))
+	var took [5][]time.Duration
 	err = b.profiled("trigger", func() error {
 		for round := range rounds {
-			if b.ctx.Err() != nil {
-				return b.ctx.Err()
-			}
 			steps, err := fireOnce(p, clients, round/firingsEach)
 			if err != nil {
 				return err
@@ -36,23 +29,18 @@ func triggerRow(b *bench) (*result, error) {
 			for i, d := range steps {
 				took[i] = append(took[i], d)
 			}
+			b.tick()
 		}
 		return nil
 	}, p.child)
 	if err != nil {
 		return nil, err
 	}
-	lines := [][]string{{"", "p50", "p99"}}
-	for i, name := range names {
-		lines = append(lines, []string{name, ms(median(took[i])), ms(quantile(took[i], 0.99))})
-	}
-	all := took[len(took)-1]
-	p99 := quantile(all, 0.99)
-	r.measured, r.ratio, r.verdict = fmt.Sprintf("p50 %s, p99 %s", ms(median(all)), ms(p99)), digits(p99.Seconds()/2)+" of 2 s", judge(p99 < 2*time.Second)
-	r.detail = table(lines) + fmt.Sprintf(`
-%d rounds: a new key hits a filter once on each of two gateways, which reaches a trigger with a count of 2 whose containment blocks the key. A gateway sends at most one batch
-a second, and each round begins just after the last one's batch, so the wait for the next is about its longest. The steps are those that the control plane records for the firing.
-`, rounds)
+	r := &result{detail: fmt.Sprintf("A key hits a filter on two gateways, which fires a trigger whose pre-authorised containment blocks the key; measured until both refuse it. "+
+		"Each of the %d rounds begins just after a batch of signals, so the wait for the next is at its longest. Medians of the steps: %s until sent, %s until counted, %s until fired, %s until in force.",
+		rounds, span(median(took[0])), span(median(took[1])), span(median(took[2])), span(median(took[3])))}
+	const yardstick = "the interval of signal batches"
+	r.add(figure{what: "first signal to restriction in force, slowest", unit: nanoseconds, of: beside(worst(took[4]), yardstick, time.Second), peer: yardstick, bound: 2})
 	return r, nil
 }
 
@@ -91,18 +79,6 @@ func (b *bench) withTriggers(n int) (p *realPlane, clients []*client, err error)
 		"models":[{"name":"sim-large","surfaces":["api"],"owner":"ops"}],"surfaces":[{"name":"api","route":"gateway","gateways":["gw-1","gw-2"],"owner":"ops"}],
 		"teams":[{"name":"ops","members":["bench"]}],"triggers":[`+strings.Join(triggers, ",")+`],"playbooks":[{"name":"block","owner":"ops","vars":[{"name":"key"}],
 		"stop_gap":{"for":"1h","corrections":[{"kind":"access","params":{"mode":"block"},"scope":{"keys":["__key__:value"]},"reason":"benchmark"}]}}]}}`), new(struct{}))
-}
-
-// ask sends a request to the API, and reads an answer of success into out.
-func (p *realPlane) ask(req []byte, out any) error {
-	status, body, err := p.api.exchange(req)
-	if err == nil && status/100 != 2 {
-		err = fmt.Errorf("the control plane answered %d: %s", status, body)
-	}
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(body, out)
 }
 
 // fireOnce reaches trigger n with a new key, and returns the times of the four steps and of the whole.

@@ -186,19 +186,14 @@ func benchmarkDecisions(b *testing.B, p *Policy, hit bool) {
 	const batch = 1024
 	var batches []float64
 	b.ReportAllocs()
-	b.ResetTimer()
-	for n := 0; n < b.N; {
-		size := min(batch, b.N-n)
-		from := time.Now()
-		for i := n; i < n+size; i++ {
-			p.Decide(&requests[i%benchRequests], now, &v)
-		}
-		if size == batch {
+	from := time.Now()
+	for n := 1; b.Loop(); n++ {
+		p.Decide(&requests[n%benchRequests], now, &v)
+		if n%batch == 0 {
 			batches = append(batches, float64(time.Since(from).Nanoseconds())/batch)
+			from = time.Now()
 		}
-		n += size
 	}
-	b.StopTimer()
 	if len(batches) > 0 {
 		slices.Sort(batches)
 		b.ReportMetric(batches[len(batches)/2], "median-ns/op")

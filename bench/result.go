@@ -1,0 +1,130 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// unit formats a value.
+type unit func(float64) string
+
+// nanoseconds formats a time in the unit that suits its size.
+func nanoseconds(v float64) string {
+	switch a := max(v, -v); {
+	case a >= 1e9:
+		return digits(v/1e9) + " s"
+	case a >= 1e6:
+		return digits(v/1e6) + " ms"
+	case a >= 1e3:
+		return digits(v/1e3) + " µs"
+	}
+	return digits(v) + " ns"
+}
+
+func span(d time.Duration) string { return nanoseconds(float64(d)) }
+
+// size formats a number of bytes; 1 KB is 1,000 bytes.
+func size(v float64) string {
+	switch a := max(v, -v); {
+	case a >= 1e6:
+		return digits(v/1e6) + " MB"
+	case a >= 1e3:
+		return digits(v/1e3) + " KB"
+	}
+	return digits(v) + " bytes"
+}
+
+func bytesASecond(v float64) string { return size(v) + "/s" }
+
+// figure is one number that a row has measured.
+type figure struct {
+	what  string
+	unit  unit
+	more  bool               // higher is better
+	of    map[string]float64 // by contender or yardstick; always has andon
+	peer  string             // what Andon's number is divided by; "": it is not judged
+	bound float64            // the target for that ratio
+	unmet []string           // conditions of the target, other than the ratio, that do not hold
+}
+
+// require adds a condition to a figure's target. If it does not hold, the verdict says why.
+func (f *figure) require(holds bool, otherwise string, args ...any) {
+	if !holds {
+		f.unmet = append(f.unmet, fmt.Sprintf(otherwise, args...))
+	}
+}
+
+// ratio returns a contender's number divided by the peer's, if both were measured.
+func (f *figure) ratio(name string) (float64, bool) {
+	v, ok := f.of[name]
+	if !ok || f.of[f.peer] <= 0 {
+		return 0, false
+	}
+	return v / f.of[f.peer], true
+}
+
+// summary returns the cells of a judged figure: Andon, peer, ratio, target and verdict.
+func (f *figure) summary() []string {
+	own, target := f.unit(f.of[andon]), fmt.Sprintf("≤ %g", f.bound)
+	if f.more {
+		target = fmt.Sprintf("≥ %g", f.bound)
+	}
+	ratio, ok := f.ratio(andon)
+	if !ok {
+		return []string{own, f.peer + ": not measured", "", target, "not judged"}
+	}
+	verdict := "reached"
+	switch {
+	case len(f.unmet) > 0:
+		verdict = "**missed**: " + strings.Join(f.unmet, "; ")
+	case f.more && ratio < f.bound, !f.more && ratio > f.bound:
+		verdict = "**missed**"
+	}
+	return []string{own, f.peer + ": " + f.unit(f.of[f.peer]), digits(ratio), target, verdict}
+}
+
+// result is what a row has measured.
+type result struct {
+	figures []*figure
+	detail  string // one paragraph of Markdown: how, and numbers that are not among the figures
+}
+
+// add adds a figure and returns it.
+func (r *result) add(f figure) *figure {
+	r.figures = append(r.figures, &f)
+	return &f
+}
+
+// beside returns the numbers of a figure that has a yardstick instead of other proxies.
+func beside[T float64 | time.Duration](own T, yardstick string, its T) map[string]float64 {
+	return map[string]float64{andon: float64(own), yardstick: float64(its)}
+}
+
+// samples holds the number of each round by contender.
+type samples map[string][]float64
+
+func (s samples) add(name string, v float64) { s[name] = append(s[name], v) }
+
+// medians returns each contender's median over the rounds.
+func (s samples) medians() map[string]float64 {
+	m := map[string]float64{}
+	for name, vs := range s {
+		m[name] = median(vs)
+	}
+	return m
+}
+
+// added returns what each proxy adds to direct, round by round.
+func (s samples) added() samples {
+	added := samples{}
+	for name, vs := range s {
+		if name == direct {
+			continue
+		}
+		for i, v := range vs {
+			added.add(name, v-s[direct][i])
+		}
+	}
+	return added
+}
