@@ -110,7 +110,8 @@ var Codes = map[string]code{
 
 	"webhook_refused": {401, "The webhook's signature is not accepted"},
 
-	"drill_refused": {409, "The drill cannot start now"},
+	"evaluation_refused": {409, "The regression case cannot be added or run"},
+	"drill_refused":      {409, "The drill cannot start now"},
 
 	"alert_busy": {409, "A test is running already"},
 

@@ -115,6 +115,7 @@ var may = map[string][]string{
 	"order":      {"correction", "durable"},
 	"recovery":   {"correction", "field", "incident", "order", "words"}, // plan, playbook and api: only recovery/stage
 	"drill":      {"api", "correction", "field", "incident", "ledger", "order", "plan", "probe", "words", "yamlfile"},
+	"evaluation": {"api", "correction", "field", "guard", "incident", "ledger", "order", "plan", "probe", "wire", "words", "yamlfile"},
 	"probe":      {"api", "words", "correction", "detect", "ledger", "order", "wire"},
 	"gateway":    {"probe", "sim", "bus", "correction", "detect", "durable", "guard", "list", "order", "textfile", "wire", "witness", "signaltype"},
 	"authority":  {"correction", "words"},
@@ -137,10 +138,10 @@ var may = map[string][]string{
 
 	"measure":   {"api", "ledger", "words"},
 	"custody":   {"api", "authority", "correction", "ledger", "words"},
-	"control":   {"recovery", "afteraction", "appeal", "legalorder", "statuspage", "field", "drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
-	"console":   {"recovery", "afteraction", "appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
+	"control":   {"evaluation", "recovery", "afteraction", "appeal", "legalorder", "statuspage", "field", "drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
+	"console":   {"textfile", "recovery", "afteraction", "appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
 	"app":       {"delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
-	"cli":       {"recovery", "afteraction", "appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
+	"cli":       {"evaluation", "recovery", "afteraction", "appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
 	"cmd":       {"app", "cli"},
 	"packaging": {"app", "cli"},
 }

@@ -63,6 +63,8 @@ var ways = map[string]struct {
 	"dependants.criticality": {down, "it counts as less critical"},
 	"contacts.channels":      {lost, "fewer ways to it"}, "contacts.verify_every": {up, "tested less often"},
 	"contacts.orgs": {lost, "a customer is no longer told"}, "contacts.audience": {other, "notices to it may need fewer operators"}, "playbooks.release": {other, "customers may be told without an operator"},
+	"plan.evaluations": {other, "regression cases get other bounds, and a commander may be allowed to except them alone"}, "plan.evaluations.commander_alone": {other, "a commander can except regression cases alone"},
+	"plan.evaluations.calls": {up, "regression cases may make more calls"}, "plan.evaluations.for": {up, "their exception lasts longer"}, "plan.evaluations.dollars": {up, "their calls may cost more"},
 	"drills.every":  {up, "it is held less often"},
 	"terms.default": {up, "corrections need more than before"}, "terms.clauses.word": {up, "corrections need more than before"}, "terms.clauses.notice": {up, "corrections wait longer"},
 }

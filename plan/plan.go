@@ -35,6 +35,9 @@ type Plan struct {
 	// their playbook has its own.
 	Restoration *stage.Stages `json:"restoration,omitzero" yaml:"restoration,omitempty"`
 
+	// Evaluations bounds the calls of regression cases. Default: 200 calls within 1h, and no commander acts alone.
+	Evaluations *Evaluations `json:"evaluations,omitempty" yaml:"evaluations,omitempty"`
+
 	Models     []Model             `json:"models,omitempty" yaml:"models,omitempty"`
 	Surfaces   []Surface           `json:"surfaces,omitempty" yaml:"surfaces,omitempty"`
 	Partners   []Partner           `json:"partners,omitempty" yaml:"partners,omitempty"`

@@ -23,6 +23,9 @@ const SchemaFile = "plan.schema.json"
 //go:embed plan.go
 var planSource string
 
+//go:embed evaluation.go
+var evaluationSource string
+
 //go:embed drill.go
 var drillSource string
 
@@ -60,7 +63,7 @@ var makeSchema = sync.OnceValue(func() []byte {
 			texts[name].Fields[f] = schema.Field{One: values}
 		}
 	}
-	for _, s := range []string{planSource, drillSource, playbook.Source, stage.Source, authority.Source, correction.Source} {
+	for _, s := range []string{planSource, drillSource, evaluationSource, playbook.Source, stage.Source, authority.Source, correction.Source} {
 		schema.ReadComments(texts, s)
 	}
 	defs := schema.New("#/$defs/", texts)

@@ -1,66 +1,13 @@
 package state
 
-import (
-	"cmp"
-	"strings"
+import "andon/control/entry"
 
-	"andon/control/entry"
-)
-
-// AsksTo says what a request for approval would do, as the end of "ann asks to …". Unlike its Says
-// it names no customers, so it may be sent outside of the company.
+// AsksTo says what a request for approval would do; see entry.AskedBody.AsksTo.
 func (s *State) AsksTo(b *entry.AskedBody) string {
-	correction := func(id string) string {
+	return b.AsksTo(func(id string) string {
 		if r := s.Corrections[id]; r != nil {
 			return id + " (" + CorrectionWords(&r.Correction) + ")"
 		}
 		return id
-	}
-	about, _, _ := strings.Cut(b.Subject, " ") // a correction, followed by what else it is about
-	switch b.Do {
-	case "lift":
-		if len(b.Subjects) == 0 {
-			return "lift " + correction(b.Subject)
-		}
-		var all []string
-		for _, id := range b.Subjects {
-			all = append(all, correction(id))
-		}
-		return "lift " + entry.Few(all)
-	case "except":
-		return "spare some callers in " + correction(b.Subject)
-	case "share":
-		return "change the share of calls that " + correction(b.Subject) + " applies to"
-	case "unlink":
-		return "remove a link of " + correction(about)
-	case "acknowledge":
-		return "write down that a caller has acknowledged " + correction(about)
-	case "list":
-		return "change the list " + strings.TrimPrefix(b.Subject, "list ")
-	case "app":
-		return "change what the " + b.Subject + " is for"
-	case "roles":
-		return "change the roles of " + s.NameOf(b.Subject)
-	case "plan":
-		return "put another version of the plan in force"
-	case "waive":
-		return "waive this finding about the plan: " + b.Subject
-	case "restore":
-		return "restore the corrections of an earlier time"
-	case "reinstate":
-		return "make the revoked key " + b.Subject + " valid again"
-	case "release":
-		return "release legal hold " + b.Subject
-	case "erase":
-		return "erase personal data"
-	case "withdraw":
-		return "withdraw custody case " + b.Subject + " and lift its stop"
-	case "rekey":
-		return "change the key that signs orders"
-	case "ca-announce":
-		return "replace the certificate authority of the gateways"
-	case "ca-withdraw":
-		return "withdraw a certificate authority of the gateways"
-	}
-	return b.Do + " " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject) // such as "decide d-1"
+	}, s.NameOf)
 }

@@ -30,6 +30,7 @@ import (
 	"andon/control/signing"
 	"andon/custody"
 	"andon/drill"
+	"andon/evaluation"
 	"andon/guard"
 	"andon/incident"
 	"andon/ledger"
@@ -203,6 +204,7 @@ type parts struct {
 	AfterActions afteraction.Book
 
 	Disclosures  disclosure.Log
+	Evaluations  evaluation.Book
 	Appeals      appeal.Book
 	LegalOrders  legalorder.Book
 	Drills       drill.Book

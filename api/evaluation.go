@@ -1,0 +1,116 @@
+package api
+
+import (
+	"time"
+
+	"andon/correction"
+)
+
+// NewEvaluation adds a regression case to an incident.
+type NewEvaluation struct {
+	Incident string `json:"incident"`
+	Source   string `json:"source"`         // the case file, in YAML. It becomes an attachment of the incident
+	File     string `json:"file,omitempty"` // what errors call it; default case.yaml
+}
+
+// RunEvaluation asks for a run of a regression case. Bounds that are left out are those of the plan.
+type RunEvaluation struct {
+	Reason  string              `json:"reason,omitempty"` // required if the run needs a new exception
+	Calls   int                 `json:"calls,omitzero"`
+	For     correction.Duration `json:"for,omitzero"`
+	Dollars *float64            `json:"dollars,omitempty"` // 0: no bound, as for a model without a price
+}
+
+// EvaluationCase is what the ledger has of a regression case. Its requests and the rule of its judge are
+// only in the attachment.
+type EvaluationCase struct {
+	ID              string   `json:"id"`
+	Name            string   `json:"name"`
+	Incident        string   `json:"incident"`
+	Attachment      string   `json:"attachment"` // id of the case file among the incident's attachments
+	Model           string   `json:"model"`
+	IncidentVersion string   `json:"incident_version,omitempty"` // missing: the model has no versions
+	FixVersion      string   `json:"fix_version,omitempty"`      // missing: the version that is served
+	Keep            []string `json:"keep,omitempty"`             // corrections that are part of the fix
+	Judge           string   `json:"judge" enum:"filter,detector,cel"`
+	Requests        int      `json:"requests"` // calls of one run
+	Runs            int      `json:"runs"`     // on the incident's version
+}
+
+// EvaluationView is a regression case with its results.
+type EvaluationView struct {
+	EvaluationCase
+	AddedBy   string             `json:"added_by"`
+	AddedAt   time.Time          `json:"added_at"`
+	Holds     string             `json:"holds" enum:"yes,no,unknown"` // the value of eval[name] in gates, now
+	Why       string             `json:"why"`
+	Allowance *EvaluationUse     `json:"allowance,omitempty"` // missing: it never ran, or was stopped
+	Results   []EvaluationResult `json:"results"`             // the newest first: at most 20, and in lists only one
+}
+
+// EvaluationList is a page of regression cases, the newest first.
+type EvaluationList struct {
+	Evaluations []EvaluationView `json:"evaluations"`
+	Next        string           `json:"next,omitempty"`
+}
+
+// EvaluationAllowance is what the runs of a case may do together.
+type EvaluationAllowance struct {
+	Except  []string  `json:"except,omitempty"` // corrections that do not apply to its calls
+	Calls   int       `json:"calls"`
+	Dollars float64   `json:"dollars,omitzero"` // missing: no bound
+	Until   time.Time `json:"until"`
+	Alone   string    `json:"alone,omitempty"` // the incident whose commander gave it alone; all such allowances share one set of bounds
+}
+
+// EvaluationUse is an allowance, and how much of it ended runs have used.
+type EvaluationUse struct {
+	EvaluationAllowance
+	UsedCalls   int     `json:"used_calls"`
+	UsedDollars float64 `json:"used_dollars"`
+}
+
+// EvaluationSetup is what a result depends on. When it changes, the result no longer counts.
+type EvaluationSetup struct {
+	Version         string `json:"version,omitempty"` // that callers get
+	OldServed       bool   `json:"old_served"`        // the incident's version can be called
+	Filters         string `json:"filters,omitempty"` // ids of the filters on the model, and of the fix's corrections that are in force
+	Fallback        string `json:"fallback,omitempty"`
+	FallbackVersion string `json:"fallback_version,omitempty"`
+}
+
+// EvaluationCount counts the runs on one version.
+type EvaluationCount struct {
+	Model    string   `json:"model"`
+	Version  string   `json:"version,omitempty"`
+	Runs     int      `json:"runs"` // that were judged
+	Failed   int      `json:"failed"`
+	Requests []string `json:"requests,omitempty"` // andon-request-id of the first calls that failed
+	Why      string   `json:"why,omitempty"`      // it has fewer runs than planned
+}
+
+// EvaluationCounts is what the calls of a result have shown so far.
+type EvaluationCounts struct {
+	Old      EvaluationCount `json:"old,omitzero"`
+	Reused   bool            `json:"old_reused,omitzero"` // old is the count of an earlier result
+	Needed   int             `json:"needed,omitzero"`     // runs that the fix has to pass: 3·n/k, rounded up
+	Fix      EvaluationCount `json:"fix,omitzero"`
+	Fallback EvaluationCount `json:"fallback,omitzero"` // a failure here is a signal, and does not close the gate
+	Calls    int             `json:"calls"`
+	Dollars  float64         `json:"dollars"` // at the gateway's prices
+}
+
+// EvaluationResult is one evaluation of a case.
+type EvaluationResult struct {
+	Number    int             `json:"number"`
+	State     string          `json:"state" enum:"queued,running,passed,failed,unknown"`
+	Summary   string          `json:"summary"`
+	By        string          `json:"by"`
+	Reason    string          `json:"reason,omitempty"` // the operator's, or what has changed
+	Automatic bool            `json:"automatic,omitzero"`
+	AskedAt   time.Time       `json:"asked_at"`
+	EndedAt   time.Time       `json:"ended_at,omitzero"`
+	Gateway   string          `json:"gateway,omitempty"`
+	Setup     EvaluationSetup `json:"setup,omitzero"`
+	EvaluationCounts
+}
