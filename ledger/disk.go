@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
+	"sync/atomic"
 )
 
 // Result codes of SQLite (https://www.sqlite.org/rescode.html). The low byte is the primary
@@ -81,4 +83,23 @@ func writeCheckpointFile(db string, signed []byte) {
 		}
 	}
 	_ = os.Remove(tmp)
+}
+
+// checkpointWriter writes the checkpoint file in the background, so that no append waits for it. Of
+// the checkpoints that come while it writes, it writes the last one.
+type checkpointWriter struct {
+	next    atomic.Pointer[[]byte] // nil: none waits
+	writing sync.Mutex
+	running sync.WaitGroup
+}
+
+func (w *checkpointWriter) write(db string, signed []byte) {
+	if w.next.Swap(&signed) != nil {
+		return // the goroutine of the one that waited takes this one
+	}
+	w.running.Go(func() {
+		w.writing.Lock()
+		defer w.writing.Unlock()
+		writeCheckpointFile(db, *w.next.Swap(nil))
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/mod/sumdb/note"
 
@@ -111,13 +112,26 @@ func TestOpenRolledBack(t *testing.T) {
 func TestCheckpointFile(t *testing.T) {
 	s := makeSmall(t)
 	l := must(ledger.OpenSQLite(s.db(), s.s))(t)
-	defer l.Close()
+	file := func() []byte { return must(os.ReadFile(filepath.Join(s.dir, "checkpoint")))(t) }
 	for range 5 {
 		fill(t, l, 1)
-		if got, want := must(os.ReadFile(filepath.Join(s.dir, "checkpoint")))(t), must(l.Checkpoint(t.Context()))(t); !bytes.Equal(got, want) {
-			t.Fatalf("the file holds\n%swant\n%s", got, want)
+		want := must(l.Checkpoint(t.Context()))(t)
+		for limit := time.Now().Add(30 * time.Second); !bytes.Equal(file(), want); time.Sleep(time.Millisecond) {
+			if time.Now().After(limit) {
+				t.Fatalf("the file holds\n%swant\n%s", file(), want)
+			}
 		}
 	}
+	// Close waits for the last one.
+	for range 20 {
+		fill(t, l, 1)
+	}
+	want := must(l.Checkpoint(t.Context()))(t)
+	if err := l.Close(); err != nil || !bytes.Equal(file(), want) {
+		t.Fatalf("%v; the file holds\n%swant\n%s", err, file(), want)
+	}
+	l = must(ledger.OpenSQLite(s.db(), s.s))(t)
+	defer l.Close()
 	// An append does not fail if the file cannot be written.
 	if err := os.Remove(filepath.Join(s.dir, "checkpoint")); err != nil {
 		t.Fatal(err)

@@ -16,9 +16,9 @@ import (
 // and "checkpoint", the latest signed checkpoint as text. So each ledger needs a folder of its
 // own.
 //
-// The checkpoint file is written after each commit, without a guarantee, and is never used as
-// the source of truth. It helps to detect that the database was replaced by an older copy,
-// whose own checkpoint is genuine.
+// The checkpoint file is written in the background after each commit, without a guarantee, and
+// is never used as the source of truth. Close waits for it. It helps to detect that the database
+// was replaced by an older copy, whose own checkpoint is genuine.
 type SQLite struct {
 	*keeper
 	file *sqliteStore

@@ -21,6 +21,7 @@ type sqliteStore struct {
 	readers *sql.DB
 	insert  statements
 	release func() error // of the lock
+	beside  checkpointWriter
 }
 
 type statements struct{ entry, hash, body, personal, checkpoint *sql.Stmt }
@@ -90,8 +91,9 @@ func (s *sqliteStore) prepare(ctx context.Context) error {
 	return nil
 }
 
-// Close closes the connections and releases the lock.
+// Close waits for the last checkpoint file, closes the connections and releases the lock.
 func (s *sqliteStore) Close() error {
+	s.beside.running.Wait()
 	var errs []error
 	if s.readers != nil {
 		errs = append(errs, s.readers.Close())
@@ -117,7 +119,7 @@ func (s *sqliteStore) Count(ctx context.Context) (leaves uint64, hashes int64, e
 	return leaves, hashes, describe(err)
 }
 
-// Append writes b in one transaction, then the checkpoint file.
+// Append writes b in one transaction. The checkpoint file follows in the background.
 func (s *sqliteStore) Append(ctx context.Context, b *Batch) error {
 	if b.Size == 0 { // keep an existing checkpoint file beside a new database: see checkFile
 		return describeWrite(s.begin(ctx, b.Checkpoint))
@@ -125,7 +127,7 @@ func (s *sqliteStore) Append(ctx context.Context, b *Batch) error {
 	if err := s.commit(ctx, b); err != nil {
 		return describeWrite(err)
 	}
-	writeCheckpointFile(s.path, b.Checkpoint)
+	s.beside.write(s.path, b.Checkpoint)
 	return nil
 }
 
