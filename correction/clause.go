@@ -62,18 +62,18 @@ func (cl *Clause) sameCallers(o Clause) bool {
 func newCap(c *Correction, cl *Clause) *Rule {
 	limit := &Correction{ID: c.ID, Kind: Rate, Params: cl.Cap.Params(), Scope: c.Scope, ReviewBy: c.ReviewBy, ExpiresAt: c.ExpiresAt,
 		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback}
-	return &Rule{Correction: limit, start: math.MinInt64, end: math.MaxInt64, rank: capRank, act: actLimit, compiled: true,
+	return &Rule{Correction: limit, start: math.MinInt64, end: math.MaxInt64, severity: capSeverity, act: actLimit, compiled: true,
 		detail: &detail{effect: &effect{counter: cl.Counter(), ofStop: c.Kind == Stop}}}
 }
 
 // Counter returns the name under which the clause's cap counts.
 func (cl *Clause) Counter() string { return "cap of " + cl.Stage }
 
-// capRank is the rank of all caps: behind every rule of a policy.
-const capRank = math.MaxUint32
+// capSeverity is the severity of all caps: behind every rule of a policy.
+const capSeverity = severities
 
 // IsCap reports whether a rule in Verdict.Limits stands for the Cap of a clause.
-func (r *Rule) IsCap() bool { return r.rank == capRank }
+func (r *Rule) IsCap() bool { return r.severity == capSeverity }
 
 // Counter returns the name under which a rate rule counts: the id of its correction, or for a cap a
 // name that all caps of the stage share.
@@ -127,10 +127,10 @@ func (cl *clause) inside(r *Request) bool {
 	return scramble(h)>>11 < cl.share
 }
 
-// inOrderReturns sorts by the rank of the rules and removes duplicates.
+// inOrderReturns sorts like the rules and removes duplicates.
 func inOrderReturns(all []Return) []Return {
 	slices.SortFunc(all, func(a, b Return) int {
-		return cmp.Or(cmp.Compare(a.Rule.rank, b.Rule.rank), cmp.Compare(a.Clause.Stage, b.Clause.Stage))
+		return cmp.Or(compareRules(a.Rule, b.Rule), cmp.Compare(a.Clause.Stage, b.Clause.Stage))
 	})
 	return slices.Compact(all)
 }

@@ -12,13 +12,15 @@ import (
 // afterwards.
 //
 // Compile builds a policy from scratch, Next from an earlier one. Next shares the earlier
-// policy's index and the details of unchanged rules; shared data is never written to.
+// policy's index, the details of unchanged rules and, if corrections are only added, the rules
+// themselves; shared data is never written to.
 type Policy struct {
 	base    layer
-	recent  layer    // rules added since base was indexed
-	order   []uint32 // indexes of rules, most severe first, then by id; nil: the order of base
-	stale   int      // weight of the rules removed from base since it was indexed
-	changes []int64  // times at which a verdict may change, ascending
+	recent  layer         // rules added since base was indexed
+	order   []uint32      // indexes of rules, most severe first, then by id; nil: the order of base
+	stale   int           // weight of the rules removed from base since it was indexed
+	changes []int64       // times at which a verdict may change, ascending
+	given   []*Correction // what it was compiled from, in that order
 	lists   Lists
 	waiting []string // ids of rules that name a missing list
 
@@ -50,6 +52,18 @@ func severity(c *Correction) int {
 
 const severities = 11
 
+// newRule returns the rule of a correction, not yet compiled.
+func newRule(c *Correction) Rule { return Rule{Correction: c, severity: uint8(severity(c))} }
+
+// compareRules orders rules: most severe first, then by id. A rule does not store its position, since
+// that changes whenever another one is added.
+func compareRules(a, b *Rule) int {
+	if a.severity != b.severity {
+		return cmp.Compare(a.severity, b.severity)
+	}
+	return cmp.Compare(a.Correction.ID, b.Correction.ID)
+}
+
 // Compile builds a policy. IDs must be unique; the order of cs does not matter. It checks kind,
 // parameters and scope as Validate does, so that an order cannot contain a correction that is
 // silently not enforced. It does not check the number of values, the reason or the current
@@ -80,10 +94,10 @@ func compileAll(cs []*Correction, lists Lists) (*Policy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("compile corrections: %w", err)
 	}
-	p := &Policy{lists: maps.Clone(lists)}
+	p := &Policy{given: slices.Clone(cs), lists: maps.Clone(lists)}
 	p.base.rules = make([]Rule, len(sorted))
 	for i, c := range sorted {
-		p.base.rules[i] = Rule{Correction: c, rank: uint32(i)}
+		p.base.rules[i] = newRule(c)
 	}
 	if err := p.base.build(p.lists); err != nil {
 		return nil, err

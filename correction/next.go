@@ -1,6 +1,7 @@
 package correction
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"reflect"
@@ -35,15 +36,19 @@ func (p *Policy) Next(cs []*Correction, lists Lists) (*Policy, error) {
 // or so much was added and removed that a new index of everything is due. Until then, new rules
 // have a small index of their own, which is rebuilt each time.
 func (p *Policy) next(cs []*Correction, lists Lists) *Policy {
-	sorted, err := arrange(cs)
-	if err != nil {
-		return nil
+	sorted := p.arrangeAdded(cs)
+	if sorted == nil {
+		var err error
+		if sorted, err = arrange(cs); err != nil {
+			return nil
+		}
 	}
 	q := &Policy{
-		base:   layer{rules: slices.Clone(p.base.rules), ix: p.base.ix, pseudonymous: p.base.pseudonymous},
+		base:   p.base, // until a rule in it changes; see own
 		recent: layer{rules: make([]Rule, 0, len(p.recent.rules)+8)},
 		order:  make([]uint32, 0, len(sorted)),
 		stale:  p.stale,
+		given:  slices.Clone(cs),
 		lists:  maps.Clone(lists),
 	}
 	changed := changedLists(p.lists, lists)
@@ -55,18 +60,18 @@ func (p *Policy) next(cs []*Correction, lists Lists) *Policy {
 			place := p.place(old)
 			r := p.at(place)
 			if kept = same(r.Correction, c) && (changed == nil || !namesAny(c, changed)); kept {
-				fresh += q.keep(place, r, c)
+				fresh += q.keep(p, place, c)
 			} else if before(c, r.Correction) {
 				break
 			} else {
-				q.drop(place) // it was removed, or c is its changed version
+				q.drop(p, place) // it was removed, or c is its changed version
 			}
 		}
 		if !kept {
 			if c.check(false) != nil {
 				return nil
 			}
-			q.addRecent(Rule{Correction: c})
+			q.addRecent(newRule(c))
 			fresh += weight(c)
 		}
 		if q.stale+fresh > most {
@@ -74,7 +79,7 @@ func (p *Policy) next(cs []*Correction, lists Lists) *Policy {
 		}
 	}
 	for ; old < end; old++ {
-		q.drop(p.place(old))
+		q.drop(p, p.place(old))
 	}
 	if q.stale+fresh > most || q.recent.build(q.lists) != nil {
 		return nil
@@ -83,38 +88,88 @@ func (p *Policy) next(cs []*Correction, lists Lists) *Policy {
 	return q
 }
 
-// keep takes over an unchanged rule from its place in the previous policy. It replaces the
-// rule's pointer by c, so that the old slice of corrections can be freed. It returns the rule's
-// weight if it must be indexed again.
-func (q *Policy) keep(place int, old *Rule, c *Correction) int {
+// fewAdded is the number of corrections up to which arrangeAdded is faster than arrange.
+const fewAdded = 16
+
+// arrangeAdded is arrange for the usual case: cs is what p was compiled from, with a few more. It does
+// not read the others, which are rarely in the CPU's cache. It returns nil in any other case, and if an
+// id is used twice.
+func (p *Policy) arrangeAdded(cs []*Correction) []*Correction {
+	more := len(cs) - len(p.given)
+	if more < 0 || more > fewAdded {
+		return nil
+	}
+	var added []*Correction
+	for i, c := range cs {
+		if old := i - len(added); old == len(p.given) || p.given[old] != c {
+			if added = append(added, c); len(added) > more {
+				return nil
+			}
+		}
+	}
+	sorted := make([]*Correction, p.Len(), len(cs))
+	for i := range sorted {
+		sorted[i] = p.at(p.place(i)).Correction
+	}
+	for _, c := range added {
+		place := 0
+		for s := range severities {
+			at, taken := slices.BinarySearchFunc(sorted, c.ID, func(o *Correction, id string) int {
+				return cmp.Or(cmp.Compare(severity(o), s), cmp.Compare(o.ID, id))
+			})
+			if taken {
+				return nil
+			}
+			if s == severity(c) {
+				place = at
+			}
+		}
+		sorted = slices.Insert(sorted, place, c)
+	}
+	return sorted
+}
+
+// own returns a rule of base that may be written to. q shares these rules with p until then.
+func (q *Policy) own(p *Policy, place int) *Rule {
+	if &q.base.rules[0] == &p.base.rules[0] {
+		q.base.rules = slices.Clone(p.base.rules)
+	}
+	return &q.base.rules[place]
+}
+
+// keep takes over an unchanged rule from its place in p. It replaces the rule's pointer by c, so
+// that the old slice of corrections can be freed. It returns the rule's weight if it must be
+// indexed again.
+func (q *Policy) keep(p *Policy, place int, c *Correction) int {
 	if place >= len(q.base.rules) {
-		r := *old
+		r := *p.at(place)
 		r.Correction = c
 		q.addRecent(r)
 		return weight(c)
 	}
-	r := &q.base.rules[place]
-	r.Correction, r.rank = c, uint32(len(q.order))
+	if q.base.rules[place].Correction != c {
+		q.own(p, place).Correction = c
+	}
 	q.order = append(q.order, uint32(place))
 	return 0
 }
 
-// addRecent adds a rule to recent, with the next rank.
+// addRecent adds a rule to recent, as the next in order.
 func (q *Policy) addRecent(r Rule) {
-	r.rank = uint32(len(q.order))
 	q.order = append(q.order, uint32(len(q.base.rules)+len(q.recent.rules)))
 	q.recent.rules = append(q.recent.rules, r)
 }
 
-// drop removes the rule that had this place in the previous policy. Rules in recent need
-// nothing: they are just not kept.
-func (q *Policy) drop(place int) {
+// drop removes the rule that had this place in p. Rules in recent need nothing: they are just not
+// kept.
+func (q *Policy) drop(p *Policy, place int) {
 	if place < len(q.base.rules) {
-		q.stale += weight(q.base.rules[place].Correction)
-		if q.base.rules[place].Correction.NamesPseudonym() {
+		r := q.own(p, place)
+		q.stale += weight(r.Correction)
+		if r.Correction.NamesPseudonym() {
 			q.base.pseudonymous--
 		}
-		q.base.rules[place] = gone
+		*r = gone
 	}
 }
 

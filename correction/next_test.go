@@ -3,6 +3,7 @@ package correction
 import (
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"testing"
@@ -19,7 +20,7 @@ func sameAsCompiled(p *Policy, cs []Correction, lists Lists) string {
 	}
 	list := func(p *Policy) (ids []string) {
 		p.Each(func(r *Rule) bool {
-			ids = append(ids, fmt.Sprint(r.rank, " ", r.Correction.ID))
+			ids = append(ids, fmt.Sprint(r.severity, " ", r.Correction.ID))
 			return true
 		})
 		return ids
@@ -188,6 +189,54 @@ func TestNextLetsGoOfOldCorrections(t *testing.T) {
 		if n != len(cs) || len(p.recent.rules) != i+1 {
 			t.Fatalf("step %d: %d rules, %d of them recent", i, n, len(p.recent.rules))
 		}
+	}
+}
+
+// An order that adds corrections leaves the others where they are, and copies none of their rules.
+func TestNextSharesRulesIfCorrectionsAreAdded(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		cs, lists := genCorrections(t, 12), genLists(t)
+		held := asLists(lists)
+		all := pointers(cs)
+		p, err := (*Policy)(nil).Next(all, held)
+		var v Verdict
+		for step := 0; step < 3 && err == nil; step++ {
+			for i := range rapid.IntRange(0, 3).Draw(t, "added") {
+				c := genCorrection(t, fmt.Sprintf("c-%02d-%d%d", rapid.IntRange(0, 12).Draw(t, "id"), step, i))
+				cs, all = append(slices.Clone(cs), c), slices.Insert(all, rapid.IntRange(0, len(all)).Draw(t, "at"), &c)
+			}
+			if len(all) > 0 {
+				twice := genCorrection(t, rapid.SampledFrom(all).Draw(t, "twice").ID)
+				if _, err := p.Next(append(slices.Clone(all), &twice), held); err == nil {
+					t.Fatalf("%s is used twice", twice.ID)
+				}
+			}
+			before := p
+			if p, err = p.Next(all, held); err != nil {
+				break
+			}
+			if before.arrangeAdded(all) == nil || p.order != nil && len(p.base.rules) > 0 && &p.base.rules[0] != &before.base.rules[0] {
+				t.Fatal("all corrections were sorted again, or all rules were copied")
+			}
+			r, now := genRequest(t), genSpan(t)
+			if d := sameAsCompiled(p, cs, held) + cmp.Diff(oracle(cs, &r, now, lists), judged(p, &r, now, &v)); d != "" {
+				t.Fatal(d)
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+// BenchmarkNextAdds measures the usual order: one block more, with 1,000 corrections in force.
+func BenchmarkNextAdds(b *testing.B) {
+	cs := benchScopedCorrections(rand.New(rand.NewPCG(1, 2)))
+	p, c := compile(b, cs...), block("t-1", Scope{Users: []string{"u"}})
+	all := append(pointers(cs), &c)
+	b.ReportAllocs()
+	for b.Loop() {
+		p.Next(all, nil)
 	}
 }
 

@@ -58,7 +58,7 @@ func (c *Correction) ReachesByClaim() bool {
 // laterPin orders pins by when they were made, the latest first. IDs are numbered in this
 // order. Emergency orders have other ids and come first.
 func laterPin(a, b *Rule) int {
-	return cmp.Or(cmp.Compare(numbered(b.Correction.ID), numbered(a.Correction.ID)), cmp.Compare(a.rank, b.rank))
+	return cmp.Or(cmp.Compare(numbered(b.Correction.ID), numbered(a.Correction.ID)), compareRules(a, b))
 }
 
 // numbered returns n for "c-n" and "c-n-r9", and the largest int for other ids.

@@ -11,8 +11,8 @@ type Rule struct {
 
 	// Rules are rarely in the CPU's cache, such as a block of one user among a million. So the
 	// fields that decide about most requests fit into one cache line.
-	start, end int64  // in force from start until just before end, Unix ns
-	rank       uint32 // position among all rules, most severe first
+	start, end int64 // in force from start until just before end, Unix ns
+	severity   uint8 // of Correction; see compareRules
 	act        act
 	shadow     bool
 	settled    dim     // dimension that the index has already matched; numDims: none

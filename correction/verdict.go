@@ -166,11 +166,11 @@ func order(rules *[]*Rule) {
 	}
 }
 
-// inOrder sorts rules and removes duplicates. Caps have the same rank, and those of one stage count once.
+// inOrder sorts rules and removes duplicates. Caps come last, and those of one stage count once.
 func inOrder(rules []*Rule) []*Rule {
 	slices.SortFunc(rules, func(a, b *Rule) int {
 		if !a.IsCap() || !b.IsCap() {
-			return cmp.Compare(a.rank, b.rank)
+			return compareRules(a, b)
 		}
 		return cmp.Or(cmp.Compare(a.Counter(), b.Counter()), cmp.Compare(a.Correction.ID, b.Correction.ID))
 	})
