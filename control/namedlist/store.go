@@ -24,7 +24,7 @@ import (
 //
 // Both are durable before the ledger refers to them, and deleted once it no longer does.
 // Files left behind by a crash are deleted at the next start. The disk is not trusted:
-// every chunk is verified before it is sent.
+// a whole chunk is verified before it is sent, and a gateway verifies the pieces that it gets.
 type store struct {
 	Dir  string        // "": named lists are disabled
 	Turn chan struct{} // held by the one command that changes lists
@@ -196,14 +196,19 @@ func (s *store) answer(q order.ListRequest) (data []byte, err error) {
 		return append([]byte{byte(order.ListPart)}, v.encoded...), nil
 	}
 	c := v.manifest[q.Chunk-1]
-	data = make([]byte, 1+c.Size)
+	from, size := 0, c.Size
+	if q.Length > 0 {
+		from = min(max(q.Offset, 0), c.Size)
+		size = min(q.Length, c.Size-from)
+	}
+	data = make([]byte, 1+size)
 	data[0] = byte(order.ListPart)
 	f, err := os.Open(s.Path(q.Digest))
 	if err == nil {
-		_, err = f.ReadAt(data[1:], v.offsets[q.Chunk-1])
+		_, err = f.ReadAt(data[1:], v.offsets[q.Chunk-1]+int64(from))
 		f.Close()
 	}
-	if err == nil && sha256.Sum256(data[1:]) != c.Hash {
+	if err == nil && size == c.Size && sha256.Sum256(data[1:]) != c.Hash { // a gateway that gets wrong pieces asks for the whole
 		err = fmt.Errorf("chunk %d is damaged", q.Chunk)
 	}
 	if err == nil {

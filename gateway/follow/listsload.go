@@ -2,6 +2,7 @@ package follow
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -22,6 +23,11 @@ const (
 	listPause    = time.Second     // before a failed request is repeated
 	listPatience = 5 * time.Second // for one part
 	tellEvery    = time.Second     // how often the control plane is told the progress
+
+	// A chunk is requested in pieces, since receiving all of it at once would delay calls. If a round
+	// trip takes longer than nearby, the many requests would delay the list instead.
+	pieceBytes = 64 << 10
+	nearby     = 10 * time.Millisecond
 )
 
 // fetchLists fetches incomplete lists, one after the other, until ctx ends.
@@ -186,12 +192,13 @@ type fetcher struct {
 	tell func()
 	kept int64 // bytes copied from an earlier version
 	last time.Time
+	trip time.Duration // the shortest time that an answer has taken; 0: there was none
 }
 
 // fetch writes the list's content to its file, and syncs it. It copies chunks that an earlier
 // version has as well.
 func (f *fetcher) fetch(ctx context.Context) (named.Manifest, error) {
-	encoded, err := f.part(ctx, 0)
+	encoded, err := f.part(ctx, order.ListRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -222,14 +229,8 @@ func (f *fetcher) copy(ctx context.Context, w io.Writer, m named.Manifest) error
 	for i, c := range m {
 		if old.copy(w, c) {
 			f.kept += int64(c.Size)
-		} else {
-			data, err := f.part(ctx, i+1)
-			if err != nil {
-				return err
-			}
-			if !writeSlowly(w, data, c) {
-				return fmt.Errorf("part %d of %d does not match its hash, or could not be written", i+1, len(m))
-			}
+		} else if err := f.chunk(ctx, w, m, i+1); err != nil {
+			return err
 		}
 		done += int64(c.Size)
 		f.l.note(f.ref.Digest, progress{percent: int(done * 100 / max(f.ref.Bytes, 1))})
@@ -241,23 +242,52 @@ func (f *fetcher) copy(ctx context.Context, w io.Writer, m named.Manifest) error
 	return nil
 }
 
-// writeSlowly writes a chunk slowly, and reports whether it was written and matches its hash.
-func writeSlowly(w io.Writer, data []byte, c named.Chunk) bool {
-	sum := sha256.New()
+// chunk fetches and writes chunk n, counted from 1, and checks it against its hash.
+func (f *fetcher) chunk(ctx context.Context, w io.Writer, m named.Manifest, n int) error {
+	c, sum, at := m[n-1], sha256.New(), 0
+	for at < c.Size {
+		q := order.ListRequest{Chunk: n, Offset: at, Length: pieceBytes}
+		if f.trip > nearby {
+			q.Length = c.Size
+		}
+		data, err := f.part(ctx, q)
+		if err != nil {
+			return err
+		}
+		if len(data) == c.Size { // an older control plane sends all of it
+			data = data[at:]
+		}
+		if len(data) == 0 {
+			break
+		}
+		if err := writeSlowly(io.MultiWriter(w, sum), data); err != nil {
+			return err
+		}
+		at += len(data)
+	}
+	if at == c.Size && [sha256.Size]byte(sum.Sum(nil)) == c.Hash {
+		return nil
+	}
+	_, err := f.part(ctx, order.ListRequest{Chunk: n}) // so that the control plane checks its copy
+	return cmp.Or(err, fmt.Errorf("part %d of %d does not match its hash", n, len(m)))
+}
+
+// writeSlowly writes with pauses.
+func writeSlowly(w io.Writer, data []byte) error {
 	for part := range slices.Chunk(data, littleBytes) {
-		sum.Write(part)
 		if _, err := w.Write(part); err != nil {
-			return false
+			return err
 		}
 		rest()
 	}
-	return len(data) == c.Size && [sha256.Size]byte(sum.Sum(nil)) == c.Hash
+	return nil
 }
 
-// part requests one part until it arrives, an answer says that it never will, or the list is
-// no longer wanted.
-func (f *fetcher) part(ctx context.Context, n int) ([]byte, error) {
-	q, err := json.Marshal(order.ListRequest{Digest: f.ref.Digest, Chunk: n})
+// part requests one part of the list until it arrives, an answer says that it never will, or the
+// list is no longer wanted.
+func (f *fetcher) part(ctx context.Context, which order.ListRequest) ([]byte, error) {
+	which.Digest = f.ref.Digest
+	q, err := json.Marshal(which)
 	if err != nil {
 		return nil, err
 	}
@@ -293,7 +323,12 @@ func (f *fetcher) part(ctx context.Context, n int) ([]byte, error) {
 func (f *fetcher) ask(ctx context.Context, q []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, listPatience)
 	defer cancel()
-	return f.b.Request(ctx, order.SubjectList, q)
+	began := time.Now()
+	data, err := f.b.Request(ctx, order.SubjectList, q)
+	if took := time.Since(began); err == nil && (f.trip == 0 || took < f.trip) {
+		f.trip = took
+	}
+	return data, err
 }
 
 // former is an earlier version of a list, from which chunks are copied.
@@ -335,7 +370,7 @@ func (o *former) copy(w io.Writer, c named.Chunk) bool {
 	if _, err := o.f.ReadAt(data, at); err != nil || sha256.Sum256(data) != c.Hash {
 		return false
 	}
-	return writeSlowly(w, data, c)
+	return writeSlowly(w, data) == nil
 }
 
 func (o *former) close() {
