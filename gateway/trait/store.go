@@ -195,6 +195,7 @@ func (s *Store) drain() {
 	s.open.Do(s.load)
 	s.work.Lock()
 	defer s.work.Unlock()
+	defer func() { clear(s.reader.users) }()
 	for range queued { // it ends even if calls keep coming
 		w, ok := s.queue.Take()
 		if !ok {

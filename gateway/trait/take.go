@@ -32,6 +32,7 @@ type reader struct {
 	tools    []string
 	networks map[netip.Prefix]string
 	profiles map[profile]string
+	users    map[string]uint64 // pseudonyms by name, only while the queue is drained
 }
 
 // profile is the model and the settings of a request.
@@ -53,12 +54,12 @@ func (p profile) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// cached returns the text of a key, and makes it if the cache lacks it.
-func cached[K comparable](cache *map[K]string, key K, text func(K) string) string {
+// cached returns the value of a key, and makes it if the cache lacks it.
+func cached[K comparable, V any](cache *map[K]V, key K, text func(K) V) V {
 	v, ok := (*cache)[key]
 	if !ok {
 		if *cache == nil || len(*cache) >= maxRemember {
-			*cache = map[K]string{}
+			*cache = map[K]V{}
 		}
 		v = text(key)
 		(*cache)[key] = v
@@ -75,12 +76,14 @@ func (s *Store) network(p netip.Prefix) string {
 	return fmt.Sprintf("%x:%x:~%x/48", b[:2], b[2:4], b[4:6])
 }
 
+func (s *Store) number(name string) uint64 { return s.cfg.Pseudonyms.Number(correction.FoldUser(name)) }
+
 // take stores the traits of a call. The caller holds s.work.
 func (s *Store) take(w *waiting) {
 	r, q, at := &s.reader, w.Request, w.End.UnixMilli()
 	org, key, name, user := short(q.Org), short(q.Key), "", uint64(0)
 	if len(q.Users) > 0 && q.Users[0] != "" {
-		name, user = q.Users[0], s.cfg.Pseudonyms.Number(correction.FoldUser(q.Users[0]))
+		name, user = q.Users[0], cached(&r.users, q.Users[0], s.number)
 	}
 	id := idOf(org, key, user)
 	r.talk.Called = r.talk.Called[:0]
