@@ -127,7 +127,7 @@ func TestAProbesStreamIsEndedLikeAnyOther(t *testing.T) {
 func fileSizes(g *Gateway) map[string]int64 {
 	all := map[string]int64{}
 	fs.WalkDir(os.DirFS(g.cfg.Data), ".", func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() && path != "tail.log" && !strings.HasPrefix(path, "state.") { // those have the orders
+		if err == nil && !d.IsDir() && path != "tail.log" && !strings.HasPrefix(path, "state.") && path != "traits/terms" { // those have the orders, or a time of varying length
 			all[path] = must(d.Info()).Size()
 		}
 		return err
