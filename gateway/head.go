@@ -13,16 +13,12 @@ import (
 
 var contentJSON = []string{"application/json"}
 
-// roomy is the initial capacity of a head, in bytes: a small body is appended to it and sent in
-// the same write.
-const roomy = 4 << 10
-
 // appendHead appends the head of the request to the provider; n is the length of the body, -1 if
 // it has none.
 func (x providerStage) appendHead(b []byte, c *call, n int) []byte {
 	m, r := c.model, x.r
-	if cap(b) < roomy {
-		b = make([]byte, 0, roomy)
+	if cap(b) < bufferSize {
+		b = borrow()[:0] // a small body is appended to the head, and sent in the same write
 	}
 	b = appendText(b, r.Method)
 	b = append(b, ' ')

@@ -14,6 +14,7 @@ import (
 
 	"andon/bus"
 	"andon/correction"
+	httphead "andon/gateway/head"
 	"andon/gateway/upstream"
 	"andon/order"
 	"andon/wire/wires"
@@ -323,7 +324,7 @@ func jobRequest(ctx context.Context, conn *upstream.Conn, head []byte) (status i
 	err = conn.Send(head, nil)
 	var resp *http.Response
 	if err == nil {
-		resp, err = conn.Receive()
+		resp, err = conn.Receive(new(httphead.Response))
 	}
 	if err != nil {
 		conn.Close()

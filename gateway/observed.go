@@ -132,10 +132,10 @@ func (x signalStage) observeAnswer(data []byte) {
 	}
 }
 
-// observeEvent looks at one whole event of a stream.
-func (x signalStage) observeEvent(framer *wire.Framer, event []byte) {
+// observeEvent looks at one whole event of a stream. Only a notable one can be a refusal or an error.
+func (x signalStage) observeEvent(framer *wire.Framer, event []byte, notable bool) {
 	x.tryEvent(event)
-	if x.g.observed != nil && x.wr.Troubled(event) {
+	if notable && x.g.observed != nil && x.wr.Troubled(event) {
 		if data, ok := framer.Data(event, x.scratch[:0]); ok {
 			x.troubled(data)
 		}

@@ -105,7 +105,7 @@ func (x providerStage) roundTrip(c *call, rl *ruleset, body []byte) (*upstream.C
 		}
 		var resp *http.Response
 		if err = conn.Send(x.head, body); err == nil {
-			if resp, err = conn.Receive(); err == nil {
+			if resp, err = conn.Receive(&x.received); err == nil {
 				return conn, resp, nil
 			}
 		}

@@ -11,7 +11,9 @@ import (
 	"andon/correction"
 	"andon/gateway/filter"
 	"andon/gateway/genai"
+	"andon/gateway/head"
 	"andon/gateway/settings"
+	"andon/gateway/sieve"
 	"andon/order"
 	"andon/wire"
 	"andon/wire/gemini"
@@ -35,6 +37,8 @@ type exchange struct {
 	sent            []byte // as changed for the provider; empty: nothing was changed
 	head            []byte
 	buf             []byte
+	received        head.Response // the provider's answer
+	sieve           sieve.Sieve
 	grants          []grant
 	acct            accounting
 	pinned          *model             // the version that a pin requires instead; nil: none
@@ -91,7 +95,8 @@ func (x *exchange) free() {
 	}
 	x.env.Reset()
 	clear(x.claims)
-	*x = exchange{env: x.env, claims: x.claims[:0],
+	x.received.Reset()
+	*x = exchange{env: x.env, claims: x.claims[:0], received: x.received, sieve: x.sieve,
 		verdict: x.verdict, later: x.later, body: keep(x.body), sent: keep(x.sent), head: keep(x.head), buf: keep(x.buf), grants: x.grants[:0]}
 	exchanges.Put(x)
 }

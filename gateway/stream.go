@@ -15,8 +15,6 @@ import (
 	"andon/wire/openai"
 )
 
-const streamBuffer = 8 << 10
-
 // afterEnd is the pause after the last event of a stream before more is sent: some clients
 // have to read that event by itself.
 const afterEnd = 50 * time.Millisecond
@@ -50,9 +48,6 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 		conn.Close()
 		return x.deny(c, &reason{status: http.StatusBadGateway, code: "encoded_stream", detail: "the provider compressed its stream although the gateway did not ask for it"}, "")
 	}
-	if cap(x.buf) < streamBuffer || cap(x.buf) > 2*streamBuffer {
-		x.buf = make([]byte, streamBuffer)
-	}
 	if x.called = nil; x.filters().recordsCalls(c) {
 		x.called = &noCalls
 	}
@@ -60,18 +55,19 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 		conn.Close()
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
-	buf := x.buf[:cap(x.buf)]
 	framer := wire.NewFramer(x.rt)
 	metered := x.limits().metered()
 	tallied, calls := x.limits().tallies(c, metered), metered || x.limits().calls(c)
 	most, bounded := x.limits().bound()
 	x.said = 0
+	x.sieve.Reset()
 	flusher, _ := x.w.(http.Flusher)
 	held, sent := 0, false // bytes of an incomplete event at the start of buf; whether any event went out
 	stands := framer       // the framer's state where the caller's copy of the stream ends
 	known := false         // whether the model of an answer that is fetched again was checked
 	for {
-		n, err := resp.Body.Read(buf[held:])
+		n, err := x.more(conn, resp, held)
+		buf := x.buf
 		if n > 0 {
 			x.provider().heard()
 		}
@@ -93,8 +89,9 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 				if x.tap.reads() {
 					x.signals().tapEvent(c, &framer, buf[ready:at])
 				}
-				x.signals().observeEvent(&framer, buf[ready:at])
-				if tallied && x.meter(&framer, buf[ready:at], calls) && x.rewrite.Tally {
+				notable := x.sieve.Notable(x.wr, buf[ready:at])
+				x.signals().observeEvent(&framer, buf[ready:at], notable)
+				if tallied && x.meter(&framer, buf[ready:at], notable, calls) && x.rewrite.Tally {
 					end, at = ready+copy(buf[ready:], buf[at:end]), ready // the caller did not ask for this event
 					continue
 				}
@@ -153,7 +150,7 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 				if len(buf) >= maxEvent {
 					err = errors.New("one event exceeds 16 MiB")
 				} else {
-					buf = append(buf, make([]byte, len(buf))...)
+					x.buf = append(buf, make([]byte, len(buf))...)
 				}
 			}
 		}
@@ -201,6 +198,21 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 	}
 }
 
+// more reads the next bytes of a stream into x.buf, after the held ones. Unless some are held, it
+// waits without a buffer.
+func (x *exchange) more(conn *upstream.Conn, resp *http.Response, held int) (int, error) {
+	if held == 0 && conn.Drained() {
+		giveBack(&x.buf)
+	}
+	if conn.Wait(resp); conn.Interrupted() {
+		return 0, errCut // a stop ends thousands at once: they need no buffer for that
+	}
+	if x.buf = x.buf[:cap(x.buf)]; len(x.buf) == 0 {
+		x.buf = borrow()
+	}
+	return resp.Body.Read(x.buf[held:])
+}
+
 // first checks the model of a stored answer that is fetched again as a stream, by the first
 // event that has data. It reports whether this event had.
 func (x *exchange) first(c *call, framer *wire.Framer, event []byte) (bool, *reason) {
@@ -232,7 +244,7 @@ func (x *exchange) pass(c *call, resp *http.Response, flusher http.Flusher, even
 	}
 	if first {
 		x.provider().copyHead(c, resp, -1)
-		x.keepOnly() // until now the call could be repeated
+		x.keepOnly(resp) // until now the call could be repeated
 		c.calls.Store(x.called)
 		x.timing.First = time.Since(c.began)
 	}
@@ -310,20 +322,22 @@ func (x *exchange) broken(c *call, conn *upstream.Conn, framer *wire.Framer, sen
 
 // keepOnly frees what a running stream no longer needs: its request may have been large, and
 // it may run for an hour.
-func (x *exchange) keepOnly() {
-	if cap(x.body) > streamBuffer {
-		x.body, x.env = nil, wire.Envelope{} // env refers to the body
+func (x *exchange) keepOnly(resp *http.Response) {
+	if cap(x.body) > bufferSize {
+		var small []byte // its end passes the prompt to the store of traits
+		if len(x.body) <= bufferSize && !x.env.Form {
+			small = bytes.Clone(x.body)
+		}
+		x.body, x.env = small, wire.Envelope{} // env refers to the body
 	}
-	if cap(x.sent) > streamBuffer {
-		x.sent = nil
-	}
-	x.head = nil
+	x.sent, resp.Header = nil, nil
+	giveBack(&x.head)
 }
 
 // meter counts the tokens of one event and, if calls is set, the tool calls that begin in it.
-// It reports whether the event holds only the usage.
-func (x *exchange) meter(framer *wire.Framer, event []byte, calls bool) (alone bool) {
-	if !calls && !bytes.Contains(event, []byte("usage")) { // true of nearly all events; usage is then only recorded
+// It reports whether the event holds only the usage. Only a notable event can have usage.
+func (x *exchange) meter(framer *wire.Framer, event []byte, notable, calls bool) (alone bool) {
+	if !calls && (!notable || !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
 		x.counted++
 		return false
 	}

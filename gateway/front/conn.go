@@ -1,7 +1,6 @@
 package front
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"crypto/tls"
@@ -18,39 +17,52 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"andon/gateway/head"
+	"andon/gateway/socket"
 )
 
-// conn is one HTTP/1.1 connection.
+// conn is one HTTP/1.1 connection. Its requests reuse its memory, one after the other.
 type conn struct {
-	s   *Server
-	nc  net.Conn // TCP or TLS
-	raw net.Conn // TCP
-	r   *bufio.Reader
+	s    *Server
+	nc   net.Conn // sock, or TLS on top of it
+	sock *socket.Conn
+	r    *socket.Reader
+	busy atomic.Bool // a request is served
 
-	heads head.Reader
+	ctx    context.Context // of all its requests
+	cancel context.CancelFunc
+	heads  head.Reader
+	req    head.Request
+	body   body
+	w      response
 
 	until time.Time   // the read deadline
 	reads time.Time   // the write deadline, unless a handler has set one
 	timed atomic.Bool // a handler has set a write deadline
 	left  int         // bytes that a request's head may still have; -1: not reading a head
 
-	watch  *time.Timer
-	wmu    sync.Mutex
-	state  int           // of the watch for a disconnected client
-	peeked chan struct{} // closed when the watch has ended
-	parted bool          // the watch has seen the client disconnect
-	cancel context.CancelFunc
-	depart func() // called then, too; nil: nothing
+	// The watch for a disconnected client.
+	wmu     sync.Mutex
+	state   int
+	armedAt time.Duration // since the server began
+	timer   *time.Timer
+	ticking bool          // timer is set
+	peeked  chan struct{} // closed when the peeking has ended
+	parted  bool          // the watch has seen the client disconnect
+	depart  func()        // called then; nil: nothing
 }
 
-// States of the watch for a disconnected client.
-const (
-	idle = iota
-	armed
-	watching
-)
+// newConn prepares a connection; config is nil for plaintext.
+func (s *Server) newConn(nc net.Conn, config *tls.Config) *conn {
+	c := &conn{s: s, sock: socket.New(nc), left: -1}
+	if c.nc = c.sock; config != nil {
+		c.nc = tls.Server(c.sock, config)
+	}
+	c.r, c.w.c = socket.NewReader(c.sock, c), c
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	return c
+}
 
-// Read reads from the network for the bufio.Reader, and limits the size of a head.
+// Read reads from the network for c.r, and limits the size of a head.
 func (c *conn) Read(p []byte) (int, error) {
 	if c.left == 0 {
 		return 0, errHeadTooLarge
@@ -70,6 +82,7 @@ var errHeadTooLarge = errors.New("head too large")
 func (c *conn) serve() {
 	handed := false
 	defer func() {
+		c.cancel()
 		c.s.forget(c)
 		if !handed {
 			c.nc.Close()
@@ -78,32 +91,30 @@ func (c *conn) serve() {
 	if t, ok := c.nc.(*tls.Conn); ok && !c.handshake(t) {
 		return
 	}
-	c.left = -1
-	c.r = bufio.NewReaderSize(c, 4<<10)
-	w := &response{c: c}
 	remote := c.nc.RemoteAddr().String()
 	for first := true; ; first = false {
 		c.allow(idleTimeout, idleTimeout/2)
-		if _, err := c.r.Peek(1); err != nil {
+		if c.r.Wait() != nil {
 			return
 		}
-		if !c.s.track(c, true) {
-			return
-		}
+		c.busy.Store(true)
 		if first {
 			// Only the preface of HTTP/2 begins with PRI.
 			if b, err := c.r.Peek(4); err == nil && string(b) == preface[:4] {
 				handed = true
 				c.allow(0, 0)
 				select {
-				case c.s.twos.conns <- &reread{c.nc, c.r}:
+				case c.s.twos.conns <- &reread{c.nc, &c.r.Reader}:
 				case <-c.s.twos.done:
 					c.nc.Close()
 				}
 				return
 			}
 		}
-		if !c.one(w, remote) || !c.s.track(c, false) {
+		if !c.one(remote) {
+			return
+		}
+		if c.busy.Store(false); c.s.closed.Load() { // Shutdown does the same in the opposite order
 			return
 		}
 	}
@@ -116,9 +127,9 @@ func (c *conn) handshake(t *tls.Conn) bool {
 		var plain tls.RecordHeaderError
 		if errors.As(err, &plain) && plain.Conn != nil && letters(plain.RecordHeader[:]) {
 			io.WriteString(plain.Conn, "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\nThis address requires HTTPS, but the request was plain HTTP.\n")
-			lingering(plain.Conn)
+			lingering(c.sock)
 		}
-		c.s.Log.Debug("TLS handshake failed", "from", c.raw.RemoteAddr().String(), "error", err)
+		c.s.Log.Debug("TLS handshake failed", "from", c.sock.RemoteAddr().String(), "error", err)
 		return false
 	}
 	t.SetDeadline(time.Time{})
@@ -136,18 +147,15 @@ func letters(b []byte) bool {
 }
 
 // one serves one request, and reports whether the connection can be used for another.
-func (c *conn) one(w *response, remote string) (again bool) {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	r, err := c.request(ctx)
+func (c *conn) one(remote string) (again bool) {
+	r, err := c.request()
 	if err != nil {
 		c.refuse(err)
 		return false
 	}
-	c.cancel = cancel
 	r.RemoteAddr = remote
-	body := &body{c: c, r: r.Body, ended: r.Body == nil || r.Body == http.NoBody,
-		expected: r.ProtoAtLeast(1, 1) && httpguts.HeaderValuesContainsToken(r.Header["Expect"], "100-continue")}
+	w, body := &c.w, &c.body
+	c.body.reset(c, r)
 	r.Body = body
 	w.reset(r)
 	if body.ended {
@@ -163,6 +171,8 @@ func (c *conn) one(w *response, remote string) (again bool) {
 			return
 		}
 		whole := p == nil && w.finish() // may read the rest of the body, and so start the watch
+		w.rest = nil
+		w.giveBack()
 		gone := !c.disarm()
 		if p != nil {
 			if p != http.ErrAbortHandler {
@@ -170,10 +180,10 @@ func (c *conn) one(w *response, remote string) (again bool) {
 			}
 			again = false
 			if w.sent && !w.chunks && w.length < 0 { // an HTTP/1.0 client would take a normal close for the end of the answer
-				if t, ok := c.raw.(*net.TCPConn); ok {
+				if t, ok := c.sock.Conn.(*net.TCPConn); ok {
 					t.SetLinger(0)
 				}
-				c.raw.Close()
+				c.sock.Close()
 			}
 			return
 		}
@@ -206,18 +216,17 @@ func (c *conn) allow(d, slack time.Duration) {
 }
 
 // request reads the head of the next request.
-func (c *conn) request(ctx context.Context) (*http.Request, error) {
+func (c *conn) request() (*http.Request, error) {
 	b, _ := c.r.Peek(c.r.Buffered())
-	if r, n, ok := c.heads.Request(ctx, b); ok {
+	if n, ok := c.heads.Request(c.ctx, b, &c.req); ok {
 		c.r.Discard(n)
-		r.Body = head.Body(c.r, r.ContentLength)
-		return r, nil
+		return c.req.With(&c.r.Reader), nil
 	}
 	if !bytes.Contains(b, []byte("\r\n\r\n")) {
 		c.allow(headTimeout, headTimeout)
 	}
 	c.left = maxHead
-	r, err := http.ReadRequest(c.r)
+	r, err := http.ReadRequest(&c.r.Reader)
 	c.left = -1
 	if err == nil {
 		err = valid(r)
@@ -225,7 +234,7 @@ func (c *conn) request(ctx context.Context) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.WithContext(ctx), nil
+	return r.WithContext(c.ctx), nil
 }
 
 // valid makes the checks that net/http's server makes after parsing.
@@ -275,6 +284,9 @@ func (c *conn) refuse(err error) {
 // a second. If a connection is closed with unread data, it is reset, and the client may lose
 // the answer.
 func lingering(nc net.Conn) {
+	if s, ok := nc.(*socket.Conn); ok {
+		nc = s.Conn
+	}
 	if t, ok := nc.(interface {
 		net.Conn
 		CloseWrite() error
@@ -283,64 +295,4 @@ func lingering(nc net.Conn) {
 		t.SetReadDeadline(time.Now().Add(500 * time.Millisecond))
 		io.CopyN(io.Discard, t, 64<<20)
 	}
-}
-
-// arm starts the watch for a disconnected client. The request must have been read completely:
-// what arrives then is the next request or the end.
-func (c *conn) arm() {
-	c.wmu.Lock()
-	defer c.wmu.Unlock()
-	c.state = armed
-	if c.watch == nil {
-		c.watch = time.AfterFunc(watchAfter, c.look)
-	} else {
-		c.watch.Reset(watchAfter)
-	}
-}
-
-// look waits until the client sends a byte or disconnects.
-func (c *conn) look() {
-	c.wmu.Lock()
-	if c.state != armed {
-		c.wmu.Unlock()
-		return
-	}
-	c.state = watching
-	ended := make(chan struct{})
-	c.peeked = ended
-	cancel := c.cancel
-	c.allow(0, 0) // a call may take any time
-	c.wmu.Unlock()
-	defer close(ended)
-	if _, err := c.r.Peek(1); err != nil {
-		if ne, ok := err.(net.Error); !ok || !ne.Timeout() {
-			c.wmu.Lock()
-			c.parted = true
-			depart := c.depart
-			c.wmu.Unlock()
-			cancel()
-			if depart != nil {
-				depart()
-			}
-		}
-	}
-}
-
-// disarm ends the watch. It reports false if the client has disconnected.
-func (c *conn) disarm() bool {
-	c.wmu.Lock()
-	was, ended := c.state, c.peeked
-	c.state = idle
-	if was == armed {
-		c.watch.Stop()
-	}
-	c.wmu.Unlock()
-	if was != watching {
-		return true
-	}
-	c.nc.SetReadDeadline(time.Unix(1, 0))
-	<-ended
-	c.until = time.Time{}
-	c.nc.SetReadDeadline(time.Time{})
-	return !c.parted
 }

@@ -3,16 +3,20 @@
 //
 // It exists because net/http's server starts and stops a second goroutine for every request,
 // which watches for a client that disconnects. Short calls do not need that: here the watch
-// begins after 25 ms. Requests are parsed by net/http (http.ReadRequest) with the same checks
-// as in its server. HTTP/2 connections are passed to net/http's own server.
+// begins after 25 ms, and on Linux one goroutine watches all clients. A connection that waits
+// holds no buffer. Heads of the usual form are read by package head, and all others by net/http
+// with the same checks as in its server. HTTP/2 connections are passed to net/http's own server.
 //
 // With TLS, the client negotiates HTTP/1.1 or HTTP/2. A connection that is broken off ends
 // without TLS's close_notify, so that the client sees that the answer is incomplete.
 //
 // The handler gets an http.ResponseWriter that is also an http.Flusher and supports the
 // deadlines of http.ResponseController. The request's context ends when the client
-// disconnects. If the handler panics with http.ErrAbortHandler, the connection is broken off,
-// so that no client takes a partial answer for a complete one.
+// disconnects, or with the connection. If the handler panics with http.ErrAbortHandler, the
+// connection is broken off, so that no client takes a partial answer for a complete one.
+//
+// The next request of a connection reuses the request, its URL, its body and both header maps: a
+// handler must not use them after it has returned. It may keep their strings.
 package front
 
 import (
@@ -24,7 +28,10 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"andon/gateway/socket"
 )
 
 // Limits of a connection. Sizes are in bytes.
@@ -43,9 +50,12 @@ type Server struct {
 	Log     *slog.Logger
 	TLS     *tls.Config // nil: plaintext
 
-	mu     sync.Mutex
-	conns  map[*conn]bool // true while a request is served
-	closed bool
+	began   time.Time
+	watcher *socket.Watcher
+	closed  atomic.Bool // set under mu
+
+	mu     sync.Mutex // requests do not take it
+	conns  map[*conn]struct{}
 	empty  chan struct{} // closed when the last connection ends after Shutdown
 	silent time.Duration // replaces unread; 0: it does not
 	two    *http.Server  // HTTP/2
@@ -57,11 +67,12 @@ type Server struct {
 // returns http.ErrServerClosed.
 func (s *Server) Serve(l net.Listener) error {
 	s.mu.Lock()
-	if s.closed {
+	if s.closed.Load() {
 		s.mu.Unlock()
 		return http.ErrServerClosed
 	}
-	s.l, s.conns, s.empty = l, map[*conn]bool{}, make(chan struct{})
+	s.l, s.conns, s.empty = l, map[*conn]struct{}{}, make(chan struct{})
+	s.began, s.watcher = time.Now(), socket.NewWatcher()
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
 	s.twos = &handedOver{addr: l.Addr(), conns: make(chan net.Conn), done: make(chan struct{})}
@@ -78,7 +89,7 @@ func (s *Server) Serve(l net.Listener) error {
 	for {
 		nc, err := l.Accept()
 		if err != nil {
-			if s.isClosed() {
+			if s.closed.Load() {
 				return http.ErrServerClosed
 			}
 			if ne, ok := err.(net.Error); ok && ne.Timeout() || strings.Contains(err.Error(), "too many open files") {
@@ -91,11 +102,8 @@ func (s *Server) Serve(l net.Listener) error {
 			return err
 		}
 		pause = 0
-		c := &conn{s: s, nc: nc, raw: nc}
-		if config != nil {
-			c.nc = tls.Server(nc, config)
-		}
-		if !s.track(c, false) {
+		c := s.newConn(nc, config)
+		if !s.track(c) {
 			nc.Close()
 			return http.ErrServerClosed
 		}
@@ -103,21 +111,14 @@ func (s *Server) Serve(l net.Listener) error {
 	}
 }
 
-func (s *Server) isClosed() bool {
+// track notes a new connection. It reports false if the server shuts down.
+func (s *Server) track(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.closed
-}
-
-// track records whether a connection is busy. It reports false if the connection should end
-// because the server shuts down.
-func (s *Server) track(c *conn, busy bool) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed && !busy {
+	if s.closed.Load() {
 		return false
 	}
-	s.conns[c] = busy
+	s.conns[c] = struct{}{}
 	return true
 }
 
@@ -125,7 +126,7 @@ func (s *Server) forget(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.conns, c)
-	if s.closed && len(s.conns) == 0 {
+	if s.closed.Load() && len(s.conns) == 0 {
 		select {
 		case <-s.empty:
 		default:
@@ -138,15 +139,16 @@ func (s *Server) forget(c *conn) {
 // ends. Then it closes those and returns the context's error.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
-	s.closed = true
+	s.closed.Store(true)
 	if s.l == nil {
 		s.mu.Unlock()
 		return nil
 	}
+	defer s.watcher.Close()
 	s.l.Close()
-	for c, busy := range s.conns {
-		if !busy {
-			c.raw.Close() // closing the TLS connection would send close_notify, and could block
+	for c := range s.conns {
+		if !c.busy.Load() {
+			c.abort() // closing the TLS connection would send close_notify, and could block
 		}
 	}
 	if len(s.conns) == 0 {
@@ -169,11 +171,17 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	for c := range s.conns {
-		c.raw.Close()
+		c.abort()
 	}
 	s.mu.Unlock()
 	<-s.empty
 	return ctx.Err()
+}
+
+// abort closes the connection, and tells its handler.
+func (c *conn) abort() {
+	c.sock.Close()
+	go c.look() // the watcher does not see what is closed on this side
 }
 
 // Close closes all connections at once.

@@ -336,11 +336,11 @@ func FuzzRequests(f *testing.F) {
 	f.Add([]byte("POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		client, server := net.Pipe()
-		s := &Server{Handler: http.HandlerFunc(echo), Log: slog.New(slog.DiscardHandler), conns: map[*conn]bool{}, empty: make(chan struct{}), twos: &handedOver{done: make(chan struct{})}}
+		s := &Server{Handler: http.HandlerFunc(echo), Log: slog.New(slog.DiscardHandler), empty: make(chan struct{}), twos: &handedOver{done: make(chan struct{})}}
 		s.twos.Close()
 		ended := make(chan struct{})
 		go func() {
-			(&conn{s: s, nc: server}).serve()
+			s.newConn(server, nil).serve()
 			close(ended)
 		}()
 		go func() {

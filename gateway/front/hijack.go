@@ -35,7 +35,12 @@ func (w *response) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 		return nil, nil, err
 	}
 	w.head = nil
-	return c.nc, bufio.NewReadWriter(c.r, bufio.NewWriterSize(c.nc, 4<<10)), nil
+	c.r.Hold()
+	nc := c.nc
+	if nc == c.sock {
+		nc = c.sock.Conn // which any number of goroutines may use
+	}
+	return nc, bufio.NewReadWriter(&c.r.Reader, bufio.NewWriterSize(nc, 4<<10)), nil
 }
 
 // switching writes the head of an answer with status 101.

@@ -4,9 +4,11 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
+
+	"golang.org/x/net/http/httpguts"
 )
 
 // body is a request's body. On the first read, it sends "100 Continue" to a client that waits
@@ -16,6 +18,11 @@ type body struct {
 	r        io.ReadCloser
 	expected bool
 	ended    bool
+}
+
+func (b *body) reset(c *conn, r *http.Request) {
+	*b = body{c: c, r: r.Body, ended: r.Body == nil || r.Body == http.NoBody,
+		expected: r.ProtoAtLeast(1, 1) && httpguts.HeaderValuesContainsToken(r.Header["Expect"], "100-continue")}
 }
 
 func (b *body) Read(p []byte) (int, error) {
@@ -74,6 +81,31 @@ type response struct {
 	hijack bool   // the handler has taken over the connection
 	head   []byte
 	buf    []byte
+	lent   *buffers // where head and buf came from; nil: they are not borrowed
+}
+
+// buffers is the memory that an answer borrows from a write until it is sent.
+type buffers struct{ head, buf []byte }
+
+var spare = sync.Pool{New: func() any { return new(buffers) }}
+
+func (w *response) borrow() {
+	if w.lent == nil {
+		w.lent = spare.Get().(*buffers)
+		w.head, w.buf = w.lent.head[:0], w.lent.buf[:0]
+	}
+}
+
+// giveBack returns the buffers, unless End has left something in them. It drops what is buffered.
+func (w *response) giveBack() {
+	if w.lent == nil || len(w.rest) > 0 {
+		return
+	}
+	if cap(w.head) <= 64<<10 {
+		w.lent.head, w.lent.buf = w.head, w.buf
+		spare.Put(w.lent)
+	}
+	w.lent, w.head, w.buf, w.rest = nil, nil, nil, nil
 }
 
 const heldBytes = 4 << 10
@@ -102,12 +134,8 @@ func (c *conn) write(p []byte) error {
 }
 
 func (w *response) reset(r *http.Request) {
-	h := w.header
-	clear(h)
-	if h == nil {
-		h = http.Header{}
-	}
-	*w = response{c: w.c, r: r, header: h, head: w.head[:0], buf: w.buf[:0], length: -1}
+	clear(w.header)
+	*w = response{c: w.c, r: r, header: w.header, length: -1}
 }
 
 // OnDepart has f called when the client disconnects, at once if it already has. It replaces the
@@ -123,7 +151,12 @@ func (w *response) OnDepart(f func()) {
 	}
 }
 
-func (w *response) Header() http.Header { return w.header }
+func (w *response) Header() http.Header {
+	if w.header == nil {
+		w.header = http.Header{}
+	}
+	return w.header
+}
 
 func (w *response) WriteHeader(status int) {
 	if w.status == 0 {
@@ -208,6 +241,7 @@ func (w *response) Write(p []byte) (int, error) {
 		return 0, w.failed
 	}
 	if len(w.buf)+len(p) <= heldBytes {
+		w.borrow()
 		w.buf = append(w.buf, p...)
 		return len(p), nil
 	}
@@ -217,11 +251,15 @@ func (w *response) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Flush sends the buffered data.
+// Flush sends the buffered data. An answer that is flushed may go on for long, so it frees what
+// it no longer needs: its header is empty afterwards.
 func (w *response) Flush() {
 	if w.failed == nil && (len(w.buf) > 0 || !w.sent || len(w.rest) > 0 && !w.ended) {
 		w.send(nil, false)
 	}
+	w.giveBack()
+	w.header = nil
+	w.c.heads.Forget()
 }
 
 const crlf = "\r\n"
@@ -236,6 +274,7 @@ func (w *response) send(p []byte, final bool) error {
 			return w.fail(err)
 		}
 	}
+	w.borrow()
 	if !w.sent {
 		w.decide(final)
 	} else {
@@ -301,14 +340,14 @@ func (w *response) fail(err error) error {
 // End reports false, and does nothing, under TLS: a non-blocking write could send a partial
 // record. Then the handler has to write the end.
 func (w *response) End(p []byte, more bool) bool {
-	sc, ok := w.c.nc.(syscall.Conn)
-	if !ok {
+	if w.c.nc != w.c.sock {
 		return false
 	}
 	if w.failed != nil || w.ended || !w.sent || len(w.buf) > 0 {
 		return true
 	}
 	w.ended = !more
+	w.borrow()
 	out := w.head[:0]
 	if w.chunks {
 		out = strconv.AppendInt(out, int64(len(p)), 16)
@@ -321,15 +360,8 @@ func (w *response) End(p []byte, more bool) bool {
 	} else {
 		out = append(out, p...)
 	}
-	w.head, w.rest = out, out
-	rc, err := sc.SyscallConn()
-	if err != nil {
-		return true
-	}
-	rc.Write(func(fd uintptr) bool {
-		w.rest = out[writeNow(fd, out):]
-		return true // in any case, the handler's goroutine sends the rest
-	})
+	w.head, w.rest = out, out[w.c.sock.WriteNow(out):]
+	w.giveBack()
 	return true
 }
 
@@ -354,9 +386,6 @@ func (w *response) finish() bool {
 		if w.send(nil, true) != nil {
 			return false
 		}
-	}
-	if cap(w.head) > 64<<10 {
-		w.head = nil
 	}
 	return w.length < 0 || w.put == w.length || w.r.Method == http.MethodHead
 }

@@ -10,16 +10,24 @@ import (
 	"net/textproto"
 )
 
-// Body returns the body that follows a head: length bytes, or chunks if length is -1. Closing it
+// body is the memory of a body.
+type body struct {
+	counted counted
+	chunks  chunks
+}
+
+// of returns the body that follows a head: length bytes, or chunks if length is -1. Closing it
 // does nothing.
-func Body(r *bufio.Reader, length int64) io.ReadCloser {
+func (b *body) of(r *bufio.Reader, length int64) io.ReadCloser {
 	switch {
 	case length == 0:
 		return http.NoBody
 	case length < 0:
-		return &chunks{r: r, data: httputil.NewChunkedReader(r)}
+		b.chunks = chunks{r: r, data: httputil.NewChunkedReader(r)}
+		return &b.chunks
 	}
-	return &counted{r, length}
+	b.counted = counted{r, length}
+	return &b.counted
 }
 
 // counted is a body of known length.

@@ -6,7 +6,8 @@
 // FuzzResponse compare them, rejections included.
 //
 // Most lines of a head are those of the one before on the same connection. A Reader keeps the last
-// head's lines, and reuses their strings if the bytes are the same.
+// head's lines, and reuses their strings if the bytes are the same. A Request or a Response can be
+// read into again, so that a head that repeats allocates nothing.
 package head
 
 import (
@@ -22,6 +23,9 @@ type Reader struct {
 	first string // the first line of the last head
 	lines []line
 }
+
+// Forget frees the last head's lines.
+func (r *Reader) Forget() { r.lines = nil }
 
 // line is a header line.
 type line struct {
@@ -52,8 +56,8 @@ type fields struct {
 	chunked bool
 }
 
-// read reads header lines up to the empty one. rest is what follows it.
-func (r *Reader) read(b []byte) (f fields, rest []byte, ok bool) {
+// read reads header lines up to the empty one. rest is what follows it. It reuses header, which may be nil.
+func (r *Reader) read(b []byte, header http.Header) (f fields, rest []byte, ok bool) {
 	f.length = -1
 	n, hosts := 0, 0
 	for {
@@ -68,6 +72,9 @@ func (r *Reader) read(b []byte) (f fields, rest []byte, ok bool) {
 		}
 		if n == maxLines {
 			return f, nil, false
+		}
+		if r.lines == nil {
+			r.lines = make([]line, 0, 8)
 		}
 		if n == len(r.lines) {
 			r.lines = append(r.lines, line{})
@@ -97,7 +104,10 @@ func (r *Reader) read(b []byte) (f fields, rest []byte, ok bool) {
 	if hosts > 1 || f.chunked && f.length >= 0 {
 		return f, nil, false
 	}
-	f.header = make(http.Header, n)
+	if f.header = header; header == nil {
+		f.header = make(http.Header, n)
+	}
+	clear(header)
 	for i := range r.lines[:n] {
 		l := &r.lines[i]
 		if l.what == chunked { // net/http reports it elsewhere

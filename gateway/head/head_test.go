@@ -32,18 +32,38 @@ var requests = []string{
 // TestUsualRequests: the heads of real clients take the short way, also when they repeat.
 func TestUsualRequests(t *testing.T) {
 	var r Reader
+	var m Request
 	for range 2 {
 		for i, text := range requests[:3] {
-			if _, _, ok := r.Request(t.Context(), []byte(text)); !ok {
+			if _, ok := r.Request(t.Context(), []byte(text), &m); !ok {
 				t.Errorf("request %d is left to net/http", i)
 			}
 		}
 	}
-	first, _, _ := r.Request(t.Context(), []byte(requests[1]))
+	r.Request(t.Context(), []byte(requests[1]), &m)
+	first := m.With(nil)
 	first.Header["X-Two"][0] = "changed" // belongs to this request, as it has two values
 	first.Header.Add("Accept", "more")
-	if again, _, _ := r.Request(t.Context(), []byte(requests[1])); len(again.Header["Accept"]) != 1 {
+	first.Header.Add("Other", "more")
+	r.Request(t.Context(), []byte(requests[1]), &m)
+	if again := m.With(nil); len(again.Header["Accept"]) != 1 || again.Header["Other"] != nil {
 		t.Errorf("a request sees what was added to the one before: %v", again.Header)
+	}
+}
+
+func TestRepeatedHeadsAllocateNothing(t *testing.T) {
+	var in, out Reader
+	var req Request
+	var resp Response
+	ctx, question, answer := t.Context(), []byte(requests[0]), []byte(responses[0])
+	if n := testing.AllocsPerRun(10, func() {
+		in.Request(ctx, question, &req)
+		req.With(nil)
+		out.Response(answer, &resp)
+		resp.With(nil)
+		resp.Reset()
+	}); n > 0 {
+		t.Errorf("%v allocations", n)
 	}
 }
 
@@ -54,8 +74,9 @@ func FuzzRequest(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, before, text string) {
 		var r Reader
-		r.Request(context.Background(), []byte(before)) // whatever came before on the connection changes nothing
-		got, n, ok := r.Request(context.Background(), []byte(text))
+		var m Request
+		r.Request(context.Background(), []byte(before), &m) // whatever came before on the connection changes nothing
+		n, ok := r.Request(context.Background(), []byte(text), &m)
 		if !ok {
 			return
 		}
@@ -76,7 +97,7 @@ func FuzzRequest(f *testing.F) {
 		}
 		own := bufio.NewReaderSize(strings.NewReader(text), len(text)+16)
 		own.Discard(n)
-		got.Body = Body(own, got.ContentLength)
+		got := m.With(own)
 		same(t, got.Body, want.Body, own, in, text)
 		got.Body, want.Body = nil, nil
 		if !reflect.DeepEqual(got, want.WithContext(context.Background())) {
@@ -102,7 +123,7 @@ var responses = []string{
 func TestUsualResponses(t *testing.T) {
 	var r Reader
 	for i, text := range responses[:3] {
-		if _, _, ok := r.Response([]byte(text)); !ok {
+		if _, ok := r.Response([]byte(text), new(Response)); !ok {
 			t.Errorf("answer %d is left to net/http", i)
 		}
 	}
@@ -116,8 +137,9 @@ func FuzzResponse(f *testing.F) {
 	post := &http.Request{Method: http.MethodPost}
 	f.Fuzz(func(t *testing.T, before, text string) {
 		var r Reader
-		r.Response([]byte(before))
-		got, n, ok := r.Response([]byte(text))
+		var m Response
+		r.Response([]byte(before), &m)
+		n, ok := r.Response([]byte(text), &m)
 		if !ok {
 			return
 		}
@@ -128,7 +150,7 @@ func FuzzResponse(f *testing.F) {
 		}
 		own := bufio.NewReaderSize(strings.NewReader(text), len(text)+16)
 		own.Discard(n)
-		got.Body = Body(own, got.ContentLength)
+		got := m.With(own)
 		same(t, got.Body, want.Body, own, in, text)
 		got.Body, want.Body, want.Request, want.Trailer = nil, nil, nil, nil
 		if !reflect.DeepEqual(got, want) {
@@ -154,9 +176,10 @@ func BenchmarkRequest(b *testing.B) {
 	text := []byte(requests[0])
 	b.Run("head", func(b *testing.B) {
 		var r Reader
+		var m Request
 		b.ReportAllocs()
 		for b.Loop() {
-			r.Request(context.Background(), text)
+			r.Request(context.Background(), text, &m)
 		}
 	})
 	b.Run("net-http", func(b *testing.B) {

@@ -16,8 +16,9 @@ func (c *Conn) Switch(head []byte) (*http.Response, error) {
 		return nil, err
 	}
 	c.head, c.got = maxHead, false
+	c.r.Hold()
 	for {
-		resp, err := http.ReadResponse(c.r, get)
+		resp, err := http.ReadResponse(&c.r.Reader, get)
 		switch {
 		case errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF):
 			return nil, errors.New("receive from upstream: connection closed before an answer")

@@ -3,14 +3,14 @@
 //
 // Each exchange owns one connection until that is released or closed. So any goroutine can end
 // the exchange at once, by interrupting the connection. Idle connections are stored in slots
-// that are accessed by single atomic operations: requests share no lock.
+// that are accessed by single atomic operations: requests share no lock. A connection that waits
+// holds no buffer.
 //
 // A Host is safe for concurrent use. A Conn belongs to one exchange; only Interrupt and Close
 // may be called from other goroutines.
 package upstream
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -22,19 +22,18 @@ import (
 	"net/http"
 	"net/url"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"andon/gateway/head"
+	"andon/gateway/socket"
 )
 
 const (
 	slots       = 256              // idle connections for each host
 	dialTimeout = 10 * time.Second // to connect, including the TLS handshake
 	idleFor     = 55 * time.Second // common servers close idle connections after 60 s
-	readBuffer  = 8 << 10
-	resetWithin = 2 * time.Second // after that, a provider that closes the connection may have processed the request
-	maxHead     = 64 << 10        // bytes of status line and header of an answer
+	resetWithin = 2 * time.Second  // after that, a provider that closes the connection may have processed the request
+	maxHead     = 64 << 10         // bytes of status line and header of an answer
 )
 
 // ErrReset reports that the provider had closed a reused connection before it answered: the
@@ -122,16 +121,17 @@ func (h *Host) Dial(ctx context.Context) (*Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("connect to upstream: %w", err)
 	}
-	c := &Conn{host: h, raw: nc, net: nc}
+	sock := socket.New(nc)
+	c := &Conn{host: h, raw: sock, net: sock}
 	if h.tls != nil {
-		tc := tls.Client(nc, h.tls)
+		tc := tls.Client(sock, h.tls)
 		if err := tc.HandshakeContext(ctx); err != nil {
 			nc.Close()
 			return nil, fmt.Errorf("connect to upstream: %w", err)
 		}
 		c.net = tc
 	}
-	c.r = bufio.NewReaderSize(&limited{c: c}, readBuffer)
+	c.r = socket.NewReader(sock, &limited{c: c})
 	return c, nil
 }
 
@@ -182,9 +182,9 @@ type Conn struct {
 	Reused bool
 
 	host   *Host
-	raw    net.Conn // TCP
-	net    net.Conn // TCP or TLS
-	r      *bufio.Reader
+	raw    *socket.Conn
+	net    net.Conn // raw, or TLS on top of it
+	r      *socket.Reader
 	heads  head.Reader
 	keptAt time.Time
 	closed atomic.Bool
@@ -192,10 +192,6 @@ type Conn struct {
 	head   int         // bytes that the head of an answer may still have; -1: not reading a head
 	got    bool        // a byte of the answer has arrived
 	sentAt time.Time   // when the last request was sent
-
-	sys   syscall.RawConn // of raw, for alive; nil until it is needed
-	look  func(fd uintptr) bool
-	quiet bool // set by look: nothing has arrived
 }
 
 // limited limits the size of an answer's head, so that a provider cannot fill the memory.
@@ -230,7 +226,11 @@ func (c *Conn) Send(head, body []byte) error {
 		_, err = c.net.Write(append(head, body...))
 	default:
 		bufs := net.Buffers{head, body}
-		_, err = bufs.WriteTo(c.net)
+		to := c.net
+		if to == c.raw {
+			to = c.raw.Conn // which writes both in one call
+		}
+		_, err = bufs.WriteTo(to)
 	}
 	if err != nil {
 		if c.Reused && !c.broken.Load() {
@@ -245,19 +245,19 @@ func (c *Conn) Send(head, body []byte) error {
 var post = &http.Request{Method: http.MethodPost}
 
 // Receive reads the head of the answer. The caller has to read the body to its end, on the
-// same goroutine. Interim answers (1xx) are skipped.
-func (c *Conn) Receive() (*http.Response, error) {
+// same goroutine. Interim answers (1xx) are skipped. The answer may be stored in m. It is not part
+// of the connection, since it is still used after Release.
+func (c *Conn) Receive(m *head.Response) (*http.Response, error) {
 	c.head, c.got = maxHead, false
-	c.r.Peek(1) // an error comes again below
+	c.r.Wait() // an error comes again below
 	b, _ := c.r.Peek(c.r.Buffered())
-	if resp, n, ok := c.heads.Response(b); ok {
+	if n, ok := c.heads.Response(b, m); ok {
 		c.head = -1
 		c.r.Discard(n)
-		resp.Body = head.Body(c.r, resp.ContentLength)
-		return resp, nil
+		return m.With(&c.r.Reader), nil
 	}
 	for {
-		resp, err := http.ReadResponse(c.r, post)
+		resp, err := http.ReadResponse(&c.r.Reader, post)
 		if err != nil {
 			if c.Reused && !c.got && !c.broken.Load() && time.Since(c.sentAt) < resetWithin {
 				return nil, ErrReset
@@ -275,6 +275,18 @@ func (c *Conn) Receive() (*http.Response, error) {
 		}
 		c.head = -1
 		return resp, nil
+	}
+}
+
+// Drained reports whether all that has arrived was read, so that Wait may block.
+func (c *Conn) Drained() bool { return c.r.Buffered() == 0 }
+
+// Wait blocks until reading the body of resp would bring bytes or an error. It must not be called
+// after the body has returned an error or its end.
+func (c *Conn) Wait(resp *http.Response) {
+	if resp.Body != http.NoBody {
+		c.heads.Forget() // an answer that is waited for goes on for long
+		c.r.Wait()       // an error comes again from the body
 	}
 }
 
@@ -302,6 +314,7 @@ func (c *Conn) Release(resp *http.Response) {
 		c.Close()
 		return
 	}
+	c.r.Rest()
 	c.keptAt = time.Now()
 	at := rand.Uint32()
 	for i := range uint32(slots) {
@@ -318,23 +331,5 @@ func (c *Conn) Release(resp *http.Response) {
 // alive checks an idle connection. If the provider has closed it or has sent anything, it
 // cannot be used for a request that must not be sent twice.
 func (c *Conn) alive() bool {
-	if c.closed.Load() || c.broken.Load() {
-		return false
-	}
-	if c.sys == nil {
-		sc, ok := c.raw.(syscall.Conn)
-		if !ok {
-			return true
-		}
-		sys, err := sc.SyscallConn()
-		if err != nil {
-			return false
-		}
-		c.sys, c.look = sys, func(fd uintptr) bool {
-			c.quiet = silent(fd)
-			return true
-		}
-	}
-	c.quiet = false
-	return c.sys.Read(c.look) == nil && c.quiet
+	return !c.closed.Load() && !c.broken.Load() && c.raw.Silent()
 }

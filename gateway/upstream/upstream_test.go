@@ -11,14 +11,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/gateway/head"
 )
 
 func exchange(h *Host, c *Conn, body string) (*http.Response, string, error) {
-	head := fmt.Appendf(make([]byte, 0, 512), "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n", h.Path("/x"), h.Name, len(body))
-	if err := c.Send(head, []byte(body)); err != nil {
+	top := fmt.Appendf(make([]byte, 0, 512), "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n", h.Path("/x"), h.Name, len(body))
+	if err := c.Send(top, []byte(body)); err != nil {
 		return nil, "", err
 	}
-	resp, err := c.Receive()
+	resp, err := c.Receive(new(head.Response))
 	if err != nil {
 		return nil, "", err
 	}

@@ -1,0 +1,116 @@
+// Package socket lets a connection wait at the least cost: without a buffer (Reader), and without
+// a goroutine (Watcher). A gateway's connections wait nearly all the time.
+//
+// Guarantee: bytes and errors arrive as they do through net.Conn, and deadlines apply. Where the
+// system or the kind of connection lacks the means, a Reader waits with its buffer, and a Watcher
+// declines.
+package socket
+
+import (
+	"io"
+	"net"
+	"syscall"
+)
+
+// Conn is a connection that can also be used without blocking. One goroutine at a time may read,
+// and one may write.
+type Conn struct {
+	net.Conn
+	sys syscall.RawConn // nil: it cannot be used without blocking
+
+	trying bool    // Read must not block
+	fd     uintptr // valid while trying
+	failed error   // the end of reading, which the system reports only once
+
+	// The arguments and results of the functions that sys calls, which would otherwise be allocated each time.
+	write  func(fd uintptr) bool
+	unsent []byte
+	peek   func(fd uintptr) bool
+	silent bool
+
+	watched int32 // its number in a Watcher; 0: none
+}
+
+// New wraps a connection. TLS belongs on top of the result.
+func New(nc net.Conn) *Conn {
+	c := &Conn{Conn: nc}
+	if sc, ok := nc.(syscall.Conn); ok && nonblocking {
+		c.sys, _ = sc.SyscallConn() // if it fails, so does every use of nc
+	}
+	return c
+}
+
+// wouldBlock is the error of a read that found nothing. It is temporary, so that TLS can go on after it.
+type wouldBlock struct{}
+
+func (wouldBlock) Error() string   { return "nothing has arrived yet" }
+func (wouldBlock) Timeout() bool   { return true }
+func (wouldBlock) Temporary() bool { return true }
+
+// Read implements net.Conn. An error other than a timeout is returned again by each later call.
+func (c *Conn) Read(p []byte) (n int, err error) {
+	switch {
+	case c.failed != nil:
+		return 0, c.failed
+	case !c.trying || len(p) == 0:
+		n, err = c.Conn.Read(p)
+	default:
+		if n, err = readNow(c.fd, p); n == 0 && err == nil {
+			err = io.EOF
+		} else if err != nil && err != (wouldBlock{}) {
+			err = &net.OpError{Op: "read", Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
+		}
+	}
+	if ne, ok := err.(net.Error); err != nil && !(ok && ne.Timeout()) {
+		c.failed = err
+	}
+	return n, err
+}
+
+// small is the size up to which a write takes so little time that the scheduler need not be told of it.
+const small = 32 << 10
+
+// Write implements net.Conn.
+func (c *Conn) Write(p []byte) (n int, err error) {
+	if len(p) <= small {
+		if n = c.WriteNow(p); n == len(p) {
+			return n, nil
+		}
+	}
+	more, err := c.Conn.Write(p[n:])
+	return n + more, err
+}
+
+// WriteNow writes as much of p as is possible without blocking, and returns how much that is.
+func (c *Conn) WriteNow(p []byte) int {
+	if c.sys == nil || len(p) == 0 {
+		return 0
+	}
+	if c.write == nil {
+		c.write = func(fd uintptr) bool {
+			c.unsent = c.unsent[writeNow(fd, c.unsent):]
+			return true
+		}
+	}
+	c.unsent = p
+	c.sys.Write(c.write)
+	n := len(p) - len(c.unsent)
+	c.unsent = nil
+	return n
+}
+
+// Silent reports whether the connection is open and has nothing to read. It reports false for a
+// socket that cannot be asked without blocking, and true for a connection in memory.
+func (c *Conn) Silent() bool {
+	if c.sys == nil {
+		_, socket := c.Conn.(syscall.Conn)
+		return !socket
+	}
+	if c.peek == nil {
+		c.peek = func(fd uintptr) bool {
+			c.silent = silent(fd)
+			return true
+		}
+	}
+	return c.failed == nil && c.sys.Read(c.peek) == nil && c.silent
+}
