@@ -19,6 +19,7 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/probe/verdict"
+	"andon/recovery"
 )
 
 // Review is what operators have added to the draft.
@@ -149,6 +150,8 @@ func (b *Book) See(e ledger.Entry, corrections []string) {
 // reasonIn returns the kind of reason that an entry is for its corrections; "" if it is none.
 func reasonIn(e ledger.Entry) string {
 	switch e.Type {
+	case recovery.TypeBreached:
+		return Breach
 	case verdict.Type:
 		var c verdict.Change
 		if json.Unmarshal(e.Body, &c) == nil {

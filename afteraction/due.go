@@ -1,6 +1,7 @@
 package afteraction
 
 import (
+	"slices"
 	"time"
 
 	"andon/api"
@@ -84,4 +85,9 @@ func (b *Book) Standing(id string, reasons []api.AfterActionReason, contained, n
 		return Draft, time.Time{}
 	}
 	return Draft, due
+}
+
+// Waivable reports whether a review with these reasons can be waived.
+func Waivable(reasons []api.AfterActionReason) bool {
+	return !slices.ContainsFunc(reasons, func(r api.AfterActionReason) bool { return r.Kind == Severity })
 }

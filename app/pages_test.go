@@ -56,7 +56,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	v.opens("/incidents/i-1").presses("Contained")
 	v.presses("Resolved").presses("Close it").reads("cannot be closed yet. First: c-1 lifted, or an owner for it")
 	v.presses("Close it", "owner", firstOperator).reads("closed", "resolved", firstOperator+" answers for it")
-	v.follows("Review").reads("Review: Wrong <b>doses</b>", "to restrict", "Stopped: model sim-large", "too early", "scribe from", "call the provider")
+	v.follows("Review").reads("Review: Wrong <b>doses</b>", "to decide", "stop L3 of model sim-large", "too early", "was scribe", "call the provider")
 	v.opens("/incidents").reads("0 open incidents", "Closed", "Wrong <b>doses</b>")
 	v.runs(in)
 }

@@ -74,7 +74,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		"  a-1 needs other approvals (0 of 2): lift c-9, for bea, due in 30 min: andon approvals show a-1",
 		"  a-3 needs other approvals (1 of 1)",
 		"! c-1 is to be ratified by 1 more (approver), due 60 min ago: andon ratify c-1", "! c-2 is to be reviewed",
-		"* v-1 is to be reviewed by another operator: stop L3 of everything, due in 3 d 0 h: andon review v-1 justified, or andon review v-1 not-justified",
+		"* v-1 is to be reviewed by another operator (was it justified?): stop L3 of everything, due in 3 d 0 h: andon review v-1 justified, or andon review v-1 not-justified",
 		"! r-1 ask: contained? (somebody who decides), due 10 min ago: andon runs show r-1", "  r-2: what follows the stop-gap of leak (somebody who decides), due in 20 min: andon runs show r-2",
 		"* d-1 needs a decision: withdraw sim-large?, due in 60 min: andon decide show d-1",
 		"* i-1 sev2 contained: leak (1 correction in force): andon incident show i-1", "  i-2 sev1 open: worse (0 corrections in force), without a commander",

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/cli/access"
+	"andon/cli/afteractions"
 	"andon/cli/drills"
 	"andon/cli/notify"
 	"andon/cli/outside"
@@ -41,7 +42,7 @@ func Main(ctx context.Context, env Env) int {
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := t.Root(slices.Concat(
-		restrict.Commands(t), status.Commands(t), respond.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), outside.Commands(t),
+		restrict.Commands(t), status.Commands(t), respond.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), outside.Commands(t), afteractions.Commands(t),
 		term.In(term.Running, c.devCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()),
 	))
 	addExamples(andon)

@@ -57,6 +57,8 @@ func place(t api.WaitingItem) string {
 		return "/appeals#" + t.ID
 	case "hold":
 		return "/holds"
+	case "after-action":
+		return "/after-actions/" + t.ID
 	case "review":
 		return "/reviews"
 	case "triage":

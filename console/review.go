@@ -4,120 +4,209 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
+	"andon/afteraction"
+	"andon/afteraction/document"
+	"andon/afteraction/draft"
 	"andon/api"
-	"andon/incident"
 )
 
-// reviewCorrections is how many corrections of an incident its review has.
-const reviewCorrections = 50
-
-// reviewData are the recorded facts of an incident.
+// reviewData is an after-action review with the forms for what operators add.
 type reviewData struct {
-	api.Incident
-	Lasted    []lasted
-	Held      []held
-	More      int // corrections that Held leaves out
-	Decisions []*decisionData
-	Timeline  []api.TimelineEntry // the oldest first
-	After     uint64              // the timeline goes on after this entry; 0: it does not
+	api.AfterAction
+	Sections []document.Section
+	Times    []lasted
+	Form     incidentForm // Act is the name of an item, or the id of an action
 }
 
-func (d *reviewData) exercise() bool { return d.Kind == incident.Exercise }
+func (d *reviewData) exercise() bool { return d.Exercise }
 
 // lasted is how long one part of an incident took.
 type lasted struct {
-	Took  time.Duration
-	What  string
-	Share float64 // of the longest part, 0 to 100
+	Took, What string
+	Share      float64 // of the longest part, 0 to 100; 0: unknown
 }
 
-// held is a correction of the incident, with the time in which it was in force.
-type held struct {
-	api.Correction
-	From, Until time.Time // Until is zero while it is in force
+// tick is a checkbox or an option.
+type tick struct {
+	afteraction.Choice
+	Chosen bool
 }
 
-func (v *visit) review() error {
-	at := "/incidents/" + url.PathEscape(v.r.PathValue("id"))
-	i, err := get[api.Incident](v, at)
-	if err != nil {
-		return err
+// Standing says what state the review is in.
+func (d *reviewData) Standing() string { return document.Standing(&d.AfterActionRow) }
+
+// Why lists what requires the review.
+func (d *reviewData) Why() (why []string) {
+	for _, r := range d.Reasons {
+		why = append(why, afteraction.Why(r))
 	}
-	d := &reviewData{Incident: i}
-	d.More = max(0, len(i.Corrections)-reviewCorrections)
-	for _, x := range i.Corrections[:len(i.Corrections)-d.More] {
-		c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(x.ID))
-		if err != nil {
-			return err
-		}
-		h := held{Correction: c, From: cmp.Or(c.StartsAt, c.AppliedAt)}
-		switch c.State {
-		case "lifted":
-			h.Until = c.LiftedAt
-		case "expired":
-			h.Until = c.ExpiresAt
-		}
-		d.Held = append(d.Held, h)
-	}
-	slices.SortStableFunc(d.Held, func(a, b held) int { return a.From.Compare(b.From) })
-	list, err := get[api.DecisionList](v, "/decisions?incident="+url.QueryEscape(i.ID))
-	if err != nil {
-		return err
-	}
-	for _, line := range slices.Backward(list.Decisions) {
-		r, err := get[api.DecisionRecord](v, "/decisions/"+url.PathEscape(line.ID))
-		if err != nil {
-			return err
-		}
-		d.Decisions = append(d.Decisions, viewDecision(r, 0))
-	}
-	after := ""
-	if from := v.r.URL.Query().Get("after"); from != "" {
-		after = "&after=" + url.QueryEscape(from)
-	}
-	t, err := get[api.TimelinePage](v, at+"/timeline?limit=500"+after)
-	if err != nil {
-		return err
-	}
-	if d.Timeline = t.Entries; t.After != nil {
-		d.After = *t.After
-	}
-	d.Lasted = d.durations()
-	return v.show("review", "incidents", "Review: "+i.Title, d)
+	return why
 }
 
-// durations returns how long each part of the incident took, as far as its times are known.
-func (d *reviewData) durations() []lasted {
-	at := map[string]time.Time{}
-	for _, t := range d.Times {
-		at[t.Name] = t.Last().Value
+// Open reports whether its findings can be changed.
+func (d *reviewData) Open() bool {
+	return d.State == afteraction.Draft || d.State == afteraction.Pending
+}
+
+// Lacks reports whether an item is missing.
+func (d *reviewData) Lacks(item string) bool { return slices.Contains(d.Missing, item) }
+
+// TitleOf returns the title of an item.
+func (d *reviewData) TitleOf(item string) string { return document.Titles[item] }
+
+// Subject returns the page of what the review is about.
+func (d *reviewData) Subject() string {
+	kind, _, _ := strings.Cut(d.ID, "-")
+	return cmp.Or(map[string]string{"i": "/incidents/" + d.ID, "c": "/corrections/" + d.ID}[kind], "/reviews")
+}
+
+// Choices returns the answers to a question, with those that were given.
+func (d *reviewData) Choices(name string) (out []tick) {
+	all, given := afteraction.Origins, d.Findings.Origins
+	switch name {
+	case "let_through":
+		all, given = afteraction.LetThrough, draft.LetThrough(d.Findings.LetThrough, d.Drafted)
+	case "disclosure":
+		all, given = afteraction.Disclosures, nil
+	case "hazards":
+		all, given = afteraction.Hazards, nil
 	}
-	began := cmp.Or(at["started_at"], at["first_signal_at"])
-	var first held
-	if len(d.Held) > 0 {
-		first = d.Held[0]
+	if d.Form.Is(name) {
+		given = d.Form.Values[name]
 	}
-	var out []lasted
-	add := func(what string, from, to time.Time) {
-		if !from.IsZero() && to.After(from) {
-			out = append(out, lasted{Took: to.Sub(from), What: what})
-		}
-	}
-	add("to notice", began, d.OpenedAt)
-	add("to restrict", d.OpenedAt, first.From)
-	if ms := first.TimeToEffect; ms != nil && first.State == "active" { // of one that ended, it is the time of its end
-		out = append(out, lasted{Took: time.Duration(*ms * float64(time.Millisecond)), What: "to take effect everywhere"})
-	}
-	add("to contain", d.OpenedAt, at["contained_at"])
-	add("to resolve", cmp.Or(at["contained_at"], d.OpenedAt), at["resolved_at"])
-	longest := time.Duration(1)
-	for _, l := range out {
-		longest = max(longest, l.Took)
-	}
-	for i := range out {
-		out[i].Share = max(.6, 100*float64(out[i].Took)/float64(longest))
+	for _, c := range all {
+		out = append(out, tick{c, slices.Contains(given, c.Name)})
 	}
 	return out
+}
+
+// Text returns the text for the field of a finding.
+func (d *reviewData) Text(item string) string {
+	return cmp.Or(d.Form.Kept(item, item), map[string]string{"surprised": d.Findings.Surprised, "went_well": d.Findings.WentWell, "plan": d.Findings.Plan}[item])
+}
+
+// Changeable returns the open actions or ideas.
+func (d *reviewData) Changeable(item string) []api.CorrectiveAction {
+	all := map[string][]api.CorrectiveAction{"actions": d.Actions, "ideas": d.Ideas}[item]
+	return slices.DeleteFunc(slices.Clone(all), func(a api.CorrectiveAction) bool { return a.Status != afteraction.ActionOpen })
+}
+
+// Publish returns the command that sends the disclosed text; "" if there is none.
+func (d *reviewData) Publish() string { return document.Publish(&d.AfterAction) }
+
+// Waivable reports whether the review can be waived.
+func (d *reviewData) Waivable() bool {
+	return d.State == afteraction.Draft && afteraction.Waivable(d.Reasons)
+}
+
+// After returns the position from which the ledger's page begins with an entry.
+func (d *reviewData) After(entry uint64) uint64 { return entry + 1 }
+
+func reviewPage(v *visit) error { return showReview(v, incidentForm{}) }
+
+func showReview(v *visit, form incidentForm) error {
+	r, err := get[api.AfterAction](v, "/after-actions/"+url.PathEscape(v.r.PathValue("id")))
+	if err != nil {
+		return err
+	}
+	return v.show("review", "incidents", "Review: "+r.Title, &reviewData{r, document.Sections(&r), reviewTimes(&r), form})
+}
+
+// reviewTimes returns the figures at the top of the page.
+func reviewTimes(r *api.AfterAction) (out []lasted) {
+	shown := slices.DeleteFunc(slices.Clone(r.Durations), func(d api.Lasted) bool {
+		return !slices.Contains([]string{"detect", "decide", "effect", "verify"}, d.Name)
+	})
+	longest := 1e-9
+	for _, d := range shown {
+		if d.Seconds != nil {
+			longest = max(longest, *d.Seconds)
+		}
+	}
+	about := map[string]string{"estimated": "about "}
+	for _, d := range shown {
+		l := lasted{Took: "unknown", What: d.Says}
+		if d.Seconds != nil {
+			l.Took, l.Share = about[d.Status]+document.Seconds(*d.Seconds), max(.6, 100**d.Seconds/longest)
+		}
+		out = append(out, l)
+	}
+	exposure := lasted{Took: "unknown", What: "requests got through"}
+	if n := r.Exposure.Requests; n != nil {
+		exposure.Took = about[r.Exposure.Status] + number(*n)
+	}
+	return append(out, exposure)
+}
+
+// postReviewAct sends one of the forms of a review.
+func postReviewAct(v *visit) (err error) {
+	id, act := url.PathEscape(v.r.PathValue("id")), v.r.PathValue("act")
+	at, value := "/after-actions/"+id, func(name string) string { return strings.TrimSpace(v.r.PostFormValue(name)) }
+	var day time.Time
+	if text := value("day"); text != "" {
+		if day, err = time.Parse(time.DateOnly, text); err != nil {
+			return showReview(v, incidentForm{cmp.Or(value("id"), act), v.r.PostForm, "Nothing was saved: write the day as 2027-01-31."})
+		}
+		day = document.EndOf(day)
+	}
+	switch act {
+	case "actions":
+		x := api.ActionChange{ID: value("id"), Text: value("text"), Owner: value("owner"), Due: day, Evidence: value("evidence"), Status: value("status"), Reason: value("reason")}
+		_, err = post[api.CorrectiveAction](v, at+"/actions", x)
+	case "disclosure":
+		x := api.DisclosureDecision{Decision: value("disclosure"), Reason: value("reason"), Text: value("text"), Until: day, Hazards: map[string]bool{}}
+		for _, name := range afteraction.Hazards.Names() {
+			if answer := value(name); answer != "" {
+				x.Hazards[name] = answer == "yes"
+			}
+		}
+		_, err = post[api.AfterAction](v, at+"/disclosure", x)
+	case "complete":
+		_, err = post[api.AfterAction](v, at+"/complete", api.AfterActionCompletion{Waive: value("waive")})
+	default:
+		x := api.AfterActionFindings{Surprised: value("surprised"), WentWell: value("went_well"), Plan: value("plan"), NoActions: value("no_actions")}
+		x.Origins, x.LetThrough = v.r.PostForm["origins"], v.r.PostForm["let_through"]
+		_, err = post[api.AfterAction](v, at+"/findings", x)
+	}
+	if p := correctable(err); p != nil {
+		return showReview(v, incidentForm{cmp.Or(value("id"), act), v.r.PostForm, "Nothing was saved: " + explained(p)})
+	} else if err != nil {
+		return err
+	}
+	return v.goTo(at + "#" + url.PathEscape(strings.TrimPrefix(act, "no_")))
+}
+
+// afterActionsData are all reviews, their open actions, and their causes.
+type afterActionsData struct {
+	Reviews api.AfterActionList
+	Actions api.CorrectiveActionList
+	Causes  api.CauseList
+}
+
+// Standing says what state a review is in.
+func (afterActionsData) Standing(r api.AfterActionRow) string { return document.Standing(&r) }
+
+// Cause returns the words for a cause.
+func (afterActionsData) Cause(c api.CauseCount) string {
+	if c.Question == "threat" {
+		return "the threat " + c.Cause
+	}
+	return slices.Concat(afteraction.Origins, afteraction.LetThrough).Says(c.Cause)
+}
+
+func afterActionsPage(v *visit) (err error) {
+	var d afterActionsData
+	if d.Reviews, err = get[api.AfterActionList](v, "/after-actions"); err != nil {
+		return err
+	}
+	if d.Actions, err = get[api.CorrectiveActionList](v, "/after-actions/actions"); err != nil {
+		return err
+	}
+	if d.Causes, err = get[api.CauseList](v, "/after-actions/causes"); err != nil {
+		return err
+	}
+	return v.show("after-actions", "incidents", "After-action reviews", d)
 }

@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 
+	"andon/control/afteractions"
 	"andon/control/alerts"
 	"andon/control/appeals"
 	"andon/control/approvals"
@@ -75,6 +76,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.evidence = evidence.New(k, c.fleet, c.trust)
 	c.retention = retention.New(k, c.casework, c.evidence)
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
+	c.reviews = afteractions.New(k, c.casework)
 	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.retention)
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.preview)

@@ -46,6 +46,7 @@ func (c *Control) allModules() []core.Module {
 		c.evidence.Module(),
 		c.retention.Module(),
 		c.reconcile.Module(),
+		c.reviews.Module(),
 		c.approvals.Module(),
 		c.alerts.Module(),
 		c.notices.Module(),

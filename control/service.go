@@ -19,6 +19,7 @@ import (
 	"net/http"
 	"sync"
 
+	"andon/control/afteractions"
 	"andon/control/alerts"
 	"andon/control/appeals"
 	"andon/control/approvals"
@@ -85,6 +86,7 @@ type Control struct {
 	statusPages *statuspages.Service
 	measures    *measures.Service
 	probes      *probes.Service
+	reviews     *afteractions.Service
 	drills      *drills.Service
 	sealing     *sealing.Service
 	signals     *signallog.Service

@@ -113,7 +113,7 @@ func (c *command) ratifyCmd() *cobra.Command {
 					c.Printf("the rules asked for no ratification; yours is in its history\n")
 				}
 				if !v.ReviewBy.IsZero() {
-					c.Printf("review %s\n", term.Until(v.ReviewBy, c.Now()))
+					c.Printf("next review of whether it is still needed: %s\n", term.Until(v.ReviewBy, c.Now()))
 				}
 				return nil
 			})
@@ -143,14 +143,14 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 func (c *command) reviewsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "pulls", Short: "List hard stops and uses of break-glass, with their reviews", Args: term.NoneBelow,
-		Long: "List every hard stop, and every command that used break-glass to skip its approvals.\n\n" + authority.GoodFaith,
+		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon extend.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			type answer struct {
 				GoodFaith string       `json:"good_faith"`
 				Reviews   []api.Review `json:"reviews"`
 			}
 			return term.Show(c.Command, cmd, "/reviews", func(got *answer) error {
-				rows := [][]string{{"ID", "WHEN", "BY", "WHAT", "REASON", "REVIEW"}}
+				rows := [][]string{{"ID", "WHEN", "BY", "WHAT", "REASON", "JUSTIFIED?"}}
 				for _, v := range got.Reviews {
 					state := "due " + term.Until(v.Due, c.Now())
 					switch {

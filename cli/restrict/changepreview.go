@@ -157,6 +157,9 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 		s.line("it ends %s", endsAt(&p.Now, now))
 		if p.Command == nil || p.Command.Outcome != "refused" {
 			s.line("it would end %s", endsAt(p.Next, now))
+			if !p.Next.ReviewBy.Equal(p.Now.ReviewBy) {
+				s.line("its next review would be %s", term.Until(p.Next.ReviewBy, now))
+			}
 		}
 		s.line("")
 		s.line("%s", s.bold("it goes on to reach"))

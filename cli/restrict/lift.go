@@ -51,11 +51,12 @@ have answered. With undo_alone in the plan, the operator who applied a correctio
 }
 
 func (c *command) extendCmd() *cobra.Command {
-	var reason, lasts, wait string
+	var reason, lasts, reviewIn, wait string
 	var preview bool
 	cmd := &cobra.Command{
-		Use: "extend ID --for 2h", Short: "Move the expiry of a correction, counted from now",
-		Example: `  andon extend c-12 --for 4h --reason "still under investigation"`,
+		Use: "extend ID --for 2h", Short: "Move the expiry or the review date of a correction, counted from now",
+		Example: `  andon extend c-12 --for 4h --reason "still under investigation"
+  andon extend c-13 --review-in 7d --reason "the provider's fix comes next week"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				hint := term.Usage(cmd)
@@ -66,20 +67,35 @@ func (c *command) extendCmd() *cobra.Command {
 				}
 				return term.Usagef(hint, "exactly one correction is needed")
 			}
-			if lasts == "" {
-				return term.Usagef("--for 2h", "--for is required: how long to extend it")
+			if lasts == "" && reviewIn == "" {
+				return term.Usagef("--for 2h", "--for is required: how long to extend it; or --review-in, to move only its review date")
 			}
-			d, err := term.Lasting("--for", lasts)
-			if err != nil {
-				return err
+			body := map[string]any{}
+			if lasts != "" {
+				d, err := term.Lasting("--for", lasts)
+				if body["for"] = d; err != nil {
+					return err
+				}
+			}
+			if reviewIn != "" {
+				d, err := term.Lasting("--review-in", reviewIn)
+				if err != nil {
+					return err
+				}
+				if preview { // it changes nothing, so this machine's clock will do
+					body["review_by"] = c.Now().Add(time.Duration(d))
+				} else {
+					body["review_in"] = d
+				}
 			}
 			if preview {
-				return c.previewChange(cmd.Context(), args, "extend", false, map[string]any{"for": d})
+				return c.previewChange(cmd.Context(), args, "extend", false, body)
 			}
-			return c.change(cmd.Context(), args, "extend", reason, wait, map[string]any{"for": d})
+			return c.change(cmd.Context(), args, "extend", reason, wait, body)
 		},
 	}
-	cmd.Flags().StringVar(&lasts, "for", "", "how long from now (required)")
+	cmd.Flags().StringVar(&lasts, "for", "", "when it ends: how long from now")
+	cmd.Flags().StringVar(&reviewIn, "review-in", "", "when its owner is next asked whether it is still needed: how long from now")
 	term.AddReason(cmd, &reason)
 	addPreview(cmd, &preview)
 	term.AddWait(cmd, &wait)
@@ -183,6 +199,9 @@ func (c *command) change(ctx context.Context, ids []string, action, reason, wait
 			o.Undo = "andon lift " + id
 			if !v.ExpiresAt.IsZero() {
 				o.What += ", until " + v.ExpiresAt.Format(time.RFC3339)
+			}
+			if !v.ReviewBy.IsZero() {
+				o.What += ", next review " + term.Until(v.ReviewBy, c.Now())
 			}
 		}
 		if err := c.Settle(ctx, cl, id, sent, limit, o); err != nil {

@@ -329,7 +329,9 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	}
 	row("applied", at(v.AppliedAt))
 	row("starts", at(v.StartsAt))
-	row("review by", at(v.ReviewBy))
+	if term.IsInForce(&v) && !v.ReviewBy.IsZero() {
+		row("review by", at(v.ReviewBy)+": its owner decides whether it is still needed; it stays in force")
+	}
 	row("expires", at(v.ExpiresAt))
 	row("lifted", at(v.LiftedAt))
 	if h := v.Hits; h != nil {

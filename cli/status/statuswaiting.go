@@ -165,5 +165,5 @@ var allOf = map[string]string{
 	"probe": "andon corrections", "restored": "andon adopt", "hold": "andon holds", "custody": "andon custody ls", "triage": "andon cases", "concern": "andon concern ls",
 	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incident ls", "ratification": "andon corrections", "review": "andon pulls", "run": "andon runs", "decision": "andon decisions",
 	"incident": "andon incident ls", "gateway": "andon gateways", "on-call": "andon on-call", "plan": "andon plan show", "alerts": "andon alerts ls", "authority": "andon ca show",
-	"drill": "andon drill ls", "appeal": "andon appeals ls", "legal-order": "andon legal-orders ls", "notice": "andon notices ls", "mute": "andon mutes", "detector": "andon signal outcomes",
+	"after-action": "andon after-action ls", "drill": "andon drill ls", "appeal": "andon appeals ls", "legal-order": "andon legal-orders ls", "notice": "andon notices ls", "mute": "andon mutes", "detector": "andon signal outcomes",
 }

@@ -40,6 +40,7 @@ var Pages = []Page{
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},
+	{"after-actions", "/after-actions"},
 	{"notices", "/notices?incident={incident}"},
 	{"notice", "/notices/{notice}"},
 	{"decision", "/decisions/{decision}?option=1"},

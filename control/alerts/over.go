@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/afteraction"
 	"andon/control/operators"
 	"andon/control/state"
 )
@@ -61,10 +62,14 @@ func (c *Service) Page(id string) string {
 // overview if there is none.
 func pageOf(about string) string {
 	pages := map[string]string{"t": "/stop?case=", "i": "/incidents/", "a": "/approvals/", "d": "/decisions/", "dr": "/drills/", "c": "/corrections/"}
+	ofReview := false
 	for id := range strings.FieldsSeq(about) {
+		ofReview = ofReview || id == afteraction.ItemReview || id == afteraction.ItemAction || id == afteraction.ItemDisclosure
 		kind, number, _ := strings.Cut(id, "-")
 		switch _, err := strconv.ParseUint(number, 10, 64); {
 		case err != nil:
+		case ofReview:
+			return "/after-actions/" + id
 		case kind == "v":
 			return "/reviews"
 		case pages[kind] != "":

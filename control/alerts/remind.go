@@ -2,8 +2,10 @@ package alerts
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"andon/control/afteractions"
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
@@ -59,7 +61,9 @@ func reminders(s *state.State, early time.Time) []core.Draft {
 			b.Ratify = append(b.Ratify, id)
 		}
 	}
+	who := map[string]*answerable{}
 	for _, x := range overdue(s, early) {
+		who[x.name] = x.who
 		last := s.Reminder.Sent[x.name]
 		if last.Times == 0 && x.told {
 			last = state.Reminded{At: x.due, Times: 1}
@@ -81,6 +85,17 @@ func reminders(s *state.State, early time.Time) []core.Draft {
 	for _, list := range []*[]string{&b.Ended, &b.Ratify, &b.Overdue, &b.Still} { // the rest follows
 		*list = (*list)[:min(len(*list), maxReminded)]
 	}
+	for _, x := range b.Ending {
+		b.To = append(b.To, answersFor(s, s.Corrections[x.ID]).address(s, "ending "+x.ID, false, early)...)
+	}
+	for _, id := range b.Ended {
+		b.To = append(b.To, answersFor(s, s.Corrections[id]).address(s, "ended "+id, false, early)...)
+	}
+	for i, item := range slices.Concat(b.Overdue, b.Still) {
+		if who[item] != nil {
+			b.To = append(b.To, who[item].address(s, item, i >= len(b.Overdue), early)...)
+		}
+	}
 	return []core.Draft{{Kind: entry.TypeReminded, Body: b}}
 }
 
@@ -98,18 +113,22 @@ func endsSoon(r *state.Record, early time.Time) bool {
 type overdueItem struct {
 	name string // see entry.RemindedBody
 	due  time.Time
-	told bool // when it became overdue, an entry of its own said so
+	told bool        // when it became overdue, an entry of its own said so
+	who  *answerable // nil: it is for all who can do it
 }
 
 // overdue lists what operators should have done by now. Exercises are left out.
 func overdue(s *state.State, early time.Time) (out []overdueItem) {
 	add := func(kind, id string, due time.Time, told bool) {
-		out = append(out, overdueItem{kind + " " + id, due, told})
+		out = append(out, overdueItem{kind + " " + id, due, told, nil})
 	}
 	for _, id := range s.Open[state.OpenLook].Due(early) {
 		if r := s.Corrections[id]; r.With == "" {
-			add("correction", id, r.ReviewBy, false)
+			out = append(out, overdueItem{"correction " + id, r.ReviewBy, false, answersFor(s, r)})
 		}
+	}
+	for _, x := range afteractions.AllOverdue(s, early) {
+		out = append(out, overdueItem{x.Item, x.Due, false, &answerable{x.Owner, x.Incident, true}})
 	}
 	for _, id := range s.Open[state.OpenRatification].IDs() {
 		if r := s.Corrections[id]; r.Ratification.Overdue && r.With == "" {

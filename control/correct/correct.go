@@ -18,6 +18,7 @@ import (
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
+	"andon/words"
 )
 
 // ExpiryMargin is how long an expired correction stays in the order. Each gateway ends it
@@ -231,8 +232,11 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 	if x.For != 0 && !x.ExpiresAt.IsZero() {
 		return api.BadField("for", "is another way to write expires_at; give one of the two")
 	}
-	if x.For == 0 && x.ExpiresAt.IsZero() && x.ReviewBy.IsZero() {
-		return api.BadField("expires_at", "missing: give expires_at, for or review_by")
+	if x.ReviewIn != 0 && !x.ReviewBy.IsZero() {
+		return api.BadField("review_in", "is another way to write review_by; give one of the two")
+	}
+	if x.For == 0 && x.ExpiresAt.IsZero() && x.ReviewBy.IsZero() && x.ReviewIn == 0 {
+		return api.BadField("expires_at", "missing: give expires_at, for, review_by or review_in")
 	}
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
@@ -249,6 +253,9 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 		if x.For != 0 {
 			b.ExpiresAt = now.Add(time.Duration(x.For))
 		}
+		if x.ReviewIn != 0 {
+			b.ReviewBy = now.Add(time.Duration(x.ReviewIn))
+		}
 		if !b.ExpiresAt.IsZero() {
 			if err := notEarlier(r, b.ExpiresAt); err != nil {
 				return nil, err
@@ -256,6 +263,8 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 		}
 		if b.ReviewBy.IsZero() && !r.ReviewBy.IsZero() && !r.ReviewBy.After(now) {
 			b.ReviewBy = now.Add(state.DefaultReview) // it was overdue and is being reviewed now
+		} else if b.ReviewBy.IsZero() && r.ReviewBy.IsZero() {
+			b.ReviewBy = core.ReviewDate(changedTo(r, &b), now)
 		}
 		return c.changed(s, entry.TypeExtended, r, b, now)
 	})
@@ -273,6 +282,9 @@ func notEarlier(r *state.Record, expires time.Time) error {
 		return nil
 	}
 	p.Field, p.Hint = "expires_at", "to end it earlier, lift it"
+	if r.ExpiresAt.IsZero() {
+		p.Hint += "; to keep it until a later review: " + words.Command("extend", r.ID, "--review-in", "24h", "--reason", "why")
+	}
 	return p
 }
 

@@ -59,9 +59,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 			if cor.AppliedAt.IsZero() {
 				cor.AppliedAt = c.EarliestNow()
 			}
-			if cor.ReviewBy.IsZero() && cor.ExpiresAt.IsZero() {
-				cor.ReviewBy = now.Add(state.DefaultReview)
-			}
+			cor.ReviewBy = core.ReviewDate(&cor, now)
 			cor.Needs = c.fleet.NeedsOf(s, &cor)
 			if s.Corrections[cor.ID] != nil {
 				return nil, errors.New("one of its corrections has an id that is in use")

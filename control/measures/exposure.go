@@ -78,7 +78,7 @@ func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 		if in.MergedInto != "" || len(in.Corrections)+len(in.Merged) == 0 || !in.ClosedAt.IsZero() && now.Sub(in.ClosedAt) > measure.ExposureWithin {
 			continue
 		}
-		facts := incidentFacts(s, in, now)
+		facts := IncidentFacts(s, in, now)
 		r, from, until := facts.Exposed()
 		switch {
 		case r == nil || facts.Measured() || now.Sub(until) > measure.ExposureWithin:

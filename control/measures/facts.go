@@ -25,7 +25,7 @@ func factsFor(s *state.State, reader incident.Reader, now time.Time) *measure.Fa
 	of := map[string]*measure.Restriction{}
 	for _, in := range b.Incidents() {
 		if in.MergedInto == "" && in.Closing != incident.CloseTest && b.Sees(reader, in) {
-			x := incidentFacts(s, in, now)
+			x := IncidentFacts(s, in, now)
 			f.Incidents = append(f.Incidents, x)
 			for _, r := range x.Restrictions {
 				of[r.ID] = r
@@ -34,7 +34,7 @@ func factsFor(s *state.State, reader incident.Reader, now time.Time) *measure.Fa
 	}
 	for _, r := range s.List {
 		if b.IncidentOf(r.ID) == "" && restricts(r, false) {
-			of[r.ID] = restrictionFacts(s, r, now)
+			of[r.ID] = RestrictionFacts(s, r, now)
 		}
 		if x := of[r.ID]; x != nil {
 			f.Restrictions = append(f.Restrictions, x)
@@ -54,7 +54,8 @@ func restricts(r *state.Record, exercise bool) bool {
 	return r.With == "" && (r.Mode != correction.Shadow || exercise)
 }
 
-func restrictionFacts(s *state.State, r *state.Record, now time.Time) *measure.Restriction {
+// RestrictionFacts returns the times of a correction.
+func RestrictionFacts(s *state.State, r *state.Record, now time.Time) *measure.Restriction {
 	first := r.History[0]
 	x := &measure.Restriction{ID: r.ID, Automatic: strings.HasPrefix(first.By, "trigger:"), Ordered: first.At, From: first.At, Effect: s.Measures.Effect(r.ID)}
 	if r.StartsAt.After(x.From) {
@@ -75,9 +76,9 @@ var verdicts = map[string]measure.Verdict{
 	incident.CloseFalsePositive: measure.Wrong, incident.CloseBenign: measure.Wrong,
 }
 
-// incidentFacts returns the facts of an incident and of those that were merged into it. Times that
+// IncidentFacts returns the facts of an incident and of those that were merged into it. Times that
 // an operator has entered override those that follow from entries.
-func incidentFacts(s *state.State, root *incident.Incident, now time.Time) *measure.Incident {
+func IncidentFacts(s *state.State, root *incident.Incident, now time.Time) *measure.Incident {
 	b := s.Book()
 	x := &measure.Incident{ID: root.ID, Exercise: root.Kind == incident.Exercise, Exposure: s.Measures.Exposure(root.ID)}
 	earliest := func(t *time.Time, other time.Time) {
@@ -99,7 +100,7 @@ func incidentFacts(s *state.State, root *incident.Incident, now time.Time) *meas
 		}
 		for _, l := range in.Corrections {
 			if r := s.Corrections[l.ID]; r != nil && b.IncidentOf(l.ID) == in.ID && restricts(r, x.Exercise) {
-				one := restrictionFacts(s, r, now)
+				one := RestrictionFacts(s, r, now)
 				if one.Exercise, one.Verdict = x.Exercise, verdicts[root.Closing]; x.Exposure != nil && x.Exposure.Correction == r.ID {
 					one.FirstHit = x.Exposure.FirstHit
 				}

@@ -65,8 +65,8 @@ func (c *Service) saveMarks() {
 	c.marks.saved = c.marks.Pages
 }
 
-// pages passes the pages of triage on to the channels of those who are paged, and ends them. While
-// notices are paused it only ends them.
+// pages passes reminders and the pages of triage on to the channels of those whom they address, and ends
+// pages. While notices are paused it only ends them.
 func (c *Service) pages(ctx context.Context, paused bool) error {
 	const chunk, saveEvery = 1000, 10_000 // entries
 	for {
@@ -86,6 +86,12 @@ func (c *Service) pages(ctx context.Context, paused bool) error {
 		}
 		paged := false
 		for _, e := range found {
+			if !paused {
+				reminded, err := c.passReminderOn(ctx, e)
+				if paged = paged || reminded; err != nil {
+					return err
+				}
+			}
 			for _, a := range c.pagesOf(e) {
 				if paged = true; a.Over {
 					err = c.end(ctx, pageThread+a.Key, "Over: "+a.Text, "")

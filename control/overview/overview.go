@@ -85,7 +85,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 	}{
 		{"witnesses", m.forks}, {"probes", m.probes}, {"held calls", m.holds}, {"what was recovered", m.recovered}, {"approvals", m.approvals}, {"", m.answered}, {"", m.lapsed}, {"", m.ratifications}, {"custody cases", m.custody}, {"decisions", m.decisions}, {"runs", m.runs}, {"tasks", m.tasks},
 		{"incidents", m.incidents}, {"notices", m.notices}, {"triage cases", m.triage}, {"concerns", m.concerns}, {"legal orders and appeals", m.outside}, {"", m.onCall}, {"", m.plan}, {"alerts", m.alerts}, {"the certificate authority", m.authorities},
-		{"drills", m.drills},
+		{"drills", m.drills}, {"after-action reviews", m.afterActions},
 		{"reviews", m.reviews}, // of what is done already
 	} {
 		items, err := part.read()

@@ -112,7 +112,7 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID,
-			Says: v.ID + " is to be reviewed by another operator: " + v.Says, Effect: m.fully(v.Says, v.Subject), Do: "andon pulls", Route: "GET /api/v1/reviews"}
+			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Effect: m.fully(v.Says, v.Subject), Do: "andon pulls", Route: "GET /api/v1/reviews"}
 		if !t.Yours {
 			t.For = "another operator"
 		} else {

@@ -73,6 +73,9 @@ var Actions = map[string]authority.Set{
 	"appeal.read": Readers, "appeal.decide": deciders, "status_page.read": Readers,
 	"legal_order.read": Readers, "legal_order.prove": Readers, "legal_order.record": deciders, "legal_order.comply": Actors, "legal_order.close": deciders,
 
+	"after_action.read": Readers, "after_action.answer": deciders, "after_action.action": Readers,
+	"after_action.disclose": authority.SetOf(authority.Commander, authority.Approver), "after_action.complete": authority.SetOf(authority.Commander, authority.Approver),
+
 	"dependant.read": authority.All,
 
 	"personal.erase": authority.SetOf(authority.Auditor),

@@ -7,7 +7,6 @@ import (
 	"andon/api"
 	"andon/control/audit"
 	"andon/control/core"
-	"andon/control/state"
 	"andon/correction"
 )
 
@@ -31,9 +30,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 		return cor, api.BadField(field, "is set by the control plane; leave it out")
 	}
 	cor.StartsAt, cor.ReviewBy, cor.ExpiresAt = core.UTC(cor.StartsAt), core.UTC(cor.ReviewBy), core.UTC(cor.ExpiresAt)
-	if cor.ReviewBy.IsZero() && cor.ExpiresAt.IsZero() {
-		cor.ReviewBy = now.Add(state.DefaultReview)
-	}
+	cor.ReviewBy = core.ReviewDate(&cor, now)
 	cor.Params.Filter = cor.Params.Filter.SingleBlanks()
 	c.sessions.Reach(&cor)
 	if err := cor.Validate(now); err != nil {

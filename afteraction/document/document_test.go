@@ -1,0 +1,70 @@
+package document
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"andon/api"
+)
+
+const hostile = "<script>x</script>\n# [a](javascript:b) ![c](https://example.com/d) `e` *f*\x1b[2J\u202e &lt;"
+
+// fill sets every text of a value, and gives every list one element.
+func fill(v reflect.Value) {
+	switch v.Kind() {
+	case reflect.String:
+		v.SetString(hostile)
+	case reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fill(v.Elem())
+	case reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		fill(v.Index(0))
+	case reflect.Struct:
+		for i := range v.NumField() {
+			if v.Field(i).CanSet() {
+				fill(v.Field(i))
+			}
+		}
+	}
+}
+
+func TestNoTextIsMarkup(t *testing.T) {
+	var v api.AfterAction
+	fill(reflect.ValueOf(&v).Elem())
+	v.Plan.YAML = "a: \"```<script>\"\n" // Andon writes it, from plain names
+	page, err := HTML(&v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	markdown, code, _ := strings.Cut(string(Markdown(&v)), "````yaml\n")
+	_, rest, closed := strings.Cut(code, "\n````\n")
+	if markdown += rest; !closed || strings.Count(markdown, `\<script\>`) < 20 {
+		t.Fatal(markdown)
+	}
+	for _, markup := range []string{"<script>", "\n# [", "[a](", "https://", " `e`", "*f*", " &lt;", "\x1b", "\u202e"} {
+		if strings.Contains(markdown, markup) {
+			t.Errorf("Markdown has %q", markup)
+		}
+	}
+	for _, markup := range []string{"<script", " &lt;<", "\x1b", "\u202e"} {
+		if strings.Contains(string(page), markup) {
+			t.Errorf("HTML has %q", markup)
+		}
+	}
+}
+
+func TestALineStartsNoList(t *testing.T) {
+	for text, want := range map[string]string{"- a": `\- a`, "12. a": `12\. a`, "1) a": `1\) a`, "c-1 ended.": "c-1 ended.", "see www.example.com": `see www\.example.com`} {
+		if got := escape(text); got != want {
+			t.Errorf("%q: %q", text, got)
+		}
+	}
+}
+
+func TestDiff(t *testing.T) {
+	if got := string(Diff(&api.PlanPatch{File: "f.yaml", YAML: "a\nb\n"})); got != "--- /dev/null\n+++ b/f.yaml\n@@ -0,0 +1,2 @@\n+a\n+b\n" {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,98 @@
+package document
+
+import (
+	"bytes"
+	"fmt"
+	"html/template"
+	"strings"
+
+	"andon/api"
+)
+
+// escape makes a line of text literal in CommonMark and in GitHub's dialect. That also keeps
+// addresses from becoming links, and names from becoming mentions.
+func escape(text string) string {
+	var b strings.Builder
+	runes := []rune(Plain(text))
+	leading := true // a list's marker could still follow
+	for i, r := range runes {
+		joins := i+1 < len(runes) && runes[i+1] != ' ' // as in www.example.com and https://
+		if strings.ContainsRune("\\`*_[]<>&|~#$@!", r) || leading && strings.ContainsRune("-+=.)", r) || joins && r == ':' && runes[i+1] == '/' ||
+			joins && r == '.' && strings.EqualFold(string(runes[max(0, i-3):i]), "www") {
+			b.WriteByte('\\')
+		}
+		leading = leading && r >= '0' && r <= '9'
+		b.WriteRune(r)
+	}
+	return b.String()
+}
+
+// Markdown returns a review in CommonMark.
+func Markdown(v *api.AfterAction) []byte {
+	var b bytes.Buffer
+	fmt.Fprintf(&b, "# After-action review: %s\n", escape(v.Title))
+	for _, line := range Head(v) {
+		fmt.Fprintf(&b, "\n%s\n", escape(line))
+	}
+	for _, s := range Sections(v) {
+		fmt.Fprintf(&b, "\n## %s\n\n", s.Title)
+		for _, l := range s.Lines {
+			if b.WriteString("- "); !l.At.IsZero() {
+				fmt.Fprintf(&b, "`%s` ", Time(l.At))
+			}
+			if b.WriteString(escape(l.Text)); len(l.Entries) > 0 {
+				fmt.Fprintf(&b, " `%s`", Refs(l.Entries))
+			}
+			b.WriteByte('\n')
+		}
+		if s.Code != "" {
+			fence := "```"
+			for strings.Contains(s.Code, fence) {
+				fence += "`"
+			}
+			fmt.Fprintf(&b, "\n%syaml\n%s%[1]s\n", fence, s.Code)
+		}
+	}
+	return b.Bytes()
+}
+
+// Policy is the Content-Security-Policy of the HTML page: it loads and runs nothing.
+const Policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'"
+
+var page = template.Must(template.New("review").Funcs(template.FuncMap{"time": Time, "refs": Refs}).Parse(`<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="` + Policy + `">
+<title>After-action review: {{.Title}}</title>
+<style>
+body { font: 11pt/1.45 system-ui, sans-serif; color: #111; max-width: 48rem; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere; }
+h1 { font-size: 1.5rem; } h2 { font-size: 1.1rem; margin: 1.4em 0 .3em; border-bottom: 1px solid #bbb; break-after: avoid; }
+p { margin: .25em 0; break-inside: avoid; } time, small { color: #555; font-size: .85em; font-variant-numeric: tabular-nums; }
+pre { font-size: .85em; white-space: pre-wrap; border-left: 3px solid #bbb; padding-left: .8em; }
+@page { margin: 18mm; } @media print { body { margin: 0; max-width: none; } }
+</style>
+<h1>After-action review: <bdi>{{.Title}}</bdi></h1>
+{{range .Head}}<p>{{.}}</p>
+{{end}}{{range .Sections}}<h2>{{.Title}}</h2>
+{{range .Lines}}<p>{{if not .At.IsZero}}<time>{{time .At}}</time> {{end}}<bdi>{{.Text}}</bdi>{{with .Entries}} <small>{{refs .}}</small>{{end}}</p>
+{{end}}{{with .Code}}<pre>{{.}}</pre>
+{{end}}{{end}}</html>
+`))
+
+// HTML returns a review as one page for printing.
+func HTML(v *api.AfterAction) ([]byte, error) {
+	var b bytes.Buffer
+	err := page.Execute(&b, map[string]any{"Title": Plain(v.Title), "Head": Head(v), "Sections": Sections(v)})
+	return b.Bytes(), err
+}
+
+// Diff returns a change of the plan as a unified diff, for patch -p1 in the plan's folder.
+func Diff(p *api.PlanPatch) []byte {
+	var b bytes.Buffer
+	fmt.Fprintf(&b, "--- /dev/null\n+++ b/%s\n@@ -0,0 +1,%d @@\n", p.File, strings.Count(p.YAML, "\n"))
+	for line := range strings.Lines(p.YAML) {
+		b.WriteString("+" + line)
+	}
+	return b.Bytes()
+}

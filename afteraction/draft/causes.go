@@ -1,0 +1,89 @@
+package draft
+
+import (
+	"slices"
+
+	"andon/afteraction"
+	"andon/api"
+	"andon/plan"
+	"andon/signaltype"
+	"andon/words"
+)
+
+// letThrough returns the causes that the ledger shows, each once.
+func (f *Facts) letThrough() (out []api.DraftedCause) {
+	add := func(cause, why string) {
+		if !slices.ContainsFunc(out, func(c api.DraftedCause) bool { return c.Cause == cause }) {
+			out = append(out, api.DraftedCause{Cause: cause, Why: why})
+		}
+	}
+	in := &f.Measured
+	if unread := in.Detected.Sub(in.FirstSignal); len(f.Signals) == 0 {
+		add(afteraction.NoSignal, "no signal belongs to it")
+	} else if unread > f.Limits.Triage {
+		add(afteraction.Unread, "the first signal was read after "+words.Span(unread))
+	}
+	if len(f.Signals) > 0 && len(f.Triggers) == 0 {
+		add(afteraction.NoTrigger, "none fired on its signals")
+	}
+	if len(f.Playbooks) == 0 {
+		add(afteraction.NoPlaybook, "none was run for it")
+	}
+	for _, r := range f.Row.Reasons {
+		if cause := map[string]string{afteraction.Ineffective: afteraction.Ineffective, afteraction.TooWide: afteraction.TooWide,
+			afteraction.Appeal: afteraction.TooWide, afteraction.Breach: afteraction.RestoredEarly}[r.Kind]; cause != "" {
+			add(cause, afteraction.Why(r))
+		}
+	}
+	for _, n := range f.Notices {
+		if n.Totals != nil && n.Totals.Failed > 0 {
+			add(afteraction.NobodyReached, "notice "+n.ID+" failed for "+words.Plural(int64(n.Totals.Failed), "contact"))
+		}
+	}
+	for _, w := range f.Waits {
+		if w.Until.IsZero() {
+			w.Until = f.Now
+		}
+		if took := w.Until.Sub(w.From); w.Approval != "" && (w.Late || took > f.Limits.Decide) {
+			add(afteraction.SlowApproval, w.Approval+" waited for "+words.Span(took))
+		}
+	}
+	for _, s := range f.Signals {
+		for i := range f.Corrections {
+			if c := &f.Corrections[i]; s.Type == signaltype.UpstreamFailing && !s.At.Before(in.Restrictions[i].From) && shared(s.Models, c.Instead) != "" {
+				add(afteraction.FallbackFailed, shared(s.Models, c.Instead)+" failed while it answered under "+c.ID)
+			}
+		}
+	}
+	if f.first("incident.reopened") != nil {
+		add(afteraction.RestoredEarly, "the incident was reopened")
+	}
+	return out
+}
+
+// threats returns the threats of the plan that the incident matched: those that it names, or else those
+// with its first signal as an indicator and one of its models. The threat of its own patch is no match.
+func (f *Facts) threats() (names []string) {
+	if f.Plan == nil {
+		return f.Threats
+	}
+	others := slices.DeleteFunc(slices.Clone(f.Plan.Threats), func(t plan.Threat) bool { return t.Name == PatchName(f.Row.ID) })
+	for _, t := range others {
+		if slices.Contains(f.Threats, t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	if len(names) > 0 || len(f.Signals) == 0 {
+		return names
+	}
+	first := f.Signals[0]
+	for _, t := range others {
+		indicates := slices.ContainsFunc(t.Indicators, func(in plan.Indicator) bool {
+			return in.Signal == first.Type && (in.Source == "" || in.Source == first.Source)
+		})
+		if indicates && (len(t.Models) == 0 || len(f.Models) == 0 || shared(t.Models, f.Models) != "") {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}

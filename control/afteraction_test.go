@@ -1,0 +1,171 @@
+package control
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+)
+
+func (w *world) afterAction(id string) (v api.AfterAction) {
+	w.t.Helper()
+	w.ok(200, "GET", "/after-actions/"+id, "", &v)
+	return v
+}
+
+func (w *world) exported(id, format string) string {
+	w.t.Helper()
+	resp := w.do("GET", apiRoot+"/after-actions/"+id+"/export?format="+format, "", nil)
+	data, err := io.ReadAll(resp.Body)
+	if must(w.t, err); resp.StatusCode != 200 {
+		w.t.Fatalf("%d %s", resp.StatusCode, data)
+	}
+	return string(data)
+}
+
+// TestAnAfterActionReview follows a review from the incident's first signal to the next incident.
+func TestAnAfterActionReview(t *testing.T) {
+	w := clocked(t)
+	tok := w.rules(house[4:], nil)
+	w.ok(201, "POST", "/signals", `{"type":"mailbox.report","source":"desk","title":"odd answers"}`, nil)
+	w.clock.advance(2 * time.Hour)
+	w.open(`{"title":"leak","cases":["t-1"],"severity":"SEV-2","subject":{"models":["sim-large"],"orgs":["acme"]}}`)
+	w.bad(404, "not_found", "POST", "/corrections/c-9/lift", `{"reason":"r"}`)
+	must(t, w.c.reviews.WriteRefusals(t.Context()))
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"1h","incident":"i-1","reason":"r"}`)
+	const at = "/after-actions/i-1"
+	if v := w.afterAction("c-1"); v.ID != "i-1" || v.State != "pending" || len(w.waiting("after-action")) > 0 {
+		t.Errorf("before containment: %s", jsonText(v))
+	}
+	w.bad(409, "out_of_order", "POST", at+"/complete", `{}`)
+
+	w.step("i-1/status", `{"to":"contained"}`)
+	v := w.afterAction("i-1")
+	if v.State != "draft" || v.Due.Sub(w.clock.Now()) < 4*24*time.Hour || len(w.waiting("after-action")) != 1 || len(v.Refused) != 1 || len(v.Refused[0].Entries) != 1 ||
+		!strings.Contains(v.Delays[0].WaitedFor, "t-1") || !strings.Contains(v.Plan.YAML, "threats:") || len(v.Plan.Problems) > 0 {
+		t.Errorf("at containment: %s", jsonText(v))
+	}
+	w.step("i-1/status", `{"to":"resolved"}`)
+	w.step("i-1/close", `{"reason":"resolved","owners":{"c-1":"ann"}}`) // the review does not stand in its way
+	w.bad(409, "out_of_order", "POST", at+"/complete", `{}`)
+	w.bad(422, "invalid_field", "POST", at+"/complete", `{"waive":"no time"}`)
+
+	due := `"due":"` + w.clock.Now().Add(24*time.Hour).Format(time.RFC3339) + `"`
+	for _, body := range []string{`"owner":"nobody"`, `"owner":"vie"`, `"evidence":"plan:2"`, `"evidence":"dr-1"`, `"evidence":"javascript:alert(1)"`, `"due":"2020-01-01T00:00:00Z"`} {
+		w.bad(422, "invalid_field", "POST", at+"/actions", `{"text":"t",`+body+`}`)
+	}
+	w.ok(200, "POST", at+"/actions", `{"text":"an idea"}`, nil)
+	w.ok(200, "POST", at+"/findings", `{"origins":["misuse"],"surprised":"s","went_well":"w","plan":"next week"}`, nil)
+	const safe = `"reason":"r","hazards":{"teaches_attack":false,"still_open":false,"identifies":false}}`
+	w.bad(422, "invalid_field", "POST", at+"/disclosure", `{"decision":"public","text":"Acme was blocked.",`+safe)
+	w.fails("forbidden", tok["res"], "POST", at+"/disclosure", `{"decision":"withheld","reason":"r"}`)
+	if w.ok(200, "POST", at+"/disclosure", `{"decision":"public","text":"A customer was blocked.",`+safe, &v); !slices.Equal(v.Missing, []string{"actions"}) {
+		t.Errorf("an idea is no action: %v", v.Missing)
+	}
+	w.ok(200, "POST", at+"/actions", `{"text":"read the mailbox","owner":"res",`+due+`}`, nil)
+	w.ok(200, "POST", at+"/complete", `{}`, nil)
+	w.bad(409, "out_of_order", "POST", at+"/findings", `{"surprised":"later"}`)
+	w.restart()
+	if v = w.afterAction("i-1"); v.State != "complete" || v.OpenActions != 1 || len(v.Ideas) != 1 || len(w.waiting("after-action")) > 0 || !strings.HasPrefix(w.exported("i-1", "patch"), "--- /dev/null") {
+		t.Errorf("when complete: %s", jsonText(v))
+	}
+
+	w.clock.advance(48 * time.Hour)
+	w.ok(201, "POST", "/signals", `{"type":"mailbox.report","source":"desk","title":"again"}`, nil)
+	w.open(`{"title":"again","cases":["t-2"],"severity":"SEV-3","subject":{"models":["sim-large"]}}`)
+	w.ok(200, "POST", "/after-actions/i-2/findings", `{"origins":["misuse"]}`, &v)
+	if len(v.Reasons) > 0 || len(v.Recurs) != 1 || len(v.Recurs[0].Actions) != 1 || !v.Recurs[0].Actions[0].Late || len(w.waiting("after-action")) != 1 {
+		t.Errorf("the next incident: %s", jsonText(v))
+	}
+	var causes api.CauseList
+	if w.ok(200, "GET", "/after-actions/causes", "", &causes); fmt.Sprint(causes.Causes[0]) != "{origin misuse [i-1 i-2] 1}" {
+		t.Error(causes)
+	}
+	w.good(tok["res"], "POST", at+"/actions", `{"id":"ac-2","status":"done","evidence":"plan:1"}`, nil)
+	if left := w.waiting("after-action"); len(left) > 0 {
+		t.Error(left)
+	}
+}
+
+func TestAnAfterActionReviewKeepsNeedToKnow(t *testing.T) {
+	w := clocked(t)
+	bea, beaToken := w.outsider("bea", "commander")
+	_, outside := w.outsider("cy", "commander")
+	need := `"marking":{"tlp":"RED","need_to_know":{"operators":["` + bea + `"]}}`
+	w.token = beaToken
+	w.open(`{"title":"zanzibar","severity":"SEV-1","subject":{"threats":["leak"]},` + need + `}`)
+	w.ok(200, "POST", "/after-actions/i-1/findings", `{"origins":["slip"]}`, nil)
+	action := `{"text":"zanzibar","due":"` + w.clock.Now().Add(time.Hour).Format(time.RFC3339) + `","owner":`
+	w.bad(422, "invalid_field", "POST", "/after-actions/i-1/actions", action+`"cy"}`)
+	w.ok(200, "POST", "/after-actions/i-1/actions", action+`"me"}`, nil)
+	w.open(`{"title":"known to all","severity":"SEV-1","subject":{"threats":["leak"]}}`)
+	w.step("i-2/notes", `{"text":"zanzibar",`+need+`}`)
+	w.step("i-2/notes", `{"text":"zanzibar","personal":true}`)
+	if v := w.afterAction("i-2"); strings.Count(jsonText(v.Timeline), "zanzibar") != 2 || v.TLP != "RED" || len(v.Recurs) != 1 {
+		t.Errorf("who may know: %s", jsonText(v))
+	}
+	for _, format := range []string{"markdown", "html", "json"} {
+		if text := w.exported("i-2", format); strings.Contains(text, "zanzibar") || !strings.Contains(text, "known to all") {
+			t.Errorf("%s: %s", format, text)
+		}
+	}
+	w.token = outside
+	for _, path := range []string{"/i-1", "/i-1/export"} {
+		w.bad(404, "not_found", "GET", "/after-actions"+path, "")
+	}
+	w.bad(404, "not_found", "POST", "/after-actions/i-1/findings", `{"origins":["slip"]}`)
+	for path, personal := range map[string]int{"": 0, "/actions": 0, "/causes": 0, "/i-2": 1} {
+		if text := w.text(200, "/after-actions"+path); strings.Count(text, "zanzibar") != personal || strings.Contains(text, "i-1") {
+			t.Errorf("%s: %s", path, text)
+		}
+	}
+}
+
+// TestRemindersGoToTheOwnerAndThenToACommander follows a stop without an incident that is left alone.
+func TestRemindersGoToTheOwnerAndThenToACommander(t *testing.T) {
+	all := newReceived(t, "all", "overdue")
+	w := timed(t, all)
+	ann := w.token
+	w.member("com", "commander")
+	w.token = w.member("res", "responder")
+	seen := 0
+	after := func(d time.Duration, want ...string) {
+		t.Helper()
+		w.clock.advance(d)
+		for _, text := range want {
+			for !slices.ContainsFunc(all.wait(t, seen), func(got string) bool { return strings.Contains(got, text) }) {
+				seen++
+			}
+		}
+	}
+	w.create(stopLarge)
+	after(24*time.Hour+time.Minute, "the review of c-1 is overdue: is it still needed? (owner: res)")
+	after(time.Hour, "still overdue: correction c-1 (escalated to com)")
+	w.bad(422, "invalid_field", "POST", "/corrections/c-1/extend", `{"review_in":"30d"}`)
+	w.ok(200, "POST", "/corrections/c-1/extend", `{"review_in":"30d","reason":"the fix comes next month"}`, nil)
+	after(0, "over: c-1 was extended by res")
+	if text := jsonText(w.afterAction("v-1").Timeline); !strings.Contains(text, "res: c-1 extended, next review by 2099-12-27") {
+		t.Error(text)
+	}
+	w.good(ann, "POST", "/reviews/v-1", `{"finding":"justified"}`, nil)
+	after(7*24*time.Hour, "the after-action review of c-1 is overdue (owner: res)")
+	after(time.Hour, "still overdue: the after-action review of c-1 (escalated to com)")
+}
+
+func TestALongCorrectionHasAReviewDate(t *testing.T) {
+	w := clocked(t)
+	block := func(lasts string) api.Correction {
+		return w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"` + lasts + `","reason":"r"}`)
+	}
+	inAWeek := func(v api.Correction) bool { return v.ReviewBy.Sub(w.clock.Now()).Round(time.Hour) == 7*24*time.Hour }
+	if long, short := block("90d"), block("7d"); !inAWeek(long) || !short.ReviewBy.IsZero() {
+		t.Error(long.ReviewBy, short.ReviewBy)
+	}
+	if w.ok(200, "POST", "/corrections/c-2/extend", `{"for":"90d","reason":"r"}`, nil); !inAWeek(w.get("c-2")) {
+		t.Error(w.get("c-2").ReviewBy)
+	}
+}

@@ -1,0 +1,309 @@
+package afteractions
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/afteraction"
+	"andon/afteraction/draft"
+	"andon/api"
+	"andon/authority"
+	"andon/control/casework"
+	"andon/control/correct"
+	"andon/control/fleet"
+	"andon/control/measures"
+	"andon/control/state"
+	"andon/correction"
+	"andon/incident"
+	"andon/ledger"
+	"andon/measure"
+	"andon/probe/verdict"
+	"andon/words"
+)
+
+const (
+	maxEntries = 2000 // of a timeline that are read for a draft
+	year       = 365 * 24 * time.Hour
+)
+
+// facts returns what an operator may see of a subject. With export, the timeline is fit to be passed on.
+// The caller must not hold a lock.
+func (c *Service) facts(ctx context.Context, op *state.Operator, id string, export bool) (*draft.Facts, error) {
+	g, err := c.gather(op, id)
+	if err != nil {
+		return nil, err
+	}
+	entries, more, err := c.casework.Timeline(ctx, op, g.id, distinct(g.entries), maxEntries)
+	if err != nil {
+		return nil, err
+	}
+	f := g.Facts
+	f.Truncated = more
+	for _, e := range entries {
+		x := draft.Entry{TimelineEntry: e}
+		switch {
+		case strings.HasPrefix(e.Type, "after_action."):
+			continue
+		case export && (e.Restricted || e.Personal):
+			x.Type, x.Text, x.Erased = "", "an entry that exports leave out", false
+		case e.Type == verdict.Type:
+			if err := c.Cfg.Log.Read(ctx, e.Seq, e.Seq+1, func(e ledger.Entry) error {
+				b, err := api.Read[verdict.Change](e.Body)
+				x.Verdict, x.Corrections = b.State, b.Corrections()
+				return err
+			}); err != nil {
+				return nil, err
+			}
+		default:
+			f.TLP = stricter(f.TLP, e.TLP)
+		}
+		x.By = g.names[e.Actor]
+		f.Timeline = append(f.Timeline, x)
+	}
+	return f, nil
+}
+
+func stricter(a, b incident.TLP) incident.TLP {
+	if b != "" && slices.Index(incident.TLPs, b) < slices.Index(incident.TLPs, a) {
+		return b
+	}
+	return a
+}
+
+// gatherer copies facts from the state.
+type gatherer struct {
+	*draft.Facts
+	subject
+	s      *state.State
+	op     *state.Operator
+	reader incident.Reader
+
+	parts   []string          // the subject and the incidents that were merged into it, as far as they are seen
+	entries []uint64          // that are not on an incident's timeline
+	names   map[string]string // of operators, by id
+}
+
+func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
+	unwritten := c.refusals.pending()
+	c.RLock()
+	defer c.RUnlock()
+	s, now := c.State, c.EarliestNow()
+	x, err := seen(s, op, id)
+	if err != nil {
+		return nil, err
+	}
+	g := &gatherer{subject: x, s: s, op: op, reader: fleet.ReaderOf(s, op), parts: []string{x.id}, names: map[string]string{},
+		Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Now: now,
+			Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
+	for id, op := range s.Operators {
+		g.names[id] = op.Name
+	}
+	if g.Review.Actions = actions(s, x.id, now); g.Review.Disclosure != nil {
+		d := *g.Review.Disclosure
+		d.By, g.Review.Disclosure = s.NameOf(d.By), &d
+	}
+	if x.incident != nil {
+		g.addIncident()
+	} else {
+		g.addAlone()
+	}
+	g.addCorrections()
+	g.addNotices()
+	g.addWaits()
+	g.addEarlier()
+	began := cmp.Or(g.Measured.FirstSignal, x.began())
+	for _, r := range slices.Concat(s.AfterActions.Refusals(began), unwritten) {
+		if r.By = s.NameOf(r.By); !r.At.Before(began) && x.incident != nil {
+			g.Refusals = append(g.Refusals, r)
+		}
+	}
+	g.Models, g.Threats = distinct(g.Models), distinct(g.Threats)
+	return g, nil
+}
+
+func distinct[T cmp.Ordered](all []T) []T { return slices.Compact(slices.Sorted(slices.Values(all))) }
+
+func (g *gatherer) addIncident() {
+	in, b := g.incident, g.s.Book()
+	g.Severity, g.TLP, g.Measured, g.Estimated = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now), map[string]bool{}
+	for _, held := range in.Times {
+		t := held.Last()
+		g.Estimated[held.Name] = !t.Auto && (t.Status == "estimated" || t.Precision != "second" && t.Precision != "minute")
+	}
+	if t, _ := in.Time("resolved_at"); in.Status == incident.StatusResolved || in.Status == incident.StatusClosed {
+		g.Ended = cmp.Or(t.Value, in.ClosedAt)
+	}
+	for _, r := range in.Roles {
+		r.Operator = g.s.NameOf(r.Operator)
+		g.Roles = append(g.Roles, r)
+	}
+	g.parts = nil
+	for _, part := range b.Family(in.ID) {
+		if !b.Sees(g.reader, part) {
+			continue
+		}
+		g.parts, g.TLP = append(g.parts, part.ID), stricter(g.TLP, part.Marking.Label())
+		g.Models, g.Threats = append(g.Models, part.Subject.Models...), append(g.Threats, part.Subject.Threats...)
+		for _, id := range part.Cases {
+			g.addCase(b.Case(id))
+		}
+	}
+	slices.SortStableFunc(g.Signals, func(a, b draft.Signal) int { return a.At.Compare(b.At) })
+	for _, fired := range g.s.Triggers.All() {
+		if slices.Contains(g.parts, fired.Incident) {
+			g.Triggers = append(g.Triggers, fired.Trigger)
+		}
+	}
+}
+
+func (g *gatherer) addCase(k *incident.Case) {
+	for _, id := range k.Signals {
+		if x := g.s.Book().Signal(id); g.s.Book().SeesSignal(g.reader, x) {
+			g.Signals = append(g.Signals, draft.Signal{Type: x.Type, Source: x.Source, At: x.ObservedAt, Entry: x.Entry, Models: x.Subject.Models})
+			g.Threats = append(g.Threats, x.Subject.Threats...)
+		}
+	}
+	g.entries = append(g.entries, k.Entries...)
+	g.Waits = append(g.Waits, draft.Wait{From: k.OpenedAt, Until: k.LookedAt, For: "the on-call, to look at " + k.ID})
+}
+
+// addAlone adds a correction or a use of break-glass that belongs to no incident.
+func (g *gatherer) addAlone() {
+	g.entries = slices.Clone(g.s.AfterActions.Entries(g.id))
+	for _, r := range g.s.AfterActions.Reasons(g.id) {
+		g.entries = append(g.entries, r.Entry)
+	}
+	if r := g.correction; r != nil {
+		g.Measured.Restrictions = []*measure.Restriction{measures.RestrictionFacts(g.s, r, g.Now)}
+		g.Ended = g.Measured.Restrictions[0].Until
+		for _, h := range r.History {
+			g.entries = append(g.entries, h.Entry)
+		}
+	}
+}
+
+func (g *gatherer) addCorrections() {
+	byPlaybook := map[string]bool{}
+	for _, id := range g.s.Playbook.List {
+		run := g.s.Playbook.Runs[id]
+		if slices.Contains(g.parts, run.Incident) || g.correction != nil && slices.Contains(run.Corrections(), g.id) {
+			g.Playbooks, g.Threats = append(g.Playbooks, run.Playbook.Name), append(g.Threats, run.Playbook.Threats...)
+			for _, c := range run.Corrections() {
+				byPlaybook[c] = true
+			}
+		}
+	}
+	for _, x := range g.Measured.Restrictions {
+		r := g.s.Corrections[x.ID]
+		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
+		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
+			c.By = "The trigger " + name
+		}
+		for _, h := range r.History {
+			c.Entries = append(c.Entries, h.Entry)
+		}
+		c.Instead = []string{r.Fallback}
+		for _, model := range r.Scope.Models {
+			if g.Plan != nil && r.Kind == correction.Stop && r.Fallback == "" && g.Plan.FallbackOf(model) != nil {
+				c.Instead = append(c.Instead, g.Plan.FallbackOf(model).Model)
+			}
+		}
+		g.Corrections, g.Models = append(g.Corrections, c), append(g.Models, r.Scope.Models...)
+	}
+}
+
+// threads returns the ids of the subject's parts and corrections.
+func (g *gatherer) threads() []string {
+	ids := slices.Clone(g.parts)
+	for i := range g.Corrections {
+		ids = append(ids, g.Corrections[i].ID)
+	}
+	return distinct(ids)
+}
+
+func (g *gatherer) addNotices() {
+	for _, thread := range g.threads() {
+		for _, n := range g.s.Notices.Of(thread) {
+			one := *n
+			if one.Answers = slices.Clone(n.Answers); n.Totals != nil {
+				one.Totals = new(*n.Totals)
+			}
+			if g.Notices = append(g.Notices, one); n.Needs > 0 && n.WithdrawnBy == "" {
+				g.Waits = append(g.Waits, draft.Wait{From: n.WrittenAt, Until: n.ReleasedAt, For: "an operator, to release notice " + n.ID})
+			}
+		}
+	}
+}
+
+// addWaits adds the decisions and the requests for approval.
+func (g *gatherer) addWaits() {
+	about := g.threads()
+	for _, d := range g.s.Decision.All.List() {
+		if slices.Contains(g.parts, d.Incident) && correct.SeesDecision(g.s, g.op, d) {
+			who := "a commander"
+			if d.Made != nil && !d.Made.Auto {
+				who = g.s.NameOf(d.Made.By)
+			}
+			if about, g.Threats = append(about, d.ID), append(g.Threats, d.Threat); d.Made != nil || d.State == incident.DecisionOpen {
+				g.Waits = append(g.Waits, draft.Wait{From: d.OpenedAt, Until: d.MadeAt, For: who + ", to decide " + d.ID})
+			}
+		}
+	}
+	g.Threats = slices.DeleteFunc(g.Threats, func(name string) bool { return name == "" })
+	for _, id := range g.s.Authority.ActList {
+		p := g.s.Authority.Acts[id]
+		if p.At.Before(g.began()) || !slices.ContainsFunc(about, p.Concerns) || !casework.SeesAct(g.s, g.op, p) {
+			continue
+		}
+		who := words.Any(authority.SetOf(p.Takes.Approvers...).Names())
+		if n := len(p.Answers); n > 0 && p.State != state.ActOpen {
+			who = g.s.NameOf(p.Answers[n-1].By)
+		}
+		g.Waits = append(g.Waits, draft.Wait{From: p.At, Until: p.Ended, For: who + ", to answer the request for approval " + p.ID, Approval: p.ID, Late: p.Overdue})
+		if g.incident == nil {
+			g.entries = append(g.entries, p.Entry)
+		}
+	}
+}
+
+// addEarlier adds the real incidents of the year before the subject.
+func (g *gatherer) addEarlier() {
+	for _, in := range g.s.Book().Incidents() {
+		if in == g.incident || in.OpenedAt.After(g.began()) {
+			break
+		}
+		if g.began().Sub(in.OpenedAt) <= year && happened(in) && g.s.Book().Sees(g.reader, in) {
+			e := causesOf(g.s, subject{id: in.ID, incident: in})
+			e.Recurrence = api.Recurrence{ID: in.ID, Title: in.Title, At: in.OpenedAt,
+				Actions: slices.DeleteFunc(actions(g.s, in.ID, g.Now), func(a api.CorrectiveAction) bool { return afteraction.IsIdea(&a) })}
+			g.Earlier = append(g.Earlier, e)
+			if in.Marking != nil && in.Marking.Need != nil { // a review is passed on
+				g.Earlier[len(g.Earlier)-1].Title, g.Earlier[len(g.Earlier)-1].Actions = "need to know", nil
+			}
+		}
+	}
+}
+
+// happened reports whether an incident counts for recurrence.
+func happened(in *incident.Incident) bool {
+	return in.Kind == incident.Real && in.MergedInto == "" &&
+		!slices.Contains([]string{incident.CloseTest, incident.CloseDuplicate, incident.CloseFalsePositive, incident.CloseBenign}, in.Closing)
+}
+
+// causesOf returns the threats, models and causes of a subject, as its review has recorded them.
+func causesOf(s *state.State, x subject) draft.Earlier {
+	r := s.AfterActions.Get(x.id)
+	e := draft.Earlier{Origins: r.Findings.Origins, LetThrough: r.Findings.LetThrough}
+	if done := r.Completion; done != nil && done.Waive == "" {
+		e.Threats, e.Models, e.LetThrough = done.Threats, done.Models, draft.LetThrough(e.LetThrough, done.Drafted)
+		if p := s.Plan.Current; len(e.Threats) == 0 && p != nil && p.Threat(draft.PatchName(x.id)) != nil {
+			e.Threats = []string{draft.PatchName(x.id)}
+		}
+	} else if x.incident != nil {
+		e.Threats, e.Models = x.incident.Subject.Threats, x.incident.Subject.Models
+	}
+	return e
+}
