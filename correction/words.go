@@ -1,8 +1,11 @@
 package correction
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"math"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,7 +111,7 @@ func (c *Correction) Does() string {
 	return text
 }
 
-// Reaches describes whom the correction reaches, whom it spares, and its share. Like
+// Reaches describes whom the correction reaches, whom it spares, its share, and whom it was given back to. Like
 // [Scope.String] it names subjects.
 func (c *Correction) Reaches() string {
 	text := c.Scope.String()
@@ -121,7 +124,33 @@ func (c *Correction) Reaches() string {
 	if c.Share > 0 && c.Share < 1 {
 		text += fmt.Sprintf(", %g %% of the subjects", c.Share*100)
 	}
+	if len(c.Returned) > 0 {
+		text += "; given back to " + c.givenBack()
+	}
 	return text
+}
+
+// givenBack describes the clauses that no later one contains.
+func (c *Correction) givenBack() string {
+	var all []string
+	for i := range c.Returned {
+		cl := &c.Returned[i]
+		share := shareLimit(cl.Share)
+		if slices.ContainsFunc(c.Returned[i+1:], func(o Clause) bool {
+			return shareLimit(o.Share) >= share && (o.Scope.All || reflect.DeepEqual(o.Scope, cl.Scope))
+		}) {
+			continue
+		}
+		who := "all callers"
+		if !cl.Scope.All {
+			who = cl.Scope.Spared()
+		}
+		if share != math.MaxUint64 {
+			who = fmt.Sprintf("%.4g %% of %s (by %s)", cl.Share*100, who, cmp.Or(cl.By, ByUser))
+		}
+		all = append(all, who)
+	}
+	return strings.Join(all, ", and to ")
 }
 
 // where names the direction of a filter.

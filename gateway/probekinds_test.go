@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/correction"
 	"andon/gateway/settings"
 	"andon/order"
@@ -148,7 +150,7 @@ func TestProbesFindPlantedFaults(t *testing.T) {
 	p := newProbedGateway(t, "keys")
 	lists := p.stacks()
 	lists.holds(lists.put("banned", "users", "u-9"))
-	for _, r := range rows {
+	for i, r := range rows {
 		is := `{"reason":"r",` + r.is + `}`
 		want := func(id, state string, only bool) {
 			t.Helper()
@@ -164,7 +166,42 @@ func TestProbesFindPlantedFaults(t *testing.T) {
 		id = p.apply(1, `{"reason":"r",`+r.wider+`}`)
 		want(id, verdict.TooWide, false)
 		p.lift(1, id)
+		if !testing.Short() || i%6 == 0 {
+			p.probeStages(is, i)
+		}
 	}
+}
+
+// probeStages gives a correction back to a half and then to all. The gateway has the same stage as the probes,
+// or another one. n selects a cap.
+func (p *probedGateway) probeStages(text string, n int) {
+	p.t.Helper()
+	half, all := correction.Clause{Stage: "1", Scope: correction.Scope{All: true}, Share: 0.5, Seed: "s", Proven: true}, forAll("2")
+	if metric := []string{"", "requests", "total_tokens", "input_tokens", "distinct_users"}[n%5]; metric != "" {
+		all.Cap = &correction.Cap{Metric: metric, Limit: 1, Window: correction.Duration(time.Hour)}
+	}
+	want := func(c *correction.Correction, state string) {
+		p.t.Helper()
+		if states, said := p.verdict(c); states[state] == 0 || state == verdict.Effective && len(states) > 1 {
+			p.t.Errorf("%s at stage %d: not %s: %s", text, len(c.Returned), state, said)
+		}
+	}
+	first := p.giveBack(text, half)
+	want(first, verdict.Effective)
+	second := p.giveBack(text, half, all)
+	want(second, verdict.Effective)
+	half.Share = 1
+	p.giveBack(text, half)
+	if first.Scope.Users == nil { // else the only user may be inside
+		want(first, verdict.Ineffective)
+	}
+	p.giveBack(text)
+	if !strings.Contains(text, "realtime") { // its probe is refused in an unproven stage, too
+		want(second, verdict.Unknown) // as at a gateway that has closed the stage
+	}
+	second.Returned[1].Proven, second.Returned[1].Cap = true, nil
+	want(second, verdict.TooWide)
+	p.lift(1, "c-0")
 }
 
 // A gateway that works never gets a verdict that fails, whatever else is in force, and however it identifies callers.
@@ -202,7 +239,21 @@ func TestProbesRaiseNoFalseAlarm(t *testing.T) {
 			for want := 1 + r.IntN(3); len(inForce) < want; {
 				text := random()
 				if c, err := correction.Parse([]byte(text)); err == nil && c.Validate(time.Now()) == nil {
-					inForce, texts = append(inForce, *meant(t, p.apply(1, text), text)), append(texts, text)
+					c := meant(t, p.apply(1, text), text)
+					for range r.IntN(3) {
+						cl := correction.Clause{Stage: fmt.Sprint(p.revision(), len(c.Returned)), Proven: true, Seed: "s", Share: float64(r.IntN(4)) / 4, By: pick("user", "key", "org")}
+						if json.Unmarshal([]byte(pick(`{"all":true}`, scope(1), scope(2))), &cl.Scope); r.IntN(3) == 0 {
+							cl.Cap = &correction.Cap{Metric: pick("requests", "output_tokens", "tool_calls"), Limit: 1, Window: correction.Duration(time.Hour)}
+						}
+						if cl.Validate() == nil {
+							c.Returned, text = append(c.Returned, cl), text+" "+string(must(json.Marshal(cl)))
+						}
+					}
+					if c.Returned != nil {
+						p.issue(order.Order{Put: []correction.Correction{c.Ordered()}})
+						p.enforced(1)
+					}
+					inForce, texts = append(inForce, *c), append(texts, text)
 				}
 			}
 			p.world.InForce = must(correction.Compile(inForce))

@@ -20,7 +20,7 @@ type Want struct {
 	Correction string             `json:"correction"`
 	Neighbour  bool               `json:"neighbour,omitzero"` // the call must be served, and the correction must not act
 	Returned   bool               `json:"returned,omitzero"`  // for a neighbour: it is in scope, and a stage has given it back
-	Unproven   bool               `json:"unproven,omitzero"`  // and the gateway may have closed that stage by itself
+	Unproven   bool               `json:"unproven,omitzero"`  // the check depends on a stage that the gateway may have closed by itself
 	Arrives    string             `json:"arrives,omitempty"`  // for a neighbour: text that the answer must have
 	Counted    bool               `json:"counted,omitzero"`   // for a neighbour: it has a bucket of its own under the limit, which may bound its answer
 	Keeps      map[string]float64 `json:"keeps,omitempty"`    // for a neighbour within a clamp: the provider must get no less of these
@@ -49,6 +49,14 @@ type Outcome struct {
 // Judge judges the answers to a check's calls, which have taken this long. path is that of its last call, and
 // revision the first one that has the correction as it is.
 func (w *Want) Judge(path string, answers []call.Answer, revision uint64, took time.Duration) Outcome {
+	o := w.judge(path, answers, revision, took)
+	if w.Unproven && verdict.Failed(o.State) {
+		return Outcome{verdict.Unknown, o.Text + ", so the gateway may have closed the stage"}
+	}
+	return o
+}
+
+func (w *Want) judge(path string, answers []call.Answer, revision uint64, took time.Duration) Outcome {
 	if len(answers) == 0 {
 		return Outcome{verdict.Unknown, "no answer"}
 	}
@@ -75,11 +83,7 @@ func (w *Want) Judge(path string, answers []call.Answer, revision uint64, took t
 	case w.Shadow && w.refusedAlone(a):
 		return Outcome{verdict.TooWide, w.refusal(a) + " in shadow mode"}
 	case w.Neighbour:
-		o := w.neighbour(path, a)
-		if o.State == verdict.TooWide && w.Unproven {
-			o = Outcome{verdict.Unknown, o.Text + "; the gateway may have closed the stage"}
-		}
-		return o
+		return w.neighbour(path, a)
 	}
 	o := w.affected(path, a)
 	if o.State == verdict.Ineffective && w.Within > 0 && took > time.Duration(w.Within) {

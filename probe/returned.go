@@ -148,13 +148,16 @@ func (p *planner) returnedChecks(wire string, t *trial) []Check {
 		return nil
 	}
 	shadow := p.c.Mode == correction.Shadow
+	if m.q.Features&correction.Realtime != 0 && !shadow && (!cl.Proven || cl.Cap != nil && cl.Cap.Metric != "requests") {
+		// The call asks for a session that could neither be ended nor counted.
+		return []Check{{wire, "given back, for a session that bypasses the gateway", []call.Call{m.call}, Want{Correction: p.c.ID, Unproven: !cl.Proven}}}
+	}
 	want := Want{Correction: p.c.ID, Neighbour: true, Returned: true, Unproven: !cl.Proven, Shadow: shadow, Filter: t.want.Filter,
 		Arrives: t.want.Withheld, Shared: p.hidden(&m.q) > 0}
-	served := m.call
-	if calls := t.callsOf(&m); p.c.Kind == correction.Rate { // one call, since a second one may exceed the cap
-		served.Used = map[string]int64{p.c.ID: *p.c.Params.Limit}
-	} else {
-		served = calls[len(calls)-1]
+	calls := t.callsOf(&m)
+	served := calls[len(calls)-1] // one call, since a second one may exceed the cap
+	if p.c.Kind == correction.Rate {
+		served.Run, served.Used = "", map[string]int64{p.c.ID: *p.c.Params.Limit}
 	}
 	if cl.Cap == nil || shadow {
 		return []Check{{wire, "given back", []call.Call{served}, want}}
@@ -164,9 +167,9 @@ func (p *planner) returnedChecks(wire string, t *trial) []Check {
 	}
 	all := []Check{{wire, "given back", []call.Call{served}, want}}
 	if cl.Cap.Metric != "tool_calls" && m.q.Generates && !m.q.Continues {
-		beyond := m.call
+		beyond := served
 		beyond.Used = map[string]int64{cl.Counter(): cl.Cap.Limit}
-		all = append(all, Check{wire, "beyond the cap", []call.Call{beyond}, Want{Correction: p.c.ID, Shared: want.Shared}})
+		all = append(all, Check{wire, "beyond the cap", []call.Call{beyond}, Want{Correction: p.c.ID, Unproven: want.Unproven, Shared: want.Shared}})
 	}
 	return all
 }

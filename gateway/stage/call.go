@@ -49,6 +49,7 @@ type part struct {
 	checks  []*check
 	sent    bool // the call went to the provider in this stage
 	current bool // its last attempt did
+	left    bool // it has ended as Left, so it is no sample unless something was found
 
 	pending       atomic.Int64 // texts that wait for a classifier, and one for the call itself
 	found, failed atomic.Bool
@@ -218,6 +219,7 @@ func (c *Call) End(last, earlier Outcome, took time.Duration) {
 			p.counter.add(Cut, took)
 		default:
 			p.counter.add(last, took)
+			p.left = last == Left
 		}
 		for _, k := range p.checks {
 			k.endAnswer()
@@ -229,7 +231,7 @@ func (c *Call) End(last, earlier Outcome, took time.Duration) {
 // done counts the result of the checks once the last of them is over.
 func (p *part) done() {
 	switch {
-	case p.pending.Add(-1) > 0 || len(p.checks) == 0:
+	case p.pending.Add(-1) > 0 || len(p.checks) == 0 || p.left && !p.found.Load():
 	case p.failed.Load() && !p.found.Load():
 		p.counter.add(unchecked, 0)
 	default:

@@ -203,7 +203,7 @@ func (s *Set) Confirmed(revision uint64, sent Time) (changed bool) {
 		if st.closed != 0 {
 			s.log.Info("opened a stage of a restoration again", "stage", name, "revision", revision)
 		}
-		if sent.Mono > st.since.Mono {
+		if sent.Mono >= st.since.Mono {
 			st.since = sent
 		}
 		changed = changed || !st.open
