@@ -25,6 +25,7 @@ type child struct {
 	out    *bufio.Reader
 	errs   *tail
 	exited chan struct{}
+	grace  time.Duration // how long stop waits before it kills the group
 
 	mu sync.Mutex // allows one question at a time
 }
@@ -80,7 +81,7 @@ func (b *bench) launch(name string, cmd *exec.Cmd) (*child, error) {
 	if b.ctx.Err() != nil {
 		return nil, b.ctx.Err()
 	}
-	c := &child{name: name, cmd: cmd, errs: &tail{}, exited: make(chan struct{})}
+	c := &child{name: name, cmd: cmd, errs: &tail{}, exited: make(chan struct{}), grace: 3 * time.Second}
 	c.cmd.Stderr = c.errs
 	c.cmd.Dir = b.dir
 	var err error
@@ -143,7 +144,7 @@ func (c *child) ask(question, answer any) error {
 	}
 	if err != nil {
 		if said := c.errs.String(); said != "" {
-			err = errors.Join(err, errors.New(said))
+			err = fmt.Errorf("%w: %s", err, said)
 		}
 		return fmt.Errorf("ask %s: %w", c.name, err)
 	}
@@ -158,14 +159,17 @@ func (c *child) stop() {
 	c.cmd.Process.Signal(syscall.SIGTERM)
 	select {
 	case <-c.exited:
-	case <-time.After(3 * time.Second):
+	case <-time.After(c.grace):
 		killGroup(c.pid())
 		<-c.exited
 	}
 }
 
-// stopAll stops all children, the last started first.
+// stopAll stops all children, the last started first. If another call is at that already, it waits
+// for it.
 func (b *bench) stopAll() {
+	b.stopping.Lock()
+	defer b.stopping.Unlock()
 	b.mu.Lock()
 	cs := b.children
 	b.children = nil

@@ -38,6 +38,7 @@ type comparison struct {
 // failed to measure.
 func (b *bench) compare(chosen []row) (string, error) {
 	this := b.with
+	b.silent = true // it shows whole rows instead
 	old, err := b.buildOld(b.against)
 	if err != nil {
 		return "", err
@@ -90,6 +91,7 @@ func (b *bench) takeTurns(c *comparison, old, this *build) {
 		var err error
 		if got[b.with], err = b.runRow(c.row); err != nil {
 			c.problem = b.with.name + ": " + b.oneLine(err)
+			fmt.Fprintf(os.Stderr, " (%s)", c.problem)
 			if b.with == this && !absent(err) {
 				c.failed = fmt.Errorf("%s: %w", c.row.name, err)
 			}

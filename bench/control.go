@@ -91,9 +91,10 @@ func controlRole(cfg jsontext.Value) (any, func(), error) {
 
 // realPlane is a control plane in its own process, and a connection to its API.
 type realPlane struct {
-	hello controlHello
-	child *child
-	api   *client
+	hello   controlHello
+	child   *child
+	api     *client
+	confirm string // the part of a query that confirms a large change of a list
 }
 
 // control starts a control plane and puts n scoped corrections in force through its API, one by

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -77,7 +78,7 @@ func ids(n, round int) []byte {
 // load uploads a list and waits until the gateway uses it.
 func (p *realPlane) load(text []byte) (sent, taken, held time.Time, err error) {
 	url := "http://" + p.hello.Addr + "/api/v1/lists/banned"
-	req, err := http.NewRequest(http.MethodPut, url+"?dimension=users&reason=benchmark&confirm=true", bytes.NewReader(text))
+	req, err := http.NewRequest(http.MethodPut, url+"?dimension=users&reason=benchmark"+p.confirm, bytes.NewReader(text))
 	if err != nil {
 		return
 	}
@@ -138,7 +139,13 @@ func listRow(b *bench) (*result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, _, _, err := p.load([]byte("nobody\n")); err != nil {
+	p.confirm = "&confirm=true"
+	_, _, _, err = p.load([]byte("nobody\n"))
+	if err != nil && strings.Contains(err.Error(), "unknown parameter confirm") { // an older build
+		p.confirm = ""
+		_, _, _, err = p.load([]byte("nobody\n"))
+	}
+	if err != nil {
 		return nil, err
 	}
 	id, _, err := p.correct(`{"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]},"reason":"benchmark"}`)

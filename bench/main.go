@@ -47,10 +47,12 @@ type bench struct {
 	load   string // load of the machine before the run
 	files  uint64 // how many files a process may have open
 	count  atomic.Int64
+	silent bool // rounds are not shown as progress
 	notRun []string
 	due    time.Time           // when the current row should end
 	parts  map[string][]string // files of the current row's profiles, by name
 
+	stopping sync.Mutex
 	mu       sync.Mutex
 	children []*child
 	ends     []func()
@@ -218,9 +220,9 @@ func (b *bench) runRow(r row) (*result, error) {
 	return res, nil
 }
 
-// tick shows that a round has ended. A comparison of two builds shows whole rows instead.
+// tick shows that a round has ended.
 func (b *bench) tick() {
-	if b.against == "" {
+	if !b.silent {
 		fmt.Fprint(os.Stderr, ".")
 	}
 }

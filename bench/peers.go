@@ -93,7 +93,16 @@ func measurePeers(b *bench) (*result, error) {
 		}
 	}
 	var figures string
-	if err := c.ask(cfg, &figures); err != nil {
+	answered := make(chan error)
+	go func() { answered <- c.ask(cfg, &figures) }()
+	for waiting := true; waiting; b.tick() {
+		select {
+		case err = <-answered:
+			waiting = false
+		case <-time.After(5 * time.Second):
+		}
+	}
+	if err != nil {
 		return nil, err
 	}
 	settings, err := peerSettings()
@@ -143,6 +152,7 @@ func peersRole(cfg jsontext.Value) (any, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	b.silent = true
 	defer b.clean()
 	others := []starter{func(provider string) (*target, error) { return b.litellm(c.Folder, provider) }}
 	if c.Portkey {
@@ -211,7 +221,9 @@ func (b *bench) litellm(folder, provider string) (*target, error) {
 			return nil, err
 		}
 		return b.start(litellm, env, filepath.Join(folder, ".venv/bin/python"), filepath.Join(folder, ".venv/bin/litellm"), "--config", conf+".yaml",
-			"--host", "127.0.0.1", "--port", port, "--num_workers", fmt.Sprint(runtime.NumCPU()))
+			"--host", "127.0.0.1", "--port", port, "--num_workers", fmt.Sprint(runtime.NumCPU()),
+			// With the default of 5 s for both, a slow machine restarts workers and closes connections while modules load.
+			"--timeout_worker_healthcheck", "120", "--keepalive_timeout", "120")
 	})
 	if err == nil {
 		t.key = litellmKey
@@ -241,6 +253,7 @@ func (b *bench) peer(name string, start func(port, conf string) (*child, error))
 		_, port, _ := strings.Cut(addr, ":")
 		c, err := start(port, conf)
 		if err == nil {
+			c.grace = 0              // LiteLLM's orderly end takes longer than this process gets for its own
 			go c.out.WriteTo(c.errs) // ends with the child, which would block on a full pipe
 		}
 		return c, err

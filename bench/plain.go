@@ -37,6 +37,7 @@ func oneByOne(addr string, req []byte, n int) ([]time.Duration, error) {
 		return nil, err
 	}
 	defer c.close()
+	c.nc.SetDeadline(time.Now().Add(patience))
 	for range min(20, n/4) { // warm up the proxy's connections and caches
 		if err := c.call(req); err != nil {
 			return nil, err
@@ -101,6 +102,7 @@ func flood(addr string, conns int, lasting time.Duration, one func(*client) erro
 			return 0, 0, err
 		}
 		defer c.close()
+		c.nc.SetDeadline(time.Now().Add(lasting + 2*patience))
 		if err := one(c); err != nil { // warms up
 			return 0, 0, err
 		}

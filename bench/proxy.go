@@ -183,8 +183,8 @@ func (b *bench) haproxy(provider string) (*target, error) {
 	return t, err
 }
 
-// foreign starts a proxy on a free port and waits until it accepts connections. It tries three
-// times, since another program may take the port first.
+// foreign starts a proxy on a free port and waits until it accepts connections. If the proxy ends
+// instead, it tries again twice, since another program may have taken the port.
 func (b *bench) foreign(name string, within time.Duration, start func(addr, conf string) (*child, error)) (*target, error) {
 	var last error
 	for range 3 {
@@ -206,9 +206,14 @@ func (b *bench) foreign(name string, within time.Duration, start func(addr, conf
 		}
 		c.stop()
 		last = fmt.Errorf("start %s: %w: %s", name, last, c.errs.String())
+		if !errors.Is(last, errEnded) {
+			break
+		}
 	}
 	return nil, last
 }
+
+var errEnded = errors.New("it ended at once")
 
 // accepts waits until a program listens on addr.
 func accepts(addr string, within time.Duration, exited <-chan struct{}) error {
@@ -223,8 +228,8 @@ func accepts(addr string, within time.Duration, exited <-chan struct{}) error {
 		}
 		select {
 		case <-exited:
-			return errors.New("it ended at once")
-		case <-time.After(5 * time.Millisecond):
+			return errEnded
+		case <-time.After(within / 1000):
 		}
 	}
 }
