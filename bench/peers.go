@@ -28,7 +28,7 @@ const (
 )
 
 // peersRow measures Andon beside other LLM gateways. It has no target, and a section of its own.
-var peersRow = row{name: "peers", run: measurePeers, full: 70, quick: 35}
+var peersRow = row{name: "peers", run: measurePeers, full: 90, quick: 65}
 
 // installPeers installs the LLM gateways, unless they are installed at the pinned versions. No code
 // of their packages runs meanwhile.
@@ -262,7 +262,8 @@ func (b *bench) peer(name string, start func(port, conf string) (*child, error))
 		return nil, err
 	}
 	const look = 500 * time.Millisecond
-	for before := -look; t.spent()-before > look/20 && b.ctx.Err() == nil; time.Sleep(look) {
+	until := time.Now().Add(2 * patience) // in case it is never idle
+	for before := -look; t.spent()-before > look/10 && time.Now().Before(until) && b.ctx.Err() == nil; time.Sleep(look) {
 		before = t.spent()
 	}
 	return t, nil

@@ -157,7 +157,7 @@ var commands = [][]string{
 	{"`make bench QUICK=1`", "fewer rounds, with fewer streams, ids, incidents and corrections", "1 minute"},
 	{"`make bench ONLY=small,stop`", "only these rows", ""},
 	{"`make bench PROFILE=DIR`", "also writes CPU profiles of Andon's processes for each row into `DIR`, and prints their top lines", ""},
-	{"`make bench PEERS=1`", "also measures LiteLLM and Portkey, installed into `" + peersFolder + "`; needs Python 3 and npm", "1 minute more"},
+	{"`make bench PEERS=1`", "also measures LiteLLM and Portkey, installed into `" + peersFolder + "`; needs Python 3 and npm", "2 minutes more"},
 	{"`make bench AGAINST=COMMIT`", "runs that commit's Andon and this one in turns under the same load, and tests each difference for significance", "8 minutes"},
 }
 
