@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"andon/correction"
 	"andon/recovery/stage"
 )
 
@@ -43,18 +44,19 @@ type Restoration struct {
 	Breach []stage.Reading `json:"breach"` // if one holds, access is restricted again. After a breach, while no stage is open: those that held
 	Next   RestorationNext `json:"next"`
 
-	Corrections []string           `json:"corrections"`
-	Models      []string           `json:"models,omitempty"` // of its corrections; missing: all
-	Incident    string             `json:"incident,omitempty"`
-	Steps       []RestorationStage `json:"steps"`
-	Watch       []string           `json:"watch,omitempty"`  // detectors whose matches count as finds
-	Unwatched   string             `json:"unwatched"`        // how long a stage that has not passed stays open without data
-	Source      string             `json:"source"`           // where the stages come from
-	Digest      string             `json:"digest"`           // SHA-256 of the corrections' ids and the stages; approvals name it
-	Counts      *RestorationCounts `json:"counts,omitempty"` // of the widest open stage; missing: none is open
-	Breaches    int                `json:"breaches"`
-	OnBreach    int                `json:"on_breach"`          // stages that stay open after a breach now
-	Warnings    []string           `json:"warnings,omitempty"` // such as gateways that are too old for stages
+	Corrections []string                       `json:"corrections"`
+	Models      []string                       `json:"models,omitempty"` // of its corrections; missing: all
+	Incident    string                         `json:"incident,omitempty"`
+	Steps       []RestorationStage             `json:"steps"`
+	Watch       []string                       `json:"watch,omitempty"`  // detectors whose matches count as finds
+	Unwatched   string                         `json:"unwatched"`        // how long a stage that has not passed stays open without data
+	Every       map[string]correction.Duration `json:"every,omitempty"`  // by type of signal: after this time without one, its count is unknown
+	Source      string                         `json:"source"`           // where the stages come from
+	Digest      string                         `json:"digest"`           // SHA-256 of the corrections' ids and the stages; approvals name it
+	Counts      *RestorationCounts             `json:"counts,omitempty"` // of the widest open stage; missing: none is open
+	Breaches    int                            `json:"breaches"`
+	OnBreach    int                            `json:"on_breach"`          // stages that stay open after a breach now
+	Warnings    []string                       `json:"warnings,omitempty"` // such as gateways that are too old for stages
 
 	Approval *PendingAct `json:"approval,omitempty"` // the open request to start, resume or advance it
 	Command  *Trial      `json:"command,omitempty"`  // only in a preview: what the request would do

@@ -39,7 +39,7 @@ func hostile(_ string, most int) string {
 // first operator does it all, so that lead-1 has something to ratify, approve and review.
 func (in *installation) night(say wording) map[string]string {
 	in.t.Helper()
-	in.team(nil, map[string]string{"oncall-1": "responder"})
+	tokens := in.team(nil, map[string]string{"oncall-1": "responder"})
 	post := func(path, body string, texts ...any) {
 		in.t.Helper()
 		for i := range texts {
@@ -86,11 +86,17 @@ func (in *installation) night(say wording) map[string]string {
 	post("/runs", `{"incident":"i-1","reason":"to find the cause","inline":{"name":"wrong-doses","exit":[%s],"steps":[{"name":"ask the provider","task":{"do":%s}},
 		{"name":"how far","after":["start"],"decision":{"question":"Is the stop enough?","options":["yes","no"],"default":"no","within":"30m"}},{"name":"wait for answers","wait":"1h"}]}}`,
 		say("the provider has named the cause", 128), say("Report the answers to the provider.", 128))
+	var limit api.Correction
+	var asked api.Restoration
+	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"capability","params":{"clamp":{"output_tokens":500}},"scope":{"orgs":["globex"]},"reason":"long answers"}`, &limit)
+	in.command(in.a.OperatorToken, "POST", "/restorations", fmt.Sprintf(`{"corrections":[%q],"reason":%s,"steps":[{"who":{"users":[%s]},"soak":"1h","samples":1000,
+		"pass":"probes && under(finds, served, 0.001) && signals['report.customer'] == 0"},{"share":0.25},{"share":0.5},{"share":1,"soak":"24h"}]}`, limit.ID, quoted(reason), quoted(say("alice", 128))), &asked)
+	in.command(tokens["lead-2"], "POST", "/approvals/"+asked.Approval.ID+"/approve", "{}", nil)
 	refused, _ := in.expect("a call of the blocked org", 403, key, "sim-large")
 	in.recorded("correction=c-1", 1)
 	in.hold("project zebra " + say("starts when?", 1000))
 	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"notice": held.ID, "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "mild": "t-2"}
+		"notice": held.ID, "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2"}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.

@@ -101,7 +101,7 @@ func postLift(v *visit) error {
 		return askLift(v, "", "Say why: it is written into the ledger.")
 	}
 	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
-	if _, err := post[api.Correction](v, at+"/lift", api.Lift{Reason: reason}); err != nil {
+	if _, err := post[api.Correction](v, at+"/lift", api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != ""}); err != nil {
 		return err
 	}
 	return v.goTo(at)

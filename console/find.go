@@ -38,6 +38,7 @@ var ids = []struct {
 	{regexp.MustCompile(`^a-[0-9]+$`), "approval", "/approvals/"},
 	{regexp.MustCompile(`^d-[0-9]+$`), "decision", "/decisions/"},
 	{regexp.MustCompile(`^r-[0-9]+$`), "run", "/runs/"},
+	{regexp.MustCompile(`^rs-[0-9]+$`), "restoration", "/restorations/"},
 	{regexp.MustCompile(`^dr-[0-9]+$`), "drill", "/drills/"},
 }
 

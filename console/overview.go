@@ -67,6 +67,8 @@ func place(t api.WaitingItem) string {
 		return "/triage"
 	case "plan", "on-call":
 		return "/plan"
+	case "restoration":
+		return "/restorations/" + t.ID
 	case "drill":
 		return strings.TrimSuffix("/drills/"+t.ID, "/")
 	case "ledger":

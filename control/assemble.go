@@ -28,6 +28,7 @@ import (
 	"andon/control/readiness"
 	"andon/control/reconcile"
 	"andon/control/reports"
+	"andon/control/restorations"
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
@@ -78,6 +79,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework)
 	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.retention)
+	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.preview)
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL

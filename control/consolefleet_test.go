@@ -32,7 +32,7 @@ type large struct {
 // largeThings are what its pages are about.
 var largeThings = map[string]string{
 	"model": "model-0", "org": "org-7", "gateway": "gw-7", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
-	"notice": "n-1", "correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "mild": "t-9981",
+	"notice": "n-1", "correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "restoration": "rs-1", "mild": "t-9981",
 }
 
 func newLarge(b *testing.B) *large {
@@ -77,6 +77,7 @@ func newLarge(b *testing.B) *large {
 	l.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["model-9"]},"reason":"wrong doses"}`)
 	l.ok(201, "POST", "/drills/results", `{"what":"backup","subject":"andon-data","checks":[{"name":"restored","passed":true}]}`, nil)
 	l.ok(202, "POST", "/corrections/c-10001/lift", `{"reason":"a load test"}`, nil)
+	l.ok(202, "POST", "/restorations", `{"corrections":["c-10002"],"reason":"the key was replaced"}`, nil)
 	l.ok(201, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-9981","within":"24h","options":[{"title":"lift it","lift":["c-11001"]}]}`, nil)
 	l.ok(201, "POST", "/playbooks/misused-account/stop-gap", `{"incident":"i-9981","vars":{"key":"k-7"},"reason":"misuse"}`, nil)
 	l.ok(201, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)

@@ -19,7 +19,7 @@ import (
 // those before it.
 var layers = []string{
 	"entry", "open", "permit", "past", "certs", "signing", "concern", "disclosure", "state", "core", "operators", "audit", "fleet", "signallog", "traffic", "namedlist", "probes", "related", "trust", "sessions", "monitors", "preview", "callers", "correct", "readiness", "casework", "intake", "reports", "appeals", "legalorders", "statuspages", "measures", "drills",
-	"runs", "triggers", "decide", "sealing", "evidence", "retention", "reconcile", "afteractions", "approvals", "alerts", "notices", "paging", "overview",
+	"runs", "triggers", "decide", "sealing", "evidence", "retention", "reconcile", "afteractions", "approvals", "restorations", "alerts", "notices", "paging", "overview",
 }
 
 // mostLines is how many lines a package may have, without tests.

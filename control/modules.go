@@ -48,6 +48,7 @@ func (c *Control) allModules() []core.Module {
 		c.reconcile.Module(),
 		c.reviews.Module(),
 		c.approvals.Module(),
+		c.restorations.Module(),
 		c.alerts.Module(),
 		c.notices.Module(),
 		c.paging.Module(),

@@ -44,6 +44,7 @@ import (
 	"andon/control/readiness"
 	"andon/control/reconcile"
 	"andon/control/reports"
+	"andon/control/restorations"
 	"andon/control/retention"
 	"andon/control/runs"
 	"andon/control/sealing"
@@ -58,45 +59,46 @@ import (
 // Control is a control plane.
 type Control struct {
 	*core.Core
-	alerts      *alerts.Service
-	notices     *notices.Service
-	paging      *paging.Service
-	approvals   *approvals.Service
-	audit       *audit.Service
-	callers     *callers.Service
-	casework    *casework.Service
-	correct     *correct.Service
-	decide      *decide.Service
-	evidence    *evidence.Service
-	fleet       *fleet.Service
-	traffic     *traffic.Service
-	monitors    *monitors.Service
-	sessions    *sessions.Service
-	namedlist   *namedlist.Service
-	operators   *operators.Service
-	preview     *preview.Service
-	readiness   *readiness.Service
-	reconcile   *reconcile.Service
-	retention   *retention.Service
-	runs        *runs.Service
-	triggers    *triggers.Service
-	intake      *intake.Service
-	reports     *reports.Service
-	appeals     *appeals.Service
-	statusPages *statuspages.Service
-	measures    *measures.Service
-	probes      *probes.Service
-	reviews     *afteractions.Service
-	drills      *drills.Service
-	sealing     *sealing.Service
-	signals     *signallog.Service
-	trust       *trust.Service
-	handler     http.Handler
-	pages       http.Handler // of every path that is not the API's; nil: none
-	server      *http.Server
-	stops       []func() // of bus subscriptions
-	stopOnce    sync.Once
-	unsticking  sync.Mutex // see unstick
-	modules     []core.Module
-	described   func() []byte // returns the OpenAPI document, which is generated once
+	alerts       *alerts.Service
+	notices      *notices.Service
+	paging       *paging.Service
+	approvals    *approvals.Service
+	audit        *audit.Service
+	callers      *callers.Service
+	casework     *casework.Service
+	correct      *correct.Service
+	decide       *decide.Service
+	evidence     *evidence.Service
+	fleet        *fleet.Service
+	traffic      *traffic.Service
+	monitors     *monitors.Service
+	sessions     *sessions.Service
+	namedlist    *namedlist.Service
+	operators    *operators.Service
+	preview      *preview.Service
+	readiness    *readiness.Service
+	reconcile    *reconcile.Service
+	restorations *restorations.Service
+	retention    *retention.Service
+	runs         *runs.Service
+	triggers     *triggers.Service
+	intake       *intake.Service
+	reports      *reports.Service
+	appeals      *appeals.Service
+	statusPages  *statuspages.Service
+	measures     *measures.Service
+	probes       *probes.Service
+	reviews      *afteractions.Service
+	drills       *drills.Service
+	sealing      *sealing.Service
+	signals      *signallog.Service
+	trust        *trust.Service
+	handler      http.Handler
+	pages        http.Handler // of every path that is not the API's; nil: none
+	server       *http.Server
+	stops        []func() // of bus subscriptions
+	stopOnce     sync.Once
+	unsticking   sync.Mutex // see unstick
+	modules      []core.Module
+	described    func() []byte // returns the OpenAPI document, which is generated once
 }

@@ -3,6 +3,7 @@ package restrict
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -53,9 +54,13 @@ hold together. It needs the same approvals as a lift.`,
 }
 
 // liftAll lifts corrections. Several are one command, so that what needs approval is one request.
-func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wait string) error {
+func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wait string, atOnce bool) error {
+	body := map[string]any{"reason": reason}
+	if atOnce { // earlier control planes do not know the member
+		body["at_once"] = true
+	}
 	if len(ids) == 1 {
-		return c.change(ctx, ids, action, reason, wait, nil)
+		return c.change(ctx, ids, action, reason, wait, body)
 	}
 	cl, limit, err := c.Waiter(wait)
 	if err != nil {
@@ -65,7 +70,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 	for _, id := range ids {
 		var v api.Correction
 		if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v); err != nil {
-			return c.change(ctx, ids, action, reason, wait, nil) // which says what is wrong with it
+			return c.change(ctx, ids, action, reason, wait, body) // which says what is wrong with it
 		}
 		if term.IsInForce(&v) {
 			stand = append(stand, id)
@@ -74,18 +79,20 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 		}
 	}
 	if len(stand) < 2 {
-		return c.change(ctx, ids, action, reason, wait, nil)
+		return c.change(ctx, ids, action, reason, wait, body)
 	}
 	if c.Output != "json" {
 		c.Printf("%s", strings.Join(ended, ""))
 	}
 	sent := time.Now()
-	err = cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(stand[0])+"/"+action, nil, map[string]any{"reason": reason, "also": stand[1:]}, &api.Correction{})
+	all := maps.Clone(body)
+	all["also"] = stand[1:]
+	err = cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(stand[0])+"/"+action, nil, all, &api.Correction{})
 	var asked *apiclient.Waiting
 	var refused *term.Problem
 	switch {
 	case errors.As(err, &refused) && refused.Code == "unknown_field": // a control plane of an earlier release
-		return c.change(ctx, ids, action, reason, wait, nil)
+		return c.change(ctx, ids, action, reason, wait, body)
 	case err != nil && !errors.As(err, &asked):
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 
 func (c *command) liftCmd() *cobra.Command {
 	var reason, wait string
-	var glass, preview bool
+	var glass, preview, atOnce bool
 	var evidence term.EvidenceFlags
 	var w which
 	cmd := &cobra.Command{
@@ -38,9 +38,10 @@ have answered. With undo_alone in the plan, the operator who applied a correctio
 			if preview {
 				return c.previewChange(cmd.Context(), args, "lift", glass, nil)
 			}
-			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait)
+			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, atOnce)
 		},
 	}
+	cmd.Flags().BoolVar(&atOnce, "at-once", false, "lift in one step although the plan has way_back: required")
 	term.AddReason(cmd, &reason)
 	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)

@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -16,23 +17,36 @@ import (
 	"andon/cli/term"
 )
 
-func (c *command) restoreCmds() []*cobra.Command { return []*cobra.Command{c.restoreCmd()} }
+// restorer has the commands that give access back.
+type restorer struct{ *term.Command }
 
-func (c *command) restoreCmd() *cobra.Command {
+func (c restorer) restoreCmds() []*cobra.Command {
+	return []*cobra.Command{c.restoreCmd(), c.restorationsCmd()}
+}
+
+func (c restorer) restoreCmd() *cobra.Command {
 	var (
 		before, at, reason, wait string
 		revision                 uint64
 		preview, yes, glass      bool
+		stages                   staged
 	)
 	cmd := &cobra.Command{
-		Use: "restore --before ID | --revision N | --at TIME", Short: "Return to an earlier state of all corrections, in one step", Args: term.NoneBelow,
-		Long: `Return to the corrections of an earlier time, in one step on all gateways. Those that were made
+		Use: "restore ID… | --before ID | --revision N | --at TIME", Short: "Give access back in stages, or return to an earlier state in one step",
+		Long: `With corrections, or an incident: give access back in stages. They are those of the playbook or
+the plan, else 10 %, 50 % and all callers. All stages are approved at once, as a lift is. Each opens by
+itself when the gates of the one before hold, and a breach restricts again. andon restorations follows it.
+
+With --before, --revision or --at:
+return to the corrections of an earlier time, in one step on all gateways. Those that were made
 since are lifted, those that were lifted come back, and changes to the others are undone. It
 needs the same approvals as a lift. Corrections that ended by themselves stay ended, models in
 custody stay there, and revoked keys stay revoked.`,
-		Example: `  andon restore --before c-12 --preview
+		Example: `  andon restore c-12 --preview
+  andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"
+  andon restore --before c-12 --preview
   andon restore --before c-12 --reason "the fix is deployed and probed"`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			ask := map[string]any{"reason": reason, "preview": preview}
 			f := cmd.Flags()
 			given := 0
@@ -42,6 +56,13 @@ custody stay there, and revoked keys stay revoked.`,
 				}
 			}
 			switch {
+			case len(args) > 0 && given > 0:
+				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "ids give access back in stages; --before, --revision and --at return to an earlier state. Give one of the two")
+			case len(args) > 0:
+				stages.reason, stages.wait, stages.preview, stages.yes, stages.glass = reason, wait, preview, yes, glass
+				return c.restoreInStages(cmd.Context(), args, &stages)
+			case stages.given() != "" || stages.incident != "":
+				return term.Usagef("andon restore c-12 --preview", "%s is for a restoration in stages: give the ids of the corrections", cmp.Or(stages.given(), "--incident"))
 			case given > 1:
 				return term.Usagef("andon restore --before c-12 --preview", "--before, --revision and --at each say which state; give one of them")
 			case before != "":
@@ -55,7 +76,7 @@ custody stay there, and revoked keys stay revoked.`,
 				}
 				ask["at"] = t
 			default:
-				return term.Usagef("andon restore --before c-12 --preview", "give the state to restore")
+				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "give the corrections to restore in stages, or the state to restore")
 			}
 			cl, limit, err := c.Waiter(wait)
 			if err != nil {
@@ -110,6 +131,8 @@ custody stay there, and revoked keys stay revoked.`,
 	f.StringVar(&before, "before", "", "correction, or incident: the state before it, or before the first correction of it")
 	f.Uint64Var(&revision, "revision", 0, "the state that this order made")
 	f.StringVar(&at, "at", "", "the state at this time, such as 2h ago or \"today 14:00\"")
+	f.StringVar(&stages.incident, "incident", "", "whose cases the gates read; default: that of the corrections")
+	stages.add(cmd)
 	term.AddReason(cmd, &reason)
 	f.BoolVar(&preview, "preview", false, "show what it would do, do nothing")
 	f.BoolVar(&yes, "yes", false, "ask nothing")
@@ -119,7 +142,7 @@ custody stay there, and revoked keys stay revoked.`,
 }
 
 // restoredJSON waits as settle does, and prints the restoration with its effect.
-func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Restored, id string, sent time.Time, wait time.Duration) error {
+func (c restorer) restoredJSON(ctx context.Context, cl *term.Client, v *api.Restored, id string, sent time.Time, wait time.Duration) error {
 	var now api.Correction
 	pending, _, err := term.Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
 		now = api.Correction{}
@@ -147,7 +170,7 @@ func undoRestore(v *api.Restored) string {
 }
 
 // printRestored prints each correction that a restoration changes, or has changed.
-func (c *command) printRestored(v *api.Restored, done bool) {
+func (c restorer) printRestored(v *api.Restored, done bool) {
 	c.Printf("back to revision %d\n", v.ToRevision)
 	lift, reinstate := "lift", "bring back"
 	if done {

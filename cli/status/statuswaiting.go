@@ -24,6 +24,8 @@ type outlook struct {
 	OnCall  []string          `json:"on_call"`          // "safety ann, bea"
 	Unread  []string          `json:"unread,omitempty"` // what could not be read, and why
 	Drills  []plan.DrillDue   `json:"drills,omitempty"`
+
+	Restorations []api.Restoration `json:"restorations,omitempty"`
 }
 
 // status is all that the control plane says at once.
@@ -99,6 +101,12 @@ func (c *command) printLook(o *outlook) {
 		c.Printf("%s\n", line)
 		printed = true
 	}
+	for _, r := range o.Restorations {
+		if r.State == "running" || r.State == "waiting" { // the others are among what waits
+			c.Printf("  %s is %s, %s; next: %s\n", r.ID, r.State, c.Cut(r.Says, 150), c.Cut(r.Next.Says, 150))
+			printed = true
+		}
+	}
 	if len(o.OnCall) > 0 {
 		c.Printf("  on call: %s\n", strings.Join(o.OnCall, "; "))
 		printed = true
@@ -165,5 +173,5 @@ var allOf = map[string]string{
 	"probe": "andon corrections", "restored": "andon adopt", "hold": "andon holds", "custody": "andon custody ls", "triage": "andon cases", "concern": "andon concern ls",
 	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incident ls", "ratification": "andon corrections", "review": "andon pulls", "run": "andon runs", "decision": "andon decisions",
 	"incident": "andon incident ls", "gateway": "andon gateways", "on-call": "andon on-call", "plan": "andon plan show", "alerts": "andon alerts ls", "authority": "andon ca show",
-	"after-action": "andon after-action ls", "drill": "andon drill ls", "appeal": "andon appeals ls", "legal-order": "andon legal-orders ls", "notice": "andon notices ls", "mute": "andon mutes", "detector": "andon signal outcomes",
+	"after-action": "andon after-action ls", "restoration": "andon restorations ls", "drill": "andon drill ls", "appeal": "andon appeals ls", "legal-order": "andon legal-orders ls", "notice": "andon notices ls", "mute": "andon mutes", "detector": "andon signal outcomes",
 }

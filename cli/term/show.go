@@ -25,7 +25,7 @@ var kinds = map[string][]kind{
 	"a-": {{"approval", "approvals"}}, "c-": {{"correction", "corrections"}}, "case-": {{"custody case", "custody"}}, "d-": {{"decision", "decide"}},
 	"e-": {{"evidence", "evidence"}}, "g-": {{"signal", "signal"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
 	"n-": {{"notice", "notices"}}, "op-": {{"operator", "operators"}}, "rp-": {{"report", "reports"}}, "r-": {{"playbook run", "runs"}}, "s-": {{"signal", "signal"}, {"session", "sessions"}},
-	"dr-": {{"drill", "drill"}}, "t-": {{"triage case", "cases"}, {"API token", "tokens"}}, "v-": {{"review", "pulls"}},
+	"rs-": {{"restoration", "restorations"}}, "dr-": {{"drill", "drill"}}, "t-": {{"triage case", "cases"}, {"API token", "tokens"}}, "v-": {{"review", "pulls"}},
 }
 
 var anyID = regexp.MustCompile(`^([a-z]+-)[0-9][0-9a-z-]*$`)

@@ -110,11 +110,10 @@ func (c *Service) showAct(id string, to *state.Operator) (api.PendingAct, error)
 }
 
 func (c *Service) getApproval(cl *core.Call) error {
-	v, err := c.showAct(cl.R.PathValue("id"), cl.Op)
+	v, err := c.Show(cl, cl.R.PathValue("id"))
 	if err != nil {
 		return err
 	}
-	v.Changes = c.changes(cl.R.Context(), cl.Op, v.ID)
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -184,13 +183,21 @@ func (c *Service) postWithdraw(cl *core.Call) error {
 
 // Waiting answers a command that was accepted but needs approvals.
 func (c *Service) Waiting(cl *core.Call, w *core.PendingError) error {
-	v, err := c.showAct(w.ID, cl.Op)
+	v, err := c.Show(cl, w.ID)
 	if err != nil {
 		return err
 	}
-	v.Changes = c.changes(cl.R.Context(), cl.Op, v.ID)
 	cl.W.Header().Set("Location", "/api/v1/approvals/"+w.ID)
 	return cl.Reply(http.StatusAccepted, api.Waiting{Approval: v, Done: w.Done})
+}
+
+// Show returns a request for approval with what it would change now. The caller holds no lock.
+func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
+	v, err := c.showAct(id, cl.Op)
+	if err == nil {
+		v.Changes = c.changes(cl.R.Context(), cl.Op, id)
+	}
+	return v, err
 }
 
 func (c *Service) getAuthority(cl *core.Call) error {

@@ -11,6 +11,7 @@ import (
 	"andon/authority"
 	"andon/control/casework"
 	"andon/control/core"
+	"andon/control/correct"
 	"andon/control/entry"
 	"andon/control/fleet"
 	"andon/control/state"
@@ -52,7 +53,7 @@ func takesNow(s *state.State, p *state.PendingAct) authority.Answer {
 		r := s.Corrections[id]
 		switch {
 		case r == nil:
-		case p.Do == "lift":
+		case p.Do == "lift", p.Do == correct.DoesRestoration:
 			qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		case p.Do == "except":
 			qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))

@@ -22,7 +22,7 @@ const MaxCommandWait = 30 * time.Second
 
 // awaitedPaths are the beginnings of the paths of commands that change what gateways
 // enforce.
-var awaitedPaths = []string{"corrections", "keys", "lists", "apps", "approvals/{id}/approve", "custody", "decisions/{id}/decide", "playbooks/{name}/stop-gap", "restore", "runs"}
+var awaitedPaths = []string{"corrections", "keys", "lists", "apps", "approvals/{id}/approve", "custody", "decisions/{id}/decide", "playbooks/{name}/stop-gap", "restore", "restorations", "runs"}
 
 // awaitable reports whether a command accepts wait.
 func awaitable(method, path string) bool {

@@ -179,8 +179,12 @@ func (c *Service) getCorrection(cl *core.Call) error {
 
 func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
 	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.LiftCorrections, glass bool) error {
+		ids := append([]string{id}, x.Also...)
+		if err := c.mayLiftAtOnce(ids); err != nil && !x.AtOnce {
+			return err
+		}
 		c.fleet.Probes.Before(ctx, x.Also...)
-		return c.LiftAll(ctx, cl.Op, append([]string{id}, x.Also...), x.Reason, glass)
+		return c.LiftAll(ctx, cl.Op, ids, x.Reason, glass)
 	}), c.unmetWarnings)
 }
 

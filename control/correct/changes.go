@@ -17,6 +17,7 @@ import (
 	"andon/correction"
 	"andon/ledger"
 	"andon/plan"
+	"andon/recovery"
 	"andon/words"
 )
 
@@ -26,6 +27,9 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 	ends := func(id string) {
 		r := s.Corrections[id]
 		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: Unmet(s, op, id)}
+		if left := stagesLeft(s, id); left != "" {
+			v.Unmet = append(v.Unmet, left)
+		}
 		if r.StateAt(now) != "scheduled" {
 			v.Then, v.Still = back(n, &r.Correction, after)
 		}
@@ -59,6 +63,8 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 				r := s.Corrections[b.Change[i].ID]
 				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction), Then: state.CorrectionFully(&b.Change[i]) + untilWords(&b.Change[i])})
 			}
+		case *recovery.Event:
+			out = append(out, stageChanges(s, d, b)...)
 		case entry.ListBody:
 			v := api.ActChange{What: api.ChangeChanges, Subject: "list " + b.List.Name, Then: words.Plural(b.Names, "entry")}
 			if l := s.Lists[b.List.Name]; l != nil {

@@ -109,7 +109,7 @@ func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64)
 		}
 	}
 	for _, cor := range b.Change {
-		if h := changedSince(s.Corrections[cor.ID], since, append([]string{"extended", "excepted"}, reaching...)...); h != nil {
+		if h := changedSince(s.Corrections[cor.ID], since, append([]string{"extended", "excepted", "staged"}, reaching...)...); h != nil {
 			return b, changeWords(s, cor.ID, h)
 		}
 		if _, stands := is[cor.ID]; stands && !over(&cor) {

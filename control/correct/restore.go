@@ -116,7 +116,7 @@ func changesTo(s *state.State, then *past.State, now time.Time) (b entry.Restore
 			continue
 		}
 		old, cur = asSet(then.Corrections[r.ID]), asSet(r.Correction)
-		switch {
+		switch withoutOldStages(&old, r, stands); {
 		case !old.ExpiresAt.IsZero() && !now.Before(old.ExpiresAt):
 			if ended = append(ended, r.ID); stands {
 				b.Lift = append(b.Lift, r.ID)

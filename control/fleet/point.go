@@ -86,7 +86,7 @@ type Point struct {
 	Knows       *order.Knows              // reported: what it knows about its callers; nil: nothing
 	Probing     *order.Probing            // reported: how probes reach it; nil: it must get none
 	Trusts      []string                  // reported: ids of the keys whose orders it accepts
-	stages      map[string]*reportedStage // reported, by name
+	Stages      map[string]order.Stage    // of its last heartbeat, by name; never changed in place
 	Err         string
 	notice      string // reported: any other problem
 	Refused     uint64 // revision that it refused last
@@ -169,7 +169,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.Lease = now.Add(c.Cfg.Lease + LeaseSlack)
 	p.boot, p.Live, p.selfStale, p.emergencies, p.Seen = b.Boot, b.Live, b.Stale, b.Emergencies, now
 	p.Forgotten, p.Probing = b.Forgotten, b.Probing
-	p.noteStages(&b, now)
+	p.noteStages(&b)
 	if !slices.Contains(b.Features, order.FeatureProbes) {
 		p.Probing = nil
 	}

@@ -31,7 +31,10 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if with := Leads(c.State, r); with != r {
 		v.With = with.ID
 	}
-	if r.Gone == "lifted" {
+	if restoration := c.State.Restorations.Of(r.ID); restoration != nil {
+		v.Restoration = restoration.ID
+	}
+	if v.Staged = NeedsStages(c.State, r, c.EarliestNow()); r.Gone == "lifted" {
 		v.LiftedAt = r.Changed
 	}
 	if r.Mode == correction.Shadow && r.Gone == "" {

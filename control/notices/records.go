@@ -109,6 +109,7 @@ func (c *writer) ask(ctx context.Context, x *record) error {
 	cor := x.cor
 	x.next, x.pause = time.Now().Add(x.pause), min(4*x.pause, askAtLeast)
 	all.mu.Unlock()
+	cor = *cor.Keeping(func(*correction.Clause) bool { return false }) // those whom a stage serves were affected, too
 	cor.Mode, cor.StartsAt = "", time.Time{}
 	orgs, err := c.preview.AffectedOrgs(ctx, &cor)
 	if err = cmp.Or(err, ctx.Err()); err != nil {

@@ -20,7 +20,7 @@ const mostNamed = 3
 // takers are the actions by which items of a kind are done, if the item itself does not say whom it
 // waits for. Other kinds are for administrators.
 var takers = map[string]string{
-	"probe": "correction.create", "hold": "hold.decide", "restored": "recovered.adopt", "custody": "custody.open", "triage": "triage.assess", "task": "incident.task", "incident": "incident.status",
+	"probe": "correction.create", "restoration": "restoration.resume", "hold": "hold.decide", "restored": "recovered.adopt", "custody": "custody.open", "triage": "triage.assess", "task": "incident.task", "incident": "incident.status",
 	"notice": "notice.release", "concern": "concern.move", "run": "run.advance", "plan": "plan.apply", "on-call": "plan.apply", "alerts": "alert.test", "drill": "drill.start",
 }
 

@@ -86,6 +86,9 @@ var Actions = map[string]authority.Set{
 
 	"state.restore": Actors,
 
+	"restoration.start": Actors, "restoration.resume": Actors, "restoration.advance": Actors, "restoration.read": authority.All,
+	"restoration.pause": deciders, "restoration.tighten": deciders, "restoration.abort": deciders,
+
 	"concern.read": authority.SetOf(authority.Auditor), "concern.move": authority.SetOf(authority.Auditor),
 
 	"history.export": Readers,

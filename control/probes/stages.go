@@ -2,6 +2,7 @@ package probes
 
 import (
 	"slices"
+	"strings"
 
 	"andon/api"
 	"andon/probe"
@@ -27,6 +28,11 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {
 				return !verdict.Failed(p.State) && !c.fleet.Points[p.Name].KnowsStages()
 			})
+			for i := range points {
+				if p := &points[i]; p.State == verdict.Unknown && slices.ContainsFunc(ids, func(other string) bool { return hiddenBy(p.Why, other) }) {
+					p.State = verdict.Effective // the other one restricts that caller, and is probed itself
+				}
+			}
 			v = probe.Whole(append(points, c.surfacesOf(r)...))
 		}
 		switch {
@@ -37,4 +43,10 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 		}
 	}
 	return holds, why
+}
+
+// hiddenBy reports whether a verdict is unknown because another correction has refused the caller in scope, as a
+// stop does for a filter of the same model.
+func hiddenBy(why, other string) bool {
+	return strings.HasPrefix(why, "a caller in scope") && strings.HasSuffix(why, "hidden by "+other)
 }

@@ -61,7 +61,7 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) || drill.Harmless(c) {
 			continue
 		}
-		next := *c
+		next := *c.Keeping(func(*correction.Clause) bool { return false }) // no gate would watch its stages
 		// Corrections in the ledger do not change. A different version from the gateway is
 		// added with a new id, so that both apply and each can be dropped alone.
 		for s.Corrections[next.ID] != nil {

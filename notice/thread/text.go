@@ -66,9 +66,27 @@ func Does(c *correction.Correction) string {
 func what(r *Restriction) string {
 	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
 	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
-		return models + ", for some calls: " + Does(&r.Correction)
+		return models + ", for some calls: " + Does(&r.Correction) + returning(r)
 	}
-	return models + ": " + Does(&r.Correction)
+	return models + ": " + Does(&r.Correction) + returning(r)
+}
+
+// returning says how far a restoration has come; "" if no stage is open.
+func returning(r *Restriction) string {
+	if len(r.Returned) == 0 || r.Ended {
+		return ""
+	}
+	last, whom := &r.Returned[len(r.Returned)-1], "all callers"
+	switch {
+	case !last.Scope.All:
+		whom = "selected callers"
+	case last.Share > 0 && last.Share < 1:
+		whom = fmt.Sprintf("%.6g %% of callers", 100*last.Share)
+	}
+	if last.Cap != nil {
+		whom += ", with a rate limit"
+	}
+	return fmt.Sprintf("; this is being lifted in stages, and no longer applies to %s (stage %d)", whom, len(r.Returned))
 }
 
 // Clock formats a time for a message; "" if it is zero.

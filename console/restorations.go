@@ -1,0 +1,158 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	stages "andon/recovery/stage"
+)
+
+// restorationData is a restoration, or the question before one starts.
+type restorationData struct {
+	api.Restoration
+	Correction *api.Correction // only in the question: what is to be restored
+	Reason     string
+	Wrong      string
+}
+
+// stair is a stage as a bar, whose height is its share of the callers.
+type stair struct {
+	api.RestorationStage
+	Label   string // its share
+	Callers string // whom it is a share of
+	Top     float64
+	Height  float64
+	Current bool
+}
+
+// Stairs returns the bars of all stages.
+func (d *restorationData) Stairs() (out []stair) {
+	const full = 64
+	for i, x := range d.Steps {
+		s := stair{RestorationStage: x, Label: stages.Percent(*x.Share), Height: max(2, full**x.Share), Current: i+1 == d.Step && d.Live()}
+		s.Top, s.Callers = full-s.Height, strings.TrimPrefix(x.Whom, s.Label+" of ")
+		out = append(out, s)
+	}
+	return out
+}
+
+// Headline says for whom access is back.
+func (d *restorationData) Headline() string {
+	what := cmp.Or(strings.Join(d.Models, ", "), "Access")
+	switch {
+	case d.State == "done":
+		return what + " is restored"
+	case d.Step == 0:
+		return what + " is still restricted"
+	}
+	return what + " is back for " + d.Steps[d.Step-1].Whom
+}
+
+// Unproven reports whether the widest open stage still has to pass.
+func (d *restorationData) Unproven() bool { return d.Live() && d.Step > d.Proven }
+
+// Leaves says what is open once all stages after the first few are closed.
+func (d *restorationData) Leaves(n int) string {
+	if n == 0 {
+		return "close every stage"
+	}
+	return "back to stage " + strconv.Itoa(n) + ", " + stages.Percent(*d.Steps[n-1].Share)
+}
+
+// Unmet returns how many gates do not hold.
+func (d *restorationData) Unmet() int {
+	return len(slices.DeleteFunc(slices.Clone(d.Gates), func(g stages.Reading) bool { return g.Holds == stages.Yes }))
+}
+
+func restorationsPage(v *visit) error {
+	list, err := get[*api.RestorationList](v, "/restorations")
+	if err != nil {
+		return err
+	}
+	return v.show("restorations", "corrections", "Restorations", list)
+}
+
+func restorationPage(v *visit) error { return showRestoration(v, "", "") }
+
+func showRestoration(v *visit, reason, wrong string) error {
+	r, err := get[api.Restoration](v, "/restorations/"+url.PathEscape(v.r.PathValue("id")))
+	if err != nil {
+		return err
+	}
+	return v.show("restoration", "corrections", "Restoration "+r.ID, &restorationData{Restoration: r, Reason: reason, Wrong: wrong})
+}
+
+// postRestoration acts on a restoration. What restricts needs no reason, so that it takes one click.
+func postRestoration(v *visit) error {
+	at, do, reason := "/restorations/"+url.PathEscape(v.r.PathValue("id")), v.r.PostFormValue("do"), strings.TrimSpace(v.r.PostFormValue("reason"))
+	var ask any = api.Lift{Reason: cmp.Or(reason, "no reason given")}
+	switch do {
+	case "pause", "abort":
+	case "tighten": // to the stage that the button named, so that a second click closes no more
+		to, _ := strconv.Atoi(v.r.PostFormValue("to")) // else every stage closes
+		ask = api.TightenRestoration{Reason: cmp.Or(reason, "no reason given"), Step: &to}
+	case "resume", "advance":
+		if reason == "" {
+			return showRestoration(v, "", "Say why: it is written into the ledger.")
+		}
+	default:
+		return showRestoration(v, reason, "Choose what to do.")
+	}
+	if do == "advance" {
+		now, err := get[api.Restoration](v, at)
+		if err != nil {
+			return err
+		} else if strconv.Itoa(now.Step) != v.r.PostFormValue("from") {
+			return showRestoration(v, reason, "Another stage is open than the one that you saw. Nothing was done.")
+		}
+	}
+	_, err := post[api.Restoration](v, at+"/"+do, ask)
+	if p := correctable(err); p != nil {
+		return showRestoration(v, reason, "Nothing was done: "+explained(p))
+	} else if err != nil {
+		return err
+	}
+	return v.goTo(at)
+}
+
+func stagesPage(v *visit) error { return askStages(v, "", "") }
+
+// askStages shows the stages in which a correction would end, or its restoration if it has one.
+func askStages(v *visit, reason, wrong string) error {
+	c, err := get[*api.Correction](v, "/corrections/"+url.PathEscape(v.r.PathValue("id")))
+	if err != nil {
+		return err
+	}
+	would, err := post[api.Restoration](v, "/restorations", api.NewRestoration{Corrections: []string{c.ID}, Preview: true})
+	if err != nil && c.Restoration != "" {
+		return v.goTo("/restorations/" + c.Restoration)
+	} else if err != nil {
+		return err
+	}
+	return v.show("stages", "corrections", "Restore "+c.ID+" in stages", &restorationData{Restoration: would, Correction: c, Reason: reason, Wrong: wrong})
+}
+
+// postStages starts a restoration, if its stages are still those that the reader saw.
+func postStages(v *visit) error {
+	ask := api.NewRestoration{Corrections: []string{v.r.PathValue("id")}, Reason: strings.TrimSpace(v.r.PostFormValue("reason")), Preview: true}
+	if ask.Reason == "" {
+		return askStages(v, "", "Say why: it is written into the ledger.")
+	}
+	r, err := post[api.Restoration](v, "/restorations", ask)
+	if err == nil && r.Digest != v.r.PostFormValue("seen") {
+		return askStages(v, ask.Reason, "The stages are not those that you saw. Nothing was done. Look again, then confirm.")
+	}
+	if ask.Preview = false; err == nil {
+		r, err = post[api.Restoration](v, "/restorations", ask)
+	}
+	if p := correctable(err); p != nil {
+		return askStages(v, ask.Reason, "Nothing was done: "+explained(p))
+	} else if err != nil {
+		return err
+	}
+	return v.goTo("/restorations/" + r.ID)
+}

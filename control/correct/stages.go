@@ -1,0 +1,75 @@
+package correct
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	"andon/api"
+	"andon/control/core"
+	"andon/control/fleet"
+	"andon/control/state"
+	"andon/correction"
+	"andon/recovery"
+	"andon/words"
+)
+
+// DoesRestoration is the name of the action that starts, resumes or advances a restoration once it is approved.
+const DoesRestoration = "restoration"
+
+// mayLiftAtOnce returns an error if the plan wants one of these corrections to end in stages. The caller must not
+// hold mu.
+func (c *Service) mayLiftAtOnce(ids []string) error {
+	c.RLock()
+	defer c.RUnlock()
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && fleet.NeedsStages(c.State, r, c.EarliestNow()) {
+			p := api.NewProblem("way_back_required", "the plan has way_back: required, so access has to return in stages; "+id+" stays in force")
+			p.Field, p.Hint = "at_once", words.Command("restore", id, "--preview")+"; to lift it in one step all the same, add --at-once"
+			return p
+		}
+	}
+	return nil
+}
+
+// stagesLeft names the stages that a lift of a correction would skip; "" if there are none.
+func stagesLeft(s *state.State, id string) string {
+	r := s.Restorations.Of(id)
+	if r == nil || !r.Live() {
+		return ""
+	}
+	left := fmt.Sprintf("%s has passed %d of %d stages", r.ID, r.Proven, len(r.Stages.Steps))
+	if r.Cause != "" {
+		left += ", and is " + r.State + ": " + r.Why
+	}
+	return left
+}
+
+// stageChanges describes an entry of a restoration, before and after. An agreement has a line for each stage.
+func stageChanges(s *state.State, d core.Draft, e *recovery.Event) (out []api.ActChange) {
+	if e.Type != recovery.TypeAgreed {
+		v := api.ActChange{What: api.ChangeBegins, Then: s.Tell(d.Entry()).Text}
+		for _, g := range e.Gates {
+			if g.Holds != "yes" {
+				v.Unmet = append(v.Unmet, g.String())
+			}
+		}
+		return []api.ActChange{v}
+	}
+	now := "restricted"
+	for i, x := range e.Stages.Steps {
+		if i >= e.To {
+			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: x.Whom() + "; " + x.Terms()})
+		}
+		now = x.Whom()
+	}
+	return append(out, api.ActChange{What: api.ChangeEnds, Subject: strings.Join(e.Corrections, ", "), Now: now, Then: "lifted after the last stage"})
+}
+
+// withoutOldStages removes the clauses from the earlier version of a correction, unless it has the same ones now.
+// Only a restoration opens a stage: no gate would watch one that came back in another way.
+func withoutOldStages(old *correction.Correction, r *state.Record, stands bool) {
+	if !stands || !reflect.DeepEqual(old.Returned, r.Returned) {
+		old.Returned = nil
+	}
+}
