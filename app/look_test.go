@@ -46,9 +46,12 @@ func (b *browser) look(name string) {
 	b.size(1440)
 }
 
-// fits checks that a page is not wider than the screen.
+// fits checks that a page is not wider than the screen, and squeezes no text to a few letters a line.
 func (b *browser) fits(name string) {
 	b.t.Helper()
+	if narrow := evaluate[string](b, "[...document.querySelectorAll('main li > div, main td, main p')].filter(e => e.innerText.length > 20 && e.offsetWidth < 32 && e.offsetHeight > 160).map(e => e.innerText.slice(0, 60)).join(' | ')"); narrow != "" {
+		b.t.Errorf("%s: text has almost no width: %s", name, narrow)
+	}
 	if over := evaluate[int](b, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
 		wide := evaluate[string](b, "[...document.querySelectorAll('main *')].filter(e => Math.max(e.getBoundingClientRect().right, e.getBoundingClientRect().left + e.scrollWidth) > innerWidth + 1).slice(-3).map(e => e.outerHTML.slice(0, 120)).join('; ')")
 		b.t.Errorf("%s: the page is %d px wider than the screen: %s", name, over, wide)
