@@ -107,9 +107,7 @@ func New(cfg *config.Config, parts Parts, log *slog.Logger) (*App, error) {
 // Start starts the parts: the simulated provider first, because the gateway needs its address,
 // and the gateway last, because it connects to the control plane.
 func (a *App) Start(ctx context.Context) error {
-	starting, cancel := context.WithTimeout(ctx, startBound)
-	defer cancel()
-	err := a.start(starting)
+	err := a.start(ctx)
 	if err == nil {
 		return nil
 	}
@@ -123,7 +121,7 @@ func (a *App) start(ctx context.Context) error {
 		return fmt.Errorf("make data folder: %w", err)
 	}
 	if a.parts&Sim != 0 {
-		if err := a.startSim(ctx); err != nil {
+		if err := inTime(ctx, a.startSim); err != nil {
 			return err
 		}
 	}
@@ -138,9 +136,17 @@ func (a *App) start(ctx context.Context) error {
 		}
 	}
 	if a.parts&Gateway != 0 {
-		return a.startGateway(ctx)
+		return inTime(ctx, a.startGateway)
 	}
 	return nil
+}
+
+// inTime runs one step of a start. Each has its own bound, since reading the ledger between them takes
+// as long as the ledger's size demands.
+func inTime(ctx context.Context, step func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, startBound)
+	defer cancel()
+	return step(ctx)
 }
 
 func (a *App) onStop(name string, fn func(context.Context) error) {

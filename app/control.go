@@ -104,10 +104,10 @@ func (a *App) startControl(ctx context.Context) error {
 	}
 	a.readmit()
 	a.onStop("control plane", c.Stop)
-	if err := c.Start(ctx); err != nil {
+	if err := inTime(ctx, c.Start); err != nil {
 		return err
 	}
-	return a.startReports(ctx)
+	return inTime(ctx, a.startReports)
 }
 
 // startBus starts the embedded bus, or connects to the external one.

@@ -17,7 +17,7 @@ import (
 	"andon/sim"
 )
 
-// startBound is how long the parts may take to start, and stopBound how long they may take to
+// startBound is how long a part may take to start, and stopBound how long all may take to
 // stop.
 const (
 	startBound = 30 * time.Second

@@ -110,10 +110,8 @@ func (a *App) tryControl(ctx context.Context) {
 	a.missing.close()
 	before := a.missing.why.Error()
 	a.missing = nil
-	starting, cancel := context.WithTimeout(ctx, startBound)
-	defer cancel()
 	begun := len(a.stops)
-	err := a.startControl(starting)
+	err := a.startControl(ctx)
 	if err == nil {
 		a.keepAnchor()
 		a.log.Warn("the control plane has started", "listen", a.ControlURL())
