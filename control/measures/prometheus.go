@@ -1,6 +1,7 @@
 package measures
 
 import (
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -9,11 +10,34 @@ import (
 	"andon/incident"
 )
 
-// Collector returns the metrics for Prometheus. They are computed at each scrape. Scrapes need no
+// Collector returns the metrics for Prometheus. Scrapes need no
 // token, so cases and incidents with a need-to-know list are left out.
-func (c *Service) Collector() prometheus.Collector { return collector{c} }
+func (c *Service) Collector() prometheus.Collector { return &collector{c: c} }
 
-type collector struct{ c *Service }
+type collector struct {
+	c *Service
+
+	mu   sync.Mutex // held while the metrics are computed, so that scrapes at the same time share that
+	kept api.Metrics
+	size uint64 // of the ledger then
+	at   time.Time
+}
+
+// keptFor is how long metrics are used again while the ledger stays the same. Only what is overdue
+// changes meanwhile, and computing them reads every incident.
+const keptFor = 10 * time.Second
+
+func (o *collector) metrics() api.Metrics {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.c.RLock()
+	size, now := o.c.State.Size, o.c.Cfg.Now()
+	o.c.RUnlock()
+	if size != o.size || now.Sub(o.at).Abs() >= keptFor {
+		o.kept, o.size, o.at = o.c.compute(incident.Reader{}, time.Time{}), size, now
+	}
+	return o.kept
+}
 
 func describe(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, append([]string{"exercise"}, labels...), nil)
@@ -28,18 +52,18 @@ var (
 )
 
 // Describe lists the metrics.
-func (collector) Describe(ch chan<- *prometheus.Desc) {
+func (*collector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{descSeconds, descExposure, descSamples, descThreshold, descRestrictions} {
 		ch <- d
 	}
 }
 
 // Collect computes the current values.
-func (o collector) Collect(ch chan<- prometheus.Metric) {
+func (o *collector) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
-	m := o.c.compute(incident.Reader{}, time.Time{})
+	m := o.metrics()
 	for exercise, set := range map[string]api.MetricSet{"false": m.Real, "true": m.Exercises} {
 		for _, d := range set.Distributions {
 			buckets := map[float64]uint64{}
