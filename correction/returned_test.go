@@ -230,7 +230,12 @@ func TestClausesAreCheckedAndNeedTheirFeature(t *testing.T) {
 	if !slices.Equal(ordered.Needs, []string{NeedsReturned}) || c.Lacks(KnownNeeds()) != nil {
 		t.Errorf("it needs %v", ordered.Needs)
 	}
-	old, beyond := StandIn(&ordered, slices.DeleteFunc(KnownNeeds(), func(n string) bool { return n == NeedsReturned }))
+	// The control plane tells gateways apart by what they lack of all features.
+	others := slices.DeleteFunc(KnownNeeds(), func(n string) bool { return n == NeedsReturned })
+	if lacks := (&Correction{Needs: KnownNeeds()}).Lacks(others); !slices.Equal(lacks, []string{NeedsReturned}) {
+		t.Errorf("a gateway with all other features lacks %v", lacks)
+	}
+	old, beyond := StandIn(&ordered, others)
 	want, _ := json.Marshal(plain)
 	for _, without := range []*Correction{old, ordered.Keeping(func(*Clause) bool { return false })} {
 		if got, _ := json.Marshal(without); string(got) != string(want) || len(beyond) != 1 {

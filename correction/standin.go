@@ -81,8 +81,12 @@ func (c *Correction) checkNeeds() *FieldError {
 
 // Lacks returns the features that the correction needs and that are not in features.
 func (c *Correction) Lacks(features []string) []string {
+	needs := c.Needs
+	if len(c.Returned) > 0 {
+		needs = c.needs()
+	}
 	var lacks []string
-	for _, name := range c.needs() {
+	for _, name := range needs {
 		if !slices.Contains(features, name) {
 			lacks = append(lacks, name)
 		}
