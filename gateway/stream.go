@@ -129,6 +129,9 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 				}
 				ready = at
 			}
+			if err == io.EOF && sent && !filtered {
+				ready, stands = 0, before // the last events go out in one write with the end of the answer
+			}
 			out := buf[:ready]
 			if filtered {
 				out = x.answer.out
@@ -146,7 +149,7 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 			}
 			x.answer.out = x.answer.out[:0]
 			held = copy(buf, buf[ready:end])
-			if held == len(buf) {
+			if held == len(buf) && err == nil {
 				if len(buf) >= maxEvent {
 					err = errors.New("one event exceeds 16 MiB")
 				} else {
