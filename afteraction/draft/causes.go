@@ -17,17 +17,20 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 			out = append(out, api.DraftedCause{Cause: cause, Why: why})
 		}
 	}
+	if f.Severity == "" && len(f.Corrections) == 0 { // a use of break-glass by itself
+		return nil
+	}
 	in := &f.Measured
 	if unread := in.Detected.Sub(in.FirstSignal); len(f.Signals) == 0 {
-		add(afteraction.NoSignal, "no signal belongs to it")
+		add(afteraction.NoSignal, "an operator noticed it")
 	} else if unread > f.Limits.Triage {
 		add(afteraction.Unread, "the first signal was read after "+words.Span(unread))
 	}
 	if len(f.Signals) > 0 && len(f.Triggers) == 0 {
-		add(afteraction.NoTrigger, "none fired on its signals")
+		add(afteraction.NoTrigger, "an operator had to act on "+f.Signals[0].Type)
 	}
 	if len(f.Playbooks) == 0 {
-		add(afteraction.NoPlaybook, "none was run for it")
+		add(afteraction.NoPlaybook, "each step was decided by hand")
 	}
 	for _, r := range f.Row.Reasons {
 		if cause := map[string]string{afteraction.Ineffective: afteraction.Ineffective, afteraction.TooWide: afteraction.TooWide,

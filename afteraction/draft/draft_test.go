@@ -153,11 +153,11 @@ func TestAPatchHasOnlyWhatWasMissing(t *testing.T) {
 		"nothing":   {func(f *Facts) { f.Threats, f.Triggers = []string{"somebody-misuses-an-account"}, []string{"t"} }, "[]"},
 		"a trigger": {func(f *Facts) { f.Threats = []string{"somebody-misuses-an-account"} }, "[signals triggers]"},
 		"a rung":    {func(f *Facts) { f.Threats, f.Triggers = []string{"provider-withdraws"}, []string{"t"} }, "[playbooks]"},
-		"a rung that fail": {func(f *Facts) {
+		"a failed rung": {func(f *Facts) {
 			f.Threats, f.Triggers, f.Corrections[0].Verdict = []string{"provider-withdraws"}, []string{"t"}, "ineffective"
 		}, "[]"},
-		"all but a title":  {func(f *Facts) { f.Signals, f.Corrections, f.Measured = nil, nil, measure.Incident{} }, "[threats playbooks]"},
-		"a hostile source": {func(f *Facts) { f.Signals[0].Source = "x\"}\nauthority: []" }, "[signals threats triggers playbooks]"},
+		"no signal, no correction": {func(f *Facts) { f.Signals, f.Corrections, f.Measured = nil, nil, measure.Incident{} }, "[threats playbooks]"},
+		"a hostile source":         {func(f *Facts) { f.Signals[0].Source = "x\"}\nauthority: []" }, "[signals threats triggers playbooks]"},
 	} {
 		f := late(t, blockAcme)
 		f.Plan = base.WithoutAddresses()

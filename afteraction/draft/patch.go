@@ -16,6 +16,7 @@ import (
 	"andon/plan"
 	"andon/playbook"
 	"andon/probe/verdict"
+	"andon/signaltype"
 	"andon/trigger"
 	"andon/yamlfile"
 )
@@ -166,11 +167,14 @@ func (p *patcher) threat(signal, source, owner string, triggered bool) {
 	if models := p.planned(p.Models); len(models) > 0 {
 		p.line("    models: %s", flow(models))
 	}
-	indicator := plan.Indicator{Name: "its first signal", Signal: signal, Source: source}
+	indicator := "its first signal"
 	if signal == "" {
-		indicator = plan.Indicator{Name: "an operator notices it", Signal: "concern.raised"}
+		indicator, signal = "an operator notices it", signaltype.ConcernRaised
 	}
-	if p.line("    indicators:\n      - %s", flow(indicator)); triggered {
+	if p.line("    indicators:\n      - name: %s\n        signal: %s", indicator, flow(signal)); source != "" {
+		p.line("        source: %s", flow(source))
+	}
+	if triggered {
 		p.line("    triggers: [%s]", p.name)
 	}
 	review := p.Now.AddDate(0, 6, 0)

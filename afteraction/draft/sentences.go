@@ -129,7 +129,7 @@ func (f *Facts) restrictions() (out []api.Sentence) {
 		default:
 			text += " It is still in force."
 		}
-		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: c.Entries[:min(len(c.Entries), 5)]})
+		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})})
 	}
 	return out
 }
@@ -143,8 +143,8 @@ func (f *Facts) told() (out []api.Sentence) {
 	return out
 }
 
-// unanswered lists the notices that are still held, or that a contact has not acknowledged. Last
-// messages and the public ask for no answer.
+// unanswered lists the notices that are still held, that their audience never got, or that a contact has
+// not acknowledged. Last messages ask for no answer.
 func (f *Facts) unanswered() (out []api.Sentence) {
 	for i := range f.Notices {
 		n := &f.Notices[i]
@@ -158,7 +158,7 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 		}
 		failed := n.Totals != nil && n.Totals.Failed > 0
 		switch {
-		case n.Waits():
+		case n.Waits(), n.WithdrawnBy != "" && !f.reached(n.Audience):
 			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released."})
 		case n.Released() && (failed || silent > 0 && n.Kind != notice.Last):
 			text := fmt.Sprintf("Notice %s to %s: %d of %s did not answer", n.ID, n.Whom(), silent, words.Plural(int64(n.Count), "contact"))
@@ -169,6 +169,11 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 		}
 	}
 	return out
+}
+
+// reached reports whether any notice to an audience was released.
+func (f *Facts) reached(audience string) bool {
+	return slices.ContainsFunc(f.Notices, func(n notice.Notice) bool { return n.Audience == audience && n.Released() })
 }
 
 // refused lists the refused commands of the operators who took part, until the incident ended.

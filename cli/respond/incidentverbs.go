@@ -413,6 +413,9 @@ func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) str
 		c.Printf("check: %s\n", w)
 	}
 	c.PrintNext(v.NextStep)
+	if (v.Status == incident.StatusContained || v.Status == incident.StatusClosed && v.Closing == incident.CloseResolved) && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
+		c.Printf("its review is drafted: andon after-action show %s\n", v.ID)
+	}
 	if u := undo(v); u != "" {
 		c.Printf("undo: %s\n", u)
 	}

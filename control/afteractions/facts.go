@@ -21,6 +21,7 @@ import (
 	"andon/ledger"
 	"andon/measure"
 	"andon/probe/verdict"
+	"andon/recovery"
 	"andon/words"
 )
 
@@ -45,7 +46,7 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 	for _, e := range entries {
 		x := draft.Entry{TimelineEntry: e}
 		switch {
-		case strings.HasPrefix(e.Type, "after_action."):
+		case strings.HasPrefix(e.Type, "after_action."), e.Type == recovery.TypeSoaked, e.Type == recovery.TypeBaseline:
 			continue
 		case export && (e.Restricted || e.Personal):
 			x.Type, x.Text, x.Erased = "", "an entry that exports leave out", false

@@ -108,10 +108,9 @@ func (x subject) contained() time.Time {
 	case in.Status == incident.StatusOpen, in.Status == incident.StatusInvestigating, in.Status == incident.StatusReopened:
 		return time.Time{}
 	}
-	if t, ok := in.Time("contained_at"); ok && !t.Value.IsZero() {
-		return t.Value
-	}
-	return cmp.Or(in.ClosedAt, in.ChangedAt)
+	contained, _ := in.Time("contained_at")
+	resolved, _ := in.Time("resolved_at")
+	return cmp.Or(contained.Value, resolved.Value, in.ClosedAt, in.OpenedAt)
 }
 
 // owner returns the id of the operator who is reminded: the last commander, or else who acted; "" if

@@ -177,10 +177,11 @@ func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error
 		case e.Waive != "" && !afteraction.Waivable(x.reasons(s)):
 			return nil, api.BadField("waive", "is not possible for an incident of SEV-1 or SEV-2")
 		case e.Waive == "" && len(v.Missing) > 0:
-			p := api.NewProblem("out_of_order", "the review of "+x.id+" lacks answers")
+			var titles []string
 			for _, item := range v.Missing {
-				p.Allowed = append(p.Allowed, strings.ToLower(document.Titles[item]))
+				titles = append(titles, strings.ToLower(document.Titles[item]))
 			}
+			p := api.NewProblem("out_of_order", "the review of "+x.id+" lacks: "+strings.Join(titles, "; "))
 			p.Hint = document.Command(x.id, v.Missing[0])
 			return nil, p
 		}

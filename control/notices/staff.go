@@ -133,6 +133,8 @@ func (c *Service) passOn(ctx context.Context, a *state.Alert, entry uint64) erro
 	if err != nil {
 		return err
 	}
+	subject, _, _ := strings.Cut(a.Text, "\n")
+	d.Subject = thread.Shorten(subject, notice.MaxSubject, true)
 	d.Case, d.Text = a.About, d.Text+"\n\n"+c.alerts.LinkTo(a, entry)
 	if a.About == "" { // the summary of a night has no end
 		d.Kind = notice.Update

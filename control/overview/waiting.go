@@ -89,6 +89,10 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			if !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy) { // ratifying counts as a review
 				t.Due, t.Late = v.ReviewBy, true
 				t.Says += ", and its review is overdue"
+				if !t.Yours && v.CreatedBy == m.me.ID { // its author cannot ratify it, but can decide that it is still needed
+					t.Yours, t.For, t.Call = true, "", nil
+					t.Do, t.Route = words.Command("extend", v.ID, "--review-in", "24h", "--reason", "still needed"), "POST /api/v1/corrections/"+v.ID+"/extend"
+				}
 			}
 		case !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy):
 			t.Due, t.Late, t.Yours = v.ReviewBy, true, true
