@@ -44,7 +44,7 @@ func place(t api.WaitingItem) string {
 	case "lapsed":
 		return "/corrections/" + t.ID
 	case "ratification":
-		if t.Yours {
+		if t.Yours && strings.HasSuffix(t.Route, "/ratify") {
 			return "/corrections/" + t.ID + "/ratify"
 		}
 		return "/corrections/" + t.ID
