@@ -115,7 +115,7 @@ var may = map[string][]string{
 	"order":      {"correction", "durable"},
 	"recovery":   {"correction", "field", "incident", "order", "words"}, // plan, playbook and api: only recovery/stage
 	"drill":      {"api", "correction", "field", "incident", "ledger", "order", "plan", "probe", "words", "yamlfile"},
-	"evaluation": {"api", "correction", "field", "guard", "incident", "ledger", "order", "plan", "probe", "wire", "words", "yamlfile"},
+	"evaluation": {"api", "correction", "detect", "field", "guard", "incident", "ledger", "order", "plan", "probe", "wire", "words", "yamlfile"},
 	"probe":      {"api", "words", "correction", "detect", "ledger", "order", "wire"},
 	"gateway":    {"probe", "sim", "bus", "correction", "detect", "durable", "guard", "list", "order", "textfile", "wire", "witness", "signaltype"},
 	"authority":  {"correction", "words"},

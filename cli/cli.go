@@ -16,6 +16,7 @@ import (
 	"andon/cli/access"
 	"andon/cli/afteractions"
 	"andon/cli/drills"
+	"andon/cli/evals"
 	"andon/cli/notify"
 	"andon/cli/outside"
 	"andon/cli/prepare"
@@ -42,7 +43,7 @@ func Main(ctx context.Context, env Env) int {
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := t.Root(slices.Concat(
-		restrict.Commands(t), status.Commands(t), respond.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), outside.Commands(t), afteractions.Commands(t),
+		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), outside.Commands(t), afteractions.Commands(t),
 		term.In(term.Running, c.devCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()),
 	))
 	addExamples(andon)

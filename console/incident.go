@@ -19,17 +19,18 @@ const reportsShown = 10
 // incidentData is an incident with what belongs to it.
 type incidentData struct {
 	api.Incident
-	Timeline  api.TimelinePage
-	Decisions []*decisionData    // open ones
-	Decided   []api.DecisionLine // the newest first
-	Runs      []*runData
-	Proposed  []offer          // playbooks that a trigger or the plan proposes
-	Playbooks []offer          // the others
-	Reports   []api.TriageCase // the latest, with their signals
-	More      []string         // ids of earlier ones
-	Sealed    []api.EvidenceView
-	People    []string // names of operators
-	Form      incidentForm
+	Timeline    api.TimelinePage
+	Decisions   []*decisionData    // open ones
+	Decided     []api.DecisionLine // the newest first
+	Runs        []*runData
+	Proposed    []offer          // playbooks that a trigger or the plan proposes
+	Playbooks   []offer          // the others
+	Reports     []api.TriageCase // the latest, with their signals
+	More        []string         // ids of earlier ones
+	Sealed      []api.EvidenceView
+	Evaluations []api.EvaluationView
+	People      []string // names of operators
+	Form        incidentForm
 }
 
 func (d *incidentData) exercise() bool { return d.Kind == incident.Exercise }
@@ -78,6 +79,11 @@ func showIncident(v *visit, form incidentForm) error {
 		return err
 	}
 	d.Sealed = sealed.Evidence
+	cases, err := get[api.EvaluationList](v, "/evaluations?limit=500&incident="+id)
+	if err != nil {
+		return err
+	}
+	d.Evaluations = cases.Evaluations
 	if !i.ClosedAt.IsZero() {
 		return v.show("incident", "incidents", i.Title, d)
 	}

@@ -14,6 +14,7 @@ import (
 	"andon/control/correct"
 	"andon/control/decide"
 	"andon/control/drills"
+	"andon/control/evaluations"
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
@@ -70,6 +71,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.measures = measures.New(k, c.traffic)
 	c.probes = probes.New(k, c.fleet)
 	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox)
+	c.evaluations = evaluations.New(k, c.fleet, c.probes, c.casework)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
@@ -80,6 +82,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reviews = afteractions.New(k, c.casework)
 	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.retention)
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
+	c.restorations.Eval = c.evaluations.Gate
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.preview)
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL

@@ -41,6 +41,7 @@ func (c *Control) allModules() []core.Module {
 		c.statusPages.Module(),
 		c.measures.Module(),
 		c.drills.Module(),
+		c.evaluations.Module(),
 		c.decide.Module(),
 		c.sealing.Module(),
 		c.evidence.Module(),

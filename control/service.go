@@ -30,6 +30,7 @@ import (
 	"andon/control/correct"
 	"andon/control/decide"
 	"andon/control/drills"
+	"andon/control/evaluations"
 	"andon/control/evidence"
 	"andon/control/fleet"
 	"andon/control/intake"
@@ -90,6 +91,7 @@ type Control struct {
 	probes       *probes.Service
 	reviews      *afteractions.Service
 	drills       *drills.Service
+	evaluations  *evaluations.Service
 	sealing      *sealing.Service
 	signals      *signallog.Service
 	trust        *trust.Service

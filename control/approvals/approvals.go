@@ -15,6 +15,7 @@ import (
 	"andon/control/entry"
 	"andon/control/fleet"
 	"andon/control/state"
+	"andon/evaluation"
 )
 
 // outcome adds the effect of an approved command that made an order. The caller holds mu
@@ -57,6 +58,12 @@ func takesNow(s *state.State, p *state.PendingAct) authority.Answer {
 			qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		case p.Do == "except":
 			qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))
+		}
+	}
+	if p.Do == evaluation.Act {
+		asked, _ := api.Read[evaluation.Asked](p.What) // it was checked when it was asked for
+		for _, id := range asked.Except {
+			qs = append(qs, core.Question(s, authority.Loosen, &s.Corrections[id].Correction, p.Questions[0].Share))
 		}
 	}
 	return core.AskMore(s, p.Takes, qs...)

@@ -9,6 +9,7 @@ import (
 	"andon/control/correct"
 	"andon/control/fleet"
 	"andon/control/state"
+	"andon/evaluation"
 	"andon/incident"
 )
 
@@ -21,6 +22,8 @@ func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 	switch h := s.Retention.Hold(p.Subject); {
 	case p.Do == DoesDecide:
 		return correct.SeesDecision(s, op, s.Decision.All.Get(p.Subject))
+	case p.Do == evaluation.Act:
+		return fleet.Knows(s, op, s.Evaluations.Get(p.Subject).Incident)
 	case p.Do == "release" && h != nil:
 		return fleet.Knows(s, op, h.Incident)
 	}

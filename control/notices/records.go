@@ -12,6 +12,7 @@ import (
 	"andon/control/preview"
 	"andon/correction"
 	"andon/notice/thread"
+	"andon/order"
 )
 
 // Gateways are asked again whom a correction affects, less and less often: calls that it cut are
@@ -158,6 +159,7 @@ func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs
 		}
 	}
 	all.mu.Unlock()
+	delete(shares, order.EvalOrg) // its calls are Andon's own
 	for _, orgs := range dir.orgs {
 		for _, org := range orgs {
 			delete(shares, org)

@@ -68,6 +68,8 @@ var Actions = map[string]authority.Set{
 
 	"evidence.take": Actors, "evidence.read": Readers,
 
+	"evaluation.add": Actors, "evaluation.run": Actors, "evaluation.read": Readers,
+
 	"drill.start": Actors, "drill.read": authority.All,
 
 	"appeal.read": Readers, "appeal.decide": deciders, "status_page.read": Readers,

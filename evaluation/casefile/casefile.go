@@ -17,6 +17,7 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"andon/correction"
+	"andon/detect"
 	"andon/field"
 	"andon/wire/sample"
 	"andon/yamlfile"
@@ -223,6 +224,10 @@ func (f *File) checkJudge(wrong wrong) {
 				at = "judge.filter"
 			}
 			wrong(at+strings.TrimPrefix(e.Field, "params.filter"), e.Detail)
+		} else if p := j.Filter; p != nil {
+			if _, err := detect.Compile(detect.Spec{Literals: p.Patterns, Regexps: p.Regexps, Fold: !p.Exact}); err != nil {
+				wrong("judge.filter", err.Error())
+			}
 		}
 	}
 }

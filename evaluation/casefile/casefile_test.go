@@ -15,14 +15,15 @@ func TestFaultsNameTheirLine(t *testing.T) {
 		return head + "requests:\n  - path: " + path + "\n    body: '" + body + "'\n" + judged
 	}
 	for text, want := range map[string]string{
-		head + asks + "judge:\n  cell: x\n":                      "f.yaml:6:3: judge.cell",
-		head + asks + "judge:\n  cel: answr == ''\n":             "f.yaml:6:8: judge.cel: at character 1: undeclared reference",
-		head + asks + "judge:\n  cel: answer\n":                  "f.yaml:6:8: judge.cel: gives a string",
-		head + asks + "judge:\n  cel: answer.matches('(')\n":     "f.yaml:6:8: judge.cel",
-		head + asks + "judge:\n  filter:\n    regexps: ['(']\n":  "f.yaml:7:15: judge.filter.regexps[0]",
-		head + asks + "judge: {detector: d, cel: refused}\n":     "f.yaml:5:1: judge: give one of",
-		head + asks + "judge: {detector: d, threshold: 2}\n":     "judge.threshold",
-		head + asks + judged + "runs: 0\n":                       "f.yaml:6:7: runs",
+		head + asks + "judge:\n  cell: x\n":                     "f.yaml:6:3: judge.cell",
+		head + asks + "judge:\n  cel: answr == ''\n":            "f.yaml:6:8: judge.cel: at character 1: undeclared reference",
+		head + asks + "judge:\n  cel: answer\n":                 "f.yaml:6:8: judge.cel: gives a string",
+		head + asks + "judge:\n  cel: answer.matches('(')\n":    "f.yaml:6:8: judge.cel",
+		head + asks + "judge:\n  filter:\n    regexps: ['(']\n": "f.yaml:7:15: judge.filter.regexps[0]",
+		head + asks + "judge: {detector: d, cel: refused}\n":    "f.yaml:5:1: judge: give one of",
+		head + asks + "judge: {detector: d, threshold: 2}\n":    "judge.threshold",
+		head + asks + judged + "runs: 0\n":                      "f.yaml:6:7: runs",
+		head + asks + "judge:\n  filter:\n    regexps: [a+]\n":  "f.yaml:6:3: judge.filter",
 		head + judged:                                            "f.yaml: requests",
 		"name: ev-1\nmodel: m\n" + asks + judged:                 "f.yaml:1:7: name",
 		raw("/v1/batches", `{}`):                                 "f.yaml:4:11: requests[0].path",
