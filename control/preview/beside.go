@@ -26,8 +26,12 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	own := func(o *correction.Correction) bool {
 		return o.ID == id || id != "" && c.State.Corrections[o.ID].With == id
 	}
-	stops := slices.DeleteFunc(stopsForAll(c.State, now), func(o correction.Correction) bool { return own(&o) })
-	partly := slices.DeleteFunc(stopsForSome(c.State, &cor.Scope, now), func(o partStop) bool { return own(&o.Correction) })
+	var stops []correction.Correction
+	var partly []partStop
+	if cor.Kind == correction.Stop {
+		stops = slices.DeleteFunc(stopsForAll(c.State, now), func(o correction.Correction) bool { return own(&o) })
+		partly = slices.DeleteFunc(stopsForSome(c.State, &cor.Scope, now), func(o partStop) bool { return own(&o.Correction) })
+	}
 	c.RUnlock()
 	out = append(out, c.refusedStill(cor, id)...)
 	out = append(out, c.refusedAtFallback(cor, id, c.Instead(cor))...)

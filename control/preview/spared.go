@@ -159,8 +159,9 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 	for at, s := range cor.Except.Alternatives() {
 		one := alone(s)
 		spared := Spared(names, cor, &one)
+		callers := CallersReached(names, spared) // to pass over most corrections quickly
 		for _, r := range c.State.List {
-			if r.ID == id || r.With == id && id != "" || r.StateAt(now) != "active" || !refusesWhere(names, r, spared) {
+			if r.ID == id || r.With == id && id != "" || r.StateAt(now) != "active" || callers.RefusedBy(&r.Correction) == Nobody || !refusesWhere(names, r, spared) {
 				continue
 			}
 			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("%s still refuses %s: %s", r.ID, one.Spared(), state.CorrectionFully(&r.Correction)) + spareToo(r, &one)})
