@@ -161,7 +161,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	in, desk := install(t), newInbox(t)
 	lead := in.team(func(p *plan.Plan) {
 		p.WayBack = plan.WayBackRequired
-		p.Restoration = &stage.Stages{Steps: []stage.Stage{{Who: &correction.Scope{Orgs: []string{"acme"}}, Soak: correction.Duration(time.Hour)}, {Share: new(1.0)}}}
+		p.Restoration = &stage.Stages{Steps: []stage.Stage{{Who: &correction.Scope{Orgs: []string{"acme"}}, Soak: correction.Duration(time.Hour), Breach: "p95_ms > before.p95_ms + 1e6"}, {Share: new(1.0)}}}
 		i := slices.IndexFunc(p.Playbooks, func(b playbook.Playbook) bool { return b.Name == "misused-account" })
 		p.Playbooks[i].Restoration = &stage.Stages{Steps: []stage.Stage{{Share: new(0.25)}}}
 		p.Contacts = append(p.Contacts, plan.Contact{Name: "desk", VerifiedAt: p.Contacts[0].VerifiedAt, Channels: []plan.Channel{{Kind: "webhook", Address: desk.URL}}})
@@ -170,6 +170,8 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	approve := func(v api.Restoration) {
 		in.command(lead, "POST", "/approvals/"+v.Approval.ID+"/approve", because, nil)
 	}
+	in.expect("before the stop", 200, in.d.CallerKey, "sim-large")
+	in.recorded("model=sim-large", 1)
 	in.post("/corrections?hold_down=override", strings.Replace(stopOfLarge, `"reason"`, `"for":"10m","reason"`, 1))
 	desk.gets(in, `"kind":"first"`)
 	in.refuses("POST", "/corrections/c-1/lift", because, "way_back_required")
@@ -190,7 +192,8 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	if in.command(lead, "GET", "/corrections/c-1", "", &stop); time.Until(stop.ExpiresAt) < 2*time.Hour || stop.Restoration != "rs-2" {
 		t.Errorf("it ends at %s, in the middle of %q", stop.ExpiresAt, stop.Restoration)
 	}
-	if !testing.Short() { // an update waits for five seconds after the message before it
+	if !testing.Short() { // an update waits for five seconds after the message before it, and so does the baseline
+		in.eventually("the baseline is in the ledger", func() bool { return strings.Contains(in.printed("log"), "latency before c-1 were recorded") })
 		desk.gets(in, "no longer applies to selected callers (stage 1)")
 	}
 

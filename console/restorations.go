@@ -34,6 +34,9 @@ func (d *restorationData) Stairs() (out []stair) {
 	const full = 64
 	for i, x := range d.Steps {
 		s := stair{RestorationStage: x, Label: stages.Percent(*x.Share), Height: max(2, full**x.Share), Current: i+1 == d.Step && d.Live()}
+		if !x.Scope().All { // how large a part of all callers these are is not known
+			s.Height = max(2, s.Height/8)
+		}
 		s.Top, s.Callers = full-s.Height, strings.TrimPrefix(x.Whom, s.Label+" of ")
 		out = append(out, s)
 	}

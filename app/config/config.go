@@ -149,7 +149,7 @@ type Alert struct {
 	// the same one.
 	Secret string `yaml:"secret"`
 	// The events that it gets: `pull`, `glass`, `overdue`, `gateway`, `split_view`,
-	// `roster_gap`, `probe`, `revoked`, `endpoint`, `alarm`. Left out, it gets all.
+	// `roster_gap`, `probe`, `restoration`, `revoked`, `endpoint`, `alarm`. Left out, it gets all.
 	Events []string `yaml:"events"`
 }
 

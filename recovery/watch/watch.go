@@ -107,6 +107,11 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 	}
 	facts, calls := f.facts(r, x, in.Facts), f.Counts.Served+f.Counts.Errors
 	f.Breach = evaluate(x.Breach, stage.Breach, facts, calls)
+	for i := range f.Breach {
+		if f.Breach[i].Holds == stage.No {
+			f.Breach[i].Why = "" // what is missing did not matter
+		}
+	}
 	if r.Open {
 		f.Gates = append(f.conditions(x, len(in.Gateways)), evaluate(x.Pass, stage.Pass, facts, calls)...)
 	}
