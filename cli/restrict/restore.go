@@ -32,10 +32,10 @@ func (c restorer) restoreCmd() *cobra.Command {
 		stages                   staged
 	)
 	cmd := &cobra.Command{
-		Use: "restore ID… | --before ID | --revision N | --at TIME", Short: "Give access back in stages, or return to an earlier state in one step",
+		Use: "restore [ID…] [--before ID | --revision N | --at TIME]", Short: "Give access back in stages, or return to an earlier state in one step",
 		Long: `With corrections, or an incident: give access back in stages. They are those of the playbook or
 the plan, else 10 %, 50 % and all callers. All stages are approved at once, as a lift is. Each opens by
-itself when the gates of the one before hold, and a breach restricts again. andon restorations follows it.
+itself when the gates of the one before hold, and a breach restricts again. To follow it: andon restorations ls
 
 With --before, --revision or --at:
 return to the corrections of an earlier time, in one step on all gateways. Those that were made
