@@ -9,13 +9,16 @@ PREFIX  ?= /usr/local
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
 .DEFAULT_GOAL := help
-.PHONY: help run build install dist test test-sdks test-long test-packages shots suites agents lint check bench fuzz
+.PHONY: help run demo build install dist test test-sdks test-long test-packages shots suites agents lint check bench fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 run: build ## control plane, gateway, ledger, bus and a simulated provider in one process
 	@exec ./bin/andon dev
+
+demo: build ## one incident from the first signal to the review, in under a minute
+	@exec ./bin/andon demo
 
 build: ## build bin/andon
 	@GO="$(GO)" sh .ci/build.sh

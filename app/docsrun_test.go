@@ -47,6 +47,7 @@ func TestCommandsOfPagesRun(t *testing.T) {
 	servers := cli.Daemons{Serve: configured, Control: configured, Gateway: configured, Dev: configured, Sim: tool, Issuer: tool, Muted: OpenMuted,
 		Witness: func(context.Context, string, []string, io.Writer) error { return nil },
 		SMTP:    func(context.Context, string, string, io.Writer) error { return nil },
+		Demo:    func(context.Context, cli.Demo) error { return nil },
 		Sink:    func(context.Context, string, string, io.Writer) error { return nil }}
 	pages := manual(t)
 	done, all := 0, 0

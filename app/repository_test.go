@@ -142,7 +142,8 @@ var may = map[string][]string{
 	"console":   {"textfile", "recovery", "afteraction", "appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
 	"app":       {"delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
 	"cli":       {"yamlfile", "evaluation", "recovery", "afteraction", "appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
-	"cmd":       {"app", "cli"},
+	"demo":      {"afteraction", "api", "app", "correction", "incident", "ledger", "plan", "recovery", "sim", "words"},
+	"cmd":       {"app", "cli", "demo"},
 	"packaging": {"app", "cli"},
 }
 

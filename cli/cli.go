@@ -33,6 +33,9 @@ type Env = term.Env
 // Daemons are the functions that start the control plane, a gateway and the other servers.
 type Daemons = term.Daemons
 
+// Demo is what andon demo gets from its process.
+type Demo = term.Demo
+
 // Main runs one command and returns its exit code.
 func Main(ctx context.Context, env Env) int {
 	t := &term.Command{Env: env}
@@ -44,7 +47,7 @@ func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := t.Root(slices.Concat(
 		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), outside.Commands(t), afteractions.Commands(t),
-		term.In(term.Running, c.devCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()),
+		term.In(term.Running, c.devCmd(), c.demoCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()),
 	))
 	addExamples(andon)
 	andon.Version = t.Version

@@ -50,8 +50,18 @@ type Daemons struct {
 	SMTP    func(ctx context.Context, listen, http string, out io.Writer) error
 	Sink    func(ctx context.Context, listen, secret string, out io.Writer) error
 
+	// Demo plays one incident, and returns when that is over.
+	Demo func(ctx context.Context, d Demo) error
+
 	// Muted loads a control plane from a copy of a data folder without starting it, and returns at once.
 	Muted func(ctx context.Context, c *config.Config) (api.DrillCopy, error)
+}
+
+// Demo is what andon demo gets from its process. It converts to demo.Options, which explains the fields.
+type Demo struct {
+	In                      io.Reader
+	Out                     io.Writer
+	Pause, Terminal, Colour bool
 }
 
 // Command has the environment and the global flags, which all commands share.

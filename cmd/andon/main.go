@@ -13,6 +13,7 @@ import (
 
 	"andon/app"
 	"andon/cli"
+	"andon/demo"
 )
 
 // Builds set these with -ldflags "-X main.version=…". Without commit, that of the build
@@ -40,6 +41,7 @@ func run() int {
 		Daemons: cli.Daemons{
 			Serve: app.Serve, Control: app.RunControl, Gateway: app.RunGateway, Dev: app.Dev, Sim: app.RunSim, Issuer: app.RunIssuer, Witness: app.RunSimWitness, SMTP: app.RunSimSMTP, Sink: app.RunSimSink,
 			Muted: app.OpenMuted,
+			Demo:  func(ctx context.Context, d cli.Demo) error { return demo.Run(ctx, demo.Options(d)) },
 		},
 	})
 }
