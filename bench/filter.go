@@ -22,7 +22,7 @@ func filterRow(b *bench) (*result, error) {
 	if len(all) == 0 { // the benchmark skips itself
 		return nil, errAbsent{"the text to filter", "detect/bench_test.go names the files and their folder"}
 	}
-	free, filtered, err := b.firstTokens(pick(b, 400, 100, 50))
+	free, filtered, err := firstTokens(b, pick(b, 400, 100, 50))
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func filterRow(b *bench) (*result, error) {
 }
 
 // firstTokens measures streams through a gateway with a filter and one without, alternately.
-func (b *bench) firstTokens(n int) (free, filtered []time.Duration, err error) {
+func firstTokens(b *bench, n int) (free, filtered []time.Duration, err error) {
 	provider, err := b.provider("sim")
 	if err != nil {
 		return nil, nil, err

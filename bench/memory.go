@@ -23,7 +23,7 @@ func memoryRow(b *bench) (*result, error) {
 		if idle[t.name] = float64(groupResident(t.child.pid())); idle[t.name] == 0 {
 			return nil, errors.New("the resident memory of a process is not known on this system")
 		}
-		full, parts, err := b.holdStreams(t, f.provider, n)
+		full, parts, err := holdStreams(b, t, f.provider, n)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.name, err)
 		}
@@ -39,7 +39,7 @@ func memoryRow(b *bench) (*result, error) {
 
 // holdStreams returns a proxy's resident memory with n live streams, and for Andon a sentence about
 // what it consists of. It stops the proxy.
-func (b *bench) holdStreams(t, provider *target, n int) (resident float64, parts string, err error) {
+func holdStreams(b *bench, t, provider *target, n int) (resident float64, parts string, err error) {
 	var idle, live memory
 	if t.name == andon {
 		if err := t.child.ask(question{Do: "memory"}, &idle); err != nil {

@@ -28,7 +28,7 @@ type stopper struct {
 
 // stopOnce holds n streams, sends the command, and waits until all of them have ended, also on the
 // provider's side.
-func (b *bench) stopOnce(s *stopper, sim *target, req []byte, n int) error {
+func stopOnce(b *bench, s *stopper, sim *target, req []byte, n int) error {
 	var addrs []string
 	for _, t := range s.proxies {
 		addrs = append(addrs, t.addr)
@@ -97,7 +97,7 @@ func (b *bench) stops(n, gateways int, interval time.Duration, rounds int, bound
 	}
 	stoppers := []*stopper{own}
 	if b.against == "" {
-		if theirs, err := b.haproxies(gateways, provider.addr); err == nil {
+		if theirs, err := haproxies(b, gateways, provider.addr); err == nil {
 			stoppers = append(stoppers, theirs)
 		} else if !absent(err) {
 			return nil, err
@@ -106,7 +106,7 @@ func (b *bench) stops(n, gateways int, interval time.Duration, rounds int, bound
 	req := request(chatPath, p.key(), streamBody(fmt.Sprintf("tokens=100000 interval=%s", interval)))
 	for range b.upTo(rounds) {
 		for _, s := range stoppers {
-			if err := b.stopOnce(s, provider, req, n); err != nil {
+			if err := stopOnce(b, s, provider, req, n); err != nil {
 				return nil, fmt.Errorf("%s: %w %s", s.name, err, s.proxies[0].child.errs)
 			}
 		}
@@ -135,7 +135,7 @@ func (b *bench) stops(n, gateways int, interval time.Duration, rounds int, bound
 }
 
 // haproxies starts n HAProxy processes, whose command goes to all of them at once.
-func (b *bench) haproxies(n int, provider string) (*stopper, error) {
+func haproxies(b *bench, n int, provider string) (*stopper, error) {
 	s := &stopper{name: haproxy}
 	for range n {
 		t, err := b.haproxy(provider)

@@ -49,7 +49,7 @@ func streamsRow(b *bench) (*result, error) {
 		return nil, err
 	}
 	b.clean()
-	paces, err := b.paced()
+	paces, err := paced(b)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +136,7 @@ type pace struct {
 }
 
 // paced runs paced streams through every target, alternately.
-func (b *bench) paced() (map[string]*pace, error) {
+func paced(b *bench) (map[string]*pace, error) {
 	f, err := b.contenders("provider")
 	if err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ const firingsEach = 10
 // triggerRow has one key after the other hit a filter on two gateways, which reaches a trigger that blocks it.
 func triggerRow(b *bench) (*result, error) {
 	rounds := pick(b, 10, 3, 3)
-	p, clients, err := b.withTriggers((rounds + firingsEach - 1) / firingsEach)
+	p, clients, err := withTriggers(b, (rounds + firingsEach - 1) / firingsEach)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func triggerRow(b *bench) (*result, error) {
 }
 
 // withTriggers starts a control plane and two gateways, with n filters and a trigger for each.
-func (b *bench) withTriggers(n int) (p *realPlane, clients []*client, err error) {
+func withTriggers(b *bench, n int) (p *realPlane, clients []*client, err error) {
 	provider, err := b.provider("provider")
 	if err != nil {
 		return nil, nil, err
