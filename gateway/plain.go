@@ -64,21 +64,22 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		x.fail(p)
 		return true
 	}
+	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
 	if x.limits().rebound(c, resp, buf[:n], whole) { // the call is repeated
-		conn.Release(resp)
+		conn.Close()
 		return false
 	}
 	if why := x.limits().misfit(buf[:n]); why != nil {
-		conn.Release(resp)
+		conn.Close()
 		return x.deny(c, why, "")
 	}
 	if x.unused && x.rewrite.Tally && bytes.Contains(buf[:n], []byte("stream_options")) {
 		x.g.silent.Store(c.model.host, nil) // the call is repeated without stream_options
-		conn.Release(resp)
+		conn.Close()
 		return false
 	}
 	if whole && answered(resp) && x.limits().beyond(buf[:n]) {
-		conn.Release(resp)
+		conn.Close()
 		x.wr.Usage(x.rt, buf[:n], &x.usage)
 		return x.deny(c, x.limits().unheld(), "")
 	}
