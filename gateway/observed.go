@@ -14,6 +14,7 @@ import (
 	"andon/gateway/observe"
 	"andon/gateway/probing"
 	"andon/gateway/record"
+	"andon/gateway/trait"
 	"andon/order"
 	"andon/signaltype"
 	"andon/wire"
@@ -27,6 +28,7 @@ type observed struct {
 	refused string // the category of the provider's refusal; "": there was none
 	trials  []shadowFilter
 	session observe.Session // noted early, since a long stream frees its request
+	prompt  *trait.Prompt   // likewise
 
 	mu      sync.Mutex  // a realtime session has two goroutines
 	matched []string    // the filters whose match was reported

@@ -31,18 +31,32 @@ func (x signalStage) noteTraits(c *call, r *record.Call) {
 	if x.probe != nil {
 		return // an evaluation repeats the prompts of callers, and is not related to them
 	}
-	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Category: x.observed.refused, NotServed: r.Outcome == record.Failed}
+	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Category: x.observed.refused, NotServed: r.Outcome == record.Failed, Prompt: x.observed.prompt}
 	x.observed.mu.Lock()
 	t.Filters = x.observed.matched
 	x.observed.mu.Unlock()
 	if r.Outcome == record.Refused || r.Outcome == record.Limited || r.Outcome == record.Cut {
 		t.NotServed, t.StoppedBy = true, r.Corrections
 	}
-	var body []byte
-	if c.req.Generates && !x.env.Form && x.rt.Op != wire.OpBatch {
-		body = x.body
+	x.g.traits.Add(t, x.promptBody(c))
+}
+
+// promptBody returns the body of a call if it has a prompt for the store of traits; else nil.
+func (x signalStage) promptBody(c *call) []byte {
+	if x.probe != nil || !c.req.Generates || x.env.Form || x.rt.Op == wire.OpBatch {
+		return nil
 	}
-	x.g.traits.Add(t, body)
+	return x.body
+}
+
+// notePrompt passes the prompt to the store of traits before the call ends, since its body is freed.
+func (x signalStage) notePrompt(c *call) {
+	if body := x.promptBody(c); body != nil {
+		x.observed.mu.Lock()
+		flagged := len(x.observed.matched) > 0
+		x.observed.mu.Unlock()
+		x.observed.prompt = x.g.traits.Ahead(body, flagged)
+	}
 }
 
 // reaching returns the corrections on callers that reach a request now; on any model if it names none.

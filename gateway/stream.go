@@ -247,7 +247,7 @@ func (x *exchange) pass(c *call, resp *http.Response, flusher http.Flusher, even
 	}
 	if first {
 		x.provider().copyHead(c, resp, -1)
-		x.keepOnly(resp) // until now the call could be repeated
+		x.keepOnly(c, resp) // until now the call could be repeated
 		c.calls.Store(x.called)
 		x.timing.First = time.Since(c.began)
 	}
@@ -325,13 +325,10 @@ func (x *exchange) broken(c *call, conn *upstream.Conn, framer *wire.Framer, sen
 
 // keepOnly frees what a running stream no longer needs: its request may have been large, and
 // it may run for an hour.
-func (x *exchange) keepOnly(resp *http.Response) {
+func (x *exchange) keepOnly(c *call, resp *http.Response) {
 	if cap(x.body) > bufferSize {
-		var small []byte // its end passes the prompt to the store of traits
-		if len(x.body) <= bufferSize && !x.env.Form {
-			small = bytes.Clone(x.body)
-		}
-		x.body, x.env = small, wire.Envelope{} // env refers to the body
+		x.signals().notePrompt(c)
+		x.body, x.env = nil, wire.Envelope{} // env refers to the body
 	}
 	x.sent, resp.Header = nil, nil
 	giveBack(&x.head)

@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/mark"
 	"andon/gateway/queue"
 	"andon/gateway/record"
 	"andon/order"
@@ -58,6 +59,7 @@ type Call struct {
 	Category  string   // why the provider refused it; "": it did not
 	StoppedBy []string // the corrections that refused or ended it
 	NotServed bool
+	Prompt    *Prompt // from Ahead; nil: Add gets the body
 }
 
 // flagged reports whether a filter or the provider has objected to the call.
@@ -67,6 +69,14 @@ func (c *Call) flagged() bool { return len(c.Filters) > 0 || c.Category != "" }
 type waiting struct {
 	Call
 	body *[]byte // nil: it is not to be read
+}
+
+// Prompt is what is left of a body that was read before its call ended. Its fields are guarded by Store.work.
+type Prompt struct {
+	body   *[]byte // nil once it is read
+	key    string  // of the marks; "": the body was skipped
+	marks  []mark.Mark
+	called []string
 }
 
 // Store holds the traits of one gateway's callers. It is safe for concurrent use.
@@ -131,6 +141,17 @@ func (s *Store) Add(c Call, body []byte) {
 	if !s.queue.Add(&w) {
 		s.lost.Add(1)
 	}
+}
+
+// Ahead takes the body of a call that goes on, so that a long stream need not hold it. The result
+// belongs in the Call that Add gets at the end. flagged says that a filter has matched. Ahead never blocks.
+func (s *Store) Ahead(body []byte, flagged bool) *Prompt {
+	if s == nil || s.cfg.KeepPrompts == 0 {
+		return nil
+	}
+	p := &Prompt{body: s.copyOf(body, flagged)}
+	s.queue.Add(&waiting{Call: Call{Prompt: p}}) // if there is no room, it is read at the end
+	return p
 }
 
 // copyOf copies a body if the budget has room for it.
@@ -201,9 +222,15 @@ func (s *Store) drain() {
 		if !ok {
 			return
 		}
-		s.take(&w)
-		if w.body != nil {
-			bodies[bits.Len(uint(len(*w.body)))].Put(w.body)
+		if w.Prompt != nil {
+			s.read(w.Prompt)
+		} else if w.body != nil {
+			w.Prompt = &s.reader.prompt
+			w.Prompt.body = w.body
+			s.read(w.Prompt)
+		}
+		if w.Request != nil {
+			s.take(&w)
 		}
 	}
 }

@@ -263,6 +263,23 @@ func TestBothEndsOfALargePromptAreMarked(t *testing.T) {
 	b.expect(t, order.LikeAsk{Text: passage}, "before", "behind")
 }
 
+func TestAPromptThatWasReadAheadCountsAtTheEndOfItsCall(t *testing.T) {
+	b := newBench(t, 1<<14)
+	early, late := b.Ahead(body(template), false), b.Ahead(body(template), false)
+	end := func(user string, p *Prompt) {
+		b.Add(Call{Request: &correction.Request{Org: "acme", Users: []string{user}}, End: b.now, Prompt: p}, nil)
+	}
+	end("early", early)
+	if b.expect(t, order.LikeAsk{Text: template}, "early"); late.body != nil {
+		t.Error("a call that goes on still has its body")
+	}
+	end("late", late)
+	end("too large", b.Ahead(make([]byte, maxBody+1), false))
+	if a := b.expect(t, order.LikeAsk{Text: template}, "early", "late"); a.Unmarked != 1 {
+		t.Errorf("%d prompts count as skipped", a.Unmarked)
+	}
+}
+
 func TestAnApplicationsOwnTextLinksNoCallers(t *testing.T) {
 	b, r := newBench(t, 1<<14), rand.New(rand.NewPCG(3, 3))
 	wrapper, attack := prose(r, 900), prose(r, 400)

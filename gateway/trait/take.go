@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"math/bits"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -12,7 +13,6 @@ import (
 	"unicode/utf8"
 
 	"andon/correction"
-	"andon/gateway/mark"
 	"andon/order"
 	"andon/wire/turns"
 )
@@ -27,7 +27,7 @@ const (
 type reader struct {
 	talk     turns.Conversation
 	texts    [][]byte
-	marks    []mark.Mark
+	prompt   Prompt // of a call whose body came with its end
 	value    []byte
 	tools    []string
 	networks map[netip.Prefix]string
@@ -86,9 +86,13 @@ func (s *Store) take(w *waiting) {
 		name, user = q.Users[0], cached(&r.users, q.Users[0], s.number)
 	}
 	id := idOf(org, key, user)
-	r.talk.Called = r.talk.Called[:0]
-	if w.body != nil {
-		s.readBody(w, id, user)
+	var called []string
+	if p := w.Prompt; p != nil {
+		if called = p.called; p.key == "" {
+			s.skipped(w.End)
+		} else if len(p.marks) > 0 {
+			s.prompts.add(p.key, prompt{caller: id, user: user, at: at, flagged: w.flagged()}, p.marks)
+		}
 	}
 
 	h := s.shardOf(id)
@@ -121,8 +125,8 @@ func (s *Store) take(w *waiting) {
 		slices.Sort(r.tools)
 		see(kindTools, "offers ", slices.Compact(r.tools)...)
 	}
-	if called := r.talk.Called; len(called) > 0 {
-		see(kindTools, "called ", called[max(len(called)-lastCalled, 0):]...)
+	if len(called) > 0 {
+		see(kindTools, "called ", called...)
 	}
 	if q.IP.IsValid() {
 		see(kindNetwork, "", cached(&r.networks, networkOf(q.IP), s.network))
@@ -159,19 +163,20 @@ func (r *reader) join(prefix string, names []string) []byte {
 	return fmt.Appendf(bytes.ToValidUTF8(b[:min(len(b), maxValue-16)], nil), "… (%08x)", uint32(sum>>32))
 }
 
-// readBody stores the marks of a call's prompt, and leaves its tools in the reader.
-func (s *Store) readBody(w *waiting, id, user uint64) {
-	r := &s.reader
-	r.talk.Read(*w.body)
-	key := s.terms.Load().current()
-	if key == nil { // the control plane has not been reached yet
-		s.skipped(w.End)
+// read replaces a prompt's body by its marks and the tools that were called last. The caller holds s.work.
+func (s *Store) read(p *Prompt) {
+	if p.body == nil {
 		return
 	}
-	r.texts = appendEnds(r.texts[:0], r.talk.Texts, maxText/2)
-	if r.marks = key.Append(r.marks[:0], r.texts...); len(r.marks) > 0 {
-		s.prompts.add(key.ID(), prompt{caller: id, user: user, at: w.End.UnixMilli(), flagged: w.flagged()}, r.marks)
+	r := &s.reader
+	r.talk.Read(*p.body)
+	p.key, p.called = "", append(p.called[:0], r.talk.Called[max(len(r.talk.Called)-lastCalled, 0):]...)
+	if key := s.terms.Load().current(); key != nil { // else the control plane has not been reached yet
+		r.texts = appendEnds(r.texts[:0], r.talk.Texts, maxText/2)
+		p.key, p.marks = key.ID(), key.Append(p.marks[:0], r.texts...)
 	}
+	bodies[bits.Len(uint(len(*p.body)))].Put(p.body)
+	p.body = nil
 }
 
 // appendEnds appends the first and the last n bytes of the texts, which are read as one.
