@@ -15,7 +15,7 @@ const firingsEach = 10
 // triggerRow has one key after the other hit a filter on two gateways, which reaches a trigger that blocks it.
 func triggerRow(b *bench) (*result, error) {
 	rounds := pick(b, 10, 3, 3)
-	p, clients, err := withTriggers(b, (rounds + firingsEach - 1) / firingsEach)
+	p, clients, err := withTriggers(b, (rounds+firingsEach-1)/firingsEach)
 	if err != nil {
 		return nil, err
 	}
