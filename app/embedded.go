@@ -2,10 +2,12 @@ package app
 
 import "context"
 
-// Attend lets commands on this machine find a started App and reload its configuration, until ctx
-// ends. It is for programs that run several Apps in one process. The returned channel must be closed
-// before Stop is called.
-func (a *App) Attend(ctx context.Context) (ended <-chan struct{}) {
+// Embedded is a started App in a program that runs several, such as andon demo.
+type Embedded struct{ *App }
+
+// Attend lets commands on this machine find the App and reload its configuration, until ctx ends.
+// Wait for the returned channel before calling Stop.
+func (a Embedded) Attend(ctx context.Context) (ended <-chan struct{}) {
 	a.announce()
 	done := make(chan struct{})
 	go func() {
@@ -16,7 +18,7 @@ func (a *App) Attend(ctx context.Context) (ended <-chan struct{}) {
 }
 
 // BusURL is the address of the embedded bus; "" if it does not listen in this process.
-func (a *App) BusURL() string {
+func (a Embedded) BusURL() string {
 	if a.server == nil || a.server.Addr() == "" {
 		return ""
 	}
@@ -25,7 +27,7 @@ func (a *App) BusURL() string {
 
 // ConsoleURL returns an address that logs any browser on this machine in as the first operator, until
 // Stop; "" if the control plane is not in this process.
-func (a *App) ConsoleURL() string {
+func (a Embedded) ConsoleURL() string {
 	if a.control == nil {
 		return ""
 	}

@@ -168,28 +168,27 @@ func (in *installation) configure(name, text string) (string, error) {
 }
 
 // startApp starts a part from its configuration alone: the environment is not read.
-func (in *installation) startApp(ctx context.Context, name string, part app.Parts, text string) (*app.App, error) {
+func (in *installation) startApp(ctx context.Context, name string, part app.Parts, text string) (a app.Embedded, err error) {
 	file, err := in.configure(name, text)
 	if err != nil {
-		return nil, err
+		return a, err
 	}
 	cfg, err := config.Load(config.Options{File: file})
 	if err != nil {
-		return nil, err
+		return a, err
 	}
 	check := cfg.CheckGateway
 	if part == app.Control {
 		check = cfg.CheckControl
 	}
 	if err := check(); err != nil {
-		return nil, err
+		return a, err
 	}
-	a, err := app.New(cfg, part, in.log.With("part", name))
-	if err != nil {
-		return nil, err
+	if a.App, err = app.New(cfg, part, in.log.With("part", name)); err != nil {
+		return a, err
 	}
 	if err := a.Start(ctx); err != nil {
-		return nil, err
+		return a, err
 	}
 	attending, end := context.WithCancel(ctx)
 	ended := a.Attend(attending)

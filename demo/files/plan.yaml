@@ -128,6 +128,9 @@ contacts:
       - {kind: email, address: desk@acme.example}
     verified_at: DAY-1
 
+terms:
+  - {name: standard, orgs: [acme, globex, initech, example], default: permitted, source: The terms of use}
+
 retention:
   - {class: requests, keep: 30d, basis: To look into incidents, pseudonymous: true}
   - {class: incidents, keep: 365d, basis: To show how incidents were handled}
