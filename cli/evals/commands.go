@@ -122,7 +122,7 @@ func (c *command) runCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "run ID", Short: "Run a case on the incident's version and on the fix, at the provider", Args: term.Exactly(1),
 		Long: `Run a case through a gateway as the org andon-eval. These are real calls, and the provider charges for them.
-If the old version fails k of n runs, the fix has to pass 3·n/k without a failure.
+If the old version fails k of n runs, the fix has to pass 3n/k runs without a failure.
 
 If a correction is in the way, the run needs an exception, with the same approvals as any other. It holds only for the
 calls of this case, within the bounds. Afterwards the case runs again by itself when a version, filter or fallback changes.`,
