@@ -215,11 +215,45 @@ func (t *term) call(c ast.CallExpr) error {
 			return errors.New("under takes two counts and a rate between 0 and 1, as in under(finds, served, 0.001)")
 		}
 		t.rates = append(t.rates, float64(p))
+	case len(args) == 2:
+		if err := checkRate(name, args[0], args[1]); err != nil {
+			return err
+		}
 	}
 	for _, arg := range args {
 		if err := t.walk(arg); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// mirrored has, for each comparison, the one that says the same with its operands swapped.
+var mirrored = map[string]string{operators.Less: operators.Greater, operators.LessEquals: operators.GreaterEquals, operators.Greater: operators.Less,
+	operators.GreaterEquals: operators.LessEquals, operators.Equals: operators.Equals, operators.NotEquals: operators.NotEquals}
+
+// checkRate refuses to compare a rate with a number that was meant as a percentage: error_rate > 20 would
+// never be breached, and error_rate < 5 would always pass.
+func checkRate(operator string, rate, bound ast.Expr) error {
+	if mirrored[operator] == "" {
+		return nil
+	}
+	if rate.Kind() == ast.LiteralKind {
+		operator, rate, bound = mirrored[operator], bound, rate
+	}
+	name := rate.AsIdent()
+	if rate.Kind() == ast.SelectKind {
+		name = rate.AsSelect().Operand().AsIdent() + "." + rate.AsSelect().FieldName()
+	}
+	var n float64
+	switch v := bound.AsLiteral().(type) {
+	case types.Int:
+		n = float64(v)
+	case types.Double:
+		n = float64(v)
+	}
+	if (name == ErrorRate || name == BeforeErrorRate) && (n > 1 || n == 1 && (operator == operators.Greater || operator == operators.LessEquals)) {
+		return fmt.Errorf("%s is never above 1, so this comparison would always have the same result; for %g %% write %.6g", name, n, n/100)
 	}
 	return nil
 }

@@ -126,6 +126,18 @@ func TestGatesThatCouldHideMissingDataAreRefused(t *testing.T) {
 	}
 }
 
+func TestARateIsNotComparedWithAPercentage(t *testing.T) {
+	for text, want := range map[string]string{
+		"error_rate > 20": "for 20 % write 0.2", "error_rate < 5.0": "write 0.05", "errors >= 5 && 2.5 <= error_rate": "write 0.025",
+		"error_rate > 1": "write 0.01", "1.0 >= error_rate": "write 0.01", "!(before.error_rate > 10)": "before.error_rate is never above 1",
+		"error_rate >= 1": "", "error_rate < 1.0": "", "100.0 * error_rate > 20": "", "error_rate * 2.0 > before.error_rate": "", "p95_ms > 20": "",
+	} {
+		if _, err := Compile(text, Breach); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}
+
 func TestAStageHasTheGatesOfTheOneBefore(t *testing.T) {
 	s := parse(t, `{"steps": [{"who": {"orgs": ["acme"]}, "surfaces": ["desk"], "share": 0.1, "by": "org", "soak": "1h", "pass": "errors == 0", "cap": {"metric": "requests", "limit": 600, "window": "1m"}},
 		{"share": 0.5, "pass": "probes"}, {"share": 1, "soak": "2h", "samples": 30}]}`)
