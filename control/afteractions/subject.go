@@ -152,7 +152,9 @@ func (x subject) row(s *state.State, now time.Time) api.AfterActionRow {
 	case x.incident != nil:
 		v.Title, v.Exercise = x.incident.Title, x.incident.Kind == incident.Exercise
 	case x.correction != nil:
-		v.Title = x.correction.Does() + " of " + x.correction.Reaches()
+		applied := x.correction.Correction
+		applied.Returned = nil
+		v.Title = applied.Does() + " of " + applied.Reaches()
 	default:
 		v.Title = "break-glass: " + x.glass.Says
 	}

@@ -173,7 +173,11 @@ func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error
 		case x.id != v.ID:
 			return nil, api.NewProblem("changed_since", v.ID+" has become part of "+x.id+"; nothing was changed")
 		case state == afteraction.Pending:
-			return nil, api.NewProblem("out_of_order", x.id+" is not contained yet, so its review cannot be completed")
+			p := api.NewProblem("out_of_order", x.id+" is not contained yet, so its review cannot be completed")
+			if x.incident != nil {
+				p.Hint = "once it is: andon incident status " + x.id + " contained"
+			}
+			return nil, p
 		case e.Waive != "" && !afteraction.Waivable(x.reasons(s)):
 			return nil, api.BadField("waive", "is not possible for an incident of SEV-1 or SEV-2")
 		case e.Waive == "" && len(v.Missing) > 0:

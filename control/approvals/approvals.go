@@ -92,7 +92,9 @@ func openAct(s *state.State, id string, early time.Time) (*state.PendingAct, err
 		return nil, noAct(id)
 	}
 	if p.State != state.ActOpen {
-		return nil, api.NewProblem("approval_closed", fmt.Sprintf("%s was %s at %s", p.ID, p.State, p.Ended.Format(time.RFC3339)))
+		closed := api.NewProblem("approval_closed", fmt.Sprintf("%s is no longer open: %s at %s", p.ID, p.State, p.Ended.Format(time.RFC3339)))
+		closed.Hint = "andon approvals show " + p.ID
+		return nil, closed
 	}
 	if !early.Before(p.Until) && p.Takes.Then != authority.Stay {
 		return nil, api.NewProblem("approval_closed", fmt.Sprintf("%s was open until %s; send the command again", p.ID, p.Until.Format(time.RFC3339)))
