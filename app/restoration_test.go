@@ -199,7 +199,12 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 
 	// What an approver has seen no longer counts after a tightening.
 	asked := in.post("/restorations/rs-2/advance", because)
-	in.post("/restorations/rs-2/tighten", because)
+	if says := asked.Next.Says; !strings.HasSuffix(says, "if all gates hold; "+asked.Approval.ID+" waits for approval") {
+		t.Errorf("the gates open the next stage without that approval: %s", says)
+	}
+	if next := in.post("/restorations/rs-2/tighten", because).Next; next.Command != "andon restorations resume rs-2" {
+		t.Errorf("after the tightening: %+v", next)
+	}
 	in.do("POST", in.a.ControlURL()+"/api/v1/approvals/"+asked.Approval.ID+"/approve", lead, because)
 	in.restorationWhen("rs-2", func(v *api.Restoration) bool { return inState("tightened", 0)(v) && v.Approval == nil })
 	in.expect("after the tightening", 503, in.d.CallerKey, "sim-large")
@@ -270,6 +275,21 @@ func TestOtherCommandsOpenNoStage(t *testing.T) {
 	}
 	in.post("/restore", fmt.Sprintf(`{"revision":%d,"reason":"as it was"}`, open.Revision))
 	in.expect("after the stop has come back", 503, in.d.CallerKey, "sim-large")
+}
+
+func TestARestorationSaysWhomItsStagesMiss(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.post("/corrections", stopOfLarge)
+	in.post("/corrections", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
+	in.post("/corrections", strings.Replace(stopOfLarge, `"scope":{`, `"scope":{"orgs":["globex"],`, 1))
+	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "also stopped by c-3, which", "no stage is for all callers")
+	if v := in.post("/restorations", `{"corrections":["c-1","c-3"],"reason":"fixed",`+slowStages+`}`); len(v.Warnings) > 0 {
+		t.Errorf("%q", v.Warnings)
+	}
+	if review := in.printed("after-action", "show", "c-1"); !strings.Contains(review, "applied c-1: stop L3 of model sim-large.") || strings.Contains(review, "given back") {
+		t.Errorf("the stop was applied to all callers:\n%s", review)
+	}
 }
 
 func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {

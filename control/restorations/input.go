@@ -127,13 +127,18 @@ func newer(s *state.State, r *recovery.Record, models []string) string {
 		if k.History[0].Entry < r.Count.Entry {
 			break
 		}
-		reserved := len(k.Scope.Orgs) == 1 && order.ReservedOrg(k.Scope.Orgs[0])
-		if k.Mode != correction.Shadow && !reserved && overlap(k.Scope.Models, models) && shareCallers(&k.Scope, new(r.Stage().Scope())) &&
-			slices.ContainsFunc(r.Corrections, func(id string) bool { return shareCallers(&k.Scope, &s.Corrections[id].Scope) }) {
+		if restrictsToo(s, r, models, k) && shareCallers(&k.Scope, new(r.Stage().Scope())) {
 			return k.ID
 		}
 	}
 	return ""
+}
+
+// restrictsToo reports whether a correction may restrict callers and models of a restoration's corrections.
+func restrictsToo(s *state.State, r *recovery.Record, models []string, k *state.Record) bool {
+	reserved := len(k.Scope.Orgs) == 1 && order.ReservedOrg(k.Scope.Orgs[0])
+	return k.Mode != correction.Shadow && !reserved && overlap(k.Scope.Models, models) &&
+		slices.ContainsFunc(r.Corrections, func(id string) bool { return shareCallers(&k.Scope, &s.Corrections[id].Scope) })
 }
 
 // shareCallers reports whether two scopes may reach the same caller.

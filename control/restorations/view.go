@@ -12,6 +12,7 @@ import (
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/state"
+	"andon/correction"
 	"andon/recovery"
 	"andon/recovery/stage"
 	"andon/recovery/watch"
@@ -92,7 +93,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 	}
 	c.RLock()
 	v := describe(c.State, cl.Op, r)
-	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, c.input(c.State, r))...), c.warnings(r)
+	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, c.input(c.State, r))...), c.warnings(c.State, r)
 	c.RUnlock()
 	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
 	v.Says, v.Next = "nothing was changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
@@ -165,7 +166,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 		v.Breach, v.OnBreach = found.Breach, r.AfterBreach(in.Sev1)
 		v.Counts = &api.RestorationCounts{Since: r.Count.Since, Served: n.Served, Errors: n.Errors, Cut: n.Cut, Refused: n.Refused, Finds: n.Finds, WatchedMS: found.Soaked.Milliseconds()}
 	}
-	if v.Warnings = c.warnings(r); r.Open {
+	if v.Warnings = c.warnings(s, r); r.Open {
 		v.Gates = found.Gates
 	}
 	if v.Next = next(s, r, found, in.Now.UTC()); v.Next.Command != "" {
@@ -186,8 +187,9 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Tim
 	if step := r.Step(); step < len(r.Stages.Steps) {
 		n.Step, then = step+1, fmt.Sprintf("stage %d opens for %s", step+1, r.Stages.Steps[step].Whom())
 	}
-	switch act := asked(s, r.ID); {
-	case act != "":
+	act := approvable(s, r)
+	switch {
+	case act != "" && (!r.Agreed || r.Held()):
 		n.Says, n.Command = then+" once "+act+" is approved", "andon approve "+act
 	case r.State == recovery.Tightened || r.Held():
 		n.Says, n.Command = "no stage opens until an operator resumes it", "andon restorations resume "+r.ID
@@ -201,7 +203,22 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Tim
 	default:
 		n.Says = then + " as soon as all gates hold"
 	}
+	if act != "" && r.Agreed && !r.Held() { // it goes on without that approval
+		n.Says, n.Command = n.Says+"; "+act+" waits for approval", "andon approve "+act
+	}
 	return n
+}
+
+// approvable is like asked, but leaves out a request that is about to fail since the restoration has changed.
+func approvable(s *state.State, r *recovery.Record) string {
+	act := asked(s, r.ID)
+	if act == "" {
+		return ""
+	}
+	if a, err := api.Read[agreement](s.Authority.Acts[act].What); err == nil && a.Version != r.Version {
+		return ""
+	}
+	return act
 }
 
 // again returns the command that restores the same corrections.
@@ -210,7 +227,13 @@ func again(r *recovery.Record) string {
 }
 
 // warnings names what will not work as the stages say. The caller holds the core's lock.
-func (c *Service) warnings(r *recovery.Record) (out []string) {
+func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
+	if ids := c.otherStops(s, r); len(ids) > 0 {
+		out = append(out, "also stopped by "+few(ids)+", which this restoration does not end: the callers in that scope stay stopped, and the gates get no served calls from them")
+	}
+	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
+		out = append(out, "no stage is for all callers: once the last one has passed, any others get access at once, and no gate watches them")
+	}
 	var old []string
 	lacking := map[string][]string{} // gateways, by detector
 	for _, p := range fleet.Ordered(c.fleet) {
@@ -239,6 +262,17 @@ func (c *Service) warnings(r *recovery.Record) (out []string) {
 		}
 	}
 	return out
+}
+
+// otherStops returns the stops in force that are not part of a restoration, and may reach its callers.
+func (c *Service) otherStops(s *state.State, r *recovery.Record) (ids []string) {
+	models, now := modelsOf(s, r.Corrections), c.EarliestNow()
+	for _, k := range c.Unended() {
+		if k.Kind == correction.Stop && !slices.Contains(r.Corrections, k.ID) && k.StateAt(now) == "active" && restrictsToo(s, r, models, k) {
+			ids = append(ids, k.ID)
+		}
+	}
+	return ids
 }
 
 func few(names []string) string {
