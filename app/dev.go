@@ -68,7 +68,7 @@ func Dev(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		if err := a.writeDev(&d); err != nil {
 			return err
 		}
-		a.printDev(out, &d)
+		printDev(a, out, &d)
 		return nil
 	})
 }
@@ -168,7 +168,7 @@ func writePrivate(name string, data []byte) error {
 	return durable.WriteFile(name, data, 0o600)
 }
 
-func (a *App) printDev(out io.Writer, d *DevFile) {
+func printDev(a *App, out io.Writer, d *DevFile) {
 	self := os.Args[0]
 	if wd, err := os.Getwd(); err == nil {
 		if rel, err := filepath.Rel(wd, self); err == nil && filepath.IsAbs(self) && !strings.HasPrefix(rel, "..") {
