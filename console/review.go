@@ -148,13 +148,13 @@ func postReviewAct(v *visit) (err error) {
 	var day time.Time
 	if text := value("day"); text != "" {
 		if day, err = time.Parse(time.DateOnly, text); err != nil {
-			return showReview(v, incidentForm{cmp.Or(value("id"), act), v.r.PostForm, "Nothing was saved: write the day as 2027-01-31."})
+			return showReview(v, incidentForm{cmp.Or(value("item"), act), v.r.PostForm, "Nothing was saved: write the day as 2027-01-31."})
 		}
 		day = document.EndOf(day)
 	}
 	switch act {
 	case "actions":
-		x := api.ActionChange{ID: value("id"), Text: value("text"), Owner: value("owner"), Due: day, Evidence: value("evidence"), Status: value("status"), Reason: value("reason")}
+		x := api.ActionChange{ID: value("item"), Text: value("text"), Owner: value("owner"), Due: day, Evidence: value("evidence"), Status: value("status"), Reason: value("reason")}
 		_, err = post[api.CorrectiveAction](v, at+"/actions", x)
 	case "disclosure":
 		x := api.DisclosureDecision{Decision: value("disclosure"), Reason: value("reason"), Text: value("text"), Until: day, Hazards: map[string]bool{}}
@@ -172,7 +172,7 @@ func postReviewAct(v *visit) (err error) {
 		_, err = post[api.AfterAction](v, at+"/findings", x)
 	}
 	if p := correctable(err); p != nil {
-		return showReview(v, incidentForm{cmp.Or(value("id"), act), v.r.PostForm, "Nothing was saved: " + explained(p)})
+		return showReview(v, incidentForm{cmp.Or(value("item"), act), v.r.PostForm, "Nothing was saved: " + explained(p)})
 	} else if err != nil {
 		return err
 	}

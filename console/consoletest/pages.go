@@ -43,6 +43,7 @@ var Pages = []Page{
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
 	{"review", "/incidents/{incident}/review"},
+	{"after-action", "/after-actions/{incident}"},
 	{"after-actions", "/after-actions"},
 	{"notices", "/notices?incident={incident}"},
 	{"notice", "/notices/{notice}"},
