@@ -174,6 +174,7 @@ func listRow(b *bench) (*result, error) {
 	type round struct{ began, sent, taken, held time.Time }
 	var rounds []round
 	var idle, loaded memory
+	time.Sleep(time.Second) // what the caller's first calls allocate is not the list's
 	if err := t.child.ask(question{Do: "memory"}, &idle); err != nil {
 		return nil, err
 	}

@@ -33,7 +33,6 @@ func memoryRow(b *bench) (*result, error) {
 	}
 	r.detail = fmt.Sprintf("Growth of resident memory with %s streams, without the kernel's socket buffers; 1 KB is 1,000 bytes.", thousands(int64(n))) + r.detail
 	r.add(figure{what: "memory of a live stream", unit: size, of: each, peer: nginx, bound: 1.5})
-	r.add(figure{what: "resident memory without load", unit: size, of: idle})
 	return r, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // Result codes of SQLite (https://www.sqlite.org/rescode.html). The low byte is the primary
@@ -86,18 +87,23 @@ func writeCheckpointFile(db string, signed []byte) {
 }
 
 // checkpointWriter writes the checkpoint file in the background, so that no append waits for it. Of
-// the checkpoints that come while it writes, it writes the last one.
+// the checkpoints that come meanwhile, it writes the last one.
 type checkpointWriter struct {
 	next    atomic.Pointer[[]byte] // nil: none waits
 	writing sync.Mutex
 	running sync.WaitGroup
 }
 
+// checkpointDelay keeps the file's work away from the disk and the processors while a command's order
+// spreads, and lets a series of commands share one write.
+const checkpointDelay = 20 * time.Millisecond
+
 func (w *checkpointWriter) write(db string, signed []byte) {
 	if w.next.Swap(&signed) != nil {
 		return // the goroutine of the one that waited takes this one
 	}
 	w.running.Go(func() {
+		time.Sleep(checkpointDelay)
 		w.writing.Lock()
 		defer w.writing.Unlock()
 		writeCheckpointFile(db, *w.next.Swap(nil))

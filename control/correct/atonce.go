@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sort"
 	"time"
 
 	"andon/api"
@@ -21,11 +22,9 @@ const atOnce = time.Minute
 // another incident is never the same; nor is a narrower one, which has to stay if the other is lifted.
 func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction.Correction, now time.Time) *state.Record {
 	var recent []*state.Record
-	for _, r := range slices.Backward(s.List) {
-		if now.Sub(r.Created()) > atOnce {
-			break
-		}
-		if r.With == "" && r.CreatedBy != op.ID && r.Kind == cor.Kind && r.StateAt(c.EarliestNow()) == "active" {
+	first := sort.Search(len(s.List), func(i int) bool { return now.Sub(s.List[i].Created()) <= atOnce })
+	for _, r := range slices.Backward(s.List[first:]) {
+		if r.Kind == cor.Kind && r.CreatedBy != op.ID && r.With == "" && r.StateAt(c.EarliestNow()) == "active" {
 			recent = append(recent, r)
 		}
 	}

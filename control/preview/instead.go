@@ -30,6 +30,9 @@ type refuserOf struct {
 // its callers. Those that refuse them to all are already considered in instead. The caller
 // must not hold mu.
 func (c *Service) refusers(cor *correction.Correction, id string, instead []api.Instead) (out []refuserOf) {
+	if !slices.ContainsFunc(instead, func(i api.Instead) bool { return i.By != "" }) {
+		return nil
+	}
 	models, now := c.fleet.Models(), c.EarliestNow()
 	c.RLock()
 	defer c.RUnlock()

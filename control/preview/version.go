@@ -86,6 +86,9 @@ func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out 
 func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 	c.RLock()
 	defer c.RUnlock()
+	if r := c.State.Corrections[id]; r == nil || r.Params.Pin == "" {
+		return nil
+	}
 	for _, r := range c.State.List {
 		if n := len(r.History); r.Params.Pin != "" && r.Gone == "lifted" && r.History[n-1].Reason == "replaced by "+id {
 			out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("it replaces %s, which pinned version %s; once it is lifted, nothing is pinned", r.ID, r.Params.Pin)})

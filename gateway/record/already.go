@@ -59,13 +59,14 @@ func (w *worker) already(p *profile, x *row) bool {
 	if !w.p.itself && x.outcome != Refused && x.outcome != Limited && x.outcome != Cut {
 		return false
 	}
-	if w.p.inForce == nil {
+	inForce := w.p.inForce()
+	if inForce == nil {
 		return true
 	}
 	w.req = p.req
 	x.fill(&w.req, w.users[:])
 	v := &w.verdict
-	w.p.inForce.Decide(&w.req, w.p.now, v)
+	inForce.Decide(&w.req, w.p.now, v)
 	if w.p.itself {
 		return !v.Allowed()
 	}

@@ -18,9 +18,9 @@ type plan struct {
 	c        correction.Correction
 	now      correction.Span
 	full     *correction.Policy
-	inForce  *correction.Policy // the other corrections in force; nil: unknown, and recorded refusals count
-	itself   bool               // whether c is in force; it is left out of inForce
-	possible *correction.Policy // applies to every call to which full might apply; nil: full can decide all calls
+	inForce  func() *correction.Policy // the other corrections in force, compiled when first needed; nil from it: unknown, and recorded refusals count
+	itself   bool                      // whether c is in force; it is left out of inForce
+	possible *correction.Policy        // applies to every call to which full might apply; nil: full can decide all calls
 
 	beside   *correction.Policy        // corrections in force that affect versions; nil: none
 	fallback func(model string) string // the model's own fallback

@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -49,8 +50,9 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	if err != nil {
 		return nil, err
 	}
-	p.inForce = r.inForce(beside, lists, p.c.ID)
-	p.itself = p.inForce != nil && beside.has(p.c.ID)
+	id := p.c.ID
+	p.inForce = sync.OnceValue(func() *correction.Policy { return r.inForce(beside, lists, id) })
+	p.itself = beside.Policy != nil && beside.has(id) && p.inForce() != nil
 	out.Others = p.itself
 	if _, spend := c.Params.Clamp["session_spend"]; spend {
 		p.unpriced = beside.Unpriced
