@@ -15,7 +15,7 @@ type Correction struct {
 	State        string        `json:"state" enum:"scheduled,active,expired,lifted"` // scheduled: it has not begun; expired: it ended by itself
 	Revision     uint64        `json:"revision"`                                     // revision of the order with its last change
 	Effect       Effect        `json:"effect"`
-	TimeToEffect *float64      `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it; missing: not every gateway does
+	TimeToEffect *float64      `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it; missing: not every gateway does, or one that was stale got it later
 	Verified     *Verified     `json:"verified,omitempty"`          // what probes have found; for one that has ended, the last verdict; missing: it was never in force, or ended without one
 	CreatedBy    string        `json:"created_by"`
 	LiftedAt     time.Time     `json:"lifted_at,omitzero"` // when it was lifted

@@ -17,8 +17,11 @@ var whenOf = map[string][]string{
 
 // whenAST parses and checks an expression; nil if it is not valid.
 func whenAST(expr string) *cel.Ast {
+	if expr == "" || len(expr) > MaxWhenBytes {
+		return nil
+	}
 	env, err := whenEnv()
-	if err != nil || len(expr) > MaxWhenBytes {
+	if err != nil {
 		return nil
 	}
 	a, iss := env.Compile(expr)

@@ -100,8 +100,11 @@ func maySpare(n *fleet.ModelNames, reached, spared string) bool {
 
 // bounds returns the scope without conditions that do not limit whom the correction
 // affects: those by which allow_only admits callers, and subjects whose linked accounts are
-// affected as well.
+// affected as well. It is read-only.
 func bounds(cor *correction.Correction) *correction.Scope {
+	if !AllowsOnly(cor) && len(cor.Params.Linked) == 0 && cor.Params.Disable == nil && cor.Kind != correction.Use {
+		return &cor.Scope
+	}
 	s := cor.Scope
 	if AllowsOnly(cor) || len(cor.Params.Linked) > 0 {
 		for _, l := range CallersOf(&s) {

@@ -45,8 +45,11 @@ func CallersReached(n *fleet.ModelNames, cor *correction.Correction) *Callers {
 	return c
 }
 
-// reachOf returns the scope that limits whom a correction affects, without linked accounts.
+// reachOf returns the scope that limits whom a correction affects, without linked accounts. It is read-only.
 func reachOf(cor *correction.Correction) *correction.Scope {
+	if cor.Params.Linked == nil {
+		return bounds(cor)
+	}
 	own := *cor
 	own.Params.Linked = nil
 	return bounds(&own)

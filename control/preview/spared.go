@@ -160,8 +160,9 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 		one := alone(s)
 		spared := Spared(names, cor, &one)
 		callers := CallersReached(names, spared) // to pass over most corrections quickly
+		parts := map[string]*Callers{}
 		for _, r := range c.State.List {
-			if r.ID == id || r.With == id && id != "" || r.StateAt(now) != "active" || callers.RefusedBy(&r.Correction) == Nobody || !refusesWhere(names, r, spared) {
+			if r.ID == id || r.With == id && id != "" || r.StateAt(now) != "active" || callers.RefusedBy(&r.Correction) == Nobody || !refusesWhere(names, r, spared, parts) {
 				continue
 			}
 			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("%s still refuses %s: %s", r.ID, one.Spared(), state.CorrectionFully(&r.Correction)) + spareToo(r, &one)})
@@ -175,14 +176,22 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 
 // refusesWhere reports whether a correction refuses all callers that another one reaches, at least
 // for the models and surfaces that it names.
-func refusesWhere(n *fleet.ModelNames, r *state.Record, cor *correction.Correction) bool {
-	part := *cor
-	for _, l := range []struct{ own, of *[]string }{{&part.Scope.Models, &r.Scope.Models}, {&part.Scope.Surfaces, &r.Scope.Surfaces}} {
-		if len(*l.own) == 0 {
-			*l.own = *l.of
-		}
+// parts keeps the callers of cor by models and surfaces, which most corrections have in common.
+func refusesWhere(n *fleet.ModelNames, r *state.Record, cor *correction.Correction, parts map[string]*Callers) bool {
+	models, surfaces := cor.Scope.Models, cor.Scope.Surfaces
+	if len(models) == 0 {
+		models = r.Scope.Models
 	}
-	return CallersReached(n, &part).RefusedBy(&r.Correction) == All
+	if len(surfaces) == 0 {
+		surfaces = r.Scope.Surfaces
+	}
+	key := strings.Join(models, "\n") + "\x00" + strings.Join(surfaces, "\n")
+	if parts[key] == nil {
+		part := *cor
+		part.Scope.Models, part.Scope.Surfaces = models, surfaces
+		parts[key] = CallersReached(n, &part)
+	}
+	return parts[key].RefusedBy(&r.Correction) == All
 }
 
 // spareToo returns the command that spares callers in another correction, too; "" if there is none.
