@@ -27,7 +27,6 @@ func (c *Control) recordInBackground() {
 		case <-tick.C:
 		case <-c.Wake:
 		}
-		c.Priority.Yield(ctx) // an entry of its own would make the next command wait for the disk
 		c.recordOnce(ctx)
 	}
 }
