@@ -279,6 +279,9 @@ func (g *gatherer) addEarlier() {
 		}
 		if g.began().Sub(in.OpenedAt) <= year && happened(in) && g.s.Book().Sees(g.reader, in) {
 			e := causesOf(g.s, subject{id: in.ID, incident: in})
+			if len(e.Threats)+len(e.Origins) == 0 { // nothing can recur
+				continue
+			}
 			e.Recurrence = api.Recurrence{ID: in.ID, Title: in.Title, At: in.OpenedAt,
 				Actions: slices.DeleteFunc(actions(g.s, in.ID, g.Now), func(a api.CorrectiveAction) bool { return afteraction.IsIdea(&a) })}
 			g.Earlier = append(g.Earlier, e)

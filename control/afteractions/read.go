@@ -17,49 +17,18 @@ import (
 	"andon/control/fleet"
 )
 
-const (
-	maxListed = 500
+const maxListed = 500
 
-	// aloneAfter is when the review of a stop without an incident begins to wait. Until then the stop has
-	// two other dates, and may still get an incident.
-	aloneAfter = 3 * 24 * time.Hour
-)
-
-func (c *Service) getReviews(cl *core.Call) error {
-	waiting, list := cl.Query().Get("waiting") == "true", api.AfterActionList{}
-	c.RLock()
-	s, now := c.State, c.EarliestNow()
-	newest, reader := s.Last, fleet.ReaderOf(s, cl.Op)
-	if waiting {
-		newest = now.Add(-aloneAfter)
-	}
-	for _, x := range candidates(s, newest, now) {
-		if !x.seenBy(s, reader) || waiting && x.contained().IsZero() && !s.AfterActions.Has(x.id) {
-			continue
-		}
-		v := x.row(s, now)
-		if waiting && (!v.Due.IsZero() || late(v.DisclosureDue, now)) || !waiting && (len(v.Reasons) > 0 || s.AfterActions.Has(x.id)) {
-			list.Reviews = append(list.Reviews, v)
-		}
-	}
-	c.RUnlock()
-	rank := func(v *api.AfterActionRow) int {
-		return slices.Index([]bool{!v.Due.IsZero(), v.CompletedAt.IsZero(), true}, true)
-	}
-	slices.SortStableFunc(list.Reviews, func(a, b api.AfterActionRow) int {
-		return cmp.Or(rank(&a)-rank(&b), a.Due.Compare(b.Due), b.CompletedAt.Compare(a.CompletedAt))
-	})
-	list.Total = len(list.Reviews)
-	list.Reviews = list.Reviews[:min(list.Total, cl.Query().Number("limit", 100))]
-	return cl.Reply(http.StatusOK, list)
-}
-
-// begun calls use for each review that was begun and that the caller may see, while it holds mu.
-func (c *Service) begun(cl *core.Call, use func(x subject, now time.Time)) {
+// begun calls use for each review that was begun and that the caller may see, while it holds mu. With
+// withActions it leaves out those that have none.
+func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now time.Time)) {
 	c.RLock()
 	defer c.RUnlock()
 	reader, now := fleet.ReaderOf(c.State, cl.Op), c.EarliestNow()
 	for _, r := range c.State.AfterActions.All() {
+		if withActions && len(r.Actions) == 0 {
+			continue
+		}
 		if x, ok := subjectOf(c.State, r.ID); ok && x.seenBy(c.State, reader) {
 			use(x, now)
 		}
@@ -68,7 +37,7 @@ func (c *Service) begun(cl *core.Call, use func(x subject, now time.Time)) {
 
 func (c *Service) getActions(cl *core.Call) error {
 	onlyLate, list := cl.Query().Get("late") == "true", api.CorrectiveActionList{}
-	c.begun(cl, func(x subject, now time.Time) {
+	c.begun(cl, true, func(x subject, now time.Time) {
 		for _, a := range actions(c.State, x.id, now) {
 			if afteraction.IsOpen(&a) && (a.Late || !onlyLate) {
 				list.Actions = append(list.Actions, a)
@@ -83,11 +52,11 @@ func (c *Service) getActions(cl *core.Call) error {
 
 func (c *Service) getCauses(cl *core.Call) error {
 	var list api.CauseList
-	c.begun(cl, func(x subject, now time.Time) {
+	c.begun(cl, false, func(x subject, now time.Time) {
 		if now.Sub(x.began()) > year || x.incident != nil && !happened(x.incident) {
 			return
 		}
-		e, open := causesOf(c.State, x), x.row(c.State, now).OpenActions
+		e, open := causesOf(c.State, x), openActions(c.State.AfterActions.Get(x.id))
 		for question, causes := range map[string][]string{"origin": e.Origins, "let_through": e.LetThrough, "threat": e.Threats} {
 			for _, cause := range causes {
 				i := slices.IndexFunc(list.Causes, func(n api.CauseCount) bool { return n.Question == question && n.Cause == cause })

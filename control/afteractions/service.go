@@ -18,6 +18,7 @@ type Service struct {
 	*core.Core
 	casework *casework.Service
 	refusals refusals
+	listings listings
 }
 
 // New returns the service.

@@ -168,12 +168,17 @@ func (x subject) row(s *state.State, now time.Time) api.AfterActionRow {
 	if r.Disclosure != nil {
 		v.DisclosureDue = r.Disclosure.Until
 	}
+	v.OpenActions = openActions(r)
+	return v
+}
+
+func openActions(r *afteraction.Review) (n int) {
 	for i := range r.Actions {
 		if afteraction.IsOpen(&r.Actions[i]) {
-			v.OpenActions++
+			n++
 		}
 	}
-	return v
+	return n
 }
 
 func late(due, now time.Time) bool { return !due.IsZero() && !now.Before(due) }
