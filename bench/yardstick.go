@@ -3,6 +3,7 @@ package main
 import (
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -13,9 +14,6 @@ const (
 	tableWalk  = "a table look-up per byte"
 	diskSync   = "a sync of 4 KiB"
 )
-
-// sink keeps the compiler from dropping the loops of yardsticks.
-var sink uint32
 
 // cycle returns n indexes that lead through all of them in random order (Sattolo's algorithm).
 func cycle(n int) []uint32 {
@@ -56,7 +54,7 @@ func readMemory() float64 {
 		}
 		took[i] = float64(time.Since(from)) / batch
 	}
-	sink += at
+	runtime.KeepAlive(at) // else the compiler may drop the loop
 	return median(took)
 }
 
@@ -83,7 +81,7 @@ func walkTable() float64 {
 		}
 		speeds[i] = float64(len(text)) / time.Since(from).Seconds()
 	}
-	sink += uint32(state)
+	runtime.KeepAlive(state)
 	return median(speeds)
 }
 
