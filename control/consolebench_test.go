@@ -74,7 +74,10 @@ func BenchmarkConsoleLarge(b *testing.B) {
 			b.ReportMetric((cpuTime(b)-cpu).Seconds()*1000/float64(len(took)), "ms-cpu") // that of the gateways, the bus and the client included
 		})
 	}
-	b.Run("50-open", func(b *testing.B) { l.openConsoles(b, largeThings["incident"]) })
+	b.Run("50-open", func(b *testing.B) {
+		l.catchUp() // the pages have moved the clock
+		l.openConsoles(b, largeThings["incident"])
+	})
 }
 
 // BenchmarkConsoleSmall measures an installation with three gateways: the size of the overview with all
@@ -97,10 +100,12 @@ func (w *world) openConsoles(b *testing.B, incident string) {
 	}
 	client, base := w.visit(), "http://"+w.c.Addr()
 	for b.Loop() {
+		size := w.c.Cfg.Log.Size()
 		alone := idle(10 * time.Second)
 		stop := consoletest.Watch(b.Context(), client, base, consoletest.Watched(incident), 50)
 		b.ReportMetric(idle(20*time.Second)-alone, "cores") // the consoles are spread evenly over their periods
 		must(b, stop())
+		b.ReportMetric(float64(w.c.Cfg.Log.Size()-size), "entries") // each has every page read again; an idle control plane writes none
 		b.ReportMetric(firstPage(b, base, "/", client)/1000, "KB-first-page")
 	}
 }

@@ -88,11 +88,12 @@ func newLarge(b *testing.B) *large {
 }
 
 // catchUp waits until the control plane has written what the history lacks: it asks all gateways for the
-// exposure of each recent incident. A real installation has done that when each was contained.
+// exposure of each recent incident, and reminds of overdue reviews every five seconds, a thousand at a time.
+// A real installation has done that over the years.
 func (l *large) catchUp() {
 	for size := uint64(0); size != l.c.Cfg.Log.Size(); {
 		size = l.c.Cfg.Log.Size()
-		time.Sleep(3 * time.Second)
+		time.Sleep(6 * time.Second)
 	}
 }
 
