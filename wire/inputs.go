@@ -135,126 +135,126 @@ func (r *PieceReader) body(depth int) {
 // input reads a message, a part of it, or a value inside. fixed means that its strings must
 // not be changed.
 func (r *PieceReader) input(ch Channel, fixed bool) {
-	s := r.S
-	mode := Running
-	if fixed {
-		mode |= Fixed
-	}
-	switch s.Kind() {
+	switch s := r.S; s.Kind() {
 	case '"':
+		mode := Running
+		if fixed {
+			mode |= Fixed
+		}
 		r.String(PieceText, ch, mode)
-		return
 	case '[':
 		s.Array()
 		for s.Element() {
 			r.input(ch, fixed)
 			r.signature = Region{}
 		}
-		return
 	case '{':
+		r.inputObject(ch, fixed)
 	default:
 		s.Skip()
-		return
 	}
-	start := s.Offset()
+}
+
+// inputFacts is what the members of an object say about it. They can come in any order.
+type inputFacts struct {
+	kind, role    string
+	data, media   string // data is Base64 or text, depending on other members
+	sealed, sound bool
+	result        bool // the object is the result of a tool, which is often JSON
+}
+
+// byModel reports whether the object is part of an earlier answer.
+func (o *inputFacts) byModel() bool {
+	if o.role != "" {
+		return o.role == "assistant" || o.role == "model"
+	}
+	return o.kind == "reasoning" || o.kind == "thought" || o.kind == "model_output" || strings.HasSuffix(o.kind, "_call")
+}
+
+func (r *PieceReader) inputObject(ch Channel, fixed bool) {
+	s := r.S
+	start, from := s.Offset(), len(r.Dst)
+	var o inputFacts
 	s.Object()
-	data, media, sealed, sound := "", "", false, false // data is Base64 or text, depending on other members
-	from, result := len(r.Dst), false                  // result: the object is the result of a tool, which is often JSON
-	kind, role := "", ""
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		text := s.Kind() == '"'
-		switch string(name) {
-		case "text", "content", "parts", "thinking", "reasoning", "reasoning_content", "refusal", "transcript", "output", "summary", "source":
-			r.input(ch, fixed)
-		case "result":
-			switch {
-			case text:
-				r.String(PieceOther, Channel{}, Fixed)
-			case s.Kind() == '{':
-				r.Walk(PieceOther, Channel{}, Every|Coded)
-			default:
-				r.input(ch, fixed)
-			}
-		case "response": // of a function; its members can have any name
-			r.Walk(PieceOther, Channel{}, Every|Coded)
-		case "variables":
-			r.variables(ch)
-		case "arguments", "args", "input", "action", "operation":
-			if text && string(name) == "arguments" {
-				r.String(PieceToolArguments, Channel{}, Coded)
-			} else if text {
-				r.String(PieceToolArguments, Channel{}, 0)
-			} else {
-				r.called(string(name) == "action" || string(name) == "operation")
-			}
-		case "type":
-			typ := r.Token()
-			kind = typ
-			result = result || strings.HasSuffix(typ, "tool_result") || typ == "function_result" || strings.HasSuffix(typ, "_call_output") || typ == "mcp_call"
-			sealed = Sealed(typ) || sealed
-			sound = sound || sealed && typ != "base64"
-		case "format":
-			sealed, sound = true, true
-			s.Skip()
-		case "mime_type", "mimeType", "media_type":
-			media = r.Token()
-		case "data":
-			if text {
-				data = r.Token()
-				continue
-			}
-			r.input(ch, fixed)
-		case "file_data", "url", "image_url", "file_url":
-			if text {
-				r.url(ch)
-			} else {
-				r.input(ch, fixed)
-			}
-		case "role":
-			if text {
-				role = r.Token()
-				result = result || role == "tool" || role == "function"
-			} else {
-				r.input(ch, fixed)
-			}
-		case "signature", "thoughtSignature", "thought_signature":
-			if text {
-				if at := s.Skip(); at.End-at.Start > 2 {
-					r.signature = at
-				}
-			} else {
-				r.input(ch, fixed)
-			}
-		case "id", "call_id", "item_id", "tool_call_id", "tool_use_id", "file_id",
-			"encrypted_content", "encrypted_index", "fingerprint", "detail", "ttl", "status", "custom_id", "model":
-			if text {
-				s.Skip()
-			} else {
-				r.input(ch, fixed)
-			}
-		default:
-			if text {
-				r.String(PieceOther, Channel{}, Fixed)
-			} else {
-				r.input(ch, fixed)
-			}
-		}
+		r.inputMember(&o, name, ch, fixed)
 	}
-	if result {
+	if o.result {
 		r.Encoded(from)
 	}
-	r.sign(from, kind, Region{Start: start, End: s.Offset()})
-	r.answer = role == "assistant" || role == "model" || role == "" && (kind == "reasoning" || kind == "thought" || kind == "model_output" || strings.HasSuffix(kind, "_call"))
-	switch {
-	case data == "", sound:
-	case sealed || media != "":
-		r.encoded(ch, data)
-		if !sealed && textual(media) {
-			r.plain(ch, data)
+	r.sign(from, o.kind, Region{Start: start, End: s.Offset()})
+	r.answer = o.byModel()
+	if o.data == "" || o.sound {
+		return
+	}
+	r.encoded(ch, o.data)
+	if !o.sealed && (o.media == "" || textual(o.media)) {
+		r.plain(ch, o.data)
+	}
+}
+
+// inputMember reads the value of one member of an object.
+func (r *PieceReader) inputMember(o *inputFacts, name []byte, ch Channel, fixed bool) {
+	s := r.S
+	kind := s.Kind()
+	switch string(name) {
+	case "text", "content", "parts", "thinking", "reasoning", "reasoning_content", "refusal", "transcript", "output", "summary", "source":
+		r.input(ch, fixed)
+	case "response": // of a function; its members can have any name
+		r.Walk(PieceOther, Channel{}, Every|Coded)
+	case "variables":
+		r.variables(ch)
+	case "arguments", "args", "input", "action", "operation":
+		switch {
+		case kind != '"':
+			r.called(string(name) == "action" || string(name) == "operation")
+		case string(name) == "arguments":
+			r.String(PieceToolArguments, Channel{}, Coded)
+		default:
+			r.String(PieceToolArguments, Channel{}, 0)
 		}
+	case "type":
+		typ := r.Token()
+		o.kind = typ
+		o.result = o.result || strings.HasSuffix(typ, "tool_result") || typ == "function_result" || strings.HasSuffix(typ, "_call_output") || typ == "mcp_call"
+		o.sealed = Sealed(typ) || o.sealed
+		o.sound = o.sound || o.sealed && typ != "base64"
+	case "format":
+		o.sealed, o.sound = true, true
+		s.Skip()
+	case "mime_type", "mimeType", "media_type":
+		o.media = r.Token()
 	default:
-		r.encoded(ch, data)
-		r.plain(ch, data)
+		switch {
+		case kind == '"':
+			r.inputString(o, name, ch)
+		case kind == '{' && string(name) == "result":
+			r.Walk(PieceOther, Channel{}, Every|Coded)
+		default:
+			r.input(ch, fixed)
+		}
+	}
+}
+
+// inputString reads a member whose name has a meaning only if its value is a string.
+func (r *PieceReader) inputString(o *inputFacts, name []byte, ch Channel) {
+	switch string(name) {
+	case "data":
+		o.data = r.Token()
+	case "file_data", "url", "image_url", "file_url":
+		r.url(ch)
+	case "role":
+		o.role = r.Token()
+		o.result = o.result || o.role == "tool" || o.role == "function"
+	case "signature", "thoughtSignature", "thought_signature":
+		if at := r.S.Skip(); at.End-at.Start > 2 {
+			r.signature = at
+		}
+	case "id", "call_id", "item_id", "tool_call_id", "tool_use_id", "file_id",
+		"encrypted_content", "encrypted_index", "fingerprint", "detail", "ttl", "status", "custom_id", "model":
+		r.S.Skip()
+	default:
+		r.String(PieceOther, Channel{}, Fixed)
 	}
 }
 

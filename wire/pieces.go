@@ -215,57 +215,78 @@ func (r *PieceReader) walk(kind PieceKind, ch Channel, mode Mode) (index uint32,
 			r.Shift(from, Channel{Text: Nth(k)})
 		}
 	case '{':
-		s.Object()
-		var data, dataEnd int // range of the pieces from the member "data"
-		sealed := false
-		for name, ok := s.Member(); ok; name, ok = s.Member() {
-			inner := ch
-			inner.Text += Name(name)
-			if mode&Running == 0 {
-				inner.Group += Name(name)
-			}
-			if mode&Every != 0 {
-				hides := mode&Schema != 0 && mode&within == 0 && secret(name)
-				if hides {
-					s.Skip()
-					continue
-				}
-				if mode&Schema == 0 || !schemaWord(name) {
-					r.key(kind, name)
-				}
-				if mode&within != 0 || describes(name) {
-					r.walk(kind, inner, mode|within)
-				} else {
-					r.walk(kind, inner, mode)
-				}
-				continue
-			}
-			switch k := s.Kind(); {
-			case string(name) == "index" && k == 0:
-				index, indexed = r.Index(), true
-			case k == '{' && string(name) == "env": // environment variables of a command, whose names the model chooses
-				r.walk(kind, inner, mode|Every)
-			case k != '"':
-				r.walk(kind, inner, mode)
-			case string(name) == "type":
-				sealed = sealed || Sealed(r.Token())
-			case strings.HasPrefix(string(name), "mime") || string(name) == "media_type":
-				sealed = sealed || !strings.HasPrefix(r.Token(), "text/")
-			case string(name) == "data":
-				data = len(r.Dst)
-				r.walk(kind, inner, mode)
-				dataEnd = len(r.Dst)
-			case Unsaid(name):
-				s.Skip()
-			default:
-				r.walk(kind, inner, mode)
-			}
+		if mode&Every == 0 {
+			return r.walkObject(kind, ch, mode)
 		}
-		if sealed {
-			r.Dst = slices.Delete(r.Dst, data, dataEnd)
-		}
+		r.walkEvery(kind, ch, mode)
 	default:
 		s.Skip()
+	}
+	return 0, false
+}
+
+// member returns the channel of a member of an object in ch.
+func (ch Channel) member(name []byte, mode Mode) Channel {
+	n := Name(name)
+	ch.Text += n
+	if mode&Running == 0 {
+		ch.Group += n
+	}
+	return ch
+}
+
+// walkEvery reads an object whose members can have any name, so that the names are text, too.
+func (r *PieceReader) walkEvery(kind PieceKind, ch Channel, mode Mode) {
+	s := r.S
+	s.Object()
+	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		inner := ch.member(name, mode)
+		if mode&Schema != 0 && mode&within == 0 && secret(name) {
+			s.Skip()
+			continue
+		}
+		if mode&Schema == 0 || !schemaWord(name) {
+			r.key(kind, name)
+		}
+		if mode&within != 0 || describes(name) {
+			r.walk(kind, inner, mode|within)
+		} else {
+			r.walk(kind, inner, mode)
+		}
+	}
+}
+
+// walkObject reads an object whose members the provider has named, and returns its member "index".
+func (r *PieceReader) walkObject(kind PieceKind, ch Channel, mode Mode) (index uint32, indexed bool) {
+	s := r.S
+	s.Object()
+	var data, dataEnd int // range of the pieces from the member "data"
+	sealed := false
+	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		inner := ch.member(name, mode)
+		switch k := s.Kind(); {
+		case string(name) == "index" && k == 0:
+			index, indexed = r.Index(), true
+		case k == '{' && string(name) == "env": // environment variables of a command, whose names the model chooses
+			r.walk(kind, inner, mode|Every)
+		case k != '"':
+			r.walk(kind, inner, mode)
+		case string(name) == "type":
+			sealed = sealed || Sealed(r.Token())
+		case strings.HasPrefix(string(name), "mime") || string(name) == "media_type":
+			sealed = sealed || !strings.HasPrefix(r.Token(), "text/")
+		case string(name) == "data":
+			data = len(r.Dst)
+			r.walk(kind, inner, mode)
+			dataEnd = len(r.Dst)
+		case Unsaid(name):
+			s.Skip()
+		default:
+			r.walk(kind, inner, mode)
+		}
+	}
+	if sealed {
+		r.Dst = slices.Delete(r.Dst, data, dataEnd)
 	}
 	return index, indexed
 }

@@ -189,40 +189,49 @@ func (w *rewriting) takeAlong() {
 
 // settle marks containers that are empty now, and elements that name or need a removed tool.
 func (w *rewriting) settle() error {
-	e, parts := w.e, w.e.parts
-	type inside struct {
-		had, stay bool
-		lost      int32
+	in := make([]content, len(w.e.parts))
+	left, lost, usable := w.markEmpty(in)
+	if !usable && (!w.e.idle || w.e.needed) {
+		return ErrOnlyTool
 	}
-	in := make([]inside, len(parts))
+	w.markMentions(in)
+	return w.markPointers(in, left, lost)
+}
+
+// content is what becomes of the parts inside of one part.
+type content struct {
+	had, stay bool  // it had some; some stay
+	lost      int32 // how many a place has lost
+}
+
+func (c *content) emptied() bool { return c.had && !c.stay }
+
+// markEmpty marks the containers that have lost all their content. It returns the marks of the lists
+// that stay and of those that are removed, and whether the model still has a tool.
+func (w *rewriting) markEmpty(in []content) (left, lost uint8, usable bool) {
 	within := func(p *part, gone bool) {
 		if p.up >= 0 {
 			in[p.up].had = true
 			in[p.up].stay = in[p.up].stay || !gone
 		}
 	}
-	var left, lost uint8 // marks of the lists that stay, and of those that are removed
-	usable, fixed := false, false
 	// Containers come before their content. In reverse order, everything in a list is known
 	// when the list is reached.
-	for i := len(parts) - 1; i >= 0; i-- {
-		p := &parts[i]
+	for i := len(in) - 1; i >= 0; i-- {
+		p, empty := &w.e.parts[i], in[i].emptied()
 		switch p.kind {
 		case aFixed:
-			fixed = true
+			usable = true
 		case aTool:
 			usable = usable || !w.gone[i] && p.is&deferred == 0
 			within(p, w.gone[i])
 		case aGroup:
-			if in[i].had && !in[i].stay {
+			if empty {
 				w.take(i)
 			}
 			within(p, w.gone[i])
 		case aList, aPlace:
-			empty := in[i].had && !in[i].stay
-			if p.kind == aList {
-				w.gone[i] = w.gone[i] || empty
-			}
+			w.gone[i] = w.gone[i] || empty && p.kind == aList
 			if empty {
 				lost |= p.tags
 			} else if in[i].had || p.kind == aList {
@@ -233,12 +242,13 @@ func (w *rewriting) settle() error {
 			}
 		}
 	}
-	if !usable && !fixed && (!e.idle || e.needed) {
-		return ErrOnlyTool
-	}
-	for i := range parts {
-		p := &parts[i]
-		switch {
+	return left, lost, usable
+}
+
+// markMentions marks the entries and references that name a removed tool.
+func (w *rewriting) markMentions(in []content) {
+	for i := range w.e.parts {
+		switch p := &w.e.parts[i]; {
 		case p.kind == anEntry && w.there[toolKey{p.typ, p.name}] > 0:
 			in[p.up].stay = true
 		case p.kind == anEntry && w.lost(p.typ, p.name):
@@ -248,6 +258,12 @@ func (w *rewriting) settle() error {
 			w.gone[i] = true
 		}
 	}
+}
+
+// markPointers marks the members that depend on removed lists alone. It fails if the request would
+// lose something that it needs.
+func (w *rewriting) markPointers(in []content, left, lost uint8) error {
+	parts := w.e.parts
 	for i := range parts {
 		p := &parts[i]
 		if w.gone[i] && p.up >= 0 && p.kind != aCaller && parts[p.up].kind == aPlace && !w.gone[p.up] {
@@ -258,7 +274,7 @@ func (w *rewriting) settle() error {
 		if p.kind != aPointer {
 			continue
 		}
-		if in[i].had && !in[i].stay {
+		if in[i].emptied() {
 			return ErrChosen
 		}
 		if w.gone[i] = p.tags&lost != 0 && p.tags&left == 0; w.gone[i] && p.is&forces != 0 {
