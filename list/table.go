@@ -141,7 +141,51 @@ func (x *reading) layout(sample []byte) (*table, error) {
 	if len(sample) == bufferBytes { // the last line may be incomplete
 		sample = sample[:bytes.LastIndexByte(sample, '\n')+1]
 	}
-	var lines []string
+	lines := firstLines(sample)
+	if len(lines) == 0 {
+		return nil, nil
+	}
+	t := &table{comma: delimiter(lines)}
+	sep, declared := strings.CutPrefix(lines[0], "sep=") // a line that spreadsheets write for other spreadsheets
+	if declared = declared && len(sep) == 1; declared {
+		t.comma = rune(sep[0])
+	}
+	rows, err := t.sample(sample)
+	if err != nil {
+		return nil, err
+	}
+	base := 0
+	if declared && len(rows) > 1 {
+		base, rows, t.skip = 1, rows[1:], 1
+	}
+	if column := x.Format.Column; column != "" {
+		return t, t.choose(dimension, column, rows, base)
+	}
+	if i, c, found := x.findHeader(rows); found {
+		row := rows[i]
+		t.skip, t.column, t.width, t.name = base+i+1, c, len(row), strings.TrimSpace(row[c])
+		if x.Unclear = unclear(row, c, rows[i+1:]); x.Unclear != "" && x.Strict {
+			return nil, &LineError{Line: t.skip, Detail: x.Unclear + ": give the column, by name or number", Table: true}
+		}
+		return t, nil
+	}
+	tabular := len(lines) == 1 && t.comma == ' ' || slices.ContainsFunc(lines, x.set.tabular)
+	if !tabular || !x.Strict {
+		return nil, nil
+	}
+	// Without a header, the column is clear if all others are empty.
+	c, other := onlyColumn(rows)
+	if other >= 0 {
+		row := rows[other]
+		return nil, &LineError{Line: base + other + 1, Detail: fmt.Sprintf("%.60q is a row with %d values, and no header says which of them are the %s: give the column, by name or number, %q for all of them, or say that each line is one entry",
+			strings.Join(row, string(t.comma)), len(row), dimension, AllColumns), Table: true}
+	}
+	t.column, t.name = c, strconv.Itoa(c+1)
+	return t, nil
+}
+
+// firstLines returns the first lines of a text that are neither empty nor comments.
+func firstLines(sample []byte) (lines []string) {
 	for line := range strings.Lines(string(sample)) {
 		if line = strings.TrimSpace(line); line != "" && (line[0] != '#' || strings.ContainsAny(line, ",;\t")) {
 			lines = append(lines, line)
@@ -150,68 +194,45 @@ func (x *reading) layout(sample []byte) (*table, error) {
 			break
 		}
 	}
-	if len(lines) == 0 {
-		return nil, nil
-	}
-	t := &table{comma: delimiter(lines)}
-	if rest, ok := strings.CutPrefix(lines[0], "sep="); ok && len(rest) == 1 { // a line that spreadsheets write for other spreadsheets
-		t.comma = rune(rest[0])
-	}
-	rows, err := t.sample(sample)
-	if err != nil {
-		return nil, err
-	}
-	base := 0
-	if strings.HasPrefix(lines[0], "sep=") && len(lines[0]) == len("sep=;") && len(rows) > 1 {
-		base, rows, t.skip = 1, rows[1:], 1
-	}
-	if column := x.Format.Column; column != "" {
-		return t, t.choose(dimension, column, rows, base)
-	}
+	return lines
+}
+
+// findHeader returns the row and the column of the heading above the list's entries.
+func (x *reading) findHeader(rows [][]string) (row, column int, found bool) {
+	dimension := x.set.Dimension()
 	for _, i := range headerRows(rows) {
-		row := rows[i]
-		c := heading(dimension, row)
-		if c < 0 && len(row) == 1 && (dimension == "users" || dimension == "orgs") && slices.Contains(alone, plainName(row[0])) {
-			c = 0
+		c := heading(dimension, rows[i])
+		if len(rows[i]) == 1 {
+			if !x.Strict || len(rows) == 1 {
+				continue // it may be an entry
+			}
+			if c < 0 && (dimension == "users" || dimension == "orgs") && slices.Contains(alone, plainName(rows[i][0])) {
+				c = 0
+			}
 		}
-		if c < 0 || len(row) == 1 && !(x.Strict && len(rows) > 1) {
-			continue
+		if c >= 0 {
+			return i, c, true
 		}
-		t.skip, t.column, t.width, t.name = base+i+1, c, len(row), strings.TrimSpace(row[c])
-		if x.Unclear = unclear(row, c, rows[i+1:]); x.Unclear != "" && x.Strict {
-			return nil, &LineError{Line: t.skip, Detail: x.Unclear + ": give the column, by name or number", Table: true}
-		}
-		return t, nil
 	}
-	plain := !(len(lines) == 1 && t.comma == ' ')
-	for _, line := range lines {
-		plain = plain && !x.set.tabular(line)
-	}
-	if plain || !x.Strict {
-		return nil, nil
-	}
-	// Without a header, the column is clear if all others are empty.
-	only, several := -1, -1 // the first column with a value; the first row with a value in another column
+	return 0, 0, false
+}
+
+// onlyColumn returns the column of the first value, and the first row that has a value in another
+// column, or -1.
+func onlyColumn(rows [][]string) (column, other int) {
+	column = -1
 	for i, row := range rows {
 		for c, cell := range row {
-			if strings.TrimSpace(cell) == "" {
-				continue
-			}
-			if only < 0 {
-				only = c
-			}
-			if only != c && several < 0 {
-				several = i
+			switch {
+			case strings.TrimSpace(cell) == "":
+			case column < 0:
+				column = c
+			case column != c:
+				return column, i
 			}
 		}
 	}
-	if several < 0 {
-		t.column, t.name = max(only, 0), strconv.Itoa(max(only, 0)+1)
-		return t, nil
-	}
-	row := rows[several]
-	return nil, &LineError{Line: base + several + 1, Detail: fmt.Sprintf("%.60q is a row with %d values, and no header says which of them are the %s: give the column, by name or number, %q for all of them, or say that each line is one entry",
-		strings.Join(row, string(t.comma)), len(row), dimension, AllColumns), Table: true}
+	return max(column, 0), -1
 }
 
 // delimiter returns the character that separates the columns of most lines.
