@@ -79,12 +79,14 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 		s.Incident.told = len(s.List)
 		return // there is no incident
 	}
+	timelines := s.Timelines(about)
 	for ; s.Incident.told < len(s.List); s.Incident.told++ {
 		if r := s.List[s.Incident.told]; r.Incident != "" {
 			s.Book().Corrected(r.Incident, r.ID, metaOf(e))
+			timelines = append(timelines, s.Book().IncidentOf(r.ID)) // to restrict is to act in the incident
 		}
 	}
-	for _, id := range s.Timelines(about) {
+	for _, id := range timelines {
 		s.Book().Concern(id, metaOf(e)) // no effect if it is there already or the incident does not exist
 		s.Triage().Concerned(s.Book(), metaOf(e), id)
 	}
