@@ -136,7 +136,7 @@ func (t *Told) Messages(b *incident.Book) (out []Message) {
 	}
 	for i := range t.Pages {
 		if p := &t.Pages[i]; !p.Held {
-			out = append(out, Message{Event: EventPage, Key: p.Key, About: t.Case, Text: p.addressed(t.says()), Page: p})
+			out = append(out, Message{Event: EventPage, Key: p.Key, About: t.Case, Text: p.addressed(WithCause(b, t.Case, t.says())), Page: p})
 		}
 	}
 	return out

@@ -7,6 +7,7 @@ import (
 	"andon/control/entry"
 	"andon/incident"
 	"andon/ledger"
+	"andon/triage"
 	"andon/trigger"
 )
 
@@ -43,7 +44,7 @@ func alertIncident(s *State, e ledger.Entry, b incident.Event) (out []Alert) {
 				if k.Severity != "" {
 					text += ", " + string(k.Severity) + " by its report"
 				}
-				add(AlertCase, k.ID, text, false)
+				add(AlertCase, k.ID, triage.WithCause(s.Book(), k.ID, text), false)
 			}
 		case "triage.assessed", "triage.closed", "triage.joined":
 			add(AlertCase, k.ID, k.ID+" was looked at by "+s.NameOf(e.Actor), true)
@@ -65,7 +66,9 @@ func alertIncident(s *State, e ledger.Entry, b incident.Event) (out []Alert) {
 		case "incident.opened", "incident.severity", "incident.reopened", "incident.split":
 			if severe && !over {
 				text := string(in.Severity) + " incident " + id
-				if models := in.Subject.Models; in.Marking == nil && len(models) > 0 {
+				if cause := triage.Cause(s.Book(), in.Cases...); cause != "" && e.Type == "incident.opened" {
+					text += " (" + cause + ")"
+				} else if models := in.Subject.Models; in.Marking == nil && len(models) > 0 {
 					text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
 				}
 				add(AlertIncident, id, text+", by "+s.NameOf(e.Actor), false)
