@@ -120,13 +120,8 @@ func postTheme(v *visit) error {
 // further returns the page on which the subject of a correction can be restricted more.
 func further(c *correction.Correction) string {
 	q := url.Values{}
-	for kind, values := range map[string][]string{"model": c.Scope.Models, "org": c.Scope.Orgs, "user": c.Scope.Users, "key": c.Scope.Keys} {
-		if len(values) <= 20 { // more do not fit into an address
-			q[kind] = values
-		}
-	}
 	if c.Incident != "" {
 		q.Set("incident", c.Incident)
 	}
-	return "/stop?" + q.Encode()
+	return stopAbout(q, c.Scope.Models, c.Scope.Orgs, c.Scope.Users, c.Scope.Keys)
 }

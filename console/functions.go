@@ -111,14 +111,8 @@ func rate(n float64) string {
 }
 
 // stopFor returns the page on which what an incident is about can be restricted.
-func stopFor(i api.Incident) string {
-	q := url.Values{"incident": {i.ID}}
-	for name, values := range map[string][]string{"model": i.Subject.Models, "org": i.Subject.Orgs} {
-		if len(values) > 0 && len(values) <= 20 { // more do not fit into an address
-			q[name] = slices.Clone(values)
-		}
-	}
-	return "/stop?" + q.Encode()
+func stopFor(i api.IncidentRow) string {
+	return stopAbout(url.Values{"incident": {i.ID}, "reason": {i.Title}}, i.Subject.Models, i.Subject.Orgs, i.Subject.Users, i.Subject.Keys)
 }
 
 // first returns the first name of a list, quoted for a shell, or a placeholder.

@@ -189,6 +189,9 @@ func (d *stopData) command(rank int) string {
 		}
 		args = append(args, s.Kind+"="+s.Value)
 	}
+	if d.Incident != "" {
+		args = append(args, "--incident", d.Incident)
+	}
 	reason := d.Reason
 	if reason == "" {
 		reason = "…"
@@ -209,8 +212,7 @@ func suggestions(o *api.Overview) (out []suggestion) {
 	}
 	for _, i := range o.Incidents {
 		if i.Kind != incident.Exercise && len(out) < 10 {
-			q := url.Values{"incident": {i.ID}, "reason": {i.Title}, "model": i.Subject.Models, "org": i.Subject.Orgs, "user": i.Subject.Users, "key": i.Subject.Keys}
-			out = append(out, suggestion{i.Title, string(i.Severity) + ", " + words.Plural(int64(i.InForce), "correction") + " in force", "/stop?" + q.Encode()})
+			out = append(out, suggestion{i.Title, string(i.Severity) + ", " + words.Plural(int64(i.InForce), "correction") + " in force", stopFor(i.IncidentRow)})
 		}
 	}
 	return out

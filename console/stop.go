@@ -38,11 +38,13 @@ type stopData struct {
 	Threat   string
 	Threats  []propose.Threat
 	Ladder   []proposalRow
-	Chosen   int // rank
+	Chosen   int  // rank
+	picked   bool // by the operator
 	Coverage *api.Coverage
 	Incident string
 	Case     string // triage case that the restriction answers
 	Reported *report
+	InForce  []api.IncidentCorrection // of the incident
 	Reason   string
 	Fallback string // what callers get by the chosen proposal: "" for another model's answers, or none
 	For      string
@@ -62,7 +64,7 @@ func asked(q url.Values) stopData {
 		q.Add(d.Kind, value)
 	}
 	if n, err := strconv.Atoi(q.Get("rung")); err == nil && n > 0 {
-		d.Chosen = n
+		d.Chosen, d.picked = n, true
 	}
 	d.Fallback = q.Get("fallback" + strconv.Itoa(d.Chosen))
 	for _, kind := range kinds {
@@ -201,6 +203,9 @@ func askStop(v *visit, d stopData) error {
 		return v.showWithSummary("stop-empty", "", "Stop or restrict", d)
 	}
 	d.complete()
+	if d.InForce, err = inForceFor(v, d.Incident); err != nil {
+		return err
+	}
 	now := v.Now().UTC()
 	for _, span := range []time.Duration{30 * time.Minute, 2 * time.Hour, 8 * time.Hour} {
 		d.Spans = append(d.Spans, choice{correction.Duration(span).String(), clock(now.Add(span), now)})
@@ -215,6 +220,7 @@ func askStop(v *visit, d stopData) error {
 	} else if err != nil {
 		return err
 	}
+	d.preselect(list.Proposals)
 	narrow := false
 	for _, p := range list.Proposals {
 		r := newProposalRow(p)
@@ -244,6 +250,43 @@ func askStop(v *visit, d stopData) error {
 	return v.show("stop", "", "Stop or restrict", d)
 }
 
+// preselect chooses the proposal that contains a misused key or user of a case or an incident. The
+// model that its signals name is only the one that was called: a block on it leaves all others open.
+func (d *stopData) preselect(all []api.Proposal) {
+	if d.picked || d.Threat != "account_misuse" || d.Case == "" && d.Incident == "" {
+		return
+	}
+	for i := range all {
+		c := &all[i].Correction
+		if who, what := parts(&c.Scope); c.Kind == correction.Access && what.All && len(who.Keys)+len(who.Users) > 0 {
+			d.Chosen = all[i].Rank
+			return
+		}
+	}
+}
+
+// inForceFor returns the corrections of an incident that are in force; none if there is no such
+// incident, or the operator may not read it.
+func inForceFor(v *visit, incidentID string) ([]api.IncidentCorrection, error) {
+	if incidentID == "" {
+		return nil, nil
+	}
+	in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(incidentID))
+	if p := (*client.Problem)(nil); errors.As(err, &p) && (p.Status == http.StatusNotFound || p.Status == http.StatusForbidden) {
+		return nil, nil
+	}
+	return slices.DeleteFunc(in.Corrections, func(c api.IncidentCorrection) bool { return c.State != "active" }), err
+}
+
+// stopAbout returns the page on which callers or models are restricted. If they do not fit into an
+// address it names none of them, since the rest alone would reach further.
+func stopAbout(q url.Values, models, orgs, users, keys []string) string {
+	if max(len(models), len(orgs), len(users), len(keys)) <= 20 {
+		q["model"], q["org"], q["user"], q["key"] = models, orgs, users, keys
+	}
+	return "/stop?" + q.Encode()
+}
+
 // waitForGateways is how long a confirmed restriction waits for gateways, so that the next page
 // can say where it is in force.
 const waitForGateways = "2s"
@@ -256,7 +299,7 @@ func postStop(v *visit) error {
 	f := v.r.PostForm
 	d := asked(f)
 	if n, err := strconv.Atoi(f.Get("do")); err == nil {
-		d.Chosen, d.Fallback = n, f.Get("fallback"+strconv.Itoa(n))
+		d.Chosen, d.picked, d.Fallback = n, true, f.Get("fallback"+strconv.Itoa(n))
 	}
 	d.complete()
 	wrong := func(why string) error {

@@ -128,7 +128,8 @@ type caseData struct {
 	Form      incidentForm
 	Do        string // the form that is open
 	Newest    *api.Signal
-	Incidents []api.IncidentRow // open ones, which it can join
+	InForce   []api.IncidentCorrection // of its incident
+	Incidents []api.IncidentRow        // open ones, which it can join
 	Preview   *api.MutePreview
 	NoMute    string // why it cannot be muted
 }
@@ -166,6 +167,9 @@ func showCase(v *visit, form incidentForm) error {
 		if d.Newest, err = get[*api.Signal](v, "/signals/"+url.PathEscape(k.LastSignal)); err != nil {
 			return err
 		}
+	}
+	if d.InForce, err = inForceFor(v, k.Incident); err != nil {
+		return err
 	}
 	if d.Open() {
 		kind := incident.Real
