@@ -142,7 +142,7 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 
 func (c *command) reviewsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "pulls", Short: "List hard stops and uses of break-glass, with their reviews", Args: term.NoneBelow,
+		Use: "pulls", Aliases: []string{"reviews"}, Short: "List hard stops and uses of break-glass, with their reviews", Args: term.NoneBelow,
 		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon extend.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			type answer struct {

@@ -61,6 +61,9 @@ func (c *command) print(v *api.Drill, all bool) {
 		c.Printf("; each wire: andon drill show %s", v.ID)
 	}
 	c.Printf("\n")
+	if v.What == plan.DrillHalt && len(v.Gateways) > 0 {
+		c.Printf("its orders have raised the revision; they reached only the drill's own caller\n")
+	}
 }
 
 func (c *command) printChecks(checks []api.DrillCheck) {

@@ -38,7 +38,7 @@ func (c *command) triggerCmds() []*cobra.Command {
 }
 
 func (c *command) listTriggers(cmd *cobra.Command) error {
-	return term.List(c.Command, cmd, "/triggers", "triggers", "the plan has no triggers", []string{"NAME", "STATE", "FIRES AT", "FIRED", "LAST", "THEN"}, func(t *api.Trigger) []string {
+	return term.List(c.Command, cmd, "/triggers", "triggers", "no plan with triggers is in force; to begin with an example: andon plan init plan", []string{"NAME", "STATE", "FIRES AT", "FIRED", "LAST", "THEN"}, func(t *api.Trigger) []string {
 		last := "-"
 		if len(t.Latest) > 0 {
 			f := &t.Latest[0]

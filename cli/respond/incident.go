@@ -100,6 +100,7 @@ func (c *command) printIncident(v *api.Incident) error {
 	}
 	row("led by", lead)
 	row("next", v.NextStep)
+	row("or block", blockCommand(v))
 	var harm []string
 	for _, f := range v.Harm {
 		harm = append(harm, strings.ReplaceAll(string(f.Harm), "_", " ")+" "+strings.ReplaceAll(f.Status, "_", " "))

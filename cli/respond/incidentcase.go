@@ -240,7 +240,11 @@ func (c signalCommand) caseShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a triage case, with its signals", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/cases/"+url.PathEscape(args[0]), c.printTriage)
+			return term.Show(c.Command, cmd, "/cases/"+url.PathEscape(args[0]), func(v *api.TriageCase) error {
+				err := c.printTriage(v)
+				c.printContainment(cmd.Context(), v.Incident)
+				return err
+			})
 		},
 	}
 }
@@ -251,7 +255,7 @@ const printedSignals = 10
 func (c signalCommand) printCaseFacts(v *api.TriageCase) {
 	row := func(name, value string) { c.Printf("%-9s %s\n", name, value) }
 	if v.Key != nil {
-		row("key", v.Key.String())
+		row("grouping", v.Key.String())
 	}
 	if v.Follows != "" {
 		row("follows", v.Follows)

@@ -235,5 +235,6 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 	}
 	c.worksAfter(ctx, cl, &v, d, sent, wait)
 	c.Next(ctx, v.Incident)
+	c.offerIncident(ctx, cl, &v)
 	return err
 }

@@ -25,6 +25,7 @@ func (c *command) requestsCmd() *cobra.Command {
 		Long: `Requests that have ended, the newest first, as the gateways have recorded them: without
 prompts and answers, and with pseudonyms instead of users. WHO is a key, a user's
 pseudonym or name, or the id of one request. A look-up by name is recorded in the ledger.
+As in corrections, key=k-17, user=u-17, org=acme and model=sim-large can be written, too.
 
 With --like, it lists the callers that have something in common with a request, a signal
 or an incident: a filter's match, passages of a prompt, tools, the network, an attribute
@@ -33,8 +34,12 @@ of the account, or a use. --make-list turns them into a named list, which one bl
   andon requests --correction c-1 --callers
   andon requests --like i-7 --by prompt,network --since 24h
   andon requests --like i-7 --make-list campaign --reason "accounts of one campaign"`,
-		Args: cobra.MaximumNArgs(1),
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			args, err := whoAmong(cmd, args)
+			if err != nil {
+				return err
+			}
 			related, err := like.asked(cmd, args)
 			if err != nil {
 				return err
@@ -83,6 +88,36 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 	f.IntVar(&limit, "limit", limit, "how many, up to 500")
 	like.add(cmd)
 	return cmd
+}
+
+// whoAmong reads arguments that are written as for corrections: org=acme and model=sim-large set
+// their flags, and key=k-2 and user=u-17 are WHO. It returns WHO, if that is given.
+func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
+	for _, arg := range args {
+		name, value, isPair := strings.Cut(arg, "=")
+		if !isPair || !term.IsDimension(name) { // the name of a user can have this sign
+			who = append(who, arg)
+			continue
+		}
+		switch name = strings.TrimSuffix(strings.ToLower(name), "s"); {
+		case value == "" || strings.Contains(value, ","):
+			return nil, term.Usagef(name+"=VALUE", "%q has to name one value", arg)
+		case name == "key" || name == "user":
+			who = append(who, value)
+		case name != "org" && name != "model":
+			return nil, term.Usagef("key=ID, user=NAME, org=NAME or model=NAME", "requests cannot be looked up by %q", arg)
+		case cmd.Flags().Changed(name):
+			return nil, term.Usagef("", "the %s is given twice", name)
+		default:
+			if err := cmd.Flags().Set(name, value); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if len(who) > 1 {
+		return nil, term.Usagef("andon requests k-17", "one key, user or request at most")
+	}
+	return who, nil
 }
 
 func (c *command) printRequests(l *api.RequestList) {

@@ -29,7 +29,11 @@ func (c *command) trafficCmd() *cobra.Command {
 			}
 			q := url.Values{"since": {at.UTC().Format(time.RFC3339)}, "slot": {strconv.Itoa(slotFor(c.Now().Sub(at)))}}
 			if len(args) > 0 {
-				q.Set("model", args[0])
+				model := strings.TrimPrefix(args[0], "model=")
+				if name, _, isPair := strings.Cut(model, "="); isPair && term.IsDimension(name) {
+					return term.Usagef(term.QuoteAll([]string{"requests", args[0]}), "traffic is counted by model, not by %s", name)
+				}
+				q.Set("model", model)
 			}
 			return term.Show(c.Command, cmd, "/traffic?"+q.Encode(), func(t *api.Traffic) error {
 				c.printTraffic(t)
