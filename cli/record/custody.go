@@ -100,70 +100,100 @@ var custodyVerbs = []custodyVerb{
 }
 
 func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
-	texts, lists, bools := make([]string, len(v.flags)), make([][]string, len(v.lists)), make([]bool, len(v.bools))
+	s := &custodyStep{v, make([]string, len(v.flags)), make([][]string, len(v.lists)), make([]bool, len(v.bools))}
 	cmd := &cobra.Command{
 		Use: v.use, Short: v.short, Example: v.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1+len(v.args) {
 				return term.Usagef(term.Usage(cmd), "%s needed, %d given", term.Plural(int64(1+len(v.args)), "argument"), len(args))
 			}
-			body, path := map[string]any{}, v.path
-			for i, field := range v.args {
-				if field == "" {
-					path = fmt.Sprintf(path, url.PathEscape(args[i+1]))
-				} else {
-					body[field] = args[i+1]
-				}
+			path, body := v.request(args[1:])
+			if err := s.putTexts(c.Command, body); err != nil {
+				return err
 			}
-			for i, f := range v.flags {
-				if f.required {
-					if err := c.Need(&texts[i], "--"+f.name, f.help); err != nil {
-						return err
-					}
-				}
-				if texts[i] == "" {
-					continue
-				}
-				body[f.field] = texts[i]
-				if f.read != nil {
-					v, err := f.read(texts[i])
-					if err != nil {
-						return err
-					}
-					body[f.field] = v
-				}
-			}
-			for i, f := range v.lists {
-				if len(lists[i]) > 0 {
-					body[f.field] = lists[i]
-				}
-			}
-			for i, f := range v.bools {
-				if bools[i] {
-					body[f.field] = true
-				}
-			}
-			if v.path == "legal-hold" {
-				held, clear := body["held"] != nil, body["clear"] != nil
-				if held == clear {
-					return term.Usagef("--clear, or --held", "give --clear or --held")
-				}
-				delete(body, "held")
-				body["clear"] = clear
+			if err := s.putOthers(body); err != nil {
+				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/custody/"+url.PathEscape(args[0])+"/"+path, body, c.printCase)
 		},
 	}
 	for i, f := range v.flags {
-		cmd.Flags().StringVar(&texts[i], f.name, "", f.help)
+		cmd.Flags().StringVar(&s.texts[i], f.name, "", f.help)
 	}
 	for i, f := range v.lists {
-		cmd.Flags().StringSliceVar(&lists[i], f.name, nil, f.help)
+		cmd.Flags().StringSliceVar(&s.lists[i], f.name, nil, f.help)
 	}
 	for i, f := range v.bools {
-		cmd.Flags().BoolVar(&bools[i], f.name, false, f.help)
+		cmd.Flags().BoolVar(&s.bools[i], f.name, false, f.help)
 	}
 	return cmd
+}
+
+// request puts the arguments after the case into the path or the body.
+func (v *custodyVerb) request(args []string) (path string, body map[string]any) {
+	path, body = v.path, map[string]any{}
+	for i, field := range v.args {
+		if field == "" {
+			path = fmt.Sprintf(path, url.PathEscape(args[i]))
+		} else {
+			body[field] = args[i]
+		}
+	}
+	return path, body
+}
+
+// custodyStep is a custodyVerb with the values of its flags.
+type custodyStep struct {
+	verb  *custodyVerb
+	texts []string
+	lists [][]string
+	bools []bool
+}
+
+// putTexts puts the flags with one value into body, and asks for required ones that are missing.
+func (s *custodyStep) putTexts(c *term.Command, body map[string]any) (err error) {
+	for i, f := range s.verb.flags {
+		text := &s.texts[i]
+		if f.required {
+			if err := c.Need(text, "--"+f.name, f.help); err != nil {
+				return err
+			}
+		}
+		switch {
+		case *text == "":
+		case f.read == nil:
+			body[f.field] = *text
+		default:
+			if body[f.field], err = f.read(*text); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// putOthers puts the flags with several values or none into body.
+func (s *custodyStep) putOthers(body map[string]any) error {
+	for i, f := range s.verb.lists {
+		if len(s.lists[i]) > 0 {
+			body[f.field] = s.lists[i]
+		}
+	}
+	for i, f := range s.verb.bools {
+		if s.bools[i] {
+			body[f.field] = true
+		}
+	}
+	if s.verb.path != "legal-hold" {
+		return nil
+	}
+	held, clear := body["held"] != nil, body["clear"] != nil
+	if held == clear {
+		return term.Usagef("--clear, or --held", "give --clear or --held")
+	}
+	delete(body, "held")
+	body["clear"] = clear
+	return nil
 }
 
 func (c *command) custodyOpenCmd() *cobra.Command {

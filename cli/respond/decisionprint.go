@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -274,33 +275,7 @@ func (c decisionCommand) printOptions(d *api.DecisionRecord) {
 		} else if d.Decided == nil && d.Default == o.N {
 			mark += " *"
 		}
-		s := &o.Seen
-		row := []string{mark, term.Shorten(term.Tidy(o.Title), 30), "takes nothing", "-", "-", "-", "-", "-", takesWords(&s.Takes)}
-		if s.Narrowness > 0 {
-			row[2] = strconv.Itoa(s.Narrowness) + " of 15"
-		}
-		if b := broadest(s); b != nil {
-			row[3], row[4], row[5], row[6], row[7] = "not known", "not known", "not known", "not known", "not measured"
-			if b.Reach.Share != nil {
-				row[3] = term.Percent(*b.Reach.Share)
-			}
-			if b.Reach.Users != nil {
-				row[4] = term.Number(*b.Reach.Users)
-			}
-			if b.Reach.Streams != nil {
-				row[5] = term.Number(*b.Reach.Streams)
-			}
-			if s.PerMinute != nil {
-				row[6] = rateWords(*s.PerMinute)
-			}
-			if b.Speed != nil {
-				row[7] = term.Span(time.Duration(b.Speed.P50*float64(time.Millisecond))) + "/" + term.Span(time.Duration(b.Speed.P99*float64(time.Millisecond)))
-			}
-			if len(o.Lift) > 0 && len(o.Apply) == 0 || o.Restore != nil {
-				row[2], row[6], row[7] = "gives back", "-", "-"
-			}
-		}
-		rows = append(rows, row)
+		rows = append(rows, optionRow(mark, o))
 	}
 	term.Table(c.Stdout, rows)
 	if d.Decided == nil {
@@ -308,56 +283,99 @@ func (c decisionCommand) printOptions(d *api.DecisionRecord) {
 	}
 	for i := range d.Options {
 		o := &d.Options[i]
-		line := func(text string) { c.Wrapped("  ", "    ", text) }
-		if o.Nothing() || d.Decided != nil && d.Decided.Option != o.N { // once decided, the table is enough for the other options
-			continue
-		}
-		c.Printf("%d  %s\n", o.N, term.Shorten(term.Tidy(o.Title), 100))
-		for i := range d.Outcomes {
-			if d.Outcomes[i].N == o.N && d.Decided == nil {
-				c.printOutcome(&d.Outcomes[i])
-			}
-		}
-		for _, e := range o.Seen.Each {
-			back := "; to undo it: " + e.Reversible
-			if strings.HasPrefix(e.Reversible, "at once") {
-				back = "; lifting gives back all " + e.Reversible
-			}
-			line(e.Says + "; fallback " + e.Fallback + back)
-			for _, w := range [][]string{e.Terms, e.HoldDown, e.Warnings} {
-				for _, t := range w {
-					line("! " + t)
-				}
-			}
-			if len(e.Reach.Dependants) > 0 {
-				line("dependants: " + strings.Join(e.Reach.Dependants, ", "))
-			}
-			if len(e.Reach.Unknown) > 0 {
-				line("not known (" + e.Reach.Basis + "): " + strings.Join(e.Reach.Unknown, ", "))
-			}
-		}
-		if o.Why != "" {
-			line("why it is enough: " + o.Why)
-		}
-		if o.LeavesOpen != "" {
-			line("does not cover: " + o.LeavesOpen)
-		}
-		t := &o.Seen.Takes
-		text := "needs role " + term.Either(authority.SetOf(t.Roles...).Names()) + " (rule " + strings.Join(t.Rules, ", ") + ")"
-		if len(t.Roles) == 0 {
-			text = "NO ONE may do this: the rules " + strings.Join(t.Rules, ", ") + " allow no role"
-		}
-		if t.Approvals > 0 {
-			text += fmt.Sprintf("; %d of %s have to approve first, within %s", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
-		}
-		if t.Ratify > 0 {
-			text += fmt.Sprintf("; %s must ratify it afterwards", term.Plural(int64(t.Ratify), "other"))
-		}
-		line(text)
-		if o.Seen.Unfit != "" {
-			line("! cannot be carried out: " + o.Seen.Unfit)
+		if !o.Nothing() && (d.Decided == nil || d.Decided.Option == o.N) { // once decided, the table is enough for the other options
+			c.printOption(d, o)
 		}
 	}
+}
+
+// optionRow returns an option's row in the table of printOptions.
+func optionRow(mark string, o *api.DecisionOptionSeen) []string {
+	s := &o.Seen
+	title, narrowness := term.Shorten(term.Tidy(o.Title), 30), "takes nothing"
+	if s.Narrowness > 0 {
+		narrowness = strconv.Itoa(s.Narrowness) + " of 15"
+	}
+	b := broadest(s)
+	if b == nil {
+		return []string{mark, title, narrowness, "-", "-", "-", "-", "-", takesWords(&s.Takes)}
+	}
+	served, speed := ifKnown(s.PerMinute, rateWords), "not measured"
+	if b.Speed != nil {
+		speed = term.Span(time.Duration(b.Speed.P50*float64(time.Millisecond))) + "/" + term.Span(time.Duration(b.Speed.P99*float64(time.Millisecond)))
+	}
+	if len(o.Lift) > 0 && len(o.Apply) == 0 || o.Restore != nil {
+		narrowness, served, speed = "gives back", "-", "-"
+	}
+	return []string{mark, title, narrowness, ifKnown(b.Reach.Share, term.Percent), ifKnown(b.Reach.Users, term.Number), ifKnown(b.Reach.Streams, term.Number), served, speed, takesWords(&s.Takes)}
+}
+
+// ifKnown formats a figure that may be missing.
+func ifKnown[T any](figure *T, format func(T) string) string {
+	if figure == nil {
+		return "not known"
+	}
+	return format(*figure)
+}
+
+// printOption prints what an option does, and what it takes to choose it.
+func (c decisionCommand) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) {
+	line := func(text string) { c.Wrapped("  ", "    ", text) }
+	c.Printf("%d  %s\n", o.N, term.Shorten(term.Tidy(o.Title), 100))
+	for i := range d.Outcomes {
+		if d.Outcomes[i].N == o.N && d.Decided == nil {
+			c.printOutcome(&d.Outcomes[i])
+		}
+	}
+	for i := range o.Seen.Each {
+		for _, text := range effectLines(&o.Seen.Each[i]) {
+			line(text)
+		}
+	}
+	if o.Why != "" {
+		line("why it is enough: " + o.Why)
+	}
+	if o.LeavesOpen != "" {
+		line("does not cover: " + o.LeavesOpen)
+	}
+	line(takesLine(&o.Seen.Takes))
+	if o.Seen.Unfit != "" {
+		line("! cannot be carried out: " + o.Seen.Unfit)
+	}
+}
+
+// effectLines describes one correction of an option.
+func effectLines(e *incident.Effect) []string {
+	back := "; to undo it: "
+	if strings.HasPrefix(e.Reversible, "at once") {
+		back = "; lifting gives back all "
+	}
+	lines := []string{e.Says + "; fallback " + e.Fallback + back + e.Reversible}
+	for _, text := range slices.Concat(e.Terms, e.HoldDown, e.Warnings) {
+		lines = append(lines, "! "+text)
+	}
+	if len(e.Reach.Dependants) > 0 {
+		lines = append(lines, "dependants: "+strings.Join(e.Reach.Dependants, ", "))
+	}
+	if len(e.Reach.Unknown) > 0 {
+		lines = append(lines, "not known ("+e.Reach.Basis+"): "+strings.Join(e.Reach.Unknown, ", "))
+	}
+	return lines
+}
+
+// takesLine names the roles, approvals and ratifications that an option needs.
+func takesLine(t *incident.Takes) string {
+	text := "needs role " + term.Either(authority.SetOf(t.Roles...).Names()) + " (rule " + strings.Join(t.Rules, ", ") + ")"
+	if len(t.Roles) == 0 {
+		text = "NO ONE may do this: the rules " + strings.Join(t.Rules, ", ") + " allow no role"
+	}
+	if t.Approvals > 0 {
+		text += fmt.Sprintf("; %d of %s have to approve first, within %s", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
+	}
+	if t.Ratify > 0 {
+		text += fmt.Sprintf("; %s must ratify it afterwards", term.Plural(int64(t.Ratify), "other"))
+	}
+	return text
 }
 
 // broadest returns the correction of an option that restricts most.

@@ -161,79 +161,16 @@ func harmFlag(values []string) ([]incident.Fact, error) {
 
 // recordCmd returns the command for v.
 func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
-	texts, lists, bools := make([]string, len(v.flags)), make([][]string, len(v.flags)), make([]bool, len(v.flags))
-	cmd := &cobra.Command{
-		Use: v.use, Short: v.short, Long: v.long, Example: v.example,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if n := len(args); c.Interactive && n > 0 && n == len(v.args) && v.args[n-1] == "text" {
-				args = append(args, "")
-				if err := c.Need(&args[n], "TEXT", "in your words"); err != nil {
-					return err
-				}
-			}
-			body, err := v.arguments(cmd, args)
-			if err != nil {
-				return err
-			}
-			for i, f := range v.flags {
-				if !cmd.Flags().Changed(f.name) {
-					continue
-				}
-				if read := map[string]func(flag, text string, now time.Time) (time.Time, error){"due": term.Future, "at": term.Past}[f.name]; read != nil && texts[i] != "" {
-					at, err := read("--"+f.name, texts[i], c.Now())
-					if err != nil {
-						return err
-					}
-					texts[i] = at.Format(time.RFC3339)
-				}
-				if err := f.put(body, texts[i], lists[i], bools[i]); err != nil {
-					return err
-				}
-			}
-			switch v.path {
-			case "marking":
-				body = markingBody(body)
-			case "times":
-				if err := c.readTime(args, body); err != nil {
-					return err
-				}
-			}
-			path := below + url.PathEscape(args[0]) + "/" + v.path
-			undo := func(id string, next []incident.Status) string {
-				if v.undo == nil {
-					return ""
-				}
-				return v.undo(id, next, args[1:])
-			}
-			send := func() error {
-				if name == "cases" {
-					return c.signals().caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
-				}
-				return c.incidentAct(cmd, http.MethodPost, path, body, func(in *api.Incident) string { return undo(in.ID, in.Next) })
-			}
-			err = send()
-			at := slices.IndexFunc(v.flags, func(f recordFlag) bool { return f.name == "reason" })
-			if p := (*term.Problem)(nil); at < 0 || body["reason"] != nil || !errors.As(err, &p) || p.Where() != "reason" {
-				return err
-			}
-			reason := ""
-			if !v.flags[at].needed {
-				reason = term.NoReason // it has to have one
-			} else if err := c.Need(&reason, "--reason", "why"); err != nil {
-				return err
-			}
-			body["reason"] = reason
-			return send()
-		},
-	}
+	r := &recordCall{c: c, verb: v, noun: name, below: below, values: make([]recordValue, len(v.flags))}
+	cmd := &cobra.Command{Use: v.use, Short: v.short, Long: v.long, Example: v.example, RunE: r.run}
 	for i, f := range v.flags {
-		switch {
+		switch value := &r.values[i]; {
 		case f.yes:
-			cmd.Flags().BoolVar(&bools[i], f.name, false, f.help)
+			cmd.Flags().BoolVar(&value.yes, f.name, false, f.help)
 		case f.many:
-			cmd.Flags().StringArrayVar(&lists[i], f.name, nil, f.help)
+			cmd.Flags().StringArrayVar(&value.list, f.name, nil, f.help)
 		default:
-			cmd.Flags().StringVar(&texts[i], f.name, "", f.help)
+			cmd.Flags().StringVar(&value.text, f.name, "", f.help)
 		}
 		switch f.name {
 		case "owner", "due", "operator", "team", "role": // an empty value removes it
@@ -241,6 +178,96 @@ func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
 		}
 	}
 	return cmd
+}
+
+// recordCall is a recordVerb with the values of its flags.
+type recordCall struct {
+	c           *command
+	verb        *recordVerb
+	noun, below string // the command above it, and the path of its records in the API
+	values      []recordValue
+}
+
+// recordValue is the value of a recordFlag, in the field of the flag's type.
+type recordValue struct {
+	text string
+	list []string
+	yes  bool
+}
+
+// timeFlags are the flags that take a time as people write it.
+var timeFlags = map[string]func(flag, text string, now time.Time) (time.Time, error){"due": term.Future, "at": term.Past}
+
+// run sends the request. If the control plane asks for a reason, it sends it again with one.
+func (r *recordCall) run(cmd *cobra.Command, args []string) error {
+	c, v := r.c, r.verb
+	if n := len(args); c.Interactive && n > 0 && n == len(v.args) && v.args[n-1] == "text" {
+		args = append(args, "")
+		if err := c.Need(&args[n], "TEXT", "in your words"); err != nil {
+			return err
+		}
+	}
+	body, err := r.body(cmd, args)
+	if err != nil {
+		return err
+	}
+	err = r.send(cmd, args, body)
+	at := slices.IndexFunc(v.flags, func(f recordFlag) bool { return f.name == "reason" })
+	if p := (*term.Problem)(nil); at < 0 || body["reason"] != nil || !errors.As(err, &p) || p.Where() != "reason" {
+		return err
+	}
+	reason := ""
+	if !v.flags[at].needed {
+		reason = term.NoReason // it has to have one
+	} else if err := c.Need(&reason, "--reason", "why"); err != nil {
+		return err
+	}
+	body["reason"] = reason
+	return r.send(cmd, args, body)
+}
+
+func (r *recordCall) body(cmd *cobra.Command, args []string) (map[string]any, error) {
+	body, err := r.verb.arguments(cmd, args)
+	if err != nil {
+		return nil, err
+	}
+	for i, f := range r.verb.flags {
+		if !cmd.Flags().Changed(f.name) {
+			continue
+		}
+		value := r.values[i]
+		if read := timeFlags[f.name]; read != nil && value.text != "" {
+			at, err := read("--"+f.name, value.text, r.c.Now())
+			if err != nil {
+				return nil, err
+			}
+			value.text = at.Format(time.RFC3339)
+		}
+		if err := f.put(body, value.text, value.list, value.yes); err != nil {
+			return nil, err
+		}
+	}
+	switch r.verb.path {
+	case "marking":
+		return markingBody(body), nil
+	case "times":
+		return body, r.c.readTime(args, body)
+	}
+	return body, nil
+}
+
+func (r *recordCall) send(cmd *cobra.Command, args []string, body map[string]any) error {
+	path := r.below + url.PathEscape(args[0]) + "/" + r.verb.path
+	undo := func(id string, next []incident.Status) string {
+		if r.verb.undo == nil {
+			return ""
+		}
+		return r.verb.undo(id, next, args[1:])
+	}
+	if r.noun == "cases" {
+		return r.c.signals().caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
+	}
+	return r.c.incidentAct(cmd, http.MethodPost, path, body, func(in *api.Incident) string { return undo(in.ID, in.Next) })
 }
 
 // readTime accepts the time of an incident's milestone in the forms that other commands take, and its

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/cli/term"
@@ -13,6 +14,46 @@ import (
 // printRun prints a run.
 func (c *command) printRun(r *api.Run) error {
 	now := c.Now()
+	c.printRunHead(r, now)
+	states := map[string]string{}
+	var inForce []string
+	for _, k := range r.Corrections {
+		states[k.ID] = k.State
+		if k.State == "active" || k.State == "scheduled" {
+			inForce = append(inForce, k.ID)
+		}
+	}
+	var rows [][]string
+	for i := range r.Steps {
+		s := &r.Steps[i]
+		mark, where := c.stepProgress(s, states[s.Correction], now)
+		rows = append(rows, []string{mark, c.Cut(s.Name, 24), c.Cut(s.What, 40), c.Cut(where, 46)})
+	}
+	if len(rows) > 0 {
+		term.Table(c.Stdout, rows)
+	}
+	if r.StopGap != nil {
+		c.printContainment(r, now)
+	}
+	for _, e := range r.Exit {
+		mark, by := "[ ]", ""
+		if !e.MetAt.IsZero() {
+			mark, by = "[x]", "  "+term.Until(e.MetAt, now)+": "+e.Evidence
+		}
+		c.Printf("%s exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
+	}
+	c.printPending(r.Pending, r)
+	if r.State == "running" {
+		c.Printf("to stop its steps: %s (what is in force stays; andon lift ends it)\n", term.QuoteAll([]string{"runs", "pause", r.ID}))
+	}
+	if (r.State == "aborted" || r.State == "ended") && len(inForce) > 0 {
+		c.Printf("still in force: %s; to end one: andon lift %s\n", strings.Join(inForce, ", "), inForce[0])
+	}
+	return nil
+}
+
+// printRunHead prints the lines above a run's steps.
+func (c *command) printRunHead(r *api.Run, now time.Time) {
 	what := r.Playbook
 	if r.StopGap != nil {
 		what = "temporary containment of " + what
@@ -34,104 +75,80 @@ func (c *command) printRun(r *api.Run) error {
 	if r.Changed {
 		c.Printf("the plan has changed or removed this playbook since; this run continues with the old text\n")
 	}
-	states := map[string]string{}
+}
+
+// stepProgress returns a step's check box and how far the step is. correctionState is that of the
+// correction which the step made, if any.
+func (c *command) stepProgress(s *api.RunStepState, correctionState string, now time.Time) (mark, where string) {
+	switch s.State {
+	case "done":
+		where = "by " + c.Person(s.By)
+		if s.Auto {
+			where = "by itself"
+		}
+		if s.Choice != "" {
+			where = s.Choice + ", " + where
+		}
+		if s.Correction != "" {
+			where = s.Correction + " " + correctionState + ", " + where
+		}
+		if s.Evidence != "" {
+			where = s.Evidence + ", " + where
+		}
+		return "[x]", where + " " + term.Until(s.SettledAt, now)
+	case "skipped":
+		return "[-]", "skipped: " + s.Note
+	case "passed over":
+		return "[-]", "not needed"
+	case "failed":
+		return "[!]", s.Note
+	case "waiting":
+		return "[ ]", "after " + strings.Join(s.Before, ", ")
+	case "ready":
+		return readyProgress(s, now)
+	}
+	return "[ ]", s.State
+}
+
+// readyProgress is stepProgress for a step whose turn it is.
+func readyProgress(s *api.RunStepState, now time.Time) (mark, where string) {
+	mark, where = "[>]", "waits for "+s.Who
+	switch {
+	case s.Kind == "evidence" && s.Held != "":
+		mark, where = "[!]", "not taken: "+s.Held
+	case s.Kind == "evidence":
+		where = "is being taken"
+	case s.Held != "":
+		mark, where = "[!]", "held: "+s.Held
+	}
+	if !s.Due.IsZero() {
+		where += ", " + term.Until(s.Due, now)
+	}
+	if s.Default != "" {
+		where += ": " + s.Default
+	}
+	return mark, where
+}
+
+// printContainment prints the corrections of a temporary containment, and the decision about it.
+func (c *command) printContainment(r *api.Run, now time.Time) {
 	for _, k := range r.Corrections {
-		states[k.ID] = k.State
+		c.Printf("  %s  %s  ends %s\n", k.ID, k.State, term.Until(k.ExpiresAt, now))
 	}
-	var rows [][]string
-	for i := range r.Steps {
-		s := &r.Steps[i]
-		mark, where := "[ ]", s.State
-		switch s.State {
-		case "done":
-			mark, where = "[x]", "by "+c.Person(s.By)
-			if s.Auto {
-				where = "by itself"
-			}
-			if s.Choice != "" {
-				where = s.Choice + ", " + where
-			}
-			if s.Correction != "" {
-				where = s.Correction + " " + states[s.Correction] + ", " + where
-			}
-			if s.Evidence != "" {
-				where = s.Evidence + ", " + where
-			}
-			where += " " + term.Until(s.SettledAt, now)
-		case "skipped":
-			mark, where = "[-]", "skipped: "+s.Note
-		case "passed over":
-			mark, where = "[-]", "not needed"
-		case "failed":
-			mark, where = "[!]", s.Note
-		case "waiting":
-			where = "after " + strings.Join(s.Before, ", ")
-		case "ready":
-			mark, where = "[>]", "waits for "+s.Who
-			switch {
-			case s.Kind == "evidence" && s.Held != "":
-				mark, where = "[!]", "not taken: "+s.Held
-			case s.Kind == "evidence":
-				where = "is being taken"
-			case s.Held != "":
-				mark, where = "[!]", "held: "+s.Held
-			}
-			if !s.Due.IsZero() {
-				where += ", " + term.Until(s.Due, now)
-			}
-			if s.Default != "" {
-				where += ": " + s.Default
-			}
-		}
-		rows = append(rows, []string{mark, c.Cut(s.Name, 24), c.Cut(s.What, 40), c.Cut(where, 46)})
+	g := r.StopGap
+	switch due := term.Until(g.DecideBy, now); {
+	case g.Choice != "":
+		c.Printf("decided: %s\n", g.Choice)
+	case g.Overdue:
+		c.Printf("OVERDUE: a decision was due %s; it stays in force until an operator decides\n", due)
+	case g.Then == "lapse":
+		c.Printf("decision due %s; if no one decides, it ends %s\n", due, term.Until(g.ExpiresAt, now))
+	default:
+		c.Printf("decision due %s; if no one decides, it stays in force and an alarm is raised\n", due)
 	}
-	if len(rows) > 0 {
-		term.Table(c.Stdout, rows)
+	if g.Next != "" {
+		c.Printf("replaced by %s\n", g.Next)
 	}
-	if g := r.StopGap; g != nil {
-		for _, k := range r.Corrections {
-			c.Printf("  %s  %s  ends %s\n", k.ID, k.State, term.Until(k.ExpiresAt, now))
-		}
-		switch {
-		case g.Choice != "":
-			c.Printf("decided: %s\n", g.Choice)
-		case g.Overdue:
-			c.Printf("OVERDUE: a decision was due %s; it stays in force until an operator decides\n", term.Until(g.DecideBy, now))
-		default:
-			c.Printf("decision due %s", term.Until(g.DecideBy, now))
-			if g.Then == "lapse" {
-				c.Printf("; if no one decides, it ends %s\n", term.Until(g.ExpiresAt, now))
-			} else {
-				c.Printf("; if no one decides, it stays in force and an alarm is raised\n")
-			}
-		}
-		if g.Next != "" {
-			c.Printf("replaced by %s\n", g.Next)
-		}
-	}
-	for _, e := range r.Exit {
-		mark, by := "[ ]", ""
-		if !e.MetAt.IsZero() {
-			mark, by = "[x]", "  "+term.Until(e.MetAt, now)+": "+e.Evidence
-		}
-		c.Printf("%s exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
-	}
-	c.printPending(r.Pending, r)
-	if r.State == "running" {
-		c.Printf("to stop its steps: %s (what is in force stays; andon lift ends it)\n", term.QuoteAll([]string{"runs", "pause", r.ID}))
-	}
-	if r.State == "aborted" || r.State == "ended" {
-		var left []string
-		for _, k := range r.Corrections {
-			if k.State == "active" || k.State == "scheduled" {
-				left = append(left, k.ID)
-			}
-		}
-		if len(left) > 0 {
-			c.Printf("still in force: %s; to end one: andon lift %s\n", strings.Join(left, ", "), left[0])
-		}
-	}
-	return nil
 }
 
 // printPending lists what operators have to do, with the commands. r is the run that is shown;

@@ -63,95 +63,122 @@ func (c *command) says(args []string, want *correction.Correction) bool {
 
 // arguments are those of the command that applies a correction, if one can.
 func arguments(c *correction.Correction) (args []string, ok bool) {
-	var a []string
-	p := &c.Params
-	plain := func(values []string) bool { // can stand as arguments of their own
-		return !slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, "=, \t\n") || strings.HasPrefix(v, "-") })
-	}
-	switch c.Kind {
+	switch p := &c.Params; c.Kind {
 	case correction.Stop:
-		a = []string{"stop", "--level", p.Level}
+		args = []string{"stop", "--level", p.Level}
 	case correction.Access:
-		a = []string{strings.ReplaceAll(p.Mode, "_", "-")}
-		if len(p.Linked) > 0 {
-			a = append(a, "--linked", csv(p.Linked))
-		}
+		args = accessArgs(p)
 	case correction.Use:
-		if !plain([]string{p.UseCase}) {
-			return nil, false
-		}
-		a = []string{"prohibit", p.UseCase}
-		if p.Basis == "inferred" {
-			a = append(a, "--basis", "inferred", "--detector", p.Detector)
-		}
-		if p.Threshold != 0 {
-			a = append(a, "--threshold", strconv.FormatFloat(p.Threshold, 'f', -1, 64))
-		}
-		if !p.AcknowledgeBy.IsZero() {
-			a = append(a, "--acknowledge-by", p.AcknowledgeBy.UTC().Format(time.RFC3339Nano))
-		}
+		args = useArgs(p)
 	case correction.Rate:
-		value := strconv.FormatInt(*p.Limit, 10)
-		if p.Window > 0 {
-			value += "/" + p.Window.String()
-		}
-		a = []string{"limit", "--" + strings.ReplaceAll(p.Metric, "_", "-"), value}
-		if p.Per != "" {
-			a = append(a, "--per", p.Per)
-		}
+		args = rateArgs(p)
 	case correction.Capability:
-		switch f := p.Filter; {
-		case len(p.Disable) > 0:
-			if !plain(p.Disable) {
-				return nil, false
-			}
-			a = append([]string{"disable"}, p.Disable...)
-		case len(p.Clamp) > 0:
-			a = []string{"clamp"}
-			for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-				a = append(a, name+"="+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
-			}
-		case p.Pin != "":
-			if len(c.Scope.Models) != 1 || !plain(append([]string{p.Pin}, c.Scope.Models...)) {
-				return nil, false
-			}
-			a = []string{"pin", c.Scope.Models[0], p.Pin}
-		case f != nil:
-			a = []string{"filter", "--direction", f.Direction}
-			if f.Detector != correction.DetectorPatterns {
-				a = append(a, "--detector", f.Detector)
-			}
-			for _, text := range f.Patterns {
-				a = append(a, "--pattern", text)
-			}
-			for _, text := range f.Regexps {
-				a = append(a, "--regexp", text)
-			}
-			if f.Exact {
-				a = append(a, "--exact")
-			}
-			if f.Threshold != 0 {
-				a = append(a, "--threshold", strconv.FormatFloat(f.Threshold, 'f', -1, 64))
-			}
-			if f.OnError != "" {
-				a = append(a, "--on-error", f.OnError)
-			}
-			a = append(a, "--action", f.Action)
-		}
+		args = capabilityArgs(p, c.Scope.Models)
 	}
-	if len(a) == 0 {
+	if args == nil {
 		return nil, false
 	}
 	scope := c.Scope
-	if p.Pin != "" {
+	if c.Params.Pin != "" {
 		scope.Models = nil
 	}
-	a = append(a, scopeArgs(&scope)...)
-	if c.Incident != "" {
-		a = append(a, "--incident", c.Incident)
-	}
-	return append(a, "--reason", c.Reason), true
+	args = append(args, scopeArgs(&scope)...)
+	args = withFlag(args, "--incident", c.Incident)
+	return append(args, "--reason", c.Reason), true
 }
+
+func accessArgs(p *correction.Params) []string {
+	args := []string{strings.ReplaceAll(p.Mode, "_", "-")}
+	if len(p.Linked) > 0 {
+		args = append(args, "--linked", csv(p.Linked))
+	}
+	return args
+}
+
+// useArgs returns nil if no command can express p.
+func useArgs(p *correction.Params) []string {
+	if !plainArgs(p.UseCase) {
+		return nil
+	}
+	args := []string{"prohibit", p.UseCase}
+	if p.Basis == "inferred" {
+		args = append(args, "--basis", "inferred", "--detector", p.Detector)
+	}
+	if p.Threshold != 0 {
+		args = append(args, "--threshold", decimal(p.Threshold))
+	}
+	if !p.AcknowledgeBy.IsZero() {
+		args = append(args, "--acknowledge-by", p.AcknowledgeBy.UTC().Format(time.RFC3339Nano))
+	}
+	return args
+}
+
+func rateArgs(p *correction.Params) []string {
+	value := strconv.FormatInt(*p.Limit, 10)
+	if p.Window > 0 {
+		value += "/" + p.Window.String()
+	}
+	return withFlag([]string{"limit", "--" + strings.ReplaceAll(p.Metric, "_", "-"), value}, "--per", p.Per)
+}
+
+// capabilityArgs returns nil if no command can express p for these models.
+func capabilityArgs(p *correction.Params, models []string) []string {
+	switch {
+	case len(p.Disable) > 0:
+		if plainArgs(p.Disable...) {
+			return append([]string{"disable"}, p.Disable...)
+		}
+	case len(p.Clamp) > 0:
+		args := []string{"clamp"}
+		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+			args = append(args, name+"="+decimal(p.Clamp[name]))
+		}
+		return args
+	case p.Pin != "":
+		if len(models) == 1 && plainArgs(models[0], p.Pin) {
+			return []string{"pin", models[0], p.Pin}
+		}
+	case p.Filter != nil:
+		return filterArgs(p.Filter)
+	}
+	return nil
+}
+
+func filterArgs(f *correction.Filter) []string {
+	args := []string{"filter", "--direction", f.Direction}
+	if f.Detector != correction.DetectorPatterns {
+		args = append(args, "--detector", f.Detector)
+	}
+	for _, text := range f.Patterns {
+		args = append(args, "--pattern", text)
+	}
+	for _, text := range f.Regexps {
+		args = append(args, "--regexp", text)
+	}
+	if f.Exact {
+		args = append(args, "--exact")
+	}
+	if f.Threshold != 0 {
+		args = append(args, "--threshold", decimal(f.Threshold))
+	}
+	args = withFlag(args, "--on-error", f.OnError)
+	return append(args, "--action", f.Action)
+}
+
+// withFlag appends a flag, unless its value is empty.
+func withFlag(args []string, flag, value string) []string {
+	if value == "" {
+		return args
+	}
+	return append(args, flag, value)
+}
+
+// plainArgs reports whether each value can stand as an argument of its own.
+func plainArgs(values ...string) bool {
+	return !slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, "=, \t\n") || strings.HasPrefix(v, "-") })
+}
+
+func decimal(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
 // scopeArgs writes a scope as flags.
 func scopeArgs(s *correction.Scope) (a []string) {

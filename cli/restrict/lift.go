@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -165,6 +166,7 @@ func (c *command) change(ctx context.Context, ids []string, action, reason, wait
 		body = map[string]any{}
 	}
 	body["reason"] = reason
+	lifts := strings.HasPrefix(action, "lift")
 	var late error
 	var changed []api.Correction
 	var incidents []string
@@ -172,50 +174,70 @@ func (c *command) change(ctx context.Context, ids []string, action, reason, wait
 	for i, id := range ids {
 		sent := time.Now()
 		var v api.Correction
-		if err := cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/"+action, nil, body, &v); err != nil {
-			if w := (*apiclient.Waiting)(nil); errors.As(err, &w) { // the others may need no approval
-				late = c.Waited(w)
+		err := cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/"+action, nil, body, &v)
+		if w := (*apiclient.Waiting)(nil); errors.As(err, &w) { // the others may need no approval
+			late = c.Waited(w)
+			continue
+		}
+		if err != nil && lifts {
+			var gone bool
+			if gone, err = c.gone(ctx, cl, id, err); gone && err == nil {
+				incidents = append(incidents, c.incidentOf(ctx, cl, id)...)
 				continue
 			}
-			if strings.HasPrefix(action, "lift") {
-				var gone bool
-				if gone, err = c.gone(ctx, cl, id, err); gone && err == nil {
-					if c.Output != "json" && cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v) == nil {
-						incidents = append(incidents, v.Incident)
-					}
-					continue
-				}
-			}
-			if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && p.Hint == "" {
-				at := *p
-				if at.Hint, err = "the ids are in: andon corrections", &at; !strings.HasPrefix(id, "c-") {
-					at.Hint = term.QuoteAll([]string{"lift", "model=" + id}) + ", or user=" + id + "; " + at.Hint
-				}
-			}
-			return term.Untouched(err, action, ids[i+1:])
+		}
+		if err != nil {
+			return term.Untouched(withIDHint(err, id), action, ids[i+1:])
 		}
 		changed, incidents = append(changed, v), append(incidents, v.Incident)
-		o := term.Outcome{What: term.Words(&v.Correction), Warn: v.Warnings}
-		if action == "extend" {
-			o.Undo = "andon lift " + id
-			if !v.ExpiresAt.IsZero() {
-				o.What += ", until " + v.ExpiresAt.Format(time.RFC3339)
-			}
-			if !v.ReviewBy.IsZero() {
-				o.What += ", next review " + term.Until(v.ReviewBy, c.Now())
-			}
+		err = c.Settle(ctx, cl, id, sent, limit, changeOutcome(&v, id, action, c.Now()))
+		if err != nil && term.ExitCode(err) != term.ExitPending {
+			return err
 		}
-		if err := c.Settle(ctx, cl, id, sent, limit, o); err != nil {
-			if term.ExitCode(err) != term.ExitPending {
-				return err
-			}
-			if late == nil {
-				late = err
-			}
-		}
+		late = cmp.Or(late, err)
 	}
-	if strings.HasPrefix(action, "lift") {
+	if lifts {
 		c.Remaining(ctx, cl, changed)
 	}
 	return late
+}
+
+// incidentOf returns the incident of a correction for the hints after a command; nothing if there
+// will be no hints, or if it cannot be read.
+func (c *command) incidentOf(ctx context.Context, cl *term.Client, id string) []string {
+	var v api.Correction
+	if c.Output == "json" || cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v) != nil {
+		return nil
+	}
+	return []string{v.Incident}
+}
+
+// withIDHint says how to find a correction, if err is that id names none.
+func withIDHint(err error, id string) error {
+	p, ok := err.(*term.Problem)
+	if !ok || p.Code != "not_found" || p.Hint != "" {
+		return err
+	}
+	hinted := *p
+	hinted.Hint = "the ids are in: andon corrections"
+	if !strings.HasPrefix(id, "c-") {
+		hinted.Hint = term.QuoteAll([]string{"lift", "model=" + id}) + ", or user=" + id + "; " + hinted.Hint
+	}
+	return &hinted
+}
+
+// changeOutcome describes a correction after an action.
+func changeOutcome(v *api.Correction, id, action string, now time.Time) term.Outcome {
+	o := term.Outcome{What: term.Words(&v.Correction), Warn: v.Warnings}
+	if action != "extend" {
+		return o
+	}
+	o.Undo = "andon lift " + id
+	if !v.ExpiresAt.IsZero() {
+		o.What += ", until " + v.ExpiresAt.Format(time.RFC3339)
+	}
+	if !v.ReviewBy.IsZero() {
+		o.What += ", next review " + term.Until(v.ReviewBy, now)
+	}
+	return o
 }

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -13,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
 	"andon/api"
@@ -263,126 +260,3 @@ func (c *command) correctionsCmd() *cobra.Command {
 
 // mostTexts bounds how many texts of a filter are shown to people.
 const mostTexts = 20
-
-func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string) error {
-	var raw jsontext.Value // as it came: a newer control plane may say more
-	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &raw); err != nil {
-		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") {
-			p.Hint = term.QuoteAll([]string{"explain", "model=" + id}) + ", or user=" + id + ", says what reaches it"
-		}
-		return err
-	}
-	if c.Output == "json" {
-		return c.JSON(raw)
-	}
-	var v api.Correction
-	if err := json.Unmarshal(raw, &v); err != nil {
-		return fmt.Errorf("read correction %s: %w", id, err)
-	}
-	now := c.Now()
-	row := func(name, value string) {
-		if value != "" {
-			c.Printf("%-14s %s\n", name, value)
-		}
-	}
-	at := func(t time.Time) string {
-		if t.IsZero() {
-			return ""
-		}
-		return t.Format(time.RFC3339) + " (" + term.Until(t, now) + ")"
-	}
-	row("id", v.ID)
-	row("state", v.State)
-	if v.Exercise {
-		row("exercise", "it belongs to an exercise, and changes nothing for callers")
-	}
-	row("does", v.Does())
-	if f := v.Params.Filter; f != nil {
-		for _, all := range []struct {
-			name  string
-			texts []string
-		}{{"pattern", f.Patterns}, {"regexp", f.Regexps}} {
-			for _, text := range all.texts[:min(len(all.texts), mostTexts)] {
-				row(all.name, strconv.Quote(term.Shorten(text, 100)))
-			}
-			if more := len(all.texts) - mostTexts; more > 0 {
-				row(all.name, fmt.Sprintf("and %d more: -o json shows all", more))
-			}
-		}
-	}
-	row("reaches", v.Reaches())
-	row("sessions", term.Sessions(v.Reached, v.ReachedMore))
-	row("reason", v.Reason)
-	row("public reason", v.PublicReason)
-	row("legal order", v.LegalOrder)
-	row("by", c.Person(v.CreatedBy))
-	row("incident", v.Incident)
-	row("ticket", v.Ticket)
-	row("fallback", v.Fallback)
-	if v.State == "active" || v.State == "scheduled" {
-		row("ratification", term.ToRatify(v.Ratification, v.ID, now))
-	}
-	if v.Ratification != nil {
-		for _, n := range v.Ratification.Notes {
-			row("ratified by", n)
-		}
-	}
-	row("applied", at(v.AppliedAt))
-	row("starts", at(v.StartsAt))
-	if term.IsInForce(&v) && !v.ReviewBy.IsZero() {
-		row("review by", at(v.ReviewBy)+": its owner decides whether it is still needed; it stays in force")
-	}
-	row("expires", at(v.ExpiresAt))
-	row("lifted", at(v.LiftedAt))
-	if h := v.Hits; h != nil {
-		text := "none"
-		if h.Calls > 0 {
-			text = term.Plural(h.Calls, "call") + ", the last " + term.Until(h.Last, now)
-		}
-		if h.Users > 0 {
-			text += ", of about " + term.Plural(h.Users, "end user")
-		}
-		row("hits", text+"; counted since "+h.Since.Format(time.RFC3339))
-		if h.LastMinute != nil && h.Calls > 0 {
-			text = term.Plural(*h.LastMinute, "call")
-			if h.Unheard > 0 {
-				text += ", without " + term.Plural(int64(h.Unheard), "gateway")
-			}
-			row("last minute", text)
-		}
-	}
-	if v.Displaced > 0 {
-		row("came back", term.Plural(int64(v.Displaced), "new caller")+" with a rare trait of the blocked: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
-	}
-	row("revision", strconv.FormatUint(v.Revision, 10))
-	if v.TimeToEffect != nil {
-		name := "in effect"
-		if v.State == "lifted" {
-			name = "gone"
-		}
-		row(name, "after "+term.Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond))))
-	}
-	if v.Effect.Points != nil {
-		for _, p := range v.Effect.Points {
-			row("gateway", strings.TrimSpace(p.Name+" "+p.State+" "+p.Error))
-		}
-	}
-	if found := v.Verified; found != nil {
-		row("probes", verifiedWords(found, now))
-		for _, p := range found.Points {
-			row("probe", strings.Join(slices.DeleteFunc([]string{p.Name, p.Wire, term.Verdict(p.State) + ":", cmp.Or(p.Affected, p.Why), map[bool]string{true: "(it called itself)"}[p.Via == "itself"]},
-				func(s string) bool { return s == "" }), " "))
-		}
-		if found.Next != nil {
-			row("next", found.Next.Says+": "+found.Next.Command)
-		}
-	}
-	for _, h := range v.History {
-		text := h.At.Format(time.RFC3339) + " " + h.Action + " by " + c.Person(h.By)
-		if h.Reason != "" {
-			text += ": " + h.Reason
-		}
-		row("history", text)
-	}
-	return nil
-}

@@ -33,35 +33,58 @@ func readIDs(c *Command, root *cobra.Command) {
 			if !known || len(prefixes) == 0 {
 				continue
 			}
-			run := cmd.RunE
+			run, ids := cmd.RunE, idReader{own, prefixes, several}
 			cmd.RunE = func(cmd *cobra.Command, args []string) error {
-				var read []string
-				for i, arg := range args {
-					prefix, values := noID, []string{arg}
-					if (i < len(prefixes) || several) && !strings.Contains(arg, "=") { // user=NAME is no id
-						prefix = prefixes[min(i, len(prefixes)-1)]
-					}
-					if several && prefix != noID && i >= len(prefixes)-1 {
-						var err error
-						if values, err = Values(arg, arg); err != nil {
-							return err
-						}
-					}
-					for _, v := range values {
-						id := readID(prefix, v)
-						if prefix == own {
-							var err error
-							if id, err = c.idOf(cmd, id); err != nil {
-								return err
-							}
-						}
-						read = append(read, id)
-					}
+				args, err := ids.read(c, cmd, args)
+				if err != nil {
+					return err
 				}
-				return run(cmd, read)
+				return run(cmd, args)
 			}
 		}
 	}
+}
+
+// idReader reads the ids among the arguments of one command.
+type idReader struct {
+	own      string   // the prefix of the ids that the command is about
+	prefixes []string // of each argument
+	several  bool     // the last argument can be repeated
+}
+
+// read returns args with each id as the control plane writes it.
+func (r idReader) read(c *Command, cmd *cobra.Command, args []string) (out []string, err error) {
+	for i, arg := range args {
+		prefix, values, err := r.split(i, arg)
+		if err != nil {
+			return nil, err
+		}
+		for _, v := range values {
+			id := readID(prefix, v)
+			if prefix == r.own {
+				id, err = c.idOf(cmd, id)
+			}
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, id)
+		}
+	}
+	return out, nil
+}
+
+// split returns the values in argument i, and the prefix that they have as ids.
+func (r idReader) split(i int, arg string) (prefix string, values []string, err error) {
+	last := len(r.prefixes) - 1
+	if i > last && !r.several || strings.Contains(arg, "=") { // user=NAME is no id
+		return noID, []string{arg}, nil
+	}
+	prefix = r.prefixes[min(i, last)]
+	if !r.several || prefix == noID || i < last {
+		return prefix, []string{arg}, nil
+	}
+	values, err = Values(arg, arg)
+	return prefix, values, err
 }
 
 // IDPrefix returns the prefix of the ids that a command takes; known is false if it takes none.

@@ -1,0 +1,182 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/cli/term"
+)
+
+// oneCorrection is andon corrections ID.
+func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string) error {
+	var raw jsontext.Value // as it came: a newer control plane may say more
+	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &raw); err != nil {
+		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") {
+			p.Hint = term.QuoteAll([]string{"explain", "model=" + id}) + ", or user=" + id + ", says what reaches it"
+		}
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(raw)
+	}
+	var v api.Correction
+	if err := json.Unmarshal(raw, &v); err != nil {
+		return fmt.Errorf("read correction %s: %w", id, err)
+	}
+	p := correctionPage{c.Command, &v, c.Now()}
+	p.terms()
+	p.times()
+	p.hits()
+	p.effect()
+	p.probes()
+	p.history()
+	return nil
+}
+
+// correctionPage prints one correction in full, a fact in each row.
+type correctionPage struct {
+	*term.Command
+	v   *api.Correction
+	now time.Time
+}
+
+func (p correctionPage) row(name, value string) { term.Row(p.Command, name, value) }
+
+// terms prints what the correction does, to whom, and on whose authority.
+func (p correctionPage) terms() {
+	v := p.v
+	p.row("id", v.ID)
+	p.row("state", v.State)
+	if v.Exercise {
+		p.row("exercise", "it belongs to an exercise, and changes nothing for callers")
+	}
+	p.row("does", v.Does())
+	if f := v.Params.Filter; f != nil {
+		p.filterTexts("pattern", f.Patterns)
+		p.filterTexts("regexp", f.Regexps)
+	}
+	p.row("reaches", v.Reaches())
+	p.row("sessions", term.Sessions(v.Reached, v.ReachedMore))
+	p.row("reason", v.Reason)
+	p.row("public reason", v.PublicReason)
+	p.row("legal order", v.LegalOrder)
+	p.row("by", p.Person(v.CreatedBy))
+	p.row("incident", v.Incident)
+	p.row("ticket", v.Ticket)
+	p.row("fallback", v.Fallback)
+	if v.State == "active" || v.State == "scheduled" {
+		p.row("ratification", term.ToRatify(v.Ratification, v.ID, p.now))
+	}
+	if v.Ratification != nil {
+		for _, note := range v.Ratification.Notes {
+			p.row("ratified by", note)
+		}
+	}
+}
+
+func (p correctionPage) filterTexts(name string, texts []string) {
+	for _, text := range texts[:min(len(texts), mostTexts)] {
+		p.row(name, strconv.Quote(term.Shorten(text, 100)))
+	}
+	if more := len(texts) - mostTexts; more > 0 {
+		p.row(name, fmt.Sprintf("and %d more: -o json shows all", more))
+	}
+}
+
+func (p correctionPage) times() {
+	at := func(t time.Time) string {
+		if t.IsZero() {
+			return ""
+		}
+		return t.Format(time.RFC3339) + " (" + term.Until(t, p.now) + ")"
+	}
+	v := p.v
+	p.row("applied", at(v.AppliedAt))
+	p.row("starts", at(v.StartsAt))
+	if term.IsInForce(v) && !v.ReviewBy.IsZero() {
+		p.row("review by", at(v.ReviewBy)+": its owner decides whether it is still needed; it stays in force")
+	}
+	p.row("expires", at(v.ExpiresAt))
+	p.row("lifted", at(v.LiftedAt))
+}
+
+// hits prints how many calls the correction has reached.
+func (p correctionPage) hits() {
+	h := p.v.Hits
+	if h == nil {
+		return
+	}
+	text := "none"
+	if h.Calls > 0 {
+		text = term.Plural(h.Calls, "call") + ", the last " + term.Until(h.Last, p.now)
+	}
+	if h.Users > 0 {
+		text += ", of about " + term.Plural(h.Users, "end user")
+	}
+	p.row("hits", text+"; counted since "+h.Since.Format(time.RFC3339))
+	if h.LastMinute != nil && h.Calls > 0 {
+		text = term.Plural(*h.LastMinute, "call")
+		if h.Unheard > 0 {
+			text += ", without " + term.Plural(int64(h.Unheard), "gateway")
+		}
+		p.row("last minute", text)
+	}
+}
+
+// effect prints what gateways report about the correction.
+func (p correctionPage) effect() {
+	v := p.v
+	if v.Displaced > 0 {
+		p.row("came back", term.Plural(int64(v.Displaced), "new caller")+" with a rare trait of the blocked: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
+	}
+	p.row("revision", strconv.FormatUint(v.Revision, 10))
+	if v.TimeToEffect != nil {
+		name := "in effect"
+		if v.State == "lifted" {
+			name = "gone"
+		}
+		p.row(name, "after "+term.Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond))))
+	}
+	for _, g := range v.Effect.Points {
+		p.row("gateway", strings.TrimSpace(g.Name+" "+g.State+" "+g.Error))
+	}
+}
+
+func (p correctionPage) probes() {
+	found := p.v.Verified
+	if found == nil {
+		return
+	}
+	p.row("probes", verifiedWords(found, p.now))
+	for _, g := range found.Points {
+		parts := []string{g.Name, g.Wire, term.Verdict(g.State) + ":", cmp.Or(g.Affected, g.Why)}
+		if g.Via == "itself" {
+			parts = append(parts, "(it called itself)")
+		}
+		p.row("probe", strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "))
+	}
+	if found.Next != nil {
+		p.row("next", found.Next.Says+": "+found.Next.Command)
+	}
+}
+
+func (p correctionPage) history() {
+	for _, h := range p.v.History {
+		text := h.At.Format(time.RFC3339) + " " + h.Action + " by " + p.Person(h.By)
+		if h.Reason != "" {
+			text += ": " + h.Reason
+		}
+		p.row("history", text)
+	}
+}
