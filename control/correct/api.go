@@ -76,77 +76,101 @@ const correctionsMost = 500
 
 func (c *Service) getCorrections(cl *core.Call) error {
 	q := cl.Query()
-	states, kind, words := q.Values["state"], q.Get("kind"), strings.Fields(strings.ToLower(q.Get("q"))) // state may be repeated
-	limit, newest, lapsed := q.Number("limit", 0), q.Get("order") == "newest", q.Get("lapsed") == "true"
-	due, changedAfter := q.Get("due") == "true", q.Seq("changed_after")
-	brief, err := cl.Flag("brief", "true")
-	if err != nil {
+	l := listing{
+		states: q.Values["state"], kind: q.Get("kind"), words: strings.Fields(strings.ToLower(q.Get("q"))), // state may be repeated
+		limit: q.Number("limit", 0), newest: q.Get("order") == "newest", lapsed: q.Get("lapsed") == "true",
+		due: q.Get("due") == "true", changedAfter: q.Seq("changed_after"),
+		answer: api.CorrectionList{Corrections: []api.Correction{}},
+	}
+	var err error
+	if l.brief, err = cl.Flag("brief", "true"); err != nil {
 		return err
 	}
-	list := api.CorrectionList{Corrections: []api.Correction{}}
-	c.RLock()
-	all := c.State.List
-	switch {
-	case q.Has("after"): // which may have ended since
-	case lapsed:
-		all = c.lapsed.Of(c.State, lapsedOnes)
-	case len(states) > 0 && !slices.ContainsFunc(states, func(s string) bool { return s != "active" && s != "scheduled" }):
-		all = c.Unended()
-	}
-	size, from := len(all), 0 // from counts in the order of the answer
-	if q.Has("after") {
-		at := slices.IndexFunc(all, func(r *state.Record) bool { return r.ID == q.Get("after") })
-		if from = at + 1; newest && at >= 0 {
-			from = size - at
-		}
-	}
-	c.RUnlock()
-	if q.Has("after") && from == 0 {
+	if !c.startListing(&l, q) {
 		return core.BadQuery("after", "there is no correction "+strconv.Quote(api.Short(q.Get("after"))))
 	}
-	page := func() {
-		c.Lock()
-		defer c.Unlock()
-		now := c.Cfg.Now()
-		early, effect := c.EarliestNow(), c.fleet.Tally(now)
-		dayAgo := early.Add(-24 * time.Hour)
-		list.Revision = c.State.Revision
-		for end := min(size, from+correctionsMost); from < end; from++ {
-			at := from
-			if newest {
-				at = size - 1 - from
-			}
-			r := all[at]
-			if lapsed && (r.Changed.Before(dayAgo) || !r.Lapsed()) {
-				continue
-			}
-			if len(states) > 0 && !slices.Contains(states, r.StateAt(early)) || kind != "" && string(r.Kind) != kind {
-				continue
-			}
-			if changedAfter != nil && r.Revision <= *changedAfter || due && !isDue(c.State, r, now) {
-				continue
-			}
-			var v api.Correction
-			if brief {
-				v = c.fleet.ViewWith(cl.Op, r, effect)
-			} else {
-				v = c.fleet.ViewFor(cl.Op, r)
-			}
-			if !c.mentions(&v, words) {
-				continue
-			}
-			if limit > 0 && len(list.Corrections) == limit {
-				list.Next, from = list.Corrections[limit-1].ID, size
-				return
-			}
-			list.Corrections = append(list.Corrections, v)
-		}
+	for c.listMore(cl.Op, &l) { // releases the lock in between, so that others do not wait long
 	}
-	for { // release the lock between pages, so that others do not wait long
-		if page(); from >= size {
-			return cl.Reply(http.StatusOK, list)
+	return cl.Reply(http.StatusOK, l.answer)
+}
+
+// listing is a request for a list of corrections, and how far it has been answered.
+type listing struct {
+	states, words              []string
+	kind                       string
+	changedAfter               *uint64
+	limit                      int
+	newest, lapsed, due, brief bool
+
+	all    []*state.Record // the candidates, oldest first
+	from   int             // how many of them are done, in the order of the answer
+	answer api.CorrectionList
+}
+
+// startListing chooses the candidates. It returns false if the parameter "after" names no correction.
+func (c *Service) startListing(l *listing, q core.Query) bool {
+	c.RLock()
+	defer c.RUnlock()
+	l.all = c.State.List
+	switch {
+	case q.Has("after"): // which may have ended since
+		at := slices.IndexFunc(l.all, func(r *state.Record) bool { return r.ID == q.Get("after") })
+		if l.from = at + 1; l.newest {
+			l.from = len(l.all) - at
 		}
+		return at >= 0
+	case l.lapsed:
+		l.all = c.lapsed.Of(c.State, lapsedOnes)
+	case len(l.states) > 0 && !slices.ContainsFunc(l.states, func(s string) bool { return s != "active" && s != "scheduled" }):
+		l.all = c.Unended()
 	}
+	return true
+}
+
+// listMore looks at up to correctionsMost candidates, and reports whether the answer needs more.
+func (c *Service) listMore(op *state.Operator, l *listing) bool {
+	c.Lock()
+	defer c.Unlock()
+	now := c.Cfg.Now()
+	early, effect := c.EarliestNow(), c.fleet.Tally(now)
+	l.answer.Revision = c.State.Revision
+	for end := min(len(l.all), l.from+correctionsMost); l.from < end; l.from++ {
+		r := l.all[l.from]
+		if l.newest {
+			r = l.all[len(l.all)-1-l.from]
+		}
+		if !l.asksFor(c.State, r, early, now) {
+			continue
+		}
+		var v api.Correction
+		if l.brief {
+			v = c.fleet.ViewWith(op, r, effect)
+		} else {
+			v = c.fleet.ViewFor(op, r)
+		}
+		if !c.mentions(&v, l.words) {
+			continue
+		}
+		if l.limit > 0 && len(l.answer.Corrections) == l.limit {
+			l.answer.Next = l.answer.Corrections[l.limit-1].ID
+			return false
+		}
+		l.answer.Corrections = append(l.answer.Corrections, v)
+	}
+	return l.from < len(l.all)
+}
+
+// asksFor reports whether r meets every condition but the words, which need its view.
+func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time) bool {
+	switch {
+	case l.lapsed && (r.Changed.Before(early.Add(-24*time.Hour)) || !r.Lapsed()),
+		len(l.states) > 0 && !slices.Contains(l.states, r.StateAt(early)),
+		l.kind != "" && string(r.Kind) != l.kind,
+		l.changedAfter != nil && r.Revision <= *l.changedAfter,
+		l.due && !isDue(s, r, now):
+		return false
+	}
+	return true
 }
 
 // lapsedOnes returns the corrections that have ended because they were not ratified.

@@ -20,90 +20,93 @@ import (
 // openC2Of returns an entry as OpenC2 messages; none if it is not a command to an actuator.
 // Incidents for which knows returns false are left out.
 func openC2Of(e *ledger.Entry, knows func(incident string) bool) ([]openc2.Message, error) {
-	var out []openc2.Message
-	at := e.At
-	say := func(cmd openc2.Command) { out = append(out, openc2.Request(cmd, at, e.Actor)) }
-	apply := func(c *correction.Correction) {
-		if c.Incident != "" && !knows(c.Incident) {
-			c.Incident = ""
-		}
-		say(openc2.Apply(c, e.Seq))
-	}
+	x := &exported{entry: e, knows: knows}
+	var err error
 	switch e.Type {
 	case entry.TypeCreated:
-		b, err := api.Read[entry.CreatedBody](e.Body)
-		if err != nil {
-			return nil, err
-		}
-		apply(&b.Correction)
+		err = withBody(e, func(b *entry.CreatedBody) { x.apply(b.Correction) })
 	case entry.TypeAdopted:
-		b, err := api.Read[entry.AdoptedBody](e.Body)
-		if err != nil {
-			return nil, err
-		}
-		for i := range b.Corrections {
-			apply(&b.Corrections[i])
-		}
-	case entry.TypeLifted, entry.TypeExpired:
-		b, err := api.Read[entry.ChangedBody](e.Body)
-		if err != nil {
-			return nil, err
-		}
-		if e.Type == entry.TypeLifted { // an expired correction was sent with a stop_time
-			say(openc2.Cancel(b.ID, b.Reason, e.Seq))
-		}
+		err = withBody(e, func(b *entry.AdoptedBody) { x.apply(b.Corrections...) })
+	case entry.TypeLifted:
+		err = withBody(e, func(b *entry.ChangedBody) { x.request(openc2.Cancel(b.ID, b.Reason, e.Seq)) })
+	case entry.TypeExpired:
+		err = withBody(e, func(*entry.ChangedBody) {}) // it was sent with a stop_time
 	case entry.TypeExtended, entry.TypeRatified, custody.TypeRaised, entry.TypeShared, entry.TypeExcepted:
-		b, err := api.Read[entry.ChangedBody](e.Body)
-		if err != nil {
-			return nil, err
-		}
-		if b.Level != "" {
-			say(openc2.Raise(b.ID, b.Level, b.Reason, e.Seq))
-			break
-		}
-		if b.Share != 0 {
-			say(openc2.Share(b.ID, b.Share, b.Reason, e.Seq))
-			break
-		}
-		if b.Except != nil {
-			say(openc2.Except(b.ID, b.Except, b.Reason, e.Seq))
-			break
-		}
-		say(openc2.Update(b.ID, b.Reason, b.ExpiresAt, b.ReviewBy, e.Seq))
+		err = withBody(e, x.changed)
 	case entry.TypeRestored:
-		b, err := api.Read[entry.RestoredBody](e.Body)
-		if err != nil {
-			return nil, err
-		}
-		for _, id := range b.Lift {
-			say(openc2.Cancel(id, b.Reason, e.Seq))
-		}
-		for _, set := range [][]correction.Correction{b.Reinstate, b.Change} {
-			for i := range set {
-				apply(&set[i])
-			}
-		}
+		err = withBody(e, x.restored)
 	case entry.TypeMeasured:
-		b, err := api.Read[entry.MeasuredBody](e.Body)
-		if err != nil {
-			return nil, err
+		err = withBody(e, x.measured)
+	}
+	return x.messages, err
+}
+
+// withBody calls use with the body of an entry, if it can be read.
+func withBody[T any](e *ledger.Entry, use func(*T)) error {
+	b, err := api.Read[T](e.Body)
+	if err == nil {
+		use(&b)
+	}
+	return err
+}
+
+// exported collects the OpenC2 messages of one entry.
+type exported struct {
+	entry    *ledger.Entry
+	knows    func(incident string) bool
+	messages []openc2.Message
+}
+
+func (x *exported) request(cmd openc2.Command) {
+	x.messages = append(x.messages, openc2.Request(cmd, x.entry.At, x.entry.Actor))
+}
+
+func (x *exported) apply(corrections ...correction.Correction) {
+	for _, c := range corrections {
+		if c.Incident != "" && !x.knows(c.Incident) {
+			c.Incident = ""
 		}
-		for _, id := range b.Corrections {
-			for _, p := range b.Points {
+		x.request(openc2.Apply(&c, x.entry.Seq))
+	}
+}
+
+func (x *exported) changed(b *entry.ChangedBody) {
+	switch seq := x.entry.Seq; {
+	case b.Level != "":
+		x.request(openc2.Raise(b.ID, b.Level, b.Reason, seq))
+	case b.Share != 0:
+		x.request(openc2.Share(b.ID, b.Share, b.Reason, seq))
+	case b.Except != nil:
+		x.request(openc2.Except(b.ID, b.Except, b.Reason, seq))
+	default:
+		x.request(openc2.Update(b.ID, b.Reason, b.ExpiresAt, b.ReviewBy, seq))
+	}
+}
+
+func (x *exported) restored(b *entry.RestoredBody) {
+	for _, id := range b.Lift {
+		x.request(openc2.Cancel(id, b.Reason, x.entry.Seq))
+	}
+	x.apply(b.Reinstate...)
+	x.apply(b.Change...)
+}
+
+// measured adds the responses of the gateways.
+func (x *exported) measured(b *entry.MeasuredBody) {
+	for _, id := range b.Corrections {
+		for _, p := range b.Points {
+			if !p.AcceptedAt.IsZero() {
+				x.messages = append(x.messages, openc2.Acknowledge(id, http.StatusProcessing, "accepted", p.AcceptedAt, p.Name, nil))
+			}
+			switch {
+			case !p.EnforcingAt.IsZero():
 				result := map[string]any{openc2.Namespace: map[string]any{"revision": b.Revision, "cut": p.Cut}}
-				if !p.AcceptedAt.IsZero() {
-					out = append(out, openc2.Acknowledge(id, http.StatusProcessing, "accepted", p.AcceptedAt, p.Name, nil))
-				}
-				switch {
-				case !p.EnforcingAt.IsZero():
-					out = append(out, openc2.Acknowledge(id, http.StatusOK, "enforcing", p.EnforcingAt, p.Name, result))
-				case p.Error != "":
-					out = append(out, openc2.Acknowledge(id, http.StatusInternalServerError, p.Error, at, p.Name, nil))
-				}
+				x.messages = append(x.messages, openc2.Acknowledge(id, http.StatusOK, "enforcing", p.EnforcingAt, p.Name, result))
+			case p.Error != "":
+				x.messages = append(x.messages, openc2.Acknowledge(id, http.StatusInternalServerError, p.Error, x.entry.At, p.Name, nil))
 			}
 		}
 	}
-	return out, nil
 }
 
 // getOpenC2 writes the history from an entry up to the newest entry at the time of the

@@ -46,30 +46,9 @@ func standInWarnings(cor *correction.Correction, needs []string, live []*fleet.P
 // and by what live gateways report. The caller must not hold mu.
 func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out := namedlist.ShortenedWarnings(cor)
-	warn := func(code, field, format string, args ...any) {
-		out = append(out, api.Warning{Code: code, Field: field, Detail: fmt.Sprintf(format, args...)})
-	}
-	uses := func(field string, nodes []string) {
-		for i, n := range nodes {
-			if !correction.KnownUse(n) {
-				at := field
-				if field != "params.use_case" {
-					at = fmt.Sprintf("%s[%d]", field, i)
-				}
-				warn("unknown_use_case", at, "%q is not in the taxonomy; it applies only to callers who declare exactly this use case or one below it (andon use-cases)", api.Short(n))
-			}
-		}
-	}
-	p := &cor.Params
-	if p.UseCase != "" {
-		uses("params.use_case", []string{p.UseCase})
-	}
-	uses("scope.use_cases", cor.Scope.UseCases)
-	for at, s := range cor.Except.Alternatives() {
-		uses("except"+at+".use_cases", s.UseCases)
-	}
-	if i := slices.Index(p.Disable, "mcp"); i >= 0 {
-		warn("own_tools", fmt.Sprintf("params.disable[%d]", i), "mcp is about servers that the provider calls; tools that a client takes from its own MCP servers are functions: switch them off with tool:NAME")
+	out = append(out, useWarnings(cor)...)
+	if i := slices.Index(cor.Params.Disable, "mcp"); i >= 0 {
+		out = append(out, warn("own_tools", fmt.Sprintf("params.disable[%d]", i), "mcp is about servers that the provider calls; tools that a client takes from its own MCP servers are functions: switch them off with tool:NAME"))
 	}
 	names := c.fleet.ModelNames()
 	out = append(out, versionWarnings(names, cor)...)
@@ -84,47 +63,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	defer c.RUnlock()
 	out = append(out, TermsWarnings(c.State, &needing)...)
 	out = append(out, linkWarnings(c.State, cor)...)
-	callers := func(field string, s *correction.Scope) {
-		at := func(dimension string, i int) string {
-			if strings.HasSuffix(field, ".when") {
-				return field
-			}
-			return fmt.Sprintf("%s.%s[%d]", field, dimension, i)
-		}
-		const others = "it matches only callers that a trusted proxy names"
-		unknown := func(dimension string, values []string, what string, of func(*state.KeyRecord) []string) {
-			var missing []int
-			for i, v := range values {
-				if !issuedTo(c.State, func(k *state.KeyRecord) bool { return slices.Contains(of(k), v) }) {
-					missing = append(missing, i)
-				}
-			}
-			for _, i := range missing {
-				end := others
-				if field == "scope" && AllowsOnly(cor) && len(missing) == len(values) {
-					end = "this refuses every caller, except those that a trusted proxy names"
-				}
-				warn("unknown_caller", at(dimension, i), "no key was issued %s %q%s: %s", what, api.Short(values[i]), namedlist.KeysHave(c.State, values[i], of), end)
-			}
-		}
-		unknown("orgs", s.Orgs, "to org", func(k *state.KeyRecord) []string { return []string{k.Org} })
-		unknown("tiers", s.Tiers, "with tier", func(k *state.KeyRecord) []string { return []string{k.Tier} })
-		unknown("attributes", s.Attributes, "with attribute", func(k *state.KeyRecord) []string { return k.Attributes })
-		for i, id := range s.Keys {
-			if c.State.Keys[id] == nil {
-				warn("unknown_caller", at("keys", i), "there is no key %q (andon keys list)", api.Short(id))
-			}
-		}
-	}
-	if len(c.State.Keys) > 0 { // otherwise a proxy names the callers
-		out = append(out, linkedByNobody(c.State, p.Linked)...)
-		callers("scope", &cor.Scope)
-		callers("scope.when", whenScope(cor.Scope.When))
-		for at, s := range cor.Except.Alternatives() {
-			callers("except"+at, s)
-			callers("except"+at+".when", whenScope(s.When))
-		}
-	}
+	out = append(out, callerWarnings(c.State, cor)...)
 	live := c.fleet.Live()
 	if len(live) == 0 {
 		return out // no gateway to ask
@@ -133,51 +72,164 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, standInWarnings(&needing, needing.WithListed(c.State.ListsPseudonyms).Needs, live)...)
 	out = append(out, c.fleet.PseudonymWarnings(cor)...)
 	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
-	without := func(has func(*fleet.Point) bool) string {
-		var names []string
-		for _, pt := range live {
-			if !has(pt) {
-				names = append(names, pt.Gateway)
-			}
-		}
-		return strings.Join(names, ", ")
-	}
 	out = append(out, untold(c.State, cor, live)...)
-	if needs := featureName(cor); needs != "" {
-		if names := without(func(pt *fleet.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) }); names != "" {
-			warn("not_enforced", "kind", "%s cannot enforce %s", names, needs)
+	out = append(out, featureWarnings(cor, live)...)
+	out = append(out, priceWarnings(cor, live)...)
+	out = append(out, detectorWarnings(&cor.Params, live)...)
+	return append(out, pinWarnings(cor, live)...)
+}
+
+func warn(code, field, format string, args ...any) api.Warning {
+	return api.Warning{Code: code, Field: field, Detail: fmt.Sprintf(format, args...)}
+}
+
+// useWarnings names the use cases that are not in the taxonomy.
+func useWarnings(cor *correction.Correction) (out []api.Warning) {
+	check := func(field, use string) {
+		if !correction.KnownUse(use) {
+			out = append(out, warn("unknown_use_case", field, "%q is not in the taxonomy; it applies only to callers who declare exactly this use case or one below it (andon use-cases)", api.Short(use)))
 		}
 	}
-	if _, spend := p.Clamp["session_spend"]; spend {
-		for _, pt := range live {
-			var models []string
-			for _, m := range pt.Unpriced {
-				if len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, m) {
-					models = append(models, m)
-				}
-			}
-			if models != nil {
-				warn("no_price", "params.clamp.session_spend", "%s refuses every call in this scope to %s: gateway.models has no price for it", pt.Gateway, strings.Join(fleet.SomeOf(models, 10), ", "))
-			}
+	if use := cor.Params.UseCase; use != "" {
+		check("params.use_case", use)
+	}
+	for i, use := range cor.Scope.UseCases {
+		check(fmt.Sprintf("scope.use_cases[%d]", i), use)
+	}
+	for at, s := range cor.Except.Alternatives() {
+		for i, use := range s.UseCases {
+			check(fmt.Sprintf("except%s.use_cases[%d]", at, i), use)
 		}
 	}
-	if f := p.Filter; f != nil && f.Action == "reroute" && f.Direction != "input" {
-		warn("streams_end", "params.filter.action", "a stream that has already started cannot be rerouted: it ends where the filter finds something")
+	return out
+}
+
+// callerWarnings names the callers in a correction to whom no key was issued.
+func callerWarnings(s *state.State, cor *correction.Correction) []api.Warning {
+	if len(s.Keys) == 0 {
+		return nil // a proxy names the callers
 	}
+	out := linkedByNobody(s, cor.Params.Linked)
+	out = append(out, unknownCallers(s, "scope", &cor.Scope, AllowsOnly(cor))...)
+	out = append(out, unknownCallers(s, "scope.when", whenScope(cor.Scope.When), false)...)
+	for at, except := range cor.Except.Alternatives() {
+		out = append(out, unknownCallers(s, "except"+at, except, false)...)
+		out = append(out, unknownCallers(s, "except"+at+".when", whenScope(except.When), false)...)
+	}
+	return out
+}
+
+// unknownCallers is callerWarnings for the scope at field. allowsOnly means that callers outside
+// of the scope are refused.
+func unknownCallers(s *state.State, field string, scope *correction.Scope, allowsOnly bool) (out []api.Warning) {
+	at := func(dimension string, i int) string {
+		if strings.HasSuffix(field, ".when") {
+			return field
+		}
+		return fmt.Sprintf("%s.%s[%d]", field, dimension, i)
+	}
+	for _, d := range []struct {
+		name, what string
+		values     []string
+		of         func(*state.KeyRecord) []string
+	}{
+		{"orgs", "to org", scope.Orgs, func(k *state.KeyRecord) []string { return []string{k.Org} }},
+		{"tiers", "with tier", scope.Tiers, func(k *state.KeyRecord) []string { return []string{k.Tier} }},
+		{"attributes", "with attribute", scope.Attributes, func(k *state.KeyRecord) []string { return k.Attributes }},
+	} {
+		var missing []int
+		for i, v := range d.values {
+			if !issuedTo(s, func(k *state.KeyRecord) bool { return slices.Contains(d.of(k), v) }) {
+				missing = append(missing, i)
+			}
+		}
+		effect := "it matches only callers that a trusted proxy names"
+		if allowsOnly && len(missing) == len(d.values) {
+			effect = "this refuses every caller, except those that a trusted proxy names"
+		}
+		for _, i := range missing {
+			v := d.values[i]
+			out = append(out, warn("unknown_caller", at(d.name, i), "no key was issued %s %q%s: %s", d.what, api.Short(v), namedlist.KeysHave(s, v, d.of), effect))
+		}
+	}
+	for i, id := range scope.Keys {
+		if s.Keys[id] == nil {
+			out = append(out, warn("unknown_caller", at("keys", i), "there is no key %q (andon keys list)", api.Short(id)))
+		}
+	}
+	return out
+}
+
+// gatewaysWithout returns the names of the gateways for which has is false, as a text.
+func gatewaysWithout(live []*fleet.Point, has func(*fleet.Point) bool) string {
+	var names []string
+	for _, pt := range live {
+		if !has(pt) {
+			names = append(names, pt.Gateway)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// featureWarnings names the gateways that cannot enforce a correction.
+func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warning {
+	needs := featureName(cor)
+	if needs == "" {
+		return nil
+	}
+	names := gatewaysWithout(live, func(pt *fleet.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) })
+	if names == "" {
+		return nil
+	}
+	return []api.Warning{warn("not_enforced", "kind", "%s cannot enforce %s", names, needs)}
+}
+
+// priceWarnings names the models without a price that a clamp of spending reaches.
+func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+	if _, spend := cor.Params.Clamp["session_spend"]; !spend {
+		return nil
+	}
+	for _, pt := range live {
+		var models []string
+		for _, m := range pt.Unpriced {
+			if len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, m) {
+				models = append(models, m)
+			}
+		}
+		if models != nil {
+			out = append(out, warn("no_price", "params.clamp.session_spend", "%s refuses every call in this scope to %s: gateway.models has no price for it", pt.Gateway, strings.Join(fleet.SomeOf(models, 10), ", ")))
+		}
+	}
+	return out
+}
+
+// detectorWarnings says where a filter or an inferred use cannot work as it is written.
+func detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warning) {
 	detector, field := p.Detector, "params.detector"
-	if p.Filter != nil {
-		detector, field = p.Filter.Detector, "params.filter.detector"
-	}
-	if detector != "" && detector != correction.DetectorPatterns {
-		if names := without(func(pt *fleet.Point) bool { return slices.Contains(pt.Detectors, detector) }); names != "" {
-			warn("unknown_detector", field, "%s has no detector %q: every call in its scope is refused there", names, api.Short(detector))
+	if f := p.Filter; f != nil {
+		detector, field = f.Detector, "params.filter.detector"
+		if f.Action == "reroute" && f.Direction != "input" {
+			out = append(out, warn("streams_end", "params.filter.action", "a stream that has already started cannot be rerouted: it ends where the filter finds something"))
 		}
 	}
-	if p.Pin != "" {
-		for _, m := range cor.Scope.Models {
-			if !fleet.Serves(live, m, p.Pin) {
-				warn("unknown_version", "params.pin", "no gateway can serve version %q of %s: every call in its scope is refused (available: %s)", api.Short(p.Pin), m, fleet.Versions(live, m))
-			}
+	if detector == "" || detector == correction.DetectorPatterns {
+		return out
+	}
+	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return slices.Contains(pt.Detectors, detector) }); names != "" {
+		out = append(out, warn("unknown_detector", field, "%s has no detector %q: every call in its scope is refused there", names, api.Short(detector)))
+	}
+	return out
+}
+
+// pinWarnings names the models whose pinned version no gateway can serve.
+func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+	pin := cor.Params.Pin
+	if pin == "" {
+		return nil
+	}
+	for _, m := range cor.Scope.Models {
+		if !fleet.Serves(live, m, pin) {
+			out = append(out, warn("unknown_version", "params.pin", "no gateway can serve version %q of %s: every call in its scope is refused (available: %s)", api.Short(pin), m, fleet.Versions(live, m)))
 		}
 	}
 	return out

@@ -20,44 +20,75 @@ import (
 // forgotten returns what a gateway's state has and this ledger lacks.
 func forgotten(s *state.State, held *order.State, gateway string, now time.Time) entry.RecoveredBody {
 	b := entry.RecoveredBody{Gateway: gateway, Revision: held.Revision, Head: held.Head, IssuedAt: held.IssuedAt}
-	later := func(kind, id string, changed time.Time) bool {
-		return s.Restored.Since(kind, id, changed).After(held.IssuedAt)
-	}
 	full := fleet.Full(s)
-	names := map[string]string{} // new names of the gateway's lists
-	for _, l := range held.Lists {
-		cur := s.Lists[l.Name]
-		names[l.Name] = l.Name
-		switch {
-		case cur != nil && cur.Digest == l.Digest:
-		case cur != nil && (later(state.RecoveredList, l.Name, cur.Since) || cur.Dimension != l.Dimension):
-			name := order.Suffixed(l.Name, held.Revision, correction.MaxListName) // keep both
-			for s.Lists[name] != nil && s.Lists[name].Digest != l.Digest {
-				name = order.Suffixed(name, held.Revision, correction.MaxListName)
-			}
-			names[l.Name] = name
-		default: // the ledger has the backup's version or none; the gateway's is newer
-			b.Lists = append(b.Lists, l)
-			at, found := slices.BinarySearchFunc(full.Lists, l.Name, func(l order.ListRef, name string) int { return strings.Compare(l.Name, name) })
-			if found {
-				full.Lists[at] = l
-			} else {
-				full.Lists = slices.Insert(full.Lists, at, l)
-			}
-		}
+	var names map[string]string
+	b.Lists, names = newerLists(s, held)
+	for _, l := range b.Lists {
+		full.Lists = withList(full.Lists, l)
 	}
-	ended := fleet.EndedSince(s, held.IssuedAt)
 	newest := true
 	for _, at := range s.Restored.Taken {
 		newest = newest && at.Before(held.IssuedAt)
 	}
 	kept := order.Forgotten(held, &full, order.Since{
-		Ended:   ended,
-		IsNew:   func(k *order.Key) bool { return later(state.RecoveredRevocation, k.ID, s.Keys[k.ID].CreatedAt) },
+		Ended: fleet.EndedSince(s, held.IssuedAt),
+		IsNew: func(k *order.Key) bool {
+			return s.Restored.Since(state.RecoveredRevocation, k.ID, s.Keys[k.ID].CreatedAt).After(held.IssuedAt)
+		},
 		Revoked: func(k *order.Key) bool { return s.KeyHashes[k.Hash] || !newest }, // a later state no longer had it
 		List:    func(l order.ListRef) string { return names[l.Name] },
 	})
-	for _, c := range kept.Corrections {
+	b.Corrections = forgottenCorrections(s, held, kept.Corrections, now)
+	b.Replaces = overtakes(s, b.Corrections, held)
+	b.Ended, b.Undone = undoneSince(s, held, b.Replaces, now)
+	for _, l := range kept.Lists {
+		if s.Lists[l.Name] == nil && !slices.ContainsFunc(b.Lists, func(o order.ListRef) bool { return o.Name == l.Name }) {
+			b.Lists = append(b.Lists, l)
+		}
+	}
+	b.Keys = forgottenKeys(s, held, kept.Keys, now)
+	b.Revoked = unrevokedKeys(s, kept.Revoked)
+	for _, id := range held.Adopted {
+		if !s.Adopted[id] {
+			b.Emergencies = append(b.Emergencies, id)
+		}
+	}
+	return b
+}
+
+// newerLists returns the gateway's lists that replace the ledger's, and the name in the ledger of
+// each of its lists. A list gets a new name if the ledger has to keep its own version, too.
+func newerLists(s *state.State, held *order.State) (newer []order.ListRef, names map[string]string) {
+	names = map[string]string{}
+	for _, l := range held.Lists {
+		cur, name := s.Lists[l.Name], l.Name
+		switch {
+		case cur != nil && cur.Digest == l.Digest:
+		case cur != nil && (s.Restored.Since(state.RecoveredList, l.Name, cur.Since).After(held.IssuedAt) || cur.Dimension != l.Dimension):
+			for s.Lists[name] != nil && s.Lists[name].Digest != l.Digest {
+				name = order.Suffixed(name, held.Revision, correction.MaxListName)
+			}
+		default: // the ledger has the backup's version or none
+			newer = append(newer, l)
+		}
+		names[l.Name] = name
+	}
+	return newer, names
+}
+
+// withList adds l to lists, which are sorted by name, or replaces the one of its name.
+func withList(lists []order.ListRef, l order.ListRef) []order.ListRef {
+	at, found := slices.BinarySearchFunc(lists, l.Name, func(l order.ListRef, name string) int { return strings.Compare(l.Name, name) })
+	if !found {
+		return slices.Insert(lists, at, l)
+	}
+	lists[at] = l
+	return lists
+}
+
+// forgottenCorrections returns those of kept that still matter, as the ledger will store them.
+func forgottenCorrections(s *state.State, held *order.State, kept []*correction.Correction, now time.Time) (out []correction.Correction) {
+	for _, c := range kept {
 		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) || drill.Harmless(c) {
 			continue
 		}
@@ -71,37 +102,36 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 			next.Needs = append(slices.Clip(next.Needs), correction.NeedsSharedDraw)
 		}
 		if !overtaken(s, &next, held.IssuedAt) {
-			b.Corrections = append(b.Corrections, next)
+			out = append(out, next)
 		}
 	}
-	b.Replaces = overtakes(s, b.Corrections, held)
-	b.Ended, b.Undone = undoneSince(s, held, b.Replaces, now)
-	for _, l := range kept.Lists {
-		if s.Lists[l.Name] == nil && !slices.ContainsFunc(b.Lists, func(o order.ListRef) bool { return o.Name == l.Name }) {
-			b.Lists = append(b.Lists, l)
+	return out
+}
+
+// forgottenKeys returns those of kept that have not expired, with ids that are free.
+func forgottenKeys(s *state.State, held *order.State, kept []order.Key, now time.Time) (out []order.Key) {
+	for _, k := range kept {
+		if !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt) {
+			continue
 		}
-	}
-	for _, k := range kept.Keys {
-		if k.ExpiresAt.IsZero() || now.Before(k.ExpiresAt) {
-			if s.Keys[k.ID] != nil { // the id was used again in the meantime
-				k.ID = order.Suffixed(k.ID, held.Revision, callers.MaxKeyText)
-			}
-			b.Keys = append(b.Keys, k)
+		if s.Keys[k.ID] != nil { // the id was used again in the meantime
+			k.ID = order.Suffixed(k.ID, held.Revision, callers.MaxKeyText)
 		}
+		out = append(out, k)
 	}
-	for _, hash := range kept.Revoked {
+	return out
+}
+
+// unrevokedKeys returns the ids of the keys with these hashes that the ledger has not revoked.
+func unrevokedKeys(s *state.State, hashes []string) (ids []string) {
+	for _, hash := range hashes {
 		for _, k := range s.KeyList {
 			if k.Hash == hash && k.RevokedAt.IsZero() {
-				b.Revoked = append(b.Revoked, k.ID)
+				ids = append(ids, k.ID)
 			}
 		}
 	}
-	for _, id := range held.Adopted {
-		if !s.Adopted[id] {
-			b.Emergencies = append(b.Emergencies, id)
-		}
-	}
-	return b
+	return ids
 }
 
 // spent reports whether ids since the last reservation were already used by an earlier

@@ -171,58 +171,85 @@ func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
 		if err != nil {
 			return err
 		}
-		id := cl.R.PathValue("id")
-		e.Run = id
-		var unfit error
+		e.Run = cl.R.PathValue("id")
 		if action == "run.confirm" {
-			if unfit, err = c.validateStep(cl.Op, id, e.Step); err != nil {
-				return err
-			}
+			err = c.confirmStep(cl, e)
+		} else {
+			_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+				return draftRunEvent(s, cl.Op, action, kind, e, now)
+			})
 		}
-		applied := ""
-		_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			applied = ""
-			r, err := RunFor(s, cl.Op, id)
-			if err != nil {
-				return nil, err
-			}
-			if e.Step != "" {
-				if st, _ := r.Step(e.Step); st == nil {
-					return nil, Fail404(r, e.Step)
-				} else if action == "run.done" {
-					if err := byHand(st); err != nil || st.Kind == playbook.KindNotice && st.Auto { // its notice has reached everyone meanwhile
-						return nil, err
-					}
-				}
-			}
-			if action == "run.confirm" {
-				if unfit != nil {
-					return nil, unfit
-				}
-				applied, drafts, err = c.draftStep(s, r, e.Step, cl.Op, e.Note, false, now)
-				return drafts, err
-			}
-			if kind == playbook.Resumed {
-				e.Roles = cl.Op.Roles.Names()
-			}
-			if _, err := Happens(r, kind, e, now, cl.Op.ID); err != nil {
-				return nil, err
-			}
-			drafts = []core.Draft{{Kind: kind, Body: e}}
-			if kind == playbook.StepSkipped {
-				drafts = append(drafts, leaveOut(s, id, e.Step, e.Note)...)
-			}
-			return drafts, nil
-		})
 		if err != nil {
 			return err
 		}
-		if applied != "" {
-			c.correct.MeasureShare(applied)
-		}
-		c.GoOn(cl, id)
-		return c.ReplyRun(cl, http.StatusOK, id)
+		c.GoOn(cl, e.Run)
+		return c.ReplyRun(cl, http.StatusOK, e.Run)
 	}
+}
+
+// confirmStep carries out the step that e names.
+func (c *Service) confirmStep(cl *core.Call, e playbook.Event) error {
+	unfit, err := c.validateStep(cl.Op, e.Run, e.Step)
+	if err != nil {
+		return err
+	}
+	applied := ""
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
+		applied = ""
+		r, err := runOfEvent(s, cl.Op, e)
+		if err != nil {
+			return nil, err
+		}
+		if unfit != nil {
+			return nil, unfit
+		}
+		applied, drafts, err = c.draftStep(s, r, e.Step, cl.Op, e.Note, false, now)
+		return drafts, err
+	})
+	if err == nil && applied != "" {
+		c.correct.MeasureShare(applied)
+	}
+	return err
+}
+
+// draftRunEvent returns the entries of every action on a run but a confirmation.
+func draftRunEvent(s *state.State, op *state.Operator, action, kind string, e playbook.Event, now time.Time) ([]core.Draft, error) {
+	r, err := runOfEvent(s, op, e)
+	if err != nil {
+		return nil, err
+	}
+	if action == "run.done" && e.Step != "" {
+		st, _ := r.Step(e.Step)
+		if err := byHand(st); err != nil {
+			return nil, err
+		}
+		if st.Kind == playbook.KindNotice && st.Auto { // its notice has reached everyone meanwhile
+			return nil, nil
+		}
+	}
+	if kind == playbook.Resumed {
+		e.Roles = op.Roles.Names()
+	}
+	if _, err := Happens(r, kind, e, now, op.ID); err != nil {
+		return nil, err
+	}
+	drafts := []core.Draft{{Kind: kind, Body: e}}
+	if kind == playbook.StepSkipped {
+		drafts = append(drafts, leaveOut(s, e.Run, e.Step, e.Note)...)
+	}
+	return drafts, nil
+}
+
+// runOfEvent returns the run that e names. It fails if e names a step that the run does not have.
+func runOfEvent(s *state.State, op *state.Operator, e playbook.Event) (*playbook.Run, error) {
+	r, err := RunFor(s, op, e.Run)
+	if err != nil || e.Step == "" {
+		return r, err
+	}
+	if st, _ := r.Step(e.Step); st == nil {
+		return nil, Fail404(r, e.Step)
+	}
+	return r, nil
 }
 
 // validateStep checks a step's correction before the command, since that can take long. unfit is

@@ -18,30 +18,9 @@ import (
 // the full playbook, keeps its corrections in force; letting it end loosens, and needs a
 // role that may do so. It returns the id of the run that continues.
 func (c *Service) DecideGap(cl *core.Call, id string, b *api.RunDecision) (string, error) {
-	var extend correction.Duration
-	switch b.Choice {
-	case playbook.Extend:
-		if b.For != "" {
-			d, err := correction.ParseDuration(b.For)
-			if err != nil {
-				return "", api.BadField("for", err.Error())
-			}
-			if t := time.Duration(d); t < 5*time.Minute || t > 72*time.Hour {
-				return "", api.BadField("for", d.String()+": must be from 5m to 3d")
-			}
-			extend = d
-		}
-	case playbook.LetGo:
-		if err := cl.Op.May("run.let_go"); err != nil {
-			return "", err
-		}
-		fallthrough
-	case playbook.Replace:
-		if b.For != "" {
-			return "", api.BadField("for", "only allowed for extend")
-		}
-	default:
-		return "", api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not a choice about a temporary containment", playbook.GapChoices...)
+	extend, err := checkGapChoice(cl.Op, b)
+	if err != nil {
+		return "", err
 	}
 	c.RLock()
 	r, err := RunFor(c.State, cl.Op, id)
@@ -52,79 +31,143 @@ func (c *Service) DecideGap(cl *core.Call, id string, b *api.RunDecision) (strin
 	if r.Gap == nil {
 		return "", api.BadField("step", "missing: the step to decide")
 	}
-	var next playbook.Opening
+	d := gapDecision{RunDecision: b, run: id, op: cl.Op, extend: extend}
 	if b.Choice == playbook.Replace {
-		if len(r.Playbook.Steps) == 0 {
-			return "", api.NewProblem("invalid_playbook", "playbook "+r.Playbook.Name+" has no steps to start; extend the temporary containment, or let it end")
-		}
-		// The run keeps the pinned playbook, whose variables are already filled in.
-		if next, _, err = c.opening(r.Playbook, false, &api.NewRun{Incident: r.Incident, Reason: b.Reason, Vars: b.Vars}); err != nil {
+		if d.next, err = c.fullPlaybook(id, r, b); err != nil {
 			return "", err
-		}
-		next.From, next.Vars, next.Digest, next.Plan = id, r.Vars, r.Digest, r.Plan
-		if len(b.Vars) > 0 {
-			next.Vars = map[string]string{}
-			maps.Copy(next.Vars, r.Vars)
-			maps.Copy(next.Vars, b.Vars)
 		}
 	}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		r, err := RunFor(s, cl.Op, id)
-		if err != nil {
-			return nil, err
-		}
-		if g := r.Gap; g.Choice != "" {
-			return nil, api.NewProblem("run_state", fmt.Sprintf("the temporary containment %s was decided at %s by %s: %q", id, r.EndedAt.Format(time.RFC3339), r.EndedBy, g.Choice))
-		}
-		e := playbook.Event{Run: id, Choice: b.Choice, Note: b.Reason, Expires: r.Gap.ExpiresAt}
-		var drafts []core.Draft
-		if b.Choice == playbook.LetGo && r.Gap.Then != playbook.Lapse { // otherwise it would stay in force
-			for _, cid := range r.Gap.Corrections {
-				if s.Corrections[cid].Gone != "" {
-					continue
-				}
-				if _, err := c.correct.DraftLift(s, cl.Op, cid, b.Reason); err != nil {
-					return nil, err
-				}
-			}
-		}
-		if b.Choice != playbook.LetGo {
-			by, expires := r.Playbook.StopGap.Times(now, extendBy(extend, r.Gap.For))
-			if expires.Before(r.Gap.ExpiresAt) {
-				expires = r.Gap.ExpiresAt
-			}
-			e.Expires = expires
-			if b.Choice == playbook.Extend {
-				e.Until = by
-			}
-			for _, cid := range r.Gap.Corrections {
-				if k := s.Corrections[cid]; k.Gone == "" {
-					if _, err := core.Require(s, cl.Op, core.Question(s, authority.Tighten, &k.Correction, nil)); err != nil {
-						return nil, err
-					}
-				}
-			}
-			drafts = extendGap(s, r.Gap.Corrections, expires, "stop-gap "+id+" ("+b.Choice+"): "+b.Reason)
-		}
-		if b.Choice == playbook.Replace {
-			if err := openRun(s, cl.Op, &next, true); err != nil {
-				return nil, err
-			}
-			e.Next = next.ID
-		}
-		if _, err := Happens(r, playbook.GapDecided, e, now, cl.Op.ID); err != nil {
-			return nil, err
-		}
-		drafts = append(drafts, core.Draft{Kind: playbook.GapDecided, Body: e})
-		if b.Choice == playbook.Replace {
-			drafts = append(drafts, core.Draft{Kind: playbook.Started, Body: next})
-		}
-		return drafts, nil
+		return c.draftGapDecision(s, &d, now)
 	})
 	if b.Choice == playbook.Replace && err == nil {
-		return next.ID, nil
+		return d.next.ID, nil
 	}
 	return id, err
+}
+
+// gapDecision is a checked decision about a temporary containment.
+type gapDecision struct {
+	*api.RunDecision
+	run    string
+	op     *state.Operator
+	extend correction.Duration // 0: as long as the playbook says
+	next   playbook.Opening    // only for the choice to replace it
+}
+
+// checkGapChoice checks a decision without the state. It returns the length of an extension, or 0
+// if none is given.
+func checkGapChoice(op *state.Operator, b *api.RunDecision) (correction.Duration, error) {
+	switch b.Choice {
+	case playbook.Extend, playbook.Replace:
+	case playbook.LetGo:
+		if err := op.May("run.let_go"); err != nil {
+			return 0, err
+		}
+	default:
+		return 0, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not a choice about a temporary containment", playbook.GapChoices...)
+	}
+	if b.For == "" {
+		return 0, nil
+	}
+	if b.Choice != playbook.Extend {
+		return 0, api.BadField("for", "only allowed for extend")
+	}
+	d, err := correction.ParseDuration(b.For)
+	if err != nil {
+		return 0, api.BadField("for", err.Error())
+	}
+	if t := time.Duration(d); t < 5*time.Minute || t > 72*time.Hour {
+		return 0, api.BadField("for", d.String()+": must be from 5m to 3d")
+	}
+	return d, nil
+}
+
+// fullPlaybook returns the run that replaces the temporary containment r.
+func (c *Service) fullPlaybook(id string, r *playbook.Run, b *api.RunDecision) (playbook.Opening, error) {
+	if len(r.Playbook.Steps) == 0 {
+		return playbook.Opening{}, api.NewProblem("invalid_playbook", "playbook "+r.Playbook.Name+" has no steps to start; extend the temporary containment, or let it end")
+	}
+	// The run keeps the pinned playbook, whose variables are already filled in.
+	next, _, err := c.opening(r.Playbook, false, &api.NewRun{Incident: r.Incident, Reason: b.Reason, Vars: b.Vars})
+	if err != nil {
+		return playbook.Opening{}, err
+	}
+	next.From, next.Vars, next.Digest, next.Plan = id, r.Vars, r.Digest, r.Plan
+	if len(b.Vars) > 0 {
+		next.Vars = map[string]string{}
+		maps.Copy(next.Vars, r.Vars)
+		maps.Copy(next.Vars, b.Vars)
+	}
+	return next, nil
+}
+
+// draftGapDecision returns the entries of a decision. It gives d.next its id.
+func (c *Service) draftGapDecision(s *state.State, d *gapDecision, now time.Time) (drafts []core.Draft, err error) {
+	r, err := RunFor(s, d.op, d.run)
+	if err != nil {
+		return nil, err
+	}
+	if g := r.Gap; g.Choice != "" {
+		return nil, api.NewProblem("run_state", fmt.Sprintf("the temporary containment %s was decided at %s by %s: %q", d.run, r.EndedAt.Format(time.RFC3339), r.EndedBy, g.Choice))
+	}
+	e := playbook.Event{Run: d.run, Choice: d.Choice, Note: d.Reason, Expires: r.Gap.ExpiresAt}
+	if d.Choice == playbook.LetGo {
+		err = c.mayLetGo(s, r, d)
+	} else {
+		drafts, err = keepInForce(s, r, d, &e, now)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var started []core.Draft
+	if d.Choice == playbook.Replace {
+		if err := openRun(s, d.op, &d.next, true); err != nil {
+			return nil, err
+		}
+		e.Next, started = d.next.ID, []core.Draft{{Kind: playbook.Started, Body: d.next}}
+	}
+	if _, err := Happens(r, playbook.GapDecided, e, now, d.op.ID); err != nil {
+		return nil, err
+	}
+	drafts = append(drafts, core.Draft{Kind: playbook.GapDecided, Body: e})
+	return append(drafts, started...), nil
+}
+
+// mayLetGo checks that the operator may lift what would stay in force without the decision.
+func (c *Service) mayLetGo(s *state.State, r *playbook.Run, d *gapDecision) error {
+	if r.Gap.Then == playbook.Lapse {
+		return nil
+	}
+	for _, id := range r.Gap.Corrections {
+		if s.Corrections[id].Gone != "" {
+			continue
+		}
+		if _, err := c.correct.DraftLift(s, d.op, id, d.Reason); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepInForce returns the entries that extend the corrections of r, and sets the new times in e.
+func keepInForce(s *state.State, r *playbook.Run, d *gapDecision, e *playbook.Event, now time.Time) ([]core.Draft, error) {
+	by, expires := r.Playbook.StopGap.Times(now, extendBy(d.extend, r.Gap.For))
+	if expires.Before(r.Gap.ExpiresAt) {
+		expires = r.Gap.ExpiresAt
+	}
+	e.Expires = expires
+	if d.Choice == playbook.Extend {
+		e.Until = by
+	}
+	for _, id := range r.Gap.Corrections {
+		if k := s.Corrections[id]; k.Gone == "" {
+			if _, err := core.Require(s, d.op, core.Question(s, authority.Tighten, &k.Correction, nil)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return extendGap(s, r.Gap.Corrections, expires, "stop-gap "+d.run+" ("+d.Choice+"): "+d.Reason), nil
 }
 
 // extendBy returns the duration of an extension: the given one, or the containment's own.
