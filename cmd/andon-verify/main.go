@@ -30,6 +30,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -194,55 +195,70 @@ func (v *verifier) signatures() error {
 		}
 	}
 	var known []note.Verifier
-	for _, k := range append(append(append([]note.Verifier{}, v.keys...), v.witnesses...), v.named...) {
+	for _, k := range slices.Concat(v.keys, v.witnesses, v.named) {
 		if !is(known, k.Name(), k.KeyHash()) {
 			known = append(known, k)
 		}
 	}
 	for i, c := range v.notes {
-		n, err := note.Open(c.text, note.VerifierList(known...))
-		var unknown *note.UnverifiedNoteError
-		var wrong *note.InvalidSignatureError
-		if errors.As(err, &wrong) {
-			return bad("the checkpoint after %d entries: the signature of %s does not verify", c.size, wrong.Name)
-		} else if errors.As(err, &unknown) {
-			n = unknown.Note
-		} else if err != nil {
-			return bad("the checkpoint after %d entries: %v", c.size, err)
-		}
-		own, cosigned := false, 0
-		for _, s := range n.Sigs {
-			own = own || is(v.keys, s.Name, s.Hash) && (i < len(v.notes)-1 || s.Hash == v.log.KeyHash())
-			if is(v.witnesses, s.Name, s.Hash) {
-				cosigned++
-			}
-		}
-		if !own {
-			return bad("the checkpoint after %d entries is not signed by the key of %s", c.size, v.log.Name())
-		}
-		for _, s := range n.UnverifiedSigs {
-			for _, k := range known {
-				if k.Name() == s.Name || k.KeyHash() == s.Hash {
-					return bad("the checkpoint after %d entries: the signature with the name %s is by key %08x, which is not one of its keys", c.size, s.Name, s.Hash)
-				}
-			}
-			v.unknown = append(v.unknown, fmt.Sprintf("%s+%08x on the first %d entries", s.Name, s.Hash, c.size))
-		}
-		all := append(append([]note.Signature{}, n.Sigs...), n.UnverifiedSigs...)
-		if strings.Count(string(c.text[len(n.Text):]), "\n") != 1+len(all) {
-			return bad("the checkpoint after %d entries: a signature appears twice", c.size)
-		}
-		for _, s := range all {
-			if _, err := base64.StdEncoding.Strict().DecodeString(s.Base64); err != nil {
-				return bad("the checkpoint after %d entries: the signature of %s is not in canonical form", c.size, s.Name)
-			}
-		}
-		if v.quorum > 0 && cosigned >= v.quorum {
-			v.cosigned = c.size
+		if err := v.checkpointSignatures(c, known, i == len(v.notes)-1); err != nil {
+			return err
 		}
 	}
 	if v.quorum > 0 && v.cosigned < 0 {
 		return bad("no checkpoint has cosignatures of %d of the witnesses", v.quorum)
+	}
+	return nil
+}
+
+// checkpointSignatures checks the signatures of one checkpoint.
+func (v *verifier) checkpointSignatures(c signedNote, known []note.Verifier, last bool) error {
+	n, err := note.Open(c.text, note.VerifierList(known...))
+	var unknown *note.UnverifiedNoteError
+	var wrong *note.InvalidSignatureError
+	switch {
+	case errors.As(err, &wrong):
+		return bad("the checkpoint after %d entries: the signature of %s does not verify", c.size, wrong.Name)
+	case errors.As(err, &unknown):
+		n = unknown.Note
+	case err != nil:
+		return bad("the checkpoint after %d entries: %v", c.size, err)
+	}
+	own, cosigned := false, 0
+	for _, s := range n.Sigs {
+		own = own || is(v.keys, s.Name, s.Hash) && (!last || s.Hash == v.log.KeyHash())
+		if is(v.witnesses, s.Name, s.Hash) {
+			cosigned++
+		}
+	}
+	if !own {
+		return bad("the checkpoint after %d entries is not signed by the key of %s", c.size, v.log.Name())
+	}
+	for _, s := range n.UnverifiedSigs {
+		if slices.ContainsFunc(known, func(k note.Verifier) bool { return k.Name() == s.Name || k.KeyHash() == s.Hash }) {
+			return bad("the checkpoint after %d entries: the signature with the name %s is by key %08x, which is not one of its keys", c.size, s.Name, s.Hash)
+		}
+		v.unknown = append(v.unknown, fmt.Sprintf("%s+%08x on the first %d entries", s.Name, s.Hash, c.size))
+	}
+	if err := canonicalSignatures(c, n); err != nil {
+		return err
+	}
+	if v.quorum > 0 && cosigned >= v.quorum {
+		v.cosigned = c.size
+	}
+	return nil
+}
+
+// canonicalSignatures checks that a checkpoint's signatures are written in the only valid way.
+func canonicalSignatures(c signedNote, n *note.Note) error {
+	all := slices.Concat(n.Sigs, n.UnverifiedSigs)
+	if strings.Count(string(c.text[len(n.Text):]), "\n") != 1+len(all) {
+		return bad("the checkpoint after %d entries: a signature appears twice", c.size)
+	}
+	for _, s := range all {
+		if _, err := base64.StdEncoding.Strict().DecodeString(s.Base64); err != nil {
+			return bad("the checkpoint after %d entries: the signature of %s is not in canonical form", c.size, s.Name)
+		}
 	}
 	return nil
 }
