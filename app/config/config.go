@@ -148,8 +148,8 @@ type Alert struct {
 	// The secret that signs alerts: `whsec_` and 24 to 64 bytes in base64. The receiver has
 	// the same one.
 	Secret string `yaml:"secret"`
-	// The events that it gets: `pull`, `glass`, `overdue`, `gateway`, `split_view`,
-	// `roster_gap`, `probe`, `restoration`, `revoked`, `endpoint`, `alarm`. Left out, it gets all.
+	// The events that it gets, such as `pull` and `page`; [alerts.md](alerts.md#events) lists them.
+	// Left out, it gets all.
 	Events []string `yaml:"events"`
 }
 

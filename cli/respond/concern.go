@@ -10,9 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/api"
-	"andon/authority"
 	"andon/cli/term"
 )
+
+// reportInGoodFaith is the assurance that a reporter reads before and after raising a concern.
+const reportInGoodFaith = "A report in good faith is never punished."
 
 // maxConcernText is the most that is read of a text, in bytes; the control plane accepts 16 KiB.
 const maxConcernText = 64 << 10
@@ -20,7 +22,7 @@ const maxConcernText = 64 << 10
 func (c reportCommand) concernCmds() []*cobra.Command {
 	cmd := term.Group("concern", "Report that something is wrong, anonymously if you wish",
 		c.concernRaiseCmd(), c.concernStatusCmd(), c.concernReplyCmd(), c.concernListCmd(), c.concernShowCmd(), c.concernMoveCmd())
-	cmd.Long = "Anyone who sees that something is wrong can report it here. Without --named the report is anonymous: no token is sent, and\nneither name nor address is stored. Keep the receipt: you need it to see the outcome.\n\n" + authority.GoodFaith
+	cmd.Long = "Anyone who sees that something is wrong can report it here. Without --named the report is anonymous: no token is sent, and\nneither name nor address is stored. Keep the receipt: you need it to see the outcome.\n\n" + reportInGoodFaith
 	return []*cobra.Command{cmd}
 }
 
@@ -67,7 +69,7 @@ func (c reportCommand) concernRaiseCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(got)
 			}
-			c.Printf("%s\n%s\n%s\nlook: andon concern status --receipt %s\n", got.Receipt, got.Next, got.GoodFaith, got.Receipt)
+			c.Printf("%s\n%s\n%s\nlook: andon concern status --receipt %s\n", got.Receipt, got.Next, reportInGoodFaith, got.Receipt)
 			return nil
 		},
 	}

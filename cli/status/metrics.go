@@ -101,7 +101,7 @@ func (c *command) printMetrics(set *api.MetricSet) {
 		rows = append(rows, metricRow(&set.Distributions[i]))
 	}
 	term.Table(c.Stdout, rows)
-	c.Printf("verify is what gateways report: no probe checks a restriction. exposure is in requests\n")
+	c.Printf("verify is what gateways report, not the verdict of probes; exposure is in requests\n")
 	w := &set.Wrong
 	c.Printf("wrong restrictions: %d of %d judged", w.Wrong, w.Judged)
 	if w.Share != nil && *w.Share > w.Threshold {
