@@ -158,7 +158,8 @@ func (x *exporter) end(signed []byte, size uint64) error {
 
 // VerifyExport verifies what Export wrote, from its bytes alone. An export has no stored
 // hashes, so an altered entry that is otherwise valid is detected but cannot be named:
-// Fault.Entry is then -1. Errors are as with Verify.
+// Fault.Entry is then -1, and Fault.Detail has the range between two checkpoints.
+// Errors are as with Verify.
 func VerifyExport(ctx context.Context, r io.Reader, v note.Verifier, o VerifyOptions) (Report, error) {
 	var report Report
 	var trusted *watch
@@ -182,7 +183,7 @@ func VerifyExport(ctx context.Context, r io.Reader, v note.Verifier, o VerifyOpt
 	return report, fmt.Errorf("verify export: %w", err)
 }
 
-func verifyExport(ctx context.Context, r io.Reader, v note.Verifier, o *VerifyOptions, trusted *watch, report *Report) error {
+func verifyExport(ctx context.Context, r io.Reader, v note.Verifier, o *VerifyOptions, trusted *watch, report *Report) (err error) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	var e edge
 	var rewritten *Fault
@@ -190,6 +191,8 @@ func verifyExport(ctx context.Context, r io.Reader, v note.Verifier, o *VerifyOp
 	personal := newTally()
 	var keys keyHistory
 	var cosigned [][]byte
+	var split divergence
+	defer func() { err = split.explain(err, &keys, v, e.size) }()
 	for {
 		if trusted != nil && rewritten == nil {
 			rewritten = trusted.check(&e)
@@ -219,15 +222,20 @@ func verifyExport(ctx context.Context, r io.Reader, v note.Verifier, o *VerifyOp
 		}
 		if bytes.HasPrefix(line, []byte(cosignedHead)) {
 			signed, err := exportedCosigned(line, v.Name(), &e)
-			if err != nil {
+			if err = split.note(signed, e.size, err); err != nil {
 				return err
 			}
-			cosigned, last = append(cosigned, signed), nil
+			if last = nil; signed != nil {
+				cosigned = append(cosigned, signed)
+			}
 			continue
 		}
 		entry, leaf, err := exportedLeaf(line, e.size)
 		if err == nil {
 			err = errors.Join(personal.take(&entry), keys.take(&entry))
+		}
+		if err == nil && o.Each != nil {
+			err = o.Each(entry)
 		}
 		if err != nil {
 			return err
@@ -322,7 +330,7 @@ func finishExport(in *bufio.Reader, line []byte, keys lineage, o *VerifyOptions,
 	case e.size > cp.Size:
 		return fault(FaultUnsigned, int64(cp.Size), "the checkpoint covers %d entries and the file has %d", cp.Size, e.size)
 	case e.root() != cp.Root:
-		return fault(FaultAltered, -1, "the entries do not give the signed root: at least one is not what was signed")
+		return fault(FaultAltered, -1, otherRoot)
 	}
 	for _, kept := range cosigned {
 		if _, err := keys.kept(kept); err != nil {

@@ -92,6 +92,9 @@ func VerifyExtract(ctx context.Context, r io.Reader, v note.Verifier) (Extracted
 		if err != nil {
 			return out, fault(FaultTruncated, -1, "after %d entries: %v", out.Entries, err)
 		}
+		if bytes.HasPrefix(entry, []byte(proofHead)) {
+			return out, fault(FaultMissing, -1, "after %d entries there is a proof without its entry", out.Entries)
+		}
 		e, err := Decode(entry)
 		if err != nil {
 			return out, fault(FaultAltered, last, "the entry after this one: %v", err)

@@ -79,6 +79,11 @@ type VerifyOptions struct {
 	// Progress is called repeatedly, and at the end, with the number of entries checked and
 	// their total. If the ledger is damaged, it is read a second time to find where.
 	Progress func(done, total uint64)
+
+	// Each is called by VerifyExport with each entry, in order. An entry is known to be the
+	// signed one only when VerifyExport has returned without an error. An error of Each ends the
+	// verification.
+	Each func(Entry) error
 }
 
 func (o *VerifyOptions) progress(done, total uint64) {

@@ -16,10 +16,11 @@ import (
 	"andon/app/config"
 	"andon/cli/term"
 	"andon/ledger"
+	"andon/words"
 )
 
 func (c *command) ledgerCmd() *cobra.Command {
-	return term.Group("ledger", "Verify, export and prove the ledger", c.ledgerVerifyCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerEraseCmd())
+	return term.Group("ledger", "Verify, export and prove the ledger", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerEraseCmd())
 }
 
 func (c *command) ledgerVerifyCmd() *cobra.Command {
@@ -54,6 +55,9 @@ the list on another machine.`,
 					return err
 				}
 				l := config.LayoutOf(dir)
+				if _, err := os.Stat(l.LedgerKey() + ".pub"); err != nil && a.export != "" {
+					return term.Usagef(words.Command("ledger", "verify", "--export", a.export, "--public-key", "ledger.key.pub"), "--public-key is missing: give the file ledger.key.pub of the control plane's data folder")
+				}
 				file, key = cmp.Or(file, l.Ledger()), cmp.Or(key, l.LedgerKey()+".pub")
 			}
 			return c.ledgerVerify(cmd.Context(), file, key, &a)
@@ -240,7 +244,8 @@ func (c *command) ledgerExportCmd() *cobra.Command {
 		Use: "export", Short: "Export the ledger as JSON lines, with its checkpoint at the end", Args: cobra.NoArgs,
 		Long: `Export the ledger as JSON lines, with its checkpoint at the end. The separate program
 andon-verify verifies such a file with only the public key. On a machine without the data
-folder, the export comes from the control plane. "andon incident export" has one incident.
+folder, the export comes from the control plane. "andon incident export" has one incident, and
+"andon ledger read" prints an export in words.
 
 Personal values are stored separately from the ledger entries. They are exported only with
 --with-personal, on the control plane's machine; Andon cannot erase them from exported files.`,

@@ -2,6 +2,7 @@ package record
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -80,6 +81,9 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 		return err
 	}
 	in := bufio.NewReader(r)
+	if how := converted(in); how != "" && c.Output != "json" {
+		defer c.Printf("  %s has %s, which no export has: an editor, a shell or a transfer has converted it. Use the file as it was written, byte for byte\n", a.export, how)
+	}
 	if ledger.IsExtract(in) {
 		if o.Trusted != nil || len(o.Witnesses) > 0 {
 			return term.Usagef("leave out --checkpoint and --witness", "%s is a part of a ledger, which cannot be compared with a checkpoint", a.export)
@@ -99,6 +103,18 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 		c.Printf("  %s is incomplete: copy it again, or export it again: andon ledger export -f NEW-FILE\n", cmp.Or(a.export, "the answer"))
 	}
 	return err
+}
+
+// converted says what shows that a file was saved again as text; "" if nothing does.
+func converted(in *bufio.Reader) string {
+	head, _ := in.Peek(in.Size()) // a short file has less
+	switch {
+	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")), bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
+		return "a byte-order mark"
+	case bytes.Contains(head, []byte("}\r\n")):
+		return "CRLF line ends"
+	}
+	return ""
 }
 
 func (c *command) verifyExtract(ctx context.Context, r io.Reader, v note.Verifier) error {

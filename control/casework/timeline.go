@@ -153,21 +153,37 @@ func (c *Service) getTimeline(cl *core.Call) error {
 	return cl.Reply(http.StatusOK, page)
 }
 
-// getExtract writes the ledger entries of an incident and of those merged into it, as far as the
-// reader may see them, each with its proof.
+// getExtract writes the ledger entries of an incident and of those merged into it, with the
+// cases and signals that led to them, as far as the reader may see them, each with its proof.
 func (c *Service) getExtract(cl *core.Call) error {
 	id := cl.R.PathValue("id")
 	c.RLock()
 	_, err := correct.Seen(c.State, cl.Op, id)
-	var entries []uint64
+	var entries, ofCases []uint64
 	for _, in := range c.State.Book().Family(id) {
 		if c.State.Book().Sees(fleet.ReaderOf(c.State, cl.Op), in) {
 			entries = append(entries, in.Entries...)
+			for _, k := range in.Cases {
+				ofCases = append(ofCases, c.State.Book().Case(k).Entries...)
+			}
 		}
 	}
 	c.RUnlock()
 	if err != nil {
 		return err
+	}
+	for _, seq := range ofCases {
+		err := c.Cfg.Log.Read(cl.R.Context(), seq, seq+1, func(e ledger.Entry) error {
+			c.RLock()
+			defer c.RUnlock()
+			if _, body := VisibleTo(c.State, cl.Op, e); body {
+				entries = append(entries, seq)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
 	}
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error { return ledger.Extract(cl.R.Context(), c.Cfg.Log, id, entries, w) })
 }

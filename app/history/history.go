@@ -1,0 +1,124 @@
+// Package history tells what an exported ledger records, without a control plane.
+//
+// It returns nothing of a file that the public key does not verify. Entries are described by the
+// same code as in the control plane's log, so operators have their names.
+package history
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"andon/api"
+	"andon/control/entry"
+	"andon/control/state"
+	"andon/ledger"
+)
+
+// History is the content of a verified export.
+type History struct {
+	// Extract is set for the export of an incident. No state can be computed from a part of a
+	// ledger, so its entries have their type and body as text, and operators only their ids.
+	Extract bool
+
+	state *state.State
+	lines []line
+}
+
+// line is an entry, and what it is about.
+type line struct {
+	api.LogEntry
+	about state.Subject
+	ids   []string // of everything that it is about; a list as in listID
+}
+
+// Read verifies an export of a ledger or of an incident, and reads it. The error is a *ledger.Fault
+// if the file is not what was signed.
+func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier) (*History, error) {
+	in := bufio.NewReader(file)
+	if ledger.IsExtract(in) {
+		return readExtract(ctx, in, v)
+	}
+	if _, err := ledger.VerifyExport(ctx, in, v, ledger.VerifyOptions{}); err != nil { // so that no forged entry is folded
+		return nil, err
+	}
+	if _, err := file.Seek(0, io.SeekStart); err != nil {
+		return nil, fmt.Errorf("read the export a second time: %w", err)
+	}
+	h := &History{state: state.New()}
+	if _, err := ledger.VerifyExport(ctx, file, v, ledger.VerifyOptions{Each: h.add}); err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+func readExtract(ctx context.Context, in io.Reader, v note.Verifier) (*History, error) {
+	var text bytes.Buffer
+	if _, err := ledger.VerifyExtract(ctx, io.TeeReader(in, &text), v); err != nil {
+		return nil, err
+	}
+	h := &History{Extract: true, state: state.New()}
+	for row := range bytes.Lines(text.Bytes()) {
+		if e, err := ledger.Decode(bytes.TrimSuffix(row, []byte("\n"))); err == nil { // the other lines are proofs
+			h.lines = append(h.lines, line{LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: e.Type + " " + string(e.Body)}})
+		}
+	}
+	return h, nil
+}
+
+// listID returns how requests for approval name a list.
+func listID(name string) string { return "list " + name }
+
+// add folds the next entry.
+func (h *History) add(e ledger.Entry) error {
+	s := h.state
+	if _, err := s.Fold(e); err != nil {
+		return fmt.Errorf("the export is sound, but this release cannot read entry %d (%s), which a later one may have written: %w", e.Seq, e.Type, err)
+	}
+	about, err := state.About(e)
+	if err != nil {
+		return err
+	}
+	told := s.Tell(e)
+	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Text, Incidents: distinct(s.Timelines(about), about.Inside)}}
+	if op := s.Operators[e.Actor]; op != nil {
+		l.Name = op.Name
+	}
+	ids := []string{about.Signal, about.Case, about.Run, about.Decision, about.Approval, about.Hold}
+	if p := s.Authority.Acts[about.Approval]; p != nil {
+		ids = append(append(ids, p.Subject), p.Subjects...)
+	}
+	if e.Type == entry.TypeListPut {
+		if b, err := api.Read[entry.ListBody](e.Body); err == nil {
+			ids = append(ids, listID(b.List.Name))
+		}
+	}
+	l.ids = distinct(ids, about.Corrections, told.Refs)
+	h.lines = append(h.lines, l)
+	return nil
+}
+
+// distinct returns the ids in some lists, each once.
+func distinct(lists ...[]string) []string {
+	all := slices.DeleteFunc(slices.Concat(lists...), func(id string) bool { return id == "" })
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// All returns all entries, the oldest first.
+func (h *History) All() []api.LogEntry { return h.entries(func(*line) bool { return true }) }
+
+func (h *History) entries(want func(*line) bool) []api.LogEntry {
+	out := []api.LogEntry{}
+	for i := range h.lines {
+		if want(&h.lines[i]) {
+			out = append(out, h.lines[i].LogEntry)
+		}
+	}
+	return out
+}
