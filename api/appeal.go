@@ -66,8 +66,10 @@ type AppealDecided struct {
 // AppealRemedy proposes how to stop restricting a caller whose appeal was overturned.
 type AppealRemedy struct {
 	Correction string            `json:"correction"`
-	Do         string            `json:"do" enum:"except,lift"` // lift: the correction reaches no one else, or allows no exception
-	Except     *correction.Scope `json:"except,omitzero"`       // for POST /corrections/{id}/except
+	Do         string            `json:"do" enum:"except,lift,remove,other"` // lift: the correction reaches no one else, or allows no exception. remove: from a list. other: no single request does it; see says
+	Except     *correction.Scope `json:"except,omitzero"`                    // for POST /corrections/{id}/except
+	List       string            `json:"list,omitempty"`                     // for POST /lists/{name}/remove
+	Entry      string            `json:"entry,omitempty"`                    // to remove from that list
 	Says       string            `json:"says"`
 	Command    string            `json:"command"`
 }

@@ -21,7 +21,8 @@ type ListAsk struct {
 // ListHas says whether gateways treat an entry as listed.
 type ListHas struct {
 	Entry  string `json:"entry"`
-	Listed bool   `json:"listed"` // gateways treat it as listed: as it is written, or because a listed network contains the address
+	Listed bool   `json:"listed"`         // gateways treat it as listed: as it is written, because a listed network contains the address, or because the name behind the pseudonym is listed
+	Note   string `json:"note,omitempty"` // why a user who was not found may be on the list all the same
 }
 
 type ListAnswer struct {

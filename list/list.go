@@ -185,6 +185,9 @@ func (s *Set) hash(entry string) (uint64, error) {
 	return sum(s.key, entry), nil
 }
 
+// CheckEntry returns an error if no list can hold a text.
+func CheckEntry(entry string) error { return checkText(entry) }
+
 func checkText(entry string) error {
 	switch {
 	case entry == "":

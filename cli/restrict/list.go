@@ -107,7 +107,9 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 	}
 	c.Printf("%s  %s of %s  revision %d\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Revision)
 	c.loaded(v)
-	if changed != nil {
+	if changed != nil && *changed == 0 { // the action is that of an earlier change
+		c.Printf("its entries are unchanged\n")
+	} else if changed != nil {
 		c.Printf("%s %s\n", term.Entries(uint64(*changed)), v.Action)
 	}
 	for i := range v.Points {

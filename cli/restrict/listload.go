@@ -150,13 +150,7 @@ func (c *command) listHasCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var a struct {
-				Name    string `json:"name"`
-				Entries []struct {
-					Entry  string `json:"entry"`
-					Listed bool   `json:"listed"`
-				} `json:"entries"`
-			}
+			var a api.ListAnswer
 			if err := cl.Do(cmd.Context(), http.MethodPost, listPath(args[0])+"/has", nil, map[string]any{"entries": args[1:]}, &a); err != nil {
 				return err
 			}
@@ -175,6 +169,9 @@ func (c *command) listHasCmd() *cobra.Command {
 						says = "is not on"
 					}
 					c.Printf("%s  %s %s\n", e.Entry, says, a.Name)
+					if e.Note != "" {
+						c.Printf("  but %s\n", e.Note)
+					}
 				}
 			}
 			if err == nil && len(missing) > 0 {

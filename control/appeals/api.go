@@ -17,9 +17,9 @@ func notFound(id string) error {
 	return api.NewProblem("not_found", "there is no appeal "+field.Quote(id))
 }
 
-func view(s *state.State, a *appeal.Appeal, now time.Time) api.Appeal {
+func view(s *state.State, a *appeal.Appeal, now time.Time, k known) api.Appeal {
 	v := api.Appeal{ID: a.ID, Status: a.Status(), ReceivedAt: a.At, Entry: a.Entry, Lookup: a.Lookup(), Call: a.Call(),
-		Corrections: append([]string{}, a.Corrections()...), Remedies: remedies(s, a, now)}
+		Corrections: append([]string{}, a.Corrections()...), Remedies: remedies(s, a, now, k)}
 	if d := a.Decision; d != nil {
 		v.Decision, v.Origins = &api.AppealDecided{By: a.DecidedBy, At: a.DecidedAt, Reason: d.Reason, Answer: d.Answer}, d.Origins
 	}
@@ -27,6 +27,7 @@ func view(s *state.State, a *appeal.Appeal, now time.Time) api.Appeal {
 }
 
 func (c *Service) getAppeals(cl *core.Call) error {
+	c.checkLists(cl.R.Context())
 	list, err := c.list(cl.Query())
 	if err != nil {
 		return err
@@ -38,6 +39,7 @@ func (c *Service) list(q core.Query) (api.AppealList, error) {
 	c.RLock()
 	defer c.RUnlock()
 	s, now, list := c.State, c.EarliestNow(), api.AppealList{Appeals: []api.Appeal{}}
+	k := c.known()
 	limit, after := q.Number("limit", 50), s.Appeals.Get(q.Get("after"))
 	if after == nil && q.Get("after") != "" {
 		return list, core.BadQuery("after", field.Quote(q.Get("after"))+" is not an id of this list")
@@ -52,13 +54,13 @@ func (c *Service) list(q core.Query) (api.AppealList, error) {
 		if a == after {
 			after = nil
 		}
-		if status != "" && a.Status() != status || about != "" && !slices.Contains(a.Corrections(), about) || unremedied && len(remedies(s, a, now)) == 0 {
+		if status != "" && a.Status() != status || about != "" && !slices.Contains(a.Corrections(), about) || unremedied && len(remedies(s, a, now, k)) == 0 {
 			continue
 		}
 		switch list.Total++; {
 		case skipped:
 		case len(list.Appeals) < limit:
-			list.Appeals = append(list.Appeals, view(s, a, now))
+			list.Appeals = append(list.Appeals, view(s, a, now, k))
 		default:
 			list.After = list.Appeals[limit-1].ID
 		}
@@ -69,13 +71,14 @@ func (c *Service) list(q core.Query) (api.AppealList, error) {
 // getAppeal answers with an appeal and those of its personal values that were not erased.
 func (c *Service) getAppeal(cl *core.Call) error {
 	id := cl.R.PathValue("id")
+	c.checkLists(cl.R.Context())
 	c.RLock()
 	a := c.State.Appeals.Get(id)
 	if a == nil {
 		c.RUnlock()
 		return notFound(id)
 	}
-	v := view(c.State, a, c.EarliestNow())
+	v := view(c.State, a, c.EarliestNow(), c.known())
 	c.RUnlock()
 
 	p, err := reports.ReadPersonal[appeal.Words](cl.R.Context(), c.Core, a.Words, a.Contact)

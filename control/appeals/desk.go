@@ -47,12 +47,19 @@ func (c *Service) Submit(ctx context.Context, sent *appeal.Submission, reference
 // Standing returns what the holder of a reference is told; false if no appeal has it.
 func (c *Service) Standing(reference report.Receipt) (appeal.Standing, bool) {
 	c.RLock()
-	defer c.RUnlock()
 	a := c.State.Appeals.Find(reference)
+	overturned := a != nil && a.Status() == appeal.Overturned
+	c.RUnlock()
 	if a == nil {
 		return appeal.Standing{}, false
 	}
-	st := appeal.Standing{Status: a.Status(), Pending: len(remedies(c.State, a, c.EarliestNow())) > 0}
+	if overturned {
+		c.checkLists(context.Background()) // it waits only briefly for gateways
+	}
+	c.RLock()
+	defer c.RUnlock()
+	a = c.State.Appeals.Find(reference)
+	st := appeal.Standing{Status: a.Status(), Pending: len(remedies(c.State, a, c.EarliestNow(), c.known())) > 0}
 	if a.Decision != nil {
 		st.Answer = a.Decision.Answer
 	}

@@ -3,8 +3,8 @@
 //
 // Gateways are asked about a request only after its appeal was answered, so neither the answer nor
 // its timing tells an appellant anything about a request. A decision changes no correction: an
-// overturned appeal proposes an exception, which needs the same approvals as any other. Appeals are
-// refused while too many wait or the disk is nearly full.
+// overturned appeal proposes an exception, a lift or a removal from a list, which needs the same
+// approvals as any other. Appeals are refused while too many wait or the disk is nearly full.
 package appeals
 
 import (
@@ -12,18 +12,21 @@ import (
 	"andon/appeal"
 	"andon/control/core"
 	"andon/control/fleet"
+	"andon/control/namedlist"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
 	fleet   *fleet.Service
+	lists   *namedlist.Service
+	listed  listings
 	arrived chan struct{} // wakes the job that looks requests up
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service) *Service {
-	return &Service{Core: c, fleet: fleet, arrived: make(chan struct{}, 1)}
+func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service) *Service {
+	return &Service{Core: c, fleet: fleet, lists: lists, arrived: make(chan struct{}, 1)}
 }
 
 // Module returns the package's routes and its job. Appeals arrive at the address of the public
@@ -45,7 +48,7 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/appeals/{id}", "appeal.read", c.getAppeal).
 				Doc("getAppeal", "Get an appeal with its text and contact").In("id", id).Gives(200, api.Appeal{}),
 			core.PostBody("/api/v1/appeals/{id}/decide", "appeal.decide", c.postDecision).
-				Doc("decideAppeal", "Uphold or overturn the restriction that an appeal is about", "It changes no correction. The answer to an overturned one proposes the exception.").
+				Doc("decideAppeal", "Uphold or overturn the restriction that an appeal is about", "It changes no correction. The answer to an overturned one proposes how to serve its caller again.").
 				In("id", id).Gives(200, api.Appeal{}),
 		},
 		Jobs: []core.Job{{Name: "looking up appealed requests", Run: c.lookUpAll}},

@@ -47,6 +47,9 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 				others := slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == b.ID })
 				then := ""
 				then, v.Still = back(n, preview.Spared(n, &s.Corrections[b.ID].Correction, b.Spares), others)
+				if sparesUsers(b.Spares) {
+					then += " (only users whom a key or a trusted proxy confirms, not those whom a request names)"
+				}
 				v.Then, v.Unmet = v.Then+"; "+then, Unmet(s, op, b.ID)
 			}
 			out = append(out, v)
@@ -90,6 +93,15 @@ func changed(r *state.Record, b *entry.ChangedBody) api.ActChange {
 	next := changedTo(r, b)
 	return api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction),
 		Then: state.CorrectionFully(next) + untilWords(next)}
+}
+
+func sparesUsers(except *correction.Scope) bool {
+	for _, s := range except.Alternatives() {
+		if len(s.Users) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // changedTo returns a correction as it is after a change.

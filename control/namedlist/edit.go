@@ -114,7 +114,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 		return err
 	}
 	name, before := cl.R.PathValue("name"), c.RevisionNow()
-	changed, err := c.editEntries(cl, name, action, &x)
+	changed, warnings, err := c.editEntries(cl, name, action, &x)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 	if err != nil {
 		return err
 	}
-	v.Changed, v.Warnings = &changed, cl.PastedWarnings()
+	v.Changed, v.Warnings = &changed, slices.Concat(cl.PastedWarnings(), warnings)
 	if action == "added" {
 		check := c.checkEntries(cl, v.Dimension)
 		for _, e := range x.Entries {
@@ -134,71 +134,82 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 	return cl.Reply(http.StatusOK, v)
 }
 
-func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdit) (changed int64, err error) {
+func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdit) (changed int64, warnings []api.Warning, err error) {
 	release, err := c.takeTurn()
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	defer release()
 	c.RLock()
 	l := c.State.Lists[name]
 	c.RUnlock()
 	if l == nil {
-		return 0, NoList(name)
-	}
-	for _, e := range x.Entries {
-		if err := notReserved(l.Dimension, e); err != nil && action == "added" {
-			return 0, api.BadField("entries", err.Error())
-		}
+		return 0, nil, NoList(name)
 	}
 	set, err := c.Store.set(l.Digest)
 	if err != nil {
-		return 0, api.NewProblem("unavailable", "the content of "+name+" cannot be read; load it again")
+		return 0, nil, unreadable(name)
 	}
-	b := entry.ListBody{Action: action, Reason: x.Reason, Compared: true}
+	b := entry.ListBody{Action: action, Reason: x.Reason, Compared: true, StayOff: x.StayOff}
 	b.List.Pseudonyms = l.Pseudonyms || action == "added" && l.Dimension == "users" && slices.ContainsFunc(x.Entries, correction.IsPseudonym)
+	var changing []string
+	entries, change := x.Entries, set.Add
+	if action == "added" {
+		changing, b.Changed, err = additions(l, set, entries)
+		b.Names = l.Names() + b.Changed
+	} else {
+		var r removal
+		r, err = c.removal(cl.R.Context(), l, set, entries)
+		entries, change, changing, warnings = r.entries, set.Remove, r.found, r.warnings
+		b.Changed = int64(len(r.found))
+		b.Names = max(l.Names()-b.Changed, 1)
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	if len(x.Entries) > maxNamed {
+		changing = nil
+	}
 	if len(x.Entries) <= maxByHand {
-		hashes, err := set.Hashes(x.Entries...)
+		hashes, err := set.Hashes(entries...)
 		if err != nil {
-			return 0, entryProblem(err)
+			return 0, nil, entryProblem(err)
 		}
 		b.ByHand = hexHashes(hashes)
 	}
-	if b.StayOff = x.StayOff; x.StayOff && (action != "removed" || b.ByHand == nil || !l.Clears(len(b.ByHand))) {
-		return 0, api.BadField("stay_off", fmt.Sprintf("is only allowed for removed entries, at most %d at a time and 10000 per list", maxByHand))
+	if x.StayOff && (action != "removed" || b.ByHand == nil || !l.Clears(len(b.ByHand))) {
+		return 0, nil, api.BadField("stay_off", fmt.Sprintf("is only allowed for removed entries, at most %d at a time and 10000 per list", maxByHand))
 	}
-	given, listed, err := set.Count(x.Entries...)
-	if err != nil {
-		return 0, entryProblem(err)
-	}
-	var changing []string
-	if len(x.Entries) <= maxNamed {
-		for _, e := range x.Entries {
-			if on, err := set.Lists(e); err == nil && on == (action == "removed") {
-				changing = append(changing, api.Short(e))
-			}
-		}
-	}
-	var n int
-	if action == "added" {
-		b.Changed = int64(given - listed)
-		b.Names = l.Names() + b.Changed
-		set, n, err = set.Add(x.Entries...)
-	} else {
-		b.Changed = int64(listed)
-		b.Names = max(l.Names()-b.Changed, 1)
-		set, n, err = set.Remove(x.Entries...)
-	}
+	next, n, err := change(entries...)
 	switch {
 	case errors.Is(err, named.ErrEmpty):
-		return 0, api.BadField("entries", "would remove the last entry; lift the corrections that use the list, then remove the whole list")
+		return 0, nil, api.BadField("entries", "would remove the last entry; lift the corrections that use the list, then remove the whole list")
 	case err != nil:
-		return 0, entryProblem(err)
+		return 0, nil, entryProblem(err)
 	}
 	if n > 0 || x.StayOff {
-		_, err = c.changeList(cl, name, set, b, changing...)
+		_, err = c.changeList(cl, name, next, b, changing...)
 	}
-	return b.Changed, err
+	return b.Changed, warnings, err
+}
+
+// additions returns how many of the entries to add are new and, if there are few, which.
+func additions(l *state.ListRecord, set *named.Set, entries []string) (fresh []string, n int64, err error) {
+	for _, e := range entries {
+		if err := notReserved(l.Dimension, e); err != nil {
+			return nil, 0, api.BadField("entries", err.Error())
+		}
+	}
+	given, listed, err := set.Count(entries...)
+	if err != nil {
+		return nil, 0, entryProblem(err)
+	}
+	for _, e := range entries[:min(len(entries), maxNamed)] {
+		if on, err := set.Lists(e); err == nil && !on {
+			fresh = append(fresh, api.Short(e))
+		}
+	}
+	return fresh, int64(given - listed), nil
 }
 
 func entryProblem(err error) error {
@@ -225,19 +236,13 @@ func (c *Service) postListHas(cl *core.Call, x api.ListAsk) error {
 	if l == nil {
 		return NoList(name)
 	}
-	c.Store.reading.Lock() // only one list in memory at a time, since it can be large
-	defer c.Store.reading.Unlock()
-	set, err := c.Store.set(l.Digest)
+	found, err := c.Members(cl.R.Context(), l, x.Entries)
 	if err != nil {
-		return api.NewProblem("unavailable", "the content of "+name+" cannot be read; load it again")
+		return err
 	}
 	out := api.ListAnswer{Name: name, Entries: []api.ListHas{}}
 	for i, e := range x.Entries {
-		listed, err := set.Lists(e)
-		if err != nil {
-			return api.BadField(fmt.Sprintf("entries[%d]", i), err.Error())
-		}
-		out.Entries = append(out.Entries, api.ListHas{Entry: e, Listed: listed})
+		out.Entries = append(out.Entries, api.ListHas{Entry: e, Listed: found[i].Listed, Note: doubt(l, e, found[i])})
 	}
 	return cl.Reply(http.StatusOK, out)
 }

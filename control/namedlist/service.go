@@ -8,22 +8,24 @@ import (
 	"andon/bus"
 	"andon/control/core"
 	"andon/control/fleet"
+	"andon/control/traffic"
 	"andon/order"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
-	Store *store
+	fleet   *fleet.Service
+	traffic *traffic.Service
+	Store   *store
 
 	prepared prepared
 	names    askedNames
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service) *Service {
-	return &Service{Core: c, fleet: fleet, Store: newStore(c.Cfg.Lists), names: askedNames{by: map[string]changedNames{}}}
+func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service) *Service {
+	return &Service{Core: c, fleet: fleet, traffic: traffic, Store: newStore(c.Cfg.Lists), names: askedNames{by: map[string]changedNames{}}}
 }
 
 // Module returns the package's routes, actions and message handlers.
@@ -51,7 +53,7 @@ func (c *Service) Module() core.Module {
 				Doc("addListEntries", "Add entries to a named list").In("name", "of the list").
 				Gives(200, api.List{}, "The list after the change; changed is the number of changed entries").MayWait(),
 			core.PostBody("/api/v1/lists/{name}/remove", "list.remove_entries", c.postListRemove).For("list.put").
-				Doc("removeListEntries", "Remove entries from a named list").In("name", "of the list").
+				Doc("removeListEntries", "Remove entries from a named list", "A pseudonym also removes the name that it stands for.").In("name", "of the list").
 				Gives(200, api.List{}, "The list after the change; changed is the number of changed entries").MayWait(),
 			core.PostBody("/api/v1/lists/{name}/has", "", c.postListHas).For("list.read").
 				Doc("hasListEntries", "Check whether entries are on a named list, compared as gateways do").In("name", "of the list").

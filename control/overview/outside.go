@@ -65,9 +65,19 @@ func (m *maker) remedies() (out []api.WaitingItem, err error) {
 			if !said[r.Says] {
 				said[r.Says] = true
 				out = append(out, api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Says: "appeal " + a.ID + " was overturned: " + r.Says,
-					Do: r.Command, Route: "POST /api/v1/corrections/" + r.Correction + "/" + r.Do})
+					Do: r.Command, Route: remedyRoute(&r)})
 			}
 		}
 	}
 	return out, err
+}
+
+func remedyRoute(r *api.AppealRemedy) string {
+	switch r.Do {
+	case "remove":
+		return "POST /api/v1/lists/" + r.List + "/remove"
+	case "other":
+		return "GET /api/v1/corrections/" + r.Correction
+	}
+	return "POST /api/v1/corrections/" + r.Correction + "/" + r.Do
 }
