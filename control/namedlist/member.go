@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	named "andon/list"
 	"andon/order"
+	"andon/words"
 )
 
 // Operators know a user by pseudonym, from an appeal or a recorded request, while a list that was
@@ -115,7 +116,7 @@ func doubt(l *state.ListRecord, entry string, m Member) string {
 	case m.Unnamed:
 		return "no gateway has given the name behind this pseudonym, so the list may have the user by name"
 	case !m.Listed && l.Pseudonyms && !correction.IsPseudonym(entry):
-		return "the list may have the user by pseudonym, which andon requests NAME shows"
+		return "the list may have the user by pseudonym; to see it: " + words.Command("requests", entry)
 	}
 	return ""
 }
