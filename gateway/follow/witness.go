@@ -33,6 +33,11 @@ type ledgerWitness struct {
 	now     chan signedCheckpoint // from leases: the current checkpoint
 	passing chan signedCheckpoint // from orders and states, which may be old
 
+	// A lease can be overtaken by an order with a larger checkpoint. Its own is then smaller than the
+	// cosigned one, though the ledger was not rolled back.
+	leases    atomic.Uint64 // number of those that have arrived
+	overtaken uint64        // number of the last one that may be older than the cosigned checkpoint
+
 	report  atomic.Pointer[order.Witness]
 	size    atomic.Uint64
 	alarmed atomic.Bool
@@ -45,6 +50,7 @@ type ledgerWitness struct {
 // signedCheckpoint is a signed checkpoint that has arrived.
 type signedCheckpoint struct {
 	note, key string
+	lease     uint64 // number of the lease that it came with; 0: it came with an order or a state
 }
 
 // openWitness opens the witness. If that fails, the gateway still enforces, and raises an
@@ -118,7 +124,7 @@ func (l *ledgerWitness) passes(note []byte) {
 // shown passes on the checkpoint and the witnesses' keys of a lease.
 func (l *ledgerWitness) shown(lease *order.Lease) {
 	if lease.Checkpoint != "" && lease.LedgerKey != "" {
-		replace(l.now, signedCheckpoint{lease.Checkpoint, lease.LedgerKey})
+		replace(l.now, signedCheckpoint{lease.Checkpoint, lease.LedgerKey, l.leases.Add(1)})
 	}
 	l.peers.learn(lease.Witnesses)
 }
@@ -156,7 +162,7 @@ func (a *Agent) runWitness(ctx context.Context, b Bus) {
 		case <-ctx.Done():
 			return
 		case s := <-l.now:
-			a.saw(ctx, b, s, true)
+			a.saw(ctx, b, s)
 		case s := <-l.passing:
 			if waiting == nil {
 				later.Reset(time.Duration(rand.Int64N(int64(a.cfg.Lease/3) + 1)))
@@ -164,7 +170,7 @@ func (a *Agent) runWitness(ctx context.Context, b Bus) {
 			waiting = &s
 		case <-later.C:
 			if waiting != nil && l.keeper.LogKey() != "" {
-				a.saw(ctx, b, signedCheckpoint{waiting.note, l.keeper.LogKey()}, false)
+				a.saw(ctx, b, signedCheckpoint{note: waiting.note, key: l.keeper.LogKey()})
 			}
 			waiting = nil
 		case <-rounds.C:
@@ -174,7 +180,7 @@ func (a *Agent) runWitness(ctx context.Context, b Bus) {
 }
 
 // saw checks and cosigns one checkpoint.
-func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint, fresh bool) {
+func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint) {
 	l := &a.witness
 	key := l.keeper.LogKey()
 	prove := func(from, to uint64) (tlog.TreeProof, error) { return a.proof(ctx, b, from, to) }
@@ -182,7 +188,10 @@ func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint, fresh bool) 
 		c, err := a.askLedger(ctx, b, order.ConsistencyRequest{Key: key})
 		return c.Statements, err
 	}
-	_, err := l.keeper.Take([]byte(s.note), s.key, fresh, prove, follow, time.Now())
+	taken, err := l.keeper.Take([]byte(s.note), s.key, s.lease > l.overtaken, prove, follow, time.Now())
+	if taken && s.lease == 0 {
+		l.overtaken = l.leases.Load() + 1 // heartbeats are sent one at a time, so one more may be on its way
+	}
 	if ctx.Err() != nil {
 		return
 	}
