@@ -62,6 +62,17 @@ func (g *Gateway) newScreens(rl, before *ruleset) *screens {
 	return s
 }
 
+// broken returns the filters that do not work.
+func (s *screens) broken() *screens {
+	rules := map[*correction.Correction]*screen{}
+	for c, sc := range s.rules {
+		if sc.err != nil {
+			rules[c] = &screen{err: sc.err}
+		}
+	}
+	return &screens{rules: rules}
+}
+
 func (g *Gateway) newScreen(r *correction.Rule) *screen {
 	id := r.Correction.ID
 	sc := &screen{filter: r.Filter()}

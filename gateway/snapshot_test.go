@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"github.com/go-json-experiment/json"
 
@@ -295,5 +297,33 @@ func TestNamesThatAreNotUTF8DoNotHideDecisions(t *testing.T) {
 	data, err := p.bus.Request(ctx, order.SubjectExplain, must(json.Marshal(order.ExplainRequest{RequestID: s.Decisions[0].RequestID})))
 	if err != nil || !strings.Contains(string(data), "ac\uFFFDme") {
 		t.Errorf("%s %v", data, err)
+	}
+}
+
+func TestCapturesKeepNoCompiledFilters(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	filter := func(detector string) string {
+		return p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"input",`+detector+`,"action":"block"}},"scope":{"models":["sim-large"]},"reason":"t"}`)
+	}
+	working, broken := filter(`"detector":"patterns","patterns":["marker"]`), filter(`"detector":"undeclared"`)
+	compiled := func() weak.Pointer[screen] {
+		for c, sc := range g.current.Load().screens.rules {
+			if c.ID == working {
+				return weak.Make(sc)
+			}
+		}
+		panic("the filter is not in force")
+	}()
+	p.lift(1, working)
+	p.await("the lifted filter is collected", func() bool { runtime.GC(); return compiled.Value() == nil })
+	got := must(p.snapshot("gw-1", func(q *order.SnapshotAsk) { q.Revision = p.revision() }))
+	if len(got.Ruling.Corrections) != 2 {
+		t.Fatalf("%+v", got.Ruling)
+	}
+	for _, x := range got.Ruling.Corrections {
+		if (x.Error != "") != (x.ID == broken) {
+			t.Errorf("%+v", x)
+		}
 	}
 }

@@ -123,10 +123,15 @@ func (rl *ruleset) as() *rulesetView {
 	return s
 }
 
-// past returns the ruleset for a capture, which is stored.
+// past returns the ruleset for a capture, which is stored. Of its filters only the errors are kept,
+// since each compiled one takes 150 KB or more.
 func (rl *ruleset) past() *rulesetView {
 	s := rl.as()
-	if s == nil || len(s.lists) == 0 {
+	if s == nil {
+		return nil
+	}
+	s.screens = rl.screens.broken()
+	if len(s.lists) == 0 {
 		return s
 	}
 	s.rules = make([]*correction.Correction, 0, s.policy.Len())
