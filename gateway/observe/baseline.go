@@ -104,7 +104,8 @@ func (t *baselines) close() {
 }
 
 // snapshot forgets the baselines that are too old, and returns a copy of the others.
-func (t *baselines) snapshot() (all []baseline) {
+func (t *baselines) snapshot() []baseline {
+	all := make([]baseline, 0, len(t.of))
 	for id, b := range t.of {
 		if t.kept-b.Hour > days*24 {
 			delete(t.of, id)
