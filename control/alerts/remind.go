@@ -15,6 +15,7 @@ import (
 
 const (
 	remindPace  = 5 * time.Second  // between two looks
+	reviewsPace = time.Minute      // between two looks at after-action reviews, which read every recent incident; their dates are days apart
 	endingSoon  = 15 * time.Minute // how long before its end a correction is announced; for short ones a quarter of their time
 	ratifyAfter = time.Minute      // by then the share of traffic is measured, which can make a ratification unnecessary
 	secondAfter = time.Hour        // from the first reminder to the second
@@ -30,19 +31,25 @@ func (c *Service) Remind(ctx context.Context) {
 		return
 	}
 	c.reminded = now
+	reviews := now.Sub(c.reviewed).Abs() >= reviewsPace
 	c.RLock()
-	due := reminders(c.State, c.EarliestNow())
+	due := reminders(c.State, c.EarliestNow(), reviews)
 	c.RUnlock()
 	if due == nil {
+		if reviews {
+			c.reviewed = now
+		}
 		return
 	}
-	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return reminders(s, c.EarliestNow()), nil })
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		return reminders(s, c.EarliestNow(), reviews), nil
+	})
 	if err != nil {
 		c.Log.Warn("a reminder could not be written to the ledger; this will be retried", "error", err)
 	}
 }
 
-func reminders(s *state.State, early time.Time) []core.Draft {
+func reminders(s *state.State, early time.Time, reviews bool) []core.Draft {
 	var b entry.RemindedBody
 	for _, id := range s.Open[state.OpenEnd].Due(early.Add(endingSoon)) {
 		if r := s.Corrections[id]; endsSoon(r, early) && !r.EndTold.Equal(r.ExpiresAt) {
@@ -62,7 +69,7 @@ func reminders(s *state.State, early time.Time) []core.Draft {
 		}
 	}
 	who := map[string]*answerable{}
-	for _, x := range overdue(s, early) {
+	for _, x := range overdue(s, early, reviews) {
 		who[x.name] = x.who
 		last := s.Reminder.Sent[x.name]
 		if last.Times == 0 && x.told {
@@ -117,8 +124,9 @@ type overdueItem struct {
 	who  *answerable // nil: it is for all who can do it
 }
 
-// overdue lists what operators should have done by now. Exercises are left out.
-func overdue(s *state.State, early time.Time) (out []overdueItem) {
+// overdue lists what operators should have done by now. Exercises are left out, and so is what
+// belongs to after-action reviews unless reviews is true.
+func overdue(s *state.State, early time.Time, reviews bool) (out []overdueItem) {
 	add := func(kind, id string, due time.Time, told bool) {
 		out = append(out, overdueItem{kind + " " + id, due, told, nil})
 	}
@@ -127,8 +135,10 @@ func overdue(s *state.State, early time.Time) (out []overdueItem) {
 			out = append(out, overdueItem{"correction " + id, r.ReviewBy, false, answersFor(s, r)})
 		}
 	}
-	for _, x := range afteractions.AllOverdue(s, early) {
-		out = append(out, overdueItem{x.Item, x.Due, false, &answerable{x.Owner, x.Incident, true}})
+	if reviews {
+		for _, x := range afteractions.AllOverdue(s, early) {
+			out = append(out, overdueItem{x.Item, x.Due, false, &answerable{x.Owner, x.Incident, true}})
+		}
 	}
 	for _, id := range s.Open[state.OpenRatification].IDs() {
 		if r := s.Corrections[id]; r.Ratification.Overdue && r.With == "" {

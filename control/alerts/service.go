@@ -19,6 +19,7 @@ type Service struct {
 	Alerts    alerts
 	rosters   rosterWatch
 	reminded  time.Time // when Remind last looked; used only by it
+	reviewed  time.Time // when it last found nothing due, after-action reviews included
 }
 
 // New returns the service.
