@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"andon/control/state"
@@ -31,12 +32,5 @@ func (d *Derived[T]) Of(s *state.State, compute func(*state.State) T) T {
 // Unended returns the corrections whose end is not in the ledger, in the order of acceptance. Some may
 // not have begun, or may just have expired. The list is read-only. The caller holds mu.
 func (c *Core) Unended() []*state.Record {
-	return c.unended.Of(c.State, func(s *state.State) (out []*state.Record) {
-		for _, r := range s.List {
-			if r.Gone == "" {
-				out = append(out, r)
-			}
-		}
-		return out
-	})
+	return c.unended.Of(c.State, func(s *state.State) []*state.Record { return slices.Clone(s.Unended) })
 }

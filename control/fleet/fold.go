@@ -12,11 +12,8 @@ import (
 // Full returns everything in force, as gateways get it when they resync.
 func Full(s *state.State) order.State {
 	st := order.State{Revision: s.Revision, Head: s.Head, IssuedAt: s.Issued, Lists: s.ListRefs()}
-	for _, r := range s.List {
-		if r.Gone == "" {
-			c := r.Correction.Ordered()
-			st.Corrections = append(st.Corrections, &c)
-		}
+	for _, r := range s.Unended {
+		st.Corrections = append(st.Corrections, new(r.Correction.Ordered()))
 	}
 	if c := s.Drills.InForce; c != nil {
 		st.Corrections = append(st.Corrections, c)

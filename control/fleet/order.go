@@ -115,8 +115,8 @@ func standIns(s *state.State, p *Point) []string {
 		return nil
 	}
 	var ids []string
-	for _, r := range s.List {
-		if r.Gone == "" && r.WithListed(s.ListsPseudonyms).Lacks(p.Features) != nil {
+	for _, r := range s.Unended {
+		if r.WithListed(s.ListsPseudonyms).Lacks(p.Features) != nil {
 			ids = append(ids, r.ID)
 		}
 	}

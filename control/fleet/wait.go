@@ -57,8 +57,8 @@ func (c *Service) Settle(ctx context.Context, before uint64) {
 			lists = append(lists, l)
 		}
 	}
-	for _, r := range c.State.List {
-		if r.Revision > before && r.Gone == "" && mayWait(r) {
+	for _, r := range c.State.Unended {
+		if r.Revision > before && mayWait(r) {
 			naming = append(naming, &r.Correction)
 		}
 	}

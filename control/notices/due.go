@@ -131,10 +131,8 @@ func (c *Service) roots(s *state.State) map[string]bool {
 	w := &c.watch
 	if w.revision != s.Revision {
 		w.revision, w.live = s.Revision, w.live[:0]
-		for _, r := range s.List {
-			if r.Gone == "" {
-				w.live = append(w.live, r.ID)
-			}
+		for _, r := range s.Unended {
+			w.live = append(w.live, r.ID)
 		}
 	}
 	for _, id := range w.live {

@@ -194,8 +194,8 @@ func (c *Service) size() (due bool, nodes int) {
 func (c *Service) naming() (ids []string) {
 	c.RLock()
 	defer c.RUnlock()
-	for _, r := range c.State.List {
-		if r.Gone == "" && r.Scope.Sessions != nil {
+	for _, r := range c.State.Unended {
+		if r.Scope.Sessions != nil {
 			ids = append(ids, r.ID)
 		}
 	}

@@ -136,7 +136,7 @@ func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (fun
 	}
 	return func() {
 		r.Ratification.Ratification = b.Ratification
-		s.Open.correction(r)
+		s.index(r)
 	}, nil
 }
 
@@ -147,7 +147,7 @@ func foldOverdue(s *State, e ledger.Entry, b entry.OverdueBody, _ *order.Order) 
 	}
 	return func() {
 		r.Ratification.Overdue = true
-		s.Open.correction(r)
+		s.index(r)
 	}, nil
 }
 

@@ -118,7 +118,7 @@ func (s *State) foldReplaced(e ledger.Entry, o *order.Order, by string, ids []st
 			r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: "lifted", Reason: "replaced by " + by, Entry: e.Seq})
 			s.Weight -= r.weight
 			r.weight = 0
-			s.Open.correction(r)
+			s.index(r)
 		}
 	}, nil
 }

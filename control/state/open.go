@@ -40,7 +40,9 @@ func unless(overdue bool, due time.Time) time.Time {
 
 // Each fold that changes one of these items calls its method here.
 
-func (o *Open) correction(r *Record) {
+func (s *State) index(r *Record) {
+	s.Unended = open.Keep(s.Unended, r, r.Gone == "", func(a, b *Record) int { return a.place - b.place })
+	o := &s.Open
 	o[OpenEnd].Set(r.ID, r.Gone == "" && !r.ExpiresAt.IsZero(), r.ExpiresAt)
 	o[OpenLook].Set(r.ID, r.Gone == "" && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, r.ReviewBy)
 	var due time.Time

@@ -34,6 +34,7 @@ type Record struct {
 	LiftedWith bool      // lifted by the command that lifted With
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
+	place      int // in State.List
 }
 
 // RequestID is an idempotency key. Each operator has their own.
@@ -101,10 +102,10 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 		for _, r := range records {
 			r.Revision, r.Changed = s.Revision, e.At.UTC()
 			s.Corrections[r.ID] = r
-			s.List = append(s.List, r)
+			r.place, s.List = len(s.List), append(s.List, r)
 			s.Weight += r.weight
 			s.NCorrections = max(s.NCorrections, Number(r.ID, "c-"))
-			s.Open.correction(r)
+			s.index(r)
 		}
 		if idem != nil {
 			s.Requests[RequestID{e.Actor, idem.Key}] = &answered{idem.Request, records[0].ID}
@@ -162,7 +163,7 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 			r.weight = EncodedSize(&next)
 			s.Weight += r.weight
 		}
-		s.Open.correction(r)
+		s.index(r)
 	}, nil
 }
 

@@ -58,5 +58,5 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 func (r *Record) restored(s *State, e ledger.Entry, action, reason string) {
 	r.Measured, r.Revision, r.Changed, r.LiftedWith = nil, s.Revision, e.At.UTC(), false
 	r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq})
-	s.Open.correction(r)
+	s.index(r)
 }

@@ -138,7 +138,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 	for _, c := range b.Corrections {
 		rec := s.Corrections[c.ID]
 		if rec == nil {
-			rec = &Record{CreatedBy: e.Actor}
+			rec = &Record{CreatedBy: e.Actor, place: len(s.List)}
 			s.Corrections[c.ID] = rec
 			s.List = append(s.List, rec)
 			s.NCorrections = max(s.NCorrections, Number(c.ID, "c-"))
@@ -223,7 +223,7 @@ func foldKeptOn(s *State, e ledger.Entry, b entry.KeptOnBody, _ *order.Order) (f
 				r.Ratification = &Ratified{Ratification: *b.Ratification}
 			}
 			r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: "adopted", Reason: b.Reason, Entry: e.Seq})
-			s.Open.correction(r)
+			s.index(r)
 		}
 		s.Restored.close(b.ID)
 	}, nil

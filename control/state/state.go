@@ -57,6 +57,7 @@ type State struct {
 
 	Corrections map[string]*Record
 	List        []*Record // in the order of acceptance
+	Unended     []*Record // those of List whose end is not in the ledger; each fold changes it in place
 	Keys        map[string]*KeyRecord
 	KeyList     []*KeyRecord
 	Apps        map[string]*AppRecord
