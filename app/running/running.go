@@ -72,6 +72,8 @@ func Listen(file string, p Process, reload Reload, log *slog.Logger) (*Server, e
 	s := &Server{file: file, is: p, ended: make(chan struct{})}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /kill", kill)
+	mux.HandleFunc("POST /usage", usage)
+	mux.HandleFunc("POST /profile/{name}", profile)
 	mux.HandleFunc("POST /reload", func(w http.ResponseWriter, r *http.Request) {
 		var ask question
 		if err := json.UnmarshalRead(http.MaxBytesReader(w, r.Body, maxBody), &ask); err != nil {
