@@ -40,6 +40,10 @@ const (
 // it means that the control plane is not connected.
 var ErrNoResponders = errors.New("no one is subscribed to this subject")
 
+// ErrRefused means that the server is reached, but does not accept this client's certificate or
+// token. The client keeps trying.
+var ErrRefused = errors.New("the bus is not connected: it refuses this credential or token, and the control plane's log says why")
+
 // Msg is one message received.
 type Msg struct {
 	Subject string
@@ -211,6 +215,10 @@ func (b *Bus) Publish(subject string, data []byte) error {
 func (b *Bus) cause(err error) error {
 	if !errors.Is(err, nats.ErrReconnectBufExceeded) {
 		return err
+	}
+	// The library reports a refusal by the server to no handler, so b.refused may be older.
+	if last := b.nc.LastError(); errors.Is(last, nats.ErrAuthorization) || last != nil && strings.Contains(strings.ToLower(last.Error()), nats.AUTHORIZATION_ERR) {
+		return ErrRefused
 	}
 	if last := b.refused.Load(); last != nil {
 		return fmt.Errorf("the bus is not connected; reconnecting: %w", *last)

@@ -1,8 +1,10 @@
 package bus
 
 import (
+	"errors"
 	"strings"
 	"testing"
+	"time"
 )
 
 // TestARefusedMessageIsNoGap: a gateway asks for the whole state after each gap, and the server of an
@@ -25,5 +27,21 @@ func TestARefusedMessageIsNoGap(t *testing.T) {
 	}
 	if err := <-gaps; !strings.Contains(err.Error(), "x.secret") {
 		t.Errorf("the first gap: %v", err)
+	}
+}
+
+// TestARefusedClientKnowsIt: its errors must not point to the network.
+func TestARefusedClientKnowsIt(t *testing.T) {
+	g, name := newGuarded(t, false), "gw-1"
+	g.shut.Store(&name)
+	b := g.own(name)
+	for end := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
+		err := b.Publish("x.beat", nil)
+		if errors.Is(err, ErrRefused) {
+			return
+		}
+		if time.Now().After(end) {
+			t.Fatal(err)
+		}
 	}
 }

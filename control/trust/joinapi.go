@@ -167,7 +167,7 @@ func (c *Service) deleteJoinToken(cl *core.Call) error {
 		case !t.Revoked.IsZero():
 			return nil, nil
 		case t.Used != "":
-			return nil, api.NewProblem("join_token_used", id+"was already used by "+t.Gateway+"; to revoke its access: andon gateways revoke "+t.Gateway)
+			return nil, api.NewProblem("join_token_used", id+" was already used by "+t.Gateway+"; to revoke its access: andon gateways revoke "+t.Gateway)
 		}
 		return []core.Draft{{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, nil
 	})

@@ -19,11 +19,12 @@ type Service struct {
 	fleet     *fleet.Service
 	operators *operators.Service
 	signers   signers
+	unknown   map[string]bool // gateways that listUnknown has listed; guarded by mu
 }
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, operators *operators.Service) *Service {
-	return &Service{Core: c, fleet: fleet, operators: operators}
+	return &Service{Core: c, fleet: fleet, operators: operators, unknown: map[string]bool{}}
 }
 
 // Module returns the package's routes, actions, clock, message handlers and jobs.
