@@ -129,6 +129,9 @@ whose names begin with its name (andon-data.old, …), and folders in them. For 
 				c.Printf("no gateway folder on this machine is newer than the backup. Corrections made after %s are missing, and keys revoked after it work again, unless gateways on other machines have these orders.\n"+
 					"If you still have the old data folder, empty %s and run this again with --gateways OLD-FOLDER.\n", at, conf.Data)
 			}
+			if os.Geteuid() == 0 {
+				c.Printf("the files belong to root; if Andon runs as another user: chown -R USER: %s\n", conf.Data)
+			}
 			c.Printf("next: start Andon, then review the corrections that gateways recovered: andon status\n")
 			return nil
 		},

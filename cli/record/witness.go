@@ -145,6 +145,7 @@ func (c *command) printWitnesses(l *api.Witnesses) error {
 	}
 	if alarms > 0 {
 		c.Printf("compare the ledger with a checkpoint from another machine: andon ledger verify --help (--checkpoint). Gateways keep enforcing\n")
+		c.Printf("if you restored a backup, and that explains it: stop each of these gateways, remove checkpoint, ledger.pub and alarm.json from gateway/NAME/witness in its data folder, and start it\n")
 		return term.Exits(term.ExitFailed, "a witness has seen a ledger that is inconsistent with this one")
 	}
 	return forked

@@ -125,6 +125,8 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if len(l.Awaited) > 0 {
 			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon gateways", Route: "GET /api/v1/points"})
 		}
+		out = append(out, api.WaitingItem{Kind: "backup", Says: "operators, API tokens and gateways have the access that they had in the backup; take it away again from those that lost it since",
+			Do: "andon operators", Route: "GET /api/v1/operators"})
 	}
 	for _, k := range l.Kept {
 		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("gateway %s keeps %s in force, which the ledger does not have yet; if this stays, the control plane's log says why", k.Gateway, strings.Join(k.Corrections, ", "))})

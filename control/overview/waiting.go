@@ -218,14 +218,21 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 
 // gateways are gateways in trouble.
 func (m *maker) gateways() (out []api.WaitingItem) {
+	restored := slices.ContainsFunc(m.out.Waiting, func(t api.WaitingItem) bool { return t.Kind == "backup" })
 	for _, p := range m.out.Points {
 		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Do: "andon gateways", Route: "GET /api/v1/points"}
 		switch {
+		case p.Foreign && restored:
+			t.Says, t.Late = p.Name+" enforces corrections that the restored ledger does not have, and may miss new ones. If it runs an earlier release, it cannot hand them in and can lose them: update it now", true
+			t.Effect = t.Says + ". The gateway says: " + p.Error
 		case p.Foreign:
 			t.Says, t.Late = p.Name+" enforces corrections that this control plane does not know; if this does not change, the control plane's data folder is new or an old copy, and you can restore them from a backup", true
 			t.Do, t.Effect = "andon restore-backup --help", t.Says+". The gateway says: "+p.Error
 		case p.Error != "":
 			t.Says, t.Late = p.Name+" is in trouble: "+p.Error, true
+			if p.Error == p.SplitView {
+				t.Do, t.Route = "andon ledger witnesses", "GET /api/v1/ledger/witnesses"
+			}
 		case p.State == "refused":
 			t.Says, t.Late = p.Name+" does not follow orders", true
 		case p.Credential == "revoked":

@@ -1,0 +1,46 @@
+package overview
+
+import (
+	"net/http"
+	"slices"
+	"testing"
+	"time"
+
+	"andon/api"
+)
+
+// TestTheNextStepsAfterARestore checks the commands that are offered with and without a restore.
+func TestTheNextStepsAfterARestore(t *testing.T) {
+	now := time.Now()
+	points := []api.Point{
+		{Name: "gw-1", State: "refused", Foreign: true, Error: "ahead"},
+		{Name: "gw-2", State: "synced", Error: "rolled back", SplitView: "rolled back"},
+	}
+	for restoredAt, want := range map[time.Time][]string{
+		{}:  {"andon restore-backup --help", "andon ledger witnesses"},
+		now: {"", "andon operators", "andon gateways", "andon ledger witnesses"},
+	} {
+		o, err := Make(func(_ string, into any) error {
+			switch v := into.(type) {
+			case *api.PointList:
+				v.Points = points
+			case *api.RecoveredList:
+				v.RestoredAt = restoredAt
+			case *api.CorrectionList:
+			default:
+				return &api.Problem{Status: http.StatusNotFound}
+			}
+			return nil
+		}, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, item := range o.Waiting {
+			got = append(got, item.Do)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("restored at %v: %q, want %q", restoredAt, got, want)
+		}
+	}
+}
