@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -48,7 +49,7 @@ func Load(o Options) (*Config, error) {
 	var lost bool
 	data, err := readFile(name)
 	switch {
-	case optional && errors.Is(err, fs.ErrNotExist):
+	case optional && (errors.Is(err, fs.ErrNotExist) || lockedOut()):
 	case err != nil:
 		return nil, err
 	default:
@@ -64,6 +65,13 @@ func Load(o Options) (*Config, error) {
 	}
 	c.stray(o.Environ, read)
 	return c, nil
+}
+
+// lockedOut reports whether this user may not enter the working directory, as after sudo -u in
+// another user's home.
+func lockedOut() bool {
+	_, err := os.Stat(".")
+	return errors.Is(err, fs.ErrPermission)
 }
 
 // Again reads the same sources again. variables take precedence over the environment, which does
