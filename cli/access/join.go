@@ -1,6 +1,7 @@
 package access
 
 import (
+	"net"
 	"net/http"
 	"net/url"
 
@@ -37,6 +38,9 @@ func (c trustCommand) joinAddCmd() *cobra.Command {
 				if t.Replaces != "" {
 					c.Printf("%s already has a credential (%s), which ends when this token is used\n", t.Gateway, t.Replaces)
 				}
+				if onlyLocal(t.Control) {
+					c.Printf("warning: this token works only on the control plane's machine. For another machine, create one with --control https://HOST:PORT, or set control.url\n")
+				}
 				c.Printf("next, on the machine of %s: andon gateway --join %s\nundo: andon join-token revoke %s\n", t.Gateway, t.Token, t.ID)
 				return nil
 			})
@@ -48,6 +52,16 @@ func (c trustCommand) joinAddCmd() *cobra.Command {
 	f.StringVar(&control, "control", "", "https://host:port at which the gateway reaches the control plane (default: control.url, or the address that you use)")
 	f.StringSliceVar(&hosts, "host", nil, "host names and addresses for the certificate that the gateway shows to callers")
 	return cmd
+}
+
+// onlyLocal reports whether an address leads each machine to itself.
+func onlyLocal(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(u.Hostname())
+	return u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
 }
 
 func (c trustCommand) joinListCmd() *cobra.Command {

@@ -139,6 +139,8 @@ func (cl *Client) explain(err error) error {
 		p.Hint = "check --token or ANDON_TOKEN"
 	case answered && p.Status == http.StatusNotFound && p.Code == "":
 		p.Hint = "is " + cl.Base + " (from " + cl.From + ") the control plane? a gateway has another address"
+	case answered && p.Status == http.StatusBadRequest && p.Code == "" && strings.Contains(p.Detail, "HTTPS server"): // as net/http answers plaintext
+		p.Hint = "the control plane uses TLS: change " + cl.Base + " (from " + cl.From + ") to https" + strings.TrimPrefix(cl.Base, "http")
 	case unknownAuthority(err):
 		return WithHint(err, cl.otherAuthority)
 	case errors.As(err, &away):
