@@ -28,6 +28,7 @@ func run() int {
 	// The first signal starts an orderly end; the second kills the process.
 	context.AfterFunc(ctx, stop)
 	outlast()
+	app.SetVersion(version)
 	return cli.Main(ctx, cli.Env{
 		Args:  os.Args[1:],
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr,
