@@ -1,0 +1,46 @@
+package app
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// limited is a context that reports each time limit derived from it, since context.WithTimeout asks
+// its parent for the deadline.
+type limited struct {
+	context.Context
+	report func()
+}
+
+func (c limited) Deadline() (time.Time, bool) {
+	c.report()
+	return c.Context.Deadline()
+}
+
+// TestReadingTheLedgerHasNoTimeLimit: a large ledger takes longer to read than startBound, so the
+// limits of the later steps must begin after it.
+func TestReadingTheLedgerHasNoTimeLimit(t *testing.T) {
+	a, err := New(local(t), Control, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var before, after atomic.Int32
+	err = a.Start(limited{t.Context(), func() {
+		if a.admits.Load() == nil { // set once the ledger is read
+			before.Add(1)
+		} else {
+			after.Add(1)
+		}
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if before.Load() != 0 || after.Load() == 0 {
+		t.Errorf("%d time limits began before the ledger was read, and %d after it; want all after it", before.Load(), after.Load())
+	}
+	if err := a.Stop(bounded(t)); err != nil {
+		t.Error(err)
+	}
+}
