@@ -1,6 +1,7 @@
 package respond
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -50,113 +51,139 @@ func severityText(v *api.Incident) string {
 
 // printIncident prints a summary of an incident.
 func (c *command) printIncident(v *api.Incident) error {
-	now := c.Now()
 	head := v.ID + "  " + strings.ToUpper(string(v.Status)) + "  " + severityText(v) + "  " + v.Title
 	if v.Kind == "exercise" {
 		head += "  (EXERCISE: nothing is refused)"
 	}
 	c.Printf("%s\n", head)
-	row := func(name, value string) {
-		if value != "" {
-			c.Printf("%-14s %s\n", name, value)
-		}
+	p := incidentPage{c.Command, v, c.Now()}
+	p.clock()
+	p.inForce()
+	p.leaders()
+	p.row("next", v.NextStep)
+	p.row("or block", blockCommand(v))
+	p.facts()
+	p.work()
+	p.times()
+	for _, w := range v.Warnings {
+		p.row("check", w)
 	}
+	p.row("timeline", strconv.Itoa(v.Entries)+" in all: andon incident timeline "+v.ID)
+	return nil
+}
+
+// incidentPage prints the rows of an incident's summary.
+type incidentPage struct {
+	*term.Command
+	v   *api.Incident
+	now time.Time
+}
+
+func (p incidentPage) row(name, value string) { term.Row(p.Command, name, value) }
+
+func (p incidentPage) clock() {
+	v := p.v
 	since, what := v.OpenedAt, "since it was opened"
 	if !v.FirstSignal.IsZero() && v.FirstSignal.Before(since) {
 		since, what = v.FirstSignal, "since the first signal"
 	}
 	if end := v.ClosedAt; end.IsZero() {
-		row("clock", term.Span(now.Sub(since))+" "+what+" ("+since.Format(time.RFC3339)+")")
+		p.row("clock", term.Span(p.now.Sub(since))+" "+what+" ("+since.Format(time.RFC3339)+")")
 	} else {
-		row("clock", term.Span(end.Sub(since))+" "+what+"; closed "+term.Until(end, now)+" as "+v.Closing)
+		p.row("clock", term.Span(end.Sub(since))+" "+what+"; closed "+term.Until(end, p.now)+" as "+v.Closing)
 	}
-	var force []string
-	for _, x := range v.Corrections {
-		if x.State == "active" || x.State == "scheduled" {
-			s := x.ID + " " + x.Says
-			if x.Verified != "" {
-				s += " (probes: " + term.Verdict(x.Verified) + ")"
-			}
-			if x.Owner != "" {
-				s += " (owner " + c.Person(x.Owner) + ")"
-			}
-			force = append(force, s)
+}
+
+func (p incidentPage) inForce() {
+	name := "in force" // only on the first row
+	for _, x := range p.v.Corrections {
+		if x.State != "active" && x.State != "scheduled" {
+			continue
 		}
+		s := x.ID + " " + x.Says
+		if x.Verified != "" {
+			s += " (probes: " + term.Verdict(x.Verified) + ")"
+		}
+		if x.Owner != "" {
+			s += " (owner " + p.Person(x.Owner) + ")"
+		}
+		p.row(name, s)
+		name = ""
 	}
-	if len(force) == 0 {
-		force = []string{"none of this incident"}
+	if name != "" {
+		p.row(name, "none of this incident")
 	}
-	for i, s := range force {
-		row([]string{"in force", ""}[min(i, 1)], s)
-	}
-	lead := c.Person(v.Lead)
-	if lead == "" {
-		lead = "no one"
-	}
-	for _, r := range v.Roles {
+}
+
+func (p incidentPage) leaders() {
+	lead := cmp.Or(p.Person(p.v.Lead), "no one")
+	for _, r := range p.v.Roles {
 		if r.Until.IsZero() && r.Role != "commander" {
-			lead += ", " + c.Person(r.Operator) + " " + string(r.Role)
+			lead += ", " + p.Person(r.Operator) + " " + string(r.Role)
 		}
 	}
-	row("led by", lead)
-	row("next", v.NextStep)
-	row("or block", blockCommand(v))
+	p.row("led by", lead)
+}
+
+// facts prints the harm, the subject, who may see the incident, and the records that belong to it.
+func (p incidentPage) facts() {
+	v := p.v
 	var harm []string
 	for _, f := range v.Harm {
-		harm = append(harm, strings.ReplaceAll(string(f.Harm), "_", " ")+" "+strings.ReplaceAll(f.Status, "_", " "))
+		harm = append(harm, strings.ReplaceAll(string(f.Harm)+" "+f.Status, "_", " "))
 	}
-	row("harm", strings.Join(harm, ", "))
-	row("about", strings.Join(v.Subject.All(), ", "))
+	p.row("harm", strings.Join(harm, ", "))
+	p.row("about", strings.Join(v.Subject.All(), ", "))
 	marking := "TLP:" + string(v.TLP)
 	if v.Restricted {
 		marking += ", need to know"
 	}
-	row("marking", marking)
+	p.row("marking", marking)
 	if v.NearMiss != nil {
-		row("near miss", v.NearMiss.Pattern+"; stopped by "+v.NearMiss.Barrier)
+		p.row("near miss", v.NearMiss.Pattern+"; stopped by "+v.NearMiss.Barrier)
 	}
-	for _, l := range []struct {
-		name string
-		ids  []string
-	}{{"cases", v.Cases}, {"merged in", v.Merged}, {"split off", v.Splits}} {
-		row(l.name, strings.Join(l.ids, ", "))
+	p.row("cases", strings.Join(v.Cases, ", "))
+	p.row("merged in", strings.Join(v.Merged, ", "))
+	p.row("split off", strings.Join(v.Splits, ", "))
+	p.row("part of", v.SplitFrom)
+}
+
+// work prints what responders have added: hypotheses, tasks and files.
+func (p incidentPage) work() {
+	for _, h := range p.v.Hypotheses {
+		p.row("hypothesis", fmt.Sprintf("%s %s, %s (%.2f): %s; %d for, %d against", h.ID, h.Status, h.Words, h.Confidence, h.Text, len(h.For), len(h.Against)))
 	}
-	row("part of", v.SplitFrom)
-	for _, h := range v.Hypotheses {
-		row("hypothesis", fmt.Sprintf("%s %s, %s (%.2f): %s; %d for, %d against", h.ID, h.Status, h.Words, h.Confidence, h.Text, len(h.For), len(h.Against)))
-	}
-	for _, t := range v.Tasks {
+	for _, t := range p.v.Tasks {
 		s := t.ID + " " + t.Status + ": " + t.Text
 		if t.Owner != "" {
-			s += " (" + c.Person(t.Owner) + ")"
+			s += " (" + p.Person(t.Owner) + ")"
 		}
 		if !t.Due.IsZero() && t.Status == "open" {
-			s += ", due " + term.Until(t.Due, now)
+			s += ", due " + term.Until(t.Due, p.now)
 		}
-		row("task", s)
+		p.row("task", s)
 	}
-	for _, a := range v.Attachments {
+	for _, a := range p.v.Attachments {
 		s := a.ID + " " + a.Name + ", " + a.Media + ", " + strconv.FormatInt(a.Size, 10) + " bytes"
 		if !a.RemovedAt.IsZero() {
 			s += ", removed"
 		}
-		row("file", s)
+		p.row("file", s)
 	}
-	for _, t := range v.Times {
-		if n := len(t.History); n > 0 {
-			x := t.History[n-1]
-			s := "unknown"
-			if !x.Value.IsZero() {
-				s = timeText(x)
-			}
-			row(strings.TrimSuffix(t.Name, "_at"), s)
+}
+
+// times prints the latest value of each recorded time.
+func (p incidentPage) times() {
+	for _, t := range p.v.Times {
+		if len(t.History) == 0 {
+			continue
 		}
+		text := "unknown"
+		if latest := t.History[len(t.History)-1]; !latest.Value.IsZero() {
+			text = timeText(latest)
+		}
+		p.row(strings.TrimSuffix(t.Name, "_at"), text)
 	}
-	for _, w := range v.Warnings {
-		row("check", w)
-	}
-	row("timeline", strconv.Itoa(v.Entries)+" in all: andon incident timeline "+v.ID)
-	return nil
 }
 
 // timeText formats a time with the precision to which it is known.

@@ -15,73 +15,74 @@ import (
 // names of customers. Exercises send none: nobody outside of them is asked.
 
 // alertIncident alerts about severe incidents and new triage cases, and ends these alerts.
-func alertIncident(s *State, e ledger.Entry, b incident.Event) (out []Alert) {
-	n := b.Names()
-	add := func(event, id, text string, over bool) {
-		out = append(out, Alert{Event: event, Text: text, Key: id, Over: over})
-	}
-	var said incident.Severity // by the signal
-	switch x := b.(type) {
-	case *incident.SignalReceived:
-		n.Case, said = x.Case, x.Severity
-	case *incident.SignalRepeated:
-		n.Case, said = s.Book().Signal(x.Signal).Case, x.Severity
-	}
-	if k := s.Book().Case(n.Case); k != nil && !k.Exercise && !s.Triage().Muted(e.Seq) {
-		switch e.Type {
-		case "signal.received", "signal.repeated", "triage.opened", "triage.reopened":
-			// A trigger's case becomes an incident at once, which has its own alert if it is severe.
-			x, fired := b.(*incident.SignalReceived)
-			severe := fired && x.SignalSpec.Type == trigger.SignalFired && !incident.Sev2.Worse(x.Severity)
-			if slices.Contains(k.Worse, e.Seq) {
-				if in := s.Book().Root(k.Incident); in == nil && !severe {
-					add(AlertCase, k.ID, "triage case "+k.ID+" has a worse report and has to be looked at, "+string(said), false)
-				} else if in != nil && said.Worse(in.Severity) {
-					add(AlertIncident, in.ID, string(in.Severity)+" incident "+in.ID+" has a report of "+string(said)+" and has to be looked at", false)
-				}
-			} else if (k.Entries[0] == e.Seq || e.Type == "triage.reopened") && !severe {
-				text := "triage case " + k.ID + " has to be looked at"
-				if k.Severity != "" {
-					text += ", " + string(k.Severity) + " by its report"
-				}
-				add(AlertCase, k.ID, triage.WithCause(s.Book(), k.ID, text), false)
-			}
-		case "triage.assessed", "triage.closed", "triage.joined":
-			add(AlertCase, k.ID, k.ID+" was looked at by "+s.NameOf(e.Actor), true)
-		}
-	}
+func alertIncident(s *State, e ledger.Entry, b incident.Event) []Alert {
+	out := caseAlerts(s, e, b)
 	if x, ok := b.(*incident.Opened); ok {
 		for _, id := range x.Cases {
-			add(AlertCase, id, id+" became part of "+x.Incident, true)
+			out = append(out, Alert{Event: AlertCase, Key: id, Text: id + " became part of " + x.Incident, Over: true})
 		}
 	}
-	for _, id := range n.Incidents {
-		in := s.Book().Incident(id)
-		if in == nil || in.Kind == incident.Exercise {
-			continue
-		}
-		severe := in.Severity == incident.Sev1 || in.Severity == incident.Sev2
-		over := in.Status == incident.StatusClosed || in.MergedInto != ""
-		switch e.Type {
-		case "incident.opened", "incident.severity", "incident.reopened", "incident.split":
-			if severe && !over {
-				text := string(in.Severity) + " incident " + id
-				if cause := triage.Cause(s.Book(), in.Cases...); cause != "" && e.Type == "incident.opened" {
-					text += " (" + cause + ")"
-				} else if models := in.Subject.Models; in.Marking == nil && len(models) > 0 {
-					text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
-				}
-				add(AlertIncident, id, text+", by "+s.NameOf(e.Actor), false)
-			} else if e.Type == "incident.severity" {
-				add(AlertIncident, id, id+" is "+string(in.Severity)+" now", true)
-			}
-		case "incident.closed", "incident.merged":
-			if over {
-				add(AlertIncident, id, id+" was closed or merged by "+s.NameOf(e.Actor), true)
-			}
+	for _, id := range b.Names().Incidents {
+		if in := s.Book().Incident(id); in != nil && in.Kind != incident.Exercise {
+			out = append(out, incidentAlerts(s, e, in)...)
 		}
 	}
 	return out
+}
+
+// caseAlerts is the part of alertIncident for the triage case that an entry is about.
+func caseAlerts(s *State, e ledger.Entry, b incident.Event) []Alert {
+	id, said, opensSevere := b.Names().Case, incident.Severity(""), false
+	switch x := b.(type) {
+	case *incident.SignalReceived:
+		// A trigger's case becomes an incident at once, which has its own alert if it is severe.
+		id, said, opensSevere = x.Case, x.Severity, x.SignalSpec.Type == trigger.SignalFired && !incident.Sev2.Worse(x.Severity)
+	case *incident.SignalRepeated:
+		id, said = s.Book().Signal(x.Signal).Case, x.Severity
+	}
+	k := s.Book().Case(id)
+	if k == nil || k.Exercise || s.Triage().Muted(e.Seq) {
+		return nil
+	}
+	switch e.Type {
+	case "triage.assessed", "triage.closed", "triage.joined":
+		return []Alert{{Event: AlertCase, Key: k.ID, Text: k.ID + " was looked at by " + s.NameOf(e.Actor), Over: true}}
+	case "signal.received", "signal.repeated", "triage.opened", "triage.reopened":
+		switch in, worse := s.Book().Root(k.Incident), slices.Contains(k.Worse, e.Seq); {
+		case worse && in != nil && said.Worse(in.Severity):
+			return []Alert{{Event: AlertIncident, Key: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has a report of " + string(said) + " and has to be looked at"}}
+		case worse && in == nil && !opensSevere:
+			return []Alert{{Event: AlertCase, Key: k.ID, Text: "triage case " + k.ID + " has a worse report and has to be looked at, " + string(said)}}
+		case !worse && !opensSevere && (k.Entries[0] == e.Seq || e.Type == "triage.reopened"):
+			text := "triage case " + k.ID + " has to be looked at"
+			if k.Severity != "" {
+				text += ", " + string(k.Severity) + " by its report"
+			}
+			return []Alert{{Event: AlertCase, Key: k.ID, Text: triage.WithCause(s.Book(), k.ID, text)}}
+		}
+	}
+	return nil
+}
+
+// incidentAlerts is the part of alertIncident for one incident that an entry names.
+func incidentAlerts(s *State, e ledger.Entry, in *incident.Incident) []Alert {
+	severe := in.Severity == incident.Sev1 || in.Severity == incident.Sev2
+	over := in.Status == incident.StatusClosed || in.MergedInto != ""
+	switch {
+	case severe && !over && slices.Contains([]string{"incident.opened", "incident.severity", "incident.reopened", "incident.split"}, e.Type):
+		text := string(in.Severity) + " incident " + in.ID
+		if cause := triage.Cause(s.Book(), in.Cases...); cause != "" && e.Type == "incident.opened" {
+			text += " (" + cause + ")"
+		} else if models := in.Subject.Models; in.Marking == nil && len(models) > 0 {
+			text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
+		}
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: text + ", by " + s.NameOf(e.Actor)}}
+	case e.Type == "incident.severity":
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " is " + string(in.Severity) + " now", Over: true}}
+	case over && (e.Type == "incident.closed" || e.Type == "incident.merged"):
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " was closed or merged by " + s.NameOf(e.Actor), Over: true}}
+	}
+	return nil
 }
 
 // alertDecision alerts about a decision that has to be made, until it is.
