@@ -146,16 +146,6 @@ func Agree(a, b *Mark) (n int) {
 	return n
 }
 
-// Alike returns the most places in which a mark of a agrees with a mark of b.
-func Alike(a, b []Mark) (most int) {
-	for i := range a {
-		for j := range b {
-			most = max(most, Agree(&a[i], &b[j]))
-		}
-	}
-	return most
-}
-
 // Enough returns from how many places on a text counts as alike to a query of n marks. By chance
 // alone, fewer than one request in a million reaches it.
 func Enough(n int) int {

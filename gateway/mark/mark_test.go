@@ -216,3 +216,13 @@ func BenchmarkAppend4KB(b *testing.B) {
 		dst = key.Append(dst[:0], text)
 	}
 }
+
+// Alike returns the most places in which a mark of a agrees with a mark of b.
+func Alike(a, b []Mark) (most int) {
+	for i := range a {
+		for j := range b {
+			most = max(most, Agree(&a[i], &b[j]))
+		}
+	}
+	return most
+}

@@ -11,9 +11,6 @@ import "andon/wire"
 // Wire is the Anthropic wire.
 var Wire wire.Wire = api{}
 
-// New returns Wire.
-func New() wire.Wire { return Wire }
-
 // The stable names of the routes.
 const (
 	Messages    = "anthropic.messages"

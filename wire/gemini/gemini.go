@@ -18,9 +18,6 @@ import (
 // Wire is the Gemini wire.
 var Wire wire.Wire = api{}
 
-// New returns Wire.
-func New() wire.Wire { return Wire }
-
 // The stable names of the routes.
 const (
 	Generate    = "gemini.generateContent"

@@ -17,9 +17,6 @@ import (
 // Wire is the OpenAI wire.
 var Wire wire.Wire = api{}
 
-// New returns Wire.
-func New() wire.Wire { return Wire }
-
 // The stable names of the routes.
 const (
 	Chat            = "openai.chat"

@@ -13,16 +13,6 @@ import (
 // MaxName is the longest decoded name in a path, in bytes.
 const MaxName = 512
 
-// Segment decodes s, which must be a slash and exactly one path segment. It refuses an empty
-// segment, dot segments, malformed or double percent-encoding, and characters that a URL may
-// not have.
-func Segment(s string) (name string, ok bool) {
-	if len(s) < 2 || s[0] != '/' || strings.IndexByte(s[1:], '/') >= 0 {
-		return "", false
-	}
-	return Decode(s[1:])
-}
-
 // Decode decodes the percent-encoding of s once. It refuses a result that is empty, a dot
 // segment, longer than MaxName or not UTF-8, or that has control characters, blanks, a percent
 // sign, a backslash, or an empty or dot segment inside.

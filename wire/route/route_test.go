@@ -5,30 +5,30 @@ import (
 	"testing"
 )
 
-func TestSegment(t *testing.T) {
+func TestDecode(t *testing.T) {
 	for in, want := range map[string]string{
-		"/sim-large": "sim-large", "/ft:gpt-4o:acme::id": "ft:gpt-4o:acme::id", "/meta%2FLlama-3": "meta/Llama-3", "/%67pt": "gpt", "/g%C3%A9": "gé",
-		"": "", "/": "", "sim": "", "/a/b": "", "/.": "", "/..": "", "/%2e%2E": "", "/a%2F..%2Fb": "", "/a%2F": "", "/%2Fa": "", "/a%2F%2Fb": "",
-		"/%2567pt": "", "/%": "", "/%4": "", "/%zz": "", "/%00": "", "/a%0Ab": "", "/a%20b": "", "/a%5Cb": "", "/%FF": "", "/a%3Fb": "", "/a%23b": "",
+		"sim-large": "sim-large", "ft:gpt-4o:acme::id": "ft:gpt-4o:acme::id", "meta%2FLlama-3": "meta/Llama-3", "%67pt": "gpt", "g%C3%A9": "gé",
+		"": "", ".": "", "..": "", "%2e%2E": "", "a%2F..%2Fb": "", "a%2F": "", "%2Fa": "", "a%2F%2Fb": "",
+		"%2567pt": "", "%": "", "%4": "", "%zz": "", "%00": "", "a%0Ab": "", "a%20b": "", "a%5Cb": "", "%FF": "", "a%3Fb": "", "a%23b": "",
 	} {
-		got, ok := Segment(in)
+		got, ok := Decode(in)
 		if got != want || ok != (want != "") {
-			t.Errorf("Segment(%q) = %q, %v; want %q", in, got, ok, want)
+			t.Errorf("Decode(%q) = %q, %v; want %q", in, got, ok, want)
 		}
 	}
 }
 
-// Everything that Segment accepts is decoded as by net/url.
-func FuzzSegment(f *testing.F) {
-	f.Add("/sim%2Dlarge")
-	f.Add("/%25")
+// Everything that Decode accepts is decoded as by net/url.
+func FuzzDecode(f *testing.F) {
+	f.Add("sim%2Dlarge")
+	f.Add("%25")
 	f.Fuzz(func(t *testing.T, s string) {
-		got, ok := Segment(s)
+		got, ok := Decode(s)
 		if !ok {
 			return
 		}
-		if want, err := url.PathUnescape(s[1:]); err != nil || want != got {
-			t.Errorf("Segment(%q) = %q, url has %q, %v", s, got, want, err)
+		if want, err := url.PathUnescape(s); err != nil || want != got {
+			t.Errorf("Decode(%q) = %q, url has %q, %v", s, got, want, err)
 		}
 	})
 }

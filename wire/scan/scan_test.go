@@ -242,3 +242,11 @@ func TestLoose(t *testing.T) {
 		}
 	}
 }
+
+// Valid checks that b is one JSON value of any type, and returns the first error, or nil.
+func Valid(b []byte) *Error {
+	s := New(b)
+	defer s.Free()
+	s.Skip()
+	return s.End()
+}

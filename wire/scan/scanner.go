@@ -151,14 +151,6 @@ func (s *Scanner) End() *Error {
 	return s.err
 }
 
-// Valid checks that b is one JSON value of any type, and returns the first error, or nil.
-func Valid(b []byte) *Error {
-	s := New(b)
-	defer s.Free()
-	s.Skip()
-	return s.End()
-}
-
 // Skip validates the next value without decoding it, and returns its position.
 func (s *Scanner) Skip() Span {
 	if s.err != nil {

@@ -108,16 +108,6 @@ func Beside(event, dst []byte) []byte {
 	return dst
 }
 
-// Type returns the event's type; nil if it has none.
-func Type(event []byte) (typ []byte) {
-	eachLine(event, func(field, value []byte) {
-		if string(field) == "event" {
-			typ = value
-		}
-	})
-	return typ
-}
-
 func eachLine(event []byte, fn func(field, value []byte)) {
 	event = bytes.TrimPrefix(event, []byte("\xef\xbb\xbf"))
 	for len(event) > 0 {

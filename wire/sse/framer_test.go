@@ -65,14 +65,6 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-func TestType(t *testing.T) {
-	for in, want := range map[string]string{"event: error\ndata: x\n\n": "error", "data: x\r\nevent:y\r\n\r\n": "y", "data: event\n\n": "", "event: a\revent: b\r\r": "b"} {
-		if got := string(Type([]byte(in))); got != want {
-			t.Errorf("Type(%q) = %q, want %q", in, got, want)
-		}
-	}
-}
-
 // An event that arrives in one chunk is reported by one call, at once.
 func TestBoundaryAtOnce(t *testing.T) {
 	for _, in := range []string{"data: x\n\n", "data: x\r\n\r\n", "data: x\r\r", "data: x\n\r", "\n"} {
