@@ -68,13 +68,7 @@ func whole(n any) int64 {
 }
 
 // number writes 1234567 as 1,234,567.
-func number(n int64) string {
-	text := strconv.FormatInt(n, 10)
-	for i := len(text) - 3; i > 0 && text[i-1] != '-'; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
-}
+func number(n int64) string { return words.Number(n) }
 
 // percent writes a share. Only 0 is 0 %, and only all is 100 %.
 func percent(share any) string {

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"andon/correction"
@@ -73,7 +74,7 @@ func (c *checker) modelFallback(m *Model, path func(string) string) {
 	f := c.p.Fallback(m.Fallback)
 	if f.Model == m.Name {
 		c.wrong(path("fallback"), quote(m.Fallback)+" is this model itself; name another one")
-	} else if !contains(f.For, m.Name) {
+	} else if !slices.Contains(f.For, m.Name) {
 		c.wrong(path("fallback"), fmt.Sprintf("%s is not for this model; add it to fallbacks[%s].for", quote(m.Fallback), m.Fallback))
 	}
 }
@@ -200,7 +201,7 @@ func (c *checker) fallbacks() {
 		}
 		c.ref(path("model"), "models", f.Model, true)
 		c.refs(path("for"), "models", f.For, true)
-		if contains(f.For, f.Model) && f.Model != "" {
+		if slices.Contains(f.For, f.Model) && f.Model != "" {
 			c.wrong(path("for"), quote(f.Model)+" cannot be its own fallback")
 		}
 		if !(f.Capacity > 0 && f.Capacity <= 1e9) {
@@ -209,13 +210,4 @@ func (c *checker) fallbacks() {
 		c.refs(path("shares_with"), "threats", f.SharesWith, false)
 		c.text(path("differences"), f.Differences, true)
 	}
-}
-
-func contains(list []string, s string) bool {
-	for _, x := range list {
-		if x == s {
-			return true
-		}
-	}
-	return false
 }

@@ -40,7 +40,7 @@ func (c *checker) dependants() {
 		c.word(path("criticality"), d.Criticality, true, Criticalities...)
 		if c.ref(path("fallback"), "fallbacks", d.Fallback, false) {
 			for _, m := range d.Models {
-				if f := c.p.Fallback(d.Fallback); !contains(f.For, m) && f.Model != m {
+				if f := c.p.Fallback(d.Fallback); !slices.Contains(f.For, m) && f.Model != m {
 					c.wrong(path("fallback"), quote(d.Fallback)+" is not for the model "+quote(m)+", which this system uses")
 				}
 			}

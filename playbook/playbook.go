@@ -3,6 +3,7 @@ package playbook
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -178,7 +179,7 @@ func (p *Playbook) After(i int) []string {
 	case i > 0:
 		out = append(out, p.Steps[i-1].Name)
 	}
-	if s.If != nil && !contains(out, s.If.Step) {
+	if s.If != nil && !slices.Contains(out, s.If.Step) {
 		out = append(out, s.If.Step)
 	}
 	return out
@@ -219,13 +220,4 @@ func (p *Playbook) clone() *Playbook {
 		return &Playbook{Name: p.Name}
 	}
 	return out
-}
-
-func contains(list []string, s string) bool {
-	for _, x := range list {
-		if x == s {
-			return true
-		}
-	}
-	return false
 }

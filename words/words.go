@@ -4,10 +4,26 @@ package words
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
 )
+
+// Number formats 1204331 as 1,204,331.
+func Number(n int64) string {
+	text := strconv.FormatInt(n, 10)
+	for i := len(text) - 3; i > 0 && text[i-1] != '-'; i -= 3 {
+		text = text[:i] + "," + text[i:]
+	}
+	return text
+}
+
+// Capital begins a sentence with a text whose first letter is ASCII.
+func Capital(text string) string {
+	n := min(1, len(text))
+	return strings.ToUpper(text[:n]) + text[n:]
+}
 
 // Plural returns a count with its noun: "1 stream", "2 streams".
 func Plural(n int64, one string) string {

@@ -161,10 +161,6 @@ func labelled(label, text string) string {
 	return label + text
 }
 
-func capital(text string) string {
-	return strings.ToUpper(text[:min(1, len(text))]) + text[min(1, len(text)):]
-}
-
 func figure(label, value, status, note string) string {
 	switch status {
 	case "unknown":
@@ -175,7 +171,7 @@ func figure(label, value, status, note string) string {
 	if note != "" {
 		value += " (" + note + ")"
 	}
-	return capital(label) + ": " + value + "."
+	return words.Capital(label) + ": " + value + "."
 }
 
 func durations(v *api.AfterAction) (lines []api.Sentence) {
@@ -202,7 +198,7 @@ func delays(all []api.Delay) (lines []api.Sentence) {
 
 func chosen(names []string, of afteraction.Choices) (lines []api.Sentence) {
 	for _, name := range names {
-		lines = append(lines, texts(capital(of.Says(name))+".")...)
+		lines = append(lines, texts(words.Capital(of.Says(name))+".")...)
 	}
 	return lines
 }
@@ -213,7 +209,7 @@ func letThrough(v *api.AfterAction) []api.Sentence {
 		return lines
 	}
 	for _, c := range v.Drafted {
-		lines = append(lines, texts(capital(afteraction.LetThrough.Says(c.Cause))+": "+c.Why+".")...)
+		lines = append(lines, texts(words.Capital(afteraction.LetThrough.Says(c.Cause))+": "+c.Why+".")...)
 	}
 	return lines
 }

@@ -19,13 +19,7 @@ func Tidy(text string) string {
 }
 
 // Number formats 1204331 as 1,204,331.
-func Number(n int64) string {
-	t := strconv.FormatInt(n, 10)
-	for i := len(t) - 3; i > 0 && t[i-1] != '-'; i -= 3 {
-		t = t[:i] + "," + t[i:]
-	}
-	return t
-}
+func Number(n int64) string { return words.Number(n) }
 
 // Percent formats a share of 1. It rounds only 0 to 0 % and only 1 to 100 %.
 func Percent(share float64) string {

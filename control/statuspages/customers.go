@@ -117,7 +117,7 @@ func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 
 // restriction says no more about a correction than a refusal does.
 func restriction(r *state.Record, terms *plan.Terms, now time.Time) statuspage.Restriction {
-	x := statuspage.Restriction{ID: r.ID, What: sentence(thread.Does(&r.Correction)), Scope: r.Scope.Public(), Reason: r.PublicReason,
+	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.Scope.Public(), Reason: r.PublicReason,
 		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: r.ExpiresAt, State: r.StateAt(now)}
 	if r.StartsAt.After(x.From) {
 		x.From = r.StartsAt
@@ -141,10 +141,6 @@ func restriction(r *state.Record, terms *plan.Terms, now time.Time) statuspage.R
 		x.Terms = termsSay(terms.Says(r.Kind, r.Params.Level))
 	}
 	return x
-}
-
-func sentence(text string) string {
-	return strings.ToUpper(text[:min(1, len(text))]) + text[min(1, len(text)):]
 }
 
 func termsSay(c plan.TermClause) string {
