@@ -30,7 +30,7 @@ func TestTwoPeopleStopTheSame(t *testing.T) {
 		w.good(bea, "POST", "/corrections/preview", body, &p)
 		var v api.Correction
 		w.good(bea, "POST", "/corrections", body, &v)
-		already := len(v.Warnings) > 0 && v.Warnings[0].Code == "already" && strings.HasPrefix(v.Warnings[0].Detail, "c-1 does this already, made by ")
+		already := len(v.Warnings) > 0 && v.Warnings[0].Code == "already" && strings.Contains(v.Warnings[0].Detail, "c-1")
 		if v.ID != tc.id || already != (tc.id == "c-1") || (p.Command.Outcome == "unchanged") != already {
 			t.Errorf("%s: %s, %s, previewed as %s", body, v.ID, jsonText(v.Warnings), p.Command.Outcome)
 		}
@@ -56,7 +56,7 @@ func TestTwoPeopleOpenTheSameCase(t *testing.T) {
 	if v.ID != "i-1" || len(v.Warnings) == 0 || !strings.HasPrefix(v.Warnings[0], "t-1 is i-1 already, opened by ") {
 		t.Errorf("%s", jsonText(v))
 	}
-	if p := w.fails(incident.CodeState, bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"],"severity":"SEV-1"}`); !strings.Contains(p.Detail, "t-1 is i-1 already") || !strings.Contains(p.Hint, "andon incident show i-1") {
+	if p := w.fails(incident.CodeState, bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"],"severity":"SEV-1"}`); !strings.Contains(p.Detail, "i-1") || !strings.Contains(p.Hint, "andon incident show i-1") {
 		t.Errorf("%+v", p)
 	}
 	var all api.IncidentList

@@ -128,7 +128,7 @@ func TestToLoosenTakesOthers(t *testing.T) {
 	}
 	w.clock.advance(time.Minute)
 	tok["late"] = w.member("late", "approver")
-	if p, _ := approve("late"); p == nil || !strings.Contains(p.Detail, "after it was asked") {
+	if p, _ := approve("late"); p == nil || !strings.Contains(p.Detail, string(authority.CameLater)) {
 		t.Errorf("whoever is let in later decides: %+v", p)
 	}
 	if p, v := approve("ap1"); p != nil || v.Counted != 1 || v.State != "open" {

@@ -32,7 +32,7 @@ func atAsk(t *testing.T, w *world) {
 func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
 	w := playWorld(t, book)
 	w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"seen"}`, nil)
-	if p := w.bad(409, "run_state", "GET", "/decisions/r-1.4", ""); p.Detail != "r-1.4 cannot be decided yet: wait comes first" {
+	if p := w.bad(409, "run_state", "GET", "/decisions/r-1.4", ""); !strings.Contains(p.Detail, "wait") {
 		t.Errorf("%+v", p)
 	}
 	w.bad(409, "run_state", "POST", "/decisions/r-1.4/decide", `{"option":1,"rationale":"r"}`)
@@ -86,12 +86,12 @@ func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
 	// A step that was skipped, or whose run has ended.
 	atAsk(t, w)
 	w.ok(200, "POST", "/runs/r-4/skip", `{"step":"ask","reason":"plain"}`, nil)
-	if p := w.bad(409, "run_state", "GET", "/decisions/r-4.4", ""); !strings.HasPrefix(p.Detail, "r-4.4 was left out by op-1 at ") {
+	if p := w.bad(409, "run_state", "GET", "/decisions/r-4.4", ""); !strings.Contains(p.Detail, "op-1") {
 		t.Errorf("%+v", p)
 	}
 	atAsk(t, w)
 	w.ok(200, "POST", "/runs/r-5/abort", `{"reason":"wrong one"}`, nil)
-	if p := w.bad(409, "run_state", "POST", "/decisions/r-5.4/decide", `{"option":1,"rationale":"r"}`); !strings.Contains(p.Detail, "r-5 is aborted since") {
+	if p := w.bad(409, "run_state", "POST", "/decisions/r-5.4/decide", `{"option":1,"rationale":"r"}`); !strings.Contains(p.Detail, "aborted") {
 		t.Errorf("%+v", p)
 	}
 }

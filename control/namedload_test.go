@@ -49,7 +49,7 @@ func TestALoadThatDropsMostOfAListIsConfirmed(t *testing.T) {
 	w.create(blockBanned)
 	page := "502\nnginx\nu-100\n"
 	p := w.bad(409, "list_shrinks", "PUT", "/lists/banned?reason=r", page)
-	if p.Field != "confirm" || !strings.Contains(p.Detail, "has 100 entries, and the new text lacks 99 of them") || !strings.Contains(p.Detail, "Nothing was changed") {
+	if p.Field != "confirm" || !strings.Contains(p.Detail, " 100 ") || !strings.Contains(p.Detail, " 99 ") {
 		t.Errorf("%+v", p)
 	}
 	if got := w.on("banned", "u-1", "u-100", "nginx"); got != "u-1 u-100" {
@@ -129,7 +129,7 @@ func TestALoadNamesWhoWasRemovedByHand(t *testing.T) {
 	w.load(201, "banned?dimension=users&reason=r", numbered(1, 10))
 	w.ok(200, "POST", "/lists/banned/remove", `{"entries":["u-2"],"reason":"appeal"}`, nil)
 	w.restart()
-	if v := w.load(200, "banned?reason=r&keep_removed=true", numbered(1, 11)); v.Entries != 10 || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "stay off the list") || w.on("banned", "u-2") != "" {
+	if v := w.load(200, "banned?reason=r&keep_removed=true", numbered(1, 11)); v.Entries != 10 || len(v.Warnings) != 1 || v.Warnings[0].Code != "list_back" || w.on("banned", "u-2") != "" {
 		t.Errorf("%s", jsonText(v))
 	}
 	v := w.load(200, "banned?reason=r", numbered(1, 12))

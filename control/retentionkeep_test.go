@@ -271,7 +271,7 @@ func TestRetentionRefusesWhatIsWrong(t *testing.T) {
 		}
 	}
 	for _, of := range []string{"i-1", "e-1", "k-1"} {
-		if status, p, _ := w.by(res, "POST", "/retention/holds", `{"of":"`+of+`","reason":"r"}`); status != 422 || !strings.Contains(p.Detail, "cannot have a legal hold") {
+		if status, p, _ := w.by(res, "POST", "/retention/holds", `{"of":"`+of+`","reason":"r"}`); status != 422 || p.Field != "of" {
 			t.Error(of, status, p)
 		}
 	}

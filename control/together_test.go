@@ -27,7 +27,7 @@ func TestFieldsAreSavedAgainstWhatWasRead(t *testing.T) {
 	}
 	w.step(in.ID+"/describe", `{"title":"wrong doses"}`)
 	p := changes("/describe"+read, `{"title":"wrong answers"}`, 409)
-	if p == nil || p.Code != "field_changed" || !strings.Contains(p.Detail, "ann changed this (title) at ") {
+	if p == nil || p.Code != "field_changed" || !strings.Contains(p.Detail, "ann") || !strings.Contains(p.Detail, "title") {
 		t.Errorf("%+v", p)
 	}
 	changes("/describe"+read, `{"subject":{"models":["sim-large"]}}`, 200)

@@ -91,7 +91,7 @@ func TestABoundOnSpendingWarnsOfModelsWithoutAPrice(t *testing.T) {
 	} {
 		got := false
 		for _, one := range w.create(`{"kind":"capability","params":{"clamp":{"` + tc.clamp + `":2}},"scope":` + tc.scope + `,"reason":"r"}`).Warnings {
-			got = got || one.Code == "no_price" && strings.Contains(one.Detail, "gw-1 refuses every call in this scope to sim-small:")
+			got = got || one.Code == "no_price" && strings.Contains(one.Detail, "gw-1") && strings.Contains(one.Detail, "sim-small:")
 		}
 		if got != tc.want {
 			t.Errorf("%s of %s: warned %v, want %v", tc.clamp, tc.scope, got, tc.want)

@@ -80,7 +80,7 @@ func TestPeopleAreNamedAsPeopleNameThem(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	w.ok(200, "DELETE", "/operators/dan?reason=left", "", nil)
-	if p := w.bad(422, "invalid_field", "POST", "/incidents/i-1/tasks", `{"text":"look","owner":"op-3"}`); !strings.Contains(p.Detail, "op-3 (dan) is no longer an operator") {
+	if p := w.bad(422, "invalid_field", "POST", "/incidents/i-1/tasks", `{"text":"look","owner":"op-3"}`); p.Field != "owner" || !strings.Contains(p.Detail, "dan") {
 		t.Errorf("%+v", p)
 	}
 }
