@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"syscall"
 )
 
@@ -92,8 +93,11 @@ func (f *File) Discard() {
 }
 
 // SyncDir makes the names in a folder durable, after files were created, renamed or removed
-// there.
+// there. It does nothing on Windows, which refuses to sync a folder.
 func SyncDir(dir string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
 	d, err := os.Open(dir)
 	if err == nil {
 		err = errors.Join(d.Sync(), d.Close())
