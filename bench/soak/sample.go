@@ -157,6 +157,7 @@ func partOf(name string) string {
 const (
 	mostUsers     = 1 << 17
 	heapOfUser    = 350
+	tableStep     = 5e6 // their maps double
 	baselineBytes = 182 // on disk, written once an hour
 )
 
@@ -168,7 +169,7 @@ const heapOfVerdicts = 300
 // state the bytes of heap that a control plane computes from each entry of the ledger.
 func (s *samples) ruleFor(process, measure string, from int, state float64) rule {
 	const mb = 1e6
-	memory := rule{each: heapOfUser, per: s.of[users], most: mostUsers, unit: "user"}
+	memory := rule{each: heapOfUser, step: tableStep, per: s.of[users], most: mostUsers, unit: "user"}
 	if process == "control" {
 		memory = rule{each: state + heapOfVerdicts, per: s.of[entries], unit: "entry"}
 	}

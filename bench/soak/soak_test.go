@@ -51,6 +51,7 @@ func TestLeaksFailAndNoiseDoesNot(t *testing.T) {
 		"a leak below noise":              {"gw-1", heap, 0, func(m float64) float64 { return 60*mb + 4*mb*random.Float64() + 0.15*mb*m }, false},
 		"a leak that begins late":         {"gw-1", heap, 0, func(m float64) float64 { return 60*mb + mb*max(m-45, 0) }, false},
 		"tables that fill slowly":         {"gw-1", heap, 4000, func(m float64) float64 { return 30*mb + heapOfUser*min(4000*m, mostUsers) }, true},
+		"a map that doubles":              {"gw-1", heap, 4000, func(m float64) float64 { return 30*mb + heapOfUser*min(4000*m, mostUsers) + when(m > 30, 4*mb) }, true},
 		"tables without a bound":          {"gw-1", heap, 4000, func(m float64) float64 { return 30*mb + heapOfUser*4000*m }, false},
 		"the state of the ledger":         {"control", heap, 0, func(m float64) float64 { return 20*mb + (state+heapOfVerdicts)*entriesAt(m) }, true},
 		"more than a restart computes":    {"control", heap, 0, func(m float64) float64 { return 20*mb + (state+heapOfVerdicts+150)*entriesAt(m) }, false},

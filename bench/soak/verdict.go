@@ -13,6 +13,7 @@ type rule struct {
 	// State that has to grow takes each bytes for every one of per, a series that counts up. It stops
 	// growing when per has reached most, unless that is 0.
 	each, most float64
+	step       float64 // further noise while it grows, if it does so in steps
 	per        []float64
 	unit       string // one of per, in words
 
@@ -45,6 +46,9 @@ func (r *rule) judge(values []float64, from int) finding {
 		f.expected = r.each * (late - early)
 	}
 	f.noise = max(r.amount, r.share*f.early, f.expected/10)
+	if f.expected > 0 {
+		f.noise += r.step
+	}
 	f.holds = f.late-f.early <= f.expected+f.noise
 	return f
 }
