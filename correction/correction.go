@@ -143,6 +143,9 @@ const (
 
 // Correction is one restriction, as an operator writes it and as orders carry it. The control
 // plane sets ID and AppliedAt when it accepts the correction.
+//
+// A new field reaches gateways unless Ordered clears it, and older gateways reject orders with a
+// member that they do not know. CONTRIBUTING.md lists the steps to add one.
 type Correction struct {
 	ID           string    `json:"id,omitempty"`
 	Kind         Kind      `json:"kind"`
@@ -237,7 +240,7 @@ type Params struct {
 	// use
 	UseCase       string    `json:"use_case,omitempty"`      // a node of the taxonomy; covers its children ("a" covers "a/b")
 	Basis         string    `json:"basis,omitempty"`         // declared (default) | inferred
-	Action        string    `json:"action,omitempty"`        // names of clamps, e.g. output_tokens; whole numbers, except for temperature and session_spend
+	Action        string    `json:"action,omitempty"`        // block (default) | acknowledge
 	AcknowledgeBy time.Time `json:"acknowledge_by,omitzero"` // acknowledge: from then on, callers who have not acknowledged are refused
 	Detector      string    `json:"detector,omitempty"`      // inferred: a configured classifier
 	Threshold     float64   `json:"threshold,omitzero"`      // inferred: the score at which a request counts as this use; default 0.5

@@ -1,0 +1,74 @@
+package correction
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+)
+
+// releasedMembers are the JSON members that gateways of release 4d5ee7b accept. They reject an
+// order with any other, and then miss every later one. This list never changes.
+var releasedMembers = map[reflect.Type]string{
+	reflect.TypeFor[Correction](): "id kind params scope except mode share starts_at review_by expires_at reason public_reason legal_order incident fallback applied_at links acknowledged",
+	reflect.TypeFor[Params]():     "mode linked metric limit window per on_exceed disable clamp filter pin use_case basis action acknowledge_by detector threshold level drain",
+	reflect.TypeFor[Filter]():     "direction detector patterns regexps exact threshold on_error action",
+	reflect.TypeFor[Scope]():      "all models versions surfaces orgs users keys tiers ips countries attributes tools use_cases lists when unknown",
+}
+
+// laterMembers has, for each member that was added since, a change that makes a correction use it.
+var laterMembers = map[string]func(*Correction){
+	"ticket":        func(c *Correction) { c.Ticket = "https://tickets.example/7" },
+	"pseudonym_key": func(c *Correction) { c.PseudonymKey = "k-1" },
+	"returned":      func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
+	"or": func(c *Correction) {
+		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
+	},
+	"sessions":         withSessions,
+	"reached_sessions": withSessions,
+	"reached_more":     withSessions,
+	"needs":            withSessions,
+}
+
+func withSessions(c *Correction) {
+	c.Scope.Sessions, c.Reached, c.ReachedMore = []string{"s-1"}, []Session{{Org: "acme", ID: "s-1"}}, true
+}
+
+// A member that is added to a correction must not reach a gateway that does not know it.
+func TestOlderGatewaysGetNoUnknownMember(t *testing.T) {
+	for typ, released := range releasedMembers {
+		for field := range typ.Fields() {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			if slices.Contains(strings.Fields(released), name) {
+				continue
+			}
+			use := laterMembers[name]
+			if use == nil {
+				t.Errorf("%s.%s is new: add it to laterMembers (CONTRIBUTING.md has the other steps)", typ.Name(), field.Name)
+				continue
+			}
+			c := valid(Access)
+			c.ID = "c-1"
+			use(&c)
+			c.Needs = NeedsOf(&c)
+			if !hasMember(t, &c, name) {
+				t.Errorf("the example in laterMembers does not use %s", name)
+			}
+			ordered := c.Ordered()
+			if standIn, _ := StandIn(&ordered, nil); hasMember(t, standIn, name) {
+				t.Errorf("older gateways would reject an order with %s: clear it in Ordered if gateways do not need it, else add an entry to meanings", name)
+			}
+		}
+	}
+}
+
+func hasMember(t *testing.T, c *Correction, name string) bool {
+	t.Helper()
+	text, err := json.Marshal(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Contains(string(text), `"`+name+`":`)
+}
