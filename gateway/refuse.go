@@ -58,6 +58,7 @@ func (x *exchange) fail(p *wire.Problem) {
 	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 {
 		p.Revision = rl.revision
 	}
+	wires.ShowLimit(p, h, x.r.Header.Get("User-Agent"), time.Now())
 	x.head = x.wr.AppendError(x.head[:0], p)
 	h["Content-Type"] = contentJSON
 	h["Content-Length"] = []string{strconv.Itoa(len(x.head))}
@@ -152,6 +153,14 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	default:
 		p.Detail = detail(top)
 	}
+	switch {
+	case why.refused[0].IsCap():
+		p.Detail += " It applies while access is being restored in stages."
+	case len(top.Returned) > 0:
+		p.Detail += " Access is being restored in stages, which do not include this call yet."
+	case len(why.refused) == 1 && top.ExpiresAt.After(now): // else the call may be refused after that time, too
+		p.EndsAt = top.ExpiresAt
+	}
 	return p
 }
 
@@ -225,8 +234,10 @@ func capability(p *correction.Params) string {
 		return "Switched off for now: " + strings.Join(p.Disable, ", ") + "."
 	case p.Pin != "":
 		return "This model is held at version " + p.Pin + " for now, which cannot serve this request."
-	case p.Filter != nil:
+	case p.Filter != nil && p.Filter.Direction == "output":
 		return "A content filter that is in force for now matched this text."
+	case p.Filter != nil: // an agent sends the whole conversation with each prompt
+		return "A content filter that is in force for now matched this text. If an earlier message has the text, start a new conversation."
 	}
 	return "Requests to this model are limited for now: " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
 }
@@ -237,7 +248,14 @@ func beyondClamps(c *correction.Correction, names []string) string {
 	if len(names) == 0 {
 		return capability(&c.Params)
 	}
-	return "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
+	text := "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
+	switch {
+	case slices.Contains(names, "messages") || slices.Contains(names, "context_tokens"):
+		text += " Shorten the conversation, or start a new one."
+	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
+		text += " Each session has a count of its own."
+	}
+	return text
 }
 
 func bounds(p *correction.Params, names []string) string {

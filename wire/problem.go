@@ -72,8 +72,10 @@ func (p *Problem) Message() string {
 		if p.Detail != "" && p.Detail != p.Reason {
 			say(sentence(p.Detail))
 		}
-		if !p.ReviewBy.IsZero() {
-			say("It will be reviewed by ", p.ReviewBy.UTC().Format(time.RFC3339), ".")
+		if !p.EndsAt.IsZero() {
+			say("The correction is set to end at ", timeText(p.EndsAt), ".")
+		} else if !p.ReviewBy.IsZero() {
+			say("It will be reviewed by ", timeText(p.ReviewBy), ".")
 		}
 		if p.Fallback != "" {
 			say("The model ", bound(p.Fallback, shortText), " may serve instead.")
@@ -82,6 +84,8 @@ func (p *Problem) Message() string {
 		say(sentence(join(p.Param, ": ", firstOf(p.Detail, p.Title, p.Code))))
 	}
 	switch {
+	case p.RetryAfter > time.Minute && !p.Retry && p.Status == 429:
+		say("The limit has room again in ", wait(p.RetryAfter), ".")
 	case p.RetryAfter > 0 && !p.Retry: // the time is in the fields, for programs; the same call should not be repeated
 	case p.RetryAfter > 0:
 		say("Retry after ", strconv.FormatInt(seconds(p.RetryAfter), 10), " s.")
@@ -152,6 +156,15 @@ func (p *Problem) AppendMembers(dst []byte, codeName string, status bool) []byte
 
 // seconds rounds up: a client that retries too early would be refused again.
 func seconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.Second) }
+
+// wait writes a time in hours and minutes, rounded up.
+func wait(d time.Duration) string {
+	minutes := int((d + time.Minute - 1) / time.Minute)
+	if minutes < 120 {
+		return strconv.Itoa(minutes) + " min"
+	}
+	return strconv.Itoa(minutes/60) + " h " + strconv.Itoa(minutes%60) + " min"
+}
 
 func timeText(t time.Time) string {
 	if t.IsZero() {

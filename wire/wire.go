@@ -271,6 +271,7 @@ type Problem struct {
 	Scope        string // human-readable scope, public part only
 	Reason       string // the public reason
 	ReviewBy     time.Time
+	EndsAt       time.Time // when the correction is set to end; the message has it instead of ReviewBy
 	Reversible   bool
 	Fallback     string
 	NoticeURL    string
@@ -278,6 +279,7 @@ type Problem struct {
 
 	RetryAfter time.Duration // 0: none
 	Retry      bool          // repeating the same request can succeed soon
+	ResetsAt   time.Time     // if set, OpenAI's errors have the form of a usage limit that has room again then
 	RequestID  string
 	Revision   uint64
 	Stands     Position // position in the stream that it ends

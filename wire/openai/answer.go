@@ -37,8 +37,11 @@ func (api) AppendError(dst []byte, p *wire.Problem) []byte {
 func appendErrorMember(dst []byte, p *wire.Problem) []byte {
 	dst = append(dst, `"error":{"message":`...)
 	dst = wire.AppendString(dst, p.Message())
-	dst = append(dst, `,"type":`...)
-	dst = wire.AppendString(dst, errorType(p.Status))
+	if p.ResetsAt.IsZero() {
+		dst = wire.AppendString(append(dst, `,"type":`...), errorType(p.Status))
+	} else {
+		dst = strconv.AppendInt(append(dst, `,"type":"usage_limit_reached","resets_at":`...), p.ResetsAt.Unix()+1, 10)
+	}
 	dst = append(dst, `,"param":`...)
 	dst = appendOrNull(dst, p.Param)
 	dst = p.AppendMembers(dst, "code", true)

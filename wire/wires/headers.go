@@ -1,8 +1,10 @@
 package wires
 
 import (
+	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/wire"
 )
@@ -73,4 +75,20 @@ func Repeats(w wire.Wire, userAgent string) bool {
 	}
 	agent := strings.ToLower(userAgent)
 	return slices.ContainsFunc(repeaters, func(name string) bool { return strings.Contains(agent, name) })
+}
+
+// ShowLimit changes a refusal and its headers, so that Codex shows why a limit refuses the call. Of a 429 it
+// prints only the status, unless the error is a usage limit: then it prints the text of one header. It does
+// not repeat such a call, so a limit that is worth waiting for stays as it is.
+func ShowLimit(p *wire.Problem, h http.Header, userAgent string, now time.Time) {
+	if p.Status != http.StatusTooManyRequests || p.Retry || p.RetryAfter <= 0 || !strings.Contains(strings.ToLower(userAgent), "codex") {
+		return
+	}
+	p.ResetsAt = now.Add(p.RetryAfter)
+	h.Set("X-Codex-Promo-Message", strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' { // a header with such a character is not read as text
+			return '?'
+		}
+		return r
+	}, strings.TrimSuffix(p.Message(), "."))) // Codex goes on with ", or try again at"
 }
