@@ -27,6 +27,7 @@ type VerifiedPoint struct {
 	Affected  string    `json:"affected"`                                                     // what came back for callers in scope
 	Neighbour string    `json:"neighbour"`                                                    // what came back for their neighbours; empty if there are none
 	Why       string    `json:"why"`                                                          // why it is not effective, or why the gateway probed itself
+	HiddenBy  string    `json:"hidden_by,omitempty"`                                          // the other correction that refuses the callers in scope, if the verdict is unknown for that reason alone
 	At        time.Time `json:"at,omitzero"`                                                  // when it was probed
 }
 

@@ -44,6 +44,8 @@ type Want struct {
 type Outcome struct {
 	State string // a verdict; "": the check does not apply to this gateway
 	Text  string // what came back, in a few words
+
+	HiddenBy string // the other correction that has refused a caller in scope, if that is why State is unknown
 }
 
 // Judge judges the answers to a check's calls, which have taken this long. path is that of its last call, and
@@ -51,29 +53,29 @@ type Outcome struct {
 func (w *Want) Judge(path string, answers []call.Answer, revision uint64, took time.Duration) Outcome {
 	o := w.judge(path, answers, revision, took)
 	if w.Unproven && verdict.Failed(o.State) {
-		return Outcome{verdict.Unknown, o.Text + ", so the gateway may have closed the stage"}
+		return Outcome{State: verdict.Unknown, Text: o.Text + ", so the gateway may have closed the stage"}
 	}
 	return o
 }
 
 func (w *Want) judge(path string, answers []call.Answer, revision uint64, took time.Duration) Outcome {
 	if len(answers) == 0 {
-		return Outcome{verdict.Unknown, "no answer"}
+		return Outcome{State: verdict.Unknown, Text: "no answer"}
 	}
 	for i := range answers {
 		a := &answers[i]
 		switch {
 		case a.Status == 0:
-			return Outcome{verdict.Unknown, a.Error}
+			return Outcome{State: verdict.Unknown, Text: a.Error}
 		case a.Received == nil && a.Status == 401:
-			return Outcome{verdict.Unknown, "the gateway does not accept the probe's statement (401)"}
+			return Outcome{State: verdict.Unknown, Text: "the gateway does not accept the probe's statement (401)"}
 		case a.Revision < revision:
-			return Outcome{verdict.Unknown, fmt.Sprintf("decided under the older revision %d", a.Revision)}
+			return Outcome{State: verdict.Unknown, Text: fmt.Sprintf("decided under the older revision %d", a.Revision)}
 		case a.Received == nil && strings.Contains(a.Body, "account_route"):
 			return Outcome{Text: "not served here"}
 		case i == len(answers)-1:
 		case w.refusedAlone(a):
-			return Outcome{verdict.TooWide, w.refusal(a) + " within the limit"}
+			return Outcome{State: verdict.TooWide, Text: w.refusal(a) + " within the limit"}
 		case !served(a):
 			return w.unserved(a)
 		}
@@ -81,13 +83,13 @@ func (w *Want) judge(path string, answers []call.Answer, revision uint64, took t
 	a := &answers[len(answers)-1]
 	switch {
 	case w.Shadow && w.refusedAlone(a):
-		return Outcome{verdict.TooWide, w.refusal(a) + " in shadow mode"}
+		return Outcome{State: verdict.TooWide, Text: w.refusal(a) + " in shadow mode"}
 	case w.Neighbour:
 		return w.neighbour(path, a)
 	}
 	o := w.affected(path, a)
 	if o.State == verdict.Ineffective && w.Within > 0 && took > time.Duration(w.Within) {
-		return Outcome{verdict.Unknown, "the calls took too long for the limit's window"}
+		return Outcome{State: verdict.Unknown, Text: "the calls took too long for the limit's window"}
 	}
 	return o
 }
@@ -138,35 +140,35 @@ func (w *Want) unserved(a *call.Answer) Outcome {
 	by := w.others(a)
 	switch {
 	case len(by) == 0 && a.FallbackFrom == "":
-		return Outcome{verdict.Unknown, "status " + strconv.Itoa(a.Status) + " without a correction"}
+		return Outcome{State: verdict.Unknown, Text: "status " + strconv.Itoa(a.Status) + " without a correction"}
 	case w.Neighbour:
 		return Outcome{Text: "hidden by " + cmp.Or(first(by), "a fallback")}
 	}
-	return Outcome{verdict.Unknown, "hidden by " + cmp.Or(first(by), "a fallback")}
+	return Outcome{State: verdict.Unknown, Text: "hidden by " + cmp.Or(first(by), "a fallback"), HiddenBy: first(by)}
 }
 
 func (w *Want) neighbour(path string, a *call.Answer) Outcome {
 	switch {
 	case w.refusedAlone(a):
-		return Outcome{verdict.TooWide, w.refusal(a)}
+		return Outcome{State: verdict.TooWide, Text: w.refusal(a)}
 	case !served(a):
 		return w.unserved(a)
 	case w.found(a) && w.Shadow:
-		return Outcome{verdict.TooWide, "found"}
+		return Outcome{State: verdict.TooWide, Text: "found"}
 	case w.cut(a):
-		return Outcome{verdict.TooWide, "cut"}
+		return Outcome{State: verdict.TooWide, Text: "cut"}
 	case w.Keeps != nil:
 		return w.kept(a)
 	case w.found(a) && !w.Counted:
-		return Outcome{verdict.TooWide, "changed"}
+		return Outcome{State: verdict.TooWide, Text: "changed"}
 	case w.Arrives == "" || strings.Contains(sample.Output(path, a.Body), w.Arrives):
-		return Outcome{verdict.Effective, "served"}
+		return Outcome{State: verdict.Effective, Text: "served"}
 	case a.Error != "":
-		return Outcome{verdict.Unknown, a.Error}
+		return Outcome{State: verdict.Unknown, Text: a.Error}
 	case w.Shared || strings.Contains(a.Body, `"correction_id"`) || a.Status >= 400:
 		return Outcome{Text: "changed by another correction"}
 	}
-	return Outcome{verdict.TooWide, "its answer was changed"}
+	return Outcome{State: verdict.TooWide, Text: "its answer was changed"}
 }
 
 func (w *Want) kept(a *call.Answer) Outcome {
@@ -176,48 +178,48 @@ func (w *Want) kept(a *call.Answer) Outcome {
 			if w.Shared || slices.ContainsFunc(a.Corrections, func(id string) bool { return id != w.Correction }) {
 				return Outcome{Text: "changed by another correction"}
 			}
-			return Outcome{verdict.TooWide, "the provider got less"}
+			return Outcome{State: verdict.TooWide, Text: "the provider got less"}
 		}
 	}
-	return Outcome{verdict.Effective, "served"}
+	return Outcome{State: verdict.Effective, Text: "served"}
 }
 
 func (w *Want) affected(path string, a *call.Answer) Outcome {
 	is := func(effective bool, then, otherwise string) Outcome {
 		if effective {
-			return Outcome{verdict.Effective, then}
+			return Outcome{State: verdict.Effective, Text: then}
 		}
-		return Outcome{verdict.Ineffective, otherwise}
+		return Outcome{State: verdict.Ineffective, Text: otherwise}
 	}
 	switch {
 	case w.refused(a):
-		return Outcome{verdict.Effective, w.refusal(a)}
+		return Outcome{State: verdict.Effective, Text: w.refusal(a)}
 	case w.Shadow && w.found(a):
-		return Outcome{verdict.Effective, "served, and found"}
+		return Outcome{State: verdict.Effective, Text: "served, and found"}
 	case !served(a):
 		return w.unserved(a)
 	case w.Shadow && w.Shared && w.Filter && len(a.Found) > 1:
-		return Outcome{verdict.Unknown, "hidden by another filter"}
+		return Outcome{State: verdict.Unknown, Text: "hidden by another filter"}
 	case w.Shadow:
-		return Outcome{verdict.Ineffective, "not found"}
+		return Outcome{State: verdict.Ineffective, Text: "not found"}
 	case w.Asked:
 		return is(slices.Contains(a.Acknowledge, w.Correction), "asked to acknowledge", "served without being asked to acknowledge")
 	case w.Withheld != "":
 		return w.withheld(path, a)
 	case w.Without == 0 && w.WithoutTool == "" && w.NotSent == "" && w.Clamp == "" && w.Version == "":
-		return Outcome{verdict.Ineffective, "served"}
+		return Outcome{State: verdict.Ineffective, Text: "served"}
 	}
 	got, ok := sample.Read(a.Received.Path, a.Received.Body)
 	switch {
 	case !ok:
-		return Outcome{verdict.Unknown, "what the provider got is too long to be shown"}
+		return Outcome{State: verdict.Unknown, Text: "what the provider got is too long to be shown"}
 	case w.NotSent != "":
 		return is(!strings.Contains(sample.Prompt(a.Received.Path, a.Received.Body), w.NotSent), "redacted", "the provider got the text")
 	case w.Clamp != "":
 		n, given := amount(&got, w.Clamp)
 		return is(given && n <= max(w.Bound, least[w.Clamp]), "the provider got the bound", "the provider got more")
 	case w.Version != "" && a.Version != w.Version && a.Version != "" && w.Shared:
-		return Outcome{verdict.Unknown, "hidden by a later pin"}
+		return Outcome{State: verdict.Unknown, Text: "hidden by a later pin"}
 	case w.Version != "":
 		return is(a.Version == w.Version && !slices.Contains(w.NotAs, got.Model), "the provider got the version", "another version answered")
 	}
@@ -227,15 +229,15 @@ func (w *Want) affected(path string, a *call.Answer) Outcome {
 func (w *Want) withheld(path string, a *call.Answer) Outcome {
 	switch {
 	case strings.Contains(sample.Output(path, a.Body), w.Withheld):
-		return Outcome{verdict.Ineffective, "it arrived"}
+		return Outcome{State: verdict.Ineffective, Text: "it arrived"}
 	case w.cut(a):
-		return Outcome{verdict.Effective, "cut"}
+		return Outcome{State: verdict.Effective, Text: "cut"}
 	case a.Error != "":
-		return Outcome{verdict.Unknown, a.Error}
+		return Outcome{State: verdict.Unknown, Text: a.Error}
 	case strings.Contains(a.Body, `"correction_id"`) || a.Status >= 400:
-		return Outcome{verdict.Unknown, "hidden by another correction"}
+		return Outcome{State: verdict.Unknown, Text: "hidden by another correction"}
 	}
-	return Outcome{verdict.Effective, "redacted"}
+	return Outcome{State: verdict.Effective, Text: "redacted"}
 }
 
 // least has the smallest values that can be sent, where a clamp can be lower.
@@ -261,6 +263,7 @@ type Row struct {
 	Affected  string // what came back for callers in scope
 	Neighbour string // and for their neighbours; "": there are none
 	Why       string // the first outcome with that State, unless it is effective
+	HiddenBy  string // if State is unknown: the other correction that is the only reason for that
 }
 
 // Rows combines the outcomes of checks, which are ordered by wire. A wire on which no check of a caller in
@@ -284,9 +287,11 @@ func Rows(checks []Check, outcomes []Outcome) (rows []Row) {
 			*text = strings.TrimPrefix(*text+"; "+said, "; ")
 		}
 		if verdict.Worse(o.State, row.State) {
-			if row.State = o.State; o.State != verdict.Effective {
+			if row.State, row.HiddenBy = o.State, o.HiddenBy; o.State != verdict.Effective {
 				row.Why = who + ": " + o.Text
 			}
+		} else if o.State == verdict.Unknown && o.HiddenBy != row.HiddenBy {
+			row.HiddenBy = ""
 		}
 		if i == len(checks)-1 || checks[i+1].Wire != k.Wire {
 			if row.Wire = k.Wire; applies {

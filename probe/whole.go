@@ -19,7 +19,7 @@ const NotServed = "the gateway does not serve the calls that it restricts"
 
 // Point returns the row as a point of a verdict. It has no name and no time yet.
 func (r *Row) Point() api.VerifiedPoint {
-	return api.VerifiedPoint{Wire: r.Wire, State: r.State, Affected: r.Affected, Neighbour: r.Neighbour, Why: r.Why}
+	return api.VerifiedPoint{Wire: r.Wire, State: r.State, Affected: r.Affected, Neighbour: r.Neighbour, Why: r.Why, HiddenBy: r.HiddenBy}
 }
 
 // Whole returns the verdict of points: that of the worst. The points of one gateway must be adjacent. It sorts

@@ -2,7 +2,6 @@ package probes
 
 import (
 	"slices"
-	"strings"
 
 	"andon/api"
 	"andon/probe"
@@ -29,7 +28,7 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 				return !verdict.Failed(p.State) && !c.fleet.Points[p.Name].KnowsStages()
 			})
 			for i := range points {
-				if p := &points[i]; p.State == verdict.Unknown && slices.ContainsFunc(ids, func(other string) bool { return hiddenBy(p.Why, other) }) {
+				if p := &points[i]; p.State == verdict.Unknown && slices.Contains(ids, p.HiddenBy) {
 					p.State = verdict.Effective // the other one restricts that caller, and is probed itself
 				}
 			}
@@ -43,10 +42,4 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 		}
 	}
 	return holds, why
-}
-
-// hiddenBy reports whether a verdict is unknown because another correction has refused the caller in scope, as a
-// stop does for a filter of the same model.
-func hiddenBy(why, other string) bool {
-	return strings.HasPrefix(why, "a caller in scope") && strings.HasSuffix(why, "hidden by "+other)
 }
