@@ -119,6 +119,8 @@ func (c restorer) resumeCmd() *cobra.Command {
 		return api.ResumeRestoration{Reason: reason, Stages: stages}, err
 	})
 	cmd.Long = "Lets a paused or tightened restoration go on. The flags for stages apply to those that have not passed."
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return flags.located(run(cmd, args), c.Output) }
 	flags.add(cmd)
 	return cmd
 }

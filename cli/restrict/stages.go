@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -94,6 +95,31 @@ func (f *stageFlags) stages(base func() (stage.Stages, error)) (s stage.Stages, 
 	return s, err
 }
 
+// located changes an error about a field of the stages, so that it names the flag or file that has set the field.
+func (f *stageFlags) located(err error, output string) error {
+	p, ok := errors.AsType[*term.Problem](err)
+	if !ok || output == "json" { // programs read the field of the API
+		return err
+	}
+	m := stageField.FindStringSubmatch(p.Field)
+	if m == nil {
+		return err
+	}
+	flag := m[1] + m[2]
+	if flag == "" || flag == "share" {
+		flag = "stages"
+	}
+	if f.set.Changed(flag) {
+		p.Field = "--" + flag
+	} else if f.file != "" {
+		p.Field = f.file + ": " + p.Field
+	}
+	return err
+}
+
+// stageField matches a field of stage.Stages, with the name of a setting or of a field of a step.
+var stageField = regexp.MustCompile(`^(?:(watch|unwatched|every)|steps(?:\[\d+\])?\.?(\w*))`)
+
 func readStages(file string) (s stage.Stages, err error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -129,7 +155,8 @@ type staged struct {
 }
 
 // restoreInStages starts a restoration of corrections, or of those of an incident.
-func (c restorer) restoreInStages(ctx context.Context, ids []string, o *staged) error {
+func (c restorer) restoreInStages(ctx context.Context, ids []string, o *staged) (err error) {
+	defer func() { err = o.located(err, c.Output) }()
 	cl, err := c.Client()
 	if err != nil {
 		return err
