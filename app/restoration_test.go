@@ -231,13 +231,12 @@ func TestGatesReadSignalsAndTheHourBefore(t *testing.T) {
 	in.refuses("POST", "/restorations", fmt.Sprintf(gates, "report.costumer"), "did you mean report.customer?")
 	in.post("/restorations", fmt.Sprintf(gates, "report.customer"))
 	in.restorationWhen("rs-1", gateSays("before.error_rate", stage.Yes, ""))
-	in.restorationWhen("rs-1", gateSays("== 0", stage.Unknown, "neither a signal nor a beat"))
-	in.post("/signals/beats/report.customer", "")
-	in.restorationWhen("rs-1", gateSays("signals", stage.Yes, "= 0"))
+	in.restorationWhen("rs-1", gateSays("== 0", stage.Unknown, "signal_senders"))
 	report := func(title, model string) {
 		in.post("/signals", `{"type":"report.customer","source":"help-desk","title":"`+title+`","subject":{"models":["`+model+`"]}}`)
 	}
 	report("about another model", "sim-small")
+	in.restorationWhen("rs-1", gateSays("signals", stage.Yes, "= 0"))
 	report("wrong again", "sim-large")
 	in.restorationWhen("rs-1", gateSays("signals", stage.No, "'] = 1"))
 	report("and again", "sim-large")
@@ -283,7 +282,7 @@ func TestARestorationSaysWhomItsStagesMiss(t *testing.T) {
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
 	in.post("/corrections", strings.Replace(stopOfLarge, `"scope":{`, `"scope":{"orgs":["globex"],`, 1))
-	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "also stopped by c-3, which", "no stage is for all callers")
+	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "also refused by c-3, which", "no stage is for all callers")
 	if v := in.post("/restorations", `{"corrections":["c-1","c-3"],"reason":"fixed",`+slowStages+`}`); len(v.Warnings) > 0 {
 		t.Errorf("%q", v.Warnings)
 	}

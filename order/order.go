@@ -128,6 +128,10 @@ type Lease struct {
 	LedgerKey  string `json:"ledger_key,omitempty"` // public key of the checkpoint
 
 	Witnesses map[string]string `json:"witnesses,omitempty"` // witness keys of the gateways that the heartbeat asked for; gateways without one are missing
+
+	// Unwatched names unproven stages that the gateway has to close, since a breach could not be written to the
+	// ledger. It has only stages that the heartbeat has reported, so a gateway without stages never gets it.
+	Unwatched []string `json:"unwatched,omitempty"`
 }
 
 // Empty reports whether o changes nothing. Such orders are not issued.

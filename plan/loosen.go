@@ -86,6 +86,9 @@ func weaker(section, path string, a, b any) string {
 	if strings.HasPrefix(at+".", section+".restoration.") && (a != nil || path != "restoration") {
 		return "access may return sooner, or through weaker gates"
 	}
+	if strings.HasPrefix(at+".", "plan.signal_senders.") {
+		return "other operators can tell gates that a source of signals works"
+	}
 	if at == "plan.way_back" {
 		if a == WayBackRequired {
 			return "a lift in one step no longer needs --at-once"

@@ -35,6 +35,10 @@ type Plan struct {
 	// their playbook has its own.
 	Restoration *stage.Stages `json:"restoration,omitzero" yaml:"restoration,omitempty"`
 
+	// SignalSenders names, by type of signal from outside, the operators as which its source logs in. Gates of
+	// restorations take only their beats and signals as a sign that the source works.
+	SignalSenders map[string][]string `json:"signal_senders,omitempty" yaml:"signal_senders,omitempty"`
+
 	// Evaluations bounds the calls of regression cases. Default: 200 calls within 1h, and no commander acts alone.
 	Evaluations *Evaluations `json:"evaluations,omitempty" yaml:"evaluations,omitempty"`
 

@@ -18,6 +18,14 @@ var WayBacks = []string{"optional", WayBackRequired}
 // RequiresStages reports whether access has to return in stages. p may be nil.
 func (p *Plan) RequiresStages() bool { return p != nil && p.WayBack == WayBackRequired }
 
+// SendersOf returns the names of the operators who speak for the source of a type of signal. p may be nil.
+func (p *Plan) SendersOf(signal string) []string {
+	if p == nil {
+		return nil
+	}
+	return p.SignalSenders[signal]
+}
+
 // staged calls f for the plan's own stages and those of each playbook, with their path and their subject in findings.
 func (p *Plan) staged(f func(path, subject string, s *stage.Stages)) {
 	if p.Restoration != nil {
@@ -32,6 +40,15 @@ func (p *Plan) staged(f func(path, subject string, s *stage.Stages)) {
 
 func (c *checker) restorations() {
 	c.word("way_back", c.p.WayBack, false, WayBacks...)
+	for _, name := range slices.Sorted(maps.Keys(c.p.SignalSenders)) {
+		path := "signal_senders." + name
+		if t, known := c.p.SignalType(name); !known {
+			c.wrong(path, c.unknownSignal(name))
+		} else if t.From == signaltype.Gateway {
+			c.wrong(path, "Andon sends these signals itself, and knows when some are missing")
+		}
+		c.values(path, c.p.SignalSenders[name], maxLine, true)
+	}
 	c.p.staged(func(path, _ string, s *stage.Stages) {
 		if s != c.p.Restoration && len(s.Validate(nil)) > 0 {
 			return // the playbook's own check has reported that

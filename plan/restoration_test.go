@@ -13,10 +13,11 @@ func TestStagesAreCheckedWithTheirLine(t *testing.T) {
 		`{share: 1, breach: "'faces' in eval"}`:               "steps[0].breach: in is not allowed",
 		`{share: 1, pass: "signals['report.costumer'] == 0"}`: "did you mean report.customer?",
 		`{share: 1, pass: "before.eror_rate < 0.1"}`:          "did you mean before.error_rate?",
-		`{share: 0}`:          "steps[0].share: 0 is out of bounds",
-		`{surfaces: [insde]}`: "steps[0].surfaces[0]",
-		`{share: 1, cap: {metric: requests, limit: 0}}`: "steps[0].cap.limit",
-		`{who: {sessions: [s-1]}}`:                      "steps[0].who.sessions",
+		`{share: 1, pass: "eval['Faces']"}`:                   "no regression case can have the name",
+		`{share: 0}`:                                          "steps[0].share: 0 is out of bounds",
+		`{surfaces: [insde]}`:                                 "steps[0].surfaces[0]",
+		`{share: 1, cap: {metric: requests, limit: 0}}`:       "steps[0].cap.limit",
+		`{who: {sessions: [s-1]}}`:                            "steps[0].who.sessions",
 	} {
 		for name, text := range map[string]string{
 			"restoration.":              strings.Replace(goodPlan, goodStage, stage, 1),
@@ -35,9 +36,23 @@ func TestChangesOfTheWayBackAreMarkedAsLoosening(t *testing.T) {
 	for _, tc := range []struct {
 		old, next string
 		loosens   bool
-	}{{goodPlan, required, false}, {required, goodPlan, true}, {goodPlan, strings.Replace(goodPlan, "soak: 10h", "soak: 1h", 1), true}} {
+	}{{goodPlan, required, false}, {required, goodPlan, true}, {goodPlan, goodPlan + "signal_senders: {report.customer: [desk]}\n", true},
+		{goodPlan, strings.Replace(goodPlan, "soak: 10h", "soak: 1h", 1), true}} {
 		if changes := Diff(loadText(t, tc.old), loadText(t, tc.next)); len(changes) != 1 || changes[0].Loosens != "" != tc.loosens {
 			t.Errorf("%+v; loosens: want %v", changes, tc.loosens)
+		}
+	}
+}
+
+func TestSendersAreNamedForSignalsFromOutside(t *testing.T) {
+	for senders, want := range map[string]string{
+		"report.costumer: [desk]": "did you mean report.customer?",
+		"filter.matched: [desk]":  "sends these signals itself",
+		"report.customer: []":     "signal_senders",
+	} {
+		_, err := Load(folder("plan.yaml", goodPlan+"signal_senders: {"+senders+"}\n"))
+		if faults, _ := err.(Faults); len(faults) != 1 || faults[0].Line == 0 || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v\nwant one fault with %q", senders, err, want)
 		}
 	}
 }

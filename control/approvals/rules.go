@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"andon/authority"
 	"andon/control/core"
 	"andon/control/correct"
 	"andon/control/entry"
@@ -22,7 +21,7 @@ func (c *Service) AuthorityClock(s *state.State, early time.Time) []core.Draft {
 		if fleet.Leads(s, r) != r {
 			continue
 		}
-		if r.Ratification.Then == authority.Lapse && r.StateAt(early) != "expired" && s.InCustody(r.ID, "lifted") == nil {
+		if fleet.Lapses(s, r) && r.StateAt(early) != "expired" && s.InCustody(r.ID, "lifted") == nil {
 			out = append(out, correct.DraftLifted(s, r, fmt.Sprintf(state.Unratified+": %d of %d, by rule %s", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", ")), early)...)
 			continue
 		}

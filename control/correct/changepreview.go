@@ -10,7 +10,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
-	"andon/authority"
 	"andon/control/callers"
 	"andon/control/core"
 	"andon/control/entry"
@@ -137,7 +136,7 @@ func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []a
 			drafts = DraftLifted(s, r, "preview", c.EarliestNow())
 		case ask.Do == "except":
 			drafts, _ = c.doExcept(s, cl.Op, jsontext.Value(core.Body(exceptWhat{id, more, "preview"})), now) // the command returns the error
-		case ask.Do == "ratify" && lead.Ratification.Pending() && lead.Ratification.Then == authority.Lapse:
+		case ask.Do == "ratify" && lead.Ratification.Pending() && fleet.Lapses(s, lead):
 			drafts = DraftLifted(s, lead, "preview", c.EarliestNow())
 		}
 		out = Changes(names, s, cl.Op, drafts, c.EarliestNow())

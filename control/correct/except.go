@@ -48,7 +48,7 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 			return core.Wanted{}, err
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, share), Do: "except", Subject: id,
-			Says: "spare " + more.Spared() + " in " + id + " (" + state.CorrectionFully(&r.Correction) + ")" + UnmetWords(s, id),
+			Says: "spare " + more.Spared() + " in " + id + " (" + state.CorrectionFully(&r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
 			What: exceptWhat{id, more, x.Reason}, Reason: x.Reason, Glass: glass}, nil
 	})
 }
@@ -153,4 +153,12 @@ func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
 		c.RUnlock()
 		return c.preview.ExceptedWarnings(&cor, &x.Except)
 	})
+}
+
+// ungatedWords notes that a change gives access back beside a restoration, whose gates do not watch it; else "".
+func ungatedWords(s *state.State, id string) string {
+	if left := stagesLeft(s, id); left != "" {
+		return " [without gates: " + left + "]"
+	}
+	return ""
 }

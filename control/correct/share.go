@@ -54,7 +54,7 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 			w.Question = core.Question(s, authority.Tighten, &r.Correction, traffic)
 		} else {
 			w.Question = core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare())
-			w.Says += probeWords(s, id)
+			w.Says += probeWords(s, id) + ungatedWords(s, id)
 		}
 		return w, nil
 	})

@@ -170,6 +170,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.boot, p.Live, p.selfStale, p.emergencies, p.Seen = b.Boot, b.Live, b.Stale, b.Emergencies, now
 	p.Forgotten, p.Probing = b.Forgotten, b.Probing
 	p.noteStages(&b)
+	lease.Unwatched = p.reported(c.Unwatched.Load())
 	if !slices.Contains(b.Features, order.FeatureProbes) {
 		p.Probing = nil
 	}

@@ -7,9 +7,11 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/authority"
 	"andon/control/state"
 	"andon/correction"
 	"andon/order"
+	"andon/recovery"
 )
 
 // baselineTime bounds the wait for the answers about recorded calls.
@@ -20,6 +22,17 @@ func (p *Point) noteStages(b *order.Beat) {
 	if p.Stages = b.Stages; len(b.Stages) > order.MaxStages {
 		p.Stages = nil
 	}
+}
+
+// reported returns those of some stages that the gateway's last heartbeat has. The caller holds mu.
+func (p *Point) reported(stages *[]string) []string {
+	if stages == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(*stages), func(name string) bool {
+		_, has := p.Stages[name]
+		return !has
+	})
 }
 
 // HasClosed reports whether the gateway has closed a stage of a correction by itself. The caller holds mu.
@@ -36,6 +49,16 @@ func (p *Point) KnowsStages() bool { return slices.Contains(p.Features, correcti
 // force, or by the one under which it was applied.
 func NeedsStages(s *state.State, r *state.Record, now time.Time) bool {
 	return (r.Plan.RequiresStages() || s.Plan.Current.RequiresStages()) && r.Mode != correction.Shadow && r.StateAt(now) == "active"
+}
+
+// Lapses reports whether a correction ends if it is not ratified in time. It does not if it, or one that was
+// applied with it, is part of a restoration that was approved: that would give everything back at once.
+func Lapses(s *state.State, r *state.Record) bool {
+	restored := func(id string) bool {
+		x := s.Restorations.Of(id)
+		return x != nil && x.Live() && x.Last(recovery.TypeAgreed) != nil
+	}
+	return r.Ratification.Then == authority.Lapse && !r.Ratification.Overdue && !restored(r.ID) && !slices.ContainsFunc(r.Held, restored)
 }
 
 // Baseline asks the gateways how the recorded calls of some models went in a period; models is nil for all.

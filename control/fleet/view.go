@@ -26,7 +26,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
 	if c.State.InCustody(r.ID, "ratified") == nil { // the custody case has approvals of its own
-		v.Ratification = viewRatification(Leads(c.State, r).Ratification)
+		v.Ratification = viewRatification(c.State, Leads(c.State, r))
 	}
 	if with := Leads(c.State, r); with != r {
 		v.With = with.ID
@@ -128,11 +128,15 @@ func ChangeOne[T any](c *Service, cl *core.Call, x T, run func(ctx context.Conte
 	return cl.Reply(http.StatusOK, v)
 }
 
-func viewRatification(r *state.Ratified) *api.Ratification {
+func viewRatification(s *state.State, of *state.Record) *api.Ratification {
+	r := of.Ratification
 	if r == nil {
 		return nil
 	}
 	v := &api.Ratification{State: "pending", Rules: r.Rules, Approvals: r.Approvals, Approvers: r.Approvers, By: append([]string{}, r.By...), Until: r.Until, Then: r.Then, Share: r.Share, Notes: r.Notes}
+	if r.Then == authority.Lapse && r.Pending() && of.Gone == "" && !Lapses(s, of) {
+		v.Then = authority.Stay
+	}
 	switch {
 	case !r.Pending():
 		v.State = "ratified"

@@ -36,15 +36,22 @@ func (c *Service) run() {
 		c.RUnlock()
 		c.forgetAllBut(all)
 		wait = pace
+		var unwatched []string
 		for _, r := range all {
+			followed := false
 			c.Guard.Do("a look at a restoration", func() { // a failure must not keep the breach of another from acting
 				c.countSignals(r)
-				if err := c.follow(ctx, r.ID); err != nil && ctx.Err() == nil {
+				err := c.follow(ctx, r.ID)
+				if followed = err == nil || ctx.Err() != nil; !followed {
 					wait = rest
-					c.Alarm("a step of a restoration could not be written to the ledger, so a breach would close nothing; this is retried", "restoration", r.ID, "error", err)
+					c.Alarm("a step of a restoration could not be written to the ledger; this is retried. Gateways close a stage that has not passed, and those that have passed stay open", "restoration", r.ID, "error", err)
 				}
 			})
+			if r.Open && (!followed || c.Unwritten.Load()) { // what the disk has refused may have been a tightening
+				unwatched = append(unwatched, r.Count.Name)
+			}
 		}
+		c.fleet.Unwatched.Store(&unwatched)
 	}
 }
 

@@ -33,7 +33,7 @@ type Service struct {
 	mu      sync.Mutex              // guards the following; taken after the core's lock
 	watches map[string]*watch.Watch // by restoration
 	counted map[string]*counted     // by restoration
-	beats   map[string]time.Time    // by type of signal
+	beats   map[sender]time.Time    // only of senders whom a plan has named
 
 	counters map[string]*counter // by restoration; used only by the job
 }
@@ -41,7 +41,7 @@ type Service struct {
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, correct *correct.Service, signals *signallog.Service, approvals *approvals.Service) *Service {
 	return &Service{Core: c, fleet: fleet, correct: correct, signals: signals, approvals: approvals,
-		watches: map[string]*watch.Watch{}, counted: map[string]*counted{}, beats: map[string]time.Time{}, counters: map[string]*counter{}}
+		watches: map[string]*watch.Watch{}, counted: map[string]*counted{}, beats: map[sender]time.Time{}, counters: map[string]*counter{}}
 }
 
 // Module returns the package's routes, its action and its jobs.
@@ -76,7 +76,7 @@ func (c *Service) Module() core.Module {
 			core.PostBody(one+"/abort", "restoration.abort", c.postAbort).
 				Doc("abortRestoration", "Close every stage and end the restoration").In("id", id).Gives(200, api.Restoration{}),
 			core.Post("/api/v1/signals/beats/{type}", "signal.beat", c.postBeat).For("signal.send").
-				Doc("sendBeat", "Say that the source of a type of signal works, and has nothing to report", "Gates of restorations take a count of zero as known only if they have heard from its source.").
+				Doc("sendBeat", "Say that the source of a type of signal works, and has nothing to report", "Gates of restorations take a count of zero as known only if they have heard from its source. Only operators whom the plan names under signal_senders can send a beat.").
 				In("type", "of the signals").Gives(204, nil, "It is noted until the control plane restarts"),
 		},
 		Actions: map[string]core.Action{correct.DoesRestoration: c.doAgreed},

@@ -23,15 +23,20 @@ const (
 	// signalsLate is how far gateways may be behind with their signals before the counts are unknown.
 	signalsLate = 5 * time.Second
 
-	mostBeats   = 1024 // types of signals whose beats are kept
-	mostBatches = 64   // that one round reads from the signal log
+	mostBatches = 64 // that one round reads from the signal log
 )
+
+// sender is an operator who sends signals or beats of one type.
+type sender struct {
+	kind string
+	id   string // of the operator; "": it is not known
+}
 
 // counted is what is known about signals since the count of a stage began.
 type counted struct {
 	count  string               // the name of that count
 	counts map[string]int64     // by type
-	heard  map[string]time.Time // when a signal of each type last came, about anything
+	heard  map[sender]time.Time // when a signal last came, about anything
 	lacks  map[string]string    // by type: why its count may be too low
 }
 
@@ -41,7 +46,7 @@ type counter struct {
 	kinds  []string
 	log    *signallog.Follower
 	ledger int                         // signals of the ledger that were read
-	latest map[string]*incident.Signal // of the ledger, by type; repetitions change it
+	latest map[sender]*incident.Signal // of the ledger; repetitions change it
 	broken string                      // why some could not be read
 }
 
@@ -57,10 +62,10 @@ func (c *Service) countSignals(r *recovery.Record) {
 	}
 	k := c.counters[r.ID]
 	if k == nil || k.count != r.Count.Name {
-		k = &counter{counted: counted{count: r.Count.Name, counts: map[string]int64{}, heard: map[string]time.Time{}}, kinds: kinds,
-			log: c.signals.Follow(r.Count.Since.Add(-time.Nanosecond)), latest: map[string]*incident.Signal{}}
+		k = &counter{counted: counted{count: r.Count.Name, counts: map[string]int64{}, heard: map[sender]time.Time{}}, kinds: kinds,
+			log: c.signals.Follow(r.Count.Since.Add(-time.Nanosecond)), latest: map[sender]*incident.Signal{}}
 		for _, t := range c.signals.Tallies(time.Time{}) {
-			k.hear(t.Type, t.LastAt)
+			k.hear(sender{kind: t.Type}, t.LastAt)
 		}
 		c.counters[r.ID] = k
 	}
@@ -91,9 +96,9 @@ func (c *Service) countSignals(r *recovery.Record) {
 	c.counted[r.ID] = result
 }
 
-func (k *counter) hear(kind string, at time.Time) {
-	if slices.Contains(k.kinds, kind) && at.After(k.heard[kind]) {
-		k.heard[kind] = at
+func (k *counter) hear(from sender, at time.Time) {
+	if slices.Contains(k.kinds, from.kind) && at.After(k.heard[from]) {
+		k.heard[from] = at
 	}
 }
 
@@ -108,16 +113,17 @@ func (k *counter) add(kind string, n int64, observed, since time.Time, about, mo
 func (k *counter) readLedger(all []*incident.Signal, since time.Time, models []string) {
 	for _, s := range all[k.ledger:] {
 		if !s.Exercise && slices.Contains(k.kinds, s.Type) {
-			k.latest[s.Type] = s
-			k.hear(s.Type, s.LastAt)
+			from := sender{s.Type, s.By}
+			k.latest[from] = s
+			k.hear(from, s.LastAt)
 			if !s.At.Before(since) {
 				k.add(s.Type, s.Weight, cmp.Or(s.ObservedAt, s.At), since, s.Subject.Models, models)
 			}
 		}
 	}
 	k.ledger = len(all)
-	for kind, s := range k.latest {
-		k.hear(kind, s.LastAt)
+	for from, s := range k.latest {
+		k.hear(from, s.LastAt)
 	}
 }
 
@@ -131,7 +137,7 @@ func (k *counter) readLog(last uint64, since time.Time, models []string) (behind
 		}
 		for i := range records {
 			if r := &records[i]; !r.Exercise {
-				if k.hear(r.Type, r.At); r.Repeats == "" {
+				if k.hear(sender{r.Type, r.Via}, r.At); r.Repeats == "" {
 					k.add(r.Type, r.Count, r.ObservedAt, since, r.Subject.Models, models)
 				}
 			}
@@ -153,11 +159,10 @@ func (c *Service) signalFact(s *state.State, r *recovery.Record, kind string) st
 	}
 	f, now := stage.Fact{Least: k.counts[kind], Why: k.lacks[kind]}, c.Cfg.Now()
 	if t, _ := core.Planned(s).SignalType(kind); f.Why == "" && t.From != signaltype.Gateway {
-		heard := k.heard[kind]
-		if c.beats[kind].After(heard) {
-			heard = c.beats[kind]
-		}
+		heard := c.lastHeard(s, k, kind)
 		switch every := cmp.Or(time.Duration(r.Stages.Every[kind]), stage.DefaultEvery); {
+		case heard.IsZero() && core.Planned(s).SendersOf(kind) == nil:
+			f.Why = "no signal " + kind + " has come, and the plan names no operator who can send its beats (signal_senders)"
 		case heard.IsZero():
 			f.Why = "the source of " + kind + " has sent neither a signal nor a beat"
 		case now.Sub(heard) > every:
@@ -170,16 +175,37 @@ func (c *Service) signalFact(s *state.State, r *recovery.Record, kind string) st
 	return f
 }
 
+// lastHeard returns when the source of a type of signal last showed that it works. If the plan names its senders,
+// only their signals and beats show that; else any signal of the type does, and no beat. The caller holds both locks.
+func (c *Service) lastHeard(s *state.State, k *counted, kind string) (last time.Time) {
+	named := core.Planned(s).SendersOf(kind)
+	take := func(heard map[sender]time.Time, fromAll bool) {
+		for from, at := range heard {
+			if from.kind == kind && at.After(last) && (fromAll || slices.Contains(named, s.NameOf(from.id))) {
+				last = at
+			}
+		}
+	}
+	take(k.heard, named == nil)
+	take(c.beats, false)
+	return last
+}
+
 func (c *Service) postBeat(cl *core.Call) error {
 	kind := cl.R.PathValue("type")
 	if why := field.Name(kind, 200); why != "" {
 		return api.BadField("type", why)
 	}
-	c.mu.Lock()
-	if _, known := c.beats[kind]; !known && len(c.beats) == mostBeats {
-		clear(c.beats) // what is forgotten is unknown until its next beat
+	c.RLock()
+	named := core.Planned(c.State).SendersOf(kind)
+	c.RUnlock()
+	if !slices.Contains(named, cl.Op.Name) {
+		p := api.NewProblem("forbidden", "the plan does not name "+cl.Op.Name+" as a sender of "+kind+", so this beat does not count")
+		p.Hint = "name the operator of its source in the plan: signal_senders: {" + kind + ": [NAME]}"
+		return p
 	}
-	c.beats[kind] = c.Cfg.Now()
+	c.mu.Lock()
+	c.beats[sender{kind, cl.Op.ID}] = c.Cfg.Now()
 	c.mu.Unlock()
 	cl.W.WriteHeader(http.StatusNoContent)
 	return nil

@@ -228,8 +228,8 @@ func again(r *recovery.Record) string {
 
 // warnings names what will not work as the stages say. The caller holds the core's lock.
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
-	if ids := c.otherStops(s, r); len(ids) > 0 {
-		out = append(out, "also stopped by "+few(ids)+", which this restoration does not end: the callers in that scope stay stopped, and the gates get no served calls from them")
+	if ids := c.otherRefusals(s, r); len(ids) > 0 {
+		out = append(out, "also refused by "+few(ids)+", which this restoration does not end: the callers whom that reaches stay refused, and the gates get no served calls from them")
 	}
 	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
 		out = append(out, "no stage is for all callers: once the last one has passed, any others get access at once, and no gate watches them")
@@ -264,11 +264,12 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	return out
 }
 
-// otherStops returns the stops in force that are not part of a restoration, and may reach its callers.
-func (c *Service) otherStops(s *state.State, r *recovery.Record) (ids []string) {
+// otherRefusals returns the corrections in force that refuse every call that they reach (stops, blocks, allow-only),
+// are not part of a restoration, and may reach its callers.
+func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []string) {
 	models, now := modelsOf(s, r.Corrections), c.EarliestNow()
 	for _, k := range c.Unended() {
-		if k.Kind == correction.Stop && !slices.Contains(r.Corrections, k.ID) && k.StateAt(now) == "active" && restrictsToo(s, r, models, k) {
+		if refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access; refuses && !slices.Contains(r.Corrections, k.ID) && k.StateAt(now) == "active" && restrictsToo(s, r, models, k) {
 			ids = append(ids, k.ID)
 		}
 	}

@@ -141,10 +141,7 @@ func (f *File) Fault(path, detail string, allowed ...string) *yamlfile.Fault {
 // wrong reports a fault of the value at a path, unless detail is "".
 type wrong func(path, detail string)
 
-var (
-	plainName = regexp.MustCompile(`^[a-z][a-z0-9_-]{0,63}$`)
-	likeID    = regexp.MustCompile(`^ev-[0-9]+$`)
-)
+var likeID = regexp.MustCompile(`^ev-[0-9]+$`)
 
 func between(n, most int64, what string) string {
 	if n < 1 || n > most {
@@ -154,7 +151,7 @@ func between(n, most int64, what string) string {
 }
 
 func (f *File) check(wrong wrong) {
-	if !plainName.MatchString(f.Name) || likeID.MatchString(f.Name) {
+	if f.Name == "" || field.Label(f.Name) != "" || likeID.MatchString(f.Name) {
 		wrong("name", "give up to 64 lower-case letters, digits, - and _, beginning with a letter and unlike an id; gates call the case by it")
 	}
 	if f.Model == "" {

@@ -5,8 +5,8 @@
 //   - An unproven clause is obeyed only while the control plane has confirmed the gateway's order
 //     within the clause's Unwatched. After a start it is not obeyed before the first confirmation.
 //     No change of the machine's clock extends that time.
-//   - Once that time has passed, the stage is closed until the control plane confirms a newer
-//     revision, also after a restart.
+//   - Once that time has passed, or the control plane says that it cannot act on a breach, the stage
+//     is closed until the control plane confirms a newer revision, also after a restart.
 //   - Counting takes no lock that calls share. A check never changes or refuses a call, and no call
 //     waits for a classifier.
 package stage
@@ -208,6 +208,19 @@ func (s *Set) Confirmed(revision uint64, sent Time) (changed bool) {
 		}
 		changed = changed || !st.open
 		st.open, st.closed = true, 0
+	}
+	return changed
+}
+
+// Close closes those of the named stages that are unproven; see order.Lease.Unwatched. If it returns true,
+// the order has to be enforced again.
+func (s *Set) Close(names []string) (changed bool) {
+	for _, name := range names {
+		if st := s.stages[name]; st != nil && st.patience > 0 && st.closed == 0 {
+			s.log.Warn("closed an unproven stage of a restoration: the control plane cannot write to its ledger", "stage", name, "revision", s.revision)
+			changed = changed || st.open
+			st.open, st.closed = false, s.revision
+		}
 	}
 	return changed
 }

@@ -86,6 +86,7 @@ func TestWhenAStageIsOpen(t *testing.T) {
 		"bad-order": func(r *rig) {
 			r.set.Enforce(&order.State{Revision: 99}, r.now, true, func(*order.State) error { return errors.New("cannot compile") })
 		},
+		"unwatched":  func(r *rig) { r.settle(r.set.Close([]string{"proven", "new", "gone"})) },
 		"disk-fails": func(r *rig) { r.set.path = filepath.Join(r.path, "missing", "file") },
 		"disk-works": func(r *rig) { r.set.path = r.path },
 	}
@@ -93,6 +94,7 @@ func TestWhenAStageIsOpen(t *testing.T) {
 	for name, story := range map[string]string{
 		"it stays open while the control plane answers":  "order + 40s lease 40s lease 40s +",
 		"it closes, and opens only for a newer revision": "order 40s + 40s - lease - order - old-lease - lease + 40s + 40s -",
+		"it closes at once if it is not watched":         "order lease + unwatched - lease - restart lease - order lease +",
 		"orders alone do not keep it open":               "order 40s order 40s -",
 		"an order without a lease opens nothing":         "late-order - lease +",
 		"a restart waits for the control plane":          "order lease restart - 40s - lease +",

@@ -273,6 +273,8 @@ func (t *term) read(name, key string) error {
 		return fmt.Errorf("%s has no keys", name)
 	case strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`'"\`, r) }):
 		return fmt.Errorf("%s is not a name", field.Quote(key))
+	case name == Eval && field.Label(key) != "":
+		return fmt.Errorf("no regression case can have the name %s: it %s", field.Quote(key), field.Label(key))
 	case keyed:
 		name = Key(name, key)
 	}

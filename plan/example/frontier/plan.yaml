@@ -9,6 +9,19 @@ owner: safety-operations
 assurance: internal-audit
 review_by: DAY+90
 
+# "andon restore" gives access back in these stages. A stage keeps the soak time,
+# samples and gates of the one before, unless it has its own.
+restoration:
+  steps:
+    - surfaces: [inside-agents]
+      soak: 1h
+      samples: 100
+      pass: probes && error_rate < 0.02 && finds == 0
+      breach: finds >= 5 || errors >= 5 && error_rate > 0.1
+    - {share: 0.1, by: org, soak: 4h}
+    - {share: 0.5}
+    - {share: 1, soak: 24h}
+
 models:
   - name: globex-4-preview
     description: Not released. Used by research and by agents inside; nothing outside reaches it.
