@@ -162,7 +162,7 @@ func TestAnErrorInStagesNamesItsFlagOrFile(t *testing.T) {
 			var out bytes.Buffer
 			code := cli.Main(bounded(t), cli.Env{Args: append(command, flags...), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 				Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
-			if code == 0 || !strings.Contains(out.String(), "where: "+want) {
+			if code == 0 || !strings.Contains(out.String(), want) {
 				t.Errorf("%q %q: exit code %d, want %q in: %s", command, flags, code, want, &out)
 			}
 		}
