@@ -37,7 +37,8 @@ func TestTheMessageOfARefusalSaysHowToGoOn(t *testing.T) {
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	end := time.Now().Add(2 * time.Hour).UTC().Format(time.RFC3339)
-	const conversation = `{"model":"sim-large","messages":[{"role":"user","content":"zebra"},{"role":"assistant","content":"b"},{"role":"user","content":"c"}]}`
+	// A refused prompt has no answer, so an agent sends it again right before the next one.
+	const conversation = `{"model":"sim-large","messages":[{"role":"user","content":"a"},{"role":"assistant","content":"b"},{"role":"user","content":"zebra"},{"role":"user","content":"c"}]}`
 	const stop, block = `"kind":"stop","params":{"level":"L3"},"fallback":"none"`, `"kind":"access","params":{"mode":"block"}`
 	apply := func(what string) string {
 		return p.apply(1, `{`+what+`,"scope":{"models":["sim-large"]},"reason":"test"}`)
