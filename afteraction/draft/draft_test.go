@@ -176,6 +176,19 @@ func TestAPatchHasOnlyWhatWasMissing(t *testing.T) {
 	}
 }
 
+func TestAPatchLetsNoReporterPageAnOperator(t *testing.T) {
+	for signal, want := range map[string]string{"report.public": "3 24h0m0s", "report.researcher": "3 24h0m0s", "mailbox.report": "1 1h0m0s"} {
+		f := late(t, blockAcme)
+		f.Plan, f.Severity, f.Signals[0].Type = load(t, "company", api.PlanPatch{}).WithoutAddresses(), incident.Sev1, signal
+		patch := Make(f).Plan
+		p := load(t, "company", patch)
+		same(t, signal, fmt.Sprint(p.Trigger("after-i-1").Severity, " ", time.Duration(p.Threat("after-i-1").Detect)), want)
+		if len(patch.Problems) > 0 {
+			t.Errorf("%s: %v", signal, patch.Problems)
+		}
+	}
+}
+
 func TestRecurrence(t *testing.T) {
 	f := late(t, blockAcme)
 	f.Threats, f.Models, f.Review.Findings.Origins = []string{"leak"}, []string{"m"}, []string{"misuse"}

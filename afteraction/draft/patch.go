@@ -108,7 +108,11 @@ func (p *patcher) write() {
 		if source != "" {
 			p.line("    where: {source: %s}", flow(source))
 		}
-		p.line("    count: 1 # choose it with: andon triggers test\n    window: 1h\n    severity: %d\n    owner: %s", p.severity(), flow(watchers))
+		severity := p.severity()
+		if p.public(signal) {
+			severity = max(severity, 3) // wakes no one
+		}
+		p.line("    count: 1 # choose it with: andon triggers test\n    window: 1h\n    severity: %d\n    owner: %s", severity, flow(watchers))
 		if rung != nil {
 			p.line("    playbook: %s", p.name)
 		}
@@ -126,6 +130,12 @@ func (p *patcher) severity() int {
 		return i + 1
 	}
 	return 2
+}
+
+// public reports whether anyone can cause a signal of this type. The patch must not let such a sender page an operator.
+func (p *patcher) public(signal string) bool {
+	kind, _ := p.base.SignalType(signal)
+	return kind.Public
 }
 
 // watchers returns the team for a new trigger, which needs a roster; "" if no team has one.
@@ -167,7 +177,10 @@ func (p *patcher) threat(signal, source, owner string, triggered bool) {
 	if models := p.planned(p.Models); len(models) > 0 {
 		p.line("    models: %s", flow(models))
 	}
-	indicator := "its first signal"
+	indicator, within := "its first signal", "1h"
+	if p.public(signal) {
+		within = "24h" // a missed deadline pages, so it comes after the morning message
+	}
 	if signal == "" {
 		indicator, signal = "an operator notices it", signaltype.ConcernRaised
 	}
@@ -179,7 +192,7 @@ func (p *patcher) threat(signal, source, owner string, triggered bool) {
 	}
 	review := p.Now.AddDate(0, 6, 0)
 	review = review.AddDate(0, 0, 1-review.Day()) // the file does not change from day to day
-	p.line("    playbooks: [%s]\n    detect_within: 1h\n    owner: %s\n    review_by: %s", p.name, flow(owner), review.Format(time.DateOnly))
+	p.line("    playbooks: [%s]\n    detect_within: %s\n    owner: %s\n    review_by: %s", p.name, within, flow(owner), review.Format(time.DateOnly))
 	p.adds("a threat, since the incident matched none")
 }
 
