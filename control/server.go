@@ -97,7 +97,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 	if w := (*core.PendingError)(nil); errors.As(err, &w) {
 		err = c.approvals.Waiting(cl, w)
 	}
-	if rt.Command != "" {
+	if rt.Command != "" && !cl.Preview {
 		result := "done"
 		if err != nil {
 			p := api.AsProblem(err)

@@ -92,6 +92,10 @@ type Call struct {
 	R  *http.Request
 	Op *state.Operator // nil on open routes
 
+	// Preview is set by the handler of a command if the request only asks what the command would do. It is then
+	// neither counted as a command nor recorded as a refused one.
+	Preview bool
+
 	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
 	pasted []string                   // keys whose secrets the request contained
 }

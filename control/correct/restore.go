@@ -223,6 +223,7 @@ func leftAlone(s *state.State, then *past.State) []string {
 
 // postRestore restores an earlier state.
 func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
+	cl.Preview = ask.Preview
 	n := 0
 	for _, given := range []bool{ask.Revision != nil, !ask.At.IsZero(), ask.Before != ""} {
 		if given {

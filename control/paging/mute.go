@@ -37,6 +37,7 @@ func viewPreview(match triage.Match, p *triage.Preview) *api.MutePreview {
 }
 
 func (c *Service) postPreview(cl *core.Call, x api.NewMute) error {
+	cl.Preview = true
 	c.RLock()
 	var p triage.Preview
 	match, err := matchOf(c.State, cl.Op, &x)

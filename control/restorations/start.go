@@ -24,6 +24,7 @@ import (
 )
 
 func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
+	cl.Preview = x.Preview
 	if err := api.ReasonGiven(x.Reason); err != nil && !x.Preview {
 		return err
 	}
