@@ -58,6 +58,10 @@ type Held struct {
 	With   string    // the stop that it was applied with and is lifted with
 	Kept   bool      // it cannot be lifted: a custody case keeps it in force
 	Owner  string    // who answers for it after the incident is closed
+
+	Staged      bool   // the plan lets it end only in stages
+	Restoration string // the restoration that is giving access back; "": none
+	Running     bool   // that restoration goes on by itself
 }
 
 // Waiting is a request for approval about an incident.
@@ -116,7 +120,7 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	if root := b.root(in); root != in {
 		return NextStep{Command: words.Command("incident", "show", root.ID), Action: "incident.read"}
 	}
-	lift := f.lift(in)
+	lift, returning := f.wayBack(in)
 	if repair := f.repair(); repair.Command != "" && rank[in.Status] <= rank[StatusContained] && in.Status != StatusClosed {
 		return repair
 	}
@@ -136,9 +140,11 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 		return in.move(StatusContained)
 	case in.Assumed:
 		return NextStep{Says: "confirm the severity, or say what harm there is with --harm", Command: words.Command("incident", "severity", in.ID, string(in.Severity)), Action: "incident.severity"}
-	case in.Status == StatusContained && lift.Command != "" && in.Kind == Real:
+	case in.Status == StatusContained && lift.Command != "" && in.Kind == Real && (returning == nil || returning.Running):
 		n := in.move(StatusRecovering)
-		n.Says = "when the cause is fixed"
+		if n.Says = "when the cause is fixed"; returning != nil {
+			n.Says = lift.Says
+		}
 		return n
 	case lift.Command != "" && in.Kind == Real:
 		return lift
@@ -232,19 +238,35 @@ func with(args []string, name string, values []string) []string {
 	return args
 }
 
-// lift returns the step that ends everything of an incident that is in force, except what has an
-// owner and what cannot be lifted. The command is "" if there is nothing.
-func (f *Facts) lift(in *Incident) NextStep {
-	n := NextStep{Action: "correction.lift"}
-	for _, c := range f.Corrections {
-		if c.Stands && !c.Kept && !f.stands(c.With) && c.Owner == "" {
-			n.Lifts = append(n.Lifts, c.ID)
+// wayBack returns the step that ends everything of an incident that is in force, except what has an
+// owner and what cannot be lifted. The command is "" if there is nothing. It never skips stages: while a
+// restoration has one of the corrections, returning is that correction and the step is to follow it.
+func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
+	staged := false
+	for i, c := range f.Corrections {
+		if !c.Stands || c.Kept || f.stands(c.With) || c.Owner != "" {
+			continue
 		}
+		if c.Restoration != "" {
+			n = NextStep{Says: c.Restoration + " opens no further stage at present", Command: words.Command("restorations", "show", c.Restoration), Action: "restoration.read"}
+			if c.Running {
+				n.Says = c.Restoration + " is giving access back in stages"
+			}
+			return n, &f.Corrections[i]
+		}
+		n.Lifts, staged = append(n.Lifts, c.ID), staged || c.Staged
+	}
+	verb := "lift"
+	if n.Action = "correction.lift"; staged {
+		verb, n.Action = "restore", "restoration.start"
+		n.Lifts = slices.DeleteFunc(n.Lifts, func(id string) bool { // the others cannot be restored in stages, and are lifted afterwards
+			return !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == id && c.Staged })
+		})
 	}
 	if len(n.Lifts) > 0 {
-		n.Command = words.Command(append(append([]string{"lift"}, n.Lifts...), "--reason", in.ID+" is "+string(in.Status))...)
+		n.Command = words.Command(slices.Concat([]string{verb}, n.Lifts, []string{"--reason", in.ID + " is " + string(in.Status)})...)
 	}
-	return n
+	return n, nil
 }
 
 func (f *Facts) close(in *Incident) NextStep {

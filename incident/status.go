@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -199,13 +200,16 @@ func (x Closed) now(b *Book, in *Incident, _ Meta, facts func(*Incident) Facts) 
 		}
 	}
 	if missing := b.Open(in, x.Owners, f); len(missing) > 0 {
-		hint := "finish or drop the tasks"
+		var hints []string
+		if len(b.Open(in, nil, Facts{})) > 0 {
+			hints = append(hints, "finish or drop the tasks")
+		}
 		if i := slices.IndexFunc(f.Corrections, func(c Held) bool {
 			return c.Stands && c.With == "" && c.Owner == "" && x.Owners[c.ID] == "" && in.Kind != Exercise
 		}); i >= 0 {
-			hint += "; lift the corrections, or name an owner for each that stays: --owner " + f.Corrections[i].ID + "=NAME"
+			hints = append(hints, "lift the corrections, or name an owner for each that stays: --owner "+f.Corrections[i].ID+"=NAME")
 		}
-		return &Error{Code: CodeState, Detail: in.ID + " cannot be closed yet", Allowed: missing, Hint: hint}
+		return &Error{Code: CodeState, Detail: in.ID + " cannot be closed yet", Allowed: missing, Hint: strings.Join(hints, "; ")}
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"andon/correction"
 	"andon/incident"
 	"andon/probe/verdict"
+	"andon/recovery"
 )
 
 // factsOf returns what has become of an incident's corrections, and what waits for people. It
@@ -28,7 +29,10 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			}
 			h := incident.Held{ID: r.ID, With: r.With, Owner: l.Owner, Kept: s.InCustody(r.ID, "lifted") != nil}
 			if st := r.StateAt(now); st == "active" || st == "scheduled" {
-				h.Stands = true
+				h.Stands, h.Staged = true, fleet.NeedsStages(s, r, now)
+				if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
+					h.Restoration, h.Running = back.ID, back.State == recovery.Running
+				}
 			} else {
 				h.Until = until(r, now)
 			}

@@ -58,6 +58,9 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event) (out []api.Ac
 	}
 	now := "restricted"
 	for i, x := range e.Stages.Steps {
+		if r := s.Restorations.Get(e.ID); r != nil && r.Open && i == r.Proven { // its callers are served already
+			now = "open for " + r.Stage().Whom() + "; " + r.Stage().Terms()
+		}
 		if i >= e.To {
 			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: x.Whom() + "; " + x.Terms()})
 		}

@@ -193,6 +193,9 @@ func (m *maker) incidents() (out []api.WaitingItem, err error) {
 		if t.Yours = m.me.ID != "" && i.Lead == m.me.ID; i.Lead == "" {
 			t.Says += ", without a commander"
 		}
+		if strings.HasPrefix(t.Do, "andon approve ") { // that request is an item of its own, and does not wait for the commander
+			t.Do = "andon incident show " + i.ID
+		}
 		if i.Lead != "" {
 			m.waitsFor(&t, []string{m.nameOf(i.Lead)}, 0)
 		}
