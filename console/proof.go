@@ -52,7 +52,8 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	}
 	p.Seen, p.Missing = true, len(list.Missing)
 	if len(list.Requests) == 0 {
-		p.Waits = c.State == "active"
+		substituted := c.Fallback != "" && c.Fallback != "none" && c.Hits != nil && c.Hits.Calls > 0 // that shows it, too
+		p.Waits = c.State == "active" && !substituted
 		return p, nil
 	}
 	r := &list.Requests[0]

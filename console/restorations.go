@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	stages "andon/recovery/stage"
 )
 
@@ -66,6 +67,14 @@ func (d *restorationData) Leaves(n int) string {
 	return "back to stage " + strconv.Itoa(n) + ", " + stages.Percent(*d.Steps[n-1].Share)
 }
 
+// Coming returns the first stage that has not passed; nil if all have.
+func (d *restorationData) Coming() *api.RestorationStage {
+	if d.Proven >= len(d.Steps) {
+		return nil
+	}
+	return &d.Steps[d.Proven]
+}
+
 // Unmet returns how many gates do not hold.
 func (d *restorationData) Unmet() int {
 	return len(slices.DeleteFunc(slices.Clone(d.Gates), func(g stages.Reading) bool { return g.Holds == stages.Yes }))
@@ -98,7 +107,7 @@ func postRestoration(v *visit) error {
 	case "tighten": // to the stage that the button named, so that a second click closes no more
 		to, _ := strconv.Atoi(v.r.PostFormValue("to")) // else every stage closes
 		ask = api.TightenRestoration{Reason: cmp.Or(reason, "no reason given"), Step: &to}
-	case "resume", "advance":
+	case "resume", "advance", "extend":
 		if reason == "" {
 			return showRestoration(v, "", "Say why: it is written into the ledger.")
 		}
@@ -113,6 +122,17 @@ func postRestoration(v *visit) error {
 			return showRestoration(v, reason, "Another stage is open than the one that you saw. Nothing was done.")
 		}
 	}
+	if do == "extend" {
+		now, err := get[api.Restoration](v, at)
+		if err != nil {
+			return err
+		}
+		steps, wrong := extended(&now, v.r.PostForm)
+		if wrong != "" {
+			return showRestoration(v, reason, wrong+" Nothing was done.")
+		}
+		do, ask = "resume", api.ResumeRestoration{Reason: reason, Stages: stages.Stages{Steps: steps}}
+	}
 	_, err := post[api.Restoration](v, at+"/"+do, ask)
 	if p := correctable(err); p != nil {
 		return showRestoration(v, reason, "Nothing was done: "+explained(p))
@@ -120,6 +140,31 @@ func postRestoration(v *visit) error {
 		return err
 	}
 	return v.goTo(at)
+}
+
+// extended returns the stages that have not passed, the first with the soak time and the calls of a form. wrong
+// says why the form cannot be accepted.
+func extended(r *api.Restoration, form url.Values) (steps []stages.Stage, wrong string) {
+	if form.Get("seen") != r.Digest || form.Get("passed") != strconv.Itoa(r.Proven) || r.Proven >= len(r.Steps) {
+		return nil, "The stage has passed or changed since you saw it."
+	}
+	for _, x := range r.Steps[r.Proven:] {
+		steps = append(steps, x.Stage)
+	}
+	soak, err := correction.ParseDuration(strings.TrimSpace(form.Get("soak")))
+	if err != nil {
+		return nil, "The soak time is a duration such as 30m or 2h."
+	}
+	calls, err := strconv.ParseInt(strings.TrimSpace(form.Get("samples")), 10, 64)
+	if err != nil {
+		return nil, "The calls are a whole number."
+	}
+	first := &steps[0]
+	if soak < first.Soak || calls < *first.Samples || soak == first.Soak && calls == *first.Samples {
+		return nil, "To extend the stage, raise its soak time or its calls, and lower neither."
+	}
+	first.Soak, first.Samples = soak, &calls
+	return steps, ""
 }
 
 func stagesPage(v *visit) error { return askStages(v, "", "") }

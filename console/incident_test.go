@@ -1,0 +1,34 @@
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/incident"
+)
+
+// TestAnIncidentLeadsToWhatWaits checks that an operator needs no terminal and no address to go on from an incident.
+func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
+	for command, want := range map[string]string{
+		"andon stop sim-large --incident i-7 --reason doses": `b go" href="/stop?incident=i-7&amp;model=sim-large"`,
+		"andon approve a-3":                    `href="/approvals/a-3"`,
+		"andon lift c-1 c-2 --reason resolved": `href="/corrections/c-1/lift"`,
+		"andon restore c-1 --reason resolved":  `href="/corrections/c-1/restore"`,
+		"andon restorations show rs-2":         `href="/restorations/rs-2"`,
+	} {
+		row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night,
+			Subject: incident.Subject{Models: []string{"sim-large"}}, NextStep: "once it is fixed: " + command, NextCommand: command}
+		report := api.Signal{ID: "s-1"}
+		report.Type = "report.public"
+		a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row, Cases: []string{"t-4"}}, "/incidents/i-7/timeline": api.TimelinePage{},
+			"/decisions": api.DecisionList{}, "/evidence": api.EvidenceList{}, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/operators": api.OperatorList{},
+			"/cases/t-4": api.TriageCase{ID: "t-4", Signals: []api.Signal{report}}, "/notices": api.NoticeList{Notices: []api.Notice{{ID: "n-3", State: "held"}}}}
+		page := a.markup(t, "/incidents/i-7")
+		for _, part := range []string{want, "once it is fixed", `href="/notices/n-3"`, `href="/reports?case=t-4"`} {
+			if !strings.Contains(page, part) {
+				t.Errorf("before %q the page lacks %s", command, part)
+			}
+		}
+	}
+}
