@@ -68,7 +68,6 @@ func TestARefusedPreviewIsNotARefusedCommand(t *testing.T) {
 }
 
 func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
-	t.Parallel()
 	in := install(t)
 	in.stoppedIncident()
 	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Recovering").follows("Restore c-1 in stages").presses("Open stage 1", "reason", "fixed")
