@@ -71,7 +71,7 @@ func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 	in := install(t)
 	in.stoppedIncident()
 	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Recovering").follows("Restore c-1 in stages").presses("Open stage 1", "reason", "fixed")
-	v.opens("/incidents/i-1").follows("Follow the restoration").runs(in)
+	v.opens("/incidents/i-1").follows("Follow the restoration")
 	soaks := func(want string) {
 		t.Helper()
 		r, got := in.restorationWhen("rs-1", inState("running", 1)), ""
@@ -90,4 +90,5 @@ func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 	v.presses("Extend it", "soak", "2h", "samples", "50", "reason", "few calls")
 	stale.presses("Extend it", "soak", "3h", "reason", "at the same time")
 	soaks("2h/50 10m/20 15m/20 ")
+	v.runs(in) // last, since one of the commands lifts the stop
 }
