@@ -12,10 +12,10 @@ import (
 	"unicode"
 )
 
-// manual returns the text of README.md, ARCHITECTURE.md and each page under docs/ by file name.
+// manual returns the text of each page at the top and under docs/ by file name.
 func manual(t *testing.T) map[string]string {
 	t.Helper()
-	names := []string{"README.md", "ARCHITECTURE.md"}
+	names := []string{"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md"}
 	err := filepath.WalkDir(filepath.Join(root, "docs"), func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && strings.HasSuffix(name, ".md") {
 			name, err = filepath.Rel(root, name)
