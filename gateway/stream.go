@@ -9,15 +9,10 @@ import (
 	"time"
 
 	"andon/gateway/filter"
-	"andon/gateway/record"
 	"andon/gateway/upstream"
 	"andon/wire"
 	"andon/wire/openai"
 )
-
-// afterEnd is the pause after the last event of a stream before more is sent: some clients
-// have to read that event by itself.
-const afterEnd = 50 * time.Millisecond
 
 // streams reports whether the answer is a stream of events, whether or not the caller asked
 // for one.
@@ -55,165 +50,209 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 		conn.Close()
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
-	framer := wire.NewFramer(x.rt)
+	r := relay{x: x, c: c, conn: conn, resp: resp, framer: wire.NewFramer(x.rt)}
+	r.stands = r.framer
+	r.flusher, _ = x.w.(http.Flusher)
 	metered := x.limits().metered()
-	tallied, calls := x.limits().tallies(c, metered), metered || x.limits().calls(c)
-	most, bounded := x.limits().bound()
+	r.tallied, r.calls = x.limits().tallies(c, metered), metered || x.limits().calls(c)
+	r.most, r.bounded = x.limits().bound()
 	x.said = 0
 	x.sieve.Reset()
-	flusher, _ := x.w.(http.Flusher)
-	held, sent := 0, false // bytes of an incomplete event at the start of buf; whether any event went out
-	stands := framer       // the framer's state where the caller's copy of the stream ends
-	known := false         // whether the model of an answer that is fetched again was checked
+	return r.run()
+}
+
+// relay is the state of one stream between two reads from the provider.
+type relay struct {
+	x       *exchange
+	c       *call
+	conn    *upstream.Conn
+	resp    *http.Response
+	flusher http.Flusher
+
+	framer   wire.Framer // its state where the bytes that were read end
+	stands   wire.Framer // its state where the caller's copy of the stream ends
+	held     int         // bytes of an incomplete event at the start of x.buf
+	most     int64       // events with text that a clamp allows, if bounded
+	bounded  bool
+	tallied  bool // tokens are counted
+	calls    bool // tool calls are counted, too
+	filtered bool // events reach the caller through x.answer.out
+	sent     bool // an event has gone out
+	known    bool // the model of an answer that is fetched again was checked
+}
+
+// run reads and passes on events until the stream is over. It returns what forward returns.
+func (r *relay) run() bool {
+	x, c := r.x, r.c
 	for {
-		n, err := x.more(conn, resp, held)
-		buf := x.buf
-		if n > 0 {
-			x.provider().heard()
+		n, err := r.read()
+		if err == errCut && c.state.Load() != running {
+			return r.broken(err)
 		}
-		filtered := x.answer.filtered()
+		r.filtered = x.answer.filtered()
 		if x.answer.under != x.g.current.Load() {
 			x.filters().reguard(c)
-			filtered = filtered || x.answer.filtered()
+			r.filtered = r.filtered || x.answer.filtered()
 		}
-		before := framer
 		if n > 0 {
-			end := held + n
-			ready := 0
-			for at := held; at < end; {
-				k := framer.Frame(buf[at:end])
-				if k == 0 {
-					break
-				}
-				at += k
-				if x.tap.reads() {
-					x.signals().tapEvent(c, &framer, buf[ready:at])
-				}
-				notable := x.sieve.Notable(x.wr, buf[ready:at])
-				x.signals().observeEvent(&framer, buf[ready:at], notable)
-				if tallied && x.meter(&framer, buf[ready:at], notable, calls) && x.rewrite.Tally {
-					end, at = ready+copy(buf[ready:], buf[at:end]), ready // the caller did not ask for this event
-					continue
-				}
-				if bounded && x.limits().says(&framer, buf[ready:at]) > most {
-					x.g.bounds.Store(c.model, true)
-					if !sent {
-						conn.Close()
-						return x.deny(c, x.limits().unheld(), "")
-					}
-					c.mark(cut, x.limits().unheld())
-					return x.broken(c, conn, &stands, sent, nil)
-				}
-				if x.called != nil && filter.MayCall(buf[ready:at]) {
-					x.filters().recordCalls(c, &framer, buf[ready:at])
-				}
-				if x.begin.kind != "" && x.begin.work == nil {
-					x.jobs().noteEvent(c, &framer, buf[ready:at])
-				}
-				if x.rt.Answers && !known {
-					var why *reason
-					if known, why = x.first(c, &framer, buf[ready:at]); why != nil && !sent {
-						conn.Close()
-						return x.deny(c, why, "")
-					} else if why != nil {
-						c.mark(cut, why)
-						return x.broken(c, conn, &stands, sent, nil)
-					}
-				}
-				if !filtered && x.answer.filtered() {
-					filtered = true
-					x.answer.out = append(x.answer.out, buf[:ready]...)
-				}
-				if filtered {
-					x.filters().write(c, buf[ready:at])
-				}
-				ready = at
+			before := r.framer
+			ready, end, why := r.frame(r.held + n)
+			if why != nil {
+				return r.refuse(why, "")
 			}
-			if err == io.EOF && sent && !filtered {
-				ready, stands = 0, before // the last events go out in one write with the end of the answer
+			if err == io.EOF && r.sent && !r.filtered {
+				ready, r.stands = 0, before // the last events go out in one write with the end of the answer
 			}
-			out := buf[:ready]
-			if filtered {
-				out = x.answer.out
-				x.filters().tellRedacted(c)
-			}
-			if len(out) > 0 {
-				if x.pass(c, resp, flusher, out, !sent) {
-					if !filtered || !sent {
-						stands = framer
-					}
-					sent = true
-				} else if !filtered {
-					stands = before
-				}
-			}
-			x.answer.out = x.answer.out[:0]
-			held = copy(buf, buf[ready:end])
-			if held == len(buf) && err == nil {
-				if len(buf) >= maxEvent {
-					err = errors.New("one event exceeds 16 MiB")
-				} else {
-					x.buf = append(buf, make([]byte, len(buf))...)
-				}
-			}
+			r.send(x.buf[:ready], &before)
+			err = r.hold(ready, end, err)
 		}
-		if err == io.EOF && filtered && x.answer.hit == nil && c.state.Load() == running {
-			x.filters().finish(c, buf[:held])
-			x.filters().tellRedacted(c)
-			held = 0
-			if out := x.answer.out; len(out) > 0 && x.pass(c, resp, flusher, out, !sent) {
-				sent = true
-			}
-			x.answer.out = x.answer.out[:0]
+		if err == io.EOF && r.filtered {
+			r.finishFilters()
 		}
-		if hit := x.answer.hit; hit != nil && c.state.Load() == running {
-			why := x.filters().found(x.answer.under, x.answer.hitter, hit)
-			if hit.Cause == filter.Unreadable && hit.Err == nil {
-				why = &answerUnreadable
-			}
-			// If the tool was still on offer when the call was decided, the same call would be
-			// made without it now.
-			why.swept = why.swept || hit.Cause == filter.Tool && ruleOf(&x.verdict, hit.ID) == nil
-			if !sent {
-				conn.Close()
-				return x.deny(c, why, x.filters().instead(c, x.answer.hitter, hit))
-			}
-			c.mark(cut, why)
-			return x.broken(c, conn, &stands, sent, nil)
+		switch {
+		case x.answer.hit != nil && c.state.Load() == running:
+			return r.refuseHit(x.answer.hit)
+		case err == nil && c.state.Load() == running:
+		case err == io.EOF && c.state.CompareAndSwap(running, done):
+			return r.complete()
+		default:
+			return r.broken(err)
 		}
-		if err == nil && c.state.Load() == running {
-			continue
-		}
-		if err == io.EOF && c.state.CompareAndSwap(running, done) {
-			conn.Release(resp)
-			x.jobs().over()
-			if x.usage.Output > 0 {
-				x.counted = 0 // the provider has reported it
-			}
-			if !sent {
-				x.provider().copyHead(c, resp, -1)
-			}
-			x.w.Write(buf[:held])
-			x.g.metrics.outcome(x, "ok")
-			return true
-		}
-		return x.broken(c, conn, &stands, sent, err)
 	}
 }
 
-// more reads the next bytes of a stream into x.buf, after the held ones. Unless some are held, it
+// read reads the next bytes of the stream into x.buf, after the held ones. Unless some are held, it
 // waits without a buffer.
-func (x *exchange) more(conn *upstream.Conn, resp *http.Response, held int) (int, error) {
-	if held == 0 && conn.Drained() {
+func (r *relay) read() (int, error) {
+	x := r.x
+	if r.held == 0 && r.conn.Drained() {
 		giveBack(&x.buf)
 	}
-	if conn.Wait(resp); conn.Interrupted() {
+	if r.conn.Wait(r.resp); r.conn.Interrupted() {
 		return 0, errCut // a stop ends thousands at once: they need no buffer for that
 	}
 	if x.buf = x.buf[:cap(x.buf)]; len(x.buf) == 0 {
 		x.buf = borrow()
 	}
-	return resp.Body.Read(x.buf[held:])
+	n, err := r.resp.Body.Read(x.buf[r.held:])
+	if n > 0 {
+		x.provider().heard()
+	}
+	return n, err
+}
+
+// frame looks at each event that is complete in the first size bytes of x.buf, and removes those
+// that are not for the caller. Then x.buf[:ready] has whole events, and x.buf[ready:end] the start
+// of the next. If why is set, the stream must not go on.
+func (r *relay) frame(size int) (ready, end int, why *reason) {
+	x, buf := r.x, r.x.buf
+	end = size
+	for at := r.held; at < end; {
+		k := r.framer.Frame(buf[at:end])
+		if k == 0 {
+			break
+		}
+		at += k
+		event := buf[ready:at]
+		if !r.observe(event) {
+			end, at = ready+copy(buf[ready:], buf[at:end]), ready
+			continue
+		}
+		if why := r.check(event); why != nil {
+			return 0, 0, why
+		}
+		if !r.filtered && x.answer.filtered() {
+			r.filtered = true
+			x.answer.out = append(x.answer.out, buf[:ready]...)
+		}
+		if r.filtered {
+			x.filters().write(r.c, event)
+		}
+		ready = at
+	}
+	return ready, end, nil
+}
+
+// observe shows an event to monitors, signals and limits. It reports false for an event with the
+// usage that only the gateway has asked for.
+func (r *relay) observe(event []byte) bool {
+	x := r.x
+	if x.tap.reads() {
+		x.signals().tapEvent(r.c, &r.framer, event)
+	}
+	notable := x.sieve.Notable(x.wr, event)
+	x.signals().observeEvent(&r.framer, event, notable)
+	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.Tally)
+}
+
+// check notes the tool calls and jobs that an event begins. It returns why the caller must not get
+// the event; nil if it may.
+func (r *relay) check(event []byte) (why *reason) {
+	x, c := r.x, r.c
+	if r.bounded && x.limits().says(&r.framer, event) > r.most {
+		x.g.bounds.Store(c.model, true)
+		return x.limits().unheld()
+	}
+	if x.called != nil && filter.MayCall(event) {
+		x.filters().recordCalls(c, &r.framer, event)
+	}
+	if x.begin.kind != "" && x.begin.work == nil {
+		x.jobs().noteEvent(c, &r.framer, event)
+	}
+	if x.rt.Answers && !r.known {
+		r.known, why = x.first(c, &r.framer, event)
+	}
+	return why
+}
+
+// send passes on whole events, or what the filters have released instead. before is the framer's
+// state before these events.
+func (r *relay) send(events []byte, before *wire.Framer) {
+	x := r.x
+	if r.filtered {
+		events = x.answer.out
+		x.filters().tellRedacted(r.c)
+	}
+	first := !r.sent
+	switch {
+	case len(events) == 0:
+	case r.pass(events):
+		if !r.filtered || first {
+			r.stands = r.framer
+		}
+	case !r.filtered:
+		r.stands = *before
+	}
+	x.answer.out = x.answer.out[:0]
+}
+
+// hold moves x.buf[from:to] to the start of x.buf, and makes room for more. It returns err, the
+// error of the last read, unless the event is too large.
+func (r *relay) hold(from, to int, err error) error {
+	buf := r.x.buf
+	if r.held = copy(buf, buf[from:to]); r.held < len(buf) || err != nil {
+		return err
+	}
+	if len(buf) >= maxEvent {
+		return errors.New("one event exceeds 16 MiB")
+	}
+	r.x.buf = append(buf, make([]byte, len(buf))...)
+	return nil
+}
+
+// finishFilters tells the filters that the stream is over, and passes on what they have held back.
+func (r *relay) finishFilters() {
+	x := r.x
+	if x.answer.hit != nil || r.c.state.Load() != running {
+		return
+	}
+	x.filters().finish(r.c, x.buf[:r.held])
+	x.filters().tellRedacted(r.c)
+	r.held = 0
+	if len(x.answer.out) > 0 {
+		r.pass(x.answer.out)
+	}
+	x.answer.out = x.answer.out[:0]
 }
 
 // first checks the model of a stored answer that is fetched again as a stream, by the first
@@ -230,24 +269,18 @@ func (x *exchange) first(c *call, framer *wire.Framer, event []byte) (bool, *rea
 	return true, why
 }
 
-// deny withholds an answer from its caller, who has received nothing of it yet: run then
-// refuses the call or tries the fallback. It returns what forward has to return.
-func (x *exchange) deny(c *call, why *reason, fallback string) bool {
-	x.late, x.lateFallback = why, fallback
-	return false
-}
-
 // pass sends whole events to the caller, unless the call was ended, and reports whether it
 // did. After the first one, a sweep may end the stream.
-func (x *exchange) pass(c *call, resp *http.Response, flusher http.Flusher, events []byte, first bool) bool {
+func (r *relay) pass(events []byte) bool {
+	x, c, first := r.x, r.c, !r.sent
 	c.out.Lock()
 	defer c.out.Unlock()
 	if c.state.Load() != running {
 		return false
 	}
 	if first {
-		x.provider().copyHead(c, resp, -1)
-		x.keepOnly(c, resp) // until now the call could be repeated
+		x.provider().copyHead(c, r.resp, -1)
+		x.keepOnly(c, r.resp) // until now the call could be repeated
 		c.calls.Store(x.called)
 		x.timing.First = time.Since(c.began)
 	}
@@ -256,69 +289,10 @@ func (x *exchange) pass(c *call, resp *http.Response, flusher http.Flusher, even
 	if _, err := x.w.Write(events); err != nil {
 		c.depart()
 	}
-	flusher.Flush()
+	r.flusher.Flush()
+	r.sent = true
 	if first && x.rt.SSE {
 		c.sink, _ = x.w.(ender)
-	}
-	return true
-}
-
-// broken ends a stream that the provider did not complete or that was ended here. Before the
-// first event the caller has received nothing, and the call can still be answered in another
-// way. It returns what forward returns.
-func (x *exchange) broken(c *call, conn *upstream.Conn, framer *wire.Framer, sent bool, err error) bool {
-	switch {
-	case !sent:
-		conn.Close()
-		if !c.state.CompareAndSwap(running, done) {
-			return false
-		}
-		x.signals().upstreamFailed(c)
-		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
-			Detail: "the provider broke off before the first event of its stream", Retry: true})
-		return true
-	case c.state.CompareAndSwap(running, done):
-		// The provider broke off: so the caller's connection is broken off, too.
-		conn.Close()
-		x.told.ended = record.Failed
-		x.signals().upstreamFailed(c)
-		x.g.log.Warn("upstream broke off in mid-stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
-		panic(http.ErrAbortHandler)
-	case c.state.Load() == gone:
-		conn.Close()
-		x.g.metrics.outcome(x, "client_gone")
-		panic(http.ErrAbortHandler)
-	}
-	c.out.Lock()
-	told, again, stands := c.told, c.again, c.stands
-	c.sink = nil
-	c.out.Unlock()
-	var p *wire.Problem
-	if told {
-		p = x.g.ending(c, c.why.Load(), again)
-	} else {
-		p = x.g.ended(c, c.why.Load())
-	}
-	p.Stands = stands
-	if !told {
-		x.head = framer.AppendEnd(x.head[:0], x.wr, x.rt, p)
-		x.deadline(c)
-		x.w.Write(x.head)
-		x.w.(http.Flusher).Flush()
-	}
-	conn.Close()
-	c.state.Store(done)
-	if x.head = x.wr.AppendAfterEnd(x.head[:0], x.rt, p); len(x.head) > 0 {
-		time.Sleep(afterEnd)
-		x.deadline(c)
-		x.w.Write(x.head) // sent together with the end when the handler returns
-	}
-	x.g.metrics.outcome(x, "cut")
-	x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
-	if x.rt.Breaks {
-		x.w.(http.Flusher).Flush() // what a sweep could not write without blocking
-		time.Sleep(afterEnd)       // some clients drop what they have not read when a stream breaks off
-		panic(http.ErrAbortHandler)
 	}
 	return true
 }
