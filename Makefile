@@ -9,7 +9,7 @@ PREFIX  ?= /usr/local
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-sdks test-long test-packages shots suites agents lint check bench fuzz
+.PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages shots suites agents lint check bench fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -29,13 +29,21 @@ install: ## the program, manual pages and shell completion into PREFIX, by defau
 dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them; ONLY=linux/amd64,darwin/arm64
 	@GO="$(GO)" $(GO) run ./packaging $(if $(KEY),-key "$(KEY)") $(if $(ONLY),-only "$(ONLY)")
 
-test: ## all set-up and every test, the long ones with fewer rounds; ends with what ran and what did not
-	@GO="$(GO)" RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m
+# These take minutes together. make test has a smaller check of each subject: the messages for older
+# gateways, the names of the manual's commands, the pages' HTML, and the main paths in a browser.
+SLOW := TestOlderRelease|TestCommandsOfPagesRun|TestEveryPageInTheBrowser|TestHostileTextInTheBrowser
+
+test: ## all set-up and the tests, the long ones with fewer rounds; ends with what ran and what did not
+	@GO="$(GO)" RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m -skip '^($(SLOW))$$'
+	@echo "not run  $(words $(subst |, ,$(SLOW))) (in make test-slow)"
+
+test-slow: ## programs built from the first release, every command of the manual, and every page in a browser
+	@GO="$(GO)" PACKAGES="./app ./cmd/andon" sh .ci/test.sh -short -timeout 30m -run '^($(SLOW))$$'
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start; make test has those with npm
 	@GO="$(GO)" PACKAGES="./sdktest ./wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
 
-test-long: ## both with all their rounds, and with new random inputs; takes half an hour
+test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" sh .ci/test.sh -tags gosdk -count=1 -timeout 60m
 
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
@@ -58,7 +66,7 @@ agents: build ## coding agents from npm through a gateway, and what their users 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
 	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk ./...
 
-check: ## what CI runs: formatting, vet, lint, test, test-sdks, and a tree that stays clean
+check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh
 
 bench: ## the benchmarks of docs/benchmarks.md, next to nginx and HAProxy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
