@@ -9,7 +9,7 @@ PREFIX  ?= /usr/local
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages shots suites agents lint check bench fuzz
+.PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages shots suites agents lint check bench soak fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -72,6 +72,9 @@ check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, and a
 bench: ## the benchmarks of docs/benchmarks.md, next to nginx and HAProxy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
 	@$(GO) run ./bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
+
+soak: $(if $(PROGRAM),,build) ## an hour of mixed load, under which memory, goroutines, descriptors and disk have to stay flat; options: FOR=20m OUT=DIR PROGRAM=FILE (already built)
+	@$(GO) run ./bench/soak/run $(if $(FOR),-for "$(FOR)") $(if $(OUT),-out "$(OUT)") $(if $(PROGRAM),-program "$(PROGRAM)")
 
 fuzz: ## every fuzz target for FUZZTIME each (default 20s)
 	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" sh .ci/fuzz.sh
