@@ -14,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/cli"
+	"andon/plan"
 )
 
 // callAs calls a model for an end user whom only the request names, and returns the request's id.
@@ -96,6 +97,76 @@ func TestAnAppealTakesOneUserOffAListOfNames(t *testing.T) {
 	}
 }
 
+// Several callers of one correction wait for approval at the same time. Each is served once its
+// request is approved, in any order, and all others stay blocked.
+func TestAppealsOfOneCorrectionWaitSideBySide(t *testing.T) {
+	in := install(t)
+	admin := in.a.OperatorToken
+	users, pseudonyms := []string{"u-1", "u-2", "u-3", "u-4"}, []string{}
+	for _, user := range users {
+		_, a := in.sendAppeal(in.callAs(user, 200), "to learn the pseudonym")
+		pseudonyms = append(pseudonyms, a.Call.User)
+	}
+	in.printed("list", "load", "campaign", writeTemp(t, "users.txt", strings.Join(pseudonyms, "\n")), "--dimension", "users", "--reason", "r")
+	in.printed("block", "--list", "campaign", "--reason", "r")
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
+	ask := func(who, path, body string, want int) (answer string) {
+		t.Helper()
+		status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1"+path, tokens[who], body)
+		if status != want {
+			t.Fatalf("%s %s: %d, want %d: %s", path, body, status, want, answer)
+		}
+		return answer
+	}
+	remove := func(who string, user, want int) string {
+		t.Helper()
+		return ask(who, "/lists/campaign/remove", `{"entries":["`+pseudonyms[user]+`"],"reason":"r","stay_off":true}`, want)
+	}
+	approve := func(id string, statuses ...int) {
+		t.Helper()
+		var v api.PendingAct
+		if in.command(tokens["lead-2"], http.MethodPost, "/approvals/"+id+"/approve?wait=30s", `{}`, &v); v.State != "carried" {
+			t.Fatalf("%+v", v)
+		}
+		for i, status := range statuses {
+			in.callAs(users[i], status)
+		}
+	}
+
+	if answer := remove("safety-1", 0, 403); strings.Contains(answer, "--break-glass") {
+		t.Errorf("a flag is suggested that the command lacks: %s", answer)
+	}
+	for user := range 3 {
+		remove("lead-1", user, 202)
+	}
+	remove("lead-1", 1, 409)
+	approve("a-2", 403, 200, 403, 403)
+	approve("a-3", 403, 200, 200, 403)
+	approve("a-1", 200, 200, 200, 403)
+	var list api.List
+	if in.command(admin, http.MethodGet, "/lists/campaign", "", &list); list.Entries != 1 {
+		t.Errorf("%+v", list)
+	}
+
+	keys := map[string]string{}
+	for _, org := range []string{"acme", "globex", "initech"} {
+		keys[org] = in.key(`{"org":"` + org + `"}`)
+	}
+	in.command(admin, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme","globex","initech"]},"reason":"r"}`, nil)
+	spare := func(org string, want int) {
+		t.Helper()
+		ask("lead-1", "/corrections/c-2/except", `{"except":{"orgs":["`+org+`"]},"reason":"r"}`, want)
+	}
+	spare("acme", 202)
+	spare("globex", 202)
+	spare("acme", 409)
+	approve("a-5")
+	approve("a-4")
+	for org, want := range map[string]int{"acme": 200, "globex": 200, "initech": 403} {
+		in.expect(org, want, keys[org], "sim-small")
+	}
+}
+
 func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 	in := install(t)
 	token := in.a.OperatorToken
@@ -106,6 +177,7 @@ func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 	options := writeTemp(t, "options.json", `[{"title":"block","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"lists":["campaign"]},"reason":"r"}]}]`)
 	in.printed("decide", "open", "block them?", "--incident", "i-1", "--options", options)
 	in.printed("decide", "do", "d-1", "2", "--reason", "one phrase in all")
+	in.printed("tokens", "add", "unrelated", "--roles", "responder", "--scopes", "signal.send", "--expires", "1h") // t-1, as the case is
 	in.printed("block", "org=globex", "--incident", "i-1", "--reason", "unrelated")
 	_, _, whole := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/ledger/export", token, "")
 	read := func(text string, more ...string) (int, string) {

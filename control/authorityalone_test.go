@@ -150,7 +150,7 @@ func TestAListThatSeveralCorrectionsName(t *testing.T) {
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"lists":["bad"]},"reason":"r"}`)
 	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"],"lists":["bad"]},"reason":"r"}`)
 	a := w.asked(tok["com"], "/lists/bad/remove", `{"entries":["acme"],"reason":"r"}`)
-	if a.Takes.Approvals != 2 || !strings.Contains(a.Says, "remove 1 entry from the list bad, which then has 1 entry; used by c-1, c-2") {
+	if a.Takes.Approvals != 2 || !strings.Contains(a.Says, "remove 1 entry from the list bad; used by c-1, c-2") {
 		t.Fatalf("%s", jsonText(a))
 	}
 	// Another correction names the list before the approval: the approval does not cover

@@ -74,6 +74,10 @@ func readExtract(ctx context.Context, in io.Reader, v note.Verifier) (*History, 
 // listID returns how requests for approval name a list.
 func listID(name string) string { return "list " + name }
 
+// credentials are the types of entries about sessions and API tokens, whose ids look like those of
+// signals and cases.
+var credentials = []string{entry.TypeSession, entry.TypeSessionEnded, entry.TypeAPIToken, entry.TypeAPIRevoked}
+
 // add folds the next entry.
 func (h *History) add(e ledger.Entry) error {
 	s := h.state
@@ -98,7 +102,9 @@ func (h *History) add(e ledger.Entry) error {
 			ids = append(ids, listID(b.List.Name))
 		}
 	}
-	l.ids = distinct(ids, about.Corrections, told.Refs)
+	if !slices.Contains(credentials, e.Type) {
+		l.ids = distinct(ids, about.Corrections, told.Refs)
+	}
 	h.lines = append(h.lines, l)
 	return nil
 }

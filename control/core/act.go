@@ -69,6 +69,12 @@ func AskMore(s *state.State, earlier authority.Answer, qs ...authority.Question)
 	return authority.AskMore(earlier, p.Authority, true, qs...)
 }
 
+const orBreakGlass = "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
+
+// withoutGlass are the values of Wanted.Do whose commands do not take break-glass, although the
+// act allows it. Their refusals must not suggest it.
+var withoutGlass = []string{"acknowledge", "app", "list", "release", "unlink", "waive", "withdraw"}
+
 // Require is Ask, and an error if op may not do it.
 func Require(s *state.State, op *state.Operator, qs ...authority.Question) (authority.Answer, error) {
 	a, q := Ask(s, qs...), qs[0]
@@ -83,7 +89,7 @@ func Require(s *state.State, op *state.Operator, qs ...authority.Question) (auth
 	p := api.NewProblem("not_authorised", fmt.Sprintf("to %s needs the role %s (rule %s); you have %s", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
 	p.Allowed, p.Hint = names, "ask an operator who has it"
 	if breakGlassAllows(q.Act) {
-		p.Hint += "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
+		p.Hint += orBreakGlass
 	}
 	if len(names) == 0 {
 		p.Detail = fmt.Sprintf("no operator may %s: the rules %s together leave no role", actWords(q), strings.Join(a.Rules, ", "))
@@ -197,6 +203,16 @@ type Wanted struct {
 	Alone     bool    // the requester needs no others and no role; see MayUndoAlone
 	Before    []Draft // entries of the same command that need no approvals
 	evidence  api.EvidenceWish
+
+	// Independent reports whether this command and an open request of the same Do and subject,
+	// given by its payload, can be approved in any order. If nil, only one can wait at a time.
+	Independent func(other jsontext.Value) bool
+}
+
+// conflictsWith reports whether an open request has to end before this one can be made.
+func (w *Wanted) conflictsWith(p *state.PendingAct) bool {
+	same := p.Do == w.Do && (p.Concerns(w.Subject) || slices.ContainsFunc(w.Subjects, p.Concerns))
+	return same && (w.Independent == nil || !w.Independent(p.What))
 }
 
 // PendingError means that a command now waits for approvals: it has not failed, but nothing
@@ -256,6 +272,10 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 		return append(drafts, g...), "", err
 	}
 	if err != nil {
+		if p := api.AsProblem(err); slices.Contains(withoutGlass, w.Do) {
+			p.Hint = strings.TrimSuffix(p.Hint, orBreakGlass)
+			err = p
+		}
 		return nil, "", err
 	}
 	if a.Approvals == 0 || w.Tightens {
@@ -267,8 +287,8 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 		if p.By == op.ID {
 			own++
 		}
-		if open++; p.Do == w.Do && (p.Concerns(w.Subject) || slices.ContainsFunc(w.Subjects, p.Concerns)) {
-			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s", p.Says, p.ID, cmp.Or(s.Operators[p.By].Name, p.By)))
+		if open++; w.conflictsWith(p) {
+			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended", p.Says, p.ID, cmp.Or(s.Operators[p.By].Name, p.By)))
 			x.Hint = "andon approvals show " + p.ID
 			return nil, "", x
 		}

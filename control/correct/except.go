@@ -1,6 +1,7 @@
 package correct
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"time"
@@ -49,8 +50,16 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, share), Do: "except", Subject: id,
 			Says: "spare " + more.Spared() + " in " + id + " (" + state.CorrectionFully(&r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
-			What: exceptWhat{id, more, x.Reason}, Reason: x.Reason, Glass: glass}, nil
+			What: exceptWhat{id, more, x.Reason}, Reason: x.Reason, Glass: glass, Independent: sparesOthersThan(more)}, nil
 	})
+}
+
+// sparesOthersThan returns a test of whether a request that waits is for another exception.
+func sparesOthersThan(except *correction.Scope) func(jsontext.Value) bool {
+	return func(other jsontext.Value) bool {
+		b, err := api.Read[exceptWhat](other)
+		return err == nil && !bytes.Equal(core.Body(b.Except), core.Body(except))
+	}
 }
 
 // exception returns a valid exception for a correction that is in force.

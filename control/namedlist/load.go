@@ -305,7 +305,8 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, b entry
 			for _, r := range rs {
 				what.Names = append(what.Names, r.ID)
 			}
-			w := core.Wanted{Questions: Loosening(s, rs), Do: "list", Subject: "list " + name, Says: listSays(&b, old) + "; used by " + someNames(what.Names), What: what, Reason: b.Reason}
+			w := core.Wanted{Questions: Loosening(s, rs), Do: "list", Subject: "list " + name, Says: listSays(&b, old) + "; used by " + someNames(what.Names), What: what, Reason: b.Reason,
+				Independent: what.independentOf}
 			drafts, id, err = c.DraftAct(s, cl.Op, w, at)
 			return drafts, err
 		}
@@ -330,9 +331,9 @@ func listSays(b *entry.ListBody, old *state.ListRecord) string {
 	added, removed := changeOf(b)
 	switch {
 	case b.Action == "added":
-		return fmt.Sprintf("add %s to the list %s, which then has %s", entryCount(added), b.List.Name, entryCount(b.Names))
+		return fmt.Sprintf("add %s to the list %s", entryCount(added), b.List.Name)
 	case b.Action == "removed":
-		return fmt.Sprintf("remove %s from the list %s, which then has %s", entryCount(removed), b.List.Name, entryCount(b.Names))
+		return fmt.Sprintf("remove %s from the list %s", entryCount(removed), b.List.Name)
 	case !b.Compared:
 		return fmt.Sprintf("replace the list %s: %d entries before, whose content is lost, %d after", b.List.Name, old.Names(), b.Names)
 	}

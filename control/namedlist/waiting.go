@@ -1,6 +1,8 @@
 package namedlist
 
 import (
+	"cmp"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,6 +17,16 @@ import (
 // A change of a list can wait for approval while others change the same list. Once it is
 // approved, it adds and removes the same entries, whatever the list has by then. The new content
 // is prepared before the command that carries it out, since a list can be large.
+
+// independentOf reports whether this change and another that waits are both edits by hand, and of
+// different entries.
+func (w *ListWhat) independentOf(other jsontext.Value) bool {
+	o, err := api.Read[ListWhat](other)
+	if err != nil || len(w.Put.ByHand) == 0 || len(o.Put.ByHand) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(w.Put.ByHand, func(h string) bool { return slices.Contains(o.Put.ByHand, h) })
+}
 
 // prepared has such contents, by request for approval.
 type prepared struct {
@@ -98,7 +110,9 @@ func (c *Service) Prepare(id string) error {
 	if w.Put.List, err = c.Store.Put(set); err != nil {
 		return api.NewProblem("unavailable", "the list cannot be written to the disk; nothing was changed. See the control plane's log")
 	}
-	w.Put.List.Name = b.Put.List.Name
+	// The content has entries of both versions. Gateways look for pseudonyms only in lists that are marked.
+	w.Put.List.Name, w.Put.List.Pseudonyms = b.Put.List.Name, b.Put.List.Pseudonyms || old.Pseudonyms
+	w.Put.PseudonymKey = cmp.Or(old.Body.PseudonymKey, b.Put.PseudonymKey)
 	added, removed := changeOf(&b.Put)
 	w.Put.Names = max(old.Names()+added-removed, 1)
 	c.prepared.mu.Lock()
