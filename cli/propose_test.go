@@ -132,6 +132,20 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 	f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "1").want(t, 2, "--reason is required")
 }
 
+// The console's stop page prints this command, so it takes all that can be chosen there.
+func TestAProposalIsAppliedWithAFallbackAndAnEnd(t *testing.T) {
+	f := accepted(t).on("POST /proposals", 200, answerWith(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`))
+	ask := func(flags ...string) []string {
+		return append([]string{"propose", "unknown", "model=sim-large", "--reason", "r"}, flags...)
+	}
+	f.run(t, ask("--for", "2h")...).want(t, 2, "--apply")
+	f.run(t, ask("--apply", "1", "--for", "soon")...).want(t, 2, "--for")
+	f.run(t, ask("--apply", "1", "--fallback", "none", "--for", "2h")...).want(t, 0, "c-1")
+	if sent := f.sent("POST /corrections"); len(sent) != 1 || sent[0].body["fallback"] != "none" || sent[0].body["for"] != "2h" {
+		t.Errorf("%+v", sent)
+	}
+}
+
 func TestProposalsAreShownNarrowestFirst(t *testing.T) {
 	stop := `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`
 	block := `{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"r"}`

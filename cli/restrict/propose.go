@@ -33,7 +33,7 @@ func (c *command) proposeCmd() *cobra.Command {
 	var scope ScopeFlags
 	var blind bool
 	var apply int
-	var wait string
+	var o options // of these, a proposal takes the fallback, how long it lasts and the wait
 	cmd := &cobra.Command{
 		Use: "propose [THREAT] [org=NAME | user=NAME | …]", Short: "What answers a threat: the narrowest corrections that suffice, in order",
 		Long: `Show which corrections answer a threat, the narrowest that suffices first, each with what it
@@ -61,7 +61,10 @@ away), the narrower the first proposal is.`,
 				return err
 			}
 			if cmd.Flags().Changed("apply") {
-				return c.applyProposal(cmd.Context(), cl, &s, apply, wait)
+				return c.applyProposal(cmd.Context(), cl, &s, apply, &o)
+			}
+			if o.fallback != "" || o.lasting != "" {
+				return term.Usagef("add --apply with the number of a proposal, or leave them out", "--fallback and --for need --apply")
 			}
 			if blind {
 				s.Preview = new(bool)
@@ -80,7 +83,10 @@ away), the narrower the first proposal is.`,
 	f.StringVar(&s.Incident, "incident", "", "incident it belongs to")
 	f.BoolVar(&blind, "no-preview", false, "do not ask what each would do")
 	f.IntVar(&apply, "apply", 0, "apply the proposal of this `number` (needs --reason)")
-	term.AddWait(cmd, &wait)
+	f.StringVar(&o.fallback, "fallback", "", "with --apply: model to serve instead, or none")
+	f.StringVar(&o.lasting, "for", "", "with --apply: how long, such as 2h or 7d (default: until lifted)")
+	term.MustNotBeEmpty(cmd, "fallback", "for")
+	term.AddWait(cmd, &o.wait)
 	return cmd
 }
 
@@ -211,11 +217,11 @@ func (s *sheet) would(v *api.Preview) string {
 }
 
 // applyProposal posts one of the proposals.
-func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situation, rank int, wait string) error {
+func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situation, rank int, o *options) error {
 	if err := c.Need(&s.Reason, "--reason", "what happened"); err != nil {
 		return err
 	}
-	for_, err := term.Waiting(wait)
+	for_, err := term.Waiting(o.wait)
 	if err != nil {
 		return err
 	}
@@ -232,7 +238,12 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 	if err != nil {
 		return err
 	}
-	d := &term.Draft{Params: params, NewCorrection: api.NewCorrection{Kind: p.Correction.Kind, Scope: p.Correction.Scope, Reason: p.Correction.Reason, Incident: p.Correction.Incident}}
+	d := &term.Draft{Params: params, NewCorrection: api.NewCorrection{Kind: p.Correction.Kind, Scope: p.Correction.Scope, Reason: p.Correction.Reason, Incident: p.Correction.Incident, Fallback: o.fallback}}
+	if o.lasting != "" {
+		if d.For, err = term.Lasting("--for", o.lasting); err != nil {
+			return err
+		}
+	}
 	if c.asks(d, false) && !c.agreed(ctx, cl, d) {
 		c.Printf("nothing was done\n")
 		return term.Exits(term.ExitFailed, "not confirmed")
