@@ -130,3 +130,45 @@ func TestTwoWriteInTheBrowser(t *testing.T) {
 	}
 	b.look("conflict")
 }
+
+// TestAReviewKeepsWhatIsWritten fills in several forms of an after-action review. They stay open, with
+// their text, when the ledger changes and when another one is saved.
+func TestAReviewKeepsWhatIsWritten(t *testing.T) {
+	in := install(t)
+	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses","severity":"SEV-2","subject":{"models":["sim-large"]}}`, nil)
+	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
+	b.open("/after-actions/i-1")
+	b.live()
+	const why, well = "[action$=disclosure] [name=reason]", "[name=went_well]"
+	evaluate[bool](b, `document.querySelector("`+why+`").closest("details").open = true`)
+	b.types(why, "one customer")
+	b.types(well, "the stop")
+	kept := func(after string) {
+		t.Helper()
+		got := tries[string](b, "the page is not loaded", `document.readyState === "complete" ? [["`+why+`", "`+well+`"].map((s) => document.querySelector(s)).map((e) => e.closest("details").open + " " + e.value).join()] : []`)
+		if got[0] != "true one customer,true the stop" {
+			t.Errorf("after %s, the forms are open and hold: %s", after, got[0])
+		}
+	}
+	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/notes", `{"text":"the provider is called"}`, nil)
+	b.reads("the provider is called")
+	kept("a new entry")
+
+	b.types("[name=surprised]", "no signal came")
+	b.clicks("Save what surprised us")
+	tries[bool](b, "the answer is not saved", `document.querySelector("[name=surprised]")?.defaultValue === "no signal came" ? [true] : []`)
+	kept("another form was saved")
+}
+
+// TestTheCommandOfTheStopPageFollowsTheForm checks that the command does what the button would do.
+func TestTheCommandOfTheStopPageFollowsTheForm(t *testing.T) {
+	in := install(t)
+	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses","subject":{"models":["sim-large"]}}`, nil)
+	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
+	b.open("/stop?model=sim-large&incident=i-1&rung=5&for=30m")
+	const command = "andon propose unknown model=sim-large --incident i-1 --apply 5"
+	b.reads(command + " --for 30m --reason")
+	evaluate[bool](b, `(document.querySelector("[name=fallback5][value=none]").click(), document.querySelector("[name=for][value='2h']").click(), true)`)
+	b.types("#why", "it's wrong")
+	b.reads(command + ` --fallback none --for 2h --reason 'it'\''s wrong'`)
+}

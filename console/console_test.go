@@ -119,6 +119,26 @@ func TestNoFieldHidesAPropertyOfItsForm(t *testing.T) {
 	}
 }
 
+// A live page keeps open only those details that it can find again by their id.
+func TestEveryDetailsHasAnID(t *testing.T) {
+	names, err := fs.Glob(pages, "pages/*.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+	details := regexp.MustCompile(`<details[^>]*>`)
+	for _, name := range names {
+		text, err := pages.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, tag := range details.FindAllString(string(text), -1) {
+			if !strings.Contains(tag, ` id="`) {
+				t.Errorf("%s: %s closes when the page is read again; give it an id", name, tag)
+			}
+		}
+	}
+}
+
 // Templates are parsed when they are first shown, so a start does not find their mistakes.
 func TestEveryTemplateParses(t *testing.T) {
 	var s site

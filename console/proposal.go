@@ -30,7 +30,8 @@ type proposalRow struct {
 	Fallback string              // what callers get: "" for Instead, or none
 	Figures  []figure
 	Orgs     []orgBar
-	Command  string // that does the same
+	Command  string // that does the same, up to Flags
+	Flags    string // the rest of it: what the operator chooses and writes on the page
 }
 
 // figure is one of the numbers that say what a proposal reaches.
@@ -179,7 +180,7 @@ func digest(c *correction.Correction) string {
 // flags are the names under which andon propose takes what it does not take as NAME=VALUE.
 var flags = map[string]string{"feature": "--tool", "text": "--pattern"}
 
-// command returns the command that applies a proposal of this situation.
+// command returns the command that applies a proposal of this situation, up to its chosen flags.
 func (d *stopData) command(rank int) string {
 	args := []string{"propose", d.Threat}
 	for _, s := range d.Subjects {
@@ -192,11 +193,23 @@ func (d *stopData) command(rank int) string {
 	if d.Incident != "" {
 		args = append(args, "--incident", d.Incident)
 	}
+	return words.Command(append(args, "--apply", strconv.Itoa(rank))...)
+}
+
+// chosenFlags returns the flags for what the form holds. console.js writes them again when it changes.
+func (d *stopData) chosenFlags(fallback string) string {
+	var args []string
+	if fallback != "" {
+		args = append(args, "--fallback", fallback)
+	}
+	if d.For != "" {
+		args = append(args, "--for", d.For)
+	}
 	reason := d.Reason
 	if reason == "" {
 		reason = "…"
 	}
-	return words.Command(append(args, "--apply", strconv.Itoa(rank), "--reason", reason)...)
+	return strings.TrimPrefix(words.Command(append(args, "--reason", reason)...), "andon ")
 }
 
 // suggestion is something that a restriction may be about.

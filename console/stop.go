@@ -224,10 +224,10 @@ func askStop(v *visit, d stopData) error {
 	narrow := false
 	for _, p := range list.Proposals {
 		r := newProposalRow(p)
-		r.Command = d.command(p.Rank)
 		if p.Rank == d.Chosen {
 			r.Fallback = d.Fallback
 		}
+		r.Command, r.Flags = d.command(p.Rank), d.chosenFlags(r.Fallback)
 		q := api.AuthorityQuestion{Act: "tighten", Kind: string(p.Correction.Kind), Level: p.Correction.Params.Level}
 		if p.Preview != nil {
 			d.Coverage, q.Share = &p.Preview.Coverage, p.Preview.ShareOfTraffic

@@ -14,6 +14,9 @@
     return e;
   };
 
+  // quote makes a text one word of a POSIX shell.
+  const quote = (text) => /^[\w@%+=:,./-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'";
+
   // load fetches a page of the console. If the session has ended, the browser goes to the log-in.
   const load = async (address, headers) => {
     const answer = await fetch(address, { headers, signal: AbortSignal.timeout(10000) });
@@ -107,6 +110,51 @@
     }
   });
 
+  // ---- forms ----------------------------------------------------------
+
+  // The command on the stop page does what its button does: it follows the form.
+  for (const flags of all("[data-flags]")) {
+    const form = flags.closest("form");
+    const write = () => {
+      const values = new FormData(form);
+      const chosen = [["--fallback", values.get("fallback" + flags.dataset.flags)], ["--for", values.get("for")], ["--reason", values.get("reason") || "…"]];
+      flags.textContent = chosen.filter(([, value]) => value).map(([flag, value]) => flag + " " + quote(value)).join(" ");
+    };
+    form.addEventListener("input", write);
+    addEventListener("pageshow", write); // the browser may have filled the form in again
+  }
+
+  const ticks = (field) => field.type === "checkbox" || field.type === "radio";
+  const changed = (field) => {
+    if (ticks(field)) return field.checked !== field.defaultChecked;
+    if (field.options) return field.selectedIndex !== Math.max(0, [...field.options].findIndex((o) => o.defaultSelected));
+    return field.value !== field.defaultValue;
+  };
+  const purpose = (form) => form.getAttribute("action") + "/" + (at("input[name=item]", form)?.value ?? "");
+
+  // Sending one form loads a new page. What is written in the other forms is carried over to that
+  // page, and no further. Confirmations are never carried over: they have no name, or are in form.confirm.
+  const drafts = () => all("#main form[method=post]:not(.confirm)");
+  const fields = (form) => all("input[name]:not([type=hidden], [type=file], [type=password]), select, textarea", form);
+  const shape = (form) => [purpose(form), ...fields(form).map((field) => field.name + (ticks(field) ? "=" + field.value : ""))].join(" ");
+  const only = (key) => { const found = drafts().filter((form) => shape(form) === key); return found.length === 1 ? found[0] : null; };
+  try {
+    const carried = JSON.parse(sessionStorage.andonDrafts || "[]");
+    delete sessionStorage.andonDrafts;
+    for (const [key, i, value] of carried) {
+      const form = only(key), field = form && fields(form)[i];
+      if (!field) continue;
+      field[ticks(field) ? "checked" : "value"] = value;
+      form.closest("details")?.setAttribute("open", "");
+    }
+    main?.addEventListener("submit", (e) => {
+      sessionStorage.andonDrafts = JSON.stringify(drafts().filter((form) => form !== e.target && only(shape(form))).flatMap((form) =>
+        fields(form).flatMap((field, i) => changed(field) ? [[shape(form), i, ticks(field) ? field.checked : field.value]] : [])));
+    });
+  } catch {
+    // the browser allows no storage
+  }
+
   // ---- what happens ---------------------------------------------------
 
   const rows = (root) => all("tbody tr, .rows > li, .log > li", root);
@@ -135,11 +183,6 @@
     return (within || above) && upTo(names(was)).join("\n") !== upTo(names(will)).join("\n");
   });
 
-  const changed = (field) => {
-    if (field.type === "checkbox" || field.type === "radio") return field.checked !== field.defaultChecked;
-    if (field.options) return field.selectedIndex !== Math.max(0, [...field.options].findIndex((o) => o.defaultSelected));
-    return field.value !== field.defaultValue;
-  };
   const writing = (part) => all("input, select, textarea", part).some((field) => field === document.activeElement || changed(field));
 
   const parts = (root) => all(":scope > :not(.two), :scope > .two > div > *", root);
@@ -147,7 +190,6 @@
 
   // guard returns what must stay of a part in which the reader writes: the forms with their text and
   // the version that was read, so that the rest goes on; or all of it, if the new page lacks one.
-  const purpose = (form) => form.getAttribute("action") + "/" + (at("input[name=item]", form)?.value ?? "");
   let pairs = 0;
   const guard = (part, fresh) => {
     const forms = all("form", part).filter(writing), twins = forms.map((form) => all("form", fresh).filter((twin) => purpose(twin) === purpose(form)));
@@ -248,7 +290,7 @@
     for (const cord of all("a.cord")) set(cord, "href", "#without");
     for (const time of all(".from", lost)) time.textContent = from;
     const model = at("#victim", lost);
-    model.addEventListener("change", () => { at(".model", without).textContent = /^[\w@%+=:,./-]+$/.test(model.value) ? model.value : "'" + model.value.replaceAll("'", "'\\''") + "'"; });
+    model.addEventListener("change", () => { at(".model", without).textContent = quote(model.value); });
     main.prepend(band);
     main.append(without);
     news.replaceChildren();
