@@ -148,8 +148,8 @@ func TestWordsOfTheWholeToolkit(t *testing.T) {
 	}
 }
 
-// While the control plane waits for a gateway, the message does not say that it is down.
-func TestALateAnswerSaysWhoIsWaitedFor(t *testing.T) {
+// While the control plane is only slow, the message neither says that it is down nor guesses a cause.
+func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
 	for _, there := range []bool{true, false} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/healthz" && there {
@@ -165,7 +165,7 @@ func TestALateAnswerSaysWhoIsWaitedFor(t *testing.T) {
 		Main(t.Context(), term.Env{Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
 			Lookup: func(string) (string, bool) { return "", false }})
 		s.Close()
-		if text := said.String(); strings.Contains(text, "emergency sign") == there || strings.Contains(text, "waits for a gateway") != there {
+		if text := said.String(); strings.Contains(text, "emergency sign") == there || strings.Contains(text, "is up") != there || strings.Contains(text, "gateway") {
 			t.Errorf("there %v: %q", there, text)
 		}
 	}

@@ -107,7 +107,7 @@ func (c *Command) Reach() (*Client, error) {
 		cl.Late = func(answered <-chan struct{}) {
 			text := fmt.Sprintf("no answer yet from %s (from %s); to act without the control plane: andon emergency sign --help\n", cl.Base, cl.From)
 			if cl.Healthy() {
-				text = "the control plane is up, but waits for a gateway that does not answer\n"
+				text = "the control plane is up, and has not answered this command yet\n" // the cause is not known here
 			}
 			select {
 			case <-answered:
