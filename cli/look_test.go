@@ -89,6 +89,8 @@ func TestExplain(t *testing.T) {
 	f := newFake(t).on("GET /requests/r-1", 200, `{"request_id":"r-1","decisions":[{"request_id":"r-1","gateway":"gw-1","at":"2026-11-20T11:00:00Z","revision":6,"api":"openai.chat","model":"sim-large","org":"acme","action":"refused","status":503,"corrections":["c-1"]}],
 		"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"leak"}]}`)
 	f.run(t, "explain", "r-1").want(t, 0, "r-1  refused with 503 Service Unavailable", "on gw-1 under revision 6", "openai.chat, model sim-large, org acme", "because of c-1", "leak")
+	f.on("GET /requests/r-5", 200, `{"request_id":"r-5","decisions":[{"request_id":"r-5","action":"clamped","status":200,"model":"sim-large","corrections":["c-2"]}]}`)
+	f.run(t, "explain", "r-5").want(t, 0, "r-5  changed") // it may have been a pin
 	f.run(t, "explain", "r-2").want(t, 1, "nothing here")
 	f.on("GET /requests/r-4", 200, `{"request_id":"r-4","decisions":[{"request_id":"r-4","gateway":"gw-1","at":"2026-11-20T11:00:00Z","revision":6,"action":"fallback","status":200,"model":"sim-large","served_by":"sim-small","corrections":["c-1"]}]}`)
 	f.run(t, "explain", "r-4").want(t, 0, "model sim-large, served by sim-small", "because of c-1")

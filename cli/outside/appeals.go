@@ -82,7 +82,7 @@ var lookups = map[string]string{
 func (c *command) printAppeal(v *api.Appeal) {
 	c.Printf("%s  %s  received %s (%s)\n", v.ID, v.Status, v.ReceivedAt.Format(time.RFC3339), term.Until(v.ReceivedAt, c.Now()))
 	if call := v.Call; call != nil {
-		c.row("request", call.Request+" to "+call.Model+": "+call.Action+" "+term.Until(call.At, c.Now()))
+		c.row("request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+term.Until(call.At, c.Now()))
 		c.row("its caller", cmp.Or(caller(call), "not identified")+" (the appellant may be another person)")
 	} else {
 		c.row("request", v.Request)

@@ -55,7 +55,7 @@ the caller is added to what you give.`,
 }
 
 func (c *command) printDecision(d *order.Decision) {
-	what := d.Action
+	what := term.Action(d.Action)
 	if d.Status != 0 {
 		what += " with " + strconv.Itoa(d.Status) + " " + http.StatusText(d.Status)
 	}

@@ -189,3 +189,12 @@ func NotYet(err error, verb string, p Params) error {
 	out.Allowed = nil
 	return &out
 }
+
+// Action returns the action of an order.Decision for people. Gateways report every change of a
+// call as clamped, including pins, removed tools and redactions.
+func Action(action string) string {
+	if action == order.ActionClamped {
+		return order.OutcomeChanged
+	}
+	return action
+}
