@@ -1,14 +1,17 @@
 package prepare
 
 import (
+	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/plan"
 )
 
 func (c *command) planWaiveCmd() *cobra.Command {
@@ -18,7 +21,10 @@ func (c *command) planWaiveCmd() *cobra.Command {
 		Long: `Accept a finding of andon plan check for a limited time. The authority rules for the
 act "plan" apply, and the waiver is recorded in the ledger. When it ends, the finding
 blocks again. You cannot waive a finding about yourself. andon plan check shows the rule
-and the subject of each finding.`,
+and the subject of each finding.
+
+If the plan in force has no such finding, it asks first at a terminal, and warns otherwise:
+the waiver may be for a plan that is not applied yet.`,
 		Example: `  andon plan waive ANDON-PLAN-801 contact/desk --until 2027-01-31 --reason "the new address answers next week"`,
 		Args:    term.Exactly(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -28,6 +34,11 @@ and the subject of each finding.`,
 			end, err := endOf(until, c.Now())
 			if err != nil {
 				return err
+			}
+			if c.Interactive && c.Output != "json" && c.lacksFinding(cmd.Context(), args[0], args[1]) &&
+				!c.Confirm("the plan in force has no finding "+args[0]+" for "+args[1]+" (andon plan check). Waive it anyway, for a later plan?") {
+				c.Printf("nothing was done\n")
+				return term.Exits(term.ExitFailed, "not confirmed")
 			}
 			body := map[string]any{"rule": args[0], "subject": args[1], "reason": reason, "until": end.Format(time.RFC3339)}
 			return term.Send(c.Command, cmd, http.MethodPost, "/readiness/waivers", body, func(w *api.Waiver) error {
@@ -43,6 +54,14 @@ and the subject of each finding.`,
 	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
 	cmd.Flags().StringVar(&until, "until", "", "last day, such as 2027-01-31 (UTC), or a time, such as 2027-01-31T12:00:00Z (required)")
 	return cmd
+}
+
+// lacksFinding reports whether the plan in force was checked by a rule and has no finding of it about
+// a subject. It returns false if that cannot be found out.
+func (c *command) lacksFinding(ctx context.Context, rule, subject string) bool {
+	r, err := c.checked(ctx, nil, false)
+	return err == nil && !slices.ContainsFunc(r.NotMade, func(n plan.NotMade) bool { return n.Rule == rule }) &&
+		!slices.ContainsFunc(r.Findings, func(f plan.Finding) bool { return f.Rule == rule && f.Subject == subject })
 }
 
 // endOf parses a day, and returns its end in UTC, or a time.
