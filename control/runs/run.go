@@ -252,6 +252,10 @@ func Happens(r *playbook.Run, kind string, e playbook.Event, now time.Time, by s
 		if open := r.Open(); kind == playbook.Ended && len(open) > 0 {
 			p.Allowed, p.Hint = open, "complete what is open, or give a reason for ending the run without it"
 		}
+		if first := r.Before(e.Step); len(first) > 0 && r.State == playbook.Running && kind != playbook.Ended {
+			p.Detail = fmt.Sprintf("step %q is waiting for earlier steps: %s", e.Step, strings.Join(first, ", "))
+			p.Hint = "andon runs show " + r.ID
+		}
 		if r.State == playbook.OnHold {
 			p.Hint = "andon runs resume " + r.ID
 		}
