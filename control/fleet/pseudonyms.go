@@ -126,7 +126,7 @@ func (c pseudonymKeys) ListWarnings(name string) []api.Warning {
 	return out
 }
 
-// liveNames lists the live gateways for which is returns true. The caller holds mu.
+// liveNames names the live gateways for which is returns true, as Each does. The caller holds mu.
 func (c pseudonymKeys) liveNames(is func(*Point) bool) string {
 	var names []string
 	for _, p := range c.fleet.Live() {
@@ -134,6 +134,15 @@ func (c pseudonymKeys) liveNames(is func(*Point) bool) string {
 			names = append(names, p.Gateway)
 		}
 	}
-	slices.Sort(names)
-	return strings.Join(names, ", ")
+	return Each(names)
+}
+
+// Each names gateways as the subject of a verb in the singular: "gw-1", or "each of gw-1, gw-2".
+// It returns "" for none.
+func Each(names []string) string {
+	all := strings.Join(slices.Sorted(slices.Values(names)), ", ")
+	if len(names) > 1 {
+		return "each of " + all
+	}
+	return all
 }

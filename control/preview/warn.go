@@ -35,8 +35,7 @@ func standInWarnings(cor *correction.Correction, needs []string, live []*fleet.P
 	}
 	var out []api.Warning
 	for what, who := range names {
-		slices.Sort(who)
-		out = append(out, api.Warning{Code: "stand_in", Detail: strings.Join(who, ", ") + " runs an earlier release of Andon and enforces a stricter form until it is updated: it " + what})
+		out = append(out, api.Warning{Code: "stand_in", Detail: fleet.Each(who) + " runs an earlier release of Andon and enforces a stricter form until it is updated: it " + what})
 	}
 	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
 	return out
