@@ -2,6 +2,7 @@ package prepare
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"net/url"
 	"slices"
@@ -36,7 +37,7 @@ the waiver may be for a plan that is not applied yet.`,
 				return err
 			}
 			if c.Interactive && c.Output != "json" && c.lacksFinding(cmd.Context(), args[0], args[1]) &&
-				!c.Confirm("the plan in force has no finding "+args[0]+" for "+args[1]+" (andon plan check). Waive it anyway, for a later plan?") {
+				!c.Confirm("there is no finding "+args[0]+" for "+args[1]+" (andon plan check). Waive it anyway, for a plan that is not in force yet?") {
 				c.Printf("nothing was done\n")
 				return term.Exits(term.ExitFailed, "not confirmed")
 			}
@@ -56,10 +57,13 @@ the waiver may be for a plan that is not applied yet.`,
 	return cmd
 }
 
-// lacksFinding reports whether the plan in force was checked by a rule and has no finding of it about
-// a subject. It returns false if that cannot be found out.
+// lacksFinding reports whether no plan is in force, or a rule was checked and found nothing about a
+// subject. It returns false if that cannot be found out.
 func (c *command) lacksFinding(ctx context.Context, rule, subject string) bool {
 	r, err := c.checked(ctx, nil, false)
+	if p := new(term.Problem); errors.As(err, &p) {
+		return p.Code == "no_plan"
+	}
 	return err == nil && !slices.ContainsFunc(r.NotMade, func(n plan.NotMade) bool { return n.Rule == rule }) &&
 		!slices.ContainsFunc(r.Findings, func(f plan.Finding) bool { return f.Rule == rule && f.Subject == subject })
 }
