@@ -20,43 +20,18 @@ const maxObserved = 1 << 20
 // to be known first (up to 16 MiB). Until then the caller can still get a refusal or the
 // answer of a fallback. It returns what forward returns.
 func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool {
-	x.grow(32 << 10)
-	buf := x.buf[:cap(x.buf)]
-	held := len(buf)
-	metered := answered(resp) && x.limits().metered()
-	retrieved := answered(resp) && x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
-	screened := x.filters().screensPlain(c)
-	begins := answered(resp) && (x.begin.kind != "" || x.begin.about != nil)
-	if metered || retrieved || screened || x.tap.reads() || len(x.observed.trials) > 0 || begins && x.begin.kind != kindResponse {
-		held = maxEvent // its usage, its model, or text to be filtered may be at its end
-	} else if x.g.observed != nil && x.rt.Op == wire.OpGenerate {
-		held = maxObserved // so may the provider's refusal
+	a := plainAnswer{x: x, c: c, conn: conn, resp: resp, screened: x.filters().screensPlain(c)}
+	if answered(resp) {
+		a.metered = x.limits().metered()
+		a.retrieved = x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
+		a.begins = x.begin.kind != "" || x.begin.about != nil
 	}
-	n, err := 0, error(nil)
-	for err == nil && n < held {
-		if n == len(buf) {
-			x.buf = append(buf, make([]byte, len(buf))...)
-			buf = x.buf
-		}
-		var k int
-		if k, err = resp.Body.Read(buf[n:]); k > 0 {
-			x.provider().heard()
-		}
-		n += k
+	err := a.read()
+	x.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
+	if err != nil {
+		return a.brokeOff()
 	}
-	whole := err == io.EOF
-	x.unused = whole && refusedUnused(resp.StatusCode, buf[:n])
-	if err != nil && !whole {
-		conn.Close()
-		if c.state.Load() != running || !c.state.CompareAndSwap(running, done) {
-			return false
-		}
-		x.signals().upstreamFailed(c)
-		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
-			Detail: "the provider broke off in the middle of its answer", Retry: true})
-		return true
-	}
-	if p := x.provider().misconfigured(c, resp, buf[:n]); p != nil {
+	if p := x.provider().misconfigured(c, resp, a.body); p != nil {
 		conn.Close()
 		if !c.state.CompareAndSwap(running, done) {
 			return false
@@ -65,118 +40,219 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 		return true
 	}
 	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
-	if x.limits().rebound(c, resp, buf[:n], whole) { // the call is repeated
+	if why, again := a.check(); again {
 		conn.Close()
 		return false
-	}
-	if why := x.limits().misfit(buf[:n]); why != nil {
+	} else if why != nil {
 		conn.Close()
 		return x.deny(c, why, "")
 	}
-	if x.unused && x.rewrite.Tally && bytes.Contains(buf[:n], []byte("stream_options")) {
-		x.g.silent.Store(c.model.host, nil) // the call is repeated without stream_options
+	a.observe()
+	out, why, fallback := a.screen()
+	if why != nil {
 		conn.Close()
+		return x.deny(c, why, fallback)
+	}
+	if a.whole {
+		return a.sendWhole(out)
+	}
+	a.sendInPieces()
+	return true
+}
+
+// plainAnswer is an answer that is not a stream, on its way to the caller.
+type plainAnswer struct {
+	x    *exchange
+	c    *call
+	conn *upstream.Conn
+	resp *http.Response
+
+	body      []byte // what was read before anything is sent
+	whole     bool   // that is all of it
+	metered   bool   // a limit counts its tokens
+	retrieved bool   // it is a stored answer that is fetched again
+	screened  bool   // a filter applies to it
+	begins    bool   // it tells of a job at the provider
+}
+
+// enough returns how many bytes have to be read before the first is sent.
+func (a *plainAnswer) enough() int {
+	x := a.x
+	switch {
+	case a.metered, a.retrieved, a.screened, x.tap.reads(), len(x.observed.trials) > 0, a.begins && x.begin.kind != kindResponse:
+		return maxEvent // its usage, its model, or text to be filtered may be at its end
+	case x.g.observed != nil && x.rt.Op == wire.OpGenerate:
+		return maxObserved // so may the provider's refusal
+	}
+	return len(x.buf)
+}
+
+// read reads into x.buf until the answer ends or there is enough. The end is no error.
+func (a *plainAnswer) read() (err error) {
+	x := a.x
+	x.grow(32 << 10)
+	x.buf = x.buf[:cap(x.buf)]
+	n := 0
+	for enough := a.enough(); err == nil && n < enough; {
+		if n == len(x.buf) {
+			x.buf = append(x.buf, make([]byte, n)...)
+		}
+		var k int
+		if k, err = a.resp.Body.Read(x.buf[n:]); k > 0 {
+			x.provider().heard()
+		}
+		n += k
+	}
+	if a.body, a.whole = x.buf[:n], err == io.EOF; a.whole {
+		return nil
+	}
+	return err
+}
+
+// brokeOff answers a call whose provider broke off, unless it was ended here. It returns what
+// forward returns.
+func (a *plainAnswer) brokeOff() bool {
+	a.conn.Close()
+	if !a.c.state.CompareAndSwap(running, done) {
 		return false
 	}
-	if whole && answered(resp) && x.limits().beyond(buf[:n]) {
-		conn.Close()
-		x.wr.Usage(x.rt, buf[:n], &x.usage)
-		return x.deny(c, x.limits().unheld(), "")
+	a.x.signals().upstreamFailed(a.c)
+	a.x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
+		Detail: "the provider broke off in the middle of its answer", Retry: true})
+	return true
+}
+
+// check notes the job that the answer tells of. It returns why the caller must not get the answer, or
+// that the call has to be repeated in another form.
+func (a *plainAnswer) check() (why *reason, again bool) {
+	x, c := a.x, a.c
+	if x.limits().rebound(c, a.resp, a.body, a.whole) {
+		return nil, true
 	}
-	if begins && (whole || x.begin.kind == kindResponse) {
-		x.jobs().note(c, buf[:n])
+	if why := x.limits().misfit(a.body); why != nil {
+		return why, false
 	}
-	if retrieved && n > 0 {
-		why := x.jobs().retrieved(c, buf[:n], whole)
-		if why != nil {
-			conn.Close()
-			return x.deny(c, why, "")
+	if x.unused && x.rewrite.Tally && bytes.Contains(a.body, []byte("stream_options")) {
+		x.g.silent.Store(c.model.host, nil) // so that it is sent without them
+		return nil, true
+	}
+	if a.whole && answered(a.resp) && x.limits().beyond(a.body) {
+		x.wr.Usage(x.rt, a.body, &x.usage)
+		return x.limits().unheld(), false
+	}
+	if a.begins && (a.whole || x.begin.kind == kindResponse) {
+		x.jobs().note(c, a.body)
+	}
+	if a.retrieved && len(a.body) > 0 {
+		return x.jobs().retrieved(c, a.body, a.whole), false
+	}
+	return nil, false
+}
+
+// observe shows a whole answer to monitors and signals.
+func (a *plainAnswer) observe() {
+	if !a.whole {
+		return
+	}
+	if a.x.tap.reads() && answered(a.resp) {
+		a.x.signals().tapAnswer(a.c, a.body)
+	}
+	a.x.signals().observeAnswer(a.body)
+}
+
+// screen returns what the filters let pass, or why they withhold it and which model may serve instead.
+func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
+	x := a.x
+	if !a.screened && !x.filters().screensPlain(a.c) { // a filter may have come into force meanwhile
+		return a.body, nil, ""
+	}
+	if !a.whole {
+		return nil, &reason{status: http.StatusBadGateway, code: "answer_too_large", detail: "this answer is too large for the filters in force"}, ""
+	}
+	if out, why, fallback = x.filters().screenPlain(a.c, a.body); why == nil {
+		return out, nil, ""
+	}
+	if hit := x.answer.hit; hit != nil && hit.Cause == filter.Unreadable {
+		why = &answerUnreadable
+		if !answered(a.resp) { // an error page, for instance: the caller needs its status
+			why = &reason{status: max(a.resp.StatusCode, http.StatusBadRequest), code: "upstream_error",
+				detail: "the provider refused the request or failed, and the filters in force cannot read its error message"}
 		}
 	}
-	out := buf[:n]
-	if x.tap.reads() && whole && answered(resp) {
-		x.signals().tapAnswer(c, out)
+	if a.metered {
+		a.count()
 	}
-	if whole {
-		x.signals().observeAnswer(out)
-	}
-	if screened || x.filters().screensPlain(c) { // a filter may have come into force meanwhile
-		if !whole {
-			conn.Close()
-			return x.deny(c, &reason{status: http.StatusBadGateway, code: "answer_too_large", detail: "this answer is too large for the filters in force"}, "")
-		}
-		var why *reason
-		var fallback string
-		if out, why, fallback = x.filters().screenPlain(c, buf[:n]); why != nil {
-			conn.Close()
-			if hit := x.answer.hit; answered(resp) && hit != nil && hit.Cause == filter.Unreadable {
-				why = &answerUnreadable
-			} else if !answered(resp) && hit != nil && hit.Cause == filter.Unreadable {
-				// An error page, for instance: the caller needs its status.
-				why = &reason{status: max(resp.StatusCode, http.StatusBadRequest), code: "upstream_error",
-					detail: "the provider refused the request or failed, and the filters in force cannot read its error message"}
-			}
-			if metered && !x.wr.Usage(x.rt, buf[:n], &x.usage) {
-				x.estimated(n)
-			}
-			return x.deny(c, why, fallback)
-		}
-	}
-	if whole {
-		if !c.state.CompareAndSwap(running, done) {
-			conn.Close()
-			return false
-		}
-		conn.Release(resp)
-		if x.limits().tallies(c, metered) && answered(resp) {
-			if metered || x.limits().calls(c) {
-				x.agents().follow(buf[:n])
-			}
-			if !x.wr.Usage(x.rt, buf[:n], &x.usage) {
-				x.estimated(n)
-			}
-		}
-		if ids := x.answer.redacted; len(ids) > 0 {
-			x.g.observer().record(x, c, order.ActionClamped, http.StatusOK, ids)
-		}
-		x.provider().copyHead(c, resp, int64(len(out)))
-		x.w.Write(out)
-		x.g.metrics.outcome(x, "ok")
-		return true
-	}
-	// Too large to hold in memory: from here on, ending the call breaks the connection.
-	x.provider().copyHead(c, resp, resp.ContentLength)
-	defer conn.Close()
-	var last tail
-	tallied := x.limits().tallies(c, metered) && answered(resp)
-	for {
-		if tallied {
-			x.estimated(n)
-			last.add(buf[:n])
-		}
-		x.deadline(c)
-		if _, werr := x.w.Write(buf[:n]); werr != nil {
-			c.depart()
-			return true
-		}
-		if err == io.EOF {
-			x.ended(last)
-			if c.state.CompareAndSwap(running, done) {
-				x.g.metrics.outcome(x, "ok")
-			}
-			return true
-		}
-		n, err = resp.Body.Read(buf)
-		if err != nil && err != io.EOF || c.state.Load() != running {
-			x.brokenPlain(c)
-			panic(http.ErrAbortHandler)
-		}
+	return nil, why, fallback
+}
+
+// count takes the usage from a whole answer, or estimates it.
+func (a *plainAnswer) count() {
+	if x := a.x; !x.wr.Usage(x.rt, a.body, &x.usage) {
+		x.estimated(len(a.body))
 	}
 }
 
-// brokenPlain records why an answer is broken off after its caller has received part of it.
+// sendWhole answers the caller with out, and reports false if the call was ended before.
+func (a *plainAnswer) sendWhole(out []byte) bool {
+	x, c := a.x, a.c
+	if !c.state.CompareAndSwap(running, done) {
+		a.conn.Close()
+		return false
+	}
+	a.conn.Release(a.resp)
+	if x.limits().tallies(c, a.metered) && answered(a.resp) {
+		if a.metered || x.limits().calls(c) {
+			x.agents().follow(a.body)
+		}
+		a.count()
+	}
+	if ids := x.answer.redacted; len(ids) > 0 {
+		x.g.observer().record(x, c, order.ActionClamped, http.StatusOK, ids)
+	}
+	x.provider().copyHead(c, a.resp, int64(len(out)))
+	x.w.Write(out)
+	x.g.metrics.outcome(x, "ok")
+	return true
+}
+
+// sendInPieces passes on an answer that is too large to hold in memory. From here on, ending the
+// call breaks the connection.
+func (a *plainAnswer) sendInPieces() {
+	x, c := a.x, a.c
+	x.provider().copyHead(c, a.resp, a.resp.ContentLength)
+	defer a.conn.Close()
+	var last tail
+	var err error
+	tallied := x.limits().tallies(c, a.metered) && answered(a.resp)
+	for n := len(a.body); ; {
+		if tallied {
+			x.estimated(n)
+			last.add(x.buf[:n])
+		}
+		x.deadline(c)
+		if _, err := x.w.Write(x.buf[:n]); err != nil {
+			c.depart()
+			return
+		}
+		if err == io.EOF {
+			break
+		}
+		n, err = a.resp.Body.Read(x.buf)
+		if err != nil && err != io.EOF || c.state.Load() != running {
+			a.broken()
+			panic(http.ErrAbortHandler)
+		}
+	}
+	x.ended(last)
+	if c.state.CompareAndSwap(running, done) {
+		x.g.metrics.outcome(x, "ok")
+	}
+}
+
+// broken records why an answer is broken off after its caller has received part of it.
 // The caller only sees the connection close; `andon explain` gives the reason.
-func (x *exchange) brokenPlain(c *call) {
+func (a *plainAnswer) broken() {
+	x, c := a.x, a.c
 	switch c.state.Load() {
 	case cut:
 		p := x.g.problem(c, c.why.Load())
