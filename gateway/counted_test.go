@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/correction"
+	"andon/gateway/limit"
 )
 
 func rateBy(metric string, limit int, window string) string {
@@ -71,6 +74,15 @@ func TestReservedIsNotUsedUp(t *testing.T) {
 	after, _, _ = strings.Cut(after, ",")
 	if wait, _ := strconv.Atoi(after); a.status != 429 || a.header.Get("X-Should-Retry") != "false" || strings.Contains(a.body, "reserved") || wait < 2 {
 		t.Errorf("used up: %d %v %s", a.status, a.header, a.body)
+	}
+}
+
+// A gateway that has used its part of a shared limit must not tell callers that the limit is used up.
+func TestAUsedPartIsNotAUsedLimit(t *testing.T) {
+	most := int64(100)
+	rule := &correction.Rule{Correction: &correction.Correction{Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: &most}}}
+	if usedUp, part := held(rule, limit.Denial{}), held(rule, limit.Denial{Share: true}); usedUp != "" || part == "" {
+		t.Errorf("explanation of a used limit: %q; of a used part: %q", usedUp, part)
 	}
 }
 

@@ -3,8 +3,6 @@ package gateway
 import (
 	"context"
 	"net/http"
-	"strconv"
-	"strings"
 	"time"
 
 	"andon/correction"
@@ -152,15 +150,17 @@ func (x limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limi
 	return &reason{ruleset: rl, refused: v.Refused, detail: held(rule, no)}, v.Fallback(c.model.Fallback)
 }
 
-// held explains that the rest of a limit is reserved for running calls. It returns "" if the
-// limit is used up, or if running calls are what it counts.
+// held explains a refusal under a limit that is not used up: its rest is reserved for running calls,
+// or for other gateways. It returns "" if the limit is used up, or if running calls are what it counts.
 func held(rule *correction.Rule, no limit.Denial) string {
 	p := &rule.Correction.Params
-	if !no.Held || p.Window == 0 {
-		return ""
+	switch {
+	case no.Share:
+		return "What is left of the " + limitOf(p) + " is reserved for other gateways at the moment. Ask again in a second."
+	case no.Held && p.Window > 0:
+		return "What is left of the " + limitOf(p) + " is reserved for calls that are running. Ask again when one of them has ended."
 	}
-	return "What is left of the limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ") + " in " + p.Window.String() +
-		" is reserved for calls that are running. Ask again when one of them has ended."
+	return ""
 }
 
 // fallbackOf returns the model that a correction names as its fallback.

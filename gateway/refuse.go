@@ -217,14 +217,19 @@ func detail(top *correction.Correction) string {
 	case correction.Capability:
 		return capability(&top.Params)
 	}
-	limit := "The limit of " + strconv.FormatInt(*top.Params.Limit, 10) + " " + strings.ReplaceAll(top.Params.Metric, "_", " ")
-	if *top.Params.Limit == 1 {
+	return "The " + limitOf(&top.Params) + " is reached."
+}
+
+// limitOf names the limit of a rate correction, such as "limit of 10 requests in 1m".
+func limitOf(p *correction.Params) string {
+	limit := "limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+	if *p.Limit == 1 {
 		limit = strings.TrimSuffix(limit, "s")
 	}
-	if top.Params.Window > 0 {
-		limit += " in " + top.Params.Window.String()
+	if p.Window > 0 {
+		limit += " in " + p.Window.String()
 	}
-	return limit + " is reached."
+	return limit
 }
 
 // capability says which part of a model is switched off.
