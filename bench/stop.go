@@ -71,7 +71,7 @@ func stopRow(b *bench) (*result, error) {
 }
 
 func stop10kRow(b *bench) (*result, error) {
-	return b.stops(min(pick(b, 10_000, 3000, 3000), int(b.files)-1000), 3, time.Second, pick(b, 5, 1, 1), 0.6)
+	return b.stops(min(pick(b, 10_000, 3000, 10_000), int(b.files)-1000), 3, time.Second, pick(b, 5, 1, 1), 0.6)
 }
 
 // stops ends n streams that are spread over several gateways, and over as many HAProxy processes, in
