@@ -57,13 +57,17 @@ func TestNothingAcknowledgedIsLost(t *testing.T) {
 		}
 		c.ready()
 		c.check(round)
-		killed := make(chan struct{})
+		if round%2 == 0 { // a slow machine acknowledges nothing before the kill
+			c.block()
+		}
+		killed, after := make(chan struct{}), time.Duration(c.rand.IntN(40_000))*time.Microsecond
 		go func() {
-			time.Sleep(time.Duration(c.rand.IntN(40_000)) * time.Microsecond)
+			time.Sleep(after)
 			_ = c.cmd.Process.Kill()
 			close(killed)
 		}()
-		c.command()
+		for c.block() && c.sometimesLift() {
+		}
 		<-killed
 		c.kill()
 	}
@@ -172,32 +176,35 @@ func (c *crashes) api(method, path string, body, out any) error {
 	return json.Unmarshal(data, out)
 }
 
-// command sends commands until the program is killed. A command without an acknowledgement may
-// be in force or not.
-func (c *crashes) command() {
-	for {
-		user := fmt.Sprintf("u-%d", c.next)
-		c.next++
-		var made struct {
-			ID string `json:"id"`
-		}
-		body := map[string]any{"kind": "access", "params": map[string]any{"mode": "block"}, "scope": map[string]any{"users": []string{user}}, "reason": "crash test"}
-		if err := c.api(http.MethodPost, "/corrections", body, &made); err != nil {
-			return
-		}
-		c.blocked[user] = made.ID
-		for u, id := range c.blocked { // sometimes lift a block
-			if c.rand.IntN(3) > 0 {
-				break
-			}
-			delete(c.blocked, u) // from now on it may be lifted
-			if err := c.api(http.MethodPost, "/corrections/"+id+"/lift", map[string]any{"reason": "crash test"}, &made); err != nil {
-				return
-			}
-			c.lifted[id] = true
-			break
-		}
+// block blocks a new user, and reports whether that was acknowledged.
+func (c *crashes) block() bool {
+	user := fmt.Sprintf("u-%d", c.next)
+	c.next++
+	var made struct {
+		ID string `json:"id"`
 	}
+	body := map[string]any{"kind": "access", "params": map[string]any{"mode": "block"}, "scope": map[string]any{"users": []string{user}}, "reason": "crash test"}
+	if c.api(http.MethodPost, "/corrections", body, &made) != nil {
+		return false
+	}
+	c.blocked[user] = made.ID
+	return true
+}
+
+// sometimesLift lifts one block in a third of its calls. It reports false if that was not acknowledged.
+func (c *crashes) sometimesLift() bool {
+	if c.rand.IntN(3) > 0 {
+		return true
+	}
+	for user, id := range c.blocked {
+		delete(c.blocked, user) // from now on it may be lifted
+		if c.api(http.MethodPost, "/corrections/"+id+"/lift", map[string]any{"reason": "crash test"}, new(struct{})) != nil {
+			return false
+		}
+		c.lifted[id] = true
+		break
+	}
+	return true
 }
 
 // check compares what is in force, in the ledger and at the gateway, with what was
