@@ -64,7 +64,8 @@ func New(address, token string, ca *credential.Trusted) (*Client, error) {
 // HTTP returns the http.Client of a Client: it uses no proxy and does not follow redirects.
 func HTTP() *http.Client {
 	return &http.Client{
-		Transport: &http.Transport{Proxy: nil, DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, ResponseHeaderTimeout: 60 * time.Second, MaxIdleConnsPerHost: 4},
+		Transport: &http.Transport{Proxy: nil, DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, ResponseHeaderTimeout: 60 * time.Second, MaxIdleConnsPerHost: 4,
+			IdleConnTimeout: 5 * time.Second}, // less than the control plane waits, so that no command is sent just as it closes
 		CheckRedirect: func(*http.Request, []*http.Request) error {
 			return http.ErrUseLastResponse
 		},

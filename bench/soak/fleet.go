@@ -140,7 +140,7 @@ func (f *fleet) startControl(ctx context.Context) (err error) {
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
-	f.api.HTTP.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 8}
+	f.api.HTTP.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 8, IdleConnTimeout: 5 * time.Second}
 	return nil
 }
 
