@@ -68,6 +68,16 @@ type Correction struct {
 	Playbook bool     // a playbook applied it
 	Instead  []string // models that answer in place of those that it restricts
 	Verdict  string   // the last one of probes; "": none
+
+	Dependants []Dependant // the stops of dependent systems that were applied with it
+}
+
+// Dependant is the stop of a dependent system. It is not measured apart from the correction that it
+// was applied with, but it reaches callers whom that one excepts, and has times of its own.
+type Dependant struct {
+	correction.Correction
+	Times *measure.Restriction
+	Entry uint64 // that created it
 }
 
 // Wait is a period in which something waited for people.

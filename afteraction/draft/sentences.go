@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/measure"
 	"andon/notice"
 	"andon/probe/verdict"
 	"andon/trigger"
@@ -119,19 +120,29 @@ func (f *Facts) restrictions() (out []api.Sentence) {
 		if c.Verdict != "" && c.Verdict != verdict.Unknown {
 			text += " Probes found it " + verdict.Words(c.Verdict) + "."
 		}
-		switch {
-		case !r.Until.IsZero() && r.Until.Before(r.From):
-			text += " It ended before it began."
-		case !r.Until.IsZero():
-			text += " It ended after " + words.Span(r.Until.Sub(r.From)) + "."
-		case r.From.After(f.Now):
-			text += " It has not begun."
-		default:
-			text += " It is still in force."
+		text += " " + f.lasted(r)
+		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
+		for j := range c.Dependants {
+			d := &c.Dependants[j]
+			text += fmt.Sprintf(" %s was applied with it, for a dependent system: %s of %s. %s", d.ID, d.Does(), d.Reaches(), f.lasted(d.Times))
+			entries = append(entries, d.Entry)
 		}
-		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})})
+		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
 	}
 	return out
+}
+
+// lasted says how long a restriction was in force.
+func (f *Facts) lasted(r *measure.Restriction) string {
+	switch {
+	case !r.Until.IsZero() && r.Until.Before(r.From):
+		return "It ended before it began."
+	case !r.Until.IsZero():
+		return "It ended after " + words.Span(r.Until.Sub(r.From)) + "."
+	case r.From.After(f.Now):
+		return "It has not begun."
+	}
+	return "It is still in force."
 }
 
 func (f *Facts) told() (out []api.Sentence) {

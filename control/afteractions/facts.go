@@ -197,6 +197,7 @@ func (g *gatherer) addCorrections() {
 			}
 		}
 	}
+	dependants := g.dependants()
 	for _, x := range g.Measured.Restrictions {
 		r := g.s.Corrections[x.ID]
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
@@ -207,6 +208,7 @@ func (g *gatherer) addCorrections() {
 		for _, h := range r.History {
 			c.Entries = append(c.Entries, h.Entry)
 		}
+		c.Dependants = dependants[r.ID]
 		c.Instead = []string{r.Fallback}
 		for _, model := range r.Scope.Models {
 			if g.Plan != nil && r.Kind == correction.Stop && r.Fallback == "" && g.Plan.FallbackOf(model) != nil {
@@ -215,6 +217,19 @@ func (g *gatherer) addCorrections() {
 		}
 		g.Corrections, g.Models = append(g.Corrections, c), append(g.Models, r.Scope.Models...)
 	}
+}
+
+// dependants returns the stops of dependent systems, by the id of the correction that they were applied with.
+func (g *gatherer) dependants() map[string][]draft.Dependant {
+	of := map[string][]draft.Dependant{}
+	for _, r := range g.s.List {
+		if r.With != "" {
+			d := draft.Dependant{Correction: r.Correction, Times: measures.RestrictionFacts(g.s, r, g.Now), Entry: r.History[0].Entry}
+			d.Returned = nil // as it was applied, without stages
+			of[r.With] = append(of[r.With], d)
+		}
+	}
+	return of
 }
 
 // threads returns the ids of the subject's parts and corrections.
