@@ -122,6 +122,51 @@ func TestAWaitingChangeFollowsTheList(t *testing.T) {
 	}
 }
 
+// An approval does not undo what a later command has confirmed, even if that changed nothing.
+func TestALaterCommandEndsTheRequestThatWouldUndoIt(t *testing.T) {
+	type call struct{ method, path, body string }
+	load := func(from, to int) call { return call{"PUT", "/lists/banned?reason=r", numbered(from, to)} }
+	edit := func(verb, entry string) call {
+		return call{"POST", "/lists/banned/" + verb, `{"entries":["` + entry + `"],"reason":"r"}`}
+	}
+	w := newWorld(t, nil)
+	tok := w.rules(house, nil)
+	w.load(201, "banned?dimension=users&reason=r", numbered(1, 10))
+	w.create(blockBanned)
+	w.load(201, "clinics?dimension=users&reason=r", numbered(1, 10))
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"all":true},"except":{"lists":["clinics"]},"reason":"r"}`)
+	for i, c := range []struct {
+		name         string
+		waits, later call
+		status       int
+		state        string
+	}{
+		{"the former file again", load(3, 10), load(1, 10), 200, "failed"},
+		{"a corrected file", load(3, 10), load(1, 11), 200, "failed"},
+		{"a dropped entry is added", load(3, 11), edit("add", "u-2"), 200, "failed"},
+		{"a removed entry is added", edit("remove", "u-2"), edit("add", "u-2"), 200, "failed"},
+		{"an entry is not to be spared", call{"PUT", "/lists/clinics?reason=r", numbered(1, 11)}, call{"POST", "/lists/clinics/remove", `{"entries":["u-11"],"reason":"r"}`}, 200, "failed"},
+		{"another entry is added", load(3, 11), edit("add", "u-5"), 200, "open"},
+		{"the same file again", load(3, 11), load(3, 11), 409, "open"},
+		{"a file that is refused", load(3, 11), load(1, 2), 409, "open"},
+		{"a file during an appeal", edit("remove", "u-2"), load(1, 12), 200, "open"},
+	} {
+		id := fmt.Sprintf("a-%d", i+1)
+		if status, p, _ := w.by(tok["com"], c.waits.method, c.waits.path, c.waits.body); status != 202 {
+			t.Fatal(c.name, status, p)
+		}
+		status, _, data := w.by(tok["com"], c.later.method, c.later.path, c.later.body)
+		if got := w.act(id).State; status != c.status || got != c.state || got == "failed" && !strings.Contains(string(data), id) {
+			t.Fatalf("%s: %s is %s; %d %s", c.name, id, got, status, data)
+		}
+		if c.state == "open" {
+			if status, p, _ := w.by(tok["com"], "POST", "/approvals/"+id+"/withdraw", `{"reason":"r"}`); status != 200 {
+				t.Fatal(c.name, status, p)
+			}
+		}
+	}
+}
+
 // Entries that were removed by hand and are in the next upload are named, and can be kept
 // off the list.
 func TestALoadNamesWhoWasRemovedByHand(t *testing.T) {

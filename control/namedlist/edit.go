@@ -187,10 +187,14 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 	case err != nil:
 		return 0, nil, entryProblem(err)
 	}
+	ended, err := c.overruleByEdit(cl, l, &b, entries)
+	if err != nil {
+		return 0, nil, err
+	}
 	if n > 0 || x.StayOff {
 		_, err = c.changeList(cl, name, next, b, changing...)
 	}
-	return b.Changed, warnings, err
+	return b.Changed, append(warnings, ended...), err
 }
 
 // additions returns how many of the entries to add are new and, if there are few, which.

@@ -125,12 +125,19 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 	}
 	load = &api.ListLoad{Added: b.Added, Removed: b.Removed, Column: report.Column, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
 	warnings = append(c.loadWarnings(old, o, report), check.warnings()...)
-	if b.Compared && b.Added+b.Removed == 0 {
-		return load, warnings, false, nil // unchanged
-	}
 	if b.Compared {
+		if err := c.confirmShrink(old, b.Removed, confirmed); err != nil {
+			return nil, nil, false, err
+		}
+		ended, err := c.overruleByLoad(cl, old, set)
+		if err != nil {
+			return nil, nil, false, err
+		}
+		if warnings = append(warnings, ended...); b.Added+b.Removed == 0 {
+			return load, warnings, false, nil // unchanged
+		}
 		done := ""
-		if b, done, err = c.loadFirst(cl, old, set, o.Like, b, confirmed); err != nil {
+		if b, done, err = c.loadFirst(cl, old, set, o.Like, b); err != nil {
 			return nil, nil, false, err
 		}
 		if done != "" {
@@ -169,15 +176,26 @@ func listChange(b *entry.ListBody) string {
 	return b.Action
 }
 
+// confirmShrink refuses a load that would remove most of a list in use, until it is confirmed:
+// the text is probably another file.
+func (c *Service) confirmShrink(old *state.ListRecord, removed int64, confirmed bool) error {
+	c.RLock()
+	naming := naming(c.State)[old.Name]
+	c.RUnlock()
+	if len(naming) == 0 || confirmed || removed == 0 || 2*removed < old.Names() {
+		return nil
+	}
+	p := api.NewProblem("list_shrinks", fmt.Sprintf("%s has %d entries, and the new text lacks %d of them. The list is used by %s. Nothing was changed", old.Name, old.Names(), removed, someNames(naming)))
+	p.Field, p.Hint = "confirm", "check that it is the right file; then send it again with --yes (API: confirm=true)"
+	return p
+}
+
 // loadFirst puts the part of a load in force that needs no approval, while the rest waits
-// for approvals. A load that would remove most of a list is refused until it is confirmed,
-// and then changes nothing: the text is probably another file. done says what was put in force;
-// "" if nothing was.
-func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *named.Set, b entry.ListBody, confirmed bool) (rest entry.ListBody, done string, err error) {
+// for approvals. done says what was put in force; "" if nothing was.
+func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *named.Set, b entry.ListBody) (rest entry.ListBody, done string, err error) {
 	name := old.Name
 	c.RLock()
 	s := c.State
-	naming := naming(s)[name]
 	waits := func(change string) bool {
 		rs := ListLoosens(s, name, change)
 		return len(rs) > 0 && core.Ask(s, Loosening(s, rs)...).Approvals > 0
@@ -185,11 +203,6 @@ func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *name
 	grows, shrinks := len(ListLoosens(s, name, "added")) > 0, len(ListLoosens(s, name, "removed")) > 0
 	split := b.Added > 0 && b.Removed > 0 && (!grows && waits("removed") || grows && !shrinks && waits("added"))
 	c.RUnlock()
-	if len(naming) > 0 && !confirmed && 2*b.Removed >= old.Names() {
-		p := api.NewProblem("list_shrinks", fmt.Sprintf("%s has %d entries, and the new text lacks %d of them. The list is used by %s. Nothing was changed", name, old.Names(), b.Removed, someNames(naming)))
-		p.Field, p.Hint = "confirm", "check that it is the right file; then send it again with --yes (API: confirm=true)"
-		return b, "", p
-	}
 	if split {
 		first := entry.ListBody{Action: "added", Changed: b.Added, Names: old.Names() + b.Added, Reason: b.Reason, Compared: true}
 		first.List.Pseudonyms = b.List.Pseudonyms || old.Pseudonyms
