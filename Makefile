@@ -8,6 +8,10 @@ PREFIX  ?= /usr/local
 # the debugger's tables saves a fifth of the time; `go build` and `go test` keep them.
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
+# Without optimization, these packages compile in half the time. No call through a gateway passes them.
+UNOPTIMIZED := afteraction api app bench cli cmd console control demo drill evaluation packaging sdktest
+test test-slow test-sdks lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=andon/$(top)/...=-N -l -dwarf=false')
+
 .DEFAULT_GOAL := help
 .PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages shots suites agents lint check bench soak fuzz
 

@@ -20,10 +20,6 @@ trap 'rm -rf "$tmp"' EXIT
 long="./app ./cmd/andon ./control ./gateway ./cli ./sdktest ./ledger ./plan"
 # Many tests wait for a browser, a disk or a timer, so two more packages run than there are processors.
 packages=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
-# Without optimization these packages compile in half the time. No call through a gateway passes them.
-for top in afteraction api app bench cli cmd console control demo drill evaluation packaging sdktest; do
-	set -- "-gcflags=andon/$top/...=-N -l -dwarf=false" "$@"
-done
 { "$GO" test -vet=off -p "$packages" -json "$@" ${PACKAGES:-$long ./...} 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"
 summary=$?
 rc=$(cat "$tmp/rc")
