@@ -74,6 +74,16 @@ type RestorationStage struct {
 	Whom  string    `json:"whom"`                            // its callers, in words
 	State string    `json:"state" enum:"closed,open,passed"` // passed ones are open, too
 	Since time.Time `json:"since,omitzero"`                  // when it opened or passed; missing: it is closed
+	// Advanced is true for a stage in the state passed that an operator advanced without its gates.
+	Advanced bool `json:"advanced,omitempty"`
+}
+
+// Shown returns the state for people: "advanced" for a stage that counts as passed without its gates.
+func (s RestorationStage) Shown() string {
+	if s.Advanced {
+		return "advanced"
+	}
+	return s.State
 }
 
 // RestorationCounts counts the calls that one stage has given back.

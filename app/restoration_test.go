@@ -211,7 +211,11 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	for _, do := range []string{"resume", "advance", "advance"} {
 		approve(in.post("/restorations/rs-2/"+do, because))
 	}
-	in.restorationWhen("rs-2", inState("done", 2))
+	for i, x := range in.restorationWhen("rs-2", inState("done", 2)).Steps {
+		if x.State != "passed" || !x.Advanced {
+			t.Errorf("stage %d was advanced without its gates, and is shown as %s", i+1, x.Shown())
+		}
+	}
 	desk.gets(in, `"kind":"last"`)
 
 	in.post("/playbooks/misused-account/stop-gap", `{"vars":{"key":"k-1"},"reason":"a test"}`)

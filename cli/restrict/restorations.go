@@ -166,7 +166,7 @@ func (c restorer) sendRestoration(ctx context.Context, path string, body any, wa
 func (c restorer) printStages(v *api.Restoration) {
 	rows := [][]string{{"  STAGE", "STATE", "SOAK", "CALLS", "FOR"}}
 	for i, x := range v.Steps {
-		rows = append(rows, []string{"  " + strconv.Itoa(i+1), x.State, x.Soak.String(), strconv.FormatInt(x.Needs(), 10), c.Cut(x.Whom, 120)})
+		rows = append(rows, []string{"  " + strconv.Itoa(i+1), x.Shown(), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), c.Cut(x.Whom, 120)})
 	}
 	term.Table(c.Stdout, rows)
 }

@@ -38,7 +38,7 @@ func stagesLeft(s *state.State, id string) string {
 	if r == nil || !r.Live() {
 		return ""
 	}
-	left := fmt.Sprintf("%s has passed %d of %d stages", r.ID, r.Proven, len(r.Stages.Steps))
+	left := fmt.Sprintf("%s has %d of %d stages left", r.ID, len(r.Stages.Steps)-r.Proven, len(r.Stages.Steps))
 	if r.Cause != "" {
 		left += ", and is " + r.State + ": " + r.Why
 	}

@@ -124,6 +124,9 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record) *api.Resto
 		if slices.Contains([]string{recovery.TypeOpened, recovery.TypePassed, recovery.TypeDone}, h.Type) && h.Step > 0 && h.Step <= r.Step() {
 			v.Steps[h.Step-1].Since = h.At
 		}
+		if (h.Type == recovery.TypePassed || h.Type == recovery.TypeDone && h.Cause != recovery.Overtaken) && h.Step > 0 && h.Step <= r.Proven {
+			v.Steps[h.Step-1].Advanced = h.Cause == recovery.ByOperator // the last entry counts: a stage can pass again after a tightening
+		}
 	}
 	if last := r.Last(recovery.TypePassed, recovery.TypeDone); last != nil && r.Step() > 0 {
 		v.Gates = append(v.Gates, last.Gates...)
