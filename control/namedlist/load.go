@@ -141,12 +141,24 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 			return nil, nil, false, err
 		}
 		if done != "" {
+			if b.Added == 0 { // the text's entries are in force, whatever becomes of the removals
+				done = withWarnings(done, warnings)
+			}
 			_, err = c.changeList(cl, name, set, b)
 			return load, warnings, false, partly(done, err)
 		}
 	}
 	created, err = c.changeList(cl, name, set, b)
 	return load, warnings, created, err
+}
+
+// withWarnings adds a load's warnings to the clause that says what it has done. An answer that
+// waits for approval, or refuses the rest, has no other place for them.
+func withWarnings(done string, warnings []api.Warning) string {
+	for _, w := range warnings {
+		done += " (warning: " + w.Detail + ")"
+	}
+	return done
 }
 
 // partly adds to the error of a load what it has done before.
