@@ -254,7 +254,8 @@ func (x *reading) take(entry string) error {
 	}
 	_, asWritten := x.Cleared[hashes[0]]
 	_, asFolded := x.Cleared[hashes[1]]
-	if (asWritten || asFolded) && (x.Keep || x.Like == nil || !x.Like.find(hashes[0])) {
+	// A removal in another spelling leaves the hash of this one, so an entry is listed only with both.
+	if (asWritten || asFolded) && (x.Keep || x.Like == nil || !x.Like.find(hashes[0]) || !x.Like.find(hashes[1])) {
 		if x.BackCount++; len(x.Back) < maxBack && !slices.Contains(x.Back, entry) {
 			x.Back = append(x.Back, strings.Clone(entry))
 		}
