@@ -11,7 +11,7 @@ import (
 // TestAnIncidentLeadsToWhatWaits checks that an operator needs no terminal and no address to go on from an incident.
 func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
 	for command, want := range map[string]string{
-		"andon stop sim-large --incident i-7 --reason doses": `b go" href="/stop?incident=i-7&amp;model=sim-large"`,
+		"andon stop sim-large --incident i-7 --reason doses": `b go" href="/stop?incident=i-7&amp;model=sim-large&amp;reason=Wrong`,
 		"andon approve a-3":                    `href="/approvals/a-3"`,
 		"andon lift c-1 c-2 --reason resolved": `href="/corrections/c-1/lift"`,
 		"andon restore c-1 --reason resolved":  `href="/corrections/c-1/restore"`,
