@@ -14,8 +14,11 @@
     return e;
   };
 
+  // visible replaces characters that must not reach the screen, as visible.go does in whole pages.
+  const visible = (text) => text.replace(/[^\P{Cc}\n\t]|\p{Bidi_Control}/gu, "\ufffd");
+
   // quote makes a text one word of a POSIX shell.
-  const quote = (text) => /^[\w@%+=:,./-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'";
+  const quote = (text) => /^[\w@%+=:,./-]+$/.test(text) ? text : "'" + visible(text).replaceAll("'", "'\\''") + "'";
 
   // load fetches a page of the console. If the session has ended, the browser goes to the log-in.
   const load = async (address, headers) => {
