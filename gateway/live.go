@@ -50,10 +50,11 @@ type call struct {
 	asked     *model // the model that the caller asked for; nil: not decided
 	refusedAs string // the action, if a correction, the on_stale setting or a limit refused it
 
-	out   sync.Mutex // held while events are written
-	sink  ender      // under out: through which a sweep may write the end of the stream; nil if it may not
-	told  bool       // under out: a sweep has written the end
-	again bool       // under out: that end told the caller that the same call would be served now
+	out   sync.Mutex      // held while events are written
+	sink  ender           // under out: through which a sweep may write the end of the stream; nil if it may not
+	told  bool            // under out: a sweep has written the end
+	woken <-chan struct{} // if told: closed when its goroutine may go on
+	again bool            // under out: that end told the caller that the same call would be served now
 
 	calls atomic.Pointer[filter.Calls] // the tools that its streamed answer has called so far; nil: unknown, or the caller has received nothing
 

@@ -98,11 +98,12 @@ func (r *relay) broken(err error) bool {
 func (r *relay) cut() bool {
 	x, c, conn := r.x, r.c, r.conn
 	c.out.Lock()
-	told, again, stands := c.told, c.again, c.stands
+	told, again, stands, woken := c.told, c.again, c.stands, c.woken
 	c.sink = nil
 	c.out.Unlock()
 	var p *wire.Problem
 	if told {
+		<-woken // until then the processors are needed to tell other callers
 		// A stop wakes thousands of streams. All of them close the provider's side before any records its call.
 		conn.Close()
 		runtime.Gosched()

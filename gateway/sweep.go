@@ -31,7 +31,7 @@ const longestWake = 200 * time.Millisecond
 // The goroutines of the streams, which close the connections to the provider, are woken last:
 // at once after a short sweep, and after a long one with a delay as long as the sweep. Closing
 // thousands of connections would otherwise delay the last events that other gateways on the
-// same machine still write.
+// same machine still write. A stream that its provider wakes earlier waits until then, too.
 func (g *Gateway) sweep(rl *ruleset) int {
 	if rl == nil {
 		return 0
@@ -41,12 +41,18 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	stale := g.lease.Over(mono)
 	workers := make([]sweeper, min(runtime.GOMAXPROCS(0), len(g.live.shards)))
 	places := g.snapshots().places()
+	woken := make(chan struct{})
+	defer func() {
+		if woken != nil {
+			close(woken)
+		}
+	}()
 	var next atomic.Int32
 	var wg guard.Group
 	for i := range workers {
 		wg.Go(func() {
 			s := &workers[i]
-			*s = sweeper{g: g, rl: rl, now: now, mono: mono, stale: stale, began: start, flight: make(flight, places)}
+			*s = sweeper{g: g, rl: rl, now: now, mono: mono, stale: stale, began: start, woken: woken, flight: make(flight, places)}
 			for i := int(next.Add(1)) - 1; i < len(g.live.shards); i = int(next.Add(1)) - 1 {
 				g.live.each(i, s.look)
 			}
@@ -66,7 +72,12 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	later := time.Duration(0)
 	if took >= time.Millisecond && len(told) > 0 {
 		later = min(took, longestWake)
-		time.AfterFunc(later, func() { g.guard.Do("waking of calls that were ended", func() { wakeAll(told) }) })
+		due := woken
+		woken = nil
+		time.AfterFunc(later, func() {
+			close(due)
+			g.guard.Do("waking of calls that were ended", func() { wakeAll(told) })
+		})
 	} else {
 		wakeAll(told)
 	}
@@ -109,7 +120,8 @@ type sweeper struct {
 	templates map[lastEvents]*template
 	buf       []byte
 	began     time.Time
-	flight    flight // the running calls that it counted, before it ended any
+	woken     <-chan struct{} // closed when the told streams are woken
+	flight    flight          // the running calls that it counted, before it ended any
 }
 
 // undecided ends a call if the decision on it has failed.
@@ -148,6 +160,7 @@ func (s *sweeper) look(c *call) {
 func (s *sweeper) end(c *call, why *reason) {
 	defer c.out.Unlock()
 	if c.sink != nil {
+		c.woken = s.woken
 		c.told = c.sink.End(s.lastEvents(c, why)) // false under TLS, or if more events have to follow: then the call's goroutine writes them
 	}
 }
