@@ -29,7 +29,7 @@ const longestWake = 200 * time.Millisecond
 // callers. So when sweep returns, every caller has been told or is being told.
 //
 // The goroutines of the streams, which close the connections to the provider, are woken last:
-// at once after a short sweep, and after a long one with a delay as long as the sweep. Closing
+// at once after a short sweep, and after a long one with a delay half as long as the sweep. Closing
 // thousands of connections would otherwise delay the last events that other gateways on the
 // same machine still write. A stream that its provider wakes earlier waits until then, too.
 func (g *Gateway) sweep(rl *ruleset) int {
@@ -71,7 +71,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	g.metrics.sweep.Observe(took.Seconds())
 	later := time.Duration(0)
 	if took >= time.Millisecond && len(told) > 0 {
-		later = min(took, longestWake)
+		later = min(took/2, longestWake)
 		due := woken
 		woken = nil
 		time.AfterFunc(later, func() {
