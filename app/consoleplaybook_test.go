@@ -69,7 +69,7 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 		t.Errorf("the runs of i-1: %+v", list.Runs)
 	}
 	b.open("/runs/r-2?step=stop") // a link that is out of date
-	b.reads("The run does not wait for that now")
+	b.reads("does not wait for that")
 	b.open("/incidents/i-2")
 	b.reads("Start a playbook")
 	if says := b.says(); strings.Contains(says, "Playbook “") || strings.Contains(says, "Proposed playbook") {

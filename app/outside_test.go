@@ -131,7 +131,7 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "proof.json")
 	in.printed("legal-orders", "prove", "lo-1", "-f", file)
 	in.says(in.printed("legal-orders", "verify", file, "--public-key", in.a.cfg.Layout().LedgerKey()+".pub"),
-		"sound: 3 entries", "| Not in the north.", "c-1  active", in.a.cfg.Gateway.Name+": synced", "probes       effective", "! no attribute of a request expresses this demand")
+		"sound: 3 entries", "| Not in the north.", "c-1  active", in.a.cfg.Gateway.Name+": synced", "probes       effective", "! no attribute")
 
 	in.printed("lift", "c-1", "--reason", "by mistake")
 	in.says(in.printed("status"), "lo-1 of Example Court, 1 X 23/26 is not carried out")

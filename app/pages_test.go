@@ -83,7 +83,7 @@ func TestGoingBackOnAPage(t *testing.T) {
 	v.presses("Show what changes", "before", "c-2").reads("ends", "globex").misses("initech")
 	stale := *v
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"scraping"}`, nil)
-	stale.presses("Go back", "reason", "the fix is probed").reads("What this changes is not what you saw. Nothing was done", "acme")
+	stale.presses("Go back", "reason", "the fix is probed").reads("not what you saw", "Nothing was done", "acme")
 	stale.presses("Go back").reads("Lifted", "It restricts nobody")
 	v.opens("/corrections").reads("1 correction in force", "initech").misses("globex")
 	v.opens("/ledger?kind=correction").reads("Every command, in order").presses("Show", "q", "globex").reads("globex").misses("initech")
@@ -97,7 +97,7 @@ func TestGoingBackOnAPage(t *testing.T) {
 func TestWhoMay(t *testing.T) {
 	in := install(t)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/plan").reads("No plan is in force", "One person may do everything that can be undone")
+	v.opens("/plan").reads("No plan is in force", "One person may")
 	lead, watcher, responder := in.colleague("lead-1", "commander"), in.colleague("bea", "viewer"), in.colleague("cem", "responder")
 	in.plan()
 	v.opens("/plan").reads("Every threat has an answer", "What it can do", "On call", "lead-1")

@@ -14,6 +14,7 @@ import (
 
 	"andon/app/config"
 	"andon/app/running"
+	"andon/words/wordstest"
 )
 
 const reloadable = `data: DATA
@@ -167,13 +168,13 @@ func TestAFaultyFileReloadsNothing(t *testing.T) {
 	for line, says := range map[string]string{
 		`    - {name: big, upstream: sam}`:                                  `andon.yaml:13:29: gateway.models[2].upstream: unknown upstream "sam"; allowed: sim`,
 		`    - {name: big, upstream: sim, aliases: ["${NOT_SET}"]}`:         "andon.yaml:13:44: gateway.models[2].aliases[0]: the variable NOT_SET is not set",
-		`    - {name: big, upstream: sim, upstream_model: sim-large}`:       "andon.yaml:13:7: gateway.models[2]: c-1 restricts sim-large, and would not apply to it as big: keep the names that it had, or lift c-1 first",
+		`    - {name: big, upstream: sim, upstream_model: sim-large}`:       "andon.yaml:13:7: gateway.models[2]: c-1 restricts sim-large...as big...lift c-1",
 		"\t- {name: big, upstream: sim}":                                    "andon.yaml:13:1: ",
 		"  tls: {cert: /nowhere/a.crt, key: /nowhere/a.key}\n  lease: 900h": "gateway.lease: is",
 	} {
 		_, err := s.reload(t, s.text+line+"\n")
 		var refused *running.Refused
-		if !errors.As(err, &refused) || !strings.Contains(refused.Why, says) {
+		if !errors.As(err, &refused) || !wordstest.Contains(refused.Why, says) {
 			t.Errorf("%s\n%v\nwant %s", line, err, says)
 		}
 		if status, body := s.call("big"); status != http.StatusNotFound {

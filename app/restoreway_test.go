@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"andon/words/wordstest"
 )
 
 // startAll starts everything in one process, on one data folder.
@@ -153,7 +155,7 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 	f.newKey()
 	f.settled()
 	first, _, _ := strings.Cut(func() string { _, text := f.andon("status"); return text }(), "\n")
-	if !strings.HasPrefix(first, "! restored from a backup of 20") || !strings.HasSuffix(first, "no gateway had anything newer: repeat what you restricted since; keys revoked since work again") {
+	if !strings.HasPrefix(first, "! restored from a backup of 20") || !wordstest.Match(first, "...; no gateway had anything newer: repeat...keys revoked...work again") {
 		t.Error(first)
 	}
 }

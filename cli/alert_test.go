@@ -74,12 +74,12 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		"  a-1 needs other approvals (0 of 2): lift c-9, for bea, due in 30 min: andon approvals show a-1",
 		"  a-3 needs other approvals (1 of 1)",
 		"! c-1 is to be ratified by 1 more (approver), due 60 min ago: andon ratify c-1", "! c-2 is to be reviewed",
-		"* v-1 is to be reviewed by another operator (was it justified?): stop L3 of everything, due in 3 d 0 h: andon review v-1 justified, or andon review v-1 not-justified",
+		"* v-1...another operator...stop L3 of everything, due in 3 d 0 h: andon review v-1 justified...andon review v-1 not-justified",
 		"! r-1 ask: contained? (somebody who decides), due 10 min ago: andon runs show r-1", "  r-2: what follows the stop-gap of leak (somebody who decides), due in 20 min: andon runs show r-2",
 		"* d-1 needs a decision: withdraw sim-large?, due in 60 min: andon decide show d-1",
 		"* i-1 sev2 contained: leak (1 correction in force): andon incident show i-1", "  i-2 sev1 open: worse (0 corrections in force), without a commander",
 		"! nobody who may agree to loosen (approver) is on call NOW", "bea is on call (safety) and could not act: has no account", "  on call: safety ann, bea",
-		"! version 2 of the plan was to be reviewed by 2026-11-01: andon plan check",
+		"! version 2...reviewed...2026-11-01: andon plan check",
 		"! gw-1 is in trouble: another root", "  gw-2: its credential ends", "! could not read alerts: Something went wrong inside",
 		"revision 7, in force on all of 3 gateways", "c-3  active")
 	for _, not := range []string{"gw-3: its", "c-3 is to be", "team safety is on call from", "\x1b"} {

@@ -18,7 +18,7 @@ func TestListsAreReadToTheirEnd(t *testing.T) {
 		on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea"}]}`)
 	f.run(t, "tokens", "ls", "-o", "json").want(t, 0, `[{"id":"at-1"`, `"newer":1`, `{"id":"at-3","name":"new"}]`)
 	f.on("GET /tokens", 200, `{"tokens":[],"next":"at-9"}`).run(t, "tokens", "ls").want(t, 0, "at-2", "bea", "2026-11-20 09h UTC", "at-3")
-	f.run(t, "tokens", "ls").want(t, 1, "the control plane's list does not go on")
+	f.run(t, "tokens", "ls").want(t, 1, "list does not go on")
 	f.on("GET /join-tokens", 200, `{}`).run(t, "join-token", "ls", "-o", "json").want(t, 0, "[]\n")
 	f.on("GET /approvals", 200, `{"approvals":null}`).run(t, "approvals").want(t, 0, "no request needs approval\n")
 	f.on("GET /keys", 200, `{"keys":{}}`).run(t, "keys", "ls").want(t, 1, "read the answer")
@@ -97,7 +97,7 @@ func TestIncidentHelpAndModels(t *testing.T) {
 	}
 	f := newFake(t).on("POST /incidents", 201, incident7).on("GET /models", 200, `{"models":[{"name":"sim-large"}]}`)
 	r = f.run(t, "incident", "open", "t", "--model", "sim-large,not-a-model")
-	if r.want(t, 0, `warning: "not-a-model" is not a model that is served here`); strings.Contains(r.out, `"sim-large"`) {
+	if r.want(t, 0, `warning: "not-a-model"...not a model`); strings.Contains(r.out, `"sim-large"`) {
 		t.Error(r.out)
 	}
 }

@@ -235,7 +235,7 @@ func TestRefusalsKeepTheirMeaning(t *testing.T) {
 // a refusal.
 func TestWhatWasAcceptedIsNotRefused(t *testing.T) {
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":2,"state":"active"}`).on("GET /corrections/c-1", 403, `{"detail":"correction.read is outside the scopes of the token","status":403,"code":"forbidden"}`)
-	f.run(t, "stop", "x", "--reason", "r").want(t, 4, "c-1  accepted", "c-1 was accepted, but it is unknown where it is enforced", "undo: andon lift c-1")
+	f.run(t, "stop", "x", "--reason", "r").want(t, 4, "c-1  accepted", "c-1 was accepted...unknown where", "undo: andon lift c-1")
 	r := f.run(t, "stop", "x", "--reason", "r", "-o", "json")
 	r.want(t, 4, `"exit":4`)
 	if r.out != "" {

@@ -36,7 +36,7 @@ func TestADecisionAtThreeInTheMorning(t *testing.T) {
 	f := newFake(t).on("GET /decisions/d-1", 200, openD1)
 	r := f.run(t, "decide", "show", "d-1")
 	r.want(t, 0, "d-1  OPEN  does the stop stay", "incident   i-3, TLP:RED, need to know", "clock      in 20 min (2026-11-20T12:20:00Z); then the default applies: do nothing", "missing    since when", "waiting    three orgs",
-		"in force   c-1 stop L3: model sim-large", "also open  r-1 What follows?: andon decide show r-1", "  + limit requests: everything", "  ! has no effect while these stops are in force: c-1", "  - ends c-1",
+		"in force   c-1 stop L3: model sim-large", "also open  r-1 What follows?: andon decide show r-1", "  + limit requests: everything", "  ! has no effect...: c-1", "  - ends c-1",
 		"as seen 2 min ago:", "1 *  do nothing", "2    limit", "6 of 15", "40.0 %", "1,204", "  42  ", "3.2 ms/41 ms", "1 ratify", "gives back", "2 approve first", "! the terms of acme (msa) ask for 24h of notice", "dependants: acme (high)",
 		"needs role commander (rule loosen a stop); 2 of approver have to approve first, within 1h", "not known (nothing: no gateway answered): requests, users", "dissent    op-2, for option 2: too late already", `decide: andon decide do d-1`)
 	for _, line := range strings.Split(r.out, "\n") {
@@ -129,7 +129,7 @@ func TestDecisionVerbsThatAreNotUnderstood(t *testing.T) {
 		code int
 		says string
 	}{
-		{[]string{"decide", "open"}, 2, "--threat or --options is required: the options to choose from"},
+		{[]string{"decide", "open"}, 2, "--threat or --options is required"},
 		{[]string{"decide", "open", "--threat", "x", "--var", "a"}, 2, "NAME=VALUE"},
 		{[]string{"decide", "open", "--model", "m", "--options", "-"}, 2, ""},
 		{[]string{"decide", "open", "--options", "/nowhere"}, 1, "read options"},

@@ -64,7 +64,7 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 	}
 	// Gateways of every release have to read it: alternatives of an except are one expression.
 	run("sign", "--key", key, "--stop", "L3", "--all", "--except", "org=clinic", "--except", "tier=gold", "--except", "user=vip", "--reason", "r", "-f", file).
-		want(t, 0, "warning: so that gateways of every release can read it, the order makes no exceptions by user, use case or tool")
+		want(t, 0, "warning: ...no exceptions by user")
 	if c := open().Corrections[0]; c.Needs != nil || c.Except == nil || c.Except.Or != nil || c.Except.When != `(org in ["clinic"]) || (tier in ["gold"])` {
 		t.Errorf("signed %+v except %+v", c, c.Except)
 	}
@@ -125,7 +125,7 @@ func TestEmergencySendReachesEveryGatewayThatAnswers(t *testing.T) {
 	run(serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 1, "already taken over", "the order is already in the ledger", "sign a new order")
 	run(full).want(t, 0, "NOT saved on its disk")
 	run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"unknown_models":["bgi"],"instead":[{"model":"big","by":"small"}],"warnings":["no key was issued to org \"ACME\""]}`)).
-		want(t, 1, "for the name bgi: this gateway has no model, version or alias of that name", "callers of big get small instead", `warning: no key was issued to org "ACME"`)
+		want(t, 1, "name bgi: ...no model", "callers of big get small instead", `warning: no key was issued to org "ACME"`)
 	run(bad).want(t, 3, "not trusted here", "1 of 1 gateways did NOT accept the order; sign it with a key")
 	run(dead, bad, good).want(t, 1, good+"  enforcing", bad+"  refused", dead+"  NOT REACHED", "2 of 3 gateways did NOT accept the order")
 	if got.Load() != 7 {

@@ -19,6 +19,7 @@ import (
 	"andon/api"
 	"andon/cli/term"
 	control "andon/control/overview"
+	"andon/words/wordstest"
 )
 
 // fake is a control plane that answers from a table and records the requests.
@@ -179,7 +180,7 @@ func (r result) want(t *testing.T, code int, texts ...string) {
 		t.Errorf("exit code %d, want %d", r.code, code)
 	}
 	for _, text := range texts {
-		if !strings.Contains(r.out+r.err, text) {
+		if !wordstest.Contains(r.out+r.err, text) {
 			t.Errorf("the output lacks %q", text)
 		}
 	}

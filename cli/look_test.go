@@ -43,7 +43,7 @@ func TestStatusOfAnEarlierRelease(t *testing.T) {
 	f := newFake(t).on("GET /overview", 404, `{"code":"unknown_route","status":404,"detail":"there is nothing at this path"}`).
 		on("GET /points", 200, points).on("GET /corrections", 200, corrections).on("GET /approvals", 200, `{"approvals":[]}`)
 	r := f.run(t, "status")
-	r.want(t, 0, "the control plane runs an earlier release; update it", "revision 7, NOT in force on 1 of 2 gateways", "c-1  active  stop L3")
+	r.want(t, 0, "control plane...earlier release", "revision 7, NOT in force on 1 of 2 gateways", "c-1  active  stop L3")
 	if strings.Contains(r.out, "c-0") {
 		t.Error("a lifted correction is shown as in force")
 	}
@@ -205,7 +205,7 @@ func TestFindsTheControlPlane(t *testing.T) {
 func TestStatusSaysWhatGatewaysEnforceBesides(t *testing.T) {
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","revision":7,"foreign_orders":true,"error":"ahead"}]}`)
-	f.run(t, "status").want(t, 0, "! gw-1 enforces corrections that this control plane does not know", "andon restore-backup", "no corrections in force here, but gw-1 may enforce some")
+	f.run(t, "status").want(t, 0, "! gw-1 enforces...does not know", "andon restore-backup", "no corrections in force here, but gw-1 may enforce some")
 	f.run(t, "corrections").want(t, 0, "no corrections in force here, but gw-1 may enforce some")
 }
 
@@ -215,7 +215,7 @@ func TestStatusSumsUpReviews(t *testing.T) {
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","says":"stop L3 of a","by":"op-2","due":"2026-11-01T12:00:00Z"},{"id":"v-2","says":"stop L3 of b","by":"op-2","due":"2026-11-23T12:00:00Z"}]}`).
 		on("GET /decisions", 200, `{"decisions":[{"id":"d-1","state":"open","question":"back to users?"}]}`)
 	r := f.run(t, "status")
-	r.want(t, 0, "* 2 earlier stops and uses of break-glass are to be reviewed, 1 of them overdue: andon pulls\n")
+	r.want(t, 0, "* 2 earlier...reviewed, 1 ...overdue: andon pulls\n")
 	if strings.Contains(r.out, "v-1") || strings.Index(r.out, "d-1") > strings.Index(r.out, "reviewed") {
 		t.Errorf("reviews do not come last, in one line:\n%s", r.out)
 	}

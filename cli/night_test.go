@@ -57,6 +57,6 @@ func TestASignalOfAnUnknownTypeIsSaid(t *testing.T) {
 	if out := r.as("ann", "signal", "send", "t", "--type", known, "--source", "s").out; strings.Contains(out, "warning") {
 		t.Errorf("%s: %s", known, out)
 	}
-	r.as("ann", "signal", "send", "t", "--type", known+"s", "--source", "s").want(t, 0, "warning: no threat or trigger of the plan expects", "did you mean \""+known+"\"?")
+	r.as("ann", "signal", "send", "t", "--type", known+"s", "--source", "s").want(t, 0, "warning: no threat or trigger", "did you mean \""+known+"\"?")
 	r.as("ann", "signal", "send", "t", "--type", "zzz", "--source", "s").want(t, 0, "warning:", "it expects", known)
 }

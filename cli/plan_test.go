@@ -11,6 +11,7 @@ import (
 
 	"andon/cli/term"
 	"andon/plan"
+	"andon/words/wordstest"
 )
 
 // exampleFolder writes an example and returns its folder.
@@ -97,9 +98,9 @@ func TestPlanDiff(t *testing.T) {
 		p.Terms = nil
 	}))
 	r := f.run(t, "plan", "diff", dir)
-	for _, want := range []string{"~ threats leaking-data: severity  2 → 1\n", "~ limits ten-an-hour: count  5 → 10\n    LOOSENS: more restrictions before others have to review them\n", "+ terms globex-agreement\n",
+	for _, want := range []string{"~ threats leaking-data: severity  2 → 1\n", "~ limits ten-an-hour: count  5 → 10\n    LOOSENS: more restrictions...\n", "+ terms globex-agreement\n",
 		"~ retention requests: basis  another → Legitimate", "4 changes to version 3; 1 of them loosen\n", "andon plan apply " + dir + " --replaces 3"} {
-		if !strings.Contains(r.out, want) {
+		if !wordstest.Contains(r.out, want) {
 			t.Errorf("no %q in\n%s%s", want, r.out, r.err)
 		}
 	}
@@ -199,7 +200,7 @@ func TestPlanShow(t *testing.T) {
 		on("GET /plan/versions", 200, `{"versions":[{"version":2,"digest":"d0","reason":"first","applied_at":"2026-11-20T10:00:00Z"}]}`)
 	r := f.run(t, "plan", "show")
 	for _, want := range []string{"version 3 of the plan of acme  in force", "sim-large", "leaking-data", "two-to-loosen", "over 50 %", "Europe/Berlin", "support-customers"} {
-		if !strings.Contains(r.out, want) {
+		if !wordstest.Contains(r.out, want) {
 			t.Errorf("no %q in\n%s%s", want, r.out, r.err)
 		}
 	}

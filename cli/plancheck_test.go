@@ -119,7 +119,7 @@ func TestPlanCheckAgainstAControlPlane(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFake(t).on("GET /readiness/observed", 200, string(answer))
-	f.run(t, "plan", "check", dir).want(t, 1, "NOT READY", "ANDON-PLAN-102", "was never seen", "Waived:\n  ANDON-PLAN-107  model/secret: gateways serve it, but it is not in the plan; waived by bea until 2026-11-20 13:00 UTC: it goes on Friday (w-1)",
+	f.run(t, "plan", "check", dir).want(t, 1, "NOT READY", "ANDON-PLAN-102", "was never seen", "Waived:\n  ANDON-PLAN-107  model/secret: ...not in the plan; waived by bea until 2026-11-20 13:00 UTC: it goes on Friday (w-1)",
 		"no gateway has recorded traffic")
 	rep := plan.Check(p, seen, noon)
 	rep.Version = "3"

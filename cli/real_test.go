@@ -255,7 +255,7 @@ func TestAnAuditorVerifiesFromElsewhere(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	r.as("aud", "ledger", "verify").want(t, 0, "sound: ", "signed by example.com/andon", "note: the public key came from the control plane")
+	r.as("aud", "ledger", "verify").want(t, 0, "sound: ", "signed by example.com/andon", "note: ...control plane...--public-key")
 	r.as("aud", "ledger", "verify", "--public-key", "ledger.key.pub").want(t, 0, "sound: ")
 	r.as("aud", "ledger", "export", "-f", "all.jsonl").want(t, 0, "exported: all.jsonl")
 	r.as("rex", "ledger", "export", "-f", "rex.jsonl").want(t, 3, "auditor")

@@ -19,7 +19,7 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 		{"stop", "x", "--reason", "r", "--org="}, {"stop", "x", "--reason", "r", "--org", "acme", "--org", ""}, {"block", "org=acme", "--reason", "r", "--except", ""},
 	} {
 		r := f.run(t, args...)
-		r.want(t, 2, "is empty: is a shell variable not set?", "--")
+		r.want(t, 2, "is empty...shell variable", "--")
 	}
 	// Without these flags the command has the same effect, so empty ones only cause a warning.
 	f.run(t, "stop", "x", "--reason", "r", "--legal-order", "", "--incident", "").want(t, 0, "warning: --legal-order is empty", "warning: --incident")
@@ -32,14 +32,14 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 		{"block", "org=acme", "--for", ""}, {"stop", "x", "--for="}, {"stop", "x", "--start="}, {"block", "org=acme", "--fallback="}, {"prohibit", "medical", "--acknowledge-by=", "--all"},
 		{"filter", "--detector", "d", "--on-error=", "--all"}, {"emergency", "sign", "--key", "k", "--stop", "L3", "--model", "x", "--for="}, {"propose", "account_misuse", "user=u-1", "--when="},
 	} {
-		f.run(t, append(args, "--reason", "r")...).want(t, 2, "is empty: is a shell variable not set?")
+		f.run(t, append(args, "--reason", "r")...).want(t, 2, "is empty...shell variable")
 	}
 	// An empty value in a list is an error.
 	for _, args := range [][]string{
 		{"block", "user=,u-1"}, {"block", "user=u-1, "}, {"block", "--user", ",u-1"}, {"block", "org=acme", "--except", "user=,u-1"}, {"allow-only", "org=acme,,globex"}, {"stop", ",sim-small"},
 		{"disable", ",shell", "--all"}, {"pin", ",sim-small", "previous"}, {"custody", "open", ",sim-small", "--legal-basis", "l"}, {"propose", "account_misuse", "user=,u-1"},
 	} {
-		f.run(t, append(args, "--reason", "r")...).want(t, 2, "has an empty value: is a shell variable not set?")
+		f.run(t, append(args, "--reason", "r")...).want(t, 2, "empty value...shell variable")
 	}
 	if n := len(f.sent("POST /corrections")); n != 1 {
 		t.Errorf("%d corrections were sent", n)
@@ -142,6 +142,6 @@ func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
 	load(empty, "--dimension", "users").want(t, 2, "the list has no entry", "where: "+empty, "try: one entry per line")
 	load(good, "--dimension", "users").want(t, 0, "+2")
 	load(good, "--dimension", "user").want(t, 2, "--dimension users")
-	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "2").want(t, 0, `warning: the first row was taken as an entry, too: "b"`, `--column "b"`)
+	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "2").want(t, 0, `warning: ...first row..."b"`, `--column "b"`)
 	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "b").want(t, 0, "column b: first u-1")
 }

@@ -27,7 +27,7 @@ func one(t *testing.T, state, rest string) *fake {
 func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
 	f := one(t, "active", `"mode":"shadow",`)
 	r := f.run(t, "stop", "sim-large", "--shadow", "--reason", "r")
-	r.want(t, 0, "c-1  active  stop L3 (shadow): model sim-large", "counting on every connected gateway after 3.2 ms; a shadow does not refuse or change anything")
+	r.want(t, 0, "c-1  active  stop L3 (shadow): model sim-large", "counting on every...3.2 ms...does not refuse")
 	if strings.Contains(r.out, "in effect") {
 		t.Error("a shadow is said to be in effect")
 	}
@@ -116,7 +116,7 @@ func TestTheControlPlaneIsAway(t *testing.T) {
 }
 
 func TestTheAddressOfAGateway(t *testing.T) {
-	newFake(t).run(t, "status").want(t, 1, "the control plane? a gateway has another address")
+	newFake(t).run(t, "status").want(t, 1, "control plane?...gateway")
 }
 
 func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {

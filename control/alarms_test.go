@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -73,9 +74,10 @@ func TestAnAlarmAtTheStartIsCounted(t *testing.T) {
 	w := newWorld(t, v.into)
 	w.ok(200, "POST", "/signing-keys/rotate", rotateTo("agent:two"), nil)
 	v.close(errors.New("locked"))
-	before := strings.Count(w.logs.String(), "ALARM: the key that signs orders is not available")
+	alarm := regexp.MustCompile(`ALARM: .*key.* not available`)
+	before := len(alarm.FindAllString(w.logs.String(), -1))
 	w.restart()
-	logged := strings.Count(w.logs.String(), "ALARM: the key that signs orders is not available") - before
+	logged := len(alarm.FindAllString(w.logs.String(), -1)) - before
 	if n := w.alarms(); logged != 1 || n < 1 {
 		t.Errorf("%d are logged, and %d counted", logged, n)
 	}

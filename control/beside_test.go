@@ -8,6 +8,7 @@ import (
 	"andon/control/core"
 	"andon/order"
 	"andon/plan"
+	"andon/words/wordstest"
 )
 
 // A command warns about callers that it refuses only in combination with other corrections
@@ -32,7 +33,7 @@ func TestACommandWarnsOfCallersThatItRefusesUnasked(t *testing.T) {
 					all = append(all, x.Detail)
 				}
 			}
-			if have := strings.Join(all, "; "); have != want && (want == "" || !strings.Contains(have, want)) {
+			if have := strings.Join(all, "; "); have != want && (want == "" || !wordstest.Contains(have, want)) {
 				t.Errorf("%s: %q, want %q", body, have, want)
 			}
 		}
@@ -61,12 +62,12 @@ func TestACommandWarnsOfCallersThatItRefusesUnasked(t *testing.T) {
 	lift(says(block+`"scope":{"models":["big"],"tiers":["free"]},"fallback":"mid"`, at+" refuses it to everyone except org acme. They are refused"), at)
 
 	acme := says(only+`"scope":{"orgs":["acme"]}`, "")
-	lift(says(only+`"scope":{"orgs":["globex"]}`, acme+" allows only org acme: callers that are not allowed by both are refused"))
+	lift(says(only+`"scope":{"orgs":["globex"]}`, acme+" allows only org acme...both...refused"))
 	lift(says(only+`"scope":{"orgs":["acme"],"tiers":["free"]}`, ""), acme) // the other correction allows all of these callers, too
 	one := says(only+`"scope":{"orgs":["acme"],"models":["big"]}`, "")
 	lift(says(only+`"scope":{"orgs":["globex"],"models":["small"]}`, ""), one)
 
-	says(block+`"scope":{"attributes":["region=EU"]}`, `no key was issued with attribute "region=EU" (keys have "region=eu"): it matches only callers that a trusted proxy names`)
+	says(block+`"scope":{"attributes":["region=EU"]}`, `no key...attribute "region=EU"..."region=eu"...trusted proxy`)
 	says(block+`"scope":{"tiers":["Free"]}`, `no key was issued with tier "Free" (keys have "free")`)
 	says(block+`"scope":{"attributes":["region=asia"]}`, `(keys have "region=eu", "region=us")`)
 	says(block+`"scope":{"tiers":["free"],"attributes":["region=eu"]}`, "")

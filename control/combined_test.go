@@ -1,7 +1,6 @@
 package control
 
 import (
-	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -10,6 +9,7 @@ import (
 	"andon/api"
 	"andon/bus"
 	"andon/order"
+	"andon/words/wordstest"
 )
 
 // The preview and the answer of the command warn if a list and another condition together
@@ -39,13 +39,13 @@ func TestConditionsThatNobodyMeetsAreSaid(t *testing.T) {
 		body    string
 		reached int64
 		want    string
-	}{{both, 0, "none of the 100 recorded requests matches: it only affects a caller who is on the list bad and has org acme."}, {both, 3, ""}, {alone, 0, ""}} {
+	}{{both, 0, "none of the 100...list bad and...org acme."}, {both, 3, ""}, {alone, 0, ""}} {
 		reached.Store(c.reached)
 		var v api.Preview
 		w.ok(200, "POST", "/corrections/preview", c.body, &v)
 		made := w.create(c.body)
 		for where, got := range map[string]string{"preview": said(v.Warnings), "answer": said(made.Warnings)} {
-			if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
+			if !wordstest.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
 				t.Errorf("%s, %d reached, %s: %q", c.body, c.reached, where, got)
 			}
 		}

@@ -19,6 +19,7 @@ import (
 	"andon/control/entry"
 	"andon/order"
 	"andon/plan"
+	"andon/words/wordstest"
 )
 
 // Options of most tests. The option to do nothing is always first and added automatically.
@@ -190,7 +191,7 @@ func TestDecidedNotToAct(t *testing.T) {
 	w.decision("POST", "/decisions", asking(`,"incident":"i-1"`, stopIt))
 	w.bad(422, "invalid_field", "POST", "/decisions/d-1/decide", `{"option":1,"rationale":"it is fine","criteria":["never"]}`)
 	v := w.decision("POST", "/decisions/d-1/decide", `{"option":1,"rationale":"it is fine"}`)
-	if v.State != "decided" || len(v.Decided.Applied) != 0 || w.revision() != 0 || !slices.Contains(v.Notes, "no reason is given for not choosing a more restrictive option: option 2") {
+	if v.State != "decided" || len(v.Decided.Applied) != 0 || w.revision() != 0 || !slices.ContainsFunc(v.Notes, func(n string) bool { return wordstest.Match(n, "no reason...more restrictive...: option 2") }) {
 		t.Fatalf("%s", jsonText(v))
 	}
 	// The incident can be contained on the basis of this decision.

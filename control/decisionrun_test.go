@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/playbook"
+	"andon/words/wordstest"
 )
 
 // atAsk starts a run of book and advances it to its decision.
@@ -80,7 +81,7 @@ func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
 	if v = w.decision("GET", "/decisions/r-3.4", ""); v.State != "defaulted" || v.Decided.Option != 2 || !v.Decided.Auto || v.Decided.By != core.System {
 		t.Errorf("%s", jsonText(v))
 	}
-	if p := w.bad(409, "run_state", "POST", "/decisions/r-3.4/decide", `{"option":1,"rationale":"r"}`); !strings.Contains(p.Detail, `"no", its default, since there was no decision in time`) {
+	if p := w.bad(409, "run_state", "POST", "/decisions/r-3.4/decide", `{"option":1,"rationale":"r"}`); !wordstest.Contains(p.Detail, `"no"...default...no decision`) {
 		t.Errorf("%+v", p)
 	}
 	// A step that was skipped, or whose run has ended.

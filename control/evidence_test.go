@@ -24,6 +24,7 @@ import (
 	"andon/control/state"
 	"andon/ledger"
 	"andon/order"
+	"andon/words/wordstest"
 )
 
 // withEvidence returns a world with an evidence folder.
@@ -239,7 +240,7 @@ func TestEvidenceThatWasTamperedWith(t *testing.T) {
 	if p := w.bad(500, "evidence_lost", "GET", "/evidence/e-1/content", ""); !strings.Contains(p.Detail, v.SHA256) {
 		t.Error(p.Detail)
 	}
-	if !strings.Contains(w.logs.String(), "ALARM: evidence is missing or damaged on the disk") {
+	if !wordstest.Contains(w.logs.String(), "ALARM: evidence...damaged..."+v.SHA256) {
 		t.Error("no alarm")
 	}
 	must(t, os.Remove(name))

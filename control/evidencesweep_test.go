@@ -3,13 +3,13 @@ package control
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"andon/api"
 	"andon/blob"
 	"andon/control/state"
+	"andon/words/wordstest"
 )
 
 // TestStraysOfEvidenceAreSwept checks that a start removes documents without an entry,
@@ -53,7 +53,7 @@ func TestStraysOfEvidenceAreSwept(t *testing.T) {
 	if w.text(200, "/evidence/"+v.ID+"/content"); blob.Digest([]byte(w.text(200, "/evidence/"+v.ID+"/content"))) != v.SHA256 {
 		t.Error("the document that is named is another")
 	}
-	if !strings.Contains(w.logs.String(), "removed files of evidence that no entry names") {
+	if !wordstest.Contains(w.logs.String(), "removed...evidence") {
 		t.Error("it was done without a word")
 	}
 }

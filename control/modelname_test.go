@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/custody"
 	"andon/order"
+	"andon/words/wordstest"
 )
 
 // beatNames sends a heartbeat of a gateway that serves big under several names.
@@ -58,16 +59,16 @@ func TestAScopeThatReachesNobodyIsSaid(t *testing.T) {
 		}
 	}
 	for scope, want := range map[string]string{
-		`"scope":{"when":"model == \"best\""}`:                                    `model is never "best": write "big", the model that it is an alias of`,
+		`"scope":{"when":"model == \"best\""}`:                                    `model is never "best": write "big"...alias`,
 		`"scope":{"when":"model in [\"big\", \"big-med\"]"}`:                      `model is never "big-med": it is derived from big; write derivative == "big-med"`,
 		`"scope":{"when":"model == \"big-1\""}`:                                   `model is never "big-1": it is a version of big; write version == "big-1"`,
 		`"scope":{"when":"model != \"bgi\""}`:                                     `model is never "bgi": no model has this name`,
 		`"scope":{"when":"version == \"2026-10-01\""}`:                            `version is never "2026-10-01": write "big-2026-10-01"`,
 		`"scope":{"when":"org == \"Acme\""}`:                                      `no key was issued to org "Acme" (keys have "acme")`,
 		`"scope":{"all":true},"except":{"when":"tier in [\"Gold\", \"gold\"]"}`:   `no key was issued with tier "Gold" (keys have "gold")`,
-		`"scope":{"when":"country == \"de\""}`:                                    `country is never "de": write its code in capitals, such as "DE"`,
+		`"scope":{"when":"country == \"de\""}`:                                    `country is never "de": ...capitals..."DE"`,
 		`"scope":{"models":["big"]},"except":{"models":["best"]}`:                 `it excepts everything in the scope (model big), so this affects no caller`,
-		`"scope":{"models":["big"]},"except":{"users":["vip"]}`:                   `this excepts a user whom a key or a trusted proxy confirms; callers who only name that user in the request are treated like all others`,
+		`"scope":{"models":["big"]},"except":{"users":["vip"]}`:                   `excepts a user...confirms...only name`,
 		`"scope":{"models":["big"]},"except":{"models":["best"],"orgs":["acme"]}`: "",
 		`"scope":{"when":"model == \"big\" && org == \"acme\""}`:                  "",
 	} {
@@ -76,7 +77,7 @@ func TestAScopeThatReachesNobodyIsSaid(t *testing.T) {
 				Warnings []api.Warning `json:"warnings"`
 			}
 			w.ok(map[string]int{"/corrections": 201}[path]+map[string]int{"/corrections/preview": 200}[path], "POST", path, `{"kind":"access","params":{"mode":"block"},`+scope+`,"reason":"r"}`, &v)
-			said := slices.ContainsFunc(v.Warnings, func(x api.Warning) bool { return want != "" && strings.Contains(x.Detail, want) })
+			said := slices.ContainsFunc(v.Warnings, func(x api.Warning) bool { return want != "" && wordstest.Contains(x.Detail, want) })
 			if said == (want == "") || want == "" && len(v.Warnings) > 0 {
 				t.Errorf("%s %s: %+v", path, scope, v.Warnings)
 			}

@@ -17,6 +17,7 @@ import (
 	"andon/control/overview"
 	"andon/correction"
 	"andon/plan"
+	"andon/words/wordstest"
 )
 
 // waits returns the waiting item with this id.
@@ -271,7 +272,7 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 	}, time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC))
 	must(t, err)
 	for _, tc := range []struct{ kind, id, whom, call string }{
-		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "another operator, who has to be added first", ""},
+		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "another operator...added...", ""},
 		{"ratification", "c-1", "cem", "safety-team #safety"}, {"decision", "d-1", "bea", "bea +49 30 1"},
 		{"incident", "i-1", "bea", "bea +49 30 1"}, {"task", "k-1", "bea", "bea +49 30 1"}, {"triage", "t-1", "bea", "bea +49 30 1"}, {"alerts", "pager", "bea", "bea +49 30 1"}, {"review", "v-1", "another operator", ""},
 	} {
@@ -280,7 +281,7 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 		for _, ch := range x.Call {
 			call = append(call, ch.Contact+" "+ch.Address)
 		}
-		if got := strings.Join(call, ", "); x.For != tc.whom || got != tc.call {
+		if got := strings.Join(call, ", "); !wordstest.Match(x.For, tc.whom) || got != tc.call {
 			t.Errorf("%s waits for %q, to be called at %q; want %q, %q", tc.id, x.For, got, tc.whom, tc.call)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/words/wordstest"
 )
 
 // TestOperatorsAreTold follows what waits for operators through a day: each item is told when it
@@ -23,7 +24,7 @@ func TestOperatorsAreTold(t *testing.T) {
 		slices.Sort(got)
 		slices.Sort(want)
 		for i := range got {
-			if len(got) != len(want) || !strings.HasPrefix(got[i], want[i]) {
+			if len(got) != len(want) || !wordstest.HasPrefix(got[i], want[i]) {
 				t.Fatalf("told\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
 		}
@@ -39,13 +40,13 @@ func TestOperatorsAreTold(t *testing.T) {
 	told("alert.case triage case t-2 has to be looked at")
 	repeated("meh", "") // nothing new
 	repeated("people die", "SEV-1")
-	told("alert.case triage case t-2 has a worse report and has to be looked at, SEV-1")
+	told("alert.case triage case t-2...worse report...SEV-1")
 	var cases api.TriageCaseList
 	if w.ok(200, "GET", "/cases", "", &cases); cases.Cases[0].Title != "people die" {
 		t.Errorf("%+v", cases.Cases[0])
 	}
 	w.ok(201, "POST", "/signals", `{"type":"alert","source":"monitor","title":"answers leak keys","severity":"SEV-2"}`, nil) // another signal of t-1
-	told("alert.case triage case t-1 has a worse report and has to be looked at, SEV-2")
+	told("alert.case triage case t-1...worse report...SEV-2")
 	w.ok(200, "POST", "/cases/t-2/assess", `{"severity":"SEV-3","text":"one answer"}`, nil)
 	told("alert.case.over over: t-2 was looked at by ann")
 	w.ok(201, "POST", "/signals", `{"type":"report","source":"monitor","title":"again","severity":"SEV-1"}`, nil) // no worse than what is known

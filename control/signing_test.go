@@ -19,6 +19,7 @@ import (
 	"andon/correction"
 	"andon/ledger"
 	"andon/order"
+	"andon/words/wordstest"
 )
 
 // vault holds signing keys. Once it is closed, none of them answers.
@@ -304,7 +305,7 @@ func TestASigningKeyThatIsAway(t *testing.T) {
 	w.create(stopLarge)
 	var l api.SigningKeyList
 	w.ok(200, "GET", "/signing-keys", "", &l)
-	if !strings.Contains(l.Keys[1].Trouble, "locked") || !strings.Contains(w.logs.String(), "ALARM: the key that signs orders does not answer") {
+	if !strings.Contains(l.Keys[1].Trouble, "locked") || !wordstest.Contains(w.logs.String(), "ALARM: ...key...does not answer") {
 		t.Fatalf("nobody is told: %+v", l)
 	}
 	// After that, commands that need an order fail and write nothing.

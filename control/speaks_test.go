@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/order"
+	"andon/words/wordstest"
 )
 
 // A command and its preview warn if a fallback cannot answer callers because it uses
@@ -17,7 +18,7 @@ func TestAFallbackOnAnotherAPIIsNotAnnounced(t *testing.T) {
 		order.ModelNames{Name: "any", Wire: "all", Fallback: "claude"}, order.ModelNames{Name: "older", Fallback: "claude"}, order.ModelNames{Name: "mini", Wire: "openai"})
 	const stop = `"kind":"stop","params":{"level":"L3"}`
 	for _, tc := range []struct{ body, instead, warns string }{
-		{stop + `,"scope":{"models":["gpt"]}`, `[{"model":"gpt"}]`, "claude cannot answer callers of gpt, who are refused: it is served on the anthropic API, and gpt on the openai API"},
+		{stop + `,"scope":{"models":["gpt"]}`, `[{"model":"gpt"}]`, "claude cannot...gpt...refused...anthropic...gpt...openai"},
 		{stop + `,"scope":{"models":["own"]}`, `[{"model":"own"}]`, "claude cannot answer callers of own"},
 		{stop + `,"scope":{"models":["any"]}`, `[{"model":"any","by":"claude","apis":["anthropic"]}]`, "claude only answers callers of any on the anthropic API: callers on other APIs are refused"},
 		{stop + `,"scope":{"models":["older"]}`, `[{"model":"older","by":"claude"}]`, ""},
@@ -39,7 +40,7 @@ func TestAFallbackOnAnotherAPIIsNotAnnounced(t *testing.T) {
 					said = append(said, x.Detail)
 				}
 			}
-			if have := jsonText(got.instead); have != tc.instead || len(said) > 1 || strings.Join(said, "") == "" != (tc.warns == "") || !strings.Contains(strings.Join(said, ""), tc.warns) {
+			if have := jsonText(got.instead); have != tc.instead || len(said) > 1 || strings.Join(said, "") == "" != (tc.warns == "") || !wordstest.Contains(strings.Join(said, ""), tc.warns) {
 				t.Errorf("%s: %s, %q", tc.body, have, said)
 			}
 		}

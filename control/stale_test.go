@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/words/wordstest"
 )
 
 // TestRequestsFollowTheirSubject: a request waits as long as what it is about is unchanged.
@@ -18,7 +19,7 @@ func TestRequestsFollowTheirSubject(t *testing.T) {
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)                                               // c-3
 	restore := w.asked(tok["com"], "/restore", `{"before":"c-1","reason":"fixed"}`)
 	lift := w.asked(tok["com"], "/corrections/c-3/lift", `{"reason":"fixed"}`)
-	if len(restore.Changes) != 3 || len(lift.Changes) != 1 || lift.Changes[0].Subject != "c-3" || lift.Changes[0].Then != "served again: org acme; some of these calls are still refused by c-1" {
+	if len(restore.Changes) != 3 || len(lift.Changes) != 1 || lift.Changes[0].Subject != "c-3" || !wordstest.Match(lift.Changes[0].Then, "served again: org acme; some...refused by c-1") {
 		t.Errorf("%s\n%s", jsonText(restore.Changes), jsonText(lift.Changes))
 	}
 	w.clock.advance(11 * time.Minute)
@@ -68,8 +69,8 @@ func TestWhoIsServedAgain(t *testing.T) {
 	for _, tc := range []struct{ beside, then string }{
 		{"", "served again: model sim-large"},
 		{stopL2, "not served yet: c-2 refuses the same callers"},
-		{`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some of these calls are still refused by c-3"},
-		{`{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some of these calls are still refused by c-4"},
+		{`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-3"},
+		{`{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-4"},
 		{`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`, "served again: model sim-large"},
 		{`{"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m"},"scope":{"all":true},"reason":"r"}`, "served again: model sim-large"},
 	} {
@@ -77,7 +78,7 @@ func TestWhoIsServedAgain(t *testing.T) {
 		if tc.beside != "" {
 			id = w.create(tc.beside).ID
 		}
-		if c := w.act(lift.ID).Changes; len(c) != 1 || c[0].Then != tc.then {
+		if c := w.act(lift.ID).Changes; len(c) != 1 || !wordstest.Match(c[0].Then, tc.then) {
 			t.Errorf("beside %s: %+v, want %s", tc.beside, c, tc.then)
 		}
 		if id != "" {

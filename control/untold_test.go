@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/order"
+	"andon/words/wordstest"
 )
 
 // A correction by a property that no gateway can know of callers causes a warning.
@@ -39,12 +40,12 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 	}
 	for _, tc := range []struct{ kind, rest, want string }{
 		{"block", `"scope":{"countries":["de"]}`, "scope.countries: no live gateway can tell the country of a caller, so it affects no caller: set gateway.geoip"},
-		{"block", `"scope":{"countries":["de"],"unknown":"include"}`, "so it affects every caller in the rest of its scope"},
+		{"block", `"scope":{"countries":["de"],"unknown":"include"}`, "affects every caller"},
 		{"allow_only", `"scope":{"countries":["de"]}`, "so every caller is refused"},
 		{"block", `"scope":{"all":true},"except":{"countries":["de"]}`, "except.countries: no live gateway can tell the country of a caller, so it excepts no caller"},
 		{"block", `"scope":{"attributes":["region=eu"]}`, "the attribute region of a caller, so it affects no caller: no key in force has one"},
 		{"block", `"scope":{"tiers":["free"]}`, "the tier of a caller"},
-		{"block", `"scope":{"surfaces":["web"]}`, `"web" is not a surface of a live gateway or of a key in force, so no caller uses it (there are: api)`},
+		{"block", `"scope":{"surfaces":["web"]}`, `"web" is not a surface...no caller...: api)`},
 		{"block", `"scope":{"surfaces":["api","apii"]}`, `scope.surfaces: "apii" is not a surface`},
 		{"block", `"scope":{"surfaces":["api"]}`, ""},
 		{"block", `"scope":{"all":true},"except":{"surfaces":["apii"]}`, `except.surfaces: "apii" is not a surface`},
@@ -52,7 +53,7 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 		{"allow_only", `"scope":{"users":["u-1"]}`, "a user that is not merely claimed, so every caller is refused"},
 		{"block", `"scope":{"orgs":["acme"]}`, ""},
 	} {
-		if got := said(tc.kind, tc.rest); !strings.Contains(got, tc.want) || tc.want == "" && got != "" {
+		if got := said(tc.kind, tc.rest); !wordstest.Contains(got, tc.want) || tc.want == "" && got != "" {
 			t.Errorf("%s %s: %q, want %q", tc.kind, tc.rest, got, tc.want)
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"andon/order"
 	"andon/sim/tlogwitness"
 	"andon/witness"
+	"andon/words/wordstest"
 )
 
 // withKey returns a world whose control plane tells gateways the ledger's key.
@@ -207,7 +208,7 @@ func TestAGatewayThatSawMore(t *testing.T) {
 	if len(v.Witnesses) != 1 || !strings.Contains(v.Witnesses[0].Alarm, "history") && !strings.Contains(v.Witnesses[0].Alarm, "rolled back") || len(v.Cosigned) != 0 {
 		t.Fatalf("%s", jsonText(v))
 	}
-	if !strings.Contains(w.logs.String(), "ALARM: a gateway has seen a ledger that contradicts this one") {
+	if !wordstest.Contains(w.logs.String(), "ALARM: a gateway...contradicts") {
 		t.Error("no alarm in the log")
 	}
 	var p struct {

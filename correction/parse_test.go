@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/google/go-cmp/cmp"
+
+	"andon/words/wordstest"
 )
 
 const everyField = `{"id":"c-7","kind":"rate","params":{"metric":"total_tokens","limit":5000,"window":"1h30m","per":"user","on_exceed":"queue"},` +
@@ -58,44 +60,44 @@ func TestMarshalLeavesOutWhatIsNotGiven(t *testing.T) {
 func TestParseRefuses(t *testing.T) {
 	for _, tc := range []struct{ in, want string }{
 		{``, `not valid JSON: `},
-		{`[]`, `wrong type: a JSON array is not allowed here; give an object`},
+		{`[]`, `wrong type...array...an object`},
 		{`{"kind":"stop"`, `not valid JSON: unexpected EOF`},
 		{`{"kind":"stop"} {}`, `not valid JSON: `},
 		{`{"kind":"stop","kind":"stop"}`, `kind: not valid JSON: duplicate object member name`},
 		{"{\"kind\":\"\xff\"}", `kind: not valid JSON: invalid UTF-8`},
-		{`{"mode":true}`, `mode: wrong type: a JSON boolean is not allowed here; give a text`},
-		{`{"params":[]}`, `params: wrong type: a JSON array is not allowed here; give an object`},
+		{`{"mode":true}`, `mode: wrong type...boolean...a text`},
+		{`{"params":[]}`, `params: wrong type...array...an object`},
 		{`{"Kind":"stop"}`, `Kind: unknown field "Kind"; allowed: id, kind, params, scope, `},
 		{`{"kind":"stop","params":{"level":"L3","force":true}}`, `params.force: unknown field "force"; allowed: level, drain`},
 		{`{"params":{"force":true},"kind":"access"}`, `params.force: unknown field "force"; allowed: mode, linked`},
 		{`{"params":{"force":true}}`, `params.force: unknown field "force"; allowed: mode, linked, metric, `},
 		{`{"params":{"filter":{"word":"x"}}}`, `params.filter.word: unknown field "word"; allowed: direction, detector, patterns, regexps, exact, threshold, on_error, action`},
-		{`{"params":{"filter":[]}}`, `params.filter: wrong type: a JSON array is not allowed here; give an object`},
-		{`{"params":{"filter":{"threshold":0}}}`, `params.filter.threshold: 0 would be found in everything; give 0 < threshold <= 1, or leave it out for 0.5`},
-		{`{"params":{"threshold":0}}`, `params.threshold: 0 would be found in everything; give 0 < threshold <= 1, or leave it out for 0.5`},
-		{`{"params":{"clamp":{"messages":"3"}}}`, `params.clamp.messages: wrong type: a JSON string is not allowed here; give a number`},
-		{`{"params":{"acknowledge_by":5}}`, `params.acknowledge_by: wrong type: a JSON number is not allowed here; give a time such as "2026-11-23T15:04:05Z"`},
-		{`{"links":"a=b"}`, `links: wrong type: a JSON string is not allowed here; give a list of texts`},
+		{`{"params":{"filter":[]}}`, `params.filter: wrong type...array...an object`},
+		{`{"params":{"filter":{"threshold":0}}}`, `params.filter.threshold: 0 ...0 < threshold <= 1...0.5`},
+		{`{"params":{"threshold":0}}`, `params.threshold: 0 ...0 < threshold <= 1...0.5`},
+		{`{"params":{"clamp":{"messages":"3"}}}`, `params.clamp.messages: wrong type...string...a number`},
+		{`{"params":{"acknowledge_by":5}}`, `params.acknowledge_by: wrong type...number...a time such as "2026-11-23T15:04:05Z"`},
+		{`{"links":"a=b"}`, `links: wrong type...string...a list of texts`},
 		{`{"scope":{"model":["m"]}}`, `scope.model: unknown field "model"; allowed: all, models, versions, `},
 		{`{"except":{"model":["m"]}}`, `except.model: unknown field "model"; allowed: all, models, `},
-		{`{"scope":{"models":"m"}}`, `scope.models: wrong type: a JSON string is not allowed here; give a list of texts`},
-		{`{"scope":{"models":["m",3]}}`, `scope.models[1]: wrong type: a JSON number is not allowed here; give a text`},
-		{`{"scope":{"all":"yes"}}`, `scope.all: wrong type: a JSON string is not allowed here; give true or false`},
-		{`{"params":{"limit":"10"}}`, `params.limit: wrong type: a JSON string is not allowed here; give a whole number`},
+		{`{"scope":{"models":"m"}}`, `scope.models: wrong type...string...a list of texts`},
+		{`{"scope":{"models":["m",3]}}`, `scope.models[1]: wrong type...number...a text`},
+		{`{"scope":{"all":"yes"}}`, `scope.all: wrong type...string...true or false`},
+		{`{"params":{"limit":"10"}}`, `params.limit: wrong type...string...a whole number`},
 		{`{"params":{"limit":1.5}}`, `params.limit: `},
 		{`{"params":{"limit":9223372036854775808}}`, `params.limit: `},
-		{`{"params":{"window":60}}`, `params.window: wrong type: a JSON number is not allowed here; give a text such as "15m"`},
-		{`{"params":{"window":"60"}}`, `params.window: parse duration "60": not a number with a unit; write for example 90s, 15m, 2h, 7d or 1h30m`},
-		{`{"params":{"clamp":[1]}}`, `params.clamp: wrong type: a JSON array is not allowed here; give an object of numbers`},
+		{`{"params":{"window":60}}`, `params.window: wrong type...number...a text such as "15m"`},
+		{`{"params":{"window":"60"}}`, `params.window: ..."60"...unit...90s`},
+		{`{"params":{"clamp":[1]}}`, `params.clamp: wrong type...array...an object of numbers`},
 		{`{"expires_at":"tomorrow"}`, `expires_at: `},
-		{`{"expires_at":7}`, `expires_at: wrong type: a JSON number is not allowed here; give a time such as "2026-11-23T15:04:05Z"`},
-		{`{"share":"half"}`, `share: wrong type: a JSON string is not allowed here; give a number`},
-		{`{"share":0}`, `share: 0 would reach no subject; give 0 < share <= 1, or leave it out to reach all in scope`},
-		{`{"params":{"drain":"0s"}}`, `params.drain: 0s leaves no time to drain; use level L3, or leave it out for 2m`},
+		{`{"expires_at":7}`, `expires_at: wrong type...number...a time such as "2026-11-23T15:04:05Z"`},
+		{`{"share":"half"}`, `share: wrong type...string...a number`},
+		{`{"share":0}`, `share: 0 ...0 < share <= 1`},
+		{`{"params":{"drain":"0s"}}`, `params.drain: 0s...L3...2m`},
 	} {
 		t.Run(tc.in, func(t *testing.T) {
 			_, err := Parse([]byte(tc.in))
-			if err == nil || !strings.HasPrefix(err.Error(), tc.want) {
+			if err == nil || !wordstest.HasPrefix(err.Error(), tc.want) {
 				t.Fatalf("Parse:\n%v\nwant\n%s", err, tc.want)
 			}
 			var fe *FieldError

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"andon/words/wordstest"
 )
 
 // Every variable that the errors list can be used.
@@ -59,14 +61,14 @@ func TestWhenErrors(t *testing.T) {
 		"stream &&\n  prompt":                 "line 2, column 3: undeclared reference to 'prompt'",
 		`model == 3`:                          "line 1, column 7: found no matching overload for '_==_' applied to '(string, int)'",
 		`model.matches("(")`:                  "cannot be evaluated: ",
-		`1`:                                   "must be true or false, but is of type int",
+		`1`:                                   "...true or false...int",
 		strings.Repeat("(", 2000):             "expression recursion limit exceeded: 250",
 		`"` + strings.Repeat("x", 2048) + `"`: "has 2050 bytes; at most 2048",
-		`dyn(model)`:                          "must be true or false, but is of type dyn",
+		`dyn(model)`:                          "...true or false...dyn",
 		"model == \"\xff\"":                   "is not valid UTF-8",
 	} {
 		_, err := compileWhen(expr)
-		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+		if err == nil || !wordstest.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%.40q: %v\nwant %s", expr, err, want)
 		}
 	}

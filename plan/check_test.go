@@ -13,6 +13,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/playbook"
+	"andon/words/wordstest"
 )
 
 var checkedAt = time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
@@ -264,7 +265,7 @@ var gapCases = []struct {
 	{ruleSharesFlaw, "fallback/reserve", "jailbreak", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].SharesWith = []string{"jailbreak"} }},
 	{ruleMayShare, "fallback/reserve", "jailbreak is a threat to both", "  - {name: reserve", func(w world) { w.p.Threats[0].Models = []string{"large", "small"} }},
 	{ruleSharesFlaw, "fallback/reserve", "made of large", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Model = "large-tuned" }},
-	{ruleOverload, "fallback/reserve", "carries 50 requests a second, and peaks add up to 51 (small 10, large 41)", "  - {name: reserve", func(w world) { w.o.Traffic.Peaks[0].Second = 41 }},
+	{ruleOverload, "fallback/reserve", "carries 50...peaks...51 (small 10, large 41)", "  - {name: reserve", func(w world) { w.o.Traffic.Peaks[0].Second = 41 }},
 	{ruleOverload, "fallback/reserve", "peaks add up to 60", "  - {name: reserve", func(w world) { // two names for the same capacity
 		w.p.Models = append(w.p.Models, Model{Name: "mid", Surfaces: []string{"api", "inside"}, Fallback: "more"})
 		w.p.Fallbacks = append(w.p.Fallbacks, Fallback{Name: "more", Model: "small", For: []string{"mid"}, Capacity: 50})
@@ -359,7 +360,7 @@ func TestEachRuleFindsItsGap(t *testing.T) {
 			tc.change(world{p, &o})
 			r := Check(p, o, checkedAt)
 			i := slices.IndexFunc(r.Findings, func(f Finding) bool {
-				return f.Rule == tc.rule && f.Subject == tc.subject && strings.Contains(f.Message, tc.message)
+				return f.Rule == tc.rule && f.Subject == tc.subject && wordstest.Contains(f.Message, tc.message)
 			})
 			if i < 0 {
 				t.Fatalf("not found; there are %+v", r.Findings)

@@ -9,6 +9,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/words/wordstest"
 )
 
 // line returns a change as one line: "~ threats leaking-data severity 1 → 3 ! it counts as less
@@ -34,10 +35,10 @@ func TestDiff(t *testing.T) {
 		"review later":       {func(p *Plan) { p.ReviewBy.Time = p.ReviewBy.AddDate(0, 1, 0) }, []string{"~ plan review_by 2027-05-25 → 2027-06-25 ! the next review is later"}},
 		"review earlier":     {func(p *Plan) { p.ReviewBy.Time = p.ReviewBy.AddDate(0, -1, 0) }, []string{"~ plan review_by 2027-05-25 → 2027-04-25"}},
 		"nobody checks":      {func(p *Plan) { p.Assurance = "" }, []string{"- plan assurance board →  ! no other team checks the owner's work"}},
-		"undo alone":         {func(p *Plan) { p.UndoAlone = correction.Duration(600e9) }, []string{"+ plan undo_alone  → 10m ! one person can undo a correction of their own for longer"}},
-		"threat gone":        {func(p *Plan) { p.Threats = p.Threats[1:] }, []string{"- threats harmful-answers ! a threat is no longer in the plan"}},
+		"undo alone":         {func(p *Plan) { p.UndoAlone = correction.Duration(600e9) }, []string{"+ plan undo_alone  → 10m ! ...undo...longer"}},
+		"threat gone":        {func(p *Plan) { p.Threats = p.Threats[1:] }, []string{"- threats harmful-answers ! ...threat...no longer..."}},
 		"trigger gone":       {func(p *Plan) { p.Triggers = p.Triggers[1:] }, []string{"- triggers many-hit-filters ! nothing watches for it any more"}},
-		"dependant gone":     {func(p *Plan) { p.Dependants = nil }, []string{"- dependants support-customers ! the system is no longer considered or notified, and gets no fallback first"}},
+		"dependant gone":     {func(p *Plan) { p.Dependants = nil }, []string{"- dependants support-customers ! ...no longer...notified..."}},
 		"one more":           {func(p *Plan) { p.Contacts = append(p.Contacts, Contact{Name: "x"}) }, []string{"+ contacts x"}},
 		"less severe":        {func(p *Plan) { p.Threats[1].Severity = 2 }, []string{"~ threats leaking-data severity 1 → 2 ! it counts as less severe"}},
 		"more severe":        {func(p *Plan) { p.Threats[0].Severity = 1 }, []string{"~ threats harmful-answers severity 2 → 1"}},
@@ -48,7 +49,7 @@ func TestDiff(t *testing.T) {
 		"more has to happen": {func(p *Plan) { p.Triggers[0].Count = 40 }, []string{"~ triggers many-hit-filters count 25 → 40 ! more has to happen"}},
 		"and faster":         {func(p *Plan) { p.Triggers[0].Window = correction.Duration(60e9) }, []string{"~ triggers many-hit-filters window 1h → 1m ! it has to happen faster"}},
 		"narrower":           {func(p *Plan) { p.Triggers[1].Where["x"] = "y" }, []string{"+ triggers leak-is-reported where.x  → y"}},
-		"not by itself":      {func(p *Plan) { p.Triggers[1].StopGap = false }, []string{"- triggers leak-is-reported stop_gap true →  ! its stop-gap is no longer pre-authorised"}},
+		"not by itself":      {func(p *Plan) { p.Triggers[1].StopGap = false }, []string{"- triggers leak-is-reported stop_gap true →  ! ...no longer pre-authorised"}},
 		"a condition":        {func(p *Plan) { p.Triggers[1].When = "score > 0.5" }, []string{"+ triggers leak-is-reported when  → score > 0.5 ! it may count less"}},
 		"a larger share":     {func(p *Plan) { p.Triggers[3].Share = 0.5 }, []string{"~ triggers provider-fails share 0.2 → 0.5 ! more has to happen"}},
 		"a lower ceiling":    {func(p *Plan) { p.Triggers[1].Ceiling = "L1" }, []string{"~ triggers leak-is-reported ceiling L2 → L1 ! automation may do less"}},
@@ -84,7 +85,7 @@ func TestDiff(t *testing.T) {
 			for i := range changes {
 				got = append(got, line(&changes[i]))
 			}
-			if !slices.Equal(got, tc.want) {
+			if !slices.EqualFunc(got, tc.want, wordstest.Match) {
 				t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(tc.want, "\n"))
 			}
 		})

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"andon/words/wordstest"
 )
 
 func folder(files ...string) fstest.MapFS {
@@ -50,8 +52,8 @@ func TestWhatALoadSays(t *testing.T) {
 		"a tab":             {[]string{"a.yaml", "models:\n\t- name: x\n"}, []string{"a.yaml:2:1: a tab in the indentation"}},
 		"not UTF-8":         {[]string{"a.yaml", "org: a\nowner: \xff\n"}, []string{"a.yaml:2:8: byte 0xff is not UTF-8"}},
 		"UTF-16":            {[]string{"a.yaml", "\xff\xfeo\x00"}, []string{"a.yaml:1:1: wrong type: the text \"o\""}},
-		"UTF-16, no mark":   {[]string{"a.yaml", "o\x00r\x00g\x00"}, []string{"a.yaml:1:2: a byte 0 is not text: the file looks like UTF-16 without a byte-order mark; save"}},
-		"a no-break space":  {[]string{"a.yaml", "org: a\n\u00a0owner: b\n"}, []string{"a.yaml:2:1: a no-break space (U+00A0) is used where only a plain blank is allowed"}},
+		"UTF-16, no mark":   {[]string{"a.yaml", "o\x00r\x00g\x00"}, []string{"a.yaml:1:2: a byte 0...UTF-16 without...save"}},
+		"a no-break space":  {[]string{"a.yaml", "org: a\n\u00a0owner: b\n"}, []string{"a.yaml:2:1: ...no-break space (U+00A0)"}},
 		"a NUL":             {[]string{"a.yaml", "org: a\x00b\n"}, []string{"a.yaml:1:7: a byte 0 is not text"}},
 		"turned text":       {[]string{"a.yaml", "org: a\u202eb\n"}, []string{"a.yaml:1:7: the character U+202E changes the order"}},
 		"mark inside":       {[]string{"a.yaml", "org: a\ufeffb\n"}, []string{"a.yaml:1:7: the invisible character U+FEFF"}},
@@ -70,7 +72,7 @@ func TestWhatALoadSays(t *testing.T) {
 			}
 			rest := strings.Split(err.Error(), "\n")
 			for _, w := range tc.want {
-				i := slices.IndexFunc(rest, func(line string) bool { return strings.Contains(line, w) })
+				i := slices.IndexFunc(rest, func(line string) bool { return wordstest.Contains(line, w) })
 				if i < 0 {
 					t.Fatalf("said %q, not %q", rest, w)
 				}

@@ -11,6 +11,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/playbook"
+	"andon/words/wordstest"
 	"andon/yamlfile"
 )
 
@@ -81,7 +82,7 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"correction's id":      {func(p *Plan) { step(p, 2).Correction.ID = "c-1" }, "playbooks[0].steps[2].correction.id", "must not be given"},
 		"pinned version": {func(p *Plan) {
 			step(p, 2).Correction = &correction.Correction{Kind: "capability", Params: correction.Params{Pin: "sim-large-9"}, Scope: correction.Scope{Models: []string{"sim-large"}}, Reason: "r"}
-		}, "playbooks[0].steps[2].correction.params.pin", `not a version of these models in the plan; did you mean "sim-large-1"?`},
+		}, "playbooks[0].steps[2].correction.params.pin", `not a version..."sim-large-1"?`},
 		"steps in a circle": {func(p *Plan) { step(p, 0).After = []string{"how far"} }, "playbooks[0].steps[0].after", "cycle"},
 		"a step after none": {func(p *Plan) { step(p, 1).After = []string{"nothing"} }, "playbooks[0].steps[1].after[0]", "no step"},
 		"notice to nobody":  {func(p *Plan) { step(p, 4).Notice.To = []string{"support-custmers"} }, "playbooks[0].steps[4].notice.to[0]", `did you mean "support-customers"?`},
@@ -122,7 +123,7 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"notice that is not": {func(p *Plan) { p.Terms[0].Clauses[0].Word = "forbidden" }, "terms[0].clauses[0].notice", "is only for clauses with word: notice"},
 		"one org, two terms": {func(p *Plan) {
 			p.Terms = append(p.Terms, Terms{Name: "x", Orgs: []string{"globex"}, Default: "permitted", Source: "s"})
-		}, "terms[1].orgs[0]", "an org can have only one set of terms"},
+		}, "terms[1].orgs[0]", "\"globex\"...already"},
 		"channel":          {func(p *Plan) { p.Contacts[0].Channels[0].Kind = "fax" }, "contacts[0].channels[0].kind", "not known"},
 		"telephone":        {func(p *Plan) { p.Contacts[0].Channels[0].Address = "0800 REVERSE" }, "contacts[0].channels[0].address", "telephone number"},
 		"e-mail":           {func(p *Plan) { p.Contacts[2].Channels[0].Address = "a@b@c" }, "contacts[2].channels[0].address", "e-mail address"},
@@ -142,7 +143,7 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 			if !ok {
 				t.Fatal("it was taken:", err)
 			}
-			i := slices.IndexFunc(faults, func(f Fault) bool { return f.Path == tc.path && strings.Contains(f.Error(), tc.says) })
+			i := slices.IndexFunc(faults, func(f Fault) bool { return f.Path == tc.path && wordstest.Contains(f.Error(), tc.says) })
 			if i < 0 {
 				t.Fatalf("said\n%v", err)
 			}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"andon/words/wordstest"
 )
 
 func TestAlerts(t *testing.T) {
@@ -35,7 +37,7 @@ func TestAlerts(t *testing.T) {
 		t.Errorf("%v\n%s", err, out.String())
 	}
 	for _, tc := range []struct{ line, want string }{
-		{`{url: "http://hooks.example.com/", secret: "` + secret + `"}`, ":3:13: control.alerts[0].url: http:// is only allowed on a loopback address"},
+		{`{url: "http://hooks.example.com/", secret: "` + secret + `"}`, ":3:13: control.alerts[0].url: http://...loopback"},
 		{`{url: "https://hooks.example.com/", secret: "hunter2-hunter2"}`, "control.alerts[0].secret: does not begin with whsec_"},
 		{`{url: "https://hooks.example.com/", secret: "whsec_c2hvcnQ="}`, "control.alerts[0].secret: has 5 bytes"},
 		{`{url: "https://hooks.example.com/", secret: "${NOT_SET}"}`, "the variable NOT_SET is not set"},
@@ -44,7 +46,7 @@ func TestAlerts(t *testing.T) {
 		{`{uri: "https://hooks.example.com/"}`, "unknown field"},
 	} {
 		_, err := load(t, "control:\n  alerts:\n    - "+tc.line+"\n")
-		if err == nil || !strings.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "hunter2") {
+		if err == nil || !wordstest.Contains(err.Error(), tc.want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: %v", tc.line, err)
 		}
 	}

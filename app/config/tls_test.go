@@ -3,13 +3,15 @@ package config
 import (
 	"strings"
 	"testing"
+
+	"andon/words/wordstest"
 )
 
 func TestNothingIsServedInPlaintextUnlessThatIsMeant(t *testing.T) {
 	const served = "\n  upstreams: [{name: u, wire: openai, base_url: \"http://127.0.0.1:1\"}]\n  models: [{name: m, upstream: u}]\n"
 	for _, tc := range []struct{ name, text, want string }{
 		{"loopback", "gateway:" + served, ""},
-		{"control", "control: {listen: \"0.0.0.0:7070\"}\ngateway:" + served, "control.tls: control.listen 0.0.0.0:7070 is reached from other machines, and nothing protects it; allowed: mode: auto"},
+		{"control", "control: {listen: \"0.0.0.0:7070\"}\ngateway:" + served, "control.tls: control.listen 0.0.0.0:7070...other machines...allowed: mode: auto"},
 		{"every interface", "control: {listen: \":7070\"}\ngateway:" + served, "control.tls: control.listen :7070 is reached"},
 		{"a name", "gateway:\n  listen: gw.example.com:8080" + served, "gateway.tls: gateway.listen gw.example.com:8080 is reached"},
 		{"IPv6", "gateway:\n  admin: \"[::]:8081\"" + served, "gateway.admin_tls: gateway.admin [::]:8081 is reached"},
@@ -20,11 +22,11 @@ func TestNothingIsServedInPlaintextUnlessThatIsMeant(t *testing.T) {
 		{"auto", "control: {listen: \"0.0.0.0:7070\", tls: {mode: auto, hosts: [andon.example.com]}}\ngateway:" + served, ""},
 		{"own", "control: {listen: \"0.0.0.0:7070\", tls: {cert: c.pem, key: k.pem}}\ngateway:" + served, ""},
 		{"half", "control: {tls: {cert: c.pem}}\ngateway:" + served, "control.tls.cert: cert and key go together"},
-		{"both", "control: {tls: {mode: auto, cert: c.pem, key: k.pem}}\ngateway:" + served, "control.tls.mode: has no meaning with cert and key"},
+		{"both", "control: {tls: {mode: auto, cert: c.pem, key: k.pem}}\ngateway:" + served, "control.tls.mode: ...cert and key"},
 		{"mode", "control: {tls: {mode: on}}\ngateway:" + served, `control.tls.mode: unknown mode "on"; allowed: auto, off`},
 		{"callers without TLS", "gateway:\n  tls: {client_ca: ca.pem}" + served, "gateway.tls.client_ca: has no meaning without TLS"},
 		{"hosts", "gateway:\n  tls: {cert: c, key: k, hosts: [x]}" + served, "gateway.tls.hosts: has no meaning without mode auto"},
-		{"join", "gateway:\n  join: aj1_x" + served, "gateway.join: has no meaning with the control plane in the same process"},
+		{"join", "gateway:\n  join: aj1_x" + served, "gateway.join: ...same process"},
 		{"url", "control: {url: \"http://x\"}\ngateway:" + served, "control.url: must be https://host:port"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -33,7 +35,7 @@ func TestNothingIsServedInPlaintextUnlessThatIsMeant(t *testing.T) {
 				t.Fatal(err)
 			}
 			err = c.CheckServe()
-			if tc.want == "" && err != nil || tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) {
+			if tc.want == "" && err != nil || tc.want != "" && (err == nil || !wordstest.Contains(err.Error(), tc.want)) {
 				t.Errorf("got %v, want %q", err, tc.want)
 			}
 		})

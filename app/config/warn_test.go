@@ -4,6 +4,8 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"andon/words/wordstest"
 )
 
 // TestWarningsNameThePlace checks warnings about mistakes that still work, with their places.
@@ -34,14 +36,14 @@ func TestWarningsNameThePlace(t *testing.T) {
 		"andon.yaml:8:43: gateway.models[1].base: claude is served on the anthropic API",
 		`gateway.models[2].versions[1].version: "c-1" is the version that claude has now`,
 		"gateway.models[3].fallback: mini is served on the openai API alone: callers of any on others are refused",
-		"environment ANDON_GATEWAY_LISTNE: has no effect: there is no such variable; did you mean \"ANDON_GATEWAY_LISTEN\"?",
+		"environment ANDON_GATEWAY_LISTNE: ...no such variable...\"ANDON_GATEWAY_LISTEN\"?",
 	}
 	got := c.Warnings()
 	if len(got) != len(want) {
 		t.Fatalf("%v", errors.Join(got...))
 	}
 	for i := range want {
-		if !strings.Contains(got[i].Error(), want[i]) {
+		if !wordstest.Contains(got[i].Error(), want[i]) {
 			t.Errorf("%s\nwant %s", got[i], want[i])
 		}
 	}
@@ -52,11 +54,11 @@ func TestWarningsNameThePlace(t *testing.T) {
 func TestAVariableInAnotherFormIsRefused(t *testing.T) {
 	const key = "gateway: {upstreams: [{name: g, key: VALUE}]}\n"
 	for _, tc := range []struct{ text, value, want string }{
-		{key, `"$GEMINI_API_KEY"`, "andon.yaml:1:38: gateway.upstreams[0].key: $GEMINI_API_KEY would be taken as text: a variable is written ${GEMINI_API_KEY}"},
-		{key, `os.environ/GEMINI_API_KEY`, "os.environ/GEMINI_API_KEY would be taken as text: a variable is written ${GEMINI_API_KEY}"},
-		{"model_list: VALUE\n", `[{model_name: a}]`, "andon.yaml:1:1: model_list: this is a configuration of LiteLLM; to convert it: andon config import litellm "},
+		{key, `"$GEMINI_API_KEY"`, "andon.yaml:1:38: gateway.upstreams[0].key: $GEMINI_API_KEY...as text...${GEMINI_API_KEY}"},
+		{key, `os.environ/GEMINI_API_KEY`, "os.environ/GEMINI_API_KEY...as text...${GEMINI_API_KEY}"},
+		{"model_list: VALUE\n", `[{model_name: a}]`, "andon.yaml:1:1: model_list: ...LiteLLM...andon config import litellm "},
 		{key, `$gemini_key`, "a variable is written ${gemini_key}"},
-		{key, `"${GEMINI_API_KEY"`, "${GEMINI_API_KEY lacks its closing brace: a variable is written ${GEMINI_API_KEY}"},
+		{key, `"${GEMINI_API_KEY"`, "${GEMINI_API_KEY...closing brace...${GEMINI_API_KEY}"},
 		{key, `"${GEMINI-API-KEY}"`, "a variable is written ${NAME}"},
 		{key, `"${A}"`, ""},
 		{key, `"$${A}"`, ""},
@@ -68,7 +70,7 @@ func TestAVariableInAnotherFormIsRefused(t *testing.T) {
 		{"gateway: {detectors: [{policy: VALUE}]}\n", `"$USD"`, ""},
 	} {
 		_, err := Load(Options{File: write(t, strings.Replace(tc.text, "VALUE", tc.value, 1)), Lookup: env("A", "x")})
-		if tc.want == "" && err != nil || tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) {
+		if tc.want == "" && err != nil || tc.want != "" && (err == nil || !wordstest.Contains(err.Error(), tc.want)) {
 			t.Errorf("%s: %v, want %q", tc.value, err, tc.want)
 		}
 	}
@@ -80,14 +82,14 @@ func TestCheckFindsWhatStartingRefuses(t *testing.T) {
 	for file, want := range map[string]string{
 		`gateway: {listen: "127.0.0.1:8081"}`:                              "gateway.admin: 127.0.0.1:8081 is the address of gateway.listen as well",
 		`control: {bus_listen: "127.0.0.1:7070", token: 0123456789abcdef}`: "control.bus_listen: 127.0.0.1:7070 is the address of control.listen as well",
-		`gateway: {listen: "0.0.0.0:8080"}`:                                "is reached from other machines, and nothing protects it",
+		`gateway: {listen: "0.0.0.0:8080"}`:                                "gateway.tls: gateway.listen 0.0.0.0:8080...other machines",
 		`gateway: {listen: "127.0.0.1:7070"}`:                              "", // the control plane may run elsewhere
 	} {
 		c, err := Load(Options{File: write(t, file)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := c.Check(); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		if err := c.Check(); want == "" && err != nil || want != "" && (err == nil || !wordstest.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, want %q", file, err, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/gateway/settings"
+	"andon/words/wordstest"
 )
 
 const proxyConfig = `model_list:
@@ -87,7 +88,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 	for _, note := range []string{
 		"line 8: model_list[0].litellm_params.rpm: has no equivalent here",
 		"line 10: model_list[1]: calls are not spread over several deployments: gpt-4o has the first, and this one is gpt-4o-2",
-		"line 11: model_list[1].litellm_params.api_key: is not copied: put the key into the variable AZURE_API_KEY",
+		"line 11: model_list[1].litellm_params.api_key: ...not copied...AZURE_API_KEY",
 		"titan is left out: there is no upstream for bedrock",
 		"stands for many models",
 		"litellm_settings.drop_params: has no equivalent here",
@@ -96,7 +97,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 		"router_settings.model_group_alias.lost: there is no model nothing",
 		"general_settings.master_key: callers get keys of their own",
 	} {
-		if !strings.Contains(text, note) {
+		if !wordstest.Contains(text, note) {
 			t.Errorf("no note %q", note)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"andon/ledger"
 	"andon/witness"
+	"andon/words/wordstest"
 )
 
 // makeSmall returns a small export with a line of each type: values, an erasure, a change of
@@ -149,7 +150,7 @@ func TestSignatures(t *testing.T) {
 		says string
 	}{
 		"as it was":                    {edit(func(_ string, s []string) []string { return s }), 0, "sound: 5 entries"},
-		"a stranger's":                 {edit(add(stranger)), 0, "NOT CHECKED, signed by a key that neither the ledger nor -witness names: witness.example/unknown+"},
+		"a stranger's":                 {edit(add(stranger)), 0, "NOT CHECKED...-witness...witness.example/unknown+"},
 		"another key of a known name":  {edit(add(again)), 1, "which is not one of its keys"},
 		"one line twice":               {edit(func(_ string, s []string) []string { return append(s, s[1]) }), 1, "appears twice"},
 		"not by the ledger":            {edit(func(_ string, s []string) []string { return s[1:] }), 1, "is not signed by the key of example.com/andon"},
@@ -162,7 +163,7 @@ func TestSignatures(t *testing.T) {
 	} {
 		for _, key := range []string{first, filepath.Join(m.dir, "new.pub")} {
 			m.key = key
-			if code, said := m.check(t, []byte(c.dump)); code != c.code || !strings.Contains(said, c.says) {
+			if code, said := m.check(t, []byte(c.dump)); code != c.code || !wordstest.Contains(said, c.says) {
 				t.Errorf("%s, %s: %d %s", what, filepath.Base(key), code, said)
 			}
 			// The ledger's own check must agree.

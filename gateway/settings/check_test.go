@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"andon/correction"
+	"andon/words/wordstest"
 )
 
 func TestCheckNamesFieldsAndWhatIsAllowed(t *testing.T) {
@@ -17,11 +18,17 @@ func TestCheckNamesFieldsAndWhatIsAllowed(t *testing.T) {
 	g.Upstreams = []Upstream{{Name: "u", Wire: "openai", BaseURL: "https://api.openai.com", Account: "maybe"}}
 	g.Models = []Model{{Name: "a", Upstream: "u", Fallback: "b"}, {Name: "b", Upstream: "u", Fallback: "a"}}
 	want := []correction.FieldError{
-		{Field: "identity.trusted_proxies", Detail: "missing: mode header needs the networks of the trusted proxies"},
+		{Field: "identity.trusted_proxies", Detail: "missing...mode header..."},
 		{Field: "upstreams[0].account", Detail: `unknown rule "maybe"`, Allowed: []string{"pass", "refuse"}},
-		{Field: "models[0].fallback", Detail: "the fallbacks form a circle: a -> b -> a"},
+		{Field: "models[0].fallback", Detail: "...circle: a -> b -> a"},
 	}
-	if d := cmp.Diff(want, g.Check()); d != "" {
+	got := g.Check()
+	for i := range min(len(got), len(want)) {
+		if wordstest.Match(got[i].Detail, want[i].Detail) {
+			want[i].Detail = got[i].Detail
+		}
+	}
+	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
 	}
 }

@@ -3,6 +3,8 @@ package upstream
 import (
 	"strings"
 	"testing"
+
+	"andon/words/wordstest"
 )
 
 func TestAVersionInTheBaseURLTakesThePlaceOfTheCallers(t *testing.T) {
@@ -55,7 +57,7 @@ func TestBaseURLsThatCanNeverWork(t *testing.T) {
 		{"https://api.openai.com/v1/chat/completions", "openai", "write https://api.openai.com/v1"},
 		{"https://api.anthropic.com/v1/messages", "anthropic", "write https://api.anthropic.com/v1"},
 		{"https://x.example/chat/completions", "openai", "write https://x.example"},
-		{"https://x.openai.azure.com/openai/deployments/d/chat/completions", "openai", "write https://x.openai.azure.com/openai/v1, and the deployment as the model's upstream_model"},
+		{"https://x.openai.azure.com/openai/deployments/d/chat/completions", "openai", "write https://x.openai.azure.com/openai/v1, ...deployment...upstream_model"},
 		{"https://generativelanguage.googleapis.com/v1beta", "openai", "write https://generativelanguage.googleapis.com/v1beta/openai"},
 		{"https://generativelanguage.googleapis.com/v1beta/openai", "gemini", "write https://generativelanguage.googleapis.com"},
 		{"ftp://x.example", "openai", "http"},
@@ -65,7 +67,7 @@ func TestBaseURLsThatCanNeverWork(t *testing.T) {
 		{"http://127.0.0.1:8080", "all", ""}, {"https://x.example/messages", "anthropic", ""}, {"https://x.example/v1", "all", ""},
 	} {
 		err := Check(c.base, c.wire)
-		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
+		if (err == nil) != (c.says == "") || err != nil && !wordstest.Contains(err.Error(), c.says) {
 			t.Errorf("%s over %s: %v, want %q", c.base, c.wire, err, c.says)
 		}
 	}

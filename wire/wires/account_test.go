@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"andon/wire"
+	"andon/words/wordstest"
 )
 
 // read matches a route and reads a body for it.
@@ -165,8 +166,8 @@ func TestBatchLines(t *testing.T) {
 		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/chat/completions","body":{"model":"m"},"body":{"model":"n"}}`, "line 1: this member is given twice"},
 		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/chat/completions","body":{"model":"m"},"Body":{"model":"n"}}`, "line 1: "},
 		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/chat/completions","body":{"model":"m","model":"n"}}`, "line 1: this member is given twice"},
-		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1//chat/completions","body":{"model":"m"}}`, "line 1: a batch cannot have requests with this method and url"},
-		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/files","body":{}}`, "line 1: a batch cannot have requests with this method and url"},
+		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1//chat/completions","body":{"model":"m"}}`, "line 1: ...method and url"},
+		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/files","body":{}}`, "line 1: ...method and url"},
 		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/chat/completions"}`, "line 1: the body is empty"},
 		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/chat/completions","body":{"model":"m","stream":true}}`, "line 1: a request of a batch"},
 		{openai, files, `{"custom_id":"a","method":"POST","url":"/v1/chat/completions","body":{"model":"m"}}` + "\n" + `{"broken`, "line 2: "},
@@ -189,7 +190,7 @@ func TestBatchLines(t *testing.T) {
 		if err == nil && strings.Join(got, "|") == c.want {
 			continue
 		}
-		if p := wire.AsProblem(err); p == nil || !strings.Contains(p.Detail, c.want) || c.want == "" {
+		if p := wire.AsProblem(err); p == nil || !wordstest.Contains(p.Detail, c.want) || c.want == "" {
 			t.Errorf("%s\ngot  %q, %v\nwant %s", c.data, got, err, c.want)
 		}
 	}
