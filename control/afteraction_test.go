@@ -169,3 +169,22 @@ func TestALongCorrectionHasAReviewDate(t *testing.T) {
 		t.Error(w.get("c-2").ReviewBy)
 	}
 }
+
+func TestARefusedCommandNamesTheOtherOpenIncidents(t *testing.T) {
+	w := clocked(t)
+	refuse := func() {
+		w.clock.advance(time.Minute)
+		w.bad(404, "not_found", "POST", "/corrections/c-9/lift", `{"reason":"r"}`)
+		w.clock.advance(time.Minute)
+	}
+	w.open(`{"title":"leak","severity":"SEV-2"}`)
+	refuse()
+	w.open(`{"title":"wrong doses","severity":"SEV-2"}`)
+	refuse()
+	w.step("i-2/close", `{"reason":"false_positive"}`)
+	refuse()
+	all := w.afterAction("i-1").Refused
+	if len(all) != 3 || strings.Contains(all[0].Text+all[2].Text, "i-2") || !strings.Contains(all[1].Text, "i-2") {
+		t.Error(jsonText(all))
+	}
+}

@@ -56,7 +56,8 @@ func late(t *testing.T, cor string) *Facts {
 		Waits: []Wait{{From: noon, Until: minute(120), For: "the on-call"}, {From: minute(200), Until: minute(290), For: "bea", Approval: "a-1"}},
 		Notices: []notice.Notice{{Written: notice.Written{Ref: notice.Ref{ID: "n-1"}, Kind: notice.First, Audience: notice.Customers, Count: 3}, ReleasedAt: minute(140),
 			Totals: &notice.Totals{Sent: 2, Answered: 1}}},
-		Refusals: []afteraction.Refusal{{At: minute(130), By: "ann", Command: "correction.create", Code: "unknown_model"}, {At: minute(131), By: "other"}, {At: minute(301), By: "ann"}},
+		Refusals: []Refusal{{Refusal: afteraction.Refusal{At: minute(130), By: "ann", Command: "correction.create", Code: "unknown_model"}},
+			{Refusal: afteraction.Refusal{At: minute(131), By: "other"}}, {Refusal: afteraction.Refusal{At: minute(301), By: "ann"}}},
 	}
 	for i, e := range []struct {
 		at             int
@@ -95,7 +96,7 @@ func TestTheDraftSaysWhatTheLedgerKnowsAndNoMore(t *testing.T) {
 	}), "[detect known 7200 decide known 840 effect estimated 0.009 verify unknown tell known 360 restore known 9360 whole known 18000]")
 	same(t, "exposure", *v.Exposure.Requests, "3108")
 	same(t, "delays", each(v.Delays, func(d api.Delay) string { return fmt.Sprint(d.Seconds/60, " ", d.WaitedFor, d.Entries) }),
-		"[120 the on-call[1 3] 90 bea[5 6] 66 ann, who took the next step[4 5]]")
+		"[120 the on-call[1 3] 90 bea[5 6] 66 something that the ledger does not show; ann took the next step[4 5]]")
 	same(t, "timeline", each(v.Timeline[:3], text), "[signal s-1. Then 1 more entry about signals. ann opened i-1. ann: c-1 in force.]")
 	same(t, "refused", each(v.Refused, text), "[The command correction.create of ann was refused: unknown model.]")
 	if len(v.Unanswered) != 1 || !strings.Contains(v.Unanswered[0].Text, "2 of 3 contacts did not answer") {
@@ -207,5 +208,18 @@ func TestHazards(t *testing.T) {
 		"They wrote \"Blue\n whale\".": "[it repeats a pattern of the filter c-1]",
 	} {
 		same(t, text, Hazards(text, incident.Subject{Orgs: []string{"acme"}}, filter), want)
+	}
+}
+
+func TestAWaitThatGoesOnIsNoCauseOfADelay(t *testing.T) {
+	f := &Facts{Waits: []Wait{{From: noon, For: "the release of n-1"}}}
+	entry := func(at int, kind string) *Entry {
+		return &Entry{TimelineEntry: api.TimelineEntry{At: minute(at), Type: kind}}
+	}
+	for _, c := range [][3]string{{"correction.created", "correction.expired", "does not show"}, {"incident.note", "restoration.passed", "does not show"}, {"restoration.opened", "restoration.passed", "stage"}} {
+		cause, beside, _ := strings.Cut(f.waitedFor(entry(1, c[0]), entry(60, c[1])), "(")
+		if !strings.Contains(cause, c[2]) || !strings.Contains(beside, "n-1") {
+			t.Errorf("%v: %s(%s", c, cause, beside)
+		}
 	}
 }

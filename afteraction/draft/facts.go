@@ -37,7 +37,7 @@ type Facts struct {
 	Roles       []incident.RoleHeld
 	Waits       []Wait
 	Notices     []notice.Notice
-	Refusals    []afteraction.Refusal
+	Refusals    []Refusal
 
 	Earlier []Earlier  // incidents of the year before it
 	Plan    *plan.Plan // in force; nil: there is none
@@ -86,6 +86,12 @@ type Wait struct {
 	For         string // who was waited for, and for what
 	Approval    string // its id, if it is a request for approval
 	Late        bool
+}
+
+// Refusal is a refused command. The ledger does not say which incident it was meant for.
+type Refusal struct {
+	afteraction.Refusal
+	Others []string // other incidents that were open at its time
 }
 
 // Earlier is another incident.

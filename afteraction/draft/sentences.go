@@ -199,6 +199,9 @@ func (f *Facts) refused() (out []api.Sentence) {
 	for _, r := range f.Refusals {
 		if took[r.By] && (f.Ended.IsZero() || !r.At.After(f.Ended)) {
 			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + strings.ReplaceAll(r.Code, "_", " ") + "."}
+			if len(r.Others) > 0 {
+				s.Text += " It may have been meant for another incident that was open then: " + words.Either(r.Others) + "."
+			}
 			if r.Entry > 0 {
 				s.Entries = []uint64{r.Entry}
 			}

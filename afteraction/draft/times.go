@@ -159,28 +159,30 @@ func (f *Facts) delays() (out []api.Delay) {
 	return out[:min(len(out), longestGaps)]
 }
 
-// waitedFor says who was waited for between two entries. A wait that the second entry ends explains the
-// gap best; then one that was open throughout, unless the second entry is an automatic step.
+// waitedFor says what was waited for between two entries. Only a wait that the second entry ends is a cause. The
+// operator who took the next step may not have been waited for, and what else was open may have held up nothing.
 func (f *Facts) waitedFor(before, after *Entry) string {
-	open := ""
+	var ended, open []string
 	for _, w := range f.Waits {
 		switch {
 		case w.From.After(before.When()) || !w.Until.IsZero() && w.Until.Before(after.When()):
 		case w.Until.Equal(after.When()):
-			return w.For
+			ended = append(ended, w.For)
 		default:
-			open = w.For
+			open = append(open, w.For)
 		}
 	}
+	text := "something that the ledger does not show; the next step was automatic"
 	switch {
-	case after.By != "" && open != "":
-		return after.By + ", who took the next step; also open: " + open
+	case len(ended) > 0:
+		return strings.Join(ended, "; and for ")
 	case after.By != "":
-		return after.By + ", who took the next step"
-	case isRestoration(after):
-		return "no person: an evaluation or a stage of the restoration was running"
-	case open != "":
-		return open
+		text = "something that the ledger does not show; " + after.By + " took the next step"
+	case isRestoration(before) && isRestoration(after):
+		text = "an evaluation or a stage of the restoration"
 	}
-	return "no person: the next step was automatic"
+	if len(open) > 0 {
+		text += " (also awaited then: " + strings.Join(open, "; ") + ")"
+	}
+	return text
 }

@@ -27,6 +27,7 @@ import (
 
 const (
 	maxEntries = 2000 // of a timeline that are read for a draft
+	maxOthers  = 5    // incidents that are named beside a refused command
 	year       = 365 * 24 * time.Hour
 )
 
@@ -116,13 +117,43 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 	g.addWaits()
 	g.addEarlier()
 	began := cmp.Or(g.Measured.FirstSignal, x.began())
+	others := g.others(began)
 	for _, r := range slices.Concat(s.AfterActions.Refusals(began), unwritten) {
 		if r.By = s.NameOf(r.By); !r.At.Before(began) && x.incident != nil {
-			g.Refusals = append(g.Refusals, r)
+			g.Refusals = append(g.Refusals, draft.Refusal{Refusal: r, Others: openAt(others, r.At)})
 		}
 	}
 	g.Models, g.Threats = distinct(g.Models), distinct(g.Threats)
 	return g, nil
+}
+
+// endOf returns when an incident was resolved, or else closed; zero if it is open.
+func endOf(in *incident.Incident) time.Time {
+	if in.Status != incident.StatusResolved && in.Status != incident.StatusClosed {
+		return time.Time{}
+	}
+	t, _ := in.Time("resolved_at")
+	return cmp.Or(t.Value, in.ClosedAt)
+}
+
+// others returns the other incidents that the reader may see and that had not ended at a time.
+func (g *gatherer) others(at time.Time) (out []*incident.Incident) {
+	for _, in := range g.s.Book().Incidents() {
+		if end := endOf(in); in != g.incident && in.MergedInto == "" && (end.IsZero() || !end.Before(at)) && g.s.Book().Sees(g.reader, in) {
+			out = append(out, in)
+		}
+	}
+	return out
+}
+
+// openAt returns the ids of the first few incidents that were open at a time.
+func openAt(all []*incident.Incident, at time.Time) (ids []string) {
+	for _, in := range all {
+		if end := endOf(in); len(ids) < maxOthers && !in.OpenedAt.After(at) && (end.IsZero() || !end.Before(at)) {
+			ids = append(ids, in.ID)
+		}
+	}
+	return ids
 }
 
 func distinct[T cmp.Ordered](all []T) []T { return slices.Compact(slices.Sorted(slices.Values(all))) }
@@ -134,9 +165,7 @@ func (g *gatherer) addIncident() {
 		t := held.Last()
 		g.Estimated[held.Name] = !t.Auto && (t.Status == "estimated" || t.Precision != "second" && t.Precision != "minute")
 	}
-	if t, _ := in.Time("resolved_at"); in.Status == incident.StatusResolved || in.Status == incident.StatusClosed {
-		g.Ended = cmp.Or(t.Value, in.ClosedAt)
-	}
+	g.Ended = endOf(in)
 	for _, r := range in.Roles {
 		r.Operator = g.s.NameOf(r.Operator)
 		g.Roles = append(g.Roles, r)
@@ -276,7 +305,7 @@ func (g *gatherer) addWaits() {
 			continue
 		}
 		who := words.Any(authority.SetOf(p.Takes.Approvers...).Names())
-		if n := len(p.Answers); n > 0 && p.State != state.ActOpen {
+		if n := len(p.Answers); n > 0 && !slices.Contains([]string{state.ActOpen, state.ActWithdrawn, "lapsed"}, p.State) { // that answer has ended it
 			who = g.s.NameOf(p.Answers[n-1].By)
 		}
 		g.Waits = append(g.Waits, draft.Wait{From: p.At, Until: p.Ended, For: who + ", to answer the request for approval " + p.ID, Approval: p.ID, Late: p.Overdue})
