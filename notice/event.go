@@ -104,7 +104,7 @@ type Withdrawal struct {
 type Acknowledged struct {
 	Ref
 	Contact string `json:"contact"`
-	Channel string `json:"channel"`           // its kind
+	Channel string `json:"channel"`           // its kind; "": an operator has recorded it, and only the note says how it came
 	Address string `json:"address,omitempty"` // of a test: a keyed hash, by which a change of the address is noticed
 	Note    string `json:"note,omitempty"`    // of the operator who recorded it
 }
@@ -181,7 +181,11 @@ func (e *Release) Says() string {
 func (e *Withdrawal) Says() string { return "notice " + e.ID + " withdrawn: " + e.Reason }
 
 func (e *Acknowledged) Says() string {
-	return strings.TrimSuffix(e.Contact+" acknowledged notice "+e.ID+" by "+e.Channel+": "+e.Note, ": ")
+	how := " by " + e.Channel
+	if e.Channel == "" {
+		how = ", as recorded by an operator"
+	}
+	return strings.TrimSuffix(e.Contact+" acknowledged notice "+e.ID+how+": "+e.Note, ": ")
 }
 
 func (e *Bounced) Says() string {

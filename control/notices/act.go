@@ -80,7 +80,10 @@ const maxAnswersKept = 100
 
 // answer records that a contact has read a notice, on a channel.
 func (c *Service) answer(ctx context.Context, actor string, n *notice.Notice, to *delivery.Status, p delivery.Place, on *thread.Channel, note string) error {
-	e := &notice.Acknowledged{Ref: n.Ref, Contact: to.Contact, Channel: on.Kind, Note: note}
+	e := &notice.Acknowledged{Ref: n.Ref, Contact: to.Contact, Note: note}
+	if actor == core.System { // by the link in the message; how an operator has heard of it is not known
+		e.Channel = on.Kind
+	}
 	if n.Kind == notice.Test {
 		e.Address = c.outbox.Fingerprint(on)
 	}

@@ -157,6 +157,15 @@ func TestWhoHasNotAnsweredIsListedWithThePhoneNumber(t *testing.T) {
 	if w.says("/notices/unanswered", `"contacts":[]`); n.State != "answered" {
 		t.Errorf("%+v", n)
 	}
+	var said []string
+	w.c.RLock()
+	for _, a := range w.c.State.Notices.Get("n-1").Answers {
+		said = append(said, a.Says())
+	}
+	w.c.RUnlock()
+	if len(said) != 2 || !strings.HasSuffix(said[0], "by webhook") || !strings.HasSuffix(said[1], "n-1, as recorded by an operator: by phone") {
+		t.Errorf("%q", said)
+	}
 }
 
 func TestAnAnsweredTestVerifiesAChannel(t *testing.T) {
