@@ -2,8 +2,10 @@ package control
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/control/core"
@@ -50,6 +52,29 @@ func TestATriggerOverAnUnknownTypeIsRefused(t *testing.T) {
 		var problem api.Problem
 		if w.do("POST", apiRoot+path, body, &problem); !strings.Contains(problem.Detail, `did you mean "filter.matched"`) {
 			t.Errorf("%s: %s", path, jsonText(problem))
+		}
+	}
+}
+
+// TestAlertsOfATriggerNameItsContainment, and end only what was sent.
+func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
+	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case.over", "alert.case"}} {
+		all, pager := newReceived(t, "all", "incident", "case"), newReceived(t, "pager", "page")
+		w := triggerWorld(t, func(t *plan.Trigger) { t.Severity = severity }, func(c *core.Config) {
+			c.Alerts, c.AlertFile = []core.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}, filepath.Join(c.Signals, "alerts.json")
+		})
+		all.clock.Store(w.clock)
+		pager.clock.Store(w.clock)
+		w.hits(w.key(`{"org":"acme"}`), 5)
+		told := all.wait(t, len(want))
+		for i, event := range want {
+			if !strings.HasPrefix(told[i], event+" ") || strings.Contains(told[i], "in force as c-1") != (i == len(want)-1) {
+				t.Errorf("SEV-%d: %q", severity, told)
+			}
+		}
+		if severity == 2 {
+			w.clock.advance(time.Hour) // nobody has looked
+			soon(t, "a page names the containment", func() bool { return strings.Contains(fmt.Sprint(pager.told(t)), "c-1 is in force") })
 		}
 	}
 }

@@ -39,3 +39,14 @@ func WithCause(b *incident.Book, caseID, text string) string {
 	}
 	return text
 }
+
+// NeverAlerts reports whether a case has had no alert that could be ended: it is of an exercise, or a trigger has
+// opened it with a severe incident, which has an alert of its own.
+func NeverAlerts(b *incident.Book, k *incident.Case) bool {
+	if k.Exercise || len(k.Signals) == 0 {
+		return k.Exercise
+	}
+	x := b.Signal(k.Signals[0])
+	byTrigger := !(incident.Meta{Actor: k.OpenedBy}).ByOperator() && Kind{Source: x.Source}.Trigger() != ""
+	return byTrigger && k.Incident != "" && len(k.Worse) == 0 && !incident.Sev2.Worse(x.Severity)
+}

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"context"
+	"slices"
 
 	"andon/authority"
 	"andon/control/core"
@@ -38,6 +39,24 @@ func (c *Service) pageData(ctx context.Context, p *triage.Page) *pageData {
 		d.Phone = phone(p.Person, contactOf(planned, p.Team))
 	}
 	return d
+}
+
+// containment returns what a page about a case says of the temporary containment that a trigger has applied for its
+// incident; "" if none is in force.
+func (c *Service) containment(caseID string) string {
+	c.RLock()
+	defer c.RUnlock()
+	s, now := c.State, c.EarliestNow()
+	k := s.Book().Case(caseID)
+	if k == nil || k.Incident == "" {
+		return ""
+	}
+	for _, f := range slices.Backward(s.Triggers.All()) {
+		if r := s.Corrections[f.Correction]; f.Incident == k.Incident && r != nil && r.StateAt(now) == "active" {
+			return "; its temporary containment " + r.ID + " is in force"
+		}
+	}
+	return ""
 }
 
 // call returns the end of a page's text.

@@ -333,7 +333,7 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Link: c.LinkTo(&a, seq)}
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)
-			data.Says += data.Page.call()
+			data.Says += c.containment(a.About) + data.Page.call()
 		}
 		out = append(out, queued{id, seq, Message{name, x.At.UTC(), data}})
 	}

@@ -19,7 +19,9 @@ func alertIncident(s *State, e ledger.Entry, b incident.Event) []Alert {
 	out := caseAlerts(s, e, b)
 	if x, ok := b.(*incident.Opened); ok {
 		for _, id := range x.Cases {
-			out = append(out, Alert{Event: AlertCase, Key: id, Text: id + " became part of " + x.Incident, Over: true})
+			if !triage.NeverAlerts(s.Book(), s.Book().Case(id)) {
+				out = append(out, Alert{Event: AlertCase, Key: id, Text: id + " became part of " + x.Incident, Over: true})
+			}
 		}
 	}
 	for _, id := range b.Names().Incidents {
@@ -46,6 +48,9 @@ func caseAlerts(s *State, e ledger.Entry, b incident.Event) []Alert {
 	}
 	switch e.Type {
 	case "triage.assessed", "triage.closed", "triage.joined":
+		if triage.NeverAlerts(s.Book(), k) {
+			return nil
+		}
 		return []Alert{{Event: AlertCase, Key: k.ID, Text: k.ID + " was looked at by " + s.NameOf(e.Actor), Over: true}}
 	case "signal.received", "signal.repeated", "triage.opened", "triage.reopened":
 		switch in, worse := s.Book().Root(k.Incident), slices.Contains(k.Worse, e.Seq); {
