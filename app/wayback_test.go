@@ -48,6 +48,7 @@ func TestTheNextStepOfAnIncidentSkipsNoStage(t *testing.T) {
 	if c := v.Approval.Changes[0]; !strings.Contains(c.Now, "1h") || !strings.Contains(c.Then, "2h") {
 		t.Errorf("approvers do not see the open stage as it is: %+v", c)
 	}
+	in.refuses("POST", "/restorations/rs-1/resume", `{"reason":"shorter","steps":[{"who":{"orgs":["acme"]},"soak":"90m"},{"share":1}]}`, "you can run andon approvals withdraw "+v.Approval.ID)
 	in.post("/restorations/rs-1/abort", because)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.Approval == nil })
 }
@@ -91,4 +92,15 @@ func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 	stale.presses("Extend it", "soak", "3h", "reason", "at the same time")
 	soaks("2h/50 10m/20 15m/20 ")
 	v.runs(in) // last, since one of the commands lifts the stop
+}
+
+func TestARecoveringIncidentOffersStages(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.stoppedIncident()
+	in.post("/incidents/i-1/status", `{"to":"recovering"}`)
+	var v api.Incident
+	if in.command(in.a.OperatorToken, "GET", "/incidents/i-1", "", &v); !strings.HasPrefix(v.NextCommand, "andon lift c-1 ") || !strings.Contains(v.NextStep, "andon restore c-1 ") {
+		t.Errorf("the next step is %q", v.NextStep)
+	}
 }

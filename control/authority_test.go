@@ -106,7 +106,7 @@ func TestToLoosenTakesOthers(t *testing.T) {
 	if w.revision() != revision || w.get("c-1").State != "active" {
 		t.Fatal("it was lifted before anybody agreed")
 	}
-	if _, p, _ := w.by(tok["co2"], "POST", lift, why); p == nil || p.Code != "approval_open" || !strings.Contains(p.Detail, "a-1") {
+	if _, p, _ := w.by(tok["co2"], "POST", lift, why); p == nil || p.Code != "approval_open" || !strings.Contains(p.Detail, "com can run andon approvals withdraw a-1") {
 		t.Errorf("asked twice: %+v", p)
 	}
 	approve := func(who string) (*api.Problem, api.PendingAct) {
@@ -118,7 +118,7 @@ func TestToLoosenTakesOthers(t *testing.T) {
 		return p, v
 	}
 	// Approvals by operators who may not approve are refused.
-	for who, says := range map[string]string{"com": "asked for it", "res": "without the role", "co2": "without the role", "aud": "without the role", "ann": "without the role"} {
+	for who, says := range map[string]string{"com": "asked for it", "res": "needs the role", "co2": "needs the role", "aud": "needs the role", "ann": "needs the role"} {
 		if p, _ := approve(who); p == nil || p.Code != "not_independent" || !strings.Contains(p.Detail, says) {
 			t.Errorf("%s: %+v", who, p)
 		}

@@ -133,7 +133,7 @@ func TestATokenThatAnotherMadeIsNobodysWord(t *testing.T) {
 	w.refused(puppet, "/custody/case-1/approve", `{"action":"seal","reason":"r"}`, "not_independent", "was made by")
 	// A token that operators made themselves counts, with the roles that it has.
 	w.ok(200, "POST", "/operators/"+w.operatorID("co2")+"/roles", `{"roles":["commander","responder"],"reason":"r"}`, nil)
-	w.refused(token("co2", "co2", "responder"), "/approvals/"+a.ID+"/approve", `{"reason":"r"}`, "not_independent", "without the role")
+	w.refused(token("co2", "co2", "responder"), "/approvals/"+a.ID+"/approve", `{"reason":"r"}`, "not_independent", "needs the role")
 	w.refused(token("co2", "co2", "responder"), "/corrections/c-1/ratify", `{"reason":"r"}`, "forbidden", "needs the role")
 	if v := w.approve(token("co2", "co2", "commander"), a.ID); v.State != "carried" {
 		t.Fatalf("%s", jsonText(v))
@@ -178,7 +178,7 @@ func TestAPlanThatComesWhileAnActWaits(t *testing.T) {
 	if v := w.act(stricter.ID); v.Takes.Approvals != 2 || len(v.CanAnswer) != 3 {
 		t.Errorf("%s", jsonText(v))
 	}
-	w.refused(tok["co2"], "/approvals/"+stricter.ID+"/approve", `{"reason":"r"}`, "not_independent", "without the role approver")
+	w.refused(tok["co2"], "/approvals/"+stricter.ID+"/approve", `{"reason":"r"}`, "not_independent", "needs the role approver")
 	if v := w.approve(tok["ap1"], stricter.ID); v.State != "open" || v.Counted != 1 {
 		t.Errorf("one was enough: %s", jsonText(v))
 	}

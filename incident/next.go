@@ -263,6 +263,10 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 			return !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == id && c.Staged })
 		})
 	}
+	idle := func(c Held) bool { return c.Since.IsZero() && slices.Contains(n.Lifts, c.ID) } // it restricts nobody, so it has no stages
+	if len(n.Lifts) > 0 && !staged && in.Status == StatusRecovering && !slices.ContainsFunc(f.Corrections, idle) {
+		n.Says = "give access back in stages (" + words.Command(slices.Concat([]string{"restore"}, n.Lifts, []string{"--preview"})...) + "), or at once"
+	}
 	if len(n.Lifts) > 0 {
 		n.Command = words.Command(slices.Concat([]string{verb}, n.Lifts, []string{"--reason", in.ID + " is " + string(in.Status)})...)
 	}

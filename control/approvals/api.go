@@ -59,7 +59,7 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 	}
 	if to != nil {
 		if why := asks.WhyNot(s.Operators[to.ID].Person()); why != "" {
-			v.YourWord = "you cannot answer: your answer would not count, since an operator who " + asks.Words(why) + " does not decide it"
+			v.YourWord = "you cannot answer: " + whyNotYou(asks, why)
 		}
 	}
 	return v

@@ -16,6 +16,7 @@ import (
 	"andon/control/fleet"
 	"andon/control/state"
 	"andon/evaluation"
+	"andon/words"
 )
 
 // outcome adds the effect of an approved command that made an order. The caller holds mu
@@ -122,7 +123,7 @@ func answerable(s *state.State, op *state.Operator, id string, early time.Time) 
 	}
 	c := p.Consent(takesNow(s, p))
 	if why := s.WhyNot(op, c); why != "" {
-		return nil, api.NewProblem("not_independent", fmt.Sprintf("your answer to %s cannot count: an operator who %s does not decide it", p.ID, c.Words(why)))
+		return nil, api.NewProblem("not_independent", "you cannot answer "+p.ID+": "+whyNotYou(c, why))
 	}
 	return p, nil
 }
@@ -180,6 +181,23 @@ func (c *Service) decline(ctx context.Context, op *state.Operator, id, reason st
 	return err
 }
 
+// whyNotYou tells an operator why their answer to a request would not count.
+func whyNotYou(c *authority.Consent, why authority.Refusal) string {
+	switch why {
+	case authority.NoRole:
+		return "that needs the role " + words.Either(c.Roles.Names()) + ", and you are logged in without it"
+	case authority.Asked:
+		return "you asked for it, so another operator has to"
+	case authority.Twice:
+		return "you have already approved it"
+	case authority.CameLater:
+		return "you became an operator after it was asked for"
+	case authority.RoleIsLate:
+		return "you were given the role after it was asked for"
+	}
+	return "you are no longer an operator"
+}
+
 func (c *Service) withdrawAct(ctx context.Context, op *state.Operator, id, reason string) error {
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		p, err := openAct(s, id, now)
@@ -190,7 +208,7 @@ func (c *Service) withdrawAct(ctx context.Context, op *state.Operator, id, reaso
 			return nil, noAct(id)
 		}
 		if p.By != op.ID {
-			return nil, api.NewProblem("not_independent", fmt.Sprintf("only %[2]s can withdraw %[1]s; you can decline it", p.ID, p.By))
+			return nil, api.NewProblem("not_independent", fmt.Sprintf("only %[2]s can withdraw %[1]s; you can decline it", p.ID, s.NameOf(p.By)))
 		}
 		return []core.Draft{{Kind: entry.TypeRetracted, Body: entry.AnsweredBody{ID: p.ID, Reason: reason}}}, nil
 	})

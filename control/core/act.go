@@ -288,7 +288,13 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 			own++
 		}
 		if open++; w.conflictsWith(p) {
-			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended", p.Says, p.ID, cmp.Or(s.Operators[p.By].Name, p.By)))
+			asker := cmp.Or(s.Operators[p.By].Name, p.By)
+			who := asker
+			if p.By == op.ID {
+				who = "you"
+			}
+			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended; to ask for something else, %s can run andon approvals withdraw %[2]s --reason why",
+				p.Says, p.ID, asker, who))
 			x.Hint = "andon approvals show " + p.ID
 			return nil, "", x
 		}
