@@ -140,8 +140,8 @@ func TestAProposalIsAppliedWithAFallbackAndAnEnd(t *testing.T) {
 	}
 	f.run(t, ask("--for", "2h")...).want(t, 2, "--apply")
 	f.run(t, ask("--apply", "1", "--for", "soon")...).want(t, 2, "--for")
-	f.run(t, ask("--apply", "1", "--fallback", "none", "--for", "2h")...).want(t, 0, "c-1")
-	if sent := f.sent("POST /corrections"); len(sent) != 1 || sent[0].body["fallback"] != "none" || sent[0].body["for"] != "2h" {
+	f.run(t, ask("--apply", "1", "--fallback", "none", "--for", "2h", "--public-reason", "maintenance")...).want(t, 0, "c-1")
+	if sent := f.sent("POST /corrections"); len(sent) != 1 || sent[0].body["fallback"] != "none" || sent[0].body["for"] != "2h" || sent[0].body["public_reason"] != "maintenance" {
 		t.Errorf("%+v", sent)
 	}
 }

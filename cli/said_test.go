@@ -51,3 +51,34 @@ func TestUndoSaysWhoHasToApprove(t *testing.T) {
 	f := newFake(t).on("POST /corrections", 201, effect).on("GET /corrections/c-1", 200, strings.Replace(effect, `{`, `{"lift_approvals":1,`, 1))
 	f.run(t, "block", "user=zz", "--reason", "t").want(t, 0, "undo (needs the approval of 1 other): andon lift c-1")
 }
+
+func TestAnotherIDIsNotTakenForAModel(t *testing.T) {
+	missing := `{"status":404,"code":"not_found","detail":"there is no such correction"}`
+	f := newFake(t).on("POST /corrections/big/extend", 404, missing)
+	for _, id := range []string{"i-1", "a-1"} {
+		f.on("GET /corrections/"+id, 404, missing).on("POST /corrections/"+id+"/lift", 404, missing).on("POST /corrections/"+id+"/preview", 404, missing)
+	}
+	for line, hint := range map[string]string{"lift i-1 --reason r": "andon incident show i-1", "lift i-1 --preview": "andon incident show i-1", "corrections i-1": "andon incident show i-1",
+		"lift a-1 --reason r": "andon show a-1", "extend big --for 1h --reason r": "andon corrections"} {
+		r := f.run(t, strings.Fields(line)...)
+		if r.want(t, 1, hint); strings.Contains(r.err, "model=") {
+			t.Errorf("%s: %s", line, r.err)
+		}
+	}
+}
+
+func TestANoticeIsShownWithoutATerminal(t *testing.T) {
+	n := `{"id":"n-3","state":"queued","kind":"first","audience":"customers","subject":"An outage","text":"We are on it."}`
+	f := newFake(t).on("POST /notices/n-3/release", 200, n).on("POST /notices", 201, n)
+	f.run(t, "notices", "release", "n-3").want(t, 0, "An outage", "We are on it.")
+	f.run(t, "notices", "send", "--to", "customers").want(t, 0, "An outage", "We are on it.")
+}
+
+func TestACorrectionSaysWhatEachReviewIsFor(t *testing.T) {
+	f := newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active","review_by":"2026-11-21T12:00:00Z","held":["c-2"]}`).
+		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","subject":"c-1","due":"2026-11-23T12:00:00Z"},{"id":"v-2","subject":"c-7","due":"2026-11-24T12:00:00Z"}]}`)
+	r := f.run(t, "corrections", "c-1")
+	if r.want(t, 0, "still needed?  2026-11-21", "justified?     2026-11-23", "v-1", "made with      c-2"); strings.Contains(r.out, "v-2") {
+		t.Error(r.out)
+	}
+}

@@ -54,10 +54,7 @@ func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a notice with its text and its deliveries", Args: term.Exactly(1), Example: "  andon notices show n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, path(args[0], ""), func(n *api.Notice) error {
-				c.Printf("%s\n", quoted(n.Subject, n.Text))
-				return c.printNotice(n)
-			})
+			return term.Show(c.Command, cmd, path(args[0], ""), c.printWithText)
 		},
 	}
 }
@@ -92,12 +89,13 @@ the recipients first. A notice to authorities needs a second operator.`,
 					return nil
 				})
 			}
-			if c.asks(yes) && !b.Hold {
+			shown := c.asks(yes) && !b.Hold
+			if shown {
 				if b.Digest, err = c.confirmNew(cmd, &b); err != nil {
 					return err
 				}
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/notices", b, c.printNotice)
+			return term.Send(c.Command, cmd, http.MethodPost, "/notices", b, c.printSent(shown))
 		},
 	}
 	f := cmd.Flags()
@@ -146,16 +144,17 @@ func (c *command) releaseCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "release ID", Short: "Release a notice that is held", Args: term.Exactly(1), Example: "  andon notices release n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			shown := false
 			if c.asks(yes) {
 				var n api.Notice
 				if err := c.Fetch(cmd, path(args[0], ""), &n); err != nil {
 					return err
 				}
-				if n.Needs > 0 && !c.Confirm(quoted(n.Subject, n.Text)+"\n"+audience(n.Recipients, n.Audience, n.Public)+"\n"+untold(n.Untold)+troubles(n.Deliveries)+question(n.Questions)) {
+				if shown = n.Needs > 0; shown && !c.Confirm(quoted(n.Subject, n.Text)+"\n"+audience(n.Recipients, n.Audience, n.Public)+"\n"+untold(n.Untold)+troubles(n.Deliveries)+question(n.Questions)) {
 					return errNotSent
 				}
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/release"), nil, c.printNotice)
+			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/release"), nil, c.printSent(shown))
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")

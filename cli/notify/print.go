@@ -83,6 +83,19 @@ func previewText(p *api.NoticePreview) string {
 	return text
 }
 
+// printSent returns what prints a notice after it was written or released: with its text, unless a question has shown that.
+func (c *command) printSent(shown bool) func(*api.Notice) error {
+	if shown {
+		return c.printNotice
+	}
+	return c.printWithText
+}
+
+func (c *command) printWithText(n *api.Notice) error {
+	c.Printf("%s\n", quoted(n.Subject, n.Text))
+	return c.printNotice(n)
+}
+
 func (c *command) printNotice(n *api.Notice) error {
 	c.Printf("%s  %s  %s message %s", n.ID, strings.ToUpper(n.State), n.Kind, audience(n.Recipients, n.Audience, n.Public))
 	if n.Incident != "" {

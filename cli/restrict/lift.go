@@ -187,7 +187,7 @@ func (c *command) change(ctx context.Context, ids []string, action, reason, wait
 			}
 		}
 		if err != nil {
-			return term.Untouched(withIDHint(err, id), action, ids[i+1:])
+			return term.Untouched(withIDHint(err, id, lifts), action, ids[i+1:])
 		}
 		changed, incidents = append(changed, v), append(incidents, v.Incident)
 		err = c.Settle(ctx, cl, id, sent, limit, changeOutcome(&v, id, action, c.Now()))
@@ -213,14 +213,14 @@ func (c *command) incidentOf(ctx context.Context, cl *term.Client, id string) []
 }
 
 // withIDHint says how to find a correction, if err is that id names none.
-func withIDHint(err error, id string) error {
+func withIDHint(err error, id string, lifts bool) error {
 	p, ok := err.(*term.Problem)
-	if !ok || p.Code != "not_found" || p.Hint != "" {
+	if !ok || p.Code != "not_found" || p.Hint != "" || term.OtherID(id) {
 		return err
 	}
 	hinted := *p
 	hinted.Hint = "the ids are in: andon corrections"
-	if !strings.HasPrefix(id, "c-") {
+	if lifts && !strings.HasPrefix(id, "c-") {
 		hinted.Hint = term.QuoteAll([]string{"lift", "model=" + id}) + ", or user=" + id + "; " + hinted.Hint
 	}
 	return &hinted

@@ -33,7 +33,7 @@ func (c *command) proposeCmd() *cobra.Command {
 	var scope ScopeFlags
 	var blind bool
 	var apply int
-	var o options // of these, a proposal takes the fallback, how long it lasts and the wait
+	var o options // of these, a proposal takes the fallback, the public reason, how long it lasts and the wait
 	cmd := &cobra.Command{
 		Use: "propose [THREAT] [org=NAME | user=NAME | …]", Short: "What answers a threat: the narrowest corrections that suffice, in order",
 		Long: `Show which corrections answer a threat, the narrowest that suffices first, each with what it
@@ -63,8 +63,8 @@ away), the narrower the first proposal is.`,
 			if cmd.Flags().Changed("apply") {
 				return c.applyProposal(cmd.Context(), cl, &s, apply, &o)
 			}
-			if o.fallback != "" || o.lasting != "" {
-				return term.Usagef("add --apply with the number of a proposal, or leave them out", "--fallback and --for need --apply")
+			if o.fallback != "" || o.lasting != "" || o.public != "" {
+				return term.Usagef("add --apply with the number of a proposal, or leave them out", "--fallback, --for and --public-reason need --apply")
 			}
 			if blind {
 				s.Preview = new(bool)
@@ -85,6 +85,7 @@ away), the narrower the first proposal is.`,
 	f.IntVar(&apply, "apply", 0, "apply the proposal of this `number` (needs --reason)")
 	f.StringVar(&o.fallback, "fallback", "", "with --apply: model to serve instead, or none")
 	f.StringVar(&o.lasting, "for", "", "with --apply: how long, such as 2h or 7d (default: until lifted)")
+	f.StringVar(&o.public, "public-reason", "", "with --apply: why, for callers")
 	term.MustNotBeEmpty(cmd, "fallback", "for")
 	term.AddWait(cmd, &o.wait)
 	return cmd
@@ -238,7 +239,7 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 	if err != nil {
 		return err
 	}
-	d := &term.Draft{Params: params, NewCorrection: api.NewCorrection{Kind: p.Correction.Kind, Scope: p.Correction.Scope, Reason: p.Correction.Reason, Incident: p.Correction.Incident, Fallback: o.fallback}}
+	d := &term.Draft{Params: params, NewCorrection: api.NewCorrection{Kind: p.Correction.Kind, Scope: p.Correction.Scope, Reason: p.Correction.Reason, Incident: p.Correction.Incident, Fallback: o.fallback, PublicReason: o.public}}
 	if o.lasting != "" {
 		if d.For, err = term.Lasting("--for", o.lasting); err != nil {
 			return err

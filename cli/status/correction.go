@@ -22,7 +22,7 @@ import (
 func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string) error {
 	var raw jsontext.Value // as it came: a newer control plane may say more
 	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &raw); err != nil {
-		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") {
+		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") && !term.OtherID(id) {
 			p.Hint = term.QuoteAll([]string{"explain", "model=" + id}) + ", or user=" + id + ", says what reaches it"
 		}
 		return err
@@ -37,6 +37,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	p := correctionPage{c.Command, &v, c.Now()}
 	p.terms()
 	p.times()
+	p.justified(ctx, cl)
 	p.hits()
 	p.effect()
 	p.probes()
@@ -67,6 +68,11 @@ func (p correctionPage) terms() {
 		p.filterTexts("regexp", f.Regexps)
 	}
 	p.row("reaches", v.Reaches())
+	if len(v.Held) > 0 {
+		p.row("made with", strings.Join(v.Held, ", ")+": for dependent systems, which get their fallback; lifted with this one")
+	} else if v.With != "" {
+		p.row("made with", v.With+": this one is for a dependent system, and is lifted with it")
+	}
 	p.row("sessions", term.Sessions(v.Reached, v.ReachedMore))
 	p.row("reason", v.Reason)
 	p.row("public reason", v.PublicReason)
@@ -105,10 +111,23 @@ func (p correctionPage) times() {
 	p.row("applied", at(v.AppliedAt))
 	p.row("starts", at(v.StartsAt))
 	if term.IsInForce(v) && !v.ReviewBy.IsZero() {
-		p.row("review by", at(v.ReviewBy)+": its owner decides whether it is still needed; it stays in force")
+		p.row("still needed?", at(v.ReviewBy)+": its review date, by which its owner extends or lifts it; it stays in force")
 	}
 	p.row("expires", at(v.ExpiresAt))
 	p.row("lifted", at(v.LiftedAt))
+}
+
+// justified prints the open reviews of the decision to apply the correction. Their dates are not its review date.
+func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
+	var open api.ReviewList
+	if cl.Do(ctx, http.MethodGet, "/reviews?state=open", nil, nil, &open) != nil {
+		return // not every role may read them
+	}
+	for _, r := range open.Reviews {
+		if r.Subject == p.v.ID && r.Finding == "" {
+			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews the decision to apply it, even after a lift ("+r.ID+"): andon pulls")
+		}
+	}
 }
 
 // hits prints how many calls the correction has reached.

@@ -1,6 +1,7 @@
 package term
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -39,10 +40,35 @@ func readIDs(c *Command, root *cobra.Command) {
 				if err != nil {
 					return err
 				}
-				return run(cmd, args)
+				if err = run(cmd, args); own == "c-" {
+					hintAtOtherID(err, args)
+				}
+				return err
 			}
 		}
 	}
+}
+
+// OtherID reports whether text is the id of something else than a correction. Those of emergency orders begin
+// like those of evidence.
+func OtherID(text string) bool {
+	prefix := prefixOf(text)
+	return kinds[prefix] != nil && prefix != "c-" && prefix != "e-"
+}
+
+// hintAtOtherID adds a hint to the error of a command that was given the id of something else than a correction.
+func hintAtOtherID(err error, args []string) {
+	var p *Problem
+	at := slices.IndexFunc(args, OtherID)
+	if at < 0 || !errors.As(err, &p) || p.Code != "not_found" {
+		return
+	}
+	id := strings.ToLower(args[at])
+	hint := "the id of a correction, which begins with c-; to see what this one is: andon show " + id
+	if prefixOf(id) == "i-" {
+		hint = "the ids of this incident's corrections, which begin with c-; they are in: andon incident show " + id
+	}
+	p.Hint = strings.TrimSuffix(hint+"; "+p.Hint, "; ")
 }
 
 // idReader reads the ids among the arguments of one command.
