@@ -10,6 +10,7 @@ import (
 	"andon/control/core"
 	"andon/control/state"
 	"andon/incident"
+	"andon/plan"
 )
 
 // misusedKey makes k-2 the subject of the case t-1 and its incident i-1, and returns its secret. No
@@ -97,4 +98,30 @@ func TestTheCommandLineLeadsFromACaseToTheBlock(t *testing.T) {
 	}
 	in.recorded("who=k-2", 2)
 	in.says(in.printed("requests", "key=k-2", "org=initech", "model=sim-small"), "refused 403")
+}
+
+func TestACaseIsNotAnsweredByTakingUnusedTools(t *testing.T) {
+	in := install(t)
+	secret := in.key(`{"org":"initech"}`)
+	in.expect("a call without tools", 200, secret, "sim-large")
+	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"monitor","title":"odd answers","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
+	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
+	const page = "/stop?case=t-1&threat=tool_misuse&model=sim-large&org=initech"
+	if got := v.opens(page + "&rung=1").preselected(); !strings.Contains(got, "tools") {
+		t.Errorf("the first proposal is %q", got)
+	}
+	if got := v.opens(page).preselected(); strings.Contains(got, "Take away") {
+		t.Errorf("%q is chosen, which reaches no call", got)
+	}
+}
+
+func TestTheConsoleStopsWithAPublicReasonAndShowsTheFallback(t *testing.T) {
+	in := install(t)
+	in.team(func(*plan.Plan) {}, map[string]string{})
+	secret := in.key(`{"org":"globex"}`)
+	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
+	v.opens("/stop?model=sim-large").presses("Stop model sim-large for everybody", "reason", "wrong doses", "public_reason", "under maintenance")
+	v.reads("under maintenance", "c-2", "globex").follows("c-2").reads("made with c-1")
+	in.expect("a call of the dependent system", 200, secret, "sim-large")
+	v.opens("/corrections/c-2").reads("First call sent to the fallback").misses("No call was")
 }

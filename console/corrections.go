@@ -25,6 +25,7 @@ type correctionData struct {
 	Proof    proof
 	now      time.Time
 	Asked    []api.PendingAct // changes of it that wait for approval
+	Apart    []api.Correction // the stops of dependent systems that were made with it
 }
 
 func (v *visit) correction() error {
@@ -43,6 +44,13 @@ func (v *visit) correction() error {
 	}
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err
+	}
+	for _, id := range c.Held {
+		held, err := get[api.Correction](v, "/corrections/"+url.PathEscape(id))
+		if err != nil {
+			return err
+		}
+		d.Apart = append(d.Apart, held)
 	}
 	open, err := read[api.ApprovalList](v, "/approvals?state=open")
 	if err != nil {

@@ -65,13 +65,13 @@ func correctable(err error) *client.Problem {
 
 // explained says what is wrong, and what is possible instead.
 func explained(p *client.Problem) string {
-	text := strings.TrimSuffix(p.Error(), ".")
-	if len(p.Allowed) > 0 {
-		before := ". Possible: "
-		if p.Status == http.StatusConflict { // what has to be true first
-			before = ". First: "
-		}
-		text += before + strings.Join(p.Allowed, "; ")
+	text := sentence(p.Error())
+	if len(p.Allowed) == 0 {
+		return text
 	}
-	return text + "."
+	before := " Possible: "
+	if p.Status == http.StatusConflict { // what has to be true first
+		before = " First: "
+	}
+	return text + before + sentence(strings.Join(p.Allowed, "; "))
 }

@@ -97,10 +97,7 @@ func showIncident(v *visit, form incidentForm) error {
 	if d.Proposed, d.Playbooks, err = v.offers(&i, d.Runs); err != nil {
 		return err
 	}
-	for _, name := range v.operators() {
-		d.People = append(d.People, name)
-	}
-	slices.Sort(d.People)
+	d.People = currentOperators(v)
 	return v.show("incident", "incidents", i.Title, d)
 }
 

@@ -32,3 +32,22 @@ func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
 		}
 	}
 }
+
+func TestARemovedOperatorIsNotOffered(t *testing.T) {
+	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night}
+	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
+		"/evidence": api.EvidenceList{}, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{},
+		"/operators": api.OperatorList{Operators: []api.NamedOperator{{ID: "op-2", Name: "lead-1"}, {ID: "op-3", Name: "desk-1", RemovedAt: night}}}}
+	if page := a.markup(t, "/incidents/i-7"); !strings.Contains(page, "lead-1") || strings.Contains(page, "desk-1") {
+		t.Error(page)
+	}
+}
+
+func TestAQuestionGetsNoFullStop(t *testing.T) {
+	p := problem("invalid_field", "did you mean oncall-1?")
+	alone := explained(p)
+	p.Allowed = []string{"ann"}
+	if alone != p.Detail || explained(p) != p.Detail+" Possible: ann." {
+		t.Error(alone, explained(p))
+	}
+}

@@ -11,17 +11,18 @@ import (
 	"andon/correction"
 )
 
-// proof is what shows that a correction works: the first request that it refused.
+// proof is what shows that a correction works: the first request that it refused, or else sent to a fallback.
 type proof struct {
 	Cut     int // running requests that it ended
 	First   *refusal
 	Seen    bool // the reader may see requests
-	Waits   bool // none was refused yet, and one may be at any time
+	Waits   bool // none was refused or sent to a fallback yet, and one may be at any time
 	Missing int  // gateways whose requests are not known
 }
 
-// refusal is a refused request.
+// refusal is a request that was refused, or sent to a fallback.
 type refusal struct {
+	Fallback    bool
 	ID, Gateway string
 	Status      int
 	At          time.Time
@@ -33,7 +34,7 @@ func refuses(c *correction.Correction) bool {
 	return c.Mode != correction.Shadow && (c.Kind == correction.Stop || c.Kind == correction.Access || c.Kind == correction.Use)
 }
 
-// proof asks the gateways for the first request that a correction has refused.
+// proof asks the gateways for the first request that a correction has refused, or else sent to a fallback.
 func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	for _, x := range c.Effect.Points {
 		p.Cut += x.Cut
@@ -45,6 +46,11 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	q := url.Values{"correction": {c.ID}, "outcome": {"refused"}, "order": {"oldest"}, "limit": {"1"}, "since": {since.Format(time.RFC3339Nano)}}
 	q.Set("brief", "true")
 	list, err := get[api.RequestList](v, "/requests?"+q.Encode())
+	fallback := err == nil && len(list.Requests) == 0
+	if fallback {
+		q.Set("outcome", "fallback")
+		list, err = get[api.RequestList](v, "/requests?"+q.Encode())
+	}
 	if x := (*client.Problem)(nil); errors.As(err, &x) && x.Status == http.StatusForbidden {
 		return p, nil
 	} else if err != nil {
@@ -52,12 +58,11 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	}
 	p.Seen, p.Missing = true, len(list.Missing)
 	if len(list.Requests) == 0 {
-		substituted := c.Fallback != "" && c.Fallback != "none" && c.Hits != nil && c.Hits.Calls > 0 // that shows it, too
-		p.Waits = c.State == "active" && !substituted
+		p.Waits = c.State == "active" && (c.Hits == nil || c.Hits.Calls == 0) // gateways count calls that they do not record
 		return p, nil
 	}
 	r := &list.Requests[0]
-	p.First = &refusal{ID: r.ID, Gateway: r.Gateway, Status: r.Status, At: r.At}
+	p.First = &refusal{Fallback: fallback, ID: r.ID, Gateway: r.Gateway, Status: r.Status, At: r.At}
 	if after := r.At.Sub(since); after > 0 && after < time.Minute {
 		p.First.After = after
 	}

@@ -205,6 +205,9 @@ func (d *stopData) chosenFlags(fallback string) string {
 	if d.For != "" {
 		args = append(args, "--for", d.For)
 	}
+	if d.Public != "" {
+		args = append(args, "--public-reason", d.Public)
+	}
 	reason := d.Reason
 	if reason == "" {
 		reason = "…"

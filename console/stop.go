@@ -46,6 +46,7 @@ type stopData struct {
 	Reported *report
 	InForce  []api.IncidentCorrection // of the incident
 	Reason   string
+	Public   string // the reason that callers read
 	Fallback string // what callers get by the chosen proposal: "" for another model's answers, or none
 	For      string
 	Spans    []choice
@@ -56,7 +57,7 @@ type stopData struct {
 
 // asked is what the form and the page's address say.
 func asked(q url.Values) stopData {
-	d := stopData{Kinds: kinds, Kind: "model", Threat: q.Get("threat"), Incident: q.Get("incident"), Case: q.Get("case"), Reason: q.Get("reason"), For: q.Get("for"), Chosen: 1}
+	d := stopData{Kinds: kinds, Kind: "model", Threat: q.Get("threat"), Incident: q.Get("incident"), Case: q.Get("case"), Reason: q.Get("reason"), Public: strings.TrimSpace(q.Get("public_reason")), For: q.Get("for"), Chosen: 1}
 	if slices.Contains(kinds, q.Get("kind")) {
 		d.Kind = q.Get("kind")
 	}
@@ -117,7 +118,7 @@ func (d *stopData) complete() {
 				rest.Add(s.Kind, s.Value)
 			}
 		}
-		for name, value := range map[string]string{"case": d.Case, "incident": d.Incident, "reason": d.Reason} {
+		for name, value := range map[string]string{"case": d.Case, "incident": d.Incident, "reason": d.Reason, "public_reason": d.Public} {
 			if value != "" {
 				rest.Set(name, value)
 			}
@@ -212,7 +213,7 @@ func askStop(v *visit, d stopData) error {
 	}
 	list, err := post[api.ProposalList](v, "/proposals", d.situation(true))
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusUnprocessableEntity {
-		d.Wrong = cmp.Or(d.Wrong, p.Error())
+		d.Wrong = cmp.Or(d.Wrong, sentence(p.Error()))
 		if len(p.Allowed) > 0 {
 			d.Wrong += " Known: " + strings.Join(p.Allowed, ", ")
 		}
@@ -250,19 +251,30 @@ func askStop(v *visit, d stopData) error {
 	return v.show("stop", "", "Stop or restrict", d)
 }
 
-// preselect chooses the proposal that contains a misused key or user of a case or an incident. The
-// model that its signals name is only the one that was called: a block on it leaves all others open.
+// preselect chooses another proposal than the first where that would not contain the problem.
 func (d *stopData) preselect(all []api.Proposal) {
-	if d.picked || d.Threat != "account_misuse" || d.Case == "" && d.Incident == "" {
+	if d.picked || len(all) == 0 {
 		return
 	}
-	for i := range all {
-		c := &all[i].Correction
-		if who, what := parts(&c.Scope); c.Kind == correction.Access && what.All && len(who.Keys)+len(who.Users) > 0 {
-			d.Chosen = all[i].Rank
-			return
-		}
+	at := -1
+	switch {
+	case d.Threat == "account_misuse" && (d.Case != "" || d.Incident != ""): // signals name only the model that was called: a block on it leaves all others open
+		at = slices.IndexFunc(all, func(p api.Proposal) bool {
+			who, what := parts(&p.Correction.Scope)
+			return p.Correction.Kind == correction.Access && what.All && len(who.Keys)+len(who.Users) > 0
+		})
+	case takesUnusedTools(&all[0]) && !slices.ContainsFunc(d.Subjects, func(s subject) bool { return s.Kind == "feature" }):
+		at = slices.IndexFunc(all, func(p api.Proposal) bool { return p.Preview != nil && whole(p.Preview.Requests) > 0 })
 	}
+	if at >= 0 {
+		d.Chosen = all[at].Rank
+	}
+}
+
+// takesUnusedTools reports whether a proposal takes away tools that no recorded call has used.
+func takesUnusedTools(p *api.Proposal) bool {
+	v := p.Preview
+	return len(p.Correction.Params.Disable) > 0 && v != nil && v.Requests != nil && *v.Requests == 0 && whole(v.Undecided) == 0
 }
 
 // inForceFor returns the corrections of an incident that are in force; none if there is no such
@@ -323,7 +335,7 @@ func postStop(v *visit) error {
 		return wrong("What this does has changed since its reach was counted. Nothing was done. Look again, then confirm.")
 	}
 	c := &list.Proposals[at].Correction
-	n := api.NewCorrection{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except, Reason: d.Reason, Incident: d.Incident, Fallback: d.Fallback}
+	n := api.NewCorrection{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except, Reason: d.Reason, PublicReason: d.Public, Incident: d.Incident, Fallback: d.Fallback}
 	if d.For != "" {
 		if n.For, err = correction.ParseDuration(d.For); err != nil {
 			return wrong("How long: " + err.Error())

@@ -18,26 +18,27 @@ import (
 // escapes: text of models, callers and operators is never markup.
 func (s *site) functions() template.FuncMap {
 	return template.FuncMap{
-		"until":   func(t time.Time) string { return words.Until(t, s.Now()) },
-		"clock":   func(t time.Time) string { return clock(t, s.Now()) },
-		"plural":  func(n any, one string) string { return words.Plural(whole(n), one) },
-		"number":  func(n any) string { return number(whole(n)) },
-		"percent": percent,
-		"title":   title,
-		"ms":      func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
-		"span":    words.Span,
-		"hundred": func(share float64) float64 { return 100 * share },
-		"spans":   func() []string { return []string{"30m", "2h", "8h"} },
-		"either":  func(all []authority.Role) string { return words.Either(authority.SetOf(all...).Names()) },
-		"capital": capital,
-		"spaced":  func(text any) string { return strings.ReplaceAll(stringOf(text), "_", " ") },
-		"list":    func(all []string) string { return strings.Join(all, ", ") },
-		"silent":  silent,
-		"urgent":  urgent,
-		"mine":    mine,
-		"others":  others,
-		"item":    func(t api.WaitingItem, first bool) item { return item{t, first, place(t)} },
-		"version": func() string { return assetVersion },
+		"until":    func(t time.Time) string { return words.Until(t, s.Now()) },
+		"clock":    func(t time.Time) string { return clock(t, s.Now()) },
+		"plural":   func(n any, one string) string { return words.Plural(whole(n), one) },
+		"number":   func(n any) string { return number(whole(n)) },
+		"percent":  percent,
+		"title":    title,
+		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
+		"span":     words.Span,
+		"hundred":  func(share float64) float64 { return 100 * share },
+		"spans":    func() []string { return []string{"30m", "2h", "8h"} },
+		"either":   func(all []authority.Role) string { return words.Either(authority.SetOf(all...).Names()) },
+		"capital":  capital,
+		"sentence": sentence,
+		"spaced":   func(text any) string { return strings.ReplaceAll(stringOf(text), "_", " ") },
+		"list":     func(all []string) string { return strings.Join(all, ", ") },
+		"silent":   silent,
+		"urgent":   urgent,
+		"mine":     mine,
+		"others":   others,
+		"item":     func(t api.WaitingItem, first bool) item { return item{t, first, place(t)} },
+		"version":  func() string { return assetVersion },
 	}
 }
 
@@ -111,6 +112,14 @@ func capital(text string) string {
 		return text
 	}
 	return string(unicode.ToUpper(first)) + text[size:]
+}
+
+// sentence ends a text with a full stop, unless it has one or is a question.
+func sentence(text string) string {
+	if strings.HasSuffix(text, ".") || strings.HasSuffix(text, "?") {
+		return text
+	}
+	return text + "."
 }
 
 // urgent reports whether an operator must act on an incident at once.

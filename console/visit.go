@@ -255,6 +255,21 @@ func (v *visit) operators() map[string]string {
 	return names
 }
 
+// currentOperators returns the sorted names of the operators who were not removed; none if the reader may not see them.
+func currentOperators(v *visit) (names []string) {
+	list, err := get[api.OperatorList](v, "/operators")
+	if err != nil {
+		return nil
+	}
+	for _, op := range list.Operators {
+		if op.RemovedAt.IsZero() {
+			names = append(names, op.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // problem returns an error as the API would send it.
 func problem(code, detail string) *client.Problem {
 	p := api.NewProblem(code, detail)

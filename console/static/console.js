@@ -120,7 +120,7 @@
     const form = flags.closest("form");
     const write = () => {
       const values = new FormData(form);
-      const chosen = [["--fallback", values.get("fallback" + flags.dataset.flags)], ["--for", values.get("for")], ["--reason", values.get("reason") || "…"]];
+      const chosen = [["--fallback", values.get("fallback" + flags.dataset.flags)], ["--for", values.get("for")], ["--public-reason", values.get("public_reason").trim()], ["--reason", values.get("reason") || "…"]];
       flags.textContent = chosen.filter(([, value]) => value).map(([flag, value]) => flag + " " + quote(value)).join(" ");
     };
     form.addEventListener("input", write);
