@@ -76,11 +76,11 @@ func TestOperatorsAreTold(t *testing.T) {
 		t.Errorf("%+v", tasks)
 	}
 	later(25 * time.Minute) // 12:46
-	told("alert.ending c-1 ends at 13:00 UTC: block of a scope")
+	told("alert.ending c-1 ends at 13:00 UTC: block of 1 org")
 	later(17 * time.Minute) // 13:03
 	w.clerk(t, func() bool { return w.get("c-1").State == "expired" && len(w.get("c-1").History) == 3 })
 	later(10 * time.Second)
-	told("alert.ending c-1 has ended: block of a scope", "alert.ending.over over: c-1 ended by its clock")
+	told("alert.ending c-1 has ended: block of 1 org", "alert.ending.over over: c-1 ended by its clock")
 	later(19 * time.Minute) // 13:22
 	told("alert.overdue still overdue: task k-1 of incident i-1")
 	w.step("i-1/tasks", `{"id":"k-1","status":"done"}`)

@@ -125,3 +125,19 @@ func writeValues(b *strings.Builder, values []string) {
 		b.WriteString(v)
 	}
 }
+
+// Counted describes a scope without any of its values: "2 users and 1 org".
+func (s *Scope) Counted() string {
+	var parts []string
+	s.describe(func(_ *strings.Builder, d *dimension, values []string) {
+		if len(values) == 1 {
+			parts = append(parts, "1 "+d.one)
+		} else {
+			parts = append(parts, strconv.Itoa(len(values))+" "+strings.ReplaceAll(d.name, "_", " "))
+		}
+	})
+	if len(parts) == 0 {
+		return "certain calls"
+	}
+	return strings.Join(parts, " and ")
+}

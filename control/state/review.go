@@ -66,7 +66,7 @@ func scopeWords(sc *correction.Scope) string {
 	case len(sc.Models) > 1:
 		return fmt.Sprintf("of %s and %d more", sc.Models[0], len(sc.Models)-1) + whom
 	}
-	return "of a scope"
+	return "of " + sc.Counted()
 }
 
 func foldReviewed(s *State, e ledger.Entry, b entry.ReviewedBody, _ *order.Order) (func(), error) {
