@@ -182,6 +182,10 @@ func printDev(a *App, out io.Writer, d *DevFile) {
 	if strings.HasPrefix(d.Gateway, "https:") && a.cfg.Gateway.TLS.Mode == "auto" {
 		curl += " --cacert " + a.cfg.Layout().CA() + ".crt"
 	}
+	statusPage := cmp.Or(a.cfg.Control.StatusPage.URL, "off")
+	if statusPage == "http://"+config.StatusPageListen {
+		statusPage += "  (once you run: andon status-page; another address: control.status_page.url)"
+	}
 	fmt.Fprintf(out, `Andon is running. Its data is in %s.
 
   console         %s
@@ -191,6 +195,7 @@ func printDev(a *App, out io.Writer, d *DevFile) {
   admin           %s
   sim             %s
   report form     %s
+  status page     %s
   mails           %s
   operator token  %s
   caller key      %s
@@ -205,5 +210,5 @@ see what is in force
   %s status
 
 Ctrl-C ends it.
-`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, self, self)
+`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), statusPage, cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, self, self)
 }
