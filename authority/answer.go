@@ -215,10 +215,15 @@ func levelOf(s string) (n int, plus, ok bool) {
 }
 
 // BuiltInRules returns the rules that apply without a plan.
-func BuiltInRules() []Rule {
+func BuiltInRules() []Rule { return builtInRules(false) }
+
+// BuiltInRulesOfPlan returns the rules for acts about which the plan in force has none.
+func BuiltInRulesOfPlan() []Rule { return builtInRules(true) }
+
+func builtInRules(planned bool) []Rule {
 	var out []Rule
 	for _, a := range Acts {
-		out = append(out, builtIn(a, false))
+		out = append(out, builtIn(a, planned))
 	}
 	return out
 }

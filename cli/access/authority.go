@@ -216,6 +216,12 @@ func (c *command) authorityCmd() *cobra.Command {
 				for _, r := range got.Rules {
 					rows = append(rows, c.ruleRow(&r))
 				}
+				if len(got.Rules) == 0 {
+					c.Printf("the plan has no rules of its own; these are built in:\n")
+					for _, r := range authority.BuiltInRulesOfPlan() {
+						rows = append(rows, c.ruleRow(&r))
+					}
+				}
 				term.Table(c.Stdout, rows)
 				for _, l := range got.Limits {
 					c.Printf("limit %s: %d by one person in %s without ratification by another\n", l.Name, l.Count, l.Per)
