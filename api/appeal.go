@@ -68,10 +68,12 @@ type AppealRemedy struct {
 	Correction string            `json:"correction"`
 	Do         string            `json:"do" enum:"except,lift,remove,other"` // lift: the correction reaches no one else, or allows no exception. remove: from a list. other: no single request does it; see says
 	Except     *correction.Scope `json:"except,omitzero"`                    // for POST /corrections/{id}/except
+	FromScope  bool              `json:"from_scope,omitzero"`                // to send with except
 	List       string            `json:"list,omitempty"`                     // for POST /lists/{name}/remove
 	Entry      string            `json:"entry,omitempty"`                    // to remove from that list
 	Says       string            `json:"says"`
 	Command    string            `json:"command"`
+	Approval   string            `json:"approval,omitempty"` // id of a request that does this and waits for approval
 }
 
 // AppealList is a page of appeals.

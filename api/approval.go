@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"andon/authority"
@@ -49,6 +50,9 @@ const (
 	ChangeNone    = "none" // it cannot be done now; then says why
 )
 
+// SubjectWarning is the subject of an ActChange that repeats a warning to the requester.
+const SubjectWarning = "warning:"
+
 // ActChange is one effect of an act, before and after.
 type ActChange struct {
 	What    string   `json:"what" enum:"ends,begins,changes,none"`
@@ -63,6 +67,16 @@ type ActChange struct {
 // Final reports whether the act cannot be undone, so that each approval needs a reason.
 func (a *PendingAct) Final() bool { return a.Act == authority.Irreversible || a.Do == "erase" }
 
+// withoutBreakGlass are the values of Do whose commands do not take break-glass, although their act
+// allows it.
+var withoutBreakGlass = []string{"acknowledge", "app", "list", "release", "unlink", "waive", "withdraw"}
+
+// TakesBreakGlass reports whether a command can be run with break-glass. do is as in PendingAct.
+func TakesBreakGlass(act authority.Act, do string) bool {
+	acts := []authority.Act{authority.Tighten, authority.Loosen, authority.ApplyPlan, authority.Decide}
+	return slices.Contains(acts, act) && !slices.Contains(withoutBreakGlass, do)
+}
+
 type ApprovalList struct {
 	Approvals []PendingAct `json:"approvals"`
 }
@@ -70,7 +84,8 @@ type ApprovalList struct {
 // Waiting is the answer to a command that others have to approve first.
 type Waiting struct {
 	Approval PendingAct `json:"approval"`
-	Done     string     `json:"done,omitempty"` // what needed no approval and was done: "2 entries were added"
+	Done     string     `json:"done,omitempty"`     // what needed no approval and was done: "2 entries were added"
+	Warnings []Warning  `json:"warnings,omitempty"` // of a change of a list: what may be a mistake, in the part that was done or in the one that waits
 }
 
 // Authority holds the rules in force that say who may decide what.

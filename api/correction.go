@@ -73,6 +73,8 @@ type LiftCorrections struct {
 type NewExcept struct {
 	Except correction.Scope `json:"except"` // callers to spare from now on
 	Reason string           `json:"reason"` // why
+
+	FromScope bool `json:"from_scope,omitzero"` // take the users of except out of the scope of a block. This also serves users whom only the request names. A new correction replaces the block in one order, and is the answer
 }
 
 // Approve is the body of an approval.
@@ -88,6 +90,7 @@ type ChangeAsk struct {
 	For       correction.Duration `json:"for,omitempty"`                             // how long from now, for extend; instead of expires_at
 	ReviewBy  time.Time           `json:"review_by,omitzero"`                        // when an operator looks at it again, for extend
 	Except    *correction.Scope   `json:"except,omitzero"`                           // callers to spare, for except
+	FromScope bool                `json:"from_scope,omitzero"`                       // for except: take its users out of the scope
 }
 
 // ChangePreview says what a change would do. Nothing was changed.
@@ -267,9 +270,9 @@ type NewShare struct {
 // Warning says what may be a mistake in a valid correction, or may have no effect. It does not
 // prevent the command, since a stop must not wait.
 type Warning struct {
-	Code   string `json:"code" enum:"unknown_use_case,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,replaced,fallback_refused,allow_only,unknown_type,clock,already,still_refused,probes,criteria_unmet,hold_down,no_price,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions"` // stable
-	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                  // the field that the warning is about
-	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                           // what may be a mistake, or have no effect
+	Code   string `json:"code" enum:"unknown_use_case,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,still_listed,appeal_overturned,replaced,fallback_refused,allow_only,unknown_type,clock,already,still_refused,probes,criteria_unmet,hold_down,no_price,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions"` // stable
+	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                 // the field that the warning is about
+	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                          // what may be a mistake, or have no effect
 }
 
 // NewCorrection is a correction as an operator writes it. Unknown fields are refused.

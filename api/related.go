@@ -73,11 +73,12 @@ type NewLikeList struct {
 
 // LikeLists are the named lists that were made of related callers.
 type LikeLists struct {
-	Lists   []LikeList      `json:"lists"`          // one of users, by pseudonym; one of keys for callers without a user
-	Callers int64           `json:"callers"`        // that they reach
-	Orgs    []string        `json:"orgs,omitempty"` // of these, if each has one and they are at most 20: name them in a block, since two organisations can have a user of the same name
-	Notes   []string        `json:"notes"`
-	Missing []MissingRecord `json:"missing"` // gateways whose callers are missing
+	Overturned []string        `json:"overturned,omitempty"` // ids of overturned appeals whose callers are on the lists
+	Lists      []LikeList      `json:"lists"`                // one of users, by pseudonym; one of keys for callers without a user
+	Callers    int64           `json:"callers"`              // that they reach
+	Orgs       []string        `json:"orgs,omitempty"`       // of these, if each has one and they are at most 20: name them in a block, since two organisations can have a user of the same name
+	Notes      []string        `json:"notes"`
+	Missing    []MissingRecord `json:"missing"` // gateways whose callers are missing
 }
 
 // LikeList is one of LikeLists.

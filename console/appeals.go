@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	"andon/api"
@@ -56,6 +57,40 @@ func postAppeal(v *visit) error {
 		return showAppeals(v, incidentForm{id, v.r.PostForm, "Nothing was decided: " + explained(p)})
 	} else if err != nil {
 		return err
+	}
+	return v.goTo("/appeals#" + url.PathEscape(id))
+}
+
+// postRemedy carries out a removal or an exception that an overturned appeal proposes. The form has
+// the proposal's command, so that nothing else is done than what the page has shown.
+func postRemedy(v *visit) error {
+	id := v.r.PathValue("id")
+	a, err := get[api.Appeal](v, "/appeals/"+url.PathEscape(id))
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(a.Remedies, func(r api.AppealRemedy) bool { return r.Command == v.r.PostFormValue("command") })
+	reason := "appeal " + id + " was overturned"
+	var warnings []api.Warning
+	switch {
+	case i >= 0 && a.Remedies[i].Do == "remove":
+		r := &a.Remedies[i]
+		var l api.List
+		l, err = post[api.List](v, "/lists/"+url.PathEscape(r.List)+"/remove", api.ListEdit{Entries: []string{r.Entry}, Reason: reason, StayOff: true})
+		warnings = l.Warnings
+	case i >= 0 && a.Remedies[i].Do == "except":
+		r := &a.Remedies[i]
+		_, err = post[api.Correction](v, "/corrections/"+url.PathEscape(r.Correction)+"/except", api.NewExcept{Except: *r.Except, Reason: reason, FromScope: r.FromScope})
+	default:
+		return showAppeals(v, incidentForm{Wrong: "Nothing was done: this is no longer proposed for " + id + "."})
+	}
+	if p := correctable(err); p != nil {
+		return showAppeals(v, incidentForm{Wrong: "Nothing was done: " + explained(p)})
+	} else if err != nil {
+		return err
+	}
+	if len(warnings) > 0 {
+		return showAppeals(v, incidentForm{Wrong: "Warning: " + warnings[0].Detail})
 	}
 	return v.goTo("/appeals#" + url.PathEscape(id))
 }

@@ -21,6 +21,7 @@ type listBlockData struct {
 	Lists   []api.List
 	Lacking []string    // live gateways that do not have the current version of each list
 	Preview api.Preview // empty while a gateway lacks a list
+	Appeals []string    // that were overturned, and whose callers are on the lists
 	Address string
 	Once    string // makes the form apply only once
 	Wrong   string
@@ -115,7 +116,7 @@ func listBlockOf(q url.Values) api.NewCorrection {
 func listBlock(v *visit) error { return askListBlock(v, listBlockOf(v.r.URL.Query()), "") }
 
 func askListBlock(v *visit, n api.NewCorrection, wrong string) error {
-	d := &listBlockData{New: n, Address: v.r.URL.RequestURI(), Once: rand.Text(), Wrong: wrong}
+	d := &listBlockData{New: n, Appeals: v.r.URL.Query()["overturned"], Address: v.r.URL.RequestURI(), Once: rand.Text(), Wrong: wrong}
 	var err error
 	if d.Lists, d.Lacking, err = readLists(v, n.Scope.Lists); err != nil {
 		return err

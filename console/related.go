@@ -122,7 +122,7 @@ func postRelated(v *visit) error {
 			for _, l := range made.Lists {
 				q.Add("list", l.Name)
 			}
-			q["org"] = made.Orgs
+			q["org"], q["overturned"] = made.Orgs, made.Overturned
 			awaitLists(v, q["list"], waitForLists)
 			return v.goTo("/related/block?" + q.Encode())
 		}

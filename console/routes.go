@@ -40,6 +40,7 @@ func routes() map[string]func(*visit) error {
 		"POST /corrections/{id}/ratify":                 postRatify,
 		"GET /reports":                                  (*visit).reports,
 		"GET /appeals":                                  appeals,
+		"POST /appeals/{id}/remedy":                     postRemedy,
 		"POST /appeals/{id}":                            postAppeal,
 		"GET /holds":                                    (*visit).holds,
 		"POST /holds/{id}":                              postHold,

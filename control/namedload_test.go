@@ -77,7 +77,7 @@ func TestWhatALoadAddsWaitsForNobody(t *testing.T) {
 	w.load(201, "banned?dimension=users&reason=r", numbered(1, 10))
 	w.create(blockBanned)
 	status, p, data := w.by(tok["com"], "PUT", "/lists/banned?reason=r", numbered(3, 12))
-	if status != 202 || !strings.Contains(string(data), "change the list banned: +0 −2, 10 entries after; used by c-1") || !strings.Contains(string(data), `"done":"2 entries were added"`) {
+	if status != 202 || !strings.Contains(string(data), "load the list banned from a file: +0 −2; used by c-1") || !strings.Contains(string(data), `"done":"2 entries were added"`) {
 		t.Fatalf("%d %v %s", status, p, data)
 	}
 	if got := w.on("banned", "u-1", "u-3", "u-12"); got != "u-1 u-3 u-12" {
@@ -109,7 +109,7 @@ func TestAWaitingChangeFollowsTheList(t *testing.T) {
 	}
 	w.ok(200, "POST", "/lists/banned/add", `{"entries":["u-20","u-21"],"reason":"r"}`, nil)
 	w.restart()
-	if c := w.act("a-1").Changes; len(c) != 1 || c[0].Subject != "list banned" || c[0].Now != "12 entries" || c[0].Then != "10 entries" {
+	if c := w.act("a-1").Changes; len(c) != 2 || c[0].Subject != "list banned" || c[0].Now != "12 entries" || c[0].Then != "10 entries" {
 		t.Errorf("%+v", c)
 	}
 	w.approve(tok["ap1"], "a-1")
@@ -117,6 +117,7 @@ func TestAWaitingChangeFollowsTheList(t *testing.T) {
 		t.Errorf("on the list: %s; %s", got, jsonText(w.act("a-1")))
 	}
 	w.ok(200, "POST", "/lists/banned/add", `{"entries":["u-30"],"reason":"r"}`, nil)
+	w.c.recordOnce(t.Context())
 	if got := w.kept(); !slices.Equal(got, files(w.c.State.Lists["banned"].Digest)) {
 		t.Errorf("old contents are kept: %v", got)
 	}

@@ -128,6 +128,8 @@ type Name struct {
 	Gateway string   `json:"gateway"`
 	Name    string   `json:"name,omitempty"` // "": it does not know it
 	Orgs    []string `json:"orgs,omitempty"` // for which the user has called
+
+	Spellings []string `json:"spellings,omitempty"` // other spellings of the name in calls of the user
 }
 
 // TraitTermsAsk asks how traits are to be kept.

@@ -1,9 +1,11 @@
 package history
 
 import (
+	"regexp"
 	"slices"
 
 	"andon/api"
+	"andon/appeal"
 	"andon/control/state"
 )
 
@@ -13,7 +15,7 @@ var opening = []string{"incident.opened", "trigger.fired"}
 // About returns the entries about a decision, correction, approval, run, incident, case or signal,
 // with those that explain them, the oldest first: the decisions and runs behind corrections, the
 // corrections that decisions applied, their approvals and lists, the opening of the incident, and
-// the signals of its cases. It returns none if no entry names the id.
+// the signals of its cases; of an appeal, what was done for its caller. It returns none if no entry names the id.
 func (h *History) About(id string) []api.LogEntry {
 	ids, incidents := map[string]bool{id: true}, map[string]bool{}
 	concerns := func(l *line) bool {
@@ -44,10 +46,45 @@ func (h *History) About(id string) []api.LogEntry {
 	for _, x := range h.sources(ids, incidents) {
 		ids[x] = true
 	}
+	remedy := h.remedyOf(id)
 	return h.entries(func(l *line) bool {
-		return concerns(l) || slices.Contains(opening, l.Type) && slices.ContainsFunc(l.Incidents, func(in string) bool { return incidents[in] })
+		return concerns(l) || remedy(l) || slices.Contains(opening, l.Type) && slices.ContainsFunc(l.Incidents, func(in string) bool { return incidents[in] })
 	})
 }
+
+// remedyOf returns a test for the entries that may have served the caller of an overturned appeal:
+// those whose reason names the appeal, and later removals from the lists of its corrections or
+// loosenings of them whose reason names no other appeal. The ledger does not say whom a removal is
+// about. Requests for approval count with all their entries.
+func (h *History) remedyOf(id string) func(*line) bool {
+	a := h.state.Appeals.Get(id)
+	if a == nil || a.Status() != appeal.Overturned {
+		return func(*line) bool { return false }
+	}
+	subjects := slices.Clone(a.Corrections())
+	for _, c := range a.Corrections() {
+		if r := h.state.Corrections[c]; r != nil {
+			for _, name := range r.Scope.Lists {
+				subjects = append(subjects, listID(name))
+			}
+		}
+	}
+	direct := func(l *line) bool {
+		if named := appealID.FindAllString(l.Text, -1); len(named) > 0 {
+			return slices.Contains(named, id)
+		}
+		return l.loosens && !l.At.Before(a.DecidedAt) && slices.ContainsFunc(l.ids, func(x string) bool { return slices.Contains(subjects, x) })
+	}
+	approvals := map[string]bool{}
+	for i := range h.lines {
+		if l := &h.lines[i]; l.about.Approval != "" && direct(l) {
+			approvals[l.about.Approval] = true
+		}
+	}
+	return func(l *line) bool { return direct(l) || approvals[l.about.Approval] }
+}
+
+var appealID = regexp.MustCompile(`\bap-[0-9]+\b`)
 
 // sources returns the lists of the corrections among ids, and the cases and signals of incidents.
 func (h *History) sources(ids, incidents map[string]bool) (out []string) {

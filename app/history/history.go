@@ -32,6 +32,7 @@ type History struct {
 
 // line is an entry, and what it is about.
 type line struct {
+	loosens bool // it removes entries from a list, or lifts a correction or excepts callers from it
 	api.LogEntry
 	about state.Subject
 	ids   []string // of everything that it is about; a list as in listID
@@ -99,9 +100,10 @@ func (h *History) add(e ledger.Entry) error {
 	}
 	if e.Type == entry.TypeListPut {
 		if b, err := api.Read[entry.ListBody](e.Body); err == nil {
-			ids = append(ids, listID(b.List.Name))
+			ids, l.loosens = append(ids, listID(b.List.Name)), b.Action == "removed" || b.Removed > 0
 		}
 	}
+	l.loosens = l.loosens || e.Type == entry.TypeLifted || e.Type == entry.TypeExcepted
 	if !slices.Contains(credentials, e.Type) {
 		l.ids = distinct(ids, about.Corrections, told.Refs)
 	}

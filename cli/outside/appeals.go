@@ -113,6 +113,10 @@ func (c *command) printAppeal(v *api.Appeal) {
 
 func (c *command) printRemedies(v *api.Appeal) {
 	for _, r := range v.Remedies {
+		if r.Approval != "" {
+			c.Printf("the caller is still restricted; %s\n  this waits for approval: andon approvals show %s\n", r.Says, r.Approval)
+			continue
+		}
 		c.Printf("the caller is still restricted; %s:\n  %s\n", r.Says, r.Command)
 	}
 }

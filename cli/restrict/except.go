@@ -19,13 +19,17 @@ import (
 
 func (c *command) exceptCmd() *cobra.Command {
 	var reason, wait string
-	var glass, preview bool
+	var glass, preview, fromScope bool
 	var evidence term.EvidenceFlags
 	cmd := &cobra.Command{
 		Use: "except ID org=NAME…", Short: "Spare callers in a correction that stays in force for all others",
 		Long: `Spare callers in a correction that stays in force for all others. Several conditions have to
-hold together. It needs the same approvals as a lift.`,
-		Example: `  andon except c-12 org=acme --reason "their key was replaced"`,
+hold together. It needs the same approvals as a lift.
+
+An exception spares only users whom a key or a trusted proxy confirms. --from-scope takes users out
+of a block that names several, which serves them in any case: a new block of the others replaces it.`,
+		Example: `  andon except c-12 org=acme --reason "their key was replaced"
+  andon except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var spared correction.Scope
 			for _, a := range args[min(1, len(args)):] {
@@ -39,12 +43,16 @@ hold together. It needs the same approvals as a lift.`,
 				return term.Usagef(term.Usage(cmd), "a correction and the callers to spare are needed")
 			}
 			body := map[string]any{"except": &spared}
+			if fromScope { // earlier control planes do not know the member
+				body["from_scope"] = true
+			}
 			if preview {
 				return c.previewChange(cmd.Context(), args[:1], "except", glass, body)
 			}
 			return c.change(cmd.Context(), args[:1], "except"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, body)
 		},
 	}
+	cmd.Flags().BoolVar(&fromScope, "from-scope", false, "take the users out of a block that names several; a new block of the others replaces it")
 	term.AddReason(cmd, &reason)
 	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)

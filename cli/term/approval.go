@@ -80,7 +80,7 @@ func (c *Command) PrintAct(a *Act) {
 		c.Printf("  NO ONE can approve yet\n")
 	default:
 		way := "andon operators add --help"
-		if !slices.Contains([]string{"irreversible", "unmask", "staff", "rekey"}, string(a.Act)) { // break-glass does not work for these
+		if api.TakesBreakGlass(a.Act, a.Do) {
 			way += " or, if it cannot wait, --break-glass"
 		}
 		c.Printf("  NO ONE can approve: no other operator has such a role; %s\n", way)
@@ -133,10 +133,17 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 		if w.Done != "" {
 			out["done"] = w.Done
 		}
+		if len(w.Warnings) > 0 {
+			out["warnings"] = w.Warnings
+		}
 		if err := c.JSON(out); err != nil {
 			return err
 		}
 	} else {
+		for _, x := range w.Warnings {
+			c.Printf("warning: %s\n", x.Detail)
+		}
+		a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), func(ch api.ActChange) bool { return ch.Subject == api.SubjectWarning })
 		if w.Done != "" {
 			c.Printf("%s; the rest is ", w.Done)
 		}

@@ -28,7 +28,8 @@ type listEntry struct{ list, value string }
 
 // listing is the answer about a listEntry.
 type listing struct {
-	off     bool      // the list does not have it
+	off     bool // the list does not have it
+	member  namedlist.Member
 	version uint64    // the ledger entry of the list's version
 	until   time.Time // zero: as long as that version
 }
@@ -54,7 +55,7 @@ func valueOn(l *state.ListRecord, call *api.AppealedCall) string {
 	if l == nil {
 		return ""
 	}
-	return map[string]string{"users": call.User, "orgs": call.Org, "keys": call.Key}[l.Dimension]
+	return namedlist.ValueOf(l.Dimension, call)
 }
 
 // checkLists brings the answers up to date. The caller must not hold mu.
@@ -67,7 +68,7 @@ func (c *Service) checkLists(ctx context.Context) {
 		for some := range slices.Chunk(values, namedlist.MaxAsked) {
 			found, _ := c.lists.Members(ctx, l, some) // a list that cannot be read counts as having everybody
 			for i, m := range found {
-				x := listing{off: !m.Listed && (!m.Unnamed || m.Removed), version: l.Entry}
+				x := listing{member: m, off: !m.Listed && !m.Spelled && (!m.Unnamed || m.Removed), version: l.Entry}
 				if m.Unnamed && m.Removed {
 					x.until = now.Add(keepRemoved)
 				} else if m.Unnamed {
@@ -91,8 +92,8 @@ func (c *Service) keptAnswers(now time.Time) (kept map[listEntry]listing, unknow
 		if a.Status() != appeal.Overturned || a.Call() == nil {
 			continue
 		}
-		for _, id := range a.Corrections() {
-			for _, name := range listsOf(c.State.Corrections[id], now) {
+		for _, r := range append(judged(c.State, a), blocksBeside(c.State, a, now)...) {
+			for _, name := range listsOf(r, now) {
 				l := c.State.Lists[name]
 				e := listEntry{name, valueOn(l, a.Call())}
 				if _, seen := kept[e]; seen || e.value == "" {
@@ -111,7 +112,7 @@ func (c *Service) keptAnswers(now time.Time) (kept map[listEntry]listing, unknow
 
 // known returns what remedies need beside the state. The caller holds mu.
 func (c *Service) known() known {
-	k := known{off: func(e listEntry) bool { x, _ := c.listed.get(e); return x.off }}
+	k := known{listing: func(e listEntry) listing { x, _ := c.listed.get(e); return x }}
 	if p := c.fleet.Pseudonyms(); p != nil {
 		k.pseudonym = p.Of
 	}

@@ -1,6 +1,7 @@
 package appeals
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -8,6 +9,8 @@ import (
 
 	"andon/api"
 	"andon/appeal"
+	"andon/control/correct"
+	"andon/control/namedlist"
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
@@ -16,7 +19,7 @@ import (
 
 // known is what the state does not say about a caller.
 type known struct {
-	off       func(listEntry) bool     // whether a list is known not to have an entry
+	listing   func(listEntry) listing  // what is known about an entry of a list
 	pseudonym func(name string) string // nil if gateways use another key
 }
 
@@ -29,30 +32,102 @@ type appellant struct {
 	reason string // for the proposed commands
 }
 
-// remedies returns what has to be done so that the corrections of an overturned appeal no longer
-// reach its caller.
+// remedies returns what has to be done so that the caller of an overturned appeal is served: about
+// the corrections of the appeal, and about other blocks that have the caller.
 func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []api.AppealRemedy) {
 	if a.Status() != appeal.Overturned || a.Call() == nil {
 		return nil
 	}
 	who := &appellant{a.Call(), k, s, "appeal " + a.ID + " was overturned"}
-	for _, id := range a.Corrections() {
-		r := s.Corrections[id]
+	add := func(r *state.Record, note string) {
 		if r.StateAt(now) != "active" || who.sparedBy(r.Except) {
-			continue
+			return
 		}
 		some, enough := who.removals(r, listsOf(r, now))
 		if !enough {
 			some = []api.AppealRemedy{who.change(r)}
 		}
 		for _, x := range some {
-			if x.Correction = id; r.LegalOrder != "" {
+			if x.Correction, x.Says = r.ID, x.Says+note; r.LegalOrder != "" {
 				x.Says += "; it carries out a legal order, which has to allow that: " + r.LegalOrder
 			}
+			asked := api.NewExcept{FromScope: x.FromScope}
+			if x.Except != nil {
+				asked.Except = *x.Except
+			}
+			x.Approval = cmp.Or(x.Approval, correct.WaitingFor(s, r, asked))
 			out = append(out, x)
 		}
 	}
+	for _, r := range judged(s, a) {
+		if slices.Contains(a.Corrections(), r.ID) || who.mayBeIn(r) { // else it has replaced one, without this user
+			add(r, "")
+		}
+	}
+	for _, r := range blocksBeside(s, a, now) {
+		if who.isIn(r) && !upheld(s, a.Call(), r) {
+			add(r, "; the appeal was not about "+r.ID+", so check first that it is wrong, too")
+		}
+	}
 	return out
+}
+
+// judged returns the corrections of an appeal, or the blocks that have replaced them.
+func judged(s *state.State, a *appeal.Appeal) (out []*state.Record) {
+	for _, id := range a.Corrections() {
+		out = append(out, correct.Successor(s, s.Corrections[id]))
+	}
+	return out
+}
+
+// blocksBeside returns the blocks of users or lists that the appeal was not about, and that would
+// refuse its request if they have the caller. Those that were applied after the decision are left
+// out: they have their own reasons, and their own appeals.
+func blocksBeside(s *state.State, a *appeal.Appeal, now time.Time) (out []*state.Record) {
+	call, skip := a.Call(), judged(s, a)
+	for _, id := range a.Found.Corrections { // the decision may have left some out on purpose
+		skip = append(skip, correct.Successor(s, s.Corrections[id]))
+	}
+	for _, r := range s.Unended {
+		rest := r.Scope
+		rest.Models, rest.Orgs, rest.Keys, rest.Users, rest.Lists = nil, nil, nil, nil, nil
+		blocks := r.Kind == correction.Access && r.Params.Mode == "block" && r.Mode != correction.Shadow && (r.Share == 0 || r.Share == 1) && r.StateAt(now) == "active"
+		if blocks && len(r.Scope.Users)+len(r.Scope.Lists) > 0 && (r.Replaced || !r.Created().After(a.DecidedAt)) && !slices.Contains(skip, r) &&
+			reflect.ValueOf(rest).IsZero() && has(r.Scope.Models, call.Model) && has(r.Scope.Orgs, call.Org) && has(r.Scope.Keys, call.Key) {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// upheld reports whether an appeal of the same caller has found that a correction is right.
+func upheld(s *state.State, call *api.AppealedCall, r *state.Record) bool {
+	return slices.ContainsFunc(s.Appeals.All(), func(a *appeal.Appeal) bool {
+		o := a.Call()
+		return a.Status() == appeal.Upheld && o != nil && o.User == call.User && o.Org == call.Org && o.Key == call.Key && slices.Contains(judged(s, a), r)
+	})
+}
+
+// has reports whether a dimension of a scope matches a value.
+func has(values []string, value string) bool { return values == nil || slices.Contains(values, value) }
+
+// isIn reports whether the users and lists of a scope are known to have the caller.
+func (a *appellant) isIn(r *state.Record) bool {
+	listed := func(name string) bool {
+		m := a.listing(listEntry{name, valueOn(a.s.Lists[name], a.AppealedCall)}).member
+		return m.Listed || m.Spelled
+	}
+	return (len(r.Scope.Users) == 0 || len(a.among(r.Scope.Users)) > 0) && (len(r.Scope.Lists) == 0 || slices.ContainsFunc(r.Scope.Lists, listed))
+}
+
+// mayBeIn reports whether the users of a scope have the caller, or whether that cannot be told.
+func (a *appellant) mayBeIn(r *state.Record) bool {
+	return a.pseudonym == nil || len(a.among(r.Scope.Users)) > 0
+}
+
+// among returns the values that stand for the user, sorted: spellings of the name, and the pseudonym.
+func (a *appellant) among(users []string) []string {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(users)), func(u string) bool { return !a.hasName(u) && correction.FoldUser(u) != a.User })
 }
 
 // listsOf returns the lists of a correction in force, if it reaches only callers who are on one of
@@ -70,12 +145,12 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 	for _, name := range lists {
 		l := a.s.Lists[name]
 		value := valueOn(l, a.AppealedCall)
-		switch {
-		case value != "" && a.off(listEntry{name, value}):
+		switch x := a.listing(listEntry{name, value}); {
+		case value != "" && x.off:
 		case value == "", l.Names() == 1: // a list cannot be empty
 			return nil, false
 		default:
-			out = append(out, api.AppealRemedy{Do: "remove", List: name, Entry: value,
+			out = append(out, api.AppealRemedy{Do: "remove", List: name, Entry: value, Approval: namedlist.WaitingRemoval(a.s, name, &x.member),
 				Says:    "remove " + strings.TrimSuffix(l.Dimension, "s") + " " + value + " from the list " + name + " of " + r.ID,
 				Command: a.command("list", "remove", name, value, "--stay-off")})
 		}
@@ -89,6 +164,10 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	switch {
 	case except == nil, r.Level() >= 4, preview.SparesAll(&r.Correction, except), a.alone(r):
 		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + state.CorrectionFully(&r.Correction) + ")", Command: a.command("lift", r.ID)}
+	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && correct.Irreplaceable(a.s, r) == "":
+		users := a.among(r.Scope.Users)
+		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,
+			Command: a.command("except", r.ID, "user="+a.User, "--from-scope")}
 	case except.Users != nil && a.claimed():
 		return api.AppealRemedy{Do: "other", Command: words.Command("corrections", r.ID),
 			Says: "no exception spares user " + a.User + ", whom the key does not confirm: apply " + r.ID + " again without this user, then lift it"}
@@ -168,12 +247,11 @@ func (a *appellant) alone(r *state.Record) bool {
 			return true
 		}
 	}
-	return a.User != "" && len(r.Scope.Users) == 1
+	return a.User != "" && (len(r.Scope.Users) == 1 || len(r.Scope.Users) > 1 && len(a.among(r.Scope.Users)) == len(r.Scope.Users))
 }
 
 // sparedBy reports whether an exception covers the org, key or user of the call.
 func (a *appellant) sparedBy(except *correction.Scope) bool {
-	has := func(values []string, value string) bool { return values == nil || slices.Contains(values, value) }
 	for _, s := range except.Alternatives() {
 		rest := *s
 		rest.Models, rest.Orgs, rest.Keys, rest.Users, rest.Or = nil, nil, nil, nil, nil

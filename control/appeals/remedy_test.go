@@ -28,7 +28,7 @@ func TestTheRemedyFitsHowTheCorrectionSelectsCallers(t *testing.T) {
 	own, claimed := proxied, proxied
 	own.Key, claimed.Key = "k-1", "k-2"
 	two, byName := []string{"U-1", "u-2"}, &scope{Orgs: []string{"acme"}, Users: []string{"u-1"}}
-	k := known{off: func(e listEntry) bool { return e.list == "cleared" }, pseudonym: func(name string) string { return map[string]string{"u-1": user}[name] }}
+	k := known{listing: func(e listEntry) listing { return listing{off: e.list == "cleared"} }, pseudonym: func(name string) string { return map[string]string{"u-1": user}[name] }}
 	for _, c := range []struct {
 		want   string // "": nothing is left to do
 		scope  scope
@@ -41,8 +41,10 @@ func TestTheRemedyFitsHowTheCorrectionSelectsCallers(t *testing.T) {
 		{want: "except c-1 key=k-1", scope: scope{Users: two}, call: own},
 		{want: "except c-1 org=acme user=U-1", scope: scope{Users: two}, call: proxied},
 		{want: "unmask '" + user + "'", scope: scope{Users: []string{user, "u-2"}}, call: proxied},
-		{want: "corrections c-1", scope: scope{Users: two}, call: claimed},
-		{want: "corrections c-1", scope: scope{Users: two}, except: byName, call: claimed},
+		{want: "lift c-1", scope: scope{Users: []string{"U-1", user}}, call: claimed},
+		{want: "corrections c-1", scope: scope{Users: two, Sessions: []string{"s-1"}}, call: claimed},
+		{want: "except c-1 'user=" + user + "' --from-scope", scope: scope{Users: two}, call: claimed},
+		{want: "except c-1 'user=" + user + "' --from-scope", scope: scope{Users: two}, except: byName, call: claimed},
 		{want: "except c-1 key=k-1", scope: scope{All: true}, except: &scope{Orgs: []string{"acme"}, Models: []string{"sim-small"}}, call: own},
 		{want: "lift c-1", scope: scope{Orgs: []string{"acme"}}, call: own},
 		{want: "lift c-1", scope: scope{Keys: []string{"k-1"}}, call: own},

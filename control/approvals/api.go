@@ -188,7 +188,7 @@ func (c *Service) Waiting(cl *core.Call, w *core.PendingError) error {
 		return err
 	}
 	cl.W.Header().Set("Location", "/api/v1/approvals/"+w.ID)
-	return cl.Reply(http.StatusAccepted, api.Waiting{Approval: v, Done: w.Done})
+	return cl.Reply(http.StatusAccepted, api.Waiting{Approval: v, Done: w.Done, Warnings: w.Warnings})
 }
 
 // Show returns a request for approval with what it would change now. The caller holds no lock.

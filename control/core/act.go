@@ -71,10 +71,6 @@ func AskMore(s *state.State, earlier authority.Answer, qs ...authority.Question)
 
 const orBreakGlass = "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
 
-// withoutGlass are the values of Wanted.Do whose commands do not take break-glass, although the
-// act allows it. Their refusals must not suggest it.
-var withoutGlass = []string{"acknowledge", "app", "list", "release", "unlink", "waive", "withdraw"}
-
 // Require is Ask, and an error if op may not do it.
 func Require(s *state.State, op *state.Operator, qs ...authority.Question) (authority.Answer, error) {
 	a, q := Ask(s, qs...), qs[0]
@@ -220,6 +216,8 @@ func (w *Wanted) conflictsWith(p *state.PendingAct) bool {
 type PendingError struct {
 	ID   string
 	Done string // what was done at once, as a clause: "2 entries were added"
+
+	Warnings []api.Warning
 }
 
 func (w *PendingError) Error() string { return "others have to agree: " + w.ID }
@@ -272,7 +270,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 		return append(drafts, g...), "", err
 	}
 	if err != nil {
-		if p := api.AsProblem(err); slices.Contains(withoutGlass, w.Do) {
+		if p := api.AsProblem(err); !api.TakesBreakGlass(w.Question.Act, w.Do) {
 			p.Hint = strings.TrimSuffix(p.Hint, orBreakGlass)
 			err = p
 		}

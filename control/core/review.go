@@ -19,7 +19,7 @@ const MaxGlass = 5
 
 // breakGlassAllows reports whether break-glass can be used for an act.
 func breakGlassAllows(act authority.Act) bool {
-	return slices.Contains([]authority.Act{authority.Tighten, authority.Loosen, authority.ApplyPlan, authority.Decide}, act)
+	return api.TakesBreakGlass(act, "")
 }
 
 // BreakGlass drafts the use of break-glass by an operator who lacks a role or approvals. It

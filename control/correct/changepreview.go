@@ -45,7 +45,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 			return c.setShare(ctx, cl.Op, id, api.NewShare{Share: ask.Share, Reason: reason}, glass)
 		},
 		"except": func(ctx context.Context) error {
-			return c.Except(ctx, cl.Op, id, api.NewExcept{Except: *ask.Except, Reason: reason}, glass)
+			return c.Except(ctx, cl.Op, id, api.NewExcept{Except: *ask.Except, Reason: reason, FromScope: ask.FromScope}, glass)
 		},
 		"ratify": func(ctx context.Context) error {
 			return c.Ratify(ctx, cl.Op, id, api.Ratify{Reason: reason})
@@ -100,7 +100,9 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		return cl.Reply(http.StatusOK, v)
 	}
 	change := func(cor *correction.Correction) {
-		if cor.Share = cmp.Or(ask.Share, cor.Share); ask.Except != nil {
+		if cor.Share = cmp.Or(ask.Share, cor.Share); ask.FromScope && ask.Except != nil {
+			cor.Scope.Users = usersWithout(cor.Scope.Users, ask.Except)
+		} else if ask.Except != nil {
 			cor.Except, _ = preview.AddExcept(cor.Except, ask.Except)
 		}
 	}
@@ -119,7 +121,12 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []api.ActChange, err error) {
 	var more *correction.Scope
 	if ask.Do == "except" {
-		if more, err = c.exception(id, *ask.Except); err != nil {
+		if ask.FromScope {
+			_, more, err = c.usersInScope(id, *ask.Except)
+		} else {
+			more, err = c.exception(id, *ask.Except)
+		}
+		if err != nil {
 			return nil, nil // the command says why
 		}
 		ask.Except = more
@@ -135,7 +142,7 @@ func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []a
 		case ask.Do == "lift":
 			drafts = DraftLifted(s, r, "preview", c.EarliestNow())
 		case ask.Do == "except":
-			drafts, _ = c.doExcept(s, cl.Op, jsontext.Value(core.Body(exceptWhat{id, more, "preview"})), now) // the command returns the error
+			drafts, _ = c.doExcept(s, cl.Op, jsontext.Value(core.Body(exceptWhat{id, more, "preview", ask.FromScope})), now) // the command returns the error
 		case ask.Do == "ratify" && lead.Ratification.Pending() && fleet.Lapses(s, lead):
 			drafts = DraftLifted(s, lead, "preview", c.EarliestNow())
 		}

@@ -54,6 +54,10 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 			}
 			out = append(out, v)
 		case entry.CreatedBody:
+			if b.Correction.Kind == correction.Access && len(b.Replaces) == 1 {
+				out = append(out, replacedBlock(n, &s.Corrections[b.Replaces[0]].Correction, &b.Correction, after))
+				continue
+			}
 			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: state.CorrectionFully(&b.Correction) + untilWords(&b.Correction)})
 		case entry.RestoredBody:
 			for _, id := range b.Lift {
@@ -86,6 +90,18 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 		}
 	}
 	return out
+}
+
+// maxTitled is how many characters about one correction the title of a request for approval has.
+const maxTitled = 120
+
+// titled describes a correction in the title of a request. Its changes have the whole text.
+func titled(cor *correction.Correction) string {
+	text := []rune(state.CorrectionFully(cor))
+	if len(text) > maxTitled {
+		return string(text[:maxTitled]) + "…"
+	}
+	return string(text)
 }
 
 // changed describes a change of a correction that stays in force.

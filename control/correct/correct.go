@@ -182,7 +182,7 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 			}
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
-			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + state.CorrectionFully(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
+			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
 	})
 }
 

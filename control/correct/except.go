@@ -27,6 +27,8 @@ type exceptWhat struct {
 	ID     string            `json:"id"`
 	Except *correction.Scope `json:"except"` // that is added
 	Reason string            `json:"reason"`
+
+	FromScope bool `json:"from_scope,omitzero"` // the users of Except leave the scope instead
 }
 
 // Except spares callers in a correction. It needs the same approvals as a lift, by the share of
@@ -38,6 +40,9 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 	if err := api.ReasonGiven(x.Reason); err != nil {
 		return err
 	}
+	if x.FromScope {
+		return c.takeFromScope(ctx, op, id, x, glass)
+	}
 	more, err := c.exception(id, x.Except)
 	if err != nil {
 		return err
@@ -48,18 +53,17 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 		if err != nil {
 			return core.Wanted{}, err
 		}
+		what := exceptWhat{ID: id, Except: more, Reason: x.Reason}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, share), Do: "except", Subject: id,
-			Says: "spare " + more.Spared() + " in " + id + " (" + state.CorrectionFully(&r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
-			What: exceptWhat{id, more, x.Reason}, Reason: x.Reason, Glass: glass, Independent: sparesOthersThan(more)}, nil
+			Says: "spare " + more.Spared() + " in " + id + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
+			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}, nil
 	})
 }
 
-// sparesOthersThan returns a test of whether a request that waits is for another exception.
-func sparesOthersThan(except *correction.Scope) func(jsontext.Value) bool {
-	return func(other jsontext.Value) bool {
-		b, err := api.Read[exceptWhat](other)
-		return err == nil && !bytes.Equal(core.Body(b.Except), core.Body(except))
-	}
+// differsFrom reports whether a request that waits is for another exception.
+func (w *exceptWhat) differsFrom(other jsontext.Value) bool {
+	b, err := api.Read[exceptWhat](other)
+	return err == nil && (b.FromScope != w.FromScope || !bytes.Equal(core.Body(b.Except), core.Body(w.Except)))
 }
 
 // exception returns a valid exception for a correction that is in force.
@@ -106,6 +110,9 @@ func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Valu
 	b, err := api.Read[exceptWhat](what)
 	if err != nil {
 		return nil, err
+	}
+	if b.FromScope {
+		return c.draftFromScope(s, &b, now)
 	}
 	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
 	if err != nil {
@@ -154,13 +161,20 @@ func validChange(next correction.Correction, now time.Time) error {
 }
 
 func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
+	if x.FromScope {
+		return c.postFromScope(cl, x)
+	}
 	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.NewExcept, glass bool) error {
 		return c.Except(ctx, cl.Op, id, x, glass)
 	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
 		c.RLock()
 		cor := c.State.Corrections[id].Correction
 		c.RUnlock()
-		return c.preview.ExceptedWarnings(&cor, &x.Except)
+		warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
+		c.RLock()
+		defer c.RUnlock()
+		fromScopeHint(c.State, c.State.Corrections[id], &x.Except, warnings)
+		return warnings
 	})
 }
 

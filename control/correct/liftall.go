@@ -46,7 +46,11 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 		for _, r := range asks {
 			w.Subjects = append(w.Subjects, r.ID)
 			w.Questions = append(w.Questions, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
-			says = append(says, r.ID+withWords(s, r, c.EarliestNow())+" ("+state.CorrectionFully(&r.Correction)+")"+UnmetWords(s, r.ID))
+			text := r.ID + withWords(s, r, c.EarliestNow())
+			if len(says) < 3 { // the changes of the request describe them all
+				text += " (" + titled(&r.Correction) + ")"
+			}
+			says = append(says, text+UnmetWords(s, r.ID))
 		}
 		w.Do, w.Subject, w.Says, w.Reason, w.Glass = "lift", w.Subjects[0], "lift "+strings.Join(says, " and "), reason, glass
 		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:]}

@@ -30,37 +30,40 @@ func (c *Service) Free(name string) error {
 	return nil
 }
 
-// Create makes new lists. It makes none if one of their names is taken.
-func (c *Service) Create(cl *core.Call, reason string, lists ...Content) error {
+// Create makes new lists, and returns the callers of overturned appeals who are on them. It makes
+// none if one of their names is taken.
+func (c *Service) Create(cl *core.Call, reason string, lists ...Content) ([]Overturned, error) {
 	before := c.RevisionNow()
-	if err := c.create(cl, reason, lists); err != nil {
-		return err
+	overturned, err := c.create(cl, reason, lists)
+	if err != nil {
+		return nil, err
 	}
 	c.fleet.Settle(cl.R.Context(), before)
-	return nil
+	return overturned, nil
 }
 
-func (c *Service) create(cl *core.Call, reason string, lists []Content) error {
+func (c *Service) create(cl *core.Call, reason string, lists []Content) (overturned []Overturned, err error) {
 	release, err := c.takeTurn()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer release()
 	for _, l := range lists {
 		if err := c.Free(l.Name); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	for _, l := range lists {
 		set, report, err := named.Load(l.Dimension, strings.NewReader(strings.Join(l.Entries, "\n")), named.Options{Format: named.Format{Lines: true}})
 		if err != nil {
-			return uploadProblem(err)
+			return nil, uploadProblem(err)
 		}
 		b := entry.ListBody{Action: "loaded", Reason: reason, Names: int64(report.Entries), Added: int64(report.Added)}
 		b.List.Pseudonyms = l.Dimension == "users" && slices.ContainsFunc(l.Entries, correction.IsPseudonym)
 		if _, err := c.changeList(cl, l.Name, set, b); err != nil {
-			return err
+			return nil, err
 		}
+		overturned = append(overturned, c.overturnedOn(cl.R.Context(), l.Name, set, nil)...)
 	}
-	return nil
+	return overturned, nil
 }

@@ -116,7 +116,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 	name, before := cl.R.PathValue("name"), c.RevisionNow()
 	changed, warnings, err := c.editEntries(cl, name, action, &x)
 	if err != nil {
-		return err
+		return c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings))
 	}
 	c.fleet.Settle(cl.R.Context(), before)
 	v, err := c.ListView(name)
@@ -125,11 +125,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 	}
 	v.Changed, v.Warnings = &changed, slices.Concat(cl.PastedWarnings(), warnings)
 	if action == "added" {
-		check := c.checkEntries(cl, v.Dimension)
-		for _, e := range x.Entries {
-			_, _ = check.entry(e) // it was accepted
-		}
-		v.Warnings = slices.Concat(v.Warnings, check.warnings(), c.fleet.ListWarnings(name))
+		v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
 	}
 	return cl.Reply(http.StatusOK, v)
 }
@@ -159,10 +155,10 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 		b.Names = l.Names() + b.Changed
 	} else {
 		var r removal
-		r, err = c.removal(cl.R.Context(), l, set, entries)
+		r, err = c.removal(cl.R.Context(), l, set, x)
 		entries, change, changing, warnings = r.entries, set.Remove, r.found, r.warnings
 		b.Changed = int64(len(r.found))
-		b.Names = max(l.Names()-b.Changed, 1)
+		b.Names = max(l.Names()-r.counted, 1)
 	}
 	if err != nil {
 		return 0, nil, err
@@ -186,6 +182,13 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 		return 0, nil, api.BadField("entries", "would remove the last entry; lift the corrections that use the list, then remove the whole list")
 	case err != nil:
 		return 0, nil, entryProblem(err)
+	}
+	if action == "added" {
+		check := c.checkEntries(cl, l.Dimension)
+		for _, e := range entries {
+			_, _ = check.entry(e) // it was accepted
+		}
+		warnings = append(check.warnings(), overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, next, set))...)
 	}
 	ended, err := c.overruleByEdit(cl, l, &b, entries)
 	if err != nil {

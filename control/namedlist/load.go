@@ -58,7 +58,7 @@ func (c *Service) putList(cl *core.Call) error {
 	before := c.RevisionNow()
 	load, warnings, created, err := c.loadList(cl, name, reason, q)
 	if err != nil {
-		return err
+		return c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings), textRead(name, load)...)
 	}
 	c.fleet.Settle(cl.R.Context(), before)
 	status := http.StatusOK
@@ -125,6 +125,7 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 	}
 	load = &api.ListLoad{Added: b.Added, Removed: b.Removed, Column: report.Column, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
 	warnings = append(c.loadWarnings(old, o, report), check.warnings()...)
+	warnings = append(warnings, overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, set, o.Like))...)
 	if b.Compared {
 		if err := c.confirmShrink(old, b.Removed, confirmed); err != nil {
 			return nil, nil, false, err
@@ -141,34 +142,40 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 			return nil, nil, false, err
 		}
 		if done != "" {
-			if b.Added == 0 { // the text's entries are in force, whatever becomes of the removals
-				done = withWarnings(done, warnings)
-			}
 			_, err = c.changeList(cl, name, set, b)
-			return load, warnings, false, partly(done, err)
+			return load, warnings, false, partly(done, warnings, err)
 		}
 	}
 	created, err = c.changeList(cl, name, set, b)
 	return load, warnings, created, err
 }
 
-// withWarnings adds a load's warnings to the clause that says what it has done. An answer that
-// waits for approval, or refuses the rest, has no other place for them.
-func withWarnings(done string, warnings []api.Warning) string {
-	for _, w := range warnings {
-		done += " (warning: " + w.Detail + ")"
+// textRead tells approvers which text a load has read. The entries that it removes are known only
+// by their hashes.
+func textRead(name string, l *api.ListLoad) []api.ActChange {
+	if l == nil {
+		return nil
 	}
-	return done
+	from := "lines"
+	if l.Column != "" {
+		from = "column " + l.Column
+	}
+	return []api.ActChange{{What: api.ChangeChanges, Subject: "list " + name,
+		Then: fmt.Sprintf("is loaded from a file (%s: first %s, last %s); what the file lacks is removed", from, api.Short(l.First), api.Short(l.Last))}}
 }
 
-// partly adds to the error of a load what it has done before.
-func partly(done string, err error) error {
+// partly adds to the error of a load what it has done before. A refusal of the rest has no other
+// place for the warnings than its text.
+func partly(done string, warnings []api.Warning, err error) error {
 	var w *core.PendingError
 	switch {
 	case err == nil:
 		return nil
 	case errors.As(err, &w):
 		return &core.PendingError{ID: w.ID, Done: done}
+	}
+	for _, x := range warnings {
+		done += " (warning: " + x.Detail + ")"
 	}
 	p := *api.AsProblem(err)
 	p.Detail = done + ", and the rest was not done: " + p.Detail
@@ -351,7 +358,7 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, b entry
 }
 
 // listSays describes a change of a list for its approvers. The ledger keeps the text, so it names
-// no entries.
+// no entries, and not how many there will be: other commands can change that meanwhile.
 func listSays(b *entry.ListBody, old *state.ListRecord) string {
 	added, removed := changeOf(b)
 	switch {
@@ -362,7 +369,7 @@ func listSays(b *entry.ListBody, old *state.ListRecord) string {
 	case !b.Compared:
 		return fmt.Sprintf("replace the list %s: %d entries before, whose content is lost, %d after", b.List.Name, old.Names(), b.Names)
 	}
-	return fmt.Sprintf("change the list %s: +%d −%d, %d entries after", b.List.Name, added, removed, b.Names)
+	return fmt.Sprintf("load the list %s from a file: +%d −%d", b.List.Name, added, removed)
 }
 
 func entryCount(n int64) string { return words.Plural(n, "entry") }

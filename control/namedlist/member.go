@@ -1,6 +1,7 @@
 package namedlist
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -20,26 +21,30 @@ import (
 // name, which gateways are asked for. That name is neither stored nor part of any answer.
 //
 // A name does not stand for its pseudonym: a list of one pseudonym would then test a thousand
-// guessed names per request, without an entry in the ledger.
+// guessed names per request, without an entry in the ledger. Only a name that the list has takes
+// its pseudonym along when it is removed.
 
 const (
 	// MaxAsked is how many entries a request may have for gateways to be asked about them.
 	MaxAsked = 100
 	// nameWait is how long a gateway has to answer. One that does not is not waited for again.
 	nameWait = time.Second
+
+	// How many spellings are tried for the entries of a request, and for one of them.
+	triesInAll, triesEach = 1 << 20, 1 << 14
 )
 
 // namesOf returns for entries of a list of users the names that they have called with: the name
-// behind a pseudonym, and another spelling of a name. A list has the spelling of its file, which
-// cannot be derived from others. The caller must not hold mu.
-func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []string) map[string]string {
+// behind a pseudonym, and other spellings of a name. A list has the spelling of its file, which
+// cannot always be derived from others. The caller must not hold mu.
+func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []string) map[string][]string {
 	if l.Dimension != "users" || len(entries) > MaxAsked {
 		return nil
 	}
 	c.RLock()
 	key := c.fleet.Pseudonyms()
 	c.RUnlock()
-	names := map[string]string{}
+	names := map[string][]string{}
 	round := traffic.Round{Subject: order.SubjectName, Within: nameWait, Answers: func(k *order.Knows) bool { return k.Related }}
 	for _, e := range entries {
 		user := correction.FoldUser(e)
@@ -51,10 +56,12 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 		}
 		round.Question = order.NameAsk{User: user}
 		missing, _ := traffic.Gather(ctx, c.traffic, round, func(a *order.Name) (gateway, why string) { // on error the name stays unknown
-			// A name that is another user's, or another user's pseudonym, must not take that one off the list.
-			own := !correction.IsPseudonym(a.Name) && (key == nil || key.Of(correction.FoldUser(a.Name)) == user)
-			if own && a.Name != e && names[e] == "" && named.CheckEntry(a.Name) == nil {
-				names[e] = a.Name
+			for _, name := range append([]string{a.Name}, a.Spellings...) {
+				// A name that is another user's, or another user's pseudonym, must not take that one off the list.
+				own := !correction.IsPseudonym(name) && (key == nil || key.Of(correction.FoldUser(name)) == user)
+				if own && name != e && !slices.Contains(names[e], name) && named.CheckEntry(name) == nil {
+					names[e] = append(names[e], name)
+				}
 			}
 			return a.Gateway, ""
 		})
@@ -70,8 +77,12 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 // Member says whether gateways treat an entry as listed.
 type Member struct {
 	Listed  bool
+	Spelled bool // it is not listed, but the list has the user in a spelling that no gateway has seen
 	Unnamed bool // it is a pseudonym whose name no gateway has given, so the list may have the user by name
 	Removed bool // an operator has removed it by hand
+
+	forms  []string // the entry and, of a user, the other spellings that are known
+	hashes []string // of forms, as ListBody.ByHand has them
 }
 
 // Members looks up entries in a version of a list. The caller must not hold mu.
@@ -86,7 +97,7 @@ func (c *Service) Members(ctx context.Context, l *state.ListRecord, entries []st
 	return members(set, l, entries, names)
 }
 
-func members(set *named.Set, l *state.ListRecord, entries []string, names map[string]string) ([]Member, error) {
+func members(set *named.Set, l *state.ListRecord, entries []string, names map[string][]string) ([]Member, error) {
 	out := make([]Member, len(entries))
 	for i, e := range entries {
 		m := &out[i]
@@ -94,16 +105,48 @@ func members(set *named.Set, l *state.ListRecord, entries []string, names map[st
 		if m.Listed, err = set.Lists(e); err != nil {
 			return nil, api.BadField(fmt.Sprintf("entries[%d]", i), err.Error())
 		}
-		if name := names[e]; name == "" {
-			m.Unnamed = !m.Listed && l.Dimension == "users" && correction.IsPseudonym(e)
-		} else if !m.Listed {
-			m.Listed, _ = set.Lists(name) // namesOf has checked it
+		m.forms = append([]string{e}, names[e]...)
+		for _, name := range names[e] {
+			on, _ := set.Lists(name) // namesOf has checked it
+			m.Listed = m.Listed || on
 		}
-		if hashes, err := set.Hashes(e); err == nil {
+		if name := m.name(); name == "" {
+			m.Unnamed = !m.Listed && l.Dimension == "users"
+		} else {
+			spellings := set.Spellings(name, min(triesEach, triesInAll/len(entries)))
+			m.Spelled = !m.Listed && len(spellings) > 0
+			m.forms = append(m.forms, slices.DeleteFunc(spellings, func(s string) bool { return slices.Contains(m.forms, s) })...)
+		}
+		if hashes, err := set.Hashes(m.forms...); err == nil {
+			m.hashes = hexHashes(hashes)
 			_, m.Removed = l.Cleared[hashes[0]]
 		}
 	}
 	return out, nil
+}
+
+// name returns a form that is not a pseudonym; "" if none is known.
+func (m *Member) name() string {
+	for _, f := range m.forms {
+		if !correction.IsPseudonym(f) {
+			return f
+		}
+	}
+	return ""
+}
+
+// WaitingRemoval returns the id of a request for approval that removes a member from a list; "" if
+// there is none.
+func WaitingRemoval(s *state.State, list string, m *Member) string {
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		if p := s.Authority.Acts[id]; p.Do == "list" {
+			w, err := api.Read[ListWhat](p.What)
+			if err == nil && w.Put.List.Name == list && w.Put.Action == "removed" && slices.ContainsFunc(m.hashes, func(h string) bool { return slices.Contains(w.Put.ByHand, h) }) {
+				return id
+			}
+		}
+	}
+	return ""
 }
 
 func unreadable(list string) error {
@@ -113,6 +156,8 @@ func unreadable(list string) error {
 // doubt says why a user may be on a list although the entry was not found; "" if there is no doubt.
 func doubt(l *state.ListRecord, entry string, m Member) string {
 	switch {
+	case m.Spelled:
+		return "the list has the user in another spelling, which still counts; to take it off: " + words.Command("list", "remove", l.Name, entry)
 	case m.Unnamed:
 		return "no gateway has given the name behind this pseudonym, so the list may have the user by name"
 	case !m.Listed && l.Pseudonyms && !correction.IsPseudonym(entry):
@@ -123,26 +168,34 @@ func doubt(l *state.ListRecord, entry string, m Member) string {
 
 // removal is what a request to remove entries finds on a list.
 type removal struct {
-	entries  []string // as given, and the names behind the pseudonyms among them
+	entries  []string // as given, followed by the other forms of their users
 	found    []string // of those given; each once
+	counted  int64    // by how much the number of entries falls: a name and its pseudonym are two
 	warnings []api.Warning
 }
 
-// removal finds out which of the entries to remove a list has.
-func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.Set, entries []string) (removal, error) {
-	names := c.namesOf(ctx, l, entries)
-	all, err := members(set, l, entries, names)
+// removal finds out which of the entries to remove a list has. Of a user, it finds all forms.
+func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.Set, x *api.ListEdit) (removal, error) {
+	all, err := members(set, l, x.Entries, c.namesOf(ctx, l, x.Entries))
 	if err != nil {
 		return removal{}, err
 	}
-	r, seen, absent := removal{entries: slices.Clone(entries)}, map[string]bool{}, 0
-	for i, e := range entries {
-		same, found, why := e, all[i].Listed, doubt(l, e, all[i])
-		if name := names[e]; name != "" {
-			r.entries, same = append(r.entries, name), name
-		}
+	c.RLock()
+	key := c.fleet.Pseudonyms()
+	c.RUnlock()
+	r, seen, absent := removal{entries: slices.Clone(x.Entries)}, map[string]bool{}, 0
+	var unsure []string // of which the list may have another form
+	for i, e := range x.Entries {
+		m := &all[i]
+		same, found, why := e, m.Listed || m.Spelled, doubt(l, e, *m)
 		if l.Dimension == "users" {
-			same = correction.FoldUser(same)
+			if same = correction.FoldUser(cmp.Or(m.name(), e)); found && key != nil {
+				m.addPseudonyms(set, key.Of, x.StayOff)
+			}
+			r.entries = append(r.entries, m.forms[1:]...)
+			if found && (m.name() == "" || key == nil && l.Pseudonyms && !correction.IsPseudonym(e)) {
+				unsure = append(unsure, e)
+			}
 		} else if _, n, _ := set.Count(e); found && n == 0 {
 			found, why = false, "a network on the list contains it, and stays"
 		}
@@ -162,5 +215,49 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 	if absent > maxNamed {
 		r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: "entries", Detail: fmt.Sprintf("%s lacks %d more of the entries", l.Name, absent-maxNamed)})
 	}
+	if len(unsure) > 0 {
+		r.warnings = append(r.warnings, stillListed(l, unsure, len(x.Entries)))
+	}
+	if r.counted = int64(len(r.found)); l.Dimension == "users" {
+		var folded []string
+		for _, e := range r.entries {
+			folded = append(folded, cmp.Or(correction.FoldUser(e), e))
+		}
+		_, n, _ := set.Count(folded...) // the entries were checked
+		r.counted = int64(n)
+	}
 	return r, nil
+}
+
+// addPseudonyms adds those pseudonyms of a user's names that the list has. With stayOff, it also
+// adds the one that a later text may have.
+func (m *Member) addPseudonyms(set *named.Set, of func(name string) string, stayOff bool) {
+	name := m.name()
+	if name == "" {
+		return
+	}
+	usual := of(correction.FoldUser(name))
+	for _, f := range append([]string{correction.FoldUser(name)}, m.forms...) {
+		if p := of(f); !correction.IsPseudonym(f) && (set.Has(p) || stayOff && p == usual) && !slices.Contains(m.forms, p) {
+			m.forms = append(m.forms, p)
+		}
+	}
+}
+
+// stillListed warns that users may stay on a list in a form that is not known. given is the number
+// of entries in the request.
+func stillListed(l *state.ListRecord, entries []string, given int) api.Warning {
+	e := api.Short(entries[0])
+	again := words.Command("list", "remove", l.Name, e)
+	why, fix := "no gateway has given the name behind "+e, "remove the name, or after the user's next call: "+again
+	switch {
+	case !correction.IsPseudonym(entries[0]):
+		why, fix = "this control plane cannot compute the pseudonym of "+e, "remove the one that this shows: "+words.Command("requests", e)
+	case given > MaxAsked:
+		why, fix = "the name behind "+e+" was not looked up", fmt.Sprintf("remove at most %d entries at a time: %s", MaxAsked, again)
+	}
+	if len(entries) > 1 {
+		why += fmt.Sprintf(" (and %d more)", len(entries)-1)
+	}
+	return api.Warning{Code: "still_listed", Field: "entries", Detail: fmt.Sprintf("%s. If %s has the user both by name and by pseudonym, the user stays on it; then %s", why, l.Name, fix)}
 }

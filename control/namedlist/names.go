@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/control/core"
 	"andon/control/state"
 	"andon/durable"
 )
@@ -28,6 +29,8 @@ type changedNames struct {
 	List    string   `json:"list"`
 	Removed bool     `json:"removed"` // else added
 	Entries []string `json:"entries"`
+
+	Notes []api.ActChange `json:"notes,omitempty"` // the warnings of the request, and which text it has read; they can name entries
 }
 
 // askedNames has the contents of these files, by request.
@@ -50,6 +53,26 @@ func (c *Service) keepNames(id string, n changedNames) {
 	if err != nil {
 		c.Log.Warn("after a restart, approvers will not see which entries of a list change", "approval", id, "error", err)
 	}
+}
+
+// ifWaiting gives the warnings of a command that waits for approval to its requester, and with the
+// notes to its approvers. Other errors are returned as they are.
+func (c *Service) ifWaiting(err error, warnings []api.Warning, notes ...api.ActChange) error {
+	w, ok := errors.AsType[*core.PendingError](err)
+	if !ok {
+		return err
+	}
+	for _, x := range warnings {
+		notes = append(notes, api.ActChange{What: api.ChangeChanges, Subject: api.SubjectWarning, Then: x.Detail})
+	}
+	if w.Warnings = warnings; len(notes) > 0 {
+		c.names.mu.Lock()
+		n := c.names.by[w.ID]
+		c.names.mu.Unlock()
+		n.Notes = notes
+		c.keepNames(w.ID, n)
+	}
+	return w
 }
 
 // openNames reads the files after a start.
@@ -87,7 +110,7 @@ func (c *Service) ForgetNames() {
 }
 
 // ChangedEntries returns a change for each entry that a request adds or removes, if their names
-// are known.
+// are known, and its notes.
 func (c *Service) ChangedEntries(id string) (out []api.ActChange) {
 	c.names.mu.Lock()
 	defer c.names.mu.Unlock()
@@ -99,5 +122,5 @@ func (c *Service) ChangedEntries(id string) (out []api.ActChange) {
 		}
 		out = append(out, v)
 	}
-	return out
+	return append(out, n.Notes...)
 }

@@ -53,7 +53,7 @@ func (c *Service) Module() core.Module {
 				Doc("addListEntries", "Add entries to a named list").In("name", "of the list").
 				Gives(200, api.List{}, "The list after the change; changed is the number of changed entries").MayWait(),
 			core.PostBody("/api/v1/lists/{name}/remove", "list.remove_entries", c.postListRemove).For("list.put").
-				Doc("removeListEntries", "Remove entries from a named list", "A pseudonym also removes the name that it stands for.").In("name", "of the list").
+				Doc("removeListEntries", "Remove entries from a named list", "A user is removed in every spelling that is found, by name and by pseudonym.").In("name", "of the list").
 				Gives(200, api.List{}, "The list after the change; changed is the number of changed entries").MayWait(),
 			core.PostBody("/api/v1/lists/{name}/has", "", c.postListHas).For("list.read").
 				Doc("hasListEntries", "Check whether entries are on a named list, compared as gateways do").In("name", "of the list").

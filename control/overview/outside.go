@@ -62,7 +62,7 @@ func (m *maker) remedies() (out []api.WaitingItem, err error) {
 	said := map[string]bool{}
 	for _, a := range got.Appeals {
 		for _, r := range a.Remedies {
-			if !said[r.Says] {
+			if !said[r.Says] && r.Approval == "" { // one that waits is among the approvals
 				said[r.Says] = true
 				out = append(out, api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Says: "appeal " + a.ID + " was overturned: " + r.Says,
 					Do: r.Command, Route: remedyRoute(&r)})

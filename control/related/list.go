@@ -70,8 +70,13 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 	if len(lists) == 0 {
 		return api.NewProblem("not_found", fmt.Sprintf("none of the %d callers that the search finds has a user or a key, so no list was made", len(found)))
 	}
-	if err := c.lists.Create(cl, x.Reason, lists...); err != nil {
+	overturned, err := c.lists.Create(cl, x.Reason, lists...)
+	if err != nil {
 		return err
+	}
+	for _, o := range overturned {
+		v.Overturned = append(v.Overturned, o.Appeal)
+		w.note("%s", o.Says())
 	}
 	for _, warning := range c.fleet.ListWarnings(x.Name) {
 		w.note("%s", warning.Detail)

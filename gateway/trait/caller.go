@@ -27,7 +27,7 @@ const (
 	perKind = 16  // traits of one caller; a further one replaces the oldest
 	maxName = 512 // bytes of an org, a key or a user
 
-	callerBytes = 352 // of a caller in memory, without its texts and traits
+	callerBytes = 368 // of a caller in memory, without its texts and traits
 	traitBytes  = 56
 
 	// flaggedLead is how much longer a flagged caller may be silent before it has to make room.
@@ -39,6 +39,7 @@ type caller struct {
 	id, user            uint64 // user is a pseudonym; 0: there is none
 	org, key            string
 	name                string // of the user; "": not known
+	refusedAs           string // another spelling of name, in the latest such call that was not served; not on disk
 	first, last         int64
 	requests, notServed int64
 	traits              []seen
@@ -64,7 +65,7 @@ func (t *seen) trait() order.Trait {
 }
 
 func (c *caller) weight() int {
-	n := callerBytes + len(c.org) + len(c.key) + len(c.name)
+	n := callerBytes + len(c.org) + len(c.key) + len(c.name) + len(c.refusedAs)
 	for i := range c.traits {
 		n += traitBytes + len(c.traits[i].value)
 	}

@@ -233,6 +233,11 @@ func (s *Store) Name(q *order.NameAsk) *order.Name {
 			return
 		}
 		out.Name = cmp.Or(out.Name, short(c.name))
+		for _, name := range []string{short(c.name), short(c.refusedAs)} {
+			if name != "" && name != out.Name && !slices.Contains(out.Spellings, name) && len(out.Spellings) < order.MaxLikeSubjects {
+				out.Spellings = append(out.Spellings, name)
+			}
+		}
 		if c.org != "" && !slices.Contains(out.Orgs, c.org) && len(out.Orgs) < order.MaxLikeSubjects {
 			out.Orgs = append(out.Orgs, c.org)
 		}

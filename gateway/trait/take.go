@@ -109,6 +109,9 @@ func (s *Store) take(w *waiting) {
 	c.first, c.last, c.requests = min(c.first, at), max(c.last, at), c.requests+1
 	if w.NotServed {
 		c.notServed++
+		if name != c.name && name != c.refusedAs && len(name) <= maxName { // a list may have only this spelling
+			c.refusedAs, grown = strings.Clone(name), grown+len(name)-len(c.refusedAs)
+		}
 	}
 	c.flagged = c.flagged || w.flagged() || len(w.StoppedBy) > 0
 	c.model, c.tier, c.surface, c.country, c.addr, c.stoppedBy = w.Model, short(q.Tier), short(q.Surface), q.Country, q.IP, w.StoppedBy

@@ -1,0 +1,169 @@
+package app
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/plan"
+)
+
+// overturned appeals a refused call of a user, and overturns the restriction.
+func (in *installation) overturned(user string) (reference string, a api.Appeal) {
+	in.t.Helper()
+	reference, a = in.sendAppeal(in.callAs(user, 403), "a mistake")
+	in.command(in.a.OperatorToken, http.MethodPost, "/appeals/"+a.ID+"/decide", `{"outcome":"overturned","reason":"r"}`, &a)
+	return reference, a
+}
+
+func (in *installation) pseudonymOf(user string) string {
+	in.t.Helper()
+	_, a := in.sendAppeal(in.callAs(user, 200), "to learn the pseudonym")
+	return a.Call.User
+}
+
+func (in *installation) loadUsers(list string, users ...string) string {
+	in.t.Helper()
+	return in.printed("list", "load", list, writeTemp(in.t.(*testing.T), "users.txt", strings.Join(users, "\n")), "--dimension", "users", "--yes", "--reason", "r")
+}
+
+func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
+	in := install(t)
+	const wide = "ｆｒｉｔｚ" // no search finds this spelling; the gateway has refused it
+	dora, emil, fritz := in.pseudonymOf("dora"), in.pseudonymOf("emil"), in.pseudonymOf("fritz")
+	file := []string{"dora", dora, "DORA", "Emil", "eMIL", emil, wide, "other", "~0000000000000001"}
+	in.loadUsers("campaign", file...)
+	in.printed("block", "--list", "campaign", "--reason", "r")
+	for given, spellings := range map[string][]string{"dora": {"dora", "DORA"}, emil: {"emil", "Emil", "eMIL"}, fritz: {"fritz", wide}} {
+		if given == fritz {
+			in.callAs(wide, 403)
+		}
+		in.says(in.printed("list", "remove", "campaign", given, "--stay-off", "--reason", "r"), "1 entry removed")
+		for _, user := range spellings {
+			in.callAs(user, 200)
+		}
+	}
+	in.says(in.printed("list", "show", "campaign"), "2 entries")
+	in.loadUsers("campaign", file...)
+	for _, user := range []string{"DORA", "eMIL", wide} {
+		in.callAs(user, 200)
+	}
+	in.callAs("other", 403)
+	in.says(in.printed("list", "remove", "campaign", "~0000000000000001", "--reason", "r", "-o", "json"), "still_listed", "andon list remove campaign")
+}
+
+func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
+	in := install(t)
+	admin := in.a.OperatorToken
+	in.command(admin, http.MethodPost, "/incidents", `{"title":"misuse","severity":"SEV-3"}`, nil)
+	in.printed("block", "user=ann,Ann,bob,cem,dan,eve,"+in.pseudonymOf("ann"), "--incident", "i-1", "--for", "2h", "--reason", "a campaign")
+	in.says(in.printed("except", "c-1", "user=eve", "--reason", "r"), "--from-scope")
+	in.says(in.printed("except", "c-1", "user=eve", "--from-scope", "--preview"), "served again: user eve")
+	in.callAs("eve", 403)
+	var was, next api.Correction
+	in.command(admin, http.MethodGet, "/corrections/c-1", "", &was)
+	in.says(in.printed("except", "c-1", "user=EVE", "--from-scope", "--reason", "r"), "c-2")
+	in.callAs("eve", 200)
+	in.command(admin, http.MethodGet, "/corrections/c-2", "", &next)
+	if next.Revision != was.Revision+1 || next.Incident != "i-1" || !next.ExpiresAt.Equal(was.ExpiresAt) {
+		t.Errorf("one order has to replace it by the same for fewer users: %+v", next)
+	}
+
+	ann, a := in.overturned("ann")
+	bob, b := in.overturned("bob")
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+	ask := func(id, body string, want int) {
+		t.Helper()
+		if status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/"+id+"/except", tokens["lead-1"], `{"from_scope":true,"reason":"r","except":`+body+`}`); status != want {
+			t.Fatalf("%s: %d, want %d: %s", body, status, want, answer)
+		}
+	}
+	for _, wrong := range []string{`{"users":["nobody"]}`, `{"users":["ann"],"orgs":["acme"]}`, `{}`, `{"users":["ann","bob","cem","dan"]}`} {
+		ask("c-2", wrong, 422)
+	}
+	in.says(in.printed("status"), "--from-scope")
+	ask("c-2", `{"users":["`+a.Call.User+`"]}`, 202)
+	ask("c-2", `{"users":["`+b.Call.User+`"]}`, 202)
+	ask("c-2", `{"users":["bob"]}`, 409)
+	if out := in.printed("status"); strings.Contains(out, "--from-scope") {
+		t.Errorf("what waits is proposed again: %s", out)
+	}
+	in.callAs("ann", 403)
+	in.command(tokens["lead-2"], http.MethodPost, "/approvals/a-1/approve?wait=30s", `{}`, nil)
+	in.callAs("Ann", 200)
+	in.callAs("bob", 403)
+	if strings.Contains(in.standing(ann), "pending") || !strings.Contains(in.standing(bob), "pending") {
+		t.Error(in.standing(ann), in.standing(bob))
+	}
+	in.command(tokens["lead-2"], http.MethodPost, "/approvals/a-2/approve?wait=30s", `{}`, nil)
+	for user, want := range map[string]int{"ann": 200, "bob": 200, "cem": 403, "dan": 403} {
+		in.callAs(user, want)
+	}
+
+	// Its share is drawn by its id, so another correction would reach other users.
+	in.command(admin, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"users":["x","y"]},"share":0.5,"reason":"r"}`, &next)
+	ask(next.ID, `{"users":["x"]}`, 422)
+}
+
+func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
+	in := install(t)
+	admin := in.a.OperatorToken
+	for _, list := range []string{"first", "second"} {
+		in.loadUsers(list, "dora", "emil", "other")
+	}
+	in.loadUsers("unrelated", "x", "y")
+	in.printed("block", "--list", "first", "--reason", "r")
+	reference, a := in.sendAppeal(in.callAs("dora", 403), "a mistake")
+	in.printed("block", "--list", "second", "--reason", "r")
+	in.printed("block", "--list", "unrelated", "--reason", "r")
+	in.command(admin, http.MethodPost, "/appeals/"+a.ID+"/decide", `{"outcome":"overturned","reason":"r"}`, &a)
+	if len(a.Remedies) != 2 || a.Remedies[1].List != "second" {
+		t.Fatalf("%+v", a.Remedies)
+	}
+	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/appeals").presses("Remove the caller from first")
+	in.callAs("dora", 403)
+	in.says(in.standing(reference), `"pending":true`)
+
+	in.says(in.loadUsers("third", "Dora", "x"), "warning:", a.ID, "andon list remove third")
+	if out := in.loadUsers("third", "Dora", "x", "y"); strings.Contains(out, a.ID) {
+		t.Errorf("the list had the user before: %s", out)
+	}
+	in.says(in.printed("list", "add", "unrelated", a.Call.User, "--reason", "r"), a.ID)
+	in.printed("list", "remove", "unrelated", a.Call.User, "--reason", "r")
+
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+	in.says(in.printed("status"), "andon list remove second")
+	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/lists/second/remove", tokens["lead-1"], `{"entries":["dora"],"reason":"appeal `+a.ID+`"}`)
+	if out := in.printed("status"); strings.Contains(out, "andon list remove") {
+		t.Errorf("what waits is proposed again: %s", out)
+	}
+	in.says(in.printed("appeals", "show", a.ID), "andon approvals show a-1")
+	in.says(in.standing(reference), `"pending":true`)
+	in.command(tokens["lead-2"], http.MethodPost, "/approvals/a-1/approve?wait=30s", `{}`, nil)
+	if got := in.standing(reference); strings.Contains(got, "pending") {
+		t.Error(got)
+	}
+
+	_, _, whole := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/ledger/export", admin, "")
+	_, out := offline(t, "ledger", "read", writeTemp(t, "export.jsonl", whole), "--public-key", in.a.cfg.Layout().LedgerKey()+".pub", "--about", a.ID, "-o", "json")
+	if in.says(out, "list first, 1 entry removed", "list second, 1 entry removed", "approval.given"); strings.Contains(out, "unrelated") {
+		t.Error(out)
+	}
+}
+
+func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
+	in := install(t)
+	in.printed("block", "user=dora,emil", "--reason", "r")
+	_, a := in.overturned("dora")
+	in.printed("lift", "c-1", "--reason", "r")
+	call := func(user string) string {
+		_, h, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", in.d.CallerKey,
+			`{"model":"sim-small","user":"`+user+`","tools":[{"type":"function","function":{"name":"post_review"}}],"messages":[{"role":"user","content":"hello"}]}`)
+		return h.Get("Andon-Request-Id")
+	}
+	call("dora")
+	like := []string{"requests", "--like", call("fritz"), "--by", "tools", "--common"}
+	in.recorded("model=sim-small", 3)
+	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "andon list remove again")
+}

@@ -1,0 +1,85 @@
+package namedlist
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/appeal"
+	"andon/control/state"
+	named "andon/list"
+	"andon/order"
+	"andon/words"
+)
+
+// maxOverturned is how many callers of overturned appeals are looked for in a new version of a
+// list, the latest first.
+const maxOverturned = 3 * MaxAsked
+
+// Overturned is the caller of an overturned appeal, whom a change puts on a list.
+type Overturned struct {
+	Appeal, List string
+	Entry        string // the pseudonym, org or key that the gateway has recorded
+}
+
+// ValueOf returns by what a list of a dimension may have the caller of a call; "" if the record of
+// the call does not say.
+func ValueOf(dimension string, call *api.AppealedCall) string {
+	return map[string]string{"users": call.User, "orgs": call.Org, "keys": call.Key}[dimension]
+}
+
+// overturnedOn returns the callers of overturned appeals whom a version of a list has, and the one
+// before had not. was may be nil. The caller must not hold mu.
+func (c *Service) overturnedOn(ctx context.Context, name string, set, was *named.Set) (out []Overturned) {
+	l := &state.ListRecord{ListRef: order.ListRef{Name: name, Dimension: set.Dimension()}}
+	var values []string
+	latest := map[string]*appeal.Appeal{}
+	c.RLock()
+	onlySpares := len(ListLoosens(c.State, name, "added")) > 0 && len(ListLoosens(c.State, name, "removed")) == 0
+	for _, a := range slices.Backward(c.State.Appeals.All()) {
+		if a.Call() == nil || a.Status() == appeal.Waiting {
+			continue
+		}
+		if v := ValueOf(l.Dimension, a.Call()); v != "" && latest[v] == nil && len(values) < maxOverturned {
+			if latest[v] = a; a.Status() == appeal.Overturned {
+				values = append(values, v)
+			}
+		}
+	}
+	c.RUnlock()
+	if onlySpares {
+		return nil
+	}
+	for some := range slices.Chunk(values, MaxAsked) {
+		names := c.namesOf(ctx, l, some)
+		now, _ := members(set, l, some, names) // on error there is none
+		var before []Member
+		if was != nil {
+			before, _ = members(was, l, some, names)
+		}
+		for i, m := range now {
+			if m.Listed && (before == nil || !before[i].Listed) {
+				out = append(out, Overturned{latest[some[i]].ID, name, some[i]})
+			}
+		}
+	}
+	return out
+}
+
+// overturnedWarnings names a few such callers, with the command that takes each off the list.
+func overturnedWarnings(list string, all []Overturned) (out []api.Warning) {
+	for _, o := range all[:min(len(all), maxNamed)] {
+		out = append(out, api.Warning{Code: "appeal_overturned", Detail: o.Says()})
+	}
+	if more := len(all) - maxNamed; more > 0 {
+		out = append(out, api.Warning{Code: "appeal_overturned", Detail: fmt.Sprintf("%s gets the callers of %d more overturned appeals: andon appeals ls --status overturned", list, more)})
+	}
+	return out
+}
+
+// Says describes it, with the command that takes the caller off the list.
+func (o Overturned) Says() string {
+	return fmt.Sprintf("this puts %s on %s, although that caller's appeal %s was overturned; to take the caller off: %s", o.Entry, o.List, o.Appeal,
+		words.Command("list", "remove", o.List, o.Entry, "--stay-off", "--reason", "appeal "+o.Appeal+" was overturned"))
+}
