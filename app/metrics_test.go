@@ -88,6 +88,31 @@ func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
 	}
 }
 
+// The exposure of a model is what it has answered, whichever model was called.
+func TestExposureCountsCallsThatWentToAFallback(t *testing.T) {
+	for scope, want := range map[string]float64{`{"models":["sim-small"]}`: 3, `{"models":["sim-large"]}`: 1, `{"orgs":["acme"]}`: 4} {
+		t.Run(scope, func(t *testing.T) {
+			t.Parallel()
+			in := install(t)
+			op, key := in.a.OperatorToken, in.d.CallerKey
+			in.command(op, http.MethodPost, "/signals", `{"type":"drift","source":"monitor","title":"drift"}`, nil)
+			in.expect("before the stop", 200, key, "sim-large")
+			in.command(op, http.MethodPost, "/corrections", `{"kind":"stop","params":{"fallback":"sim-small"},"scope":{"models":["sim-large"]},"reason":"r"}`, nil)
+			in.expect("called", 200, key, "sim-small")
+			for range 2 {
+				in.expect("as a fallback", 200, key, "sim-large")
+			}
+			time.Sleep(5 * time.Millisecond) // the record rounds the duration of a call
+			in.command(op, http.MethodPost, "/incidents", `{"title":"drift","cases":["t-1"],"severity":"SEV-4"}`, nil)
+			in.command(op, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":`+scope+`,"reason":"r","incident":"i-1"}`, nil)
+			_, byName := in.metricsWhen("the exposure", func(d map[string]api.Distribution) bool { return d["exposure"].Count == 1 })
+			if got := byName["exposure"].Worst[0]; got.Value != want || got.Note != "" {
+				t.Errorf("exposure %+v, want %v", got, want)
+			}
+		})
+	}
+}
+
 // TestTheDashboardAndThePageNameMetricsThatExist also checks the labels that the dashboard uses.
 func TestTheDashboardAndThePageNameMetricsThatExist(t *testing.T) {
 	in := install(t)

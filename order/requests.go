@@ -68,7 +68,8 @@ const (
 
 // RequestsAsk asks for recorded requests. Each value that is set has to match.
 type RequestsAsk struct {
-	Model      string       `json:"model,omitempty"` // that was called
+	Model      string       `json:"model,omitempty"`    // that was called
+	Answered   bool         `json:"answered,omitempty"` // Model is instead the one that answered, also as a fallback, or its base model
 	Org        string       `json:"org,omitempty"`
 	Who        string       `json:"who,omitempty"` // a key, a user's pseudonym or name, or a request
 	Outcomes   []string     `json:"outcomes,omitempty"`

@@ -116,7 +116,7 @@ func questions(cor *correction.Correction) (asks []order.RequestsAsk, exact bool
 // narrowed returns a question for each combination. It leaves out a dimension that would make more
 // than maxAsks of them.
 func narrowed(models, orgs, who []string) []order.RequestsAsk {
-	asks := []order.RequestsAsk{{Outcomes: []string{order.OutcomeServed, order.OutcomeChanged}}}
+	asks := []order.RequestsAsk{{Answered: true, Outcomes: []string{order.OutcomeServed, order.OutcomeChanged, order.OutcomeFallback}}}
 	for _, d := range []struct {
 		values []string
 		set    func(*order.RequestsAsk, string)

@@ -135,7 +135,7 @@ func (w *search) segment(s *segment) {
 	org := valid(q.Org[:min(len(q.Org), maxName)]) // as it is recorded
 	wanted := make([]bool, len(s.profiles))
 	for i, p := range s.profiles {
-		wanted[i] = p.name != "" && (q.Model == "" || p.name == q.Model || p.req.Derivative == q.Model) && (q.Org == "" || valid(p.req.Org) == org) &&
+		wanted[i] = p.name != "" && p.ofModel(q) && (q.Org == "" || valid(p.req.Org) == org) &&
 			(q.Correction == "" || slices.Contains(p.corrections, q.Correction) || slices.Contains(p.shadows, q.Correction))
 	}
 	for i := range s.rows {
@@ -163,6 +163,17 @@ func (w *search) segment(s *segment) {
 			w.sort()
 		}
 	}
+}
+
+// ofModel reports whether the calls of a profile are those of the model that q names.
+func (p *profile) ofModel(q *order.RequestsAsk) bool {
+	switch {
+	case q.Model == "":
+		return true
+	case q.Answered && p.served != "":
+		return p.served == q.Model || p.derivative == q.Model
+	}
+	return p.name == q.Model || p.req.Derivative == q.Model || q.Answered && p.req.Model == q.Model
 }
 
 // order compares two calls in the order of the answer: by when they ended, then by their ids.
