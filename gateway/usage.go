@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,6 +31,9 @@ import (
 // neither file can be read, the gateway logs an error and starts at zero, with what the other
 // gateways report. It refuses no calls for that.
 //
+// The names of the other gateways are stored, too. After a restart, calls under a limit wait
+// until these have sent their counts.
+//
 // Only the control plane's clock, which leases carry, tells how long the gateway was down.
 // Until a lease arrives, none of the restored counts expire.
 type usage struct {
@@ -40,11 +44,15 @@ type usage struct {
 	kept   int64         // wall time at which the restored counts were stored; 0: none, or see passed
 	every  time.Duration // shortest time between two writes
 	failed bool          // the last write failed
+
+	known  atomic.Pointer[string] // the content that peersFile should have; nil: not known yet
+	stored string                 // the content that it has
 }
 
 const (
 	usageFile   = "usage.bin"
 	usageBefore = "usage.prev.bin"
+	peersFile   = "usage.peers" // a name on each line
 	usageInbox  = 1 << 12
 	keepEvery   = time.Second
 )
@@ -101,6 +109,30 @@ func (g accounts) keepUsage() {
 	u.every = max(keepEvery, 20*time.Since(start)) // uses at most a twentieth of a core and of the disk
 }
 
+// expectPeers makes the fleet wait for the gateways that took part before the restart.
+func (g accounts) expectPeers() {
+	u := &g.counted
+	data, err := os.ReadFile(filepath.Join(u.path, peersFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		g.log.Error("cannot read which gateways share limits with this one; until they report, it admits by its own counts", "error", err)
+	}
+	if u.stored = string(data); u.stored != "" {
+		u.fleet.Expect(strings.Split(u.stored, "\n")...)
+	}
+}
+
+// keepPeers stores the names of the other gateways, if they have changed.
+func (g accounts) keepPeers() {
+	u := &g.counted
+	if known := u.known.Load(); known != nil && *known != u.stored {
+		if err := durable.WriteFile(filepath.Join(u.path, peersFile), []byte(*known), 0o600); err != nil {
+			g.log.Debug("cannot store which gateways share limits with this one", "error", err) // tried again in a second
+			return
+		}
+		u.stored = *known
+	}
+}
+
 // account stores the counts regularly, and ends the calls of sessions that have run for too
 // long.
 func (g accounts) account(ctx context.Context) {
@@ -111,6 +143,7 @@ func (g accounts) account(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			g.keepUsage()
+			g.keepPeers()
 			return
 		case <-t.C:
 		}
@@ -118,6 +151,7 @@ func (g accounts) account(ctx context.Context) {
 		now := time.Now()
 		if now.After(next) {
 			g.keepUsage()
+			g.keepPeers()
 			next = now.Add(g.counted.every)
 		}
 		if now.Sub(swept) > time.Minute {
@@ -132,6 +166,7 @@ func (g accounts) listenUsage(b Bus) error {
 	u := &g.counted
 	u.inbox = make(chan order.Usage, usageInbox)
 	u.fleet = limit.NewFleet(g.limits, g.cfg.Name, g.boot, g.clock.Mono())
+	g.expectPeers()
 	var mu sync.Mutex
 	own := map[string]bool{} // gateways that have sent messages under their own name
 	for _, on := range []string{order.SubjectUsage, order.Named(order.SubjectUsage, "*")} {
@@ -174,6 +209,7 @@ func (g accounts) share(ctx context.Context, b Bus) {
 	g.tell(b, u.fleet.Hello())
 	t := time.NewTimer(0)
 	defer t.Stop()
+	var named time.Time // when u.known was last set
 	for {
 		hungry := false
 		var words []limit.Word
@@ -191,7 +227,10 @@ func (g accounts) share(ctx context.Context, b Bus) {
 		for i := range words {
 			g.tell(b, words[i])
 		}
-		u.peers.Store(int64(u.fleet.Peers()))
+		if n := int64(u.fleet.Peers()); u.peers.Swap(n) != n || time.Since(named) >= keepEvery {
+			named = time.Now()
+			u.known.Store(new(strings.Join(u.fleet.Known(), "\n")))
+		}
 		if u.fleet.Busy() {
 			t.Reset(firstLook)
 		} else {

@@ -381,6 +381,28 @@ func TestRateHeadersTellTheTruth(t *testing.T) {
 }
 
 // Three gateways on a real bus get 600 calls at once.
+// A gateway that restarts does not know what the others have admitted. It waits for those that it
+// knew, until it has to assume that they are gone.
+func TestARestartedGatewayWaitsForThoseThatItKnew(t *testing.T) {
+	const text = `{"kind":"rate","params":{"metric":"requests","limit":10,"window":"1h","per":"user"},"scope":{"all":true},"reason":"t"}`
+	dirs := []string{t.TempDir(), t.TempDir()}
+	synctest.Test(t, func(t *testing.T) {
+		_, _, stop := limitedFleet(t, dirs, text, 1)
+		stop()
+		for restart, want := range []int{http.StatusTooManyRequests, http.StatusBadGateway} { // the second time it knows of none
+			gs, _, stop := limitedFleet(t, dirs[:1], text, 1) // takes two seconds
+			if w := decide(gs[0], "alice"); w.Code != want {
+				t.Errorf("restart %d: %d %s", restart, w.Code, w.Body)
+			}
+			time.Sleep(3 * time.Second)
+			if w := decide(gs[0], "alice"); w.Code != http.StatusBadGateway {
+				t.Errorf("restart %d, later: %d %s", restart, w.Code, w.Body)
+			}
+			stop()
+		}
+	})
+}
+
 func TestGatewaysOnOneBusShareALimit(t *testing.T) {
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"id":"c","choices":[]}`) })
 	p, s := newPlane(t), startSim(t)

@@ -72,9 +72,9 @@ type turn struct {
 // at most its part of free', and the parts of free' add up to free'.
 //
 // This requires three conditions. If one is not met, the excess is bounded:
-//   - All gateways know who takes part. Before a new gateway has received messages from the
-//     others, it takes at most half of what is left as far as it knows, including its stored
-//     counts. If only some gateways know of it, or one sent nothing for [Silent], they divide
+//   - All gateways know who takes part. One that starts takes nothing until it has the counts of
+//     those that it knows of: see [Fleet.Expect]. While it knows of none, it takes at most half of
+//     what its own counts leave. If only some gateways know of it, or one sent nothing for [Silent], they divide
 //     differently in that round: the excess is at most what was left.
 //   - All messages arrive. After 300 ms, a round continues without a missing gateway, and uses
 //     its last claims. Groups of gateways that receive nothing from each other for a window
@@ -113,13 +113,15 @@ type Fleet struct {
 	retell     bool      // another gateway knows nothing, and needs everything
 	started    int64
 	begun      bool
+	expected   map[string]bool // gateways whose counts it lacks since its start
 }
 
 // NewFleet creates a gateway's part at monotonic time now. Until it knows better, it assumes
 // one other gateway.
 func NewFleet(l *Limiter, name, boot string, now int64) *Fleet {
 	const began = int64(time.Second)
-	f := &Fleet{l: l, name: name, boot: boot + usersApart, peers: map[string]*peer{}, last: now, lived: began, started: began, since: began}
+	f := &Fleet{l: l, name: name, boot: boot + usersApart, peers: map[string]*peer{}, expected: map[string]bool{},
+		last: now, lived: began, started: began, since: began}
 	l.alive.Store(now)
 	f.open()
 	return f
@@ -127,16 +129,6 @@ func NewFleet(l *Limiter, name, boot string, now int64) *Fleet {
 
 // Waiting receives a value when a call waits for the next round.
 func (f *Fleet) Waiting() <-chan struct{} { return f.l.waiting }
-
-// Peers returns how many other gateways take part.
-func (f *Fleet) Peers() (n int) {
-	for _, p := range f.peers {
-		if p.live {
-			n++
-		}
-	}
-	return n
-}
 
 // Hello returns the first message of a gateway.
 func (f *Fleet) Hello() Word { return Word{Gateway: f.name, Boot: f.boot, Parts: 1} }
@@ -182,6 +174,9 @@ func (f *Fleet) Tick(now int64, waiting bool) (words []Word) {
 	if !f.begun && f.lived-f.started >= int64(alone) {
 		f.begun = true
 		f.open()
+	}
+	if f.lived-f.started >= int64(Silent) {
+		f.expectNone()
 	}
 	if lonely {
 		if t := f.l.turn.Load(); f.begun && t.n > 1 {
@@ -413,6 +408,7 @@ func (f *Fleet) Take(w Word, now int64) (words []Word) {
 		}
 		p = &peer{name: name}
 		f.peers[name] = p
+		f.Expect(name)
 	}
 	if w.Round > f.round+maxJump && f.lived-f.started > int64(recovers) {
 		return words
@@ -448,6 +444,9 @@ func (f *Fleet) Take(w Word, now int64) (words []Word) {
 		if len(p.parts) >= w.Parts {
 			p.round, p.parts = w.Round, nil
 			p.late = p.late && p.round < f.round
+			if w.All {
+				f.arrived(name)
+			}
 		}
 	}
 	if p.round > f.round {

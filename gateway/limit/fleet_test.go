@@ -311,6 +311,37 @@ func TestFleetGivesBackWhatAGatewayLost(t *testing.T) {
 	}
 }
 
+// A gateway that restarts admits nothing of a limit that the others have used up, however late
+// their messages reach it. If they are gone, it goes on alone.
+func TestARestartedGatewayWaitsForTheOthersCounts(t *testing.T) {
+	for _, c := range []struct {
+		unreachable time.Duration
+		want        int
+	}{{0, 0}, {100 * time.Millisecond, 0}, {1500 * time.Millisecond, 0}, {time.Minute, 50}} {
+		w := newWorld(t, 3, 1)
+		w.pass(2*time.Second, nil)
+		spec, k := Spec{50, time.Hour}, Key{Rule: "c-1", Value: "u"}
+		admitted := 0
+		call := func(i int) func() {
+			return func() {
+				if _, _, ok := w.gws[i].l.Take(k, spec, w.now, Ask{N: 1}); ok {
+					admitted++
+				}
+			}
+		}
+		if w.pass(3*time.Second, call(2)); admitted != 50 {
+			t.Fatalf("%d admitted, want 50", admitted)
+		}
+		known, back := w.gws[0].f.Known(), w.now+int64(c.unreachable)
+		w.cut = func(from, to int) bool { return from+to == 2 && w.now < back } // between 0 and 2
+		w.start(0).f.Expect(known...)
+		admitted = 0
+		if w.pass(2*Silent, call(0)); admitted != c.want {
+			t.Errorf("the others unreachable for %v: %d more admitted, want %d", c.unreachable, admitted, c.want)
+		}
+	}
+}
+
 // Whatever messages arrive, a gateway never admits more than its own limit, and does not
 // crash.
 func FuzzFleetTake(f *testing.F) {

@@ -128,6 +128,7 @@ type Limiter struct {
 	waiting chan struct{}             // receives a value when a call waits for the next round
 	changed atomic.Bool               // since the last call of Changed
 	mixed   atomic.Bool               // see Mixed
+	lacking atomic.Bool               // counts of other gateways are missing: see Fleet.Expect
 }
 
 // New returns an empty limiter.
@@ -263,8 +264,9 @@ func (b *bucket) takeLocked(l *Limiter, spec Spec, now int64, a Ask) (g Grant, n
 	}
 	left := spec.Limit - b.sum - b.othersLocked(now)
 	avail := left
-	if t := l.turn.Load(); t != nil && t.n > 1 {
-		if avail = 0; now-l.offset.Load()-l.alive.Load() <= int64(stood) { // else the machine was paused, and the others have continued
+	if t := l.turn.Load(); t != nil && (t.n > 1 || l.lacking.Load()) {
+		paused := now-l.offset.Load()-l.alive.Load() > int64(stood) // the others have continued without it
+		if avail = 0; !paused && !l.lacking.Load() {
 			b.openLocked(t, left)
 			avail = min(left, b.rest)
 		}

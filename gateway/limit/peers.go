@@ -1,0 +1,55 @@
+package limit
+
+import (
+	"maps"
+	"slices"
+)
+
+// Expect names gateways whose counts are needed, such as those that took part before a restart.
+// Nothing is admitted until each of them has sent all its counts, or until [Silent] has passed
+// since the start. After that time, Expect does nothing.
+func (f *Fleet) Expect(names ...string) {
+	if f.lived-f.started >= int64(Silent) {
+		return
+	}
+	for _, name := range names[:min(len(names), maxPeers)] {
+		f.expected[name] = true
+		f.l.lacking.Store(true)
+	}
+}
+
+// arrived notes that a gateway has sent all its counts.
+func (f *Fleet) arrived(name string) {
+	if delete(f.expected, name); len(f.expected) == 0 {
+		f.expectNone()
+	}
+}
+
+func (f *Fleet) expectNone() {
+	if clear(f.expected); f.l.lacking.Load() { // avoids writes to memory that all calls share
+		f.l.lacking.Store(false)
+	}
+}
+
+// Peers returns how many other gateways take part.
+func (f *Fleet) Peers() (n int) {
+	for _, p := range f.peers {
+		if p.live {
+			n++
+		}
+	}
+	return n
+}
+
+// Known returns the sorted names of the gateways that take part or are expected: what to pass to
+// [Fleet.Expect] after a restart.
+func (f *Fleet) Known() []string {
+	names := slices.Collect(maps.Keys(f.expected))
+	for name, p := range f.peers {
+		if p.live && !f.expected[name] {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
