@@ -197,7 +197,10 @@ func (b *browser) clicks(text string) {
 	})()`)
 	switch b.how {
 	case onPhone:
+		// The browser makes a click of the tap later, which would take the focus from the next step.
+		evaluate[bool](b, `(addEventListener("click", () => delete window.tapping, {once: true, capture: true}), window.tapping = true)`)
 		b.do(chromedp.TapXY(at[0], at[1]))
+		tries[bool](b, "the tap on "+text+" is no click", `window.tapping ? [] : [true]`)
 	case withKeyboard:
 		for tabs := 0; !evaluate[bool](b, find+" === document.activeElement"); tabs++ {
 			if tabs == 100 {
