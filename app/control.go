@@ -66,7 +66,7 @@ func (a *App) startControl(ctx context.Context) error {
 		return err
 	}
 	cc.Probes = a.cfg.Control.Probes.Settings()
-	cc.Restored, cc.Erasures = restored, a.cfg.ErasuresFile()
+	cc.Restored, cc.Erasures, cc.Revocations = restored, a.cfg.ErasuresFile(), a.cfg.RevocationsFile()
 	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
 	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
 		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {

@@ -48,6 +48,7 @@ func New(cfg core.Config) (*Control, error) {
 		},
 		Written: func(entries []ledger.Entry) {
 			c.reconcile.NoteErasures(entries)
+			c.reconcile.NoteRevocations(entries)
 			c.evidence.EvidenceDue()
 		},
 	}
@@ -71,6 +72,7 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.trust.RecordRekeying(); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}
+	c.reconcile.OpenRevocations(context.Background())
 	if err := c.casework.OpenFiles(); err != nil {
 		return nil, fmt.Errorf("new control plane: %w", err)
 	}

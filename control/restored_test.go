@@ -72,6 +72,76 @@ func TestErasuresSurviveARestore(t *testing.T) {
 	}
 }
 
+// Access that has ended since the backup does not come back with it, and none is granted.
+func TestRevocationsSurviveARestore(t *testing.T) {
+	file, restored := filepath.Join(t.TempDir(), "revocations"), ""
+	w := newWorld(t, func(c *core.Config) { c.Revocations, c.Restored = file, restored })
+	backup := func() string {
+		w.stop()
+		defer w.start()
+		dir := t.TempDir()
+		copyDir(t, w.dir, dir)
+		return dir
+	}
+	restore := func(from string) {
+		w.stop()
+		w.dir, restored = t.TempDir(), "restored by a test"
+		copyDir(t, from, w.dir)
+		w.start()
+		restored = ""
+	}
+	roles := func(id, list string) {
+		w.good(w.token, "POST", "/operators/"+id+"/roles", `{"roles":[`+list+`],"reason":"r"}`, nil)
+	}
+	gone, demoted, stays := w.hire("ann", "responder"), w.hire("bea", "responder", "commander"), w.hire("cem", "responder")
+	w.passwd(stays.Token, passphrase)
+	var session api.Session
+	w.good("", "POST", "/session", login("cem", passphrase), &session)
+	var revoked, kept api.Token
+	for _, token := range []*api.Token{&revoked, &kept} {
+		w.good(stays.Token, "POST", "/tokens", `{"name":"ci","roles":["responder"],"scopes":["point.read"],"expires_in":"1d"}`, token)
+	}
+	var fresh api.NamedOperator
+	w.good(w.token, "POST", "/operators", `{"name":"dan","roles":["responder"]}`, &fresh)
+	old := backup()
+
+	w.good(w.token, "DELETE", "/operators/"+gone.ID+"?reason=left", "", nil)
+	roles(demoted.ID, `"responder","approver"`)
+	w.good(w.token, "DELETE", "/tokens/"+revoked.ID+"?reason=leaked", "", nil)
+	w.passwd(stays.Token, "another phrase of words")
+	enrolled := w.enrol(fresh.Token)
+
+	for range 2 {
+		restore(old)
+		for _, token := range []string{gone.Token, revoked.Token, session.Token, fresh.Token} {
+			w.fails("unauthenticated", token, "GET", "/points", "")
+		}
+		for _, token := range []string{stays.Token, kept.Token, enrolled} {
+			w.good(token, "GET", "/points", "", nil)
+		}
+		w.fails("login_failed", "", "POST", "/session", login("cem", passphrase))
+		if got := w.operatorNamed("bea").Roles.String(); got != "responder" {
+			t.Errorf("roles after the restore: %s", got)
+		}
+	}
+
+	// What was granted after one restore stays after the next.
+	roles(demoted.ID, `"commander"`)
+	w.passwd(stays.Token, passphrase)
+	restore(backup())
+	w.good("", "POST", "/session", login("cem", passphrase), nil)
+	if got := w.operatorNamed("bea").Roles.String(); got != "commander" {
+		t.Errorf("roles after the next restore: %s", got)
+	}
+
+	// The administrator who has removed the first one is not in the backup.
+	w.good(w.hire("eve", "administrator").Token, "DELETE", "/operators/op-1?reason=left", "", nil)
+	restore(old)
+	if w.good(w.token, "GET", "/points", "", nil); w.alarms() != 1 {
+		t.Error("no alarm says that the last administrator is back")
+	}
+}
+
 // After a restore no id is used twice, for any kind of item.
 func TestIDsAreReserved(t *testing.T) {
 	w := newWorld(t, nil)

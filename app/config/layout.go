@@ -3,6 +3,7 @@ package config
 import (
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // Layout returns the paths of all files in a data folder.
@@ -21,6 +22,11 @@ func (c *Config) ErasuresFile() string {
 		dir = filepath.Clean(c.Data)
 	}
 	return dir + ".erasures"
+}
+
+// RevocationsFile returns the file beside that one which remembers what access has ended.
+func (c *Config) RevocationsFile() string {
+	return strings.TrimSuffix(c.ErasuresFile(), ".erasures") + ".revocations"
 }
 
 // LayoutOf returns the layout of a folder.

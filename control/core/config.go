@@ -87,6 +87,7 @@ type Config struct {
 	MarkKey       string // file for the key of prompts' fingerprints; "": each start makes another
 	AgentSessions string // file for the sessions of agents; "": a restart forgets them
 	Erasures      string // file outside of the data folder that lists what was erased; "": only gateways know it
+	Revocations   string // file outside of the data folder that lists what access has ended; "": none
 	Restored      string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory

@@ -199,7 +199,7 @@ func (c *Service) deleteOperator(cl *core.Call) error {
 		if !op.Active() {
 			return nil, nil // already removed
 		}
-		if err := administratorRemains(s, op); err != nil {
+		if err := AdministratorRemains(s, op); err != nil {
 			return nil, err
 		}
 		return []core.Draft{{Kind: custody.TypeOpRemoved, Body: entry.RemovedOperatorBody{ID: id, Reason: reason}}}, nil
@@ -213,10 +213,10 @@ func (c *Service) deleteOperator(cl *core.Call) error {
 	return cl.Reply(http.StatusOK, v)
 }
 
-// administratorRemains returns an error if op is the last administrator with a local
+// AdministratorRemains returns an error if op is the last administrator with a local
 // account. Accounts from an identity provider do not count, since it may fail or be
 // compromised.
-func administratorRemains(s *state.State, op *state.Operator) error {
+func AdministratorRemains(s *state.State, op *state.Operator) error {
 	if !op.Own() || !op.Roles.Has(authority.Administrator) {
 		return nil
 	}
@@ -285,7 +285,7 @@ func (c *Service) doRoles(s *state.State, _ *state.Operator, what jsontext.Value
 		return nil, nil
 	}
 	if !roles.Has(authority.Administrator) {
-		if err := administratorRemains(s, op); err != nil {
+		if err := AdministratorRemains(s, op); err != nil {
 			return nil, err
 		}
 	}

@@ -20,14 +20,15 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	casework  *casework.Service
-	correct   *correct.Service
-	fleet     *fleet.Service
-	namedlist *namedlist.Service
-	retention *retention.Service
-	trust     *trust.Service
-	heldLists heldLists    // has its own lock
-	Listening atomic.Int64 // when messages from gateways were first accepted, in Unix ns; 0: not yet
+	casework    *casework.Service
+	correct     *correct.Service
+	fleet       *fleet.Service
+	namedlist   *namedlist.Service
+	retention   *retention.Service
+	trust       *trust.Service
+	revocations *order.Erasures // nil: they are not stored
+	heldLists   heldLists       // has its own lock
+	Listening   atomic.Int64    // when messages from gateways were first accepted, in Unix ns; 0: not yet
 }
 
 // New returns the service.
