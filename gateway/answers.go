@@ -12,6 +12,8 @@ import (
 	"andon/wire/wires"
 )
 
+var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+
 // retrieved decides on an answer that a model gave earlier and that is fetched now: a stored
 // or background response, or the results of a batch. It returns why the answer must be
 // withheld; nil if it may go out.

@@ -71,7 +71,7 @@ func TestAStopOfADerivativeHoldsEverywhere(t *testing.T) {
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, derived)
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	post := func(path, body string) func() int {
 		return func() int { return send(t, g, path, body).status }
 	}

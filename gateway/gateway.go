@@ -42,6 +42,7 @@ import (
 	"andon/gateway/follow"
 	"andon/gateway/front"
 	"andon/gateway/geo"
+	"andon/gateway/job"
 	"andon/gateway/limit"
 	"andon/gateway/lineage"
 	"andon/gateway/monitor"
@@ -81,7 +82,8 @@ type Gateway struct {
 	sessions      *sessions
 	lineage       *lineage.Table
 	monitors      *monitor.Pool
-	jobs          *jobStore
+	jobs          *job.Store
+	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
 	holds         holds
 	releases      releases
 	decisions     *decisions
@@ -153,7 +155,7 @@ func create(cfg Config) (*Gateway, error) {
 	if err := g.openGeo(); err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
 	}
-	g.jobRunner().openJobs()
+	g.jobs = job.Open(cfg.Data, g.log)
 	g.accounts().openUsage()
 	g.metrics = newMetrics(g)
 	g.metrics.registry.MustRegister(g.guard, g.monitors)

@@ -160,7 +160,7 @@ func TestAgentsByName(t *testing.T) {
 func TestStopCancelsInteractions(t *testing.T) {
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	background := fmt.Sprintf(`{"model":"sim-large","input":%q,"background":true}`, slow)
 	jobs := []string{idOf(t, send(t, g, interactionsAt, background)), idOf(t, send(t, g, interactionsAt, strings.Replace(background, `"model":"sim-large"`, `"agent":"researcher"`, 1)))}
 	st := openStream(t, g, interactionsAt+"?alt=sse", strings.Replace(background, `"background"`, `"stream":true,"background"`, 1))

@@ -19,6 +19,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/bus"
+	"andon/gateway/job"
 	"andon/order"
 	"andon/sim"
 )
@@ -148,7 +149,7 @@ func begun(t testing.TB, g *Gateway, model string) map[string]string {
 func TestStopCancelsWorks(t *testing.T) {
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	changes := make(chan order.Work, 1000)
 	p.bus.Subscribe(order.SubjectWorkChanged, func(m bus.Msg) {
 		var c order.WorkChanges
@@ -206,15 +207,15 @@ func TestWorksSurviveARestart(t *testing.T) {
 	other := idOf(t, upload(t, g, "batch", line("a", chat("sim-large", slow, `,"user":"bob"`))))
 	alice, bob := idOf(t, newBatch(t, g, file)), idOf(t, newBatch(t, g, other))
 	stop()
-	kept := must(os.ReadFile(filepath.Join(dir, jobFileName)))
+	kept := must(os.ReadFile(filepath.Join(dir, job.FileName)))
 	if strings.Contains(string(kept), "Alice") || strings.Contains(string(kept), "alice") || !strings.Contains(string(kept), alice) {
 		t.Fatalf("kept: %s", kept)
 	}
-	os.WriteFile(filepath.Join(dir, jobFileName), append(kept, `{"id":"half a li`...), 0o600)
+	os.WriteFile(filepath.Join(dir, job.FileName), append(kept, `{"id":"half a li`...), 0o600)
 
 	g, stop2 := p.launch(s, change)
 	defer stop2()
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	if a := p.worksOf(order.WorksAsk{State: order.WorkRunning}); a.Total != 2 {
 		t.Fatalf("%+v", a)
 	}
@@ -228,10 +229,10 @@ func TestWorksSurviveARestart(t *testing.T) {
 	}
 	p.apply(1, stopLarge)
 	p.awaitWork(bob, stopped(order.StopCancelled))
-	p.await("the end of what runs", func() bool { return g.jobs.count() == 0 })
+	p.await("the end of what runs", func() bool { return g.jobs.Count() == 0 })
 	p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"users":["carol"]},"reason":"test"}`)
 	p.await("memory of the ruleset before to be free, with no work to judge", func() bool {
-		m := g.jobs.masked.Load()
+		m := g.masked.Load()
 		return m == nil || m.of == g.current.Load()
 	})
 }
@@ -261,7 +262,7 @@ func TestCancellationIsTriedAgain(t *testing.T) {
 		}
 		return false
 	}))
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	batch := begun(t, g, "sim-large")["/v1/batches/"]
 	id := p.apply(1, stopLarge)
 	w := p.awaitWork(batch, func(w *order.Work) bool { return w.Stop == order.StopFailing && w.Attempts > 2 })
@@ -286,7 +287,7 @@ func TestWorksThatEndedAndStopsThatWereLifted(t *testing.T) {
 		}
 		return false
 	}))
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	over := idOf(t, newBatch(t, g, idOf(t, upload(t, g, "batch", line("a", chat("sim-large", "sim: tokens=1 interval=50ms"))))))
 	p.await("the end of the batch", func() bool { return strings.Contains(provided(t, s, "/v1/batches/"+over), `"status":"completed"`) })
 	id := p.apply(1, stopLarge)
@@ -392,7 +393,7 @@ func TestStopWhileABatchIsMade(t *testing.T) {
 			}
 			conn.Close()
 		}
-		p.await("the batch to be cancelled", func() bool { return p.worksOf(order.WorksAsk{Kind: kindBatch}).Stops[order.StopCancelled] == 1 })
+		p.await("the batch to be cancelled", func() bool { return p.worksOf(order.WorksAsk{Kind: job.Batch}).Stops[order.StopCancelled] == 1 })
 		posts := 0
 		for _, r := range received(t, s) {
 			if r.Method == "POST" && r.Path == "/v1/batches" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/job"
 	"andon/gateway/settings"
 	"andon/wire"
 	"andon/wire/openai"
@@ -26,8 +27,14 @@ type beginning struct {
 	detached bool
 	timer    *time.Timer // ends that wait
 
-	work  *job // what has started; nil: not known yet
-	about *job // the job that the route names
+	work  *job.Job // what has started; nil: not known yet
+	about *job.Job // the job that the route names
+}
+
+// fact is a fact with its model.
+type fact struct {
+	job.Fact
+	model *model
 }
 
 // begins determines what the call may start, and reads the requests of a batch. It returns a
@@ -35,43 +42,43 @@ type beginning struct {
 func (x jobStage) begins(c *call, m *model) *wire.Problem {
 	b := &x.begin
 	if x.rt.Object != "" && x.rt.ID != "" {
-		b.about = x.g.jobs.find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
+		b.about = x.g.jobs.Find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
 	}
 	switch x.rt.Op {
 	case wire.OpBatch:
-		b.kind, b.detached = kindBatch, true
+		b.kind, b.detached = job.Batch, true
 		return x.batch(c, m)
 	case wire.OpFile:
-		b.kind = kindFile
+		b.kind = job.File
 		if x.env.Purpose == "batch" && x.env.FileAt.End > 0 {
 			return x.lines(c, m, x.body[x.env.FileAt.Start:x.env.FileAt.End])
 		}
 	case wire.OpFineTune:
-		b.kind, b.detached = kindJob, true
+		b.kind, b.detached = job.FineTuning, true
 		if a := b.about; a != nil && m.account { // continues a job
 			c.others = c.others[:0]
 			x.take(c, a.Facts)
 		}
 	case wire.OpRun:
-		b.kind, b.detached = kindRun, !x.env.Stream
+		b.kind, b.detached = job.Run, !x.env.Stream
 	case wire.OpRealtime:
 		if !x.rt.Upgrade {
-			b.kind = kindSession
+			b.kind = job.Session
 		}
 	case wire.OpImage:
 		if wires.MakesMediaLater(x.rt, x.r.URL.Path) {
-			b.kind, b.detached = kindMedia, true
+			b.kind, b.detached = job.Media, true
 		}
 	case wire.OpStored:
 		if wires.KeepsPrompt(x.rt, x.r.Method) {
-			b.kind = kindCache
+			b.kind = job.Cache
 		}
 	case wire.OpGenerate:
 		switch {
 		case x.env.Background && wires.KeepsAnswers(x.rt):
-			b.kind, b.detached = kindBackground, !x.env.Stream
+			b.kind, b.detached = job.Background, !x.env.Stream
 		case x.env.Features&correction.StoredConversations != 0 && (wires.KeepsAnswers(x.rt) || x.rt.API == openai.Chat):
-			b.kind = kindResponse
+			b.kind = job.Response
 		}
 	}
 	return nil
@@ -87,8 +94,8 @@ func (x jobStage) batch(c *call, m *model) *wire.Problem {
 		}
 		return x.unknown(c, m)
 	}
-	w := x.g.jobs.find(m.Upstream, x.env.InputFile)
-	if w == nil || w.Kind != kindFile || len(w.Facts) == 0 {
+	w := x.g.jobs.Find(m.Upstream, x.env.InputFile)
+	if w == nil || w.Kind != job.File || len(w.Facts) == 0 {
 		return x.unknown(c, m)
 	}
 	b.screened = w.Screened
@@ -108,7 +115,7 @@ func (x jobStage) unknown(c *call, m *model) *wire.Problem {
 		b.any = true
 	}
 	for _, o := range of {
-		f := fact{Features: unseen, Generates: true, N: 1, Unknown: true, model: o}
+		f := fact{Fact: job.Fact{Features: unseen, Generates: true, N: 1, Unknown: true}, model: o}
 		f.of(o)
 		b.facts = append(b.facts, f)
 	}
@@ -120,10 +127,10 @@ const unseen = wire.StoredPrompt | correction.StoredConversations | correction.R
 	correction.Batch
 
 // take adds the facts of another work to this one.
-func (x jobStage) take(c *call, facts []fact) {
+func (x jobStage) take(c *call, facts []job.Fact) {
 	b := &x.begin
-	for _, f := range facts {
-		f.model = x.catalog.modelOf(&f)
+	for _, stored := range facts {
+		f := fact{stored, x.catalog.modelOf(&stored)}
 		b.facts = append(b.facts, f)
 		c.others = append(c.others, f.model)
 	}
@@ -131,7 +138,7 @@ func (x jobStage) take(c *call, facts []fact) {
 
 // modelOf returns the model of a fact, at its version. If the model is no longer configured,
 // it returns one that can still be decided on.
-func (k *catalog) modelOf(f *fact) *model {
+func (k *catalog) modelOf(f *job.Fact) *model {
 	m := k.resolve(cmp.Or(f.Derivative, f.Model))
 	if m == nil || m.as != f.Model || m.derivative != f.Derivative {
 		return &model{catalog: k, Model: settings.Model{Name: cmp.Or(f.Derivative, f.Model), Version: f.Version, OnStale: settings.Hold}, as: f.Model,
@@ -230,26 +237,26 @@ func (x jobStage) gather(c *call, q *correction.Request, m *model) {
 	b := &x.begin
 	own, folded := q.Users[len(c.req.Users):], q.Folded[len(c.req.Folded):]
 	i := slices.IndexFunc(b.facts, func(f fact) bool {
-		return f.model == m && f.Features == q.Features && f.Generates == q.Generates && slices.Equal(f.Tools, q.Tools) && slices.Equal(f.users, own) && slices.Equal(f.folded, folded)
+		return f.model == m && f.Features == q.Features && f.Generates == q.Generates && slices.Equal(f.Tools, q.Tools) && slices.Equal(f.Names, own) && slices.Equal(f.Folded, folded)
 	})
-	if i < 0 && len(b.facts) >= mostFacts { // too many different ones: for this model it may be anything
+	if i < 0 && len(b.facts) >= job.MostFacts { // too many different ones: for this model it may be anything
 		if i = slices.IndexFunc(b.facts, func(f fact) bool { return f.model == m && f.Unknown }); i < 0 {
-			b.facts = append(b.facts, fact{Features: unseen, Generates: true, Unknown: true, Temperature: -1, model: m})
+			b.facts = append(b.facts, fact{Fact: job.Fact{Features: unseen, Generates: true, Unknown: true, Temperature: -1}, model: m})
 			i = len(b.facts) - 1
 			b.facts[i].of(m)
 		}
 	}
 	if i < 0 {
-		f := fact{Features: q.Features, Generates: q.Generates, Bound: q.OutputTokens, Temperature: q.Temperature, model: m}
+		f := fact{Fact: job.Fact{Features: q.Features, Generates: q.Generates, Bound: q.OutputTokens, Temperature: q.Temperature}, model: m}
 		f.of(m)
 		for _, t := range q.Tools {
 			f.Tools = append(f.Tools, strings.Clone(t))
 		}
 		for _, u := range own {
-			f.users = append(f.users, strings.Clone(u))
+			f.Names = append(f.Names, strings.Clone(u))
 			f.Users = append(f.Users, x.g.pseudo.User(correction.FoldUser(u)))
 		}
-		f.folded = cloneAll(folded)
+		f.Folded = cloneAll(folded)
 		b.facts = append(b.facts, f)
 		i = len(b.facts) - 1
 	}

@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/gateway/filter"
+	"andon/gateway/job"
 	"andon/gateway/limit"
 	"andon/gateway/settings"
 	"andon/wire"
@@ -173,12 +174,9 @@ func (x jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wir
 }
 
 func (b *beginning) looked(id string) {
-	for _, have := range b.screened {
-		if have == id {
-			return
-		}
+	if !slices.Contains(b.screened, id) {
+		b.screened = append(b.screened, id)
 	}
-	b.screened = append(b.screened, id)
 }
 
 // decideFact decides requests of which only facts are stored: the lines of a file that was
@@ -189,8 +187,8 @@ func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	}
 	q := c.req
 	q.Continues, q.Live = false, false
-	named := len(f.users) == len(f.Users)
-	own := f.users
+	named := len(f.Names) == len(f.Users)
+	own := f.Names
 	if !named {
 		own = f.Users
 	}
@@ -198,16 +196,16 @@ func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	q.Users = q.Users[:min(len(q.Users), 4)]
 	q.ClaimedUsers += len(q.Users) - len(c.req.Users)
 	if q.Folded = slices.Clone(c.req.Folded); named {
-		q.Folded = append(q.Folded, f.folded...)
+		q.Folded = append(q.Folded, f.Folded...)
 	} else {
-		q.Folded = append(c.req.Aliases(x.g.pseudo.Of), marked(own)...)
+		q.Folded = append(c.req.Aliases(x.g.pseudo.Of), job.Marked(own)...)
 	}
-	f.fill(&q)
+	f.Fill(&q)
 	var v correction.Verdict
 	now, _ := x.g.clock.Span()
 	policy := rl.policy
 	if !named {
-		policy = x.g.jobs.policy(x.g, rl)
+		policy = x.g.jobRunner().policy(rl)
 	}
 	policy.Decide(&q, now, &v)
 	x.returned().batch(c, &v)
@@ -216,12 +214,7 @@ func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	}
 	if !x.begin.lines {
 		for _, r := range v.Filters {
-			fl := r.Filter()
-			seen := false
-			for _, id := range x.begin.screened {
-				seen = seen || id == r.Correction.ID
-			}
-			if !seen && fl.Direction != "output" {
+			if !slices.Contains(x.begin.screened, r.Correction.ID) && r.Filter().Direction != "output" {
 				return &reason{ruleset: rl, refused: []*correction.Rule{r},
 					detail: "A content filter on prompts is in force for now, and it has not checked the requests of this batch: upload its file again through this gateway."}
 			}

@@ -3,12 +3,10 @@ package gateway
 import (
 	"log/slog"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
+	"andon/gateway/job"
 	"andon/order"
 )
 
@@ -173,7 +171,7 @@ func TestBatchesOfFiles(t *testing.T) {
 			t.Errorf("%+v", w)
 		}
 	}
-	if a := p.worksOf(order.WorksAsk{Kind: kindBatch}); a.Total == 0 || a.States[order.WorkRunning] != 0 && a.Stops[order.StopEnded]+a.Stops[order.StopPending]+a.Stops[order.StopFailing] == 0 {
+	if a := p.worksOf(order.WorksAsk{Kind: job.Batch}); a.Total == 0 || a.States[order.WorkRunning] != 0 && a.Stops[order.StopEnded]+a.Stops[order.StopPending]+a.Stops[order.StopFailing] == 0 {
 		t.Errorf("%+v", a)
 	}
 }
@@ -232,9 +230,9 @@ func TestWhatAStoppedModelPutOutIsKeptBack(t *testing.T) {
 	look("sim-small", 200)
 	p.lift(1, id)
 	look("sim-large", 200)
-	g.jobs.mu.Lock() // like a gateway that did not start them
-	clear(g.jobs.byID)
-	g.jobs.mu.Unlock()
+	for _, w := range g.jobs.Answer(&order.WorksAsk{}).Works { // like a gateway that did not start them
+		g.jobs.Forget(&job.Job{Work: w})
+	}
 	p.apply(1, stopLarge)
 	look("sim-large", 503)
 	look("sim-small", 200)
@@ -260,72 +258,6 @@ func TestLongResults(t *testing.T) {
 	p.apply(1, stopLarge) // the results may be from this model
 	if a := ask(t, g, "GET", "/v1/files/file-1/content", "", ""); a.status != 503 {
 		t.Errorf("%d, %d bytes", a.status, len(a.body))
-	}
-}
-
-// The file on disk may contain anything: it is read as far as possible.
-func FuzzKeptWorks(f *testing.F) {
-	f.Add([]byte(`{"id":"b","kind":"batch","upstream":"sim","state":"running","facts":[{"model":"sim-large","n":1}]}` + "\n"))
-	f.Add([]byte("{}\n\x00\n{\"gone\":true}\n[]"))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, jobFileName), data, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		g := &Gateway{cfg: Config{Data: dir}, log: quiet}
-		g.jobRunner().openJobs()
-		a := g.jobs.answer(&order.WorksAsk{})
-		for _, w := range g.jobs.open() {
-			g.jobs.change(w, func() { w.State = order.WorkEnded })
-		}
-		if n := g.jobs.count(); n != 0 {
-			t.Fatalf("%d still run", n)
-		}
-		g.jobs.disk.compact(g.jobs)
-		g.jobs.disk.close()
-		h := &Gateway{cfg: Config{Data: dir}, log: quiet}
-		h.jobRunner().openJobs()
-		if b := h.jobs.answer(&order.WorksAsk{}); b.Total != a.Total {
-			t.Fatalf("%d were kept of %d", b.Total, a.Total)
-		}
-	})
-}
-
-// The newest jobs are stored, and running ones for longer than ended ones. The file's size
-// depends on the stored jobs, not on the number of changes.
-func TestWorksAreBounded(t *testing.T) {
-	dir := t.TempDir()
-	g := &Gateway{cfg: Config{Data: dir}, log: quiet}
-	g.jobRunner().openJobs()
-	s := g.jobs
-	add := func(i int, state string) *job {
-		w := &job{Work: order.Work{ID: "b-" + string(rune('0'+i%10)) + time.Duration(i).String(), Kind: kindBatch, Upstream: "sim", State: state}}
-		s.put(w)
-		return w
-	}
-	running := add(0, order.WorkRunning)
-	for i := 1; i <= maxJobs+10; i++ {
-		add(i, order.WorkEnded)
-	}
-	if len(s.byID) != maxJobs || s.find("sim", running.ID) == nil {
-		t.Fatalf("%d are known", len(s.byID))
-	}
-	for i := range 5000 {
-		s.change(running, func() { running.Attempts = i })
-	}
-	for w := range s.changed {
-		s.disk.save(s, w)
-	}
-	s.disk.lines = 3 * maxJobs
-	s.disk.flush(s, time.Now())
-	if s.disk.lines != maxJobs {
-		t.Errorf("%d lines are kept", s.disk.lines)
-	}
-	s.disk.close()
-	h := &Gateway{cfg: Config{Data: dir}, log: quiet}
-	h.jobRunner().openJobs()
-	if len(h.jobs.byID) != maxJobs || h.jobs.running != 1 || h.jobs.find("sim", running.ID).Attempts != 4999 {
-		t.Errorf("%d are known after a restart, %d run", len(h.jobs.byID), h.jobs.running)
 	}
 }
 

@@ -72,7 +72,7 @@ func newMetrics(g *Gateway) *metrics {
 	m.filtered = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_filtered_total", Help: "Requests and answers ended by a filter or for calling a switched-off tool, by cause."}, []string{"cause"})
 	m.workCancels = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_work_cancels_total", Help: "Cancellations of background jobs requested from providers, by answer."}, []string{"result"})
 	reg.MustRegister(m.filtered, m.workCancels)
-	gauge("andon_works_running", "Background jobs that run at providers: batches, fine-tuning jobs, responses.", func() float64 { return float64(g.jobs.count()) })
+	gauge("andon_works_running", "Background jobs that run at providers: batches, fine-tuning jobs, responses.", func() float64 { return float64(g.jobs.Count()) })
 	gauge("andon_live_requests", "Running requests.", func() float64 { return float64(g.live.len()) })
 	gauge("andon_revision", "Revision of the order in force; -1 if there is none.", func() float64 {
 		if rl := g.current.Load(); rl != nil {

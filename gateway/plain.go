@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"andon/gateway/filter"
+	"andon/gateway/job"
 	"andon/gateway/record"
 	"andon/gateway/upstream"
 	"andon/order"
@@ -79,7 +80,7 @@ type plainAnswer struct {
 func (a *plainAnswer) enough() int {
 	x := a.x
 	switch {
-	case a.metered, a.retrieved, a.screened, x.tap.reads(), len(x.observed.trials) > 0, a.begins && x.begin.kind != kindResponse:
+	case a.metered, a.retrieved, a.screened, x.tap.reads(), len(x.observed.trials) > 0, a.begins && x.begin.kind != job.Response:
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
 	case x.g.observed != nil && x.rt.Op == wire.OpGenerate:
 		return maxObserved // so may the provider's refusal
@@ -140,7 +141,7 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 		x.wr.Usage(x.rt, a.body, &x.usage)
 		return x.limits().unheld(), false
 	}
-	if a.begins && (a.whole || x.begin.kind == kindResponse) {
+	if a.begins && (a.whole || x.begin.kind == job.Response) {
 		x.jobs().note(c, a.body)
 	}
 	if a.retrieved && len(a.body) > 0 {
@@ -270,7 +271,7 @@ func (a *plainAnswer) broken() {
 // estimated counts output tokens for n bytes of an answer that reports no usage. A background
 // response, which has no text yet, counts as much as was reserved for it.
 func (x *exchange) estimated(n int) {
-	if x.begin.kind == kindBackground && x.begin.work != nil {
+	if x.begin.kind == job.Background && x.begin.work != nil {
 		_, x.counted = x.limits().estimate("output_tokens")
 		return
 	}

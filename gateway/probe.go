@@ -13,6 +13,7 @@ import (
 
 	"andon/bus"
 	"andon/correction"
+	"andon/gateway/job"
 	"andon/gateway/limit"
 	"andon/gateway/lineage"
 	"andon/gateway/probing"
@@ -64,8 +65,8 @@ func (p *probes) newSandbox() *Gateway {
 	p.made++
 	s := &Gateway{current: g.current, clock: g.clock, lease: g.lease, pseudo: g.pseudo, guard: g.guard, patience: g.patience,
 		cfg:  Config{Gateway: settings.Gateway{Name: g.cfg.Name, Surface: g.cfg.Surface, MaxBody: g.cfg.MaxBody, SystemPrompts: sysprompt.Off}},
-		boot: g.boot + "probe" + strconv.FormatUint(p.made, 36) + "-", log: slog.New(slog.DiscardHandler), limits: limit.New(), jobs: newJobStore()}
-	s.cfg.Identity.Mode, s.jobs.disk.closed = "open", true
+		boot: g.boot + "probe" + strconv.FormatUint(p.made, 36) + "-", log: slog.New(slog.DiscardHandler), limits: limit.New(), jobs: job.InMemory()}
+	s.cfg.Identity.Mode = "open"
 	if sinks := p.sinks.Load(); sinks != nil {
 		s.live, s.decisions, s.sessions, s.lineage, s.metrics = sinks.live, sinks.decisions, sinks.sessions, sinks.lineage, sinks.metrics
 		s.offer.Store(sinks.catalog())

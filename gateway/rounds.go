@@ -1,6 +1,10 @@
 package gateway
 
-import "slices"
+import (
+	"slices"
+
+	"andon/gateway/job"
+)
 
 // run decides the call and serves it, in as many rounds as it takes. Each round
 // ends in one of these ways:
@@ -125,7 +129,7 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		return false
 	}
 	x.release()
-	if why == nil && x.begin.work != nil && x.begin.kind != kindResponse {
+	if why == nil && x.begin.work != nil && x.begin.kind != job.Response {
 		why = c.why.Load() // the job has started at the provider, and must not be started twice
 	}
 	if why == nil && c.why.Load() == &answerLate {

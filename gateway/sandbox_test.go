@@ -19,7 +19,7 @@ func TestASandboxIsNoRunningWork(t *testing.T) {
 	g := p.start(s, func(c *Config) { toProvider(pr, "k")(c); pass(c) })
 	id := idOf(t, ask(t, g, "POST", "/v1/containers", "application/json", `{"name":"x"}`))
 	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"test"}`)
-	p.await("works are judged", func() bool { return g.jobs.judged.Load() > p.state.Revision })
+	p.await("works are judged", func() bool { return g.jobs.Answer(&order.WorksAsk{}).Revision >= p.state.Revision })
 	for _, w := range p.worksOf(order.WorksAsk{}).Works {
 		if w.ID == id && (w.State != order.WorkKept || w.Stop != "") {
 			t.Errorf("%+v", w)
@@ -28,7 +28,7 @@ func TestASandboxIsNoRunningWork(t *testing.T) {
 	if a := ask(t, g, "DELETE", "/v1/containers/"+id, "", ""); a.status != 200 {
 		t.Errorf("removed under the stop: %d %s", a.status, a.body)
 	}
-	if w := g.jobs.find("sim", id); w != nil {
+	if w := g.jobs.Find("sim", id); w != nil {
 		t.Errorf("still known: %+v", w)
 	}
 }

@@ -63,7 +63,7 @@ func TestMonitorsScoreAnswersWithoutDelayingThem(t *testing.T) {
 func TestAStopOfASessionFollowsResponsesAndCancelsJobs(t *testing.T) {
 	p := newPlane(t)
 	g := p.start(startSim(t), pass)
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	respond := func(members string, headers ...string) (id string, status int) {
 		a := send(t, g, "/v1/responses", `{"model":"sim-large",`+members+`}`, headers...)
 		return regexp.MustCompile(`resp_\w+`).FindString(a.body), a.status
@@ -92,7 +92,7 @@ func TestAPseudonymCancelsJobsAfterARestart(t *testing.T) {
 	stop()
 	g, stop = p.launch(s, change)
 	defer stop()
-	g.jobs.pace = time.Millisecond
+	g.jobs.Pace = time.Millisecond
 	p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"users":["`+g.pseudo.Of("alice")+`"]},"reason":"test"}`)
 	p.awaitWork(batch, stopped(order.StopCancelled))
 	if a := newBatch(t, g, file); a.status != http.StatusForbidden {

@@ -5,6 +5,7 @@ import (
 
 	"andon/correction"
 	"andon/gateway/filter"
+	"andon/gateway/job"
 	"andon/wire"
 )
 
@@ -28,7 +29,7 @@ var noCalls filter.Calls
 // recordsCalls reports whether the stream has to record which tools the answer calls.
 func (x filterStage) recordsCalls(c *call) bool {
 	q := c.asSent()
-	return q.Generates && q.Features&correction.FunctionTools != 0 && x.rt.Op == wire.OpGenerate && x.begin.kind != kindBackground
+	return q.Generates && q.Features&correction.FunctionTools != 0 && x.rt.Op == wire.OpGenerate && x.begin.kind != job.Background
 }
 
 // recordCalls records the tool calls that begin in an event of the stream. If the ruleset has

@@ -1,4 +1,4 @@
-package gateway
+package job
 
 import (
 	"bufio"
@@ -14,16 +14,17 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/durable"
+	"andon/gateway/follow"
 	"andon/order"
 	"andon/wire/wires"
 )
 
-// jobFile stores works in a file of JSON lines: one for each state of a job, of which the
+// file stores jobs in a file of JSON lines: one for each state of a job, of which the
 // last one counts. The file is rewritten when most of its lines are outdated.
 //
 // Lines of running jobs are written at once, so that they survive a crash of the process. The
 // others, and syncing to disk, follow within a second.
-type jobFile struct {
+type file struct {
 	log  *slog.Logger
 	path string
 
@@ -37,58 +38,72 @@ type jobFile struct {
 	synced time.Time
 }
 
-const jobFileName = "works.jsonl"
+// FileName is the name of that file in a gateway's folder.
+const FileName = "works.jsonl"
 
-// deletedJob is the line of a job that was deleted.
-type deletedJob struct {
+// deleted is the line of a job that was deleted.
+type deleted struct {
 	Upstream string `json:"upstream"`
 	ID       string `json:"id"`
 	Gone     bool   `json:"gone"`
 }
 
-// openJobs reads the stored jobs. It logs and skips lines that it cannot read.
-func (g jobRunner) openJobs() {
-	s := newJobStore()
-	g.jobs = s
+// InMemory returns an empty store that writes nothing to disk.
+func InMemory() *Store {
+	s := newStore()
+	s.disk.closed = true
+	return s
+}
+
+// Open reads the jobs that are stored in the folder dir. It logs and skips what it cannot read.
+func Open(dir string, log *slog.Logger) *Store {
+	s := newStore()
 	d := &s.disk
-	d.log, d.path = g.log, filepath.Join(g.cfg.Data, jobFileName)
+	d.log, d.path = log, filepath.Join(dir, FileName)
 	data, err := os.ReadFile(d.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		g.log.Error("cannot read the stored background jobs: corrections no longer cancel them", "error", err)
+		log.Error("cannot read the stored background jobs: corrections no longer cancel them", "error", err)
 	}
 	bad := 0
 	for line := range bytes.Lines(data) {
 		d.lines++
-		var gone deletedJob
-		w := &job{}
+		var gone deleted
+		j := &Job{}
 		if err := json.Unmarshal(line, &gone); err == nil && gone.Gone {
-			s.dropLocked(jobKey{gone.Upstream, gone.ID})
-		} else if err := json.Unmarshal(line, w); err != nil || w.ID == "" || w.Kind == "" {
+			s.dropLocked(key{gone.Upstream, gone.ID})
+		} else if err := json.Unmarshal(line, j); err != nil || j.ID == "" || j.Kind == "" {
 			bad++
 		} else {
-			if wires.MakesSandbox(w.API) && w.State == order.WorkRunning { // release 4d5ee7b stored it as running
-				w.State, w.Stop, w.Correction = order.WorkKept, "", ""
+			if wires.MakesSandbox(j.API) && j.State == order.WorkRunning { // release 4d5ee7b stored it as running
+				j.State, j.Stop, j.Correction = order.WorkKept, "", ""
 			}
-			s.putLocked(w)
+			s.putLocked(j)
 		}
 	}
 	if bad > 0 {
-		g.log.Error("cannot read some of the stored background jobs: corrections no longer cancel those", "lines", bad)
+		log.Error("cannot read some of the stored background jobs: corrections no longer cancel those", "lines", bad)
 	}
 	if len(data) > 0 && data[len(data)-1] != '\n' {
 		d.buf = append(d.buf, '\n') // the process ended while it wrote the last line
 	}
-	for _, w := range s.open() {
-		s.changed[w] = true
+	for _, j := range s.Running() {
+		s.changed[j] = true
 	}
 	s.fresh.Store(true)
+	return s
 }
 
+// Flush writes what is pending. Call it several times a second.
+func (s *Store) Flush() { s.disk.flush(s, time.Now()) }
+
+// Close writes what is pending, and closes the file. Later changes are not stored.
+func (s *Store) Close() { s.disk.close() }
+
 // save writes the state of a job.
-func (d *jobFile) save(s *jobStore, w *job) {
+func (d *file) save(s *Store, j *Job) {
 	s.mu.Lock()
-	line, err := encode(w)
-	urgent := !w.over()
+	line, err := follow.Encode(j)
+	urgent := !j.over()
 	s.mu.Unlock()
 	if err != nil {
 		d.log.Error("cannot store a background job", "error", err)
@@ -97,7 +112,7 @@ func (d *jobFile) save(s *jobStore, w *job) {
 	d.append(line, urgent)
 }
 
-func (d *jobFile) append(line []byte, urgent bool) {
+func (d *file) append(line []byte, urgent bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.buf = append(append(d.buf, line...), '\n')
@@ -107,17 +122,7 @@ func (d *jobFile) append(line []byte, urgent bool) {
 	}
 }
 
-// forget deletes a job.
-func (s *jobStore) forget(w *job) {
-	s.mu.Lock()
-	s.dropLocked(jobKey{w.Upstream, w.ID})
-	s.mu.Unlock()
-	if line, err := encode(deletedJob{w.Upstream, w.ID, true}); err == nil {
-		s.disk.append(line, false)
-	}
-}
-
-func (d *jobFile) writeLocked() {
+func (d *file) writeLocked() {
 	if d.closed || len(d.buf) == 0 {
 		return
 	}
@@ -136,7 +141,7 @@ func (d *jobFile) writeLocked() {
 
 // toldLocked logs the first of several write errors. While writing fails, it limits the
 // buffer.
-func (d *jobFile) toldLocked(err error) {
+func (d *file) toldLocked(err error) {
 	if err != nil && !d.failed {
 		d.log.Error("cannot store background jobs: after a restart, corrections would not cancel them", "error", err)
 	}
@@ -146,7 +151,7 @@ func (d *jobFile) toldLocked(err error) {
 }
 
 // flush writes and syncs what is pending, and rewrites the file if that is due.
-func (d *jobFile) flush(s *jobStore, now time.Time) {
+func (d *file) flush(s *Store, now time.Time) {
 	s.mu.Lock()
 	known := len(s.byID)
 	s.mu.Unlock()
@@ -167,7 +172,7 @@ func (d *jobFile) flush(s *jobStore, now time.Time) {
 }
 
 // compact rewrites the file with one line for each job. Calls of save wait meanwhile.
-func (d *jobFile) compact(s *jobStore) {
+func (d *file) compact(s *Store) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f, err := durable.Create(d.path, 0o600)
@@ -184,9 +189,9 @@ func (d *jobFile) compact(s *jobStore) {
 			err = f.Commit()
 		}
 	}
-	var file *os.File
+	var next *os.File
 	if err == nil {
-		file, err = os.OpenFile(d.path, os.O_WRONLY|os.O_APPEND, 0o600)
+		next, err = os.OpenFile(d.path, os.O_WRONLY|os.O_APPEND, 0o600)
 	}
 	if err != nil {
 		if d.file != nil { // it may be the old file, which will not be read again
@@ -201,18 +206,18 @@ func (d *jobFile) compact(s *jobStore) {
 		d.file.Close()
 	}
 	// Lines in the buffer may be in the file already. Duplicates do no harm.
-	d.file, d.lines, d.dirty = file, lines, false
+	d.file, d.lines, d.dirty = next, lines, false
 	d.writeLocked()
 }
 
 // lines returns the lines of all jobs, the oldest of each kind first.
-func (s *jobStore) lines() (all [][]byte) {
+func (s *Store) lines() (all [][]byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, k := range s.kinds {
 		for _, over := range [...]bool{true, false} {
 			for e := k.list(over).Front(); e != nil; e = e.Next() {
-				if line, err := encode(e.Value.(*job)); err == nil {
+				if line, err := follow.Encode(e.Value.(*Job)); err == nil {
 					all = append(all, line)
 				}
 			}
@@ -221,7 +226,7 @@ func (s *jobStore) lines() (all [][]byte) {
 	return all
 }
 
-func (d *jobFile) close() {
+func (d *file) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.writeLocked(); d.file != nil {
