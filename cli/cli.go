@@ -15,7 +15,9 @@ import (
 
 	"andon/cli/access"
 	"andon/cli/afteractions"
+	"andon/cli/backup"
 	"andon/cli/drills"
+	"andon/cli/emergency"
 	"andon/cli/evals"
 	"andon/cli/notify"
 	"andon/cli/outside"
@@ -23,6 +25,7 @@ import (
 	"andon/cli/record"
 	"andon/cli/respond"
 	"andon/cli/restrict"
+	"andon/cli/sealing"
 	"andon/cli/status"
 	"andon/cli/term"
 )
@@ -46,7 +49,8 @@ func Main(ctx context.Context, env Env) int {
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
 	andon := t.Root(slices.Concat(
-		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), outside.Commands(t), afteractions.Commands(t),
+		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t),
+		record.Commands(t), emergency.Commands(t), sealing.Commands(t), backup.Commands(t), outside.Commands(t), afteractions.Commands(t),
 		term.In(term.Running, c.devCmd(), c.demoCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()),
 	))
 	addExamples(andon)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"andon/cli/record"
+	"andon/cli/backup"
 	"andon/cli/term"
 	"andon/plan"
 )
@@ -79,10 +79,10 @@ func (c *command) restore(ctx context.Context, r *result, source, scratch, to st
 	file := source
 	if r.What == plan.DrillBackup {
 		file = filepath.Join(scratch, "backup.tar")
-		if size, err := record.Backup(ctx, c.Command, source, file); !r.check("backup written", size, err) {
+		if size, err := backup.Backup(ctx, c.Command, source, file); !r.check("backup written", size, err) {
 			return false
 		}
 	}
-	taken, err := record.Unpack(ctx, c.Command, file, to)
+	taken, err := backup.Unpack(ctx, c.Command, file, to)
 	return r.check("restored", "as of "+taken.UTC().Format("2006-01-02 15:04 UTC"), err)
 }

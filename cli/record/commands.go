@@ -1,5 +1,5 @@
 // Package record has the commands for what is kept: the ledger with its proofs and
-// witnesses, retention, backups, sealed and destroyed models, and signed emergency orders.
+// witnesses, retention, users' names, and what was recovered after a restore.
 package record
 
 import (
@@ -18,6 +18,6 @@ func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	return slices.Concat(
 		term.In(term.Incidents, append(c.recoveredCmds(), c.unmaskCmd())...),
-		term.In(term.Ledger, slices.Concat([]*cobra.Command{c.ledgerCmd(), c.emergencyCmd(), c.custodyCmd()}, c.exchangeCmds(), c.retentionCmds(), c.backupCmds())...),
+		term.In(term.Ledger, slices.Concat([]*cobra.Command{c.ledgerCmd()}, c.exchangeCmds(), c.retentionCmds())...),
 	)
 }

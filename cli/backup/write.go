@@ -1,4 +1,4 @@
-package record
+package backup
 
 import (
 	"archive/tar"

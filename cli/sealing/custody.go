@@ -1,4 +1,4 @@
-package record
+package sealing
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package record
+package backup
 
 import (
 	"cmp"
@@ -14,10 +14,6 @@ import (
 
 	"andon/cli/term"
 )
-
-func (c *command) backupCmds() []*cobra.Command {
-	return []*cobra.Command{c.backupCmd(), c.restoreBackupCmd()}
-}
 
 // owned explains a permission error: the data folder belongs to the user that Andon runs as.
 func (c *command) owned(err error) error {
