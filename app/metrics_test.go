@@ -97,7 +97,7 @@ func TestExposureCountsCallsThatWentToAFallback(t *testing.T) {
 			op, key := in.a.OperatorToken, in.d.CallerKey
 			in.command(op, http.MethodPost, "/signals", `{"type":"drift","source":"monitor","title":"drift"}`, nil)
 			in.expect("before the stop", 200, key, "sim-large")
-			in.command(op, http.MethodPost, "/corrections", `{"kind":"stop","params":{"fallback":"sim-small"},"scope":{"models":["sim-large"]},"reason":"r"}`, nil)
+			in.command(op, http.MethodPost, "/corrections", `{"kind":"stop","params":{"level":"L3"},"fallback":"sim-small","scope":{"models":["sim-large"]},"reason":"r"}`, nil)
 			in.expect("called", 200, key, "sim-small")
 			for range 2 {
 				in.expect("as a fallback", 200, key, "sim-large")

@@ -93,7 +93,7 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	roles := func(id, list string) {
 		w.good(w.token, "POST", "/operators/"+id+"/roles", `{"roles":[`+list+`],"reason":"r"}`, nil)
 	}
-	gone, demoted, stays := w.hire("ann", "responder"), w.hire("bea", "responder", "commander"), w.hire("cem", "responder")
+	gone, demoted, stays := w.hire("gus", "responder"), w.hire("bea", "responder", "commander"), w.hire("cem", "responder")
 	w.passwd(stays.Token, passphrase)
 	var session api.Session
 	w.good("", "POST", "/session", login("cem", passphrase), &session)
@@ -108,7 +108,7 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	w.good(w.token, "DELETE", "/operators/"+gone.ID+"?reason=left", "", nil)
 	roles(demoted.ID, `"responder","approver"`)
 	w.good(w.token, "DELETE", "/tokens/"+revoked.ID+"?reason=leaked", "", nil)
-	w.passwd(stays.Token, "another phrase of words")
+	w.good(stays.Token, "PUT", "/password", jsonText(api.NewPassword{Current: passphrase, Password: "another phrase of words"}), nil)
 	enrolled := w.enrol(fresh.Token)
 
 	for range 2 {

@@ -14,7 +14,7 @@ func TestAToldStreamWaitsForTheEndOfTheSweep(t *testing.T) {
 	p := newPlane(t)
 	g := p.start(startSim(t), toProvider(pr, ""))
 	const event = `data: {"choices":[{"index":0,"delta":{"content":"Hello."}}]}` + "\n\n"
-	st := openLate(t, g, "/v1/chat/completions", chat("sim-large", "x", `"stream":true`))
+	st := openLate(t, g, "/v1/chat/completions", chat("sim-large", "x", `,"stream":true`))
 	say <- event
 	st().next(t)
 	var c *call
@@ -26,7 +26,7 @@ func TestAToldStreamWaitsForTheEndOfTheSweep(t *testing.T) {
 	finishSweep := sync.OnceFunc(last.Unlock)
 	defer finishSweep()
 
-	p.issue(orderOf(`{"kind":"stop","params":{"fallback":"none"},"scope":{"models":["sim-large"]},"reason":"test"}`))
+	p.issue(orderOf(`{"kind":"stop","params":{"level":"L3"},"fallback":"none","scope":{"models":["sim-large"]},"reason":"test"}`))
 	if end := st().next(t); !strings.Contains(end, `"error"`) {
 		t.Fatalf("the caller got %s", end)
 	}
