@@ -84,7 +84,8 @@ type Control struct {
 	StepUp string `yaml:"step_up"`
 	// A file outside the data folder that remembers which data was erased, without its
 	// content, so that an older backup does not bring it back. Left out, it is the data
-	// folder's name followed by `.erasures`.
+	// folder's name followed by `.erasures`. A file beside it that ends in `.revocations` does the
+	// same for ended access.
 	Erasures string `yaml:"erasures"`
 	// The networks of proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` are believed.
 	TrustedProxies []string `yaml:"trusted_proxies"`

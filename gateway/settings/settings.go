@@ -66,7 +66,8 @@ type Gateway struct {
 	// stay in memory until evidence is taken.
 	SystemPrompts string `yaml:"system_prompts"`
 	// The secret from which pseudonyms of end users and addresses are made, at least 16 bytes
-	// and the same on all gateways. Left out, the control plane provides one.
+	// and the same on all gateways. Left out, the control plane provides one, or it is derived from
+	// `control.token`.
 	PseudonymKey string `yaml:"pseudonym_key"`
 	// The providers that models are served by.
 	Upstreams []Upstream `yaml:"upstreams"`
