@@ -96,33 +96,13 @@ func (s *Store) cancel(ctx context.Context, ask Ask, j *Job) {
 			return
 		}
 		if err == nil && status/100 == 2 {
-			state := j.StateOf(a.Status())
-			s.change(j, func() {
-				j.Stop, j.Correction, j.Error, j.Attempts, j.Status = order.StopCancelled, by, "", n, a.Status()
-				if j.State = order.WorkCancelling; state == order.WorkCancelled || a.Status() == "" {
-					j.State = order.WorkCancelled
-				}
-				j.next = time.Now().Add(s.Pace)
-			})
-			s.disk.log.Info("background job cancelled at its provider", "kind", j.Kind, "id", j.ID, "upstream", j.Upstream, "correction", by)
+			s.cancelled(j, a.Status(), by, n)
 			return
 		}
 	}
-	// The job may have ended by itself.
 	if j.Read != "" && (told || err == nil) {
-		seen, b, rerr := ask(ctx, j, http.MethodGet, j.Read)
-		if ctx.Err() != nil {
+		if s.lookUp(ctx, ask, j, told, status); ctx.Err() != nil {
 			return
-		}
-		switch {
-		case rerr == nil && seen == http.StatusOK:
-			s.Update(j, &b)
-		case rerr == nil && (seen == http.StatusNotFound || seen == http.StatusGone) && (told || status == seen):
-			s.change(j, func() {
-				if j.State, j.Status = order.WorkEnded, "not found"; !told {
-					j.Stop, j.Error = order.StopEnded, ""
-				}
-			})
 		}
 	}
 	s.change(j, func() {
@@ -138,4 +118,33 @@ func (s *Store) cancel(ctx context.Context, ask Ask, j *Job) {
 			j.Error = err.Error()
 		}
 	})
+}
+
+// cancelled notes that the provider has accepted attempt n to cancel a job for the correction by.
+func (s *Store) cancelled(j *Job, status, by string, n int) {
+	state := j.StateOf(status)
+	s.change(j, func() {
+		j.Stop, j.Correction, j.Error, j.Attempts, j.Status = order.StopCancelled, by, "", n, status
+		if j.State = order.WorkCancelling; state == order.WorkCancelled || status == "" {
+			j.State = order.WorkCancelled
+		}
+		j.next = time.Now().Add(s.Pace)
+	})
+	s.disk.log.Info("background job cancelled at its provider", "kind", j.Kind, "id", j.ID, "upstream", j.Upstream, "correction", by)
+}
+
+// lookUp asks the provider whether a job has ended. Unless the provider has accepted a cancellation
+// (told), refusal is the status with which it has refused one.
+func (s *Store) lookUp(ctx context.Context, ask Ask, j *Job, told bool, refusal int) {
+	switch status, a, err := ask(ctx, j, http.MethodGet, j.Read); {
+	case err != nil || ctx.Err() != nil:
+	case status == http.StatusOK:
+		s.Update(j, &a)
+	case (status == http.StatusNotFound || status == http.StatusGone) && (told || status == refusal):
+		s.change(j, func() {
+			if j.State, j.Status = order.WorkEnded, "not found"; !told {
+				j.Stop, j.Error = order.StopEnded, ""
+			}
+		})
+	}
 }

@@ -155,45 +155,24 @@ func (f *Fleet) open() {
 	f.l.turn.Store(t)
 }
 
-// Tick advances the rounds as far as possible, and returns the messages to send. hungry
+// Tick advances the rounds as far as possible, and returns the messages to send. waiting
 // reports that a call waits for the next round. Call it at least every [Pace], and every 10 ms
 // while [Fleet.Busy].
 func (f *Fleet) Tick(now int64, waiting bool) (words []Word) {
 	words = f.live(now)
-	lonely := true
-	for _, p := range f.peers {
-		if p.live && f.lived-p.heard > int64(Silent) {
-			p.live = false
-		}
-		if p.live {
-			lonely = false
-		} else if p.heard != 0 && f.lived-p.heard > int64(lost) {
-			f.forget(p)
-		}
+	lonely := f.dropSilent()
+	if f.lived-f.started >= int64(Silent) {
+		f.expectNone()
 	}
 	if !f.begun && f.lived-f.started >= int64(alone) {
 		f.begun = true
 		f.open()
 	}
-	if f.lived-f.started >= int64(Silent) {
-		f.expectNone()
+	if lonely && f.begun && f.l.turn.Load().n > 1 {
+		f.open()
 	}
-	if lonely {
-		if t := f.l.turn.Load(); f.begun && t.n > 1 {
-			f.open()
-		}
-	}
-	if !f.closed {
-		age := f.lived - f.since
-		due := age >= int64(pause) || age >= int64(Pace) && (f.retell || f.l.dirty.Load() != nil)
-		if !lonely {
-			due = due || age >= int64(hurry) && (waiting || f.retell || f.ahead())
-		} else {
-			due = age >= int64(pause)
-		}
-		if due {
-			words = append(words, f.close(now)...)
-		}
+	if !f.closed && f.due(lonely, waiting) {
+		words = append(words, f.close(now)...)
 	}
 	if f.closed && f.lived-f.since >= int64(patience) {
 		for _, p := range f.peers {
@@ -215,6 +194,20 @@ func (f *Fleet) Tick(now int64, waiting bool) (words []Word) {
 		}
 	}
 	return words
+}
+
+// due reports whether the open round has lasted long enough.
+func (f *Fleet) due(lonely, waiting bool) bool {
+	switch age := time.Duration(f.lived - f.since); {
+	case age >= pause:
+		return true
+	case lonely:
+		return false
+	case age >= Pace && f.l.dirty.Load() != nil:
+		return true
+	default:
+		return age >= hurry && (waiting || f.retell || f.ahead())
+	}
 }
 
 // ask requests the messages that were not received from a gateway.
@@ -432,26 +425,31 @@ func (f *Fleet) Take(w Word, now int64) (words []Word) {
 			}
 			return append(words, f.Tick(now, false)...)
 		}
-		if w.Round != p.part {
-			p.part, p.parts = w.Round, map[int]bool{}
-		}
-		if !p.parts[w.Part] {
-			p.parts[w.Part] = true
-			for i := range w.Counts {
-				f.hear(p, &w.Counts[i], now)
-			}
-		}
-		if len(p.parts) >= w.Parts {
-			p.round, p.parts = w.Round, nil
-			p.late = p.late && p.round < f.round
-			if w.All {
-				f.arrived(name)
-			}
-		}
+		f.takePart(p, &w, now)
 	}
 	if p.round > f.round {
 		f.round = p.round
 		words = append(words, f.close(now)...)
 	}
 	return append(words, f.Tick(now, false)...)
+}
+
+// takePart stores the claims in one message of a round that p has closed.
+func (f *Fleet) takePart(p *peer, w *Word, now int64) {
+	if w.Round != p.part {
+		p.part, p.parts = w.Round, map[int]bool{}
+	}
+	if !p.parts[w.Part] {
+		p.parts[w.Part] = true
+		for i := range w.Counts {
+			f.hear(p, &w.Counts[i], now)
+		}
+	}
+	if len(p.parts) >= w.Parts {
+		p.round, p.parts = w.Round, nil
+		p.late = p.late && p.round < f.round
+		if w.All {
+			f.arrived(p.name)
+		}
+	}
 }

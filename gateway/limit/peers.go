@@ -53,3 +53,18 @@ func (f *Fleet) Known() []string {
 	slices.Sort(names)
 	return names
 }
+
+// dropSilent leaves out the gateways that have sent nothing for [Silent], and reports whether none
+// is left.
+func (f *Fleet) dropSilent() (lonely bool) {
+	lonely = true
+	for _, p := range f.peers {
+		silence := f.lived - p.heard
+		if p.live = p.live && silence <= int64(Silent); p.live {
+			lonely = false
+		} else if p.heard != 0 && silence > int64(lost) {
+			f.forget(p)
+		}
+	}
+	return lonely
+}
