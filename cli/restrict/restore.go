@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -78,53 +79,7 @@ custody stay there, and revoked keys stay revoked.`,
 			default:
 				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "give the corrections to restore in stages, or the state to restore")
 			}
-			cl, limit, err := c.Waiter(wait)
-			if err != nil {
-				return err
-			}
-			if c.Interactive && !yes && !preview && c.Output != "json" {
-				first := map[string]any{"reason": reason, "preview": true}
-				for _, k := range []string{"before", "revision", "at"} {
-					if v, ok := ask[k]; ok {
-						first[k] = v
-					}
-				}
-				var v api.Restored
-				if err := cl.Do(cmd.Context(), http.MethodPost, "/restore", nil, first, &v); err != nil {
-					return err
-				}
-				c.printRestored(&v, false)
-				if !c.Confirm("Go on?") {
-					c.Printf("nothing was done\n")
-					return term.Exits(term.ExitFailed, "not confirmed")
-				}
-			}
-			sent := time.Now()
-			var v api.Restored
-			if err := cl.Do(cmd.Context(), http.MethodPost, "/restore"+term.BreakGlassQuery(glass), nil, ask, &v); err != nil {
-				return err
-			}
-			moved := slices.Concat(v.Lift, v.Reinstate, v.Change)
-			if c.Output == "json" {
-				if preview || len(moved) == 0 {
-					return c.JSON(v)
-				}
-				return c.restoredJSON(cmd.Context(), cl, &v, moved[0].ID, sent, limit)
-			}
-			c.printRestored(&v, !preview)
-			if preview {
-				c.Printf("nothing was done\n")
-				return nil
-			}
-			if !v.Done {
-				c.Printf("NOT the exact state: something else changed at the same time; look: andon corrections\n")
-			}
-			if len(moved) == 0 {
-				return nil
-			}
-			err = c.Settle(cmd.Context(), cl, moved[0].ID, sent, limit, term.Outcome{Told: true, Undo: undoRestore(&v)}) // one revision: where one is in effect, all are
-			c.Next(cmd.Context(), v.Incidents...)
-			return err
+			return c.restoreState(cmd.Context(), ask, wait, yes, glass)
 		},
 	}
 	f := cmd.Flags()
@@ -139,6 +94,54 @@ custody stay there, and revoked keys stay revoked.`,
 	term.AddBreakGlass(cmd, &glass)
 	term.AddWait(cmd, &wait)
 	return cmd
+}
+
+// restoreState returns to the earlier state that ask names. In a terminal it first shows what that does.
+func (c restorer) restoreState(ctx context.Context, ask map[string]any, wait string, yes, glass bool) error {
+	preview := ask["preview"] == true
+	cl, limit, err := c.Waiter(wait)
+	if err != nil {
+		return err
+	}
+	if c.Interactive && !yes && !preview && c.Output != "json" {
+		first := maps.Clone(ask)
+		first["preview"] = true
+		var v api.Restored
+		if err := cl.Do(ctx, http.MethodPost, "/restore", nil, first, &v); err != nil {
+			return err
+		}
+		c.printRestored(&v, false)
+		if !c.Confirm("Go on?") {
+			c.Printf("nothing was done\n")
+			return term.Exits(term.ExitFailed, "not confirmed")
+		}
+	}
+	sent := time.Now()
+	var v api.Restored
+	if err := cl.Do(ctx, http.MethodPost, "/restore"+term.BreakGlassQuery(glass), nil, ask, &v); err != nil {
+		return err
+	}
+	moved := slices.Concat(v.Lift, v.Reinstate, v.Change)
+	if c.Output == "json" {
+		if preview || len(moved) == 0 {
+			return c.JSON(v)
+		}
+		return c.restoredJSON(ctx, cl, &v, moved[0].ID, sent, limit)
+	}
+	c.printRestored(&v, !preview)
+	if preview {
+		c.Printf("nothing was done\n")
+		return nil
+	}
+	if !v.Done {
+		c.Printf("NOT the exact state: something else changed at the same time; look: andon corrections\n")
+	}
+	if len(moved) == 0 {
+		return nil
+	}
+	err = c.Settle(ctx, cl, moved[0].ID, sent, limit, term.Outcome{Told: true, Undo: undoRestore(&v)}) // one revision: where one is in effect, all are
+	c.Next(ctx, v.Incidents...)
+	return err
 }
 
 // restoredJSON waits as settle does, and prints the restoration with its effect.

@@ -72,45 +72,8 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 		return slices.Index(incident.TimeNames, a.Name) - slices.Index(incident.TimeNames, b.Name)
 	})
 	for _, f := range b.Family(in.ID) {
-		if !b.Sees(r, f) {
-			continue
-		}
-		from := ""
-		if f != in {
-			from = f.ID
-			v.Decisions += f.Decisions
-		}
-		for _, a := range f.Attachments {
-			m := f.MarkingOf(a.Entry)
-			if !f.Reads(r, a.Entry) {
-				continue
-			}
-			tlp := v.TLP
-			if m != nil && m.TLP != "" {
-				tlp = m.TLP
-			}
-			v.Attachments = append(v.Attachments, api.Attachment{Attachment: a, TLP: tlp, Incident: f.ID})
-		}
-		for _, l := range f.Corrections {
-			x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
-			if rec := s.Corrections[l.ID]; rec != nil {
-				x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction), rec.StateAt(early)
-				if x.Verified = s.Verdicts.Of(l.ID).State; x.State == "active" {
-					x.Verified = fleet.RecordedVerdict(s, l.ID).State
-				}
-			}
-			v.Corrections = append(v.Corrections, x)
-		}
-		for _, id := range f.Cases {
-			if k := b.Case(id); b.SeesCase(r, k) {
-				v.Cases = append(v.Cases, id)
-				v.Signals += int(c.Inbox.Counts.Activity(b, k).Signals)
-			}
-		}
-		for _, seq := range f.Entries {
-			if b.Tells(r, f, seq) {
-				v.Entries++
-			}
+		if b.Sees(r, f) {
+			c.addContents(&v, r, f, early)
 		}
 	}
 	v.Version, v.Viewers = in.Entries[len(in.Entries)-1], c.Hub.Viewers(in.ID)
@@ -118,6 +81,49 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 		v.Missing = b.Open(in, nil, factsOf(s, in, early))
 	}
 	return v
+}
+
+// addContents adds to the view of an incident what the reader may see in f: that incident itself, or
+// one that was merged into it.
+func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.Incident, early time.Time) {
+	s, b := c.State, c.State.Book()
+	from := ""
+	if f.ID != v.ID {
+		from = f.ID
+		v.Decisions += f.Decisions
+	}
+	for _, a := range f.Attachments {
+		m := f.MarkingOf(a.Entry)
+		if !f.Reads(r, a.Entry) {
+			continue
+		}
+		tlp := v.TLP
+		if m != nil && m.TLP != "" {
+			tlp = m.TLP
+		}
+		v.Attachments = append(v.Attachments, api.Attachment{Attachment: a, TLP: tlp, Incident: f.ID})
+	}
+	for _, l := range f.Corrections {
+		x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
+		if rec := s.Corrections[l.ID]; rec != nil {
+			x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction), rec.StateAt(early)
+			if x.Verified = s.Verdicts.Of(l.ID).State; x.State == "active" {
+				x.Verified = fleet.RecordedVerdict(s, l.ID).State
+			}
+		}
+		v.Corrections = append(v.Corrections, x)
+	}
+	for _, id := range f.Cases {
+		if k := b.Case(id); b.SeesCase(r, k) {
+			v.Cases = append(v.Cases, id)
+			v.Signals += int(c.Inbox.Counts.Activity(b, k).Signals)
+		}
+	}
+	for _, seq := range f.Entries {
+		if b.Tells(r, f, seq) {
+			v.Entries++
+		}
+	}
 }
 
 // viewSignal returns a signal, with its case only if the reader may see that.

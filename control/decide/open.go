@@ -173,47 +173,51 @@ func (c *Service) settleOptions(d *incident.DecisionOpened, now time.Time) error
 		} else if corrections += n; corrections > incident.MaxInDecision {
 			return api.BadField("options", fmt.Sprintf("apply and lift more than %d corrections", incident.MaxInDecision))
 		}
-		for j := range o.Apply {
-			at := fmt.Sprintf("%sapply[%d].", field, j)
-			if o.Apply[j].Incident != "" {
-				return api.BadField(at+"incident", "leave it out: the decision's own incident is used")
-			}
-			if o.For > 0 && !o.Apply[j].ExpiresAt.IsZero() {
-				return api.BadField(field+"for", "is another way to write expires_at; give one of the two")
-			}
-			c.RLock()
-			cor := asOption(c.State, d, o, o.Apply[j], d.Deadline)
-			c.RUnlock()
-			err := c.preview.Validate(&cor)
-			if err == nil {
-				_, err = c.preview.Check(cor, now)
-			}
-			if err != nil {
-				return underField(err, at)
-			}
+		if err := c.checkOption(d, o, field, now); err != nil {
+			return err
 		}
-		for j, id := range o.Lift {
-			c.RLock()
-			_, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
-			c.RUnlock()
-			if err != nil {
-				return underField(err, fmt.Sprintf("%slift[%d]", field, j))
-			}
+	}
+	return nil
+}
+
+// checkOption checks what an option applies, lifts and restores. field is its path, with a final dot.
+func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, field string, now time.Time) error {
+	for j := range o.Apply {
+		at := fmt.Sprintf("%sapply[%d].", field, j)
+		if o.Apply[j].Incident != "" {
+			return api.BadField(at+"incident", "leave it out: the decision's own incident is used")
 		}
-		if r := o.Restore; r != nil {
-			n := 0
-			for _, given := range []bool{r.Revision != nil, !r.At.IsZero(), r.Before != ""} {
-				if given {
-					n++
-				}
-			}
-			if n != 1 {
-				return api.BadField(field+"restore", "give exactly one of revision, at and before", "revision", "at", "before")
-			}
-			if _, err := c.correct.Past(&api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
-				return underField(err, field+"restore.")
-			}
+		if o.For > 0 && !o.Apply[j].ExpiresAt.IsZero() {
+			return api.BadField(field+"for", "is another way to write expires_at; give one of the two")
 		}
+		c.RLock()
+		cor := asOption(c.State, d, o, o.Apply[j], d.Deadline)
+		c.RUnlock()
+		err := c.preview.Validate(&cor)
+		if err == nil {
+			_, err = c.preview.Check(cor, now)
+		}
+		if err != nil {
+			return underField(err, at)
+		}
+	}
+	for j, id := range o.Lift {
+		c.RLock()
+		_, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
+		c.RUnlock()
+		if err != nil {
+			return underField(err, fmt.Sprintf("%slift[%d]", field, j))
+		}
+	}
+	r := o.Restore
+	if r == nil {
+		return nil
+	}
+	if given := slices.DeleteFunc([]bool{r.Revision != nil, !r.At.IsZero(), r.Before != ""}, func(is bool) bool { return !is }); len(given) != 1 {
+		return api.BadField(field+"restore", "give exactly one of revision, at and before", "revision", "at", "before")
+	}
+	if _, err := c.correct.Past(&api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
+		return underField(err, field+"restore.")
 	}
 	return nil
 }
