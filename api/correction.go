@@ -91,6 +91,7 @@ type ChangeAsk struct {
 	ReviewBy  time.Time           `json:"review_by,omitzero"`                        // when an operator looks at it again, for extend
 	Except    *correction.Scope   `json:"except,omitzero"`                           // callers to spare, for except
 	FromScope bool                `json:"from_scope,omitzero"`                       // for except: take its users out of the scope
+	Also      []string            `json:"also,omitempty"`                            // for lift: ids of corrections that the same command lifts
 }
 
 // ChangePreview says what a change would do. Nothing was changed.

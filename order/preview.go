@@ -28,6 +28,7 @@ type Preview struct {
 	Changed   int64 `json:"changed"`          // served, but not as asked
 	Undecided int64 `json:"undecided"`        // requests for which the recorded data does not suffice to decide
 	Already   int64 `json:"already"`          // of Requests: already refused, limited or cut by another correction
+	Maybe     int64 `json:"maybe,omitzero"`   // with Others, of Requests: not in Already, but under limits, filters or clamps on sessions of other corrections
 	Others    bool  `json:"others,omitempty"` // the correction is in force, and Already counts what other corrections refuse now; earlier gateways do not send it
 
 	LiveStreams int64 `json:"live_streams"` // running requests that it would end now

@@ -81,7 +81,10 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 	for name, v := range body {
 		ask[name] = v
 	}
-	for _, id := range ids {
+	for i, id := range ids {
+		if do == "lift" && len(ids) > 1 {
+			ask["also"] = slices.Concat(ids[:i], ids[i+1:])
+		}
 		path := "/corrections/" + url.PathEscape(id)
 		if c.Output == "json" {
 			var raw map[string]any
@@ -145,9 +148,13 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 		row("it reaches", r.Requests, "")
 		if r.Requests != nil {
 			row("  refused by others, too", r.Already, "")
-			if r.Already != nil {
-				free := *r.Requests - *r.Already
-				row("  served again", &free, "")
+			switch {
+			case r.Already == nil:
+			case r.Maybe == nil:
+				row("  served again", new(*r.Requests-*r.Already), "")
+			default:
+				row("  limited or filtered", r.Maybe, s.dim("by others, which may refuse them"))
+				row("  served again, at least", new(*r.Requests-*r.Already-*r.Maybe), "")
 			}
 		}
 		s.counts(r, row)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -37,7 +38,9 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	const reason = "preview" // required, but not stored
 	id := cl.R.PathValue("id")
 	run, ok := map[string]func(ctx context.Context) error{
-		"lift": func(ctx context.Context) error { return c.Lift(ctx, cl.Op, id, reason, glass) },
+		"lift": func(ctx context.Context) error {
+			return c.LiftAll(ctx, cl.Op, append([]string{id}, ask.Also...), reason, glass)
+		},
 		"extend": func(ctx context.Context) error {
 			return c.Extend(ctx, cl.Op, id, api.Extend{Reason: reason, ExpiresAt: ask.ExpiresAt, For: ask.For, ReviewBy: ask.ReviewBy})
 		},
@@ -56,6 +59,8 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		return api.BadField("do", fmt.Sprintf("%q is not a change of a correction", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify")
 	case (ask.Do == "except") != (ask.Except != nil):
 		return api.BadField("except", "says whom to spare; it belongs to except, and to no other change")
+	case len(ask.Also) > 0 && ask.Do != "lift":
+		return api.BadField("also", "belongs to lift, and to no other change")
 	}
 	c.RLock()
 	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
@@ -95,6 +100,9 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	}
 	if v.Now.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
 		return err
+	}
+	if n := v.Now.Reach; len(ask.Also) > 0 && n.Already != nil && (*n.Already > 0 || n.Maybe != nil) { // gateways count those that are lifted with it
+		n.Already, n.Maybe, n.Unknown = nil, nil, append(n.Unknown, othersUnknown)
 	}
 	if v.Command.Outcome == core.WouldRefuse || ask.Do != "except" && (ask.Do != "share" || v.Next.Share == v.Now.Share) {
 		return cl.Reply(http.StatusOK, v)
@@ -146,7 +154,18 @@ func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []a
 		case ask.Do == "ratify" && lead.Ratification.Pending() && fleet.Lapses(s, lead):
 			drafts = DraftLifted(s, lead, "preview", c.EarliestNow())
 		}
-		out = Changes(names, s, cl.Op, drafts, c.EarliestNow())
+		own := len(drafts)
+		for _, other := range ask.Also {
+			if o, err := callers.ActiveCorrection(s, other, c.EarliestNow()); err == nil {
+				drafts = append(drafts, NotYetLifted(drafts, DraftLifted(s, o, "preview", c.EarliestNow()))...)
+			}
+		}
+		out = slices.DeleteFunc(Changes(names, s, cl.Op, drafts, c.EarliestNow()), func(x api.ActChange) bool { // the others have their own previews
+			return slices.ContainsFunc(drafts[own:], func(d core.Draft) bool {
+				b, ok := d.Body.(entry.ChangedBody)
+				return ok && b.ID == x.Subject
+			})
+		})
 		return nil, nil
 	})
 	return out, err
@@ -166,6 +185,8 @@ func afterChange(b *entry.ChangedBody, v api.Standing) api.Standing {
 	return v
 }
 
+const othersUnknown = "how much of it other corrections refuse"
+
 // reachNow previews a correction in force. If it consists of several parts, each part is
 // previewed for what other corrections already refuse, since the parts do not restrict each
 // other.
@@ -175,13 +196,14 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 		return &v, err
 	}
 	if !v.Others {
-		v.Already, v.Unknown = nil, append(v.Unknown, "how much of it other corrections refuse")
+		v.Already, v.Maybe, v.Unknown = nil, nil, append(v.Unknown, othersUnknown)
 		return &v, nil
 	}
 	if len(parts) == 1 {
 		return &v, nil
 	}
-	*v.Already = 0
+	*v.Already, v.Maybe = 0, nil
+	var maybe int64
 	for i := range parts {
 		p, err := c.preview.Preview(ctx, &parts[i])
 		if err != nil {
@@ -189,6 +211,10 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 		}
 		if p.Already != nil {
 			*v.Already += *p.Already
+		}
+		if p.Maybe != nil {
+			maybe += *p.Maybe
+			v.Maybe = &maybe
 		}
 	}
 	return &v, nil

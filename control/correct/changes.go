@@ -195,7 +195,7 @@ func back(n *fleet.ModelNames, cor *correction.Correction, after []*correction.C
 	case len(rest.All) > 1:
 		then = "not served yet: " + entry.Few(rest.All) + " refuse the same callers"
 	case len(rest.Some) > 0:
-		then += "; some of these calls are still refused by " + entry.Few(rest.Some)
+		then += "; some or all of these calls are still refused by " + entry.Few(rest.Some)
 	}
 	return then, still
 }

@@ -122,7 +122,7 @@ func (m *Merged) Add(p *order.Preview) {
 	}
 	m.Recorded, m.Lost, m.LiveStreams = m.Recorded+p.Recorded, m.Lost+p.Lost, m.LiveStreams+p.LiveStreams
 	m.Requests, m.Reached, m.Undecided, m.Already = m.Requests+p.Requests, m.Reached+p.Reached, m.Undecided+p.Undecided, m.Already+p.Already
-	m.Refused, m.Limited, m.Changed = m.Refused+p.Refused, m.Limited+p.Limited, m.Changed+p.Changed
+	m.Refused, m.Limited, m.Changed, m.Maybe = m.Refused+p.Refused, m.Limited+p.Limited, m.Changed+p.Changed, m.Maybe+p.Maybe
 	if m.users[p.Pseudonyms] == nil {
 		m.users[p.Pseudonyms] = &order.Sketch{}
 	}
@@ -214,6 +214,9 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 		cov.Basis = "recorded traffic and running requests"
 		v.Requests, v.Reached, v.Refused, v.Limited, v.Changed = &m.Requests, &m.Reached, &m.Refused, &m.Limited, &m.Changed
 		v.Undecided, v.Already = &m.Undecided, &m.Already
+		if m.Maybe > 0 {
+			v.Maybe = &m.Maybe
+		}
 		share := Part(m.Requests, m.Recorded)
 		v.ShareOfTraffic = &share
 		m.dependants(v)

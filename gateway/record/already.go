@@ -54,21 +54,21 @@ func (r *Recorder) inForce(b Beside, lists correction.Lists, but string) *correc
 // already reports whether the corrections in force refuse a call that was refused, limited or
 // ended when it was recorded. If a filter or a limit applies to it, it counts as refused,
 // since it is unknown which of them acted then. If the previewed correction is itself in
-// force, already reports for every call whether other corrections refuse it now.
-func (w *worker) already(p *profile, x *row) bool {
+// force, already reports for every call whether other corrections refuse it now, or else may.
+func (w *worker) already(p *profile, x *row) (refused, may bool) {
 	if !w.p.itself && x.outcome != Refused && x.outcome != Limited && x.outcome != Cut {
-		return false
+		return false, false
 	}
 	inForce := w.p.inForce()
 	if inForce == nil {
-		return true
+		return !w.p.itself, w.p.itself
 	}
 	w.req = p.req
 	x.fill(&w.req, w.users[:])
 	v := &w.verdict
 	inForce.Decide(&w.req, w.p.now, v)
 	if w.p.itself {
-		return !v.Allowed()
+		return !v.Allowed(), v.Allowed() && len(v.Limits)+len(v.Filters)+len(v.Sessions)+len(v.Guards) > 0
 	}
-	return !v.Allowed() || len(v.Limits)+len(v.Filters)+len(v.Sessions)+len(v.Strips)+len(v.Guards)+len(v.Pins) > 0
+	return !v.Allowed() || len(v.Limits)+len(v.Filters)+len(v.Sessions)+len(v.Strips)+len(v.Guards)+len(v.Pins) > 0, false
 }

@@ -100,6 +100,7 @@ type worker struct {
 	total, oldest, latest int64
 	effects               [refused + 1]int64
 	stopped               int64 // affected calls that are refused, limited or ended without the correction, too
+	maybe                 int64 // others that may be
 	unknown               []int64
 	byProfile             map[*profile]*tally
 	distinct              order.Sketch // users
@@ -186,8 +187,10 @@ func (w *worker) count(e effect, t *tally, p *profile, x *row) {
 		return
 	}
 	t.touched++
-	if w.already(p, x) {
+	if refused, may := w.already(p, x); refused {
 		w.stopped++
+	} else if may {
+		w.maybe++
 	}
 	for i := range x.written() {
 		w.distinct.Add(x.user(i))
@@ -286,7 +289,7 @@ func rewritten(v *correction.Verdict, q *correction.Request) bool {
 func (w *worker) merge(o *worker) {
 	w.total += o.total
 	w.oldest, w.latest = min(w.oldest, o.oldest), max(w.latest, o.latest)
-	w.stopped += o.stopped
+	w.stopped, w.maybe = w.stopped+o.stopped, w.maybe+o.maybe
 	w.measured += o.measured
 	w.unnamed += o.unnamed
 	w.linked = append(w.linked, o.linked...)
@@ -319,7 +322,7 @@ func (w *worker) report(out *order.Preview) {
 	out.Refused, out.Limited, out.Changed, out.Undecided = e[refused], e[limited], e[changed], e[undecided]
 	out.Requests = out.Refused + out.Limited + out.Changed
 	out.Reached = out.Requests + out.Undecided + e[reached]
-	out.Already = w.stopped
+	out.Already, out.Maybe = w.stopped, w.maybe
 	out.Users, out.Peaks = w.distinct, w.peaks
 	models, orgs, keys := map[string]*order.Reach{}, map[string]*order.Reach{}, map[string]*order.Reach{}
 	for p, t := range w.byProfile {

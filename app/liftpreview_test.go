@@ -1,0 +1,30 @@
+package app
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// The preview of a lift promises no call that other corrections may refuse, and does not count on
+// those that the same command lifts.
+func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
+	in := install(t)
+	for range 4 {
+		in.expect("recorded", 200, in.d.CallerKey, "sim-large")
+	}
+	for _, c := range []string{
+		`"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h"},"scope":{"orgs":["acme"]}`,
+		`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]}`,
+	} {
+		in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{`+c+`,"reason":"r"}`, nil)
+	}
+	if out := in.printed("lift", "c-2", "--preview"); !regexp.MustCompile(`(?s)filtered +4 .*at least +0\b.*in force: c-1`).MatchString(out) {
+		t.Errorf("under a limit:\n%s", out)
+	}
+	out := in.printed("lift", "c-1", "c-2", "--preview")
+	if strings.Contains(out, "not served yet") || strings.Contains(out, "in force: c-") || strings.Count(out, "served again: org acme") != 1 || regexp.MustCompile(`served again.* 0\b`).MatchString(out) {
+		t.Errorf("both together:\n%s", out)
+	}
+}
