@@ -132,13 +132,19 @@ func readyProgress(s *api.RunStepState, now time.Time) (mark, where string) {
 
 // printContainment prints the corrections of a temporary containment, and the decision about it.
 func (c *command) printContainment(r *api.Run, now time.Time) {
+	over := len(r.Corrections) > 0
 	for _, k := range r.Corrections {
-		c.Printf("  %s  %s  ends %s\n", k.ID, k.State, term.Until(k.ExpiresAt, now))
+		ends := ""
+		if k.State == "active" || k.State == "scheduled" {
+			over, ends = false, "  ends "+term.Until(k.ExpiresAt, now)
+		}
+		c.Printf("  %s  %s%s\n", k.ID, k.State, ends)
 	}
 	g := r.StopGap
 	switch due := term.Until(g.DecideBy, now); {
 	case g.Choice != "":
 		c.Printf("decided: %s\n", g.Choice)
+	case over: // nothing is left to decide
 	case g.Overdue:
 		c.Printf("OVERDUE: a decision was due %s; it stays in force until an operator decides\n", due)
 	case g.Then == "lapse":
