@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"golang.org/x/mod/sumdb/note"
 
@@ -22,6 +23,7 @@ import (
 
 // History is the content of a verified export.
 type History struct {
+	Last time.Time // of the last entry
 	// Extract is set for the export of an incident. No state can be computed from a part of a
 	// ledger, so its entries have their type and body as text, and operators only their ids.
 	Extract bool
@@ -81,6 +83,7 @@ var credentials = []string{entry.TypeSession, entry.TypeSessionEnded, entry.Type
 
 // add folds the next entry.
 func (h *History) add(e ledger.Entry) error {
+	h.Last = e.At
 	s := h.state
 	if _, err := s.Fold(e); err != nil {
 		return fmt.Errorf("the export is sound, but this release cannot read entry %d (%s), which a later one may have written: %w", e.Seq, e.Type, err)

@@ -27,7 +27,7 @@ func (c *command) ledgerVerifyCmd() *cobra.Command {
 	var data, file, key string
 	var a assurance
 	cmd := &cobra.Command{
-		Use: "verify", Short: "Verify the whole ledger; reports the first bad entry", Args: cobra.NoArgs,
+		Use: "verify [EXPORT]", Short: "Verify the whole ledger; reports the first bad entry", Args: cobra.MaximumNArgs(1),
 		Long: `Verify the whole ledger; the first bad entry is reported. On the control plane's machine it
 reads the data folder. On another machine, where there is none, it reads the ledger from the
 control plane and checks it here; give the public key that you keep with --public-key.
@@ -42,7 +42,13 @@ the list on another machine.`,
   andon ledger verify --witness gw-1.key --witness gw-2.key --quorum 2
   andon ledger verify --export record.jsonl --public-key ledger.key.pub
   andon ledger verify --server https://andon.example.com:7070 --public-key ledger.key.pub`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				if a.export != "" {
+					return term.Usagef("andon ledger verify record.jsonl --public-key ledger.key.pub", "give one export, with or without --export")
+				}
+				a.export = args[0]
+			}
 			if a.export != "" && (file != "" || data != "") {
 				return term.Usagef("andon ledger verify --export record.jsonl --public-key ledger.key.pub", "--export cannot be used with --ledger or --data")
 			}

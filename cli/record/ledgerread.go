@@ -39,16 +39,17 @@ the opening of the incident, the decision, who asked and who approved, and the c
 				return err
 			}
 			if about == "" {
-				return c.printHistory(h.All(), h.Extract)
+				return c.printHistory(h.All(), h)
 			}
 			if h.Extract {
 				return term.Usagef("leave out --about", "%s has only one incident; --about needs the file of andon ledger export", args[0])
 			}
 			entries := h.About(about)
 			if len(entries) == 0 {
-				return fmt.Errorf("there is no entry about %q in %s; give the id of a decision, correction, approval, run, incident, case or signal", about, args[0])
+				return fmt.Errorf("there is no entry about %q in %s, which ends at %s; give the id of a decision, correction, approval, run, incident, case or signal",
+					about, args[0], h.Last.UTC().Format(time.RFC3339))
 			}
-			return c.printHistory(entries, false)
+			return c.printHistory(entries, h)
 		},
 	}
 	cmd.Flags().StringVar(&key, "public-key", "", "`file` of the ledger's public key (required)")
@@ -76,7 +77,7 @@ func (c *command) readExport(ctx context.Context, path, key string) (*history.Hi
 	return h, err
 }
 
-func (c *command) printHistory(entries []api.LogEntry, extract bool) error {
+func (c *command) printHistory(entries []api.LogEntry, h *history.History) error {
 	if c.Output == "json" {
 		return c.JSON(api.Log{Entries: entries})
 	}
@@ -86,8 +87,10 @@ func (c *command) printHistory(entries []api.LogEntry, extract bool) error {
 	}
 	term.Table(c.Stdout, rows)
 	c.Printf("sound: each of these entries is as it was signed\n")
-	if extract {
+	if h.Extract {
 		c.Printf("note: only the whole ledger has the names of operators, and shows whether an entry was left out\n")
+	} else {
+		c.Printf("note: %s\n", endsAt(h.Last))
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"time"
 
 	"golang.org/x/mod/sumdb/note"
 
@@ -92,8 +93,13 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 	}
 	var done func()
 	o.Progress, done = c.progress()
+	var last time.Time
+	o.Each = func(e ledger.Entry) error { last = e.At; return nil }
 	report, err := ledger.VerifyExport(ctx, in, v, o)
 	done()
+	if err == nil && a.export != "" && o.Trusted == nil {
+		report.Notes = append(report.Notes, endsAt(last))
+	}
 	var bad *ledger.Fault
 	if err != nil && !errors.As(err, &bad) {
 		return err
@@ -103,6 +109,12 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 		c.Printf("  %s is incomplete: copy it again, or export it again: andon ledger export -f NEW-FILE\n", cmp.Or(a.export, "the answer"))
 	}
 	return err
+}
+
+// endsAt says what an export whose last entry is of that time does not prove.
+func endsAt(last time.Time) string {
+	return "nothing is missing up to the last entry, of " + last.UTC().Format(time.RFC3339) + ". The ledger may have later ones: " +
+		"only a recent checkpoint from another source shows that (andon ledger verify --checkpoint)"
 }
 
 // converted says what shows that a file was saved again as text; "" if nothing does.

@@ -121,6 +121,7 @@ type verifier struct {
 	cosigned int64        // entries covered by a checkpoint with a quorum of cosignatures; -1: none
 	unknown  []string     // signatures by unknown keys
 	personal int
+	last     string // time of the last entry, in JSON
 }
 
 // succession is the body of an entry that names a new key of the ledger.
@@ -287,6 +288,7 @@ func (v *verifier) entry(line []byte) error {
 	if e.Seq != v.size {
 		return bad("entry %d: there is an entry with the number %d in its place", v.size, e.Seq)
 	}
+	v.last = string(e.At)
 	head, tail := fmt.Sprintf(`{"actor":%s,"at":%s,"`, e.Actor, e.At), fmt.Sprintf(`,"seq":%d,"type":%s}`, e.Seq, e.Type)
 	if len(e.Personal) > 0 {
 		tail = `,"personal":["` + strings.Join(e.Personal, `","`) + `"]` + tail
@@ -460,6 +462,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 		return fail(err)
 	}
 	fmt.Fprintf(stdout, "sound: %d entries, signed by %s\nroot %s\npersonal values as committed to: %d\n", v.size, v.log.Name(), v.root(), v.personal)
+	fmt.Fprintf(stdout, "nothing is missing up to the last entry, of %s; the ledger may have later ones\n", strings.Trim(v.last, `"`))
 	if len(v.rekeyed) > 0 {
 		fmt.Fprintf(stdout, "its current key is not the one given but %08x, named in entry %d\n", v.log.KeyHash(), v.rekeyed[len(v.rekeyed)-1])
 	}
