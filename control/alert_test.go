@@ -549,7 +549,7 @@ func TestWhatAlertsAreAbout(t *testing.T) {
 		"token":          {entry.TypeAPIRevoked, "op-1", entry.APIRevokedBody{ID: "t-1", Reason: "lost"}, "revoked ann revoked the token t-1: lost "},
 		"credential":     {entry.TypeCredRevoked, "op-1", entry.CredRevokedBody{ID: "cr-1", Gateway: "gw-1", Reason: "stolen"}, "revoked ann revoked the credential cr-1 of gw-1: stolen "},
 		"signing key":    {entry.TypeKeyRevoked, "op-1", entry.DistrustedBody{Key: "ok-1", Reason: "stolen"}, "revoked ann revoked the signing key ok-1: stolen "},
-		"gateways":       {entry.TypeGatewayAlarmed, core.System, entry.GatewayBody{About: state.TroubleRefused, Gateways: []string{"a", "b", "c", "d", "e"}, Detail: "no"}, "gateway a, b, c and 2 more: an order was refused: no "},
+		"gateways":       {entry.TypeGatewayAlarmed, core.System, entry.GatewayBody{About: entry.TroubleRefused, Gateways: []string{"a", "b", "c", "d", "e"}, Detail: "no"}, "gateway a, b, c and 2 more: an order was refused: no "},
 		"damaged":        {entry.TypeCreated, "op-1", map[string]string{"x": "y"}, ""},
 		"nothing of all": {entry.TypeJoined, core.System, entry.PointBody{Name: "gw-1"}, ""},
 	} {

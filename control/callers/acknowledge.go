@@ -19,6 +19,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/namedlist"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/custody"
@@ -212,14 +213,14 @@ func (c *Service) getAcknowledgements(cl *core.Call) error {
 func owing(s *state.State, cor *correction.Correction, by map[string]*api.Missing) {
 	probe := *cor
 	probe.Params.Action, probe.Params.AcknowledgeBy, probe.Acknowledged = "", time.Time{}, nil
-	p := state.Subjects(&probe)
+	p := preview.Subjects(&probe)
 	if p == nil {
 		return
 	}
 	var v correction.Verdict
 	for _, k := range s.KeyList {
 		own := s.KeyForOrder(k.Key) // including the use cases of its application
-		if !k.RevokedAt.IsZero() || slices.Contains(cor.Acknowledged, k.Org) || slices.Contains(cor.Acknowledged, entry.KeyID+k.ID) || !state.Reaches(p, &own, own.UseCases, &v) {
+		if !k.RevokedAt.IsZero() || slices.Contains(cor.Acknowledged, k.Org) || slices.Contains(cor.Acknowledged, entry.KeyID+k.ID) || !preview.RefusesKey(p, &own, own.UseCases, &v) {
 			continue
 		}
 		who := k.Org

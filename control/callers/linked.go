@@ -58,7 +58,7 @@ func (c *Service) onLinked(m bus.Msg) {
 	r := c.State.Corrections[b.Correction]
 	var fresh []string
 	if r != nil && r.Gone == "" && len(r.Params.Linked) > 0 && (b.Via == "" || preview.Find(r.Learned, b.Via) != nil && preview.Find(r.Learned, b.Via).Via == "") {
-		for _, v := range state.LinkValues(&r.Correction, b.Org, b.Attributes) {
+		for _, v := range preview.LinkValues(&r.Correction, b.Org, b.Attributes) {
 			settled := r.Learned != nil && (slices.Contains(r.Learned.Unlinked, v) || slices.ContainsFunc(r.Learned.Refused, func(m api.LinkMany) bool { return m.Link == v }))
 			if preview.Find(r.Learned, v) == nil && !settled && len(v) <= maxReported && api.CheckLine("link", v, correction.MaxValueBytes) == nil {
 				fresh = append(fresh, v)
@@ -168,7 +168,7 @@ func concerns(r *state.Record, k *order.Key) bool {
 	if len(r.Params.Linked) == 0 || r.Gone != "" {
 		return false
 	}
-	values := state.LinkValues(&r.Correction, k.Org, k.Attributes)
+	values := preview.LinkValues(&r.Correction, k.Org, k.Attributes)
 	if len(values) == 0 {
 		return false
 	}
@@ -178,6 +178,6 @@ func concerns(r *state.Record, k *order.Key) bool {
 		}
 	}
 	var v correction.Verdict
-	p := state.Subjects(&r.Correction)
-	return p != nil && state.Reaches(p, k, nil, &v)
+	p := preview.Subjects(&r.Correction)
+	return p != nil && preview.RefusesKey(p, k, nil, &v)
 }

@@ -59,3 +59,10 @@ type ShiftTakenBody struct {
 	Until  time.Time `json:"until"`
 	Reason string    `json:"reason,omitempty"`
 }
+
+// Values of GatewayBody.About: what is wrong with a gateway.
+const (
+	TroubleRefused   = "refused" // it could not follow an order
+	TroubleAhead     = "ahead"   // it has orders that are not in this ledger
+	TroubleDuplicate = "twins"   // two processes use the same gateway name
+)

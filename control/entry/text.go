@@ -47,3 +47,43 @@ func (b ChangedBody) Extended() string {
 	}
 	return text
 }
+
+// Text describes the gap.
+func (b RosterGapBody) Text() string {
+	return fmt.Sprintf("%s is on call from %s to %s", b.Whom, b.From.Format("Mon 2006-01-02 15:04"), b.To.Format("Mon 2006-01-02 15:04 UTC"))
+}
+
+// Text describes why the endpoint is disabled.
+func (b AlertOffBody) Text() string {
+	return "the alert endpoint " + b.Name + " takes no more alerts: " + b.Says
+}
+
+// Text describes the problem.
+func (b GatewayBody) Text() string {
+	who := strings.Join(b.Gateways[:min(3, len(b.Gateways))], ", ")
+	if more := len(b.Gateways) - 3; more > 0 {
+		who += fmt.Sprintf(" and %d more", more)
+	}
+	switch b.About {
+	case TroubleAhead:
+		return who + ": ahead of this control plane; the ledger was rolled back, or it follows another one"
+	case TroubleDuplicate:
+		return who + ": two processes use this name, and only one of them is seen"
+	}
+	return who + ": an order was refused: " + b.Detail
+}
+
+// Text describes what the gateway has seen.
+func (b AlarmedBody) Text() string {
+	return b.Gateway + " has seen a ledger that contradicts this one: " + b.Detail
+}
+
+// Text describes the missed ratification.
+func (b OverdueBody) Text() string {
+	return b.ID + " was not ratified in time; it stays in force"
+}
+
+// Text describes the sessions that were added.
+func (b ReachedBody) Text() string {
+	return words.Plural(int64(len(b.Sessions)), "more session") + map[bool]string{true: "; others are beyond its bounds"}[b.More]
+}

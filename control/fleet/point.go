@@ -11,7 +11,6 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/entry"
-	"andon/control/state"
 	"andon/correction"
 	"andon/order"
 )
@@ -27,12 +26,12 @@ func (p *Point) Troubles(now time.Time, current uint64) map[string]string {
 	}
 	switch {
 	case p.Diverged:
-		add(state.TroubleAhead, p.Err)
+		add(entry.TroubleAhead, p.Err)
 	case p.Refused > p.Revision, p.Err != "" && (p.Revision != current || p.Refused > 0 && p.Refused == p.Revision):
-		add(state.TroubleRefused, p.Err)
+		add(entry.TroubleRefused, p.Err)
 	}
 	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
-		add(state.TroubleDuplicate, "")
+		add(entry.TroubleDuplicate, "")
 	}
 	return out
 }

@@ -36,7 +36,7 @@ func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.Linke
 	if len(r.Params.Linked) == 0 || r.Gone != "" {
 		return nil
 	}
-	p := state.Subjects(&r.Correction)
+	p := Subjects(&r.Correction)
 	if p == nil {
 		return nil
 	}
@@ -57,7 +57,7 @@ func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.Linke
 	}
 	l := &Learning{R: r, B: entry.LinkedBody{ID: r.ID}, Shared: map[string]int{}}
 	for _, k := range keys[:sharing] {
-		for _, v := range state.LinkValues(&r.Correction, k.Org, k.Attributes) {
+		for _, v := range LinkValues(&r.Correction, k.Org, k.Attributes) {
 			l.Shared[v]++
 		}
 	}
@@ -69,8 +69,8 @@ func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.Linke
 		}
 	}
 	for _, k := range keys {
-		if state.Reaches(p, k, nil, &v) {
-			for _, value := range state.LinkValues(&r.Correction, k.Org, k.Attributes) {
+		if RefusesKey(p, k, nil, &v) {
+			for _, value := range LinkValues(&r.Correction, k.Org, k.Attributes) {
 				if l.Learn(api.LinkWhy{Link: value, Key: k.ID}) {
 					first = append(first, value)
 				}
@@ -78,7 +78,7 @@ func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.Linke
 		}
 	}
 	for _, k := range keys {
-		values := state.LinkValues(&r.Correction, k.Org, k.Attributes)
+		values := LinkValues(&r.Correction, k.Org, k.Attributes)
 		via := slices.IndexFunc(values, func(v string) bool { return slices.Contains(first, v) && l.Shared[v] <= SharedMost })
 		if via < 0 {
 			continue
@@ -172,7 +172,7 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 	for i, l := range b.Links {
 		links[i] = l.Link
 	}
-	own, all := state.Subjects(cor), state.Subjects(cor, links...)
+	own, all := Subjects(cor), Subjects(cor, links...)
 	if len(links) == 0 || own == nil || all == nil {
 		return out
 	}
@@ -180,7 +180,7 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 	var by []string // links by which they are affected
 	var v correction.Verdict
 	for _, k := range s.KeyList {
-		if !k.RevokedAt.IsZero() || !state.Reaches(all, &k.Key, nil, &v) || state.Reaches(own, &k.Key, nil, &v) {
+		if !k.RevokedAt.IsZero() || !RefusesKey(all, &k.Key, nil, &v) || RefusesKey(own, &k.Key, nil, &v) {
 			continue
 		}
 		name := k.ID
@@ -188,7 +188,7 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 			name += " of " + api.Short(k.Org)
 		}
 		keys = append(keys, name)
-		for _, l := range state.LinkValues(cor, k.Org, k.Attributes) {
+		for _, l := range LinkValues(cor, k.Org, k.Attributes) {
 			if slices.Contains(links, l) && !slices.Contains(by, l) {
 				by = append(by, l)
 			}

@@ -43,9 +43,9 @@ type alertState struct {
 }
 
 var alertEvents = []declared{
-	Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: gatewayText,
+	Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
-			return []Alert{{Event: AlertGateway, Text: gatewayText(b), Key: b.About}}
+			return []Alert{{Event: AlertGateway, Text: b.Text(), Key: b.About}}
 		}},
 	Event[entry.GatewayBody]{Type: entry.TypeGatewaySettled, Fold: foldGatewaySettled,
 		Text: func(b entry.GatewayBody) string {
@@ -64,51 +64,22 @@ var alertEvents = []declared{
 		Alert: func(_ *State, _ ledger.Entry, b entry.RaisedBody) []Alert {
 			return []Alert{{Event: AlertAlarm, Text: raisedText(b)}}
 		}},
-	Event[entry.RosterGapBody]{Type: entry.TypeRosterGap, Fold: foldRosterGap, Text: rosterGapText,
+	Event[entry.RosterGapBody]{Type: entry.TypeRosterGap, Fold: foldRosterGap, Text: entry.RosterGapBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RosterGapBody) []Alert {
-			return []Alert{{Event: AlertRosterGap, Text: rosterGapText(b), Alarm: true}}
+			return []Alert{{Event: AlertRosterGap, Text: b.Text(), Alarm: true}}
 		}},
 	Event[entry.ShiftTakenBody]{Type: entry.TypeShiftTaken, Fold: foldShiftTaken,
 		Text: func(b entry.ShiftTakenBody) string {
 			return b.By + " is on call for " + b.Roster + " instead of " + b.From + until(b.Until) + because(b.Reason)
 		}},
-	Event[entry.AlertOffBody]{Type: entry.TypeAlertOff, Fold: foldAlertOff, Text: alertOffText,
+	Event[entry.AlertOffBody]{Type: entry.TypeAlertOff, Fold: foldAlertOff, Text: entry.AlertOffBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.AlertOffBody) []Alert {
-			return []Alert{{Event: AlertEndpoint, Text: alertOffText(b), Alarm: true}}
+			return []Alert{{Event: AlertEndpoint, Text: b.Text(), Alarm: true}}
 		}},
 	Event[entry.AlertOnBody]{Type: entry.TypeAlertOn, Fold: foldAlertOn, Text: func(b entry.AlertOnBody) string { return "the alert endpoint " + b.Name + " takes alerts again" }},
 }
 
 func raisedText(b entry.RaisedBody) string { return b.Text + because(b.Detail) }
-
-func rosterGapText(b entry.RosterGapBody) string {
-	return fmt.Sprintf("%s is on call from %s to %s", b.Whom, b.From.Format("Mon 2006-01-02 15:04"), b.To.Format("Mon 2006-01-02 15:04 UTC"))
-}
-
-func alertOffText(b entry.AlertOffBody) string {
-	return "the alert endpoint " + b.Name + " takes no more alerts: " + b.Says
-}
-
-// Values of GatewayBody.About: what is wrong with a gateway.
-const (
-	TroubleRefused   = "refused" // it could not follow an order
-	TroubleAhead     = "ahead"   // it has orders that are not in this ledger
-	TroubleDuplicate = "twins"   // two processes use the same gateway name
-)
-
-func gatewayText(b entry.GatewayBody) string {
-	who := strings.Join(b.Gateways[:min(3, len(b.Gateways))], ", ")
-	if more := len(b.Gateways) - 3; more > 0 {
-		who += fmt.Sprintf(" and %d more", more)
-	}
-	switch b.About {
-	case TroubleAhead:
-		return who + ": ahead of this control plane; the ledger was rolled back, or it follows another one"
-	case TroubleDuplicate:
-		return who + ": two processes use this name, and only one of them is seen"
-	}
-	return who + ": an order was refused: " + b.Detail
-}
 
 func foldAlertOff(s *State, e ledger.Entry, b entry.AlertOffBody, _ *order.Order) (func(), error) {
 	return func() {

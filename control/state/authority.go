@@ -27,9 +27,9 @@ var authorityEvents = []declared{
 	Event[entry.RuledBody]{Type: entry.TypeRuled, Fold: foldRuled, Text: func(b entry.RuledBody) string {
 		return b.ID + " needs " + words.Plural(int64(b.Ratification.Approvals), "ratification") + ", by the rules: " + strings.Join(b.Ratification.Rules, ", ")
 	}},
-	Event[entry.OverdueBody]{Type: entry.TypeOverdue, Fold: foldOverdue, Text: overdueText,
+	Event[entry.OverdueBody]{Type: entry.TypeOverdue, Fold: foldOverdue, Text: entry.OverdueBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.OverdueBody) []Alert {
-			return []Alert{{Event: AlertOverdue, Text: overdueText(b), Correction: b.ID, Alarm: true}}
+			return []Alert{{Event: AlertOverdue, Text: b.Text(), Correction: b.ID, Alarm: true}}
 		}},
 	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked, About: func(b entry.AskedBody) Subject { return Subject{Approval: b.ID} }, Alert: alertAsked,
 		Text: func(b entry.AskedBody) string { return b.ID + " needs approval: " + b.Says + because(b.Reason) }},
@@ -57,10 +57,6 @@ var authorityEvents = []declared{
 			}
 			return []Alert{{Event: AlertOverdue, Text: "the review " + b.ID + " is overdue: " + v.Says, About: b.ID, Alarm: true}}
 		}},
-}
-
-func overdueText(b entry.OverdueBody) string {
-	return b.ID + " was not ratified in time; it stays in force"
 }
 
 func answer(kind, how string) declared {

@@ -9,16 +9,11 @@ import (
 	"andon/correction"
 	"andon/ledger"
 	"andon/order"
-	"andon/words"
 )
 
 var reachedEvent = Event[entry.ReachedBody]{Type: entry.TypeReached, Fold: foldReached,
 	About: func(b entry.ReachedBody) Subject { return Subject{Corrections: []string{b.ID}} },
-	Text:  func(b entry.ReachedBody) string { return b.ID + " reaches " + reachedText(b) }}
-
-func reachedText(b entry.ReachedBody) string {
-	return words.Plural(int64(len(b.Sessions)), "more session") + map[bool]string{true: "; others are beyond its bounds"}[b.More]
-}
+	Text:  func(b entry.ReachedBody) string { return b.ID + " reaches " + b.Text() }}
 
 func foldReached(s *State, e ledger.Entry, b entry.ReachedBody, o *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
@@ -28,5 +23,5 @@ func foldReached(s *State, e ledger.Entry, b entry.ReachedBody, o *order.Order) 
 	next := r.Correction
 	next.Reached, next.ReachedMore = slices.Concat(r.Reached, b.Sessions), r.ReachedMore || b.More
 	o.Put = []correction.Correction{next.Ordered()}
-	return func() { s.replace(r, next, e, "reached", reachedText(b)) }, nil
+	return func() { s.replace(r, next, e, "reached", b.Text()) }, nil
 }

@@ -32,18 +32,14 @@ var witnessEvents = []declared{
 	Event[entry.KnownBody]{Type: entry.TypeWitnessKnown, Fold: foldKnown, Text: func(b entry.KnownBody) string {
 		return "witness " + cmp.Or(b.Gateway, b.Outside) + " cosigns with the key " + b.Key
 	}},
-	Event[entry.AlarmedBody]{Type: entry.TypeWitnessAlarmed, Fold: foldAlarmed, Text: alarmedText,
+	Event[entry.AlarmedBody]{Type: entry.TypeWitnessAlarmed, Fold: foldAlarmed, Text: entry.AlarmedBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.AlarmedBody) []Alert {
-			return []Alert{{Event: AlertSplitView, Text: alarmedText(b)}}
+			return []Alert{{Event: AlertSplitView, Text: b.Text()}}
 		}},
 	Event[entry.ForkedBody]{Type: entry.TypeWitnessForked, Fold: foldForked, Text: func(b entry.ForkedBody) string { return b.Says() },
 		Alert: func(_ *State, _ ledger.Entry, b entry.ForkedBody) []Alert {
 			return []Alert{{Event: AlertSplitView, Text: b.Says() + " (" + b.Evidence().Error() + ")"}}
 		}},
-}
-
-func alarmedText(b entry.AlarmedBody) string {
-	return b.Gateway + " has seen a ledger that contradicts this one: " + b.Detail
 }
 
 // MaxErasures is how many values one entry can erase.
