@@ -1,10 +1,15 @@
 package gateway
 
 import (
+	"regexp"
+	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"andon/gateway/settings"
 )
 
 // While a sweep still has callers to tell, a stream that it has told does none of its closing
@@ -41,5 +46,28 @@ func TestAToldStreamWaitsForTheEndOfTheSweep(t *testing.T) {
 	case <-left:
 	case <-time.After(generous):
 		t.Error("the provider's connection stays open")
+	}
+}
+
+// Streams that one sweep ends share the text of their last event, but no request's id.
+func TestTheEndOfAStreamNamesOnlyItsOwnRequest(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), func(c *Config) { c.AppealURL = "https://acme.example/appeal?request=" + settings.RequestMark })
+	var streams []*stream
+	for _, api := range talks {
+		body := strings.NewReplacer(`"x"`, `"sim: tokens=9 stall=2"`, `,"tools":[TOOLS]`, "").Replace(api.request)
+		for range 2 * runtime.GOMAXPROCS(0) { // more than the sweep has workers
+			st := openStream(t, g, api.path, body)
+			st.next(t)
+			streams = append(streams, st)
+		}
+	}
+	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"fallback":"none","scope":{"models":["sim-large"]},"reason":"test"}`)
+	ids := regexp.MustCompile(g.boot + `\w+`)
+	for _, st := range streams {
+		own, end := st.resp.Header.Get("Andon-Request-Id"), strings.Join(st.rest(t), "")
+		if named := slices.Compact(ids.FindAllString(end, -1)); !slices.Equal(named, []string{own}) || !strings.Contains(end, "request="+own) {
+			t.Errorf("the end of %s names %v: %s", own, named, end)
+		}
 	}
 }
