@@ -3,6 +3,7 @@ package gateway
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"andon/correction"
 	"andon/gateway/limit"
@@ -131,8 +132,22 @@ func (g accounts) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int
 			for i := before; i < len(to); i++ {
 				to[i].Free(now)
 			}
-			return to[:before], no, false
+			return to[:before], g.within(no, r), false
 		}
 	}
 	return to, limit.Denial{}, true
+}
+
+// within limits the waiting time to the end of a rate correction, and to one window: that is
+// counted in steps, so capacity may become free slightly later.
+func (g accounts) within(no limit.Denial, r *correction.Rule) limit.Denial {
+	c := r.Correction
+	if c.Params.Window > 0 {
+		no.Wait = min(no.Wait, time.Duration(c.Params.Window))
+	}
+	if !c.ExpiresAt.IsZero() {
+		now, _ := g.clock.Span()
+		no.Wait = min(no.Wait, max(c.ExpiresAt.Sub(time.Unix(0, now.Early)), time.Second))
+	}
+	return no
 }

@@ -181,7 +181,6 @@ func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, l
 		ask.Last = last
 		grants, no, ok := x.g.accounts().takeAll(x.grants, buckets, spec, now, ask, r, in)
 		if !ok {
-			no = within(no, spec)
 			for i := range x.grants {
 				x.grants[i].Free(now)
 			}
@@ -194,7 +193,7 @@ func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, l
 					}
 					for _, b := range buckets {
 						_, more := x.g.limits.Look(b.key, spec, now, min(ask.N, 1))
-						no = no.And(within(more, spec))
+						no = no.And(x.g.accounts().within(more, other))
 					}
 				}
 			}
@@ -203,15 +202,6 @@ func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, l
 		x.grants = grants
 	}
 	return nil, limit.Denial{}
-}
-
-// within limits the waiting time to one window. A window is counted in steps, so capacity may
-// become free slightly later than that.
-func within(no limit.Denial, of limit.Spec) limit.Denial {
-	if of.Window > 0 {
-		no.Wait = min(no.Wait, of.Window)
-	}
-	return no
 }
 
 // spares reports whether a call uses nothing of what a rate rule counts, such as one that

@@ -155,7 +155,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	}
 	switch {
 	case why.refused[0].IsCap():
-		p.Detail += " It applies while access is being restored in stages."
+		p.Detail += " It applies while access is being restored in stages, and may end sooner."
 	case len(top.Returned) > 0:
 		p.Detail += " Access is being restored in stages, which do not include this call yet."
 	case len(why.refused) == 1 && top.ExpiresAt.After(now): // else the call may be refused after that time, too
@@ -223,6 +223,9 @@ func detail(top *correction.Correction) string {
 // limitOf names the limit of a rate correction, such as "limit of 10 requests in 1m".
 func limitOf(p *correction.Params) string {
 	limit := "limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+	if p.Metric == "concurrent" {
+		limit += " requests"
+	}
 	if *p.Limit == 1 {
 		limit = strings.TrimSuffix(limit, "s")
 	}
@@ -258,7 +261,7 @@ func beyondClamps(c *correction.Correction, names []string) string {
 	case slices.Contains(names, "messages") || slices.Contains(names, "context_tokens"):
 		text += " Shorten the conversation, or start a new one."
 	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
-		text += " Each session has a count of its own."
+		text += " A new session has a count of its own."
 	}
 	return text
 }
