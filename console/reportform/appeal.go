@@ -3,6 +3,7 @@ package reportform
 import (
 	"context"
 	"net/http"
+	"strings"
 
 	"andon/api"
 	"andon/appeal"
@@ -25,7 +26,8 @@ type appealAnswer struct {
 
 // linkedRequest returns the request id that the address of a refusal has, or "".
 func (v *visit) linkedRequest() string {
-	if id := v.r.URL.Query().Get("request"); appeal.IsRequestID(id) {
+	// Clients print the address with their own punctuation after it.
+	if id := strings.TrimRight(v.r.URL.Query().Get("request"), `.,;:)]"'`); appeal.IsRequestID(id) {
 		return id
 	}
 	return ""

@@ -45,8 +45,10 @@ const refused = "r-5f2a91c0-1k"
 
 func TestFromARefusalToTheOutcome(t *testing.T) {
 	s, d := newAppealSite(t)
-	if _, blank := s.do("GET", "/appeal?request="+refused, "", ""); !strings.Contains(blank, `value="`+refused+`"`) {
-		t.Error(blank)
+	for _, after := range []string{"", ".", ","} {
+		if _, blank := s.do("GET", "/appeal?request="+refused+after, "", ""); !strings.Contains(blank, `value="`+refused+`"`) {
+			t.Error(blank)
+		}
 	}
 	sent := url.Values{"nonce": {report.NewNonce()}, "request": {refused}, "text": {"my reasons"}}.Encode()
 	w, got := s.do("POST", "/appeal", asForm, sent)
