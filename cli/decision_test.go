@@ -91,6 +91,8 @@ func TestDecisionVerbsSendWhatIsMeant(t *testing.T) {
 	}{
 		{[]string{"decide", "open", "--threat", "tool_misuse", "--model", "sim-large", "--incident", "i-3"}, "POST /decisions",
 			map[string]any{"within": "1h", "incident": "i-3", "case": map[string]any{"threat": "tool_misuse", "scope": map[string]any{"models": []any{"sim-large"}}}}, "d-1  OPEN"},
+		{[]string{"decide", "open", "--threat", "account_misuse", "key=k-2", "is n=3 enough?"}, "POST /decisions",
+			map[string]any{"question": "is n=3 enough?", "within": "1h", "case": map[string]any{"threat": "account_misuse", "scope": map[string]any{"keys": []any{"k-2"}}}}, "d-1  OPEN"},
 		{[]string{"decide", "open", "--threat", "harmful-answers", "--var", "pattern=x=y"}, "POST /decisions",
 			map[string]any{"case": map[string]any{"threat": "harmful-answers", "scope": map[string]any{}}, "vars": map[string]any{"pattern": "x=y"}, "within": "1h"}, "d-1  OPEN"},
 		{[]string{"decide", "open", "now?", "--options", file, "--within", "30m", "--default", "lift it", "--known", "k", "--missing", "m", "--cost-of-waiting", "w"}, "POST /decisions",

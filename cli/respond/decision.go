@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/correction"
 	"andon/textfile"
 )
 
@@ -72,14 +73,20 @@ func (c decisionCommand) decisionOpenCmd() *cobra.Command {
 	var threat, inc, options, within, standing, known, missing, waiting string
 	var models, values []string
 	cmd := &cobra.Command{
-		Use: "open [QUESTION] [--threat THREAT --model MODEL] [--options FILE]", Short: "Open a decision, with the proposed steps against a threat, your own options, or both", Args: cobra.MaximumNArgs(1),
+		Use: "open [QUESTION] [--threat THREAT] [model=NAME | key=ID | …] [--options FILE]", Short: "Open a decision, with the proposed steps against a threat, your own options, or both", Args: cobra.ArbitraryArgs,
 		Long: `Open a decision. This applies nothing. --threat adds the corrections that andon propose shows as options, narrowest first;
 for a threat of the plan it also adds the steps of its playbooks. --options reads a list of options as JSON ("-": standard
 input), each with a title and what it does: "apply" (corrections), "lift" (ids), "restore" ({"before": "c-1"}) or "playbook"
 ({"name": …, "step": …}).`,
 		Example: `  andon decide open --threat tool_misuse --model sim-large --incident i-3
+  andon decide open --threat account_misuse key=k-2
   andon decide open "does the stop stay over the week-end?" --options options.json --within 4h --default "keep it"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			scope := correction.Scope{Models: models}
+			question, err := questionAndScope(args, &scope)
+			if err != nil {
+				return err
+			}
 			body := map[string]any{}
 			if options != "" {
 				read, err := c.optionsFrom(options)
@@ -94,10 +101,6 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 				return term.Usagef("andon decide open --help", "--threat or --options is required: the options to choose from")
 			}
 			if threat != "" {
-				scope := map[string]any{}
-				if len(models) > 0 {
-					scope["models"] = models
-				}
 				body["case"] = map[string]any{"threat": threat, "scope": scope}
 				vars, err := pairs("var", values)
 				if err != nil {
@@ -106,13 +109,10 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 				if vars != nil {
 					body["vars"] = vars
 				}
-			} else if len(models) > 0 || len(values) > 0 {
-				return term.Usagef("--threat THREAT", "--model and --var need --threat")
+			} else if term.Given(&scope) || len(values) > 0 {
+				return term.Usagef("--threat THREAT", "--model, --var and arguments such as key=k-2 need --threat")
 			}
-			if len(args) == 1 {
-				body["question"] = args[0]
-			}
-			for k, v := range map[string]string{"incident": inc, "default": standing, "known": known, "missing": missing, "cost_of_waiting": waiting} {
+			for k, v := range map[string]string{"question": question, "incident": inc, "default": standing, "known": known, "missing": missing, "cost_of_waiting": waiting} {
 				if v != "" {
 					body[k] = v
 				}
@@ -135,6 +135,24 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 	f.StringVar(&missing, "missing", "", "what is not known but would matter")
 	f.StringVar(&waiting, "cost-of-waiting", "", "what it costs to wait")
 	return cmd
+}
+
+// questionAndScope adds the arguments such as key=k-2 to scope, and returns the one that is left.
+func questionAndScope(args []string, scope *correction.Scope) (question string, err error) {
+	for _, arg := range args {
+		if name, _, pair := strings.Cut(arg, "="); pair && !strings.Contains(name, " ") {
+			if ok, err := term.Pair(arg, scope); err != nil {
+				return "", err
+			} else if ok {
+				continue
+			}
+		}
+		if question != "" {
+			return "", term.Usagef(`andon decide open "does the stop stay?" --options options.json`, "give one question, in quotes")
+		}
+		question = arg
+	}
+	return question, nil
 }
 
 // decisionSent sends a command about a decision and prints the decision.
