@@ -55,4 +55,5 @@ type Undone struct {
 	ID           string   `json:"id"`                     // id of the correction
 	Links        []string `json:"links,omitempty"`        // links that had been removed from a block
 	Acknowledged []string `json:"acknowledged,omitempty"` // orgs, and keys as key:k-1, that had acknowledged a use
+	Users        []string `json:"users,omitempty"`        // users that had been taken out of the scope
 }

@@ -2,10 +2,13 @@ package app
 
 import (
 	"net/http"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"andon/api"
+	"andon/correction"
 	"andon/plan"
 )
 
@@ -63,12 +66,17 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 	in.callAs("eve", 403)
 	var was, next api.Correction
 	in.command(admin, http.MethodGet, "/corrections/c-1", "", &was)
-	in.says(in.printed("except", "c-1", "user=EVE", "--from-scope", "--reason", "r"), "c-2")
+	in.printed("except", "c-1", "user=EVE", "--from-scope", "--reason", "a namesake")
 	in.callAs("eve", 200)
-	in.command(admin, http.MethodGet, "/corrections/c-2", "", &next)
-	if next.Revision != was.Revision+1 || next.Incident != "i-1" || !next.ExpiresAt.Equal(was.ExpiresAt) {
-		t.Errorf("one order has to replace it by the same for fewer users: %+v", next)
+	in.command(admin, http.MethodGet, "/corrections/c-1", "", &next)
+	if next.State != "active" || next.Revision != was.Revision+1 || next.Reason != was.Reason || !next.AppliedAt.Equal(was.AppliedAt) || len(next.Scope.Users) != len(was.Scope.Users)-1 {
+		t.Errorf("one order has to change its users, and nothing else: %+v", next)
 	}
+	in.says(in.printed("corrections", "c-1"), "user eve taken out of the scope: a namesake")
+	in.says(in.printed("openc2"), `"users_out":["eve"]`)
+	in.printed("restore", "--revision", strconv.FormatUint(was.Revision, 10), "--reason", "r")
+	in.callAs("eve", 403)
+	in.printed("except", "c-1", "user=eve", "--from-scope", "--reason", "r")
 
 	ann, a := in.overturned("ann")
 	bob, b := in.overturned("bob")
@@ -80,12 +88,12 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 		}
 	}
 	for _, wrong := range []string{`{"users":["nobody"]}`, `{"users":["ann"],"orgs":["acme"]}`, `{}`, `{"users":["ann","bob","cem","dan"]}`} {
-		ask("c-2", wrong, 422)
+		ask("c-1", wrong, 422)
 	}
 	in.says(in.printed("status"), "--from-scope")
-	ask("c-2", `{"users":["`+a.Call.User+`"]}`, 202)
-	ask("c-2", `{"users":["`+b.Call.User+`"]}`, 202)
-	ask("c-2", `{"users":["bob"]}`, 409)
+	ask("c-1", `{"users":["`+a.Call.User+`"]}`, 202)
+	ask("c-1", `{"users":["`+b.Call.User+`"]}`, 202)
+	ask("c-1", `{"users":["bob"]}`, 409)
 	if out := in.printed("status"); strings.Contains(out, "--from-scope") {
 		t.Errorf("what waits is proposed again: %s", out)
 	}
@@ -101,9 +109,29 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 		in.callAs(user, want)
 	}
 
-	// Its share is drawn by its id, so another correction would reach other users.
-	in.command(admin, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"users":["x","y"]},"share":0.5,"reason":"r"}`, &next)
+	if in.command(admin, http.MethodGet, "/corrections/c-1", "", &next); slices.Contains(next.Needs, correction.NeedsPseudonyms) {
+		t.Errorf("it names no pseudonym, so older gateways can enforce it: %v", next.Needs)
+	}
+
+	// Together these would leave no user, and a scope without users reaches all.
+	ask("c-1", `{"users":["cem"]}`, 202)
+	ask("c-1", `{"users":["dan"]}`, 202)
+	in.command(tokens["lead-2"], http.MethodPost, "/approvals/a-3/approve?wait=30s", `{}`, nil)
+	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/approvals/a-4/approve?wait=30s", tokens["lead-2"], `{}`)
+	for user, want := range map[string]int{"cem": 200, "dan": 403, "other": 200} {
+		in.callAs(user, want)
+	}
+	in.command(admin, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"allow_only"},"scope":{"users":["x","y"]},"reason":"r"}`, &next)
 	ask(next.ID, `{"users":["x"]}`, 422)
+}
+
+func TestAUserWhoLeftTheScopeIsStillReachedByLinks(t *testing.T) {
+	in := install(t)
+	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex","user":"ann","attributes":["device=d-1"]}`, nil)
+	in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["ann","bob"]},"reason":"r"}`, nil)
+	in.says(in.printed("except", "c-1", "key=k-1", "--preview"), "served again: key k-1")
+	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--preview"), "andon links c-1")
+	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon links c-1")
 }
 
 func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {

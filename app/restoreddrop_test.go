@@ -91,9 +91,11 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	f.do("POST", "/keys", `{"org":"globex","user":"user-9","attributes":["device=d-1"]}`, nil)
 	stop := f.correct(stopLarge)
 	use := f.correct(`{"kind":"use","params":{"use_case":"legal/advice","action":"acknowledge","acknowledge_by":"2099-01-01T00:00:00Z"},"scope":{"all":true},"reason":"r"}`)
-	block := f.correct(`{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["user-9"]},"reason":"r"}`)
+	block := f.correct(`{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["user-9","user-8"]},"reason":"r"}`)
+	const takeOut = `{"except":{"users":["user-8"]},"from_scope":true,"reason":"a mistake"}`
 	f.settled()
 	copied := f.backup()
+	f.do("POST", "/corrections/"+block+"/except", takeOut, nil)
 	f.do("POST", "/corrections/"+stop+"/lift", `{"reason":"over"}`, nil)
 	f.do("POST", "/corrections/"+use+"/acknowledge", `{"org":"acme","reason":"a letter"}`, nil)
 	f.do("POST", "/corrections/"+block+"/unlink", `{"link":"device=d-1","reason":"a library"}`, nil)
@@ -107,7 +109,7 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	code, text := f.andon("status")
 	for _, want := range []string{
 		stop + " had ended after the backup", "andon drop " + stop,
-		"andon acknowledge " + use + " --org acme", "andon unlink " + block + " device=d-1",
+		"andon acknowledge " + use + " --org acme", "andon unlink " + block + " device=d-1", "andon except " + block + " user=user-8 --from-scope",
 	} {
 		if code != 0 || !strings.Contains(text, want) {
 			t.Errorf("status does not say %q: %d %s", want, code, text)
@@ -116,6 +118,9 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	f.do("POST", "/recovered/"+stop+"/drop", `{"reason":"over"}`, nil)
 	f.do("POST", "/corrections/"+use+"/acknowledge", `{"org":"acme","reason":"a letter"}`, nil)
 	f.do("POST", "/corrections/"+block+"/unlink", `{"link":"device=d-1","reason":"a library"}`, nil)
+	if _, text := f.andon("except", block, "user=user-8", "--from-scope", "--reason", "r"); !strings.Contains(text, block) {
+		t.Error(text)
+	}
 	if _, text := f.andon("adopt"); !strings.Contains(text, "no recovered corrections") {
 		t.Errorf("done again, and it still says: %s", text)
 	}

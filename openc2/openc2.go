@@ -151,6 +151,13 @@ func Except(id string, except *correction.Scope, reason string, entry uint64) Co
 		Args: Args{ResponseRequested: "complete", Andon: &Own{Reason: reason, Entry: entry}}, Actuator: map[string]any{Namespace: map[string]any{}}}
 }
 
+// TakeOut returns the command that takes users out of the scope of a correction.
+func TakeOut(id string, users []string, reason string, entry uint64) Command {
+	cmd := Except(id, nil, reason, entry)
+	cmd.Target = map[string]any{Namespace + ":correction": map[string]any{"id": id, "users_out": users}}
+	return cmd
+}
+
 // Derived returns the command_id of a command that changes another one.
 func Derived(id, what string, entry uint64) string {
 	return CommandID(id + "." + what + "." + strconv.FormatUint(entry, 10))

@@ -235,7 +235,7 @@ func renamed(c *correction.Correction, names map[string]string) *correction.Corr
 }
 
 // covers reports whether a certainly refuses everything that b refuses: they are equal except
-// for texts for operators, a does not end earlier, reaches at least the same linked accounts,
+// for texts for operators, a does not end earlier, reaches at least the same users and linked accounts,
 // and has no further acknowledgements or clauses.
 func covers(a, b *correction.Correction) bool {
 	if !a.ExpiresAt.IsZero() && (b.ExpiresAt.IsZero() || b.ExpiresAt.After(a.ExpiresAt)) || !within(b.Links, a.Links) || !within(a.Acknowledged, b.Acknowledged) {
@@ -243,6 +243,11 @@ func covers(a, b *correction.Correction) bool {
 	}
 	if len(a.Returned) > len(b.Returned) || len(a.Returned) > 0 && !reflect.DeepEqual(a.Returned, b.Returned[:len(a.Returned)]) {
 		return false
+	}
+	if a.UsersTakenOut(b) != nil && within(b.Needs, a.Needs) {
+		wider := *b
+		wider.Scope.Users, wider.Needs = a.Scope.Users, a.Needs
+		b = &wider
 	}
 	plain := func(c *correction.Correction) string {
 		p := *c.Keeping(func(*correction.Clause) bool { return false })

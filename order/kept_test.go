@@ -157,6 +157,23 @@ func TestCovers(t *testing.T) {
 	}
 }
 
+func TestACorrectionCoversItselfWithFewerUsers(t *testing.T) {
+	all, fewer := stop("c-1"), stop("c-1")
+	all.Scope.Users, all.Needs, fewer.Scope.Users = []string{"ann", "~0000000000000001"}, []string{correction.NeedsPseudonyms}, []string{"ann"}
+	if !covers(&all, &fewer) || covers(&fewer, &all) {
+		t.Error("only the one with more users covers the other")
+	}
+	other := fewer
+	other.Reason = "another"
+	if covers(&all, &other) {
+		t.Error("the id was used twice")
+	}
+	all.Kind, fewer.Kind = correction.Access, correction.Access
+	if all.Params.Mode, fewer.Params.Mode = "allow_only", "allow_only"; covers(&all, &fewer) {
+		t.Error("it allows more users")
+	}
+}
+
 func TestErasuresAreKeptAndCompared(t *testing.T) {
 	file := t.TempDir() + "/erasures"
 	keys := []PublicKey{control.Public()}

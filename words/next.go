@@ -82,6 +82,12 @@ func Unlinked(id, link string) (says, do string) {
 	return id + " reaches accounts by " + link + " again, which was unlinked after the backup", fmt.Sprintf(`andon unlink %s %s`, id, link)
 }
 
+// TakenOut returns a sentence that a restore has put users back into the scope of a correction,
+// and the command that takes them out again.
+func TakenOut(id string, users []string) (says, do string) {
+	return id + " reaches user " + strings.Join(users, ", ") + " again, taken out of its scope after the backup", Command("except", id, "user="+strings.Join(users, ","), "--from-scope")
+}
+
 // Acknowledged returns a sentence that a restore has undone an acknowledgement, and the
 // command that repeats it. who is an org, or key:k-1.
 func Acknowledged(id, who string) (says, do string) {

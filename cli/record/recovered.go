@@ -117,6 +117,10 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 			says, do := words.Unlinked(u.ID, link)
 			c.Printf("%s: %s\n", says, do)
 		}
+		if len(u.Users) > 0 {
+			says, do := words.TakenOut(u.ID, u.Users)
+			c.Printf("%s: %s\n", says, do)
+		}
 		for _, who := range u.Acknowledged {
 			says, do := words.Acknowledged(u.ID, who)
 			c.Printf("%s: %s\n", says, do)

@@ -27,7 +27,7 @@ func (c *command) exceptCmd() *cobra.Command {
 hold together. It needs the same approvals as a lift.
 
 An exception spares only users whom a key or a trusted proxy confirms. --from-scope takes users out
-of a block that names several, which serves them in any case: a new block of the others replaces it.`,
+of a scope that names several, which also serves those whom only the request names.`,
 		Example: `  andon except c-12 org=acme --reason "their key was replaced"
   andon except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,7 +52,7 @@ of a block that names several, which serves them in any case: a new block of the
 			return c.change(cmd.Context(), args[:1], "except"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, body)
 		},
 	}
-	cmd.Flags().BoolVar(&fromScope, "from-scope", false, "take the users out of a block that names several; a new block of the others replaces it")
+	cmd.Flags().BoolVar(&fromScope, "from-scope", false, "take the users out of a scope that names several, instead of adding an exception")
 	term.AddReason(cmd, &reason)
 	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)

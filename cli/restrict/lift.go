@@ -189,9 +189,6 @@ func (c *command) change(ctx context.Context, ids []string, action, reason, wait
 		if err != nil {
 			return term.Untouched(withIDHint(err, id, lifts), action, ids[i+1:])
 		}
-		if body["from_scope"] != nil { // the answer is the correction that has replaced it
-			id = v.ID
-		}
 		changed, incidents = append(changed, v), append(incidents, v.Incident)
 		err = c.Settle(ctx, cl, id, sent, limit, changeOutcome(&v, id, action, c.Now()))
 		if err != nil && term.ExitCode(err) != term.ExitPending {

@@ -44,7 +44,10 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 			return
 		}
 		some, enough := who.removals(r, listsOf(r, now))
-		if !enough {
+		switch {
+		case who.leftScope(r):
+			some = who.unlinks(r)
+		case !enough:
 			some = []api.AppealRemedy{who.change(r)}
 		}
 		for _, x := range some {
@@ -60,9 +63,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 		}
 	}
 	for _, r := range judged(s, a) {
-		if slices.Contains(a.Corrections(), r.ID) || who.mayBeIn(r) { // else it has replaced one, without this user
-			add(r, "")
-		}
+		add(r, "")
 	}
 	for _, r := range blocksBeside(s, a, now) {
 		if who.isIn(r) && !upheld(s, a.Call(), r) {
@@ -72,10 +73,10 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 	return out
 }
 
-// judged returns the corrections of an appeal, or the blocks that have replaced them.
+// judged returns the corrections of an appeal.
 func judged(s *state.State, a *appeal.Appeal) (out []*state.Record) {
 	for _, id := range a.Corrections() {
-		out = append(out, correct.Successor(s, s.Corrections[id]))
+		out = append(out, s.Corrections[id])
 	}
 	return out
 }
@@ -84,15 +85,12 @@ func judged(s *state.State, a *appeal.Appeal) (out []*state.Record) {
 // refuse its request if they have the caller. Those that were applied after the decision are left
 // out: they have their own reasons, and their own appeals.
 func blocksBeside(s *state.State, a *appeal.Appeal, now time.Time) (out []*state.Record) {
-	call, skip := a.Call(), judged(s, a)
-	for _, id := range a.Found.Corrections { // the decision may have left some out on purpose
-		skip = append(skip, correct.Successor(s, s.Corrections[id]))
-	}
+	call, skip := a.Call(), slices.Concat(a.Corrections(), a.Found.Corrections) // the decision may have left some out on purpose
 	for _, r := range s.Unended {
 		rest := r.Scope
 		rest.Models, rest.Orgs, rest.Keys, rest.Users, rest.Lists = nil, nil, nil, nil, nil
 		blocks := r.Kind == correction.Access && r.Params.Mode == "block" && r.Mode != correction.Shadow && (r.Share == 0 || r.Share == 1) && r.StateAt(now) == "active"
-		if blocks && len(r.Scope.Users)+len(r.Scope.Lists) > 0 && (r.Replaced || !r.Created().After(a.DecidedAt)) && !slices.Contains(skip, r) &&
+		if blocks && len(r.Scope.Users)+len(r.Scope.Lists) > 0 && !r.Created().After(a.DecidedAt) && !slices.Contains(skip, r.ID) &&
 			reflect.ValueOf(rest).IsZero() && has(r.Scope.Models, call.Model) && has(r.Scope.Orgs, call.Org) && has(r.Scope.Keys, call.Key) {
 			out = append(out, r)
 		}
@@ -104,7 +102,7 @@ func blocksBeside(s *state.State, a *appeal.Appeal, now time.Time) (out []*state
 func upheld(s *state.State, call *api.AppealedCall, r *state.Record) bool {
 	return slices.ContainsFunc(s.Appeals.All(), func(a *appeal.Appeal) bool {
 		o := a.Call()
-		return a.Status() == appeal.Upheld && o != nil && o.User == call.User && o.Org == call.Org && o.Key == call.Key && slices.Contains(judged(s, a), r)
+		return a.Status() == appeal.Upheld && o != nil && o.User == call.User && o.Org == call.Org && o.Key == call.Key && slices.Contains(a.Corrections(), r.ID)
 	})
 }
 
@@ -120,9 +118,25 @@ func (a *appellant) isIn(r *state.Record) bool {
 	return (len(r.Scope.Users) == 0 || len(a.among(r.Scope.Users)) > 0) && (len(r.Scope.Lists) == 0 || slices.ContainsFunc(r.Scope.Lists, listed))
 }
 
-// mayBeIn reports whether the users of a scope have the caller, or whether that cannot be told.
-func (a *appellant) mayBeIn(r *state.Record) bool {
-	return a.pseudonym == nil || len(a.among(r.Scope.Users)) > 0
+// leftScope reports whether the user was taken out of the scope of a correction.
+func (a *appellant) leftScope(r *state.Record) bool {
+	return len(a.among(a.s.AppliedTo(r).Users)) > 0 && len(a.among(r.Scope.Users)) == 0
+}
+
+// unlinks removes the links by which a block can still reach a user who has left its scope.
+func (a *appellant) unlinks(r *state.Record) (out []api.AppealRemedy) {
+	k := a.s.Keys[a.Key]
+	if k == nil && len(r.Links) > 0 { // the attributes that a proxy has sent are not recorded
+		return []api.AppealRemedy{{Do: "other", Command: words.Command("links", r.ID), Says: r.ID + " can still reach user " + a.User + " by a link: remove those of this user"}}
+	} else if k == nil {
+		return nil
+	}
+	for _, link := range preview.LinkValues(&r.Correction, k.Org, k.Attributes) {
+		if slices.Contains(r.Links, link) {
+			out = append(out, api.AppealRemedy{Do: "other", Command: a.command("unlink", r.ID, link), Says: "remove the link " + link + " of " + r.ID})
+		}
+	}
+	return out
 }
 
 // among returns the values that stand for the user, sorted: spellings of the name, and the pseudonym.
@@ -164,7 +178,7 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	switch {
 	case except == nil, r.Level() >= 4, preview.SparesAll(&r.Correction, except), a.alone(r):
 		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + state.CorrectionFully(&r.Correction) + ")", Command: a.command("lift", r.ID)}
-	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && correct.Irreplaceable(a.s, r) == "":
+	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && !preview.AllowsOnly(&r.Correction) && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
 		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,
 			Command: a.command("except", r.ID, "user="+a.User, "--from-scope")}

@@ -42,7 +42,7 @@ func TestTheRemedyFitsHowTheCorrectionSelectsCallers(t *testing.T) {
 		{want: "except c-1 org=acme user=U-1", scope: scope{Users: two}, call: proxied},
 		{want: "unmask '" + user + "'", scope: scope{Users: []string{user, "u-2"}}, call: proxied},
 		{want: "lift c-1", scope: scope{Users: []string{"U-1", user}}, call: claimed},
-		{want: "corrections c-1", scope: scope{Users: two, Sessions: []string{"s-1"}}, call: claimed},
+		{want: "except c-1 'user=" + user + "' --from-scope", scope: scope{Users: two, Sessions: []string{"s-1"}}, call: claimed},
 		{want: "except c-1 'user=" + user + "' --from-scope", scope: scope{Users: two}, call: claimed},
 		{want: "except c-1 'user=" + user + "' --from-scope", scope: scope{Users: two}, except: byName, call: claimed},
 		{want: "except c-1 key=k-1", scope: scope{All: true}, except: &scope{Orgs: []string{"acme"}, Models: []string{"sim-small"}}, call: own},

@@ -52,7 +52,7 @@ func takesNow(s *state.State, p *state.PendingAct) authority.Answer {
 	}
 	qs := slices.Clone(p.Questions)
 	for _, id := range append([]string{p.Subject}, p.Subjects...) { // their incidents may have become more severe
-		r := correct.Successor(s, s.Corrections[id])
+		r := s.Corrections[id]
 		switch {
 		case r == nil:
 		case p.Do == "lift", p.Do == correct.DoesRestoration:

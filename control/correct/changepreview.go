@@ -109,7 +109,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	}
 	change := func(cor *correction.Correction) {
 		if cor.Share = cmp.Or(ask.Share, cor.Share); ask.FromScope && ask.Except != nil {
-			cor.Scope.Users = usersWithout(cor.Scope.Users, ask.Except)
+			cor.Scope.Users = correction.UsersWithout(cor.Scope.Users, ask.Except.Users)
 		} else if ask.Except != nil {
 			cor.Except, _ = preview.AddExcept(cor.Except, ask.Except)
 		}
@@ -130,7 +130,7 @@ func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []a
 	var more *correction.Scope
 	if ask.Do == "except" {
 		if ask.FromScope {
-			_, more, err = c.usersInScope(id, *ask.Except)
+			more, err = c.usersInScope(id, *ask.Except)
 		} else {
 			more, err = c.exception(id, *ask.Except)
 		}

@@ -43,21 +43,13 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 				continue
 			}
 			v := changed(s.Corrections[b.ID], &b)
-			if b.Spares != nil {
-				others := slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == b.ID })
+			if b.Spares != nil || len(b.UsersOut) > 0 {
 				then := ""
-				then, v.Still = back(n, preview.Spared(n, &s.Corrections[b.ID].Correction, b.Spares), others)
-				if sparesUsers(b.Spares) {
-					then += " (only users whom a key or a trusted proxy confirms, not those whom a request names)"
-				}
+				then, v.Still = backFor(n, s.Corrections[b.ID], &b, after)
 				v.Then, v.Unmet = v.Then+"; "+then, Unmet(s, op, b.ID)
 			}
 			out = append(out, v)
 		case entry.CreatedBody:
-			if b.Correction.Kind == correction.Access && len(b.Replaces) == 1 {
-				out = append(out, replacedBlock(n, &s.Corrections[b.Replaces[0]].Correction, &b.Correction, after))
-				continue
-			}
 			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: state.CorrectionFully(&b.Correction) + untilWords(&b.Correction)})
 		case entry.RestoredBody:
 			for _, id := range b.Lift {
@@ -111,6 +103,24 @@ func changed(r *state.Record, b *entry.ChangedBody) api.ActChange {
 		Then: state.CorrectionFully(next) + untilWords(next)}
 }
 
+// backFor is back for the callers whom a change spares, or takes out of the scope.
+func backFor(n *fleet.ModelNames, r *state.Record, b *entry.ChangedBody, after []*correction.Correction) (then string, still []string) {
+	who := b.Spares
+	if who == nil {
+		who = &correction.Scope{Users: b.UsersOut}
+	}
+	part := preview.Spared(n, &r.Correction, who)
+	then, still = back(n, part, slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID }))
+	then = strings.Replace(then, ": "+part.Reaches(), ": "+who.Spared(), 1) // the rest of the scope would read as if it was spared, too
+	switch {
+	case b.Spares != nil && sparesUsers(who):
+		then += " (only users whom a key or a trusted proxy confirms, not those whom a request names)"
+	case b.Spares == nil && len(r.Links) > 0:
+		then += "; " + linksStay(&r.Correction)
+	}
+	return then, still
+}
+
 func sparesUsers(except *correction.Scope) bool {
 	for _, s := range except.Alternatives() {
 		if len(s.Users) > 0 {
@@ -134,6 +144,9 @@ func changedTo(r *state.Record, b *entry.ChangedBody) *correction.Correction {
 	}
 	if b.Except != nil {
 		next.Except = b.Except
+	}
+	if len(b.UsersOut) > 0 {
+		next.Scope.Users = correction.UsersWithout(next.Scope.Users, b.UsersOut)
 	}
 	return &next
 }

@@ -35,8 +35,6 @@ func changeWords(s *state.State, id string, h *api.Change) string {
 	switch {
 	case h.Action == "expired":
 		return id + " has ended: its time was over"
-	case h.Action == "lifted" && Successor(s, s.Corrections[id]).ID != id:
-		return id + " was " + h.Reason + ", which stays in force"
 	case h.By == state.System:
 		return id + " was " + h.Action + ": " + h.Reason
 	}

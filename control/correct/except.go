@@ -111,15 +111,15 @@ func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Valu
 	if err != nil {
 		return nil, err
 	}
-	if b.FromScope {
-		return c.draftFromScope(s, &b, now)
-	}
 	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
 	if err != nil {
 		return nil, err
 	}
 	if err := s.InCustody(b.ID, "changed"); err != nil {
 		return nil, err
+	}
+	if b.FromScope {
+		return c.draftFromScope(s, r, &b, now)
 	}
 	reason, names := liftReason(s, b.ID, b.Reason), c.fleet.ModelNames()
 	var out []core.Draft
@@ -161,9 +161,6 @@ func validChange(next correction.Correction, now time.Time) error {
 }
 
 func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
-	if x.FromScope {
-		return c.postFromScope(cl, x)
-	}
 	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.NewExcept, glass bool) error {
 		return c.Except(ctx, cl.Op, id, x, glass)
 	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
@@ -171,9 +168,10 @@ func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
 		cor := c.State.Corrections[id].Correction
 		c.RUnlock()
 		warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
-		c.RLock()
-		defer c.RUnlock()
-		fromScopeHint(c.State, c.State.Corrections[id], &x.Except, warnings)
+		if x.FromScope {
+			return fromScopeWarnings(&cor, warnings)
+		}
+		fromScopeHint(&cor, &x.Except, warnings)
 		return warnings
 	})
 }

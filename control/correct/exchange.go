@@ -76,6 +76,8 @@ func (x *exported) changed(b *entry.ChangedBody) {
 		x.request(openc2.Raise(b.ID, b.Level, b.Reason, seq))
 	case b.Share != 0:
 		x.request(openc2.Share(b.ID, b.Share, b.Reason, seq))
+	case len(b.UsersOut) > 0:
+		x.request(openc2.TakeOut(b.ID, b.UsersOut, b.Reason, seq))
 	case b.Except != nil:
 		x.request(openc2.Except(b.ID, b.Except, b.Reason, seq))
 	default:

@@ -30,5 +30,6 @@ func (b *AcknowledgedBody) Who() string {
 
 const TypeShared = "correction.shared" // revision
 
-// TypeExcepted adds an exception to a correction, which stays in force for all others.
+// TypeExcepted adds an exception to a correction, or takes users out of its scope. It stays in
+// force for all others.
 const TypeExcepted = "correction.excepted" // revision

@@ -69,7 +69,9 @@ type ChangedBody struct {
 
 	Except *correction.Scope `json:"except,omitzero"` // all its exceptions from now on
 	Spares *correction.Scope `json:"spares,omitzero"` // the exception that was added
-	Needs  []string          `json:"needs,omitempty"` // with Except: features that gateways need; see correction.StandIn
+	Needs  []string          `json:"needs,omitempty"` // with Except or UsersOut: features that gateways need; see correction.StandIn
+
+	UsersOut []string `json:"users_out,omitempty"` // instead of Except: values that leave the users of the scope
 }
 
 // AdoptedBody is an emergency order as it was signed, and its corrections as they are now

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/correction"
 	"andon/words"
 )
 
@@ -31,6 +32,26 @@ func (b MeasuredBody) Text() string {
 		text += "; NOT on " + strings.Join(not, ", ") + ", whose lease has run out"
 	}
 	return text
+}
+
+// Excepted describes an exception, or that users have left the scope.
+func (b ChangedBody) Excepted() string {
+	if len(b.UsersOut) > 0 {
+		return b.ID + ": " + b.TakenOut()
+	}
+	return b.ID + " spares " + b.Spares.Spared() + because(b.Reason)
+}
+
+// TakenOut says which users have left the scope, and why.
+func (b ChangedBody) TakenOut() string {
+	return (&correction.Scope{Users: b.UsersOut}).String() + " taken out of the scope" + because(b.Reason)
+}
+
+func because(reason string) string {
+	if reason == "" {
+		return ""
+	}
+	return ": " + reason
 }
 
 // Extended describes an extension.

@@ -155,6 +155,10 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			says, do := words.Unlinked(u.ID, link)
 			again("unlink", says, do)
 		}
+		if len(u.Users) > 0 {
+			says, do := words.TakenOut(u.ID, u.Users)
+			again("except", says, do)
+		}
 		for _, who := range u.Acknowledged {
 			says, do := words.Acknowledged(u.ID, who)
 			again("acknowledge", says, do)

@@ -61,6 +61,14 @@ func (v *Versions) Next(at time.Time, revision uint64) {
 // SetCorrection records a correction; nil if it has ended. c must not be changed afterwards.
 func (v *Versions) SetCorrection(id string, c *correction.Correction) { set(v, &v.corrections, id, c) }
 
+// First returns the first version of a correction, which must not be changed; nil if there is none.
+func (v *Versions) First(id string) *correction.Correction {
+	if h := v.corrections[id]; len(h) > 0 {
+		return h[0].value
+	}
+	return nil
+}
+
 // SetKey records whether a caller's key is valid.
 func (v *Versions) SetKey(id string, valid bool) { set(v, &v.keys, id, valid) }
 

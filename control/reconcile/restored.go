@@ -208,7 +208,7 @@ func overtakes(s *state.State, recovered []correction.Correction, held *order.St
 }
 
 // undoneSince compares the corrections in force with a gateway's state. ended are those
-// that were lifted or had expired there, out those with other links or acknowledgements.
+// that were lifted or had expired there, out those with other links, acknowledgements or users.
 // Corrections that were changed later or replaced are left out.
 func undoneSince(s *state.State, held *order.State, replaced []entry.Replacement, now time.Time) (ended []string, out []api.Undone) {
 	there := make(map[string]*correction.Correction, len(held.Corrections))
@@ -225,7 +225,8 @@ func undoneSince(s *state.State, held *order.State, replaced []entry.Replacement
 			ended = append(ended, r.ID)
 			continue
 		}
-		if u := (api.Undone{ID: r.ID, Links: lacking(c.Links, r.Links), Acknowledged: lacking(r.Acknowledged, c.Acknowledged)}); u.Links != nil || u.Acknowledged != nil {
+		u := api.Undone{ID: r.ID, Links: lacking(c.Links, r.Links), Acknowledged: lacking(r.Acknowledged, c.Acknowledged), Users: r.UsersTakenOut(c)}
+		if u.Links != nil || u.Acknowledged != nil || u.Users != nil {
 			out = append(out, u)
 		}
 	}
@@ -251,7 +252,8 @@ func stillUndone(s *state.State) (out []api.Undone) {
 		}
 		u.Links = slices.DeleteFunc(slices.Clone(u.Links), func(l string) bool { return !slices.Contains(r.Links, l) })
 		u.Acknowledged = lacking(r.Acknowledged, u.Acknowledged)
-		if len(u.Links)+len(u.Acknowledged) > 0 {
+		u.Users = correction.UsersWithout(u.Users, correction.UsersWithout(u.Users, r.Scope.Users))
+		if len(u.Links)+len(u.Acknowledged)+len(u.Users) > 0 {
 			out = append(out, u)
 		}
 	}

@@ -32,6 +32,25 @@ func foldAcknowledged(s *State, e ledger.Entry, b entry.AcknowledgedBody, o *ord
 	}, nil
 }
 
+func foldExcepted(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
+	r := s.Corrections[b.ID]
+	if len(b.UsersOut) == 0 || r == nil || r.Gone != "" {
+		return foldChanged(s, e, b, o)
+	}
+	next := r.Correction
+	next.Scope.Users, next.Needs = correction.UsersWithout(r.Scope.Users, b.UsersOut), b.Needs
+	if len(next.Scope.Users) == 0 { // it would reach every user
+		return nil, fmt.Errorf("correction %q would name no user: %w", b.ID, api.ErrInconsistent)
+	}
+	o.Put = []correction.Correction{next.Ordered()}
+	return func() { s.replace(r, next, e, "excepted", b.TakenOut()) }, nil
+}
+
+// AppliedTo returns the scope that a correction was applied with, before users were taken out of it.
+func (s *State) AppliedTo(r *Record) correction.Scope {
+	return cmp.Or(s.Past.First(r.ID), &r.Correction).Scope
+}
+
 // DefaultReview is when a correction without expiry and review has to be reviewed, so that
 // nothing becomes permanent by default.
 const DefaultReview = 24 * time.Hour

@@ -62,8 +62,7 @@ var correctionEvents = []declared{
 		Text: func(b entry.ChangedBody) string {
 			return fmt.Sprintf("%s now applies to %g %% of the callers", b.ID, b.Share*100) + because(b.Reason)
 		}},
-	Event[entry.ChangedBody]{Type: entry.TypeExcepted, Fold: foldChanged, About: aboutChanged,
-		Text: func(b entry.ChangedBody) string { return b.ID + " spares " + b.Spares.Spared() + because(b.Reason) }},
+	Event[entry.ChangedBody]{Type: entry.TypeExcepted, Fold: foldExcepted, About: aboutChanged, Text: entry.ChangedBody.Excepted},
 	Event[entry.LinkedBody]{Type: entry.TypeLinked, Fold: foldLinked,
 		About: func(b entry.LinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
 		Text: func(b entry.LinkedBody) string {
