@@ -54,7 +54,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	v.presses("Dissent", "text", "too early").reads("too early")
 
 	v.opens("/incidents/i-1").presses("Contained")
-	v.presses("Resolved").presses("Close it").reads("cannot be closed yet. First: c-1 lifted, or an owner for it")
+	v.presses("Resolved").presses("Close it").reads("cannot be closed yet. First: lift c-1, or name an owner for it")
 	v.presses("Close it", "owner", firstOperator).reads("closed", "resolved", firstOperator+" answers for it")
 	v.follows("Review").reads("Review: Wrong <b>doses</b>", "to decide", "stop L3 of model sim-large", "too early", "was scribe", "call the provider")
 	v.presses("Save the origin", "origins", "own_change").reads("A change of ours.")

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"andon/api/client"
@@ -70,7 +71,7 @@ func explained(p *client.Problem) string {
 		return text
 	}
 	before := " Possible: "
-	if p.Status == http.StatusConflict { // what has to be true first
+	if p.Status == http.StatusConflict && !slices.Contains([]string{"to", "operator"}, p.Field) { // what has to be done first; those fields list values
 		before = " First: "
 	}
 	return text + before + sentence(strings.Join(p.Allowed, "; "))

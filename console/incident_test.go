@@ -51,3 +51,12 @@ func TestAQuestionGetsNoFullStop(t *testing.T) {
 		t.Error(alone, explained(p))
 	}
 }
+
+func TestAConflictListsStepsOrValues(t *testing.T) {
+	for field, want := range map[string]string{"": "First: ", "reason": "First: ", "to": "Possible: "} {
+		p := problem("out_of_order", "not now")
+		if p.Status, p.Field, p.Allowed = 409, field, []string{"x"}; !strings.Contains(explained(p), want) {
+			t.Error(field, explained(p))
+		}
+	}
+}

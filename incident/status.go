@@ -229,7 +229,7 @@ func (x *Closed) fits(b *Book, in *Incident) error {
 	switch x.Reason {
 	case CloseResolved:
 		if in.Status != StatusResolved {
-			return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("%s is %s, not resolved", in.ID, in.Status), Allowed: []string{"status resolved first"}, Hint: "the next step is in: andon incident show " + in.ID}
+			return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("%s is %s, not resolved", in.ID, in.Status), Allowed: []string{"set its status to resolved"}, Hint: "the next step is in: andon incident show " + in.ID}
 		}
 	case CloseNoAction:
 		if in.Decisions == 0 {
@@ -267,13 +267,13 @@ func (b *Book) Open(in *Incident, owners map[string]string, f Facts) []string {
 	for _, f := range b.family(in) {
 		for _, t := range f.Tasks {
 			if t.Status == TaskOpen {
-				out = append(out, "task "+t.ID+" of "+f.ID+" done")
+				out = append(out, "finish or drop task "+t.ID+" of "+f.ID)
 			}
 		}
 	}
 	for _, c := range f.Corrections {
 		if c.Stands && owners[c.ID] == "" && c.Owner == "" && in.Kind != Exercise {
-			out = append(out, c.ID+" lifted, or an owner for it")
+			out = append(out, "lift "+c.ID+", or name an owner for it")
 		}
 	}
 	return out
