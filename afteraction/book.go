@@ -7,6 +7,7 @@
 package afteraction
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,8 @@ import (
 	"andon/appeal"
 	"andon/incident"
 	"andon/ledger"
+	"andon/measure"
+	"andon/notice"
 	"andon/probe/verdict"
 	"andon/recovery"
 )
@@ -65,6 +68,9 @@ type Book struct {
 	bySubject map[string][]api.AfterActionReason
 	entries   map[string][]uint64 // about the corrections in bySubject, from their first reason on
 	refusals  []Refusal
+
+	beside   map[string][]uint64 // see Beside
+	verdicts map[string]uint64   // see Verdict
 }
 
 // Get returns what was added to a review, which may be nothing.
@@ -136,6 +142,7 @@ func (b *Book) RequireFor(v *api.Review, d *incident.Decision) {
 
 // See looks at a folded entry that is about these corrections.
 func (b *Book) See(e ledger.Entry, corrections []string) {
+	b.seeBeside(e)
 	kind := reasonIn(e)
 	for _, id := range corrections {
 		if kind != "" {
@@ -146,6 +153,47 @@ func (b *Book) See(e ledger.Entry, corrections []string) {
 		}
 	}
 }
+
+// IsBeside reports whether Beside can return entries of a type.
+func IsBeside(kind string) bool {
+	return kind == measure.TypeExposure || kind == (*notice.Settled)(nil).Type() || strings.HasPrefix(kind, "after_action.")
+}
+
+// seeBeside notes an entry that Beside or Verdict returns.
+func (b *Book) seeBeside(e ledger.Entry) {
+	isVerdict := e.Type == "review.concluded"
+	if !isVerdict && !IsBeside(e.Type) {
+		return
+	}
+	var of struct {
+		Review   string `json:"review"`
+		Incident string `json:"incident"`
+		ID       string `json:"id"`
+
+		Totals map[string]notice.Totals `json:"totals"`
+	}
+	_ = json.Unmarshal(e.Body, &of) // it has been folded
+	if b.beside == nil {
+		b.beside, b.verdicts = map[string][]uint64{}, map[string]uint64{}
+	}
+	for id, t := range of.Totals {
+		if t.Failed > 0 {
+			b.beside[id] = append(b.beside[id], e.Seq)
+		}
+	}
+	if id := cmp.Or(of.Review, of.Incident); isVerdict {
+		b.verdicts[of.ID] = e.Seq
+	} else if b.Get(id).Completion != nil {
+		b.beside[id] = append(b.beside[id], e.Seq)
+	}
+}
+
+// Beside returns the entries that have added to a review since it was first completed, or have counted its
+// exposure again. For the id of a notice, it returns those that counted failed deliveries. A timeline may lack them.
+func (b *Book) Beside(id string) []uint64 { return b.beside[id] }
+
+// Verdict returns the entry that says whether a hard stop or a use of break-glass, such as v-1, was justified.
+func (b *Book) Verdict(id string) uint64 { return b.verdicts[id] }
 
 // reasonIn returns the kind of reason that an entry is for its corrections; "" if it is none.
 func reasonIn(e ledger.Entry) string {

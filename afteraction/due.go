@@ -2,9 +2,12 @@ package afteraction
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
+	"andon/words"
 )
 
 // The kinds of events that require a review.
@@ -29,6 +32,33 @@ func Why(r api.AfterActionReason) string {
 		Breach:      "a gate was breached while " + r.Subject + " was being lifted in stages",
 		Appeal:      "an appeal against " + r.Subject + " was overturned",
 	}[r.Kind]
+}
+
+// Whys describes each event once: one breach is a reason for all corrections of its restoration.
+func Whys(all []api.AfterActionReason) (out []string) {
+	for i, r := range all {
+		same := func(x api.AfterActionReason) bool { return x.Kind == r.Kind && x.Entry == r.Entry }
+		var subjects []string
+		for _, x := range all {
+			if r.Kind == Breach && same(x) {
+				subjects = append(subjects, x.Subject)
+			}
+		}
+		if slices.Sort(subjects); len(subjects) < 2 {
+			out = append(out, Why(r))
+		} else if slices.IndexFunc(all, same) == i {
+			out = append(out, "a gate was breached while "+strings.Join(subjects, " and ")+" were being lifted in stages")
+		}
+	}
+	return out
+}
+
+// Span formats a duration for a review: as words.Span, but with its seconds up to two hours.
+func Span(d time.Duration) string {
+	if seconds := int(d.Seconds()) % 60; d >= 2*time.Minute && d < 2*time.Hour && seconds > 0 {
+		return words.Span(d) + " " + strconv.Itoa(seconds) + " s"
+	}
+	return words.Span(d)
 }
 
 // The states of a review.

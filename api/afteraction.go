@@ -48,6 +48,9 @@ type AfterAction struct {
 	Models   []string          `json:"models"`
 	Threats  []string          `json:"threats"` // of the plan, that the incident matched
 
+	Changed   []Sentence `json:"changed_since,omitempty"` // entries since it was completed; the other parts include them
+	ChangedBy []string   `json:"changed_by,omitempty"`    // who wrote these: operators, and Andon
+
 	Summary      []Sentence `json:"summary"`
 	Durations    []Lasted   `json:"durations"`
 	Exposure     Exposed    `json:"exposure"`
@@ -84,11 +87,11 @@ type Sentence struct {
 
 // Lasted is how long one part of an incident took.
 type Lasted struct {
-	Name    string   `json:"name" enum:"signal,detect,decide,effect,verify,tell,restore,whole"`
+	Name    string   `json:"name" enum:"signal,detect,decide,effect,verify,probe,tell,restore,whole"`
 	Says    string   `json:"says"`
 	Status  string   `json:"status" enum:"known,estimated,unknown"`
 	Seconds *float64 `json:"seconds,omitempty"` // missing: unknown
-	Note    string   `json:"note,omitempty"`    // why it is estimated or unknown
+	Note    string   `json:"note,omitempty"`    // why it is estimated or unknown, or what it includes
 }
 
 // Exposed counts the requests in the scope of the first restriction that were served between the first
@@ -96,6 +99,7 @@ type Lasted struct {
 type Exposed struct {
 	Status   string `json:"status" enum:"known,estimated,unknown"`
 	Requests *int64 `json:"requests,omitempty"` // missing: unknown
+	Cut      int    `json:"cut,omitempty"`      // running requests that the restriction ended; they are not among the requests
 	Note     string `json:"note,omitempty"`
 }
 

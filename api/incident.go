@@ -218,6 +218,8 @@ type Incident struct {
 	Viewers     []string              `json:"viewers"` // operators who have the incident open in the console
 	Next        []incident.Status     `json:"next"`    // statuses that it can change to
 	Missing     []string              `json:"missing"` // what is missing before it can be closed
+
+	ReviewCompletedBy string `json:"review_completed_by,omitempty"` // the operator who last completed its after-action review
 }
 
 type Attachment struct {

@@ -36,15 +36,10 @@ type tick struct {
 }
 
 // Standing says what state the review is in.
-func (d *reviewData) Standing() string { return document.Standing(&d.AfterActionRow) }
+func (d *reviewData) Standing() string { return document.StandingOf(&d.AfterAction) }
 
 // Why lists what requires the review.
-func (d *reviewData) Why() (why []string) {
-	for _, r := range d.Reasons {
-		why = append(why, afteraction.Why(r))
-	}
-	return why
-}
+func (d *reviewData) Why() []string { return afteraction.Whys(d.Reasons) }
 
 // Open reports whether its findings can be changed.
 func (d *reviewData) Open() bool {

@@ -188,3 +188,39 @@ func TestARefusedCommandNamesTheOtherOpenIncidents(t *testing.T) {
 		t.Error(jsonText(all))
 	}
 }
+
+func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
+	w := clocked(t)
+	tok := w.rules(house[4:], nil)
+	w.open(`{"title":"leak","severity":"SEV-2"}`)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"r"}`)
+	w.step("i-1/status", `{"to":"contained"}`)
+	const at = "/after-actions/i-1"
+	w.ok(200, "POST", at+"/findings", `{"origins":["misuse"],"surprised":"s","went_well":"w","plan":"p","no_actions":"none"}`, nil)
+	w.ok(200, "POST", at+"/disclosure", `{"decision":"withheld","reason":"r"}`, nil)
+	var v api.AfterAction
+	if w.ok(200, "POST", at+"/complete", `{}`, &v); len(v.Changed) > 0 || !strings.Contains(jsonText(v.Decisions), "v-1") || strings.Contains(w.exported("i-1", "markdown"), "CHANGED") {
+		t.Fatal(jsonText(v))
+	}
+
+	var in api.Incident
+	w.good(tok["res"], "POST", "/incidents/i-1/times", `{"name":"started_at","value":"`+w.clock.Now().Add(-time.Hour).Format(time.RFC3339)+`","reason":"logs"}`, &in)
+	w.good(tok["res"], "POST", "/reviews/v-1", `{"finding":"not_justified","statement":"a test"}`, nil)
+	w.good(tok["res"], "POST", at+"/actions", `{"text":"an idea"}`, nil)
+	w.restart()
+	v = w.afterAction("i-1")
+	changed := jsonText(v.Changed)
+	if v.State != "complete" || in.ReviewCompletedBy != v.CompletedBy || !slices.Contains(v.ChangedBy, "res") || !strings.Contains(changed, "started_at") ||
+		!strings.Contains(changed, "c-1 not justified") || !strings.Contains(changed, "ac-1") || !strings.Contains(jsonText(v.Decisions), "res found") {
+		t.Error(jsonText(v))
+	}
+	for _, format := range []string{"markdown", "html"} {
+		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); !strings.Contains(head, "CHANGED SINCE") || !strings.Contains(head, "started") {
+			t.Error(head)
+		}
+	}
+	w.ok(200, "POST", at+"/complete", `{}`, nil)
+	if v = w.afterAction("i-1"); len(v.Changed) > 0 {
+		t.Error("completed again:", v.Changed)
+	}
+}

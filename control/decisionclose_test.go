@@ -1,6 +1,7 @@
 package control
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -30,6 +31,9 @@ func TestClosingAnIncidentEndsItsDecisions(t *testing.T) {
 			t.Fatalf("the decision of another incident: %s", jsonText(v))
 		}
 		w.restart()
+	}
+	if text := jsonText(w.afterAction("i-1").Decisions); !strings.Contains(text, `"d-1 ended without a decision by an operator`) {
+		t.Error("the review names the operator who closed the incident:", text)
 	}
 	w.clock.advance(time.Hour)
 	if w.c.recordOnce(t.Context()); w.revision() != 0 {

@@ -26,7 +26,7 @@ func (e *DecisionMadeBody) Tell(d *Decision) Told {
 	t := Told{Refs: append(append([]string{e.ID}, e.Applied...), e.Lifted...)}
 	t.Text = e.ID + " decided by " + e.By + ": " + option(d, e.Option) + ": " + e.Rationale
 	if e.Auto {
-		t.Text = e.ID + ": " + option(d, e.Option) + ": " + e.Rationale
+		t.Text = e.ID + " ended without a decision by an operator: " + option(d, e.Option) + ": " + e.Rationale
 	}
 	return t
 }

@@ -94,21 +94,7 @@ func (s *set) addIncident(in *Incident) {
 	}
 	s.decide.period(of, in.Detected, in.Restrictions[0].Ordered)
 
-	var from, until time.Time
-	stands := false
-	for _, r := range in.Restrictions {
-		if r.From.After(s.now) || !r.Until.IsZero() && r.Until.Before(r.From) {
-			continue // scheduled, and never in force so far
-		}
-		if from.IsZero() || r.From.Before(from) {
-			from = r.From
-		}
-		until, stands = later(until, r.Until), stands || r.Until.IsZero()
-	}
-	if stands {
-		until = time.Time{}
-	}
-	if !from.IsZero() {
+	if from, until := in.Restricted(s.now); !from.IsZero() {
 		s.restore.period(of, from, until)
 	}
 }
@@ -140,12 +126,12 @@ func (s *set) addEffect(r *Restriction) {
 	}
 	confirmed := r.Ordered.Add(r.Effect.Took)
 	s.effect.period(of, r.Ordered, confirmed)
-	switch {
-	case !r.FirstHit.IsZero() && (!r.Effect.Confirmed || r.FirstHit.Before(confirmed)):
-		s.verify.period(api.MetricSample{ID: r.ID, Note: "first refused request"}, r.Ordered, r.FirstHit)
-	case r.Effect.Confirmed:
+	switch at, byHit := r.Verified(); {
+	case byHit:
+		s.verify.period(api.MetricSample{ID: r.ID, Note: "first refused request"}, r.Ordered, at)
+	case !at.IsZero():
 		of.Note = cmp.Or(of.Note, "all gateways confirmed")
-		s.verify.period(of, r.Ordered, confirmed)
+		s.verify.period(of, r.Ordered, at)
 	default:
 		s.verify.d.Unknown++
 	}

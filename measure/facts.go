@@ -52,6 +52,40 @@ type Restriction struct {
 	Verdict   Verdict
 }
 
+// Verified returns when all gateways had confirmed the restriction or, with byHit, when it first refused
+// a request before that; zero if neither is known.
+func (r *Restriction) Verified() (at time.Time, byHit bool) {
+	if r.Effect == nil {
+		return at, false
+	}
+	if r.Effect.Confirmed {
+		at = r.Ordered.Add(r.Effect.Took)
+	}
+	if !r.FirstHit.IsZero() && (at.IsZero() || r.FirstHit.Before(at)) {
+		return r.FirstHit, true
+	}
+	return at, false
+}
+
+// Restricted returns the start of the first restriction that has been in force, and the end of the last
+// one; zero if there is none, or if one has not ended.
+func (in *Incident) Restricted(now time.Time) (from, until time.Time) {
+	stands := false
+	for _, r := range in.Restrictions {
+		if r.From.After(now) || !r.Until.IsZero() && r.Until.Before(r.From) {
+			continue // scheduled, and never in force so far
+		}
+		if from.IsZero() || r.From.Before(from) {
+			from = r.From
+		}
+		until, stands = later(until, r.Until), stands || r.Until.IsZero()
+	}
+	if stands {
+		return from, time.Time{}
+	}
+	return from, until
+}
+
 // ExposureWithin is how long after an effect the gateways are asked for the exposure.
 const ExposureWithin = 24 * time.Hour
 

@@ -57,7 +57,7 @@ func Plain(text string) string {
 func Time(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05") }
 
 // Seconds formats a duration.
-func Seconds(s float64) string { return words.Span(time.Duration(s * float64(time.Second))) }
+func Seconds(s float64) string { return afteraction.Span(time.Duration(s * float64(time.Second))) }
 
 // Standing says in one line what state a review is in.
 func Standing(v *api.AfterActionRow) string {
@@ -76,9 +76,18 @@ func Standing(v *api.AfterActionRow) string {
 	return "draft, not required"
 }
 
+// StandingOf is Standing, and says who has changed a review since it was completed.
+func StandingOf(v *api.AfterAction) string {
+	text := Standing(&v.AfterActionRow)
+	if len(v.Changed) > 0 {
+		text += ", CHANGED SINCE" + labelled(" by ", strings.Join(v.ChangedBy, ", "))
+	}
+	return text
+}
+
 // Head returns the lines below the title.
 func Head(v *api.AfterAction) []string {
-	first := Standing(&v.AfterActionRow)
+	first := StandingOf(v)
 	if v.Severity != "" {
 		first = string(v.Severity) + ", " + first
 	}
@@ -86,11 +95,7 @@ func Head(v *api.AfterAction) []string {
 		first = "EXERCISE, " + first
 	}
 	lines := []string{Plain("TLP:" + string(v.TLP) + ". " + v.ID + ": " + first + ".")}
-	var why []string
-	for _, r := range v.Reasons {
-		why = append(why, afteraction.Why(r))
-	}
-	if len(why) > 0 {
+	if why := afteraction.Whys(v.Reasons); len(why) > 0 {
 		lines = append(lines, "Required because "+strings.Join(why, "; ")+".")
 	}
 	return append(lines, fmt.Sprintf("%d of its %d items are filled from the ledger. Times are UTC; #N is ledger entry N.", v.FromLedger, len(v.Items)))
@@ -113,7 +118,11 @@ func Sections(v *api.AfterAction) (out []Section) {
 		out = append(out, s)
 	}
 	const missing = "Not answered yet."
-	threat := "It matched no threat of the plan."
+	if len(v.Changed) > 0 {
+		add("changed", "Changed since it was completed", "", append(texts("These entries came after "+v.CompletedBy+
+			" completed the review. Texts and figures below include them, and may differ from what "+v.CompletedBy+" saw. The answers, the causes and the change of the plan are as completed."), v.Changed...))
+	}
+	threat := "No threat of the plan was named for it, or found from its first signal."
 	if len(v.Threats) > 0 {
 		threat = "It matched the threat " + strings.Join(v.Threats, " and the threat ") + "."
 	}
@@ -184,9 +193,13 @@ func durations(v *api.AfterAction) (lines []api.Sentence) {
 	}
 	value := ""
 	if n := v.Exposure.Requests; n != nil {
-		value = words.Plural(*n, "request") + " served between the first signal and the first restriction"
+		value = words.Plural(*n, "request") + " served in the scope of the first restriction, between the first signal and its effect"
 	}
-	return append(lines, texts(figure("exposure", value, v.Exposure.Status, v.Exposure.Note))...)
+	exposure := figure("exposure", value, v.Exposure.Status, v.Exposure.Note)
+	if n := v.Exposure.Cut; n > 0 {
+		exposure += " Not counted: " + words.Plural(int64(n), "running request") + " that the restriction cut."
+	}
+	return append(lines, texts(exposure)...)
 }
 
 func delays(all []api.Delay) (lines []api.Sentence) {

@@ -24,7 +24,7 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	if unread := in.Detected.Sub(in.FirstSignal); len(f.Signals) == 0 {
 		add(afteraction.NoSignal, "an operator noticed it")
 	} else if unread > f.Limits.Triage {
-		add(afteraction.Unread, "the first signal was read after "+words.Span(unread))
+		add(afteraction.Unread, "the first signal was read after "+afteraction.Span(unread))
 	}
 	if len(f.Signals) > 0 && len(f.Triggers) == 0 {
 		add(afteraction.NoTrigger, "an operator had to act on "+f.Signals[0].Type)
@@ -35,7 +35,7 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	for _, r := range f.Row.Reasons {
 		if cause := map[string]string{afteraction.Ineffective: afteraction.Ineffective, afteraction.TooWide: afteraction.TooWide,
 			afteraction.Appeal: afteraction.TooWide, afteraction.Breach: afteraction.RestoredEarly}[r.Kind]; cause != "" {
-			add(cause, afteraction.Why(r))
+			add(cause, afteraction.Whys(slices.DeleteFunc(slices.Clone(f.Row.Reasons), func(x api.AfterActionReason) bool { return x.Kind != r.Kind || x.Entry != r.Entry }))[0])
 		}
 	}
 	for _, n := range f.Notices {
@@ -48,7 +48,7 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 			w.Until = f.Now
 		}
 		if took := w.Until.Sub(w.From); w.Approval != "" && (w.Late || took > f.Limits.Decide) {
-			add(afteraction.SlowApproval, w.Approval+" waited for "+words.Span(took))
+			add(afteraction.SlowApproval, w.Approval+" waited for "+afteraction.Span(took))
 		}
 	}
 	for _, s := range f.Signals {

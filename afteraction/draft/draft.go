@@ -6,7 +6,9 @@
 package draft
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"andon/afteraction"
 	"andon/api"
@@ -17,7 +19,7 @@ func Make(f *Facts) *api.AfterAction {
 	v := &api.AfterAction{AfterActionRow: f.Row, Severity: f.Severity, TLP: f.TLP, Models: f.Models, Truncated: f.Truncated,
 		Findings: f.Review.Findings, Disclosure: f.Review.Disclosure,
 		Summary: f.summary(), Durations: f.durations(), Exposure: f.exposure(), People: f.people(), Restrictions: f.restrictions(),
-		Decisions: f.sentences(isDecision), Told: f.told(), Restoration: f.sentences(isRestoration), Delays: f.delays(),
+		Decisions: f.decisions(), Told: f.told(), Restoration: f.sentences(isRestoration), Delays: f.delays(),
 		Unanswered: f.unanswered(), Refused: f.refused(), Timeline: f.sentences(func(*Entry) bool { return true })}
 	if done := f.Review.Completion; done != nil && (v.State == afteraction.Complete || v.State == afteraction.Waived) {
 		v.Threats, v.Drafted, v.Plan = done.Threats, done.Drafted, done.Plan
@@ -25,6 +27,9 @@ func Make(f *Facts) *api.AfterAction {
 	} else {
 		v.Threats, v.Drafted = f.threats(), f.letThrough()
 		v.Plan = f.patch(v.Threats)
+	}
+	if v.State == afteraction.Complete && f.Review.Completion != nil {
+		v.Changed, v.ChangedBy = f.changedSince(f.Review.Completion.Entry)
 	}
 	for _, a := range f.Review.Actions {
 		if afteraction.IsIdea(&a) {
@@ -36,6 +41,24 @@ func Make(f *Facts) *api.AfterAction {
 	v.Recurs = f.recurrences(v)
 	f.count(v)
 	return v
+}
+
+// changedSince returns the entries after the one that completed the review, and who wrote them. The review
+// is computed from them too, so it is no longer what was completed.
+func (f *Facts) changedSince(completed uint64) (out []api.Sentence, by []string) {
+	later := slices.DeleteFunc(slices.Concat(f.Timeline, f.Beside), func(e Entry) bool { return e.Seq <= completed })
+	slices.SortFunc(later, func(a, b Entry) int { return cmp.Compare(a.Seq, b.Seq) })
+	for i := range later {
+		later[i].HappenedAt = time.Time{} // when it was written counts here
+		if who := cmp.Or(later[i].By, "Andon"); !slices.Contains(by, who) {
+			by = append(by, who)
+		}
+	}
+	out = (&Facts{Timeline: later}).sentences(func(*Entry) bool { return true })
+	if f.Truncated && f.Last > completed {
+		out = append(out, api.Sentence{Text: "There are more entries than a review reads: andon incident timeline " + f.Row.ID, Entries: []uint64{f.Last}})
+	}
+	return out, by
 }
 
 // LetThrough returns the answers to "what let it through?": those of an operator, else the drafted ones.

@@ -93,7 +93,7 @@ func TestTheDraftSaysWhatTheLedgerKnowsAndNoMore(t *testing.T) {
 			return d.Name + " " + d.Status
 		}
 		return fmt.Sprint(d.Name, " ", d.Status, " ", *d.Seconds)
-	}), "[detect known 7200 decide known 840 effect estimated 0.009 verify unknown tell known 360 restore known 9360 whole known 18000]")
+	}), "[detect known 7200 decide known 840 effect estimated 0.009 verify unknown probe unknown tell known 360 restore known 9360 whole known 18000]")
 	same(t, "exposure", *v.Exposure.Requests, "3108")
 	same(t, "delays", each(v.Delays, func(d api.Delay) string { return fmt.Sprint(d.Seconds/60, " ", d.WaitedFor, d.Entries) }),
 		"[120 the on-call[1 3] 90 bea[5 6] 66 something that the ledger does not show; ann took the next step[4 5]]")
@@ -105,7 +105,7 @@ func TestTheDraftSaysWhatTheLedgerKnowsAndNoMore(t *testing.T) {
 	same(t, "causes", LetThrough(nil, v.Drafted), "[unread no_trigger no_playbook slow_approval]")
 	same(t, "missing", v.Missing, "[origins surprised went_well actions plan disclosure]")
 	unfilled := slices.DeleteFunc(slices.Clone(v.Items), func(x api.AfterActionItem) bool { return x.Filled == "ledger" })
-	same(t, "not from the ledger", each(unfilled, func(x api.AfterActionItem) string { return x.Name }), "[threat time_to_verify origins surprised went_well actions plan disclosure]")
+	same(t, "not from the ledger", each(unfilled, func(x api.AfterActionItem) string { return x.Name }), "[threat time_to_verify time_to_probe origins surprised went_well actions plan disclosure]")
 	same(t, "from the ledger", v.FromLedger, fmt.Sprint(len(v.Items)-len(unfilled)))
 }
 
@@ -116,6 +116,8 @@ func TestPatchesPassThePlansCheck(t *testing.T) {
 		model := `"models":["` + base.Models[0].Name + `"]`
 		for _, cor := range []string{
 			blockAcme,
+			`{"kind":"stop","params":{"level":"L3"},"scope":{` + model + `},"fallback":"none","public_reason":"Back: \"soon\"","share":0.5,"expires_at":"2026-11-20T15:14:00Z","reason":"r"}`,
+			`{"kind":"stop","params":{"level":"L3"},"scope":{` + model + `},"fallback":"unplanned","reason":"r"}`,
 			`{"kind":"stop","params":{"level":"L3"},"scope":{` + model + `},"reason":"r"}`,
 			`{"kind":"stop","params":{"level":"L2","drain":"30s"},"scope":{"all":true},"reason":"r"}`,
 			`{"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m","per":"key"},"scope":{"keys":["k-7"],"ips":["192.0.2.1"],"attributes":["a=b"]},"reason":"r"}`,
@@ -138,7 +140,7 @@ func TestPatchesPassThePlansCheck(t *testing.T) {
 				}
 			}
 			f.Plan = p.WithoutAddresses()
-			if v := Make(f); !v.Plan.Applied || v.Plan.YAML != patch.YAML || slices.Contains(v.Missing, "plan") {
+			if v := Make(f); !v.Plan.Applied || v.Plan.YAML != patch.YAML || slices.Contains(v.Missing, "plan") != (len(patch.ByHand) > 0) {
 				t.Errorf("once it is applied: %+v", v.Plan)
 			}
 		}

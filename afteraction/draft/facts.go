@@ -29,6 +29,8 @@ type Facts struct {
 
 	Timeline  []Entry // in the order of their times
 	Truncated bool
+	Beside    []Entry // about the review itself and its exposure, which the timeline leaves out
+	Last      uint64  // the last entry of the incident, also if it was not read
 
 	Signals     []Signal     // the earliest first
 	Triggers    []string     // that fired
@@ -37,7 +39,9 @@ type Facts struct {
 	Roles       []incident.RoleHeld
 	Waits       []Wait
 	Notices     []notice.Notice
+	Silent      map[string][]string // by notice: the contacts that have not answered, as far as they are known
 	Refusals    []Refusal
+	Unreviewed  []api.Review // hard stops and uses of break-glass without a verdict
 
 	Earlier []Earlier  // incidents of the year before it
 	Plan    *plan.Plan // in force; nil: there is none
@@ -47,9 +51,13 @@ type Facts struct {
 // Entry is an entry of the timeline.
 type Entry struct {
 	api.TimelineEntry
-	By          string   // the operator who wrote it; "": Andon did
-	Verdict     string   // of probes, if it is one
-	Corrections []string // that the verdict is about
+	By          string                 // the operator who wrote it; "": Andon did
+	Verdict     string                 // of probes, if it is one
+	Corrections []string               // that the verdict or the effect is about
+	Cut         int                    // running requests that the effect ended
+	Applied     *correction.Correction // that it created
+	Restoration string                 // the id, if it is about one
+	Stage       int                    // of the restoration, from 1; 0: none
 }
 
 // Signal is a signal of the incident, without what its sender wrote.
@@ -86,6 +94,7 @@ type Wait struct {
 	For         string // who was waited for, and for what
 	Approval    string // its id, if it is a request for approval
 	Late        bool
+	Dropped     bool // it ended because the incident was closed, and held up nothing
 }
 
 // Refusal is a refused command. The ledger does not say which incident it was meant for.

@@ -28,6 +28,9 @@ import (
 // plainName matches what a sender may have called a signal or its source, if it is to be in the plan.
 var plainName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
+// longestStep is the most that a playbook allows as the "for" of a step.
+const longestStep = 90 * 24 * time.Hour
+
 // PatchName returns the name of a review's file, and of the threat, trigger and playbook in it.
 func PatchName(review string) string { return "after-" + review }
 
@@ -193,7 +196,7 @@ func (p *patcher) threat(signal, source, owner string, triggered bool) {
 	review := p.Now.AddDate(0, 6, 0)
 	review = review.AddDate(0, 0, 1-review.Day()) // the file does not change from day to day
 	p.line("    playbooks: [%s]\n    detect_within: %s\n    owner: %s\n    review_by: %s", p.name, within, flow(owner), review.Format(time.DateOnly))
-	p.adds("a threat, since the incident matched none")
+	p.adds("a threat, since none of the plan was named or found for the incident")
 }
 
 // rung returns the correction for a new playbook: the last that an operator applied, that was not found
@@ -227,8 +230,9 @@ func (p *patcher) answers(class string) bool {
 	})
 }
 
-// general returns a correction with variables in place of its callers and patterns.
-func (p *patcher) general(from *correction.Correction) (c correction.Correction, vars []playbook.Var) {
+// general returns a correction with variables in place of its callers and patterns. It keeps all else that
+// decides what callers get, and lists what it cannot keep as to be added by hand.
+func (p *patcher) general(used *Correction) (c correction.Correction, vars []playbook.Var) {
 	variable := func(name string, values []string) []string {
 		if len(values) == 0 {
 			return nil
@@ -236,27 +240,54 @@ func (p *patcher) general(from *correction.Correction) (c correction.Correction,
 		vars = append(vars, playbook.Var{Name: name})
 		return []string{"__" + name + "__:value"}
 	}
-	s := &from.Scope
-	c = correction.Correction{Kind: from.Kind, Params: from.Params, Reason: "As after " + p.Row.ID + "."}
+	lacks := func(is bool, what string) {
+		if is {
+			p.out.ByHand = append(p.out.ByHand, "The playbook "+p.name+" differs from "+used.ID+": it lacks "+what+". Add that if it applies again.")
+		}
+	}
+	from, s := &used.Correction, &used.Scope
+	c = correction.Correction{Kind: from.Kind, Params: from.Params, Share: from.Share, Fallback: from.Fallback, PublicReason: from.PublicReason, Reason: "As after " + p.Row.ID + "."}
+	if m := p.base.Model(from.Fallback); m != nil {
+		c.Fallback = m.Name
+	} else if c.Fallback != "" && c.Fallback != correction.NoFallback {
+		c.Fallback = variable("fallback", []string{""})[0]
+	}
 	c.Scope = correction.Scope{Models: p.planned(s.Models), Surfaces: s.Surfaces, Tiers: s.Tiers, Countries: s.Countries, Tools: s.Tools, UseCases: s.UseCases,
 		Orgs: variable("org", s.Orgs), Users: variable("user", s.Users), Keys: variable("key", s.Keys), IPs: variable("address", s.IPs),
-		Attributes: variable("attribute", s.Attributes), Sessions: variable("session", s.Sessions), Lists: s.Lists}
-	if len(c.Scope.Models) == 0 && !s.All && (len(s.Models) > 0 || len(vars) == 0) {
+		Attributes: variable("attribute", s.Attributes), Sessions: variable("session", s.Sessions), Lists: s.Lists, Unknown: s.Unknown}
+	if callers := len(s.Orgs) + len(s.Users) + len(s.Keys) + len(s.IPs) + len(s.Attributes) + len(s.Sessions); len(c.Scope.Models) == 0 && !s.All && (len(s.Models) > 0 || callers == 0) {
 		c.Scope.Models = variable("model", []string{""})
+	} else {
+		lacks(used.ID != "" && slices.ContainsFunc(s.Models, func(m string) bool { return p.base.Model(m) == nil }), "the models that are not in the plan")
 	}
 	c.Scope.All, c.Params.AcknowledgeBy = s.All, time.Time{}
 	if f := from.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
 		c.Params.Filter.Patterns, c.Params.Filter.Regexps = variable("pattern", slices.Concat(f.Patterns, f.Regexps)), nil
+		lacks(len(f.Regexps) > 0, "regular expressions; its variable is a literal text")
 	}
-	if s.When != "" || len(s.Versions) > 0 {
-		p.out.ByHand = append(p.out.ByHand, "The playbook "+p.name+" is wider than "+from.ID+": it has no versions and no condition. Add them if they apply again.")
-	}
+	lacks(len(s.Versions) > 0, "the versions")
+	lacks(s.When != "", "the condition")
+	lacks(!from.Params.AcknowledgeBy.IsZero(), "the deadline for acknowledging")
+	lacks(used.excepts(), "the exceptions")
 	return c, vars
 }
 
+// excepts reports whether a correction spares others than the dependent systems that got a stop of their
+// own. A playbook's stop is split for those again.
+func (c *Correction) excepts() bool {
+	if c.Except == nil {
+		return false
+	}
+	rest := *c.Except
+	for _, d := range c.Dependants {
+		rest.Orgs = slices.DeleteFunc(slices.Clone(rest.Orgs), func(org string) bool { return slices.Contains(d.Scope.Orgs, org) })
+	}
+	return flow(rest) != flow(correction.Scope{})
+}
+
 func (p *patcher) playbook(from *Correction, owner string, newThreat bool) {
-	c, vars := p.general(&from.Correction)
+	c, vars := p.general(from)
 	threats := p.threats
 	if newThreat {
 		threats = []string{p.name}
@@ -267,8 +298,22 @@ func (p *patcher) playbook(from *Correction, owner string, newThreat bool) {
 	for _, v := range vars {
 		p.line("      - name: %s", v.Name)
 	}
-	p.line("    steps:\n      - name: take evidence\n        evidence: {}\n      - name: restrict\n        confirm: true\n        correction:")
+	p.line("    steps:\n      - name: take evidence\n        evidence: {}\n      - name: restrict\n        confirm: true")
+	if !from.ExpiresAt.IsZero() {
+		r := p.Measured.Restrictions[slices.IndexFunc(p.Corrections, func(c Correction) bool { return c.ID == from.ID })]
+		p.line("        for: %s", correction.Duration(min(max(from.ExpiresAt.Sub(r.From).Round(time.Minute), time.Minute), longestStep)))
+	}
+	p.line("        correction:")
 	p.line("          kind: %s\n          params: %s\n          scope: %s\n          reason: %s", c.Kind, flow(c.Params), flow(c.Scope), c.Reason)
+	if c.Share != 0 {
+		p.line("          share: %s", flow(c.Share))
+	}
+	if c.Fallback != "" {
+		p.line("          fallback: %s", flow(c.Fallback))
+	}
+	if c.PublicReason != "" {
+		p.line("          public_reason: %s", flow(c.PublicReason))
+	}
 	p.line("    exit:\n      - the cause is known and removed")
 	if from.ID == "" {
 		p.adds("a playbook with a rate limit, since no correction of the incident can serve as one")

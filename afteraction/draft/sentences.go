@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"andon/afteraction"
 	"andon/api"
+	"andon/correction"
 	"andon/measure"
 	"andon/notice"
 	"andon/probe/verdict"
@@ -23,7 +26,7 @@ func (e *Entry) sentence() string {
 		text = cmp.Or(e.By, "An operator") + " wrote a note that was erased"
 	case e.Type == "incident.note":
 		text = cmp.Or(e.By, "Andon") + " noted: " + text
-	case strings.HasSuffix(verb, "ed") || slices.Contains([]string{"took", "made", "split", "set"}, verb):
+	case strings.HasSuffix(verb, "ed") || slices.Contains([]string{"took", "made", "split", "set", "found"}, verb):
 		text = cmp.Or(e.By, "Andon") + " " + text
 	case e.By != "":
 		text = e.By + ": " + text
@@ -34,7 +37,8 @@ func (e *Entry) sentence() string {
 	return text
 }
 
-// sentences returns the entries that keep selects. Signals that follow each other are one sentence.
+// sentences returns the entries that keep selects. Signals that follow each other are one sentence, and so
+// are the last approval of a request and its being done.
 func (f *Facts) sentences(keep func(*Entry) bool) (out []api.Sentence) {
 	for i := 0; i < len(f.Timeline); i++ {
 		e := &f.Timeline[i]
@@ -42,6 +46,11 @@ func (f *Facts) sentences(keep func(*Entry) bool) (out []api.Sentence) {
 			continue
 		}
 		s, first := api.Sentence{At: e.When(), Text: e.sentence(), Entries: []uint64{e.Seq}}, i
+		if i+1 < len(f.Timeline) && carries(e, &f.Timeline[i+1]) {
+			id, _, _ := strings.Cut(e.Text, " ")
+			s.Text, s.Entries = s.Text+" With that, "+id+" was carried out.", append(s.Entries, f.Timeline[i+1].Seq)
+			i, first = i+1, i+1
+		}
 		for isSignal(e) && i+1 < len(f.Timeline) && isSignal(&f.Timeline[i+1]) {
 			i++
 		}
@@ -54,13 +63,39 @@ func (f *Facts) sentences(keep func(*Entry) bool) (out []api.Sentence) {
 	return out
 }
 
+// carries reports whether next says that the request which e approves was carried out.
+func carries(e, next *Entry) bool {
+	id, _, _ := strings.Cut(e.Text, " ")
+	return e.Type == "approval.given" && next.Type == "approval.carried" && strings.HasPrefix(next.Text, id+" ")
+}
+
+// decisions returns the decisions, approvals, ratifications and verdicts, and the verdicts that are missing.
+func (f *Facts) decisions() []api.Sentence {
+	out := f.sentences(isDecision)
+	for _, v := range f.Unreviewed {
+		out = append(out, api.Sentence{Text: "No operator has said yet whether " + Reviewed(&v) + " was justified (" + v.ID + ")."})
+	}
+	return out
+}
+
+// Reviewed names what a review of a hard stop or of break-glass is about.
+func Reviewed(v *api.Review) string {
+	switch {
+	case v.Of == "pull":
+		return "the stop " + v.Subject
+	case v.Subject != "":
+		return "break-glass for " + v.Subject
+	}
+	return "break-glass"
+}
+
 func hasPrefix(e *Entry, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(e.Type, p) })
 }
 
 func isSignal(e *Entry) bool { return hasPrefix(e, "signal.") }
 func isDecision(e *Entry) bool {
-	return hasPrefix(e, "decision.", "approval.", "authority.", "review.")
+	return hasPrefix(e, "decision.", "approval.", "authority.", "review.", "correction.ratified")
 }
 func isRestoration(e *Entry) bool { return hasPrefix(e, "restoration.", "evaluation.") }
 
@@ -76,7 +111,11 @@ func (f *Facts) first(kind string) *Entry {
 func (f *Facts) summary() (out []api.Sentence) {
 	if len(f.Signals) > 0 && f.Signals[0].Type != trigger.SignalFired {
 		s := f.Signals[0]
-		out = append(out, api.Sentence{At: s.At, Text: "The first signal, of type " + s.Type + ", came from " + s.Source + ".", Entries: []uint64{s.Entry}})
+		text := "The first signal, of type " + s.Type + ", came from " + s.Source + "."
+		if at := f.Measured.FirstSignal; !at.IsZero() && !at.Equal(s.At) {
+			text += " Durations and the exposure count from first_signal_at, which is " + at.UTC().Format(time.DateTime) + "."
+		}
+		out = append(out, api.Sentence{At: s.At, Text: text, Entries: []uint64{s.Entry}})
 	}
 	add := func(e *Entry) {
 		if e != nil {
@@ -101,7 +140,7 @@ func (f *Facts) people() (out []api.Sentence) {
 	for _, r := range f.Roles {
 		text := r.Operator + " was " + string(r.Role)
 		if !r.Until.IsZero() {
-			text += " for " + words.Span(r.Until.Sub(r.From))
+			text += " for " + afteraction.Span(r.Until.Sub(r.From))
 		}
 		named[r.Operator], out = true, append(out, api.Sentence{At: r.From, Text: text + "."})
 	}
@@ -116,7 +155,7 @@ func (f *Facts) people() (out []api.Sentence) {
 func (f *Facts) restrictions() (out []api.Sentence) {
 	for i := range f.Corrections {
 		c, r := &f.Corrections[i], f.Measured.Restrictions[i]
-		text := fmt.Sprintf("%s applied %s: %s of %s.", c.By, c.ID, c.Does(), c.Reaches())
+		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.restriction(&c.Correction, c.Instead))
 		if c.Verdict != "" && c.Verdict != verdict.Unknown {
 			text += " Probes found it " + verdict.Words(c.Verdict) + "."
 		}
@@ -124,12 +163,68 @@ func (f *Facts) restrictions() (out []api.Sentence) {
 		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
 		for j := range c.Dependants {
 			d := &c.Dependants[j]
-			text += fmt.Sprintf(" %s was applied with it, for a dependent system: %s of %s. %s", d.ID, d.Does(), d.Reaches(), f.lasted(d.Times))
+			text += fmt.Sprintf(" %s was applied with it, for a dependent system: %s %s", d.ID, f.restriction(&d.Correction, nil), f.lasted(d.Times))
 			entries = append(entries, d.Entry)
 		}
 		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
 	}
 	return out
+}
+
+// restriction describes a correction as it was applied, what callers got, and what became of it. planned
+// are the fallbacks that the plan had for its models.
+func (f *Facts) restriction(last *correction.Correction, planned []string) string {
+	c := last
+	if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Applied != nil && e.Applied.ID == last.ID }); i >= 0 {
+		c = f.Timeline[i].Applied
+	}
+	says := func(c *correction.Correction) string { return c.Does() + " of " + c.Reaches() + "." }
+	text := says(c) + callersGot(c, planned)
+	if cut := f.cutBy(c.ID); cut > 0 {
+		text += " Its taking effect cut " + words.Plural(int64(cut), "running request") + "."
+	}
+	if says(last) != says(c) {
+		text += " It was changed later, and in the end was: " + says(last)
+	}
+	return text
+}
+
+// callersGot says what a correction has for the callers whom it does not serve. Which fallback a model has
+// is configured at the gateways, and whether it answered is in their records; neither is in the ledger.
+func callersGot(c *correction.Correction, planned []string) (text string) {
+	planned = slices.Compact(slices.Sorted(slices.Values(planned)))
+	planned = slices.DeleteFunc(planned, func(model string) bool { return model == "" })
+	switch {
+	case c.Mode == correction.Shadow:
+		return " It was in shadow mode, so callers noticed nothing."
+	case c.Fallback != "" && c.Fallback != correction.NoFallback:
+		text = " It was set to give callers the fallback " + c.Fallback + ", or a refusal where that could not answer."
+	case c.Kind == correction.Stop && c.Fallback == "" && c.Level() > 0:
+		text = " It was set to give callers the model's own fallback"
+		if len(planned) > 0 {
+			text += " (in the plan: " + strings.Join(planned, ", ") + ")"
+		}
+		text += ", or a refusal where none could answer."
+	case c.Kind == correction.Stop && c.Level() > 0, c.Kind == correction.Access:
+		text = " It was set to refuse callers, with no fallback."
+	}
+	if c.PublicReason != "" {
+		text += ` Its public reason was "` + c.PublicReason + `".`
+	} else if text != "" {
+		text += " It had no public reason."
+	}
+	return text
+}
+
+// cutBy returns how many running requests were ended when some corrections first took effect.
+func (f *Facts) cutBy(ids ...string) (cut int) {
+	for _, e := range f.Timeline {
+		before := len(ids)
+		if ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return e.Type == "effect.measured" && slices.Contains(e.Corrections, id) }); len(ids) < before {
+			cut += e.Cut
+		}
+	}
+	return cut
 }
 
 // lasted says how long a restriction was in force.
@@ -138,7 +233,7 @@ func (f *Facts) lasted(r *measure.Restriction) string {
 	case !r.Until.IsZero() && r.Until.Before(r.From):
 		return "It ended before it began."
 	case !r.Until.IsZero():
-		return "It ended after " + words.Span(r.Until.Sub(r.From)) + "."
+		return "It ended after " + afteraction.Span(r.Until.Sub(r.From)) + "."
 	case r.From.After(f.Now):
 		return "It has not begun."
 	}
@@ -148,11 +243,18 @@ func (f *Facts) lasted(r *measure.Restriction) string {
 func (f *Facts) told() (out []api.Sentence) {
 	for i := range f.Notices {
 		if n := &f.Notices[i]; n.Released() {
-			out = append(out, api.Sentence{At: n.ReleasedAt, Text: fmt.Sprintf("Notice %s (%s) went to %s.", n.ID, n.Kind, n.Whom()), Entries: []uint64{n.Order}})
+			text := fmt.Sprintf("Notice %s (%s) went to %s", n.ID, n.Kind, n.Whom())
+			if n.Totals != nil && n.Totals.Failed > 0 {
+				text += fmt.Sprintf(", but %d could not be reached", n.Totals.Failed)
+			}
+			out = append(out, api.Sentence{At: n.ReleasedAt, Text: text + ".", Entries: []uint64{n.Order}})
 		}
 	}
 	return out
 }
+
+// maxNamed is how many contacts are named for one notice.
+const maxNamed = 5
 
 // unanswered lists the notices that are still held, that their audience never got, or that a contact has
 // not acknowledged. Last messages ask for no answer.
@@ -173,6 +275,11 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released."})
 		case n.Released() && (failed || silent > 0 && n.Kind != notice.Last):
 			text := fmt.Sprintf("Notice %s to %s: %d of %s did not answer", n.ID, n.Whom(), silent, words.Plural(int64(n.Count), "contact"))
+			if names := f.Silent[n.ID]; len(names) > maxNamed {
+				text += " (" + strings.Join(names[:maxNamed], ", ") + "; all are in: andon notices show " + n.ID + ")"
+			} else if len(names) > 0 {
+				text += " (" + strings.Join(names, ", ") + ")"
+			}
 			if failed {
 				text += fmt.Sprintf(", and %d could not be reached", n.Totals.Failed)
 			}
@@ -197,6 +304,9 @@ func (f *Facts) refused() (out []api.Sentence) {
 		took[e.By] = true
 	}
 	for _, r := range f.Refusals {
+		if f.Row.State == afteraction.Complete && r.At.After(f.Row.CompletedAt) {
+			continue // it changed nothing, so it does not change a completed review
+		}
 		if took[r.By] && (f.Ended.IsZero() || !r.At.After(f.Ended)) {
 			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + strings.ReplaceAll(r.Code, "_", " ") + "."}
 			if len(r.Others) > 0 {

@@ -2,12 +2,17 @@ package draft
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"andon/afteraction"
 	"andon/api"
+	"andon/measure"
 	"andon/probe/verdict"
+	"andon/recovery"
 	"andon/trigger"
 )
 
@@ -67,10 +72,11 @@ func (f *Facts) durations() (out []api.Lasted) {
 	signal, detected := f.firstSignal(), f.entered("detected_at", in.Detected, "there is no incident")
 	ordered, began := moment{note: "nothing was restricted"}, moment{note: "nothing was restricted"}
 	effect, restored := moment{note: "no gateway has confirmed it"}, moment{note: "a restriction is still in force"}
-	verified, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was sent"}
+	probed, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was sent"}
+	verified, how := moment{note: "not all gateways have confirmed it, and no refused request was counted"}, ""
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]
-		if ordered, began = (moment{at: r.Ordered}), (moment{at: r.From}); r.Effect != nil {
+		if ordered = (moment{at: r.Ordered}); r.Effect != nil {
 			if effect = (moment{at: r.Ordered.Add(r.Effect.Took)}); r.Effect.AtMost {
 				effect.note = "at most: the control plane restarted"
 			} else if !r.Effect.Confirmed {
@@ -78,10 +84,17 @@ func (f *Facts) durations() (out []api.Lasted) {
 			}
 		}
 		if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Verdict == verdict.Effective && slices.Contains(e.Corrections, r.ID) }); i >= 0 {
-			verified = moment{at: f.Timeline[i].At}
+			probed = moment{at: f.Timeline[i].At}
 		}
-		if last := f.lastLift(); !last.IsZero() {
-			restored = moment{at: last}
+		if at, byHit := r.Verified(); byHit {
+			verified, how = moment{at: at}, "until it first refused a request"
+		} else if !at.IsZero() {
+			verified = moment{at, effect.note}
+		}
+		if from, until := in.Restricted(f.Now); !until.IsZero() {
+			began, restored = moment{at: from}, moment{at: until}
+		} else if !from.IsZero() {
+			began = moment{at: from}
 		}
 	}
 	for _, n := range f.Notices {
@@ -96,30 +109,47 @@ func (f *Facts) durations() (out []api.Lasted) {
 	if end.at.IsZero() && !restored.at.IsZero() {
 		end = moment{restored.at, "until the last restriction ended: it is not marked as resolved"}
 	}
-	if !in.Started.IsZero() {
-		out = append(out, between(toSignal, "to the first signal", f.entered("started_at", in.Started, ""), signal))
+	detect := between("detect", "to detect", signal, detected)
+	if !in.Started.IsZero() { // as in the metrics
+		started := f.entered("started_at", in.Started, "")
+		out = append(out, between(toSignal, "to the first signal", started, signal))
+		detect = noting(between("detect", "to detect", started, detected), "from started_at")
 	}
-	return append(out, between("detect", "to detect", signal, detected), between("decide", "to decide", detected, ordered),
-		between("effect", "to take effect", ordered, effect), between("verify", "to verify", ordered, verified), between("tell", "to the first notice", ordered, told),
-		between("restore", "restricted", began, restored), between("whole", "from the first signal to the end", start, end))
+	return append(out, detect, between("decide", "to decide", detected, ordered), between("effect", "to take effect", ordered, effect),
+		noting(between("verify", "to verify", ordered, verified), how),
+		between("probe", "until probes found it effective", ordered, probed), between("tell", "to the first notice", ordered, told),
+		noting(between("restore", "restricted", began, restored), f.within(began.at)...), between("whole", "from the first signal to the end", start, end))
 }
 
-// lastLift returns when the last restriction ended; zero if one has not.
-func (f *Facts) lastLift() (last time.Time) {
-	for _, r := range f.Measured.Restrictions {
-		if r.Until.IsZero() {
-			return time.Time{}
+// noting adds to the note of a duration, unless that is unknown.
+func noting(d api.Lasted, notes ...string) api.Lasted {
+	if d.Status != unknown {
+		d.Note = strings.Join(slices.DeleteFunc(append(notes, d.Note), func(note string) bool { return note == "" }), "; ")
+	}
+	return d
+}
+
+// within says which parts of the time from the first restriction to the end of the last were not fully restricted.
+func (f *Facts) within(began time.Time) (notes []string) {
+	if e := f.first(recovery.TypeOpened); e != nil {
+		notes = append(notes, "including the restoration in stages, which began after "+afteraction.Span(e.At.Sub(began)))
+	}
+	until := began
+	for _, r := range slices.SortedFunc(slices.Values(f.Measured.Restrictions), func(a, b *measure.Restriction) int { return a.From.Compare(b.From) }) {
+		if r.From.After(until) && r.Until.After(r.From) {
+			return append(notes, "including time between two restrictions")
 		}
-		if r.Until.After(last) {
-			last = r.Until
+		if r.Until.After(until) {
+			until = r.Until
 		}
 	}
-	return last
+	return notes
 }
 
 func (f *Facts) exposure() api.Exposed {
 	in := &f.Measured
-	switch r, _, _ := in.Exposed(); {
+	r, _, _ := in.Exposed()
+	switch {
 	case r == nil:
 		return api.Exposed{Status: unknown, Note: "no restriction took effect after a signal"}
 	case !in.Measured():
@@ -129,10 +159,15 @@ func (f *Facts) exposure() api.Exposed {
 	if note := f.firstSignal().note; note != "" {
 		notes = append(notes, note)
 	}
-	if len(notes) > 0 {
-		return api.Exposed{Status: estimated, Requests: new(in.Exposure.Requests), Note: strings.Join(notes, "; ")}
+	ids := []string{r.ID}
+	for _, d := range f.Corrections[slices.Index(in.Restrictions, r)].Dependants {
+		ids = append(ids, d.ID)
 	}
-	return api.Exposed{Status: known, Requests: new(in.Exposure.Requests)}
+	x := api.Exposed{Status: known, Requests: new(in.Exposure.Requests), Cut: f.cutBy(ids...), Note: strings.Join(notes, "; ")}
+	if len(notes) > 0 {
+		x.Status = estimated
+	}
+	return x
 }
 
 // longestGaps is how many delays a review names.
@@ -159,6 +194,42 @@ func (f *Facts) delays() (out []api.Delay) {
 	return out[:min(len(out), longestGaps)]
 }
 
+// running names the stages and evaluations that ran once an entry was written; "" if none did. Entries about
+// gateways and notices follow the opening of a stage, so a gap seldom begins with it.
+func (f *Facts) running(at *Entry) string {
+	stage, open, evaluations := map[string]int{}, map[string]bool{}, 0
+	for i := range f.Timeline {
+		e := &f.Timeline[i]
+		if e.When().After(at.When()) {
+			break
+		}
+		switch e.Type {
+		case recovery.TypeOpened:
+			stage[e.Restoration], open[e.Restoration] = e.Stage, true
+		case recovery.TypeResumed:
+			open[e.Restoration] = stage[e.Restoration] > 0
+		case recovery.TypePaused:
+			delete(open, e.Restoration)
+		case recovery.TypePassed, recovery.TypeClosed, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeAborted, recovery.TypeDone:
+			stage[e.Restoration], open[e.Restoration] = 0, false
+		case "evaluation.started":
+			evaluations++
+		case "evaluation.finished", "evaluation.stopped":
+			evaluations = max(0, evaluations-1)
+		}
+	}
+	var all []string
+	for _, id := range slices.Sorted(maps.Keys(open)) {
+		if open[id] {
+			all = append(all, fmt.Sprintf("stage %d of %s, which was running", stage[id], id))
+		}
+	}
+	if evaluations > 0 {
+		all = append(all, "an evaluation, which was running")
+	}
+	return strings.Join(all, "; and for ")
+}
+
 // waitedFor says what was waited for between two entries. Only a wait that the second entry ends is a cause. The
 // operator who took the next step may not have been waited for, and what else was open may have held up nothing.
 func (f *Facts) waitedFor(before, after *Entry) string {
@@ -166,16 +237,20 @@ func (f *Facts) waitedFor(before, after *Entry) string {
 	for _, w := range f.Waits {
 		switch {
 		case w.From.After(before.When()) || !w.Until.IsZero() && w.Until.Before(after.When()):
-		case w.Until.Equal(after.When()):
+		case w.Until.Equal(after.When()) && !w.Dropped:
 			ended = append(ended, w.For)
 		default:
 			open = append(open, w.For)
 		}
 	}
 	text := "something that the ledger does not show; the next step was automatic"
-	switch {
+	switch running := f.running(before); {
 	case len(ended) > 0:
 		return strings.Join(ended, "; and for ")
+	case running != "" && after.By != "":
+		text = running + "; " + after.By + " took the next step"
+	case running != "":
+		text = running
 	case after.By != "":
 		text = "something that the ledger does not show; " + after.By + " took the next step"
 	case isRestoration(before) && isRestoration(after):

@@ -85,7 +85,7 @@ func (c *command) printSection(s *document.Section) {
 
 // printNext prints the state of a review, with the commands that bring it further.
 func (c *command) printNext(v *api.AfterAction) error {
-	c.Printf("%s: %s\n", v.ID, document.Standing(&v.AfterActionRow))
+	c.Printf("%s: %s\n", v.ID, document.StandingOf(v))
 	for _, item := range v.Missing {
 		do := document.Command(v.ID, item)
 		if item == "plan" && v.Plan.YAML != "" && !v.Plan.Applied {
@@ -95,6 +95,8 @@ func (c *command) printNext(v *api.AfterAction) error {
 	}
 	if len(v.Missing) == 0 && v.State == afteraction.Draft {
 		c.Printf("next: andon after-action complete %s\n", v.ID)
+	} else if len(v.Missing) == 0 && len(v.Changed) > 0 {
+		c.Printf("to complete it with these changes: andon after-action complete %s\n", v.ID)
 	}
 	return nil
 }

@@ -440,7 +440,9 @@ func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) str
 		c.Printf("check: %s\n", w)
 	}
 	c.PrintNext(v.NextStep)
-	if (v.Status == incident.StatusContained || v.Status == incident.StatusClosed && v.Closing == incident.CloseResolved) && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
+	if v.ReviewCompletedBy != "" {
+		c.Printf("check: %s has completed its review, which lists later changes: andon after-action show %s\n", v.ReviewCompletedBy, v.ID)
+	} else if (v.Status == incident.StatusContained || v.Status == incident.StatusClosed && v.Closing == incident.CloseResolved) && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
 		c.Printf("its review is drafted: andon after-action show %s\n", v.ID)
 	}
 	if u := undo(v); u != "" {

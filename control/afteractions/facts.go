@@ -7,12 +7,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/afteraction"
 	"andon/afteraction/draft"
 	"andon/api"
 	"andon/authority"
 	"andon/control/casework"
 	"andon/control/correct"
+	"andon/control/entry"
 	"andon/control/fleet"
 	"andon/control/measures"
 	"andon/control/state"
@@ -20,6 +23,7 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/measure"
+	"andon/playbook"
 	"andon/probe/verdict"
 	"andon/recovery"
 	"andon/words"
@@ -45,27 +49,71 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 	f := g.Facts
 	f.Truncated = more
 	for _, e := range entries {
-		x := draft.Entry{TimelineEntry: e}
+		x := draft.Entry{TimelineEntry: e, By: g.names[e.Actor]}
 		switch {
-		case strings.HasPrefix(e.Type, "after_action."), e.Type == recovery.TypeSoaked, e.Type == recovery.TypeBaseline:
+		case e.Type == recovery.TypeSoaked, e.Type == recovery.TypeBaseline:
+			continue
+		case afteraction.IsBeside(e.Type):
+			f.Beside = append(f.Beside, x)
 			continue
 		case export && (e.Restricted || e.Personal):
 			x.Type, x.Text, x.Erased = "", "an entry that exports leave out", false
-		case e.Type == verdict.Type:
-			if err := c.Cfg.Log.Read(ctx, e.Seq, e.Seq+1, func(e ledger.Entry) error {
-				b, err := api.Read[verdict.Change](e.Body)
-				x.Verdict, x.Corrections = b.State, b.Corrections()
-				return err
-			}); err != nil {
+		default:
+			if f.TLP = stricter(f.TLP, e.TLP); g.verdicts[e.Seq] != "" {
+				x.Text = g.verdicts[e.Seq]
+			}
+			if err := c.readBody(ctx, &x); err != nil {
 				return nil, err
 			}
-		default:
-			f.TLP = stricter(f.TLP, e.TLP)
 		}
-		x.By = g.names[e.Actor]
 		f.Timeline = append(f.Timeline, x)
 	}
+	f.Silent = map[string][]string{}
+	for i := range f.Notices {
+		if n := &f.Notices[i]; n.Released() && c.Silent != nil {
+			f.Silent[n.ID] = c.Silent(n)
+		}
+	}
 	return f, nil
+}
+
+// readBody adds to an entry what a review needs beside its text.
+func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
+	kind, _, _ := strings.Cut(x.Type, ".")
+	if !slices.Contains([]string{verdict.Type, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted}, x.Type) && kind != "restoration" {
+		return nil
+	}
+	return c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
+		switch e.Type {
+		case verdict.Type:
+			b, err := api.Read[verdict.Change](e.Body)
+			x.Verdict, x.Corrections = b.State, b.Corrections()
+			return err
+		case entry.TypeCreated:
+			b, err := api.Read[entry.CreatedBody](e.Body)
+			x.Applied = &b.Correction
+			return err
+		case entry.TypeMeasured:
+			b, err := api.Read[entry.MeasuredBody](e.Body)
+			for _, p := range b.Points {
+				x.Cut += p.Cut
+			}
+			x.Corrections = b.Corrections
+			return err
+		}
+		var b struct {
+			ID   string `json:"id"`
+			Step any    `json:"step"` // a run's is a name
+			Auto bool   `json:"auto"`
+		}
+		err := json.Unmarshal(e.Body, &b)
+		if step, _ := b.Step.(float64); kind == "restoration" {
+			x.Restoration, x.Stage = b.ID, int(step)
+		} else if b.Auto { // it followed from an operator's command, which was about something else
+			x.By = ""
+		}
+		return err
+	})
 }
 
 func stricter(a, b incident.TLP) incident.TLP {
@@ -86,6 +134,8 @@ type gatherer struct {
 	parts   []string          // the subject and the incidents that were merged into it, as far as they are seen
 	entries []uint64          // that are not on an incident's timeline
 	names   map[string]string // of operators, by id
+
+	verdicts map[uint64]string // the texts of verdicts on hard stops and break-glass, by their entries
 }
 
 func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
@@ -116,6 +166,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 	g.addNotices()
 	g.addWaits()
 	g.addEarlier()
+	g.entries = append(g.entries, s.AfterActions.Beside(x.id)...)
 	began := cmp.Or(g.Measured.FirstSignal, x.began())
 	others := g.others(began)
 	for _, r := range slices.Concat(s.AfterActions.Refusals(began), unwritten) {
@@ -176,6 +227,7 @@ func (g *gatherer) addIncident() {
 			continue
 		}
 		g.parts, g.TLP = append(g.parts, part.ID), stricter(g.TLP, part.Marking.Label())
+		g.Last = max(g.Last, part.Entries[len(part.Entries)-1])
 		g.Models, g.Threats = append(g.Models, part.Subject.Models...), append(g.Threats, part.Subject.Threats...)
 		for _, id := range part.Cases {
 			g.addCase(b.Case(id))
@@ -240,8 +292,8 @@ func (g *gatherer) addCorrections() {
 		c.Dependants = dependants[r.ID]
 		c.Instead = []string{r.Fallback}
 		for _, model := range r.Scope.Models {
-			if g.Plan != nil && r.Kind == correction.Stop && r.Fallback == "" && g.Plan.FallbackOf(model) != nil {
-				c.Instead = append(c.Instead, g.Plan.FallbackOf(model).Model)
+			if r.Plan != nil && r.Kind == correction.Stop && r.Fallback == "" && r.Plan.FallbackOf(model) != nil {
+				c.Instead = append(c.Instead, r.Plan.FallbackOf(model).Model)
 			}
 		}
 		g.Corrections, g.Models = append(g.Corrections, c), append(g.Models, r.Scope.Models...)
@@ -274,6 +326,7 @@ func (g *gatherer) addNotices() {
 	for _, thread := range g.threads() {
 		for _, n := range g.s.Notices.Of(thread) {
 			one := *n
+			g.entries = append(g.entries, g.s.AfterActions.Beside(n.ID)...)
 			if one.Answers = slices.Clone(n.Answers); n.Totals != nil {
 				one.Totals = new(*n.Totals)
 			}
@@ -294,10 +347,12 @@ func (g *gatherer) addWaits() {
 				who = g.s.NameOf(d.Made.By)
 			}
 			if about, g.Threats = append(about, d.ID), append(g.Threats, d.Threat); d.Made != nil || d.State == incident.DecisionOpen {
-				g.Waits = append(g.Waits, draft.Wait{From: d.OpenedAt, Until: d.MadeAt, For: who + ", to decide " + d.ID})
+				g.Waits = append(g.Waits, draft.Wait{From: d.OpenedAt, Until: d.MadeAt, For: who + ", to decide " + d.ID,
+					Dropped: d.Made != nil && d.Made.Auto && (d.Made.Option != d.Default || d.MadeAt.Before(d.Deadline))})
 			}
 		}
 	}
+	g.addVerdicts(about)
 	g.Threats = slices.DeleteFunc(g.Threats, func(name string) bool { return name == "" })
 	for _, id := range g.s.Authority.ActList {
 		p := g.s.Authority.Acts[id]
@@ -311,6 +366,23 @@ func (g *gatherer) addWaits() {
 		g.Waits = append(g.Waits, draft.Wait{From: p.At, Until: p.Ended, For: who + ", to answer the request for approval " + p.ID, Approval: p.ID, Late: p.Overdue})
 		if g.incident == nil {
 			g.entries = append(g.entries, p.Entry)
+		}
+	}
+}
+
+// addVerdicts adds whether the hard stops and the uses of break-glass that are about some ids were justified.
+func (g *gatherer) addVerdicts(about []string) {
+	g.verdicts = map[uint64]string{}
+	for _, id := range g.s.Authority.Reviewed {
+		v := g.s.Authority.Reviews[id]
+		if r := g.s.Corrections[v.Subject]; id != g.id && !slices.Contains(about, v.Subject) && (r == nil || !slices.Contains(about, r.With)) {
+			continue
+		}
+		if v.Finding == "" {
+			g.Unreviewed = append(g.Unreviewed, *v)
+		} else if seq := g.s.AfterActions.Verdict(id); seq > 0 {
+			g.entries = append(g.entries, seq)
+			g.verdicts[seq] = strings.TrimSuffix("found "+draft.Reviewed(v)+" "+strings.ReplaceAll(v.Finding, "_", " ")+" ("+id+"): "+v.Statement, ": ")
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"andon/api/openapi"
 	"andon/control/casework"
 	"andon/control/core"
+	"andon/notice"
 )
 
 // Service is this package's part of a control plane.
@@ -19,6 +20,9 @@ type Service struct {
 	casework *casework.Service
 	refusals refusals
 	listings listings
+
+	// Silent returns the contacts that have not answered a notice. It is called without locks.
+	Silent func(*notice.Notice) []string
 }
 
 // New returns the service.
@@ -55,7 +59,7 @@ func (c *Service) Module() core.Module {
 				Doc("decideDisclosure", "Decide what is disclosed, and to whom", "It sends nothing. A public text is refused if it names a caller of the incident or repeats a pattern of its filters.").
 				In("id", id).Gives(200, api.AfterAction{}),
 			core.PostBody(at+"/{id}/complete", "after_action.complete", c.postComplete).
-				Doc("completeAfterAction", "Complete a review, or waive it", "Its actions and its disclosure can still be changed.").In("id", id).Gives(200, api.AfterAction{}),
+				Doc("completeAfterAction", "Complete a review, or waive it", "Its actions and its disclosure can still be changed. Later entries are listed in changed_since until it is completed again.").In("id", id).Gives(200, api.AfterAction{}),
 		},
 		Jobs: []core.Job{{Name: "refused commands", Run: c.recordRefusals}},
 	}

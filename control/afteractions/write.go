@@ -168,7 +168,7 @@ func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error
 	return c.writeAndShow(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
 		e, state := &afteraction.Completed{Ref: afteraction.Ref{Review: x.id}, Waive: strings.TrimSpace(b.Waive), Models: v.Models, Threats: v.Threats, Drafted: v.Drafted, Plan: v.Plan}, x.row(s, now).State
 		switch {
-		case state == afteraction.Complete, state == afteraction.Waived:
+		case state == afteraction.Complete && (len(v.Changed) == 0 || e.Waive != ""), state == afteraction.Waived:
 			return nil, nil
 		case x.id != v.ID:
 			return nil, api.NewProblem("changed_since", v.ID+" has become part of "+x.id+"; nothing was changed")

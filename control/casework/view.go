@@ -56,6 +56,9 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	if in.Marking != nil {
 		v.Need = in.Marking.Need
 	}
+	if done := s.AfterActions.Get(in.ID).Completion; done != nil && done.Waive == "" {
+		v.ReviewCompletedBy = s.NameOf(done.By)
+	}
 	if !sees(in.MergedInto) {
 		v.MergedInto = ""
 	}

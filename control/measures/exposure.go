@@ -87,13 +87,30 @@ func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 		default:
 			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until}, ordered: r.Ordered}
 			var exact bool
-			if d.asks, exact = questions(&s.Corrections[r.ID].Correction); !exact {
+			if d.asks, exact = questions(unsplit(s, s.Corrections[r.ID])); !exact {
 				d.Inexact = []string{"at most: the scope of " + r.ID + " is narrower than gateways can count"}
 			}
 			all = append(all, d)
 		}
 	}
 	return all, scheduled
+}
+
+// unsplit returns a correction without the exceptions for dependent systems that got a stop of their own:
+// together they cover its scope.
+func unsplit(s *state.State, r *state.Record) *correction.Correction {
+	cor := r.Correction
+	if cor.Except == nil || cor.Except.Or != nil || !core.OnlyOrgs(cor.Except) {
+		return &cor
+	}
+	spared := slices.Clone(cor.Except.Orgs)
+	for _, id := range r.Held {
+		spared = slices.DeleteFunc(spared, func(org string) bool { return slices.Contains(s.Corrections[id].Scope.Orgs, org) })
+	}
+	if len(spared) == 0 {
+		cor.Except = nil
+	}
+	return &cor
 }
 
 // questions returns questions whose answers add up to the requests in a correction's scope. Records

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/control/state"
 	"andon/correction"
 )
 
@@ -38,6 +39,16 @@ func TestQuestionsCoverTheScope(t *testing.T) {
 		}
 		if strings.Join(got, " ") != want {
 			t.Errorf("%s: %v, want %s", body, got, want)
+		}
+	}
+}
+
+func TestAStopThatWasSplitIsCountedExactly(t *testing.T) {
+	s := &state.State{Corrections: map[string]*state.Record{"c-2": {Correction: correction.Correction{Scope: correction.Scope{Orgs: []string{"globex"}}}}}}
+	for spared, want := range map[string]bool{"globex": true, "acme globex": false} {
+		r := &state.Record{Held: []string{"c-2"}, Correction: correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Models: []string{"a"}}, Except: &correction.Scope{Orgs: strings.Fields(spared)}}}
+		if _, exact := questions(unsplit(s, r)); exact != want {
+			t.Errorf("except %s: exact is %v", spared, exact)
 		}
 	}
 }

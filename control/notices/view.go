@@ -86,6 +86,20 @@ func (c *writer) status(n *notice.Notice) ([]delivery.Status, error) {
 	return all, err
 }
 
+// Silent returns the contacts that have not answered a notice; none if its recipients cannot be read.
+func (c *Service) Silent(n *notice.Notice) (contacts []string) {
+	if c.outbox == nil {
+		return nil
+	}
+	all, _ := c.status(n) // the counts are in the ledger
+	for i := range all {
+		if all[i].Best().State != notice.Answered {
+			contacts = append(contacts, all[i].Contact)
+		}
+	}
+	return contacts
+}
+
 func viewDelivery(s *delivery.Status, r delivery.Result, dir *directory) api.NoticeDelivery {
 	v := api.NoticeDelivery{Contact: s.Contact, Audience: s.Audience, Channel: s.Channels[r.Channel].Kind, State: r.State, Cause: r.Cause, At: r.At, Tries: r.Tries, Next: r.Next}
 	if s.Best().State != notice.Answered {

@@ -1,0 +1,103 @@
+package draft
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+)
+
+// patched returns the patch for an incident with a correction, and the correction of its playbook.
+func patched(t *testing.T, change func(*correction.Correction)) (api.PlanPatch, *correction.Correction, time.Duration) {
+	t.Helper()
+	base := load(t, "company", api.PlanPatch{})
+	f := late(t, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["`+base.Models[0].Name+`"]},"reason":"r"}`)
+	f.Plan = base.WithoutAddresses()
+	change(&f.Corrections[0].Correction)
+	patch := Make(f).Plan
+	added, faults := parse(patch.YAML)
+	if len(faults) > 0 {
+		t.Fatal(faults, patch.YAML)
+	}
+	step := added.Playbooks[0].Steps[1]
+	return patch, step.Correction, time.Duration(step.For)
+}
+
+func TestAPatchKeepsWhatCallersGot(t *testing.T) {
+	_, c, lasts := patched(t, func(c *correction.Correction) {
+		c.Fallback, c.PublicReason, c.Share, c.ExpiresAt = correction.NoFallback, `Back: "soon"`, .25, minute(194)
+	})
+	same(t, "kept", []any{c.Fallback, c.PublicReason, c.Share, lasts}, `[none Back: "soon" 0.25 1h0m0s]`)
+}
+
+// TestAPatchDropsNoMemberSilently sets each member of a correction in turn. The file or the list of what is
+// to be done by hand has to change, unless the member is listed here.
+func TestAPatchDropsNoMemberSilently(t *testing.T) {
+	leftOut := []string{
+		"ID", "AppliedAt", "Links", "Acknowledged", "Reached", "ReachedMore", "Needs", "PseudonymKey", "Returned", // the control plane sets them
+		"StartsAt", "ReviewBy", "Reason", "Incident", "Ticket", // of this one incident
+		"Mode",     // an exercise uses shadow mode in place of the real thing
+		"Scope.Or", // only in an exception
+	}
+	plain, _, _ := patched(t, func(*correction.Correction) {})
+	var visit func(path string, index []int, of reflect.Type)
+	visit = func(path string, index []int, of reflect.Type) {
+		for i := range of.NumField() {
+			member := of.Field(i)
+			name, at := path+member.Name, append(slices.Clone(index), i)
+			if slices.Contains(leftOut, name) {
+				continue
+			}
+			if member.Type.Kind() == reflect.Struct && member.Type != reflect.TypeFor[time.Time]() {
+				visit(name+".", at, member.Type)
+				continue
+			}
+			patch, _, _ := patched(t, func(c *correction.Correction) { fill(reflect.ValueOf(c).Elem().FieldByIndex(at)) })
+			if patch.YAML == plain.YAML && slices.Equal(patch.ByHand, plain.ByHand) {
+				t.Errorf("%s is dropped: keep it in general, or list it there as lacking", name)
+			}
+		}
+	}
+	visit("", nil, reflect.TypeFor[correction.Correction]())
+}
+
+func fill(v reflect.Value) {
+	switch x := v.Addr().Interface().(type) {
+	case *time.Time:
+		*x = minute(500)
+	case *[]string:
+		*x = append(*x, "x")
+	case *map[string]float64:
+		*x = map[string]float64{"x": 1}
+	case **correction.Scope:
+		*x = &correction.Scope{Orgs: []string{"x"}}
+	case **correction.Filter:
+		*x = &correction.Filter{Detector: "x"}
+	case **int64:
+		*x = new(int64(7))
+	case *correction.Duration:
+		*x = correction.Duration(time.Minute)
+	case *bool:
+		*x = true
+	case *float64:
+		*x = .5
+	default:
+		v.SetString("x")
+	}
+}
+
+func TestAPatchNeedsNoExceptionForADependentSystem(t *testing.T) {
+	c := Correction{Correction: correction.Correction{Except: &correction.Scope{Orgs: []string{"globex"}}},
+		Dependants: []Dependant{{Correction: correction.Correction{Scope: correction.Scope{Orgs: []string{"globex"}}}}}}
+	if c.excepts() {
+		t.Error("globex was stopped, too")
+	}
+	patch, _, _ := patched(t, func(c *correction.Correction) { c.Except = &correction.Scope{Orgs: []string{"globex"}} })
+	if !strings.Contains(strings.Join(patch.ByHand, " "), "exceptions") || strings.Contains(patch.YAML, "globex") {
+		t.Error(patch)
+	}
+}

@@ -1,0 +1,92 @@
+package draft
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/afteraction"
+	"andon/api"
+	"andon/correction"
+	"andon/measure"
+)
+
+const stopLarge = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`
+
+func entryAt(at int, kind, by, text string) Entry {
+	return Entry{TimelineEntry: api.TimelineEntry{Seq: uint64(at), At: minute(at), Type: kind, Text: text}, By: by, Restoration: "rs-1", Stage: 2}
+}
+
+func has(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q lacks %q", text, part)
+		}
+	}
+}
+
+func TestDurationsAreThoseOfTheMetrics(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Measured.Started, f.Measured.Restrictions[0].Effect = minute(-30), &measure.Effect{Took: 11 * time.Millisecond, Confirmed: true}
+	metrics := measure.Compute(&measure.Facts{Incidents: []*measure.Incident{&f.Measured}, Restrictions: f.Measured.Restrictions}, f.Limits, time.Time{}, f.Now)
+	compared := 0
+	for _, d := range Make(f).Durations {
+		if i := slices.IndexFunc(metrics.Real.Distributions, func(x api.Distribution) bool { return x.Name == d.Name }); i >= 0 {
+			same(t, d.Name, flow(d.Seconds), flow(metrics.Real.Distributions[i].Max))
+			compared++
+		}
+	}
+	same(t, "compared", compared, "5")
+	same(t, "170 s", afteraction.Span(170*time.Second), "2 min 50 s")
+}
+
+func TestARunningStageIsNamed(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Waits = nil
+	f.Timeline = []Entry{entryAt(140, "restoration.opened", "", ""), entryAt(141, "notice.written", "", ""), entryAt(200, "restoration.passed", "", ""), entryAt(230, "incident.note", "ann", "")}
+	v := Make(f)
+	has(t, v.Delays[0].WaitedFor, "stage 2 of rs-1")
+	has(t, v.Delays[1].WaitedFor, "does not show")
+	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "restore" })].Note, "stages", "6 min")
+}
+
+func TestARestrictionSaysWhatCallersGot(t *testing.T) {
+	for fallback, want := range map[string]string{"none": "no fallback", "sim-small": "fallback sim-small", "": "own fallback"} {
+		f := late(t, stopLarge)
+		f.Corrections[0].Fallback, f.Corrections[0].PublicReason = fallback, "Back soon"
+		has(t, Make(f).Restrictions[0].Text, want, "Back soon")
+	}
+}
+
+func TestARestrictionIsToldAsItWasApplied(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Timeline[3].Applied = new(f.Corrections[0].Correction)
+	f.Corrections[0].Except = &correction.Scope{Orgs: []string{"acme"}}
+	effect := Entry{TimelineEntry: api.TimelineEntry{Type: "effect.measured", At: minute(134)}, Corrections: []string{"c-1"}, Cut: 2}
+	f.Timeline = slices.Insert(f.Timeline, 4, effect, effect) // the second is that of a later change
+	v := Make(f)
+	applied, later, _ := strings.Cut(v.Restrictions[0].Text, "changed later")
+	if has(t, later, "acme"); strings.Contains(applied, "acme") || v.Exposure.Cut != 2 {
+		t.Error(applied, v.Exposure)
+	}
+}
+
+func TestEachEventIsToldOnce(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Timeline = []Entry{entryAt(1, "correction.ratified", "bea", "c-1 ratified"), entryAt(2, "approval.given", "bea", "a-1 approved"), entryAt(3, "approval.carried", "bea", "a-1 approved and done")}
+	f.Silent = map[string][]string{"n-1": {"acme-apps", "globex-desk"}}
+	v := Make(f)
+	same(t, "decisions", each(v.Decisions, func(s api.Sentence) string { return flow(s.Entries) }), "[[1] [2,3]]")
+	has(t, v.Unanswered[0].Text, "acme-apps, globex-desk")
+	whys := afteraction.Whys([]api.AfterActionReason{{Kind: afteraction.Breach, Subject: "c-2", Entry: 9}, {Kind: afteraction.Breach, Subject: "c-1", Entry: 9}})
+	has(t, whys[len(whys)-1], "c-1 and c-2")
+	same(t, "breaches", len(whys), "1")
+}
+
+func TestAFirstSignalThatWasSetIsNamed(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Measured.FirstSignal = minute(5)
+	has(t, Make(f).Summary[0].Text, "first_signal_at", "12:05:00")
+}
