@@ -139,9 +139,11 @@ type PlannedDependant struct {
 	Contacts       []string            `json:"contacts"`
 	Reach          []Channel           `json:"reach,omitempty"` // how to reach the contacts
 	ReceiverTested plan.Date           `json:"receiver_tested_at,omitzero"`
-	Keys           int                 `json:"keys"`        // number of valid keys that its orgs have
-	Corrections    []string            `json:"corrections"` // ids of corrections in force that reach it; at most 50
-	OnFallback     bool                `json:"on_fallback"` // a stop is in force, and the fallback answers
+	Keys           int                 `json:"keys"`                      // number of valid keys that its orgs have
+	Corrections    []string            `json:"corrections"`               // ids of corrections in force that reach it; at most 50
+	OnFallback     bool                `json:"on_fallback"`               // a stop is in force, and the fallback answers all or some of its calls
+	Returned       []string            `json:"returned,omitempty"`        // ids of corrections in force that a restoration has given back to all of its callers; they are in corrections only while the stage has a rate limit
+	PartlyReturned []string            `json:"partly_returned,omitempty"` // ids of those in corrections that a restoration may have given back to some of its callers
 }
 
 type DependantList struct {

@@ -16,6 +16,7 @@ type Correction struct {
 	Revision     uint64        `json:"revision"`                                     // revision of the order with its last change
 	Effect       Effect        `json:"effect"`
 	TimeToEffect *float64      `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it; missing: not every gateway does, or one that was stale got it later
+	First        *FirstEffect  `json:"first_effect,omitempty"`      // only of a single one: how it took effect when it was applied. effect and time_to_effect_ms are about its last change; missing: not measured
 	Verified     *Verified     `json:"verified,omitempty"`          // what probes have found; for one that has ended, the last verdict; missing: it was never in force, or ended without one
 	CreatedBy    string        `json:"created_by"`
 	LiftedAt     time.Time     `json:"lifted_at,omitzero"` // when it was lifted
@@ -37,6 +38,13 @@ type Correction struct {
 	Staged       bool          `json:"way_back_required,omitempty"` // by way_back in the plan, a lift needs at_once
 	Exercise     bool          `json:"exercise,omitempty"`          // it belongs to an exercise
 	Recovered    bool          `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
+}
+
+// FirstEffect says how a correction took effect when it was applied. Later changes leave it as it is.
+type FirstEffect struct {
+	Revision     uint64        `json:"revision"`                    // revision of the order that applied it
+	TimeToEffect *float64      `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it
+	Points       []PointEffect `json:"points"`                      // their cut includes what the stops in held have cut
 }
 
 // Hits counts the calls that a correction has refused, limited or changed. For one in shadow mode

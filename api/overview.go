@@ -20,6 +20,7 @@ type Overview struct {
 	OnCall      []string       `json:"on_call"`           // who is on call now, by roster: "safety ann, bea"
 	Rosters     []OnCallRoster `json:"rosters"`           // the same rosters with their role, until when it lasts, and who is next
 	Unread      []string       `json:"unread,omitempty"`  // what could not be read, and why
+	Hidden      []string       `json:"hidden,omitempty"`  // what your role may not read, such as incidents: the answer says nothing about it
 
 	Restorations []Restoration `json:"restorations,omitempty"` // those that have not ended
 

@@ -89,7 +89,7 @@ type Reach struct {
 type Dependant struct {
 	Key         string  `json:"key,omitempty"` // id; missing: callers without one
 	Org         string  `json:"org,omitempty"`
-	Criticality string  `json:"criticality"` // the key's attribute criticality, or unknown
+	Criticality string  `json:"criticality"` // the higher of the key's attribute criticality and that of its org as a dependent system of the plan; or unknown
 	Requests    int64   `json:"requests"`
 	Share       float64 `json:"share"` // share of this caller's recorded traffic
 }

@@ -111,12 +111,12 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 	}
 }
 
-// TestStatusWhereNothingWaits checks that status adds no line if nothing waits, even for operators who
-// can read little.
+// TestStatusWhereNothingWaits checks that status adds no line if nothing waits, except for what the
+// operator may not read.
 func TestStatusWhereNothingWaits(t *testing.T) {
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /approvals", 403, `{"status":403,"code":"forbidden","title":"no"}`)
 	r := f.run(t, "status")
-	if !strings.HasPrefix(r.out, "revision 0, no gateway is connected\n") {
+	if hidden, rest, _ := strings.Cut(r.out, "\n\n"); !strings.HasSuffix(hidden, "may not read them: approvals") || !strings.HasPrefix(rest, "revision 0, no gateway is connected\n") {
 		t.Errorf("%q", r.out)
 	}
 	f.run(t, "status", "-o", "json").want(t, 0, `"waiting":[]`, `"on_call":[]`)

@@ -211,7 +211,7 @@ func TestStatusSaysWhatGatewaysEnforceBesides(t *testing.T) {
 
 // Pending reviews come last, in one line.
 func TestStatusSumsUpReviews(t *testing.T) {
-	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points).on("GET /whoami", 200, `{"id":"op-1"}`).
+	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points).on("GET /whoami", 200, `{"id":"op-1","roles":["auditor"]}`).
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","says":"stop L3 of a","by":"op-2","due":"2026-11-01T12:00:00Z"},{"id":"v-2","says":"stop L3 of b","by":"op-2","due":"2026-11-23T12:00:00Z"}]}`).
 		on("GET /decisions", 200, `{"decisions":[{"id":"d-1","state":"open","question":"back to users?"}]}`)
 	r := f.run(t, "status")

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/http"
 	"net/url"
 	"slices"
@@ -21,11 +22,84 @@ type arrival struct {
 type correctionData struct {
 	api.Correction
 	Arrivals []arrival
-	Further  string // page on which to restrict the same more
+	Took     *float64 // milliseconds until it was in force, when it was applied
+	Gets     string   // what the callers that it refuses get
+	Further  string   // page on which to restrict the same more
 	Proof    proof
 	now      time.Time
 	Asked    []api.PendingAct // changes of it that wait for approval
 	Apart    []api.Correction // the stops of dependent systems that were made with it
+}
+
+// changed reports whether a correction's effect is that of a later change than the one that applied it.
+func changed(c *api.Correction) bool {
+	return c.First != nil && c.First.Revision != c.Revision || c.First == nil && len(c.History) > 1
+}
+
+// asApplied returns the gateways in their current state, with the figures from when a correction was
+// applied. One that lacks the last change has none.
+func asApplied(c *api.Correction) (points []api.PointEffect, took *float64) {
+	switch {
+	case c.First != nil && !changed(c):
+		return c.First.Points, c.First.TimeToEffect
+	case !changed(c):
+		return c.Effect.Points, c.TimeToEffect
+	}
+	first := cmp.Or(c.First, &api.FirstEffect{})
+	for _, p := range c.Effect.Points {
+		p.AfterMS, p.Cut = 0, 0
+		if at := slices.IndexFunc(first.Points, func(x api.PointEffect) bool { return x.Name == p.Name }); at >= 0 && p.State == "synced" {
+			p.AfterMS, p.Cut = first.Points[at].AfterMS, first.Points[at].Cut
+		}
+		points = append(points, p)
+	}
+	return points, first.TimeToEffect
+}
+
+// LastChange returns what the newest change did, if it is not the one that applied the correction
+// and it was measured.
+func (d *correctionData) LastChange() string {
+	if !changed(&d.Correction) || d.TimeToEffect == nil || len(d.History) == 0 {
+		return ""
+	}
+	return d.History[len(d.History)-1].Action
+}
+
+// CutLast returns how many running requests the last change ended.
+func (d *correctionData) CutLast() (n int) {
+	for _, p := range d.Effect.Points {
+		n += p.Cut
+	}
+	return n
+}
+
+// Ended reports whether it was lifted or has expired.
+func (d *correctionData) Ended() bool { return d.State == "lifted" || d.State == "expired" }
+
+// callersGet says what the callers get whom a correction refuses; "" if there is nothing to say.
+func callersGet(v *visit, c *correction.Correction) (string, error) {
+	switch {
+	case c.Fallback == correction.NoFallback:
+		return "a refusal", nil
+	case c.Fallback != "":
+		return "answers of " + c.Fallback, nil
+	case c.Level() < 1 || c.Mode == correction.Shadow:
+		return "", nil
+	case len(c.Scope.Models)+len(c.Scope.Versions) == 0: // it stops the fallbacks, too
+		return "a refusal", nil
+	}
+	list, err := read[api.ModelList](v, "/models")
+	var by []string
+	for _, m := range list.Models {
+		if slices.Contains(c.Scope.Models, m.Name) && m.Fallback != "" && !slices.Contains(c.Scope.Models, m.Fallback) {
+			by = append(by, m.Fallback+" for "+m.Name)
+		}
+	}
+	text := "answers of the model's fallback, if it has one that is not restricted; else a refusal"
+	if len(by) > 0 {
+		text = "answers of the model's fallback (" + strings.Join(by, ", ") + "), unless that is restricted, too"
+	}
+	return text, err
 }
 
 func (v *visit) correction() error {
@@ -35,12 +109,17 @@ func (v *visit) correction() error {
 		return err
 	}
 	d := correctionData{Correction: c, now: v.Now(), Further: further(&c.Correction)}
+	points, took := asApplied(&c)
 	slowest := 0.001
-	for _, p := range c.Effect.Points {
+	for _, p := range points {
 		slowest = max(slowest, p.AfterMS)
 	}
-	for _, p := range c.Effect.Points {
+	for _, p := range points {
 		d.Arrivals = append(d.Arrivals, arrival{p, 197 * p.AfterMS / slowest})
+	}
+	d.Took = took
+	if d.Gets, err = callersGet(v, &c.Correction); err != nil {
+		return err
 	}
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err

@@ -15,6 +15,9 @@ import (
 // whether any request was served.
 const newUntil = 20
 
+// setupKinds are the kinds of waiting items that a new installation has. Any other is shown at once.
+var setupKinds = []string{"drill", "plan", "on-call", "authority", "gateway", "probe"}
+
 // firstData says how far a new installation is.
 type firstData struct {
 	Models  []string
@@ -22,9 +25,13 @@ type firstData struct {
 	Gateway string // where callers connect, such as http://127.0.0.1:8080
 }
 
-// first returns what is left to do before requests run through Andon; nil once one has.
+// first returns what is left to do before requests run through Andon; nil once one has, or if
+// something has happened that a person has to see.
 func (v *visit) first(o *api.Overview) (*firstData, error) {
 	if o.Revision > newUntil || len(o.Corrections)+len(o.Incidents) > 0 || slices.ContainsFunc(o.Points, func(p api.Point) bool { return p.Live > 0 || !follows(&p) }) {
+		return nil, nil
+	}
+	if slices.ContainsFunc(o.Waiting, func(t api.WaitingItem) bool { return !slices.Contains(setupKinds, t.Kind) }) {
 		return nil, nil
 	}
 	stop := api.NewCorrection{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "to count what was served"}

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/correction"
 	"andon/order"
 	"andon/words"
 )
@@ -165,6 +166,20 @@ type modelData struct {
 	Missing  []api.MissingRecord
 	Affected []requestRow // the latest requests that were not served
 	Command  string
+}
+
+// OwnFallbacks says which of the stops in force do not use the model's fallback.
+func (d *modelData) OwnFallbacks() (out []string) {
+	for i := range d.By.Corrections {
+		switch c := &d.By.Corrections[i]; {
+		case c.Level() < 1 || c.Fallback == "" || c.Fallback == cmp.Or(d.Fallback, correction.NoFallback) || c.BackTo() == correction.BackToAll:
+		case c.Fallback == correction.NoFallback:
+			out = append(out, c.ID+" does not use it: the calls that it stops are refused.")
+		default:
+			out = append(out, "The calls that "+c.ID+" stops go to "+c.Fallback+".")
+		}
+	}
+	return out
 }
 
 // outcomeCount is how many requests ended in one way.

@@ -154,6 +154,9 @@ type overviewData struct {
 	Decision *api.WaitingItem  // that is due first
 	Says     string            // what else is wrong
 	More     string
+
+	NoIncidents     bool // the reader may not read incidents
+	IncidentsUnread bool // reading them has failed
 }
 
 func (v *visit) overview() error {
@@ -171,6 +174,8 @@ func (v *visit) overview() error {
 }
 
 func headline(o *api.Overview) (d overviewData) {
+	d.NoIncidents = slices.Contains(o.Hidden, "incidents")
+	d.IncidentsUnread = slices.ContainsFunc(o.Unread, func(u string) bool { return strings.HasPrefix(u, "incidents:") })
 	if all := worst(o.Incidents); len(all) > 0 && all[0].Kind != incident.Exercise && urgent(all[0].Severity) {
 		d.Incident = &all[0]
 	}

@@ -36,7 +36,11 @@ func refuses(c *correction.Correction) bool {
 
 // proof asks the gateways for the first request that a correction has refused, or else sent to a fallback.
 func (v *visit) proof(c *api.Correction) (p proof, err error) {
-	for _, x := range c.Effect.Points {
+	points, _ := asApplied(c)
+	if c.First != nil { // also those that are gone or behind by now
+		points = c.First.Points
+	}
+	for _, x := range points {
 		p.Cut += x.Cut
 	}
 	if !refuses(&c.Correction) || c.State == "scheduled" {

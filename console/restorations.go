@@ -16,6 +16,7 @@ import (
 type restorationData struct {
 	api.Restoration
 	Correction *api.Correction // only in the question: what is to be restored
+	Takes      []string        // the roles that may loosen its corrections, if the reader has none of them
 	Reason     string
 	Wrong      string
 }
@@ -95,7 +96,15 @@ func showRestoration(v *visit, reason, wrong string) error {
 	if err != nil {
 		return err
 	}
-	return v.show("restoration", "corrections", "Restoration "+r.ID, &restorationData{Restoration: r, Reason: reason, Wrong: wrong})
+	d := &restorationData{Restoration: r, Reason: reason, Wrong: wrong}
+	for i := 0; r.Live() && i < len(r.Corrections) && d.Takes == nil; i++ {
+		c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(r.Corrections[i]))
+		if err != nil {
+			return err
+		}
+		d.Takes = c.LiftedBy
+	}
+	return v.show("restoration", "corrections", "Restoration "+r.ID, d)
 }
 
 // postRestoration acts on a restoration. What restricts needs no reason, so that it takes one click.

@@ -204,3 +204,9 @@ func TestModelsShowWhatUsesThem(t *testing.T) {
 	says(t, a.page(t, "/models"), "Stopped: model sim-large used by help-desk and writing", "org/new as planned 0")
 	says(t, a.page(t, "/models/sim-large"), "it is used by help-desk and writing")
 }
+
+func TestACaseIsShownBeforeTheFirstRequest(t *testing.T) {
+	o := &api.Overview{Revision: 1, Waiting: []api.WaitingItem{{Kind: "triage", ID: "t-1", Yours: true, Says: "t-1 has to be assessed"}}}
+	a := answers{"/overview": o, "/corrections/preview": api.Preview{}, "/models": api.ModelList{}, "/keys": api.KeyList{}}
+	says(t, a.page(t, "/"), "t-1 has to be assessed")
+}

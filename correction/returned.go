@@ -3,6 +3,8 @@ package correction
 import (
 	"cmp"
 	"fmt"
+	"math"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -53,6 +55,56 @@ func (c *Correction) Keeping(keep func(*Clause) bool) *Correction {
 	next.Returned = kept
 	next.Needs = next.needs()
 	return &next
+}
+
+// Back says how much of a restriction the stages of a restoration have given back.
+type Back int
+
+// From least to most.
+const (
+	BackToNone Back = iota
+	BackToSome      // to some callers, or it cannot be told to which
+	BackCapped      // to all, with a rate limit
+	BackToAll
+)
+
+// BackTo says how far access has been given back to the callers of some orgs. Without orgs, it
+// says so for all callers in scope.
+func (c *Correction) BackTo(orgs ...string) Back {
+	if len(orgs) == 0 && c.Params.Mode != "allow_only" {
+		orgs = c.Scope.Orgs
+	}
+	if len(orgs) == 0 {
+		return c.backTo("")
+	}
+	least, most := BackToAll, BackToNone
+	for _, org := range orgs {
+		b := c.backTo(org)
+		least, most = min(least, b), max(most, b)
+	}
+	return max(least, min(most, BackToSome))
+}
+
+// backTo is BackTo for one org; "" stands for all.
+func (c *Correction) backTo(org string) (b Back) {
+	for i := range c.Returned {
+		cl := &c.Returned[i]
+		rest := cl.Scope
+		if rest.All = false; slices.Contains(rest.Orgs, org) {
+			rest.Orgs = nil
+		}
+		whole := shareLimit(cl.Share) == math.MaxUint64 && reflect.DeepEqual(rest, Scope{})
+		switch {
+		case org != "" && len(rest.Orgs) > 0: // for other orgs
+		case whole && cl.Cap == nil:
+			b = BackToAll
+		case whole, b == BackToAll && cl.Cap != nil: // the newest clause sets the cap
+			b = BackCapped
+		default:
+			b = max(b, BackToSome)
+		}
+	}
+	return b
 }
 
 // needs returns Needs, with NeedsReturned exactly if there are clauses.

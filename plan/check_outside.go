@@ -35,6 +35,8 @@ func (g *gate) dependants() {
 		c, subject, path := &g.p.Contacts[i], "contact/"+g.p.Contacts[i].Name, ref("contacts", i, "verified_at")
 		last, _ := c.Verified(g.seen.Verified[c.Name])
 		g.ask(ruleUnverified, subject, path, last.IsZero(), "it has not answered a test message yet")
+		onlyPhone := len(c.Channels) > 0 && !slices.ContainsFunc(c.Channels, func(ch Channel) bool { return ch.Kind != "phone" })
+		g.ask(ruleOnlyPhone, subject, ref("contacts", i, "channels"), onlyPhone, "it has only a phone number, and Andon makes no calls: someone has to call it for each notice")
 		if !last.IsZero() {
 			g.ask(ruleExpired, subject, path, g.old(last, time.Duration(c.TestEvery())), "it was last verified on %s; every %s is due", last, c.TestEvery())
 		}

@@ -122,6 +122,7 @@ const (
 	ruleReceiverOld  = "ANDON-PLAN-806"
 	ruleOrgNoKeys    = "ANDON-PLAN-808"
 	ruleUnplannedOrg = "ANDON-PLAN-809"
+	ruleOnlyPhone    = "ANDON-PLAN-810"
 
 	ruleTermsForbid = "ANDON-PLAN-901"
 	ruleNoTerms     = "ANDON-PLAN-902"
@@ -216,6 +217,7 @@ var rules = []Rule{
 	{ruleReceiverOld, Warning, "Each critical dependant's receiver was tested within 180 days", "send it a test notice again, and set receiver_tested_at", nil},
 	{ruleOrgNoKeys, Note, "Each dependant's orgs have keys", "correct the org, or issue its keys", needsKeys},
 	{ruleUnplannedOrg, Warning, "Each org that calls itself critical is a dependant", "add the org to a dependant", needsKeys},
+	{ruleOnlyPhone, Warning, "Each contact has a channel that Andon can send on", "add an email address, a webhook, a chat or a pager; until then, call it for each notice: andon notices unanswered", nil},
 
 	{ruleTermsForbid, Blocking, "No agreement forbids every answer to a threat", "add a correction that the agreement permits, or change the agreement", nil},
 	{ruleNoTerms, Warning, "Terms are written down for each org that has keys", "add the org to terms", needsKeys},

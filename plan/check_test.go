@@ -317,6 +317,7 @@ var gapCases = []struct {
 
 	{ruleUnverified, "contact/desk", "answered", "  - {name: desk", func(w world) { w.p.Contacts[0].VerifiedAt = Date{} }},
 	{ruleExpired, "contact/desk", "2026-08-01; every 90d", "  - {name: desk", func(w world) { w.p.Contacts[0].VerifiedAt = dayOf("2026-08-01") }},
+	{ruleOnlyPhone, "contact/desk", "has to call", "  - {name: desk", func(w world) { w.p.Contacts[0].Channels = []Channel{{Kind: "phone", Address: "+1 555 010 0100"}} }},
 	{ruleExpired, "contact/desk", "every 7d", "  - {name: desk", func(w world) { w.p.Contacts[0].Every = correction.Duration(7 * 24 * time.Hour) }},
 	{ruleNoContact, "dependant/clinic", "it has no contact", "  - {name: clinic", func(w world) { w.p.Dependants[0].Contacts = nil }},
 	{ruleNoSafety, "dependant/clinic", "no fallback", "  - {name: clinic", func(w world) {

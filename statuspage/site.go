@@ -66,16 +66,18 @@ type Customer struct {
 
 // Restriction is a correction as the affected callers may know it.
 type Restriction struct {
-	ID       string
-	What     string // what it takes away
-	Scope    string // without the names of other callers
-	Reason   string // the public one
-	Instead  string // the model that answers instead
-	From     time.Time
-	ReviewBy time.Time
-	Until    time.Time // when it has ended or will end
-	State    string    // scheduled, active or ended
-	Terms    string    // what the org's terms say about it
+	ID        string
+	What      string // what it takes away
+	Scope     string // without the names of other callers
+	Reason    string // the public one
+	Instead   string // the model that answers instead
+	Restored  string // how far a restoration has given access back to the org
+	Suspended bool   // it has given it back for all of its calls
+	From      time.Time
+	ReviewBy  time.Time
+	Until     time.Time // when it has ended or will end
+	State     string    // scheduled, active or ended
+	Terms     string    // what the org's terms say about it
 }
 
 // open reports whether the page can still change.

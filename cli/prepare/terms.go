@@ -2,6 +2,7 @@ package prepare
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -21,27 +22,44 @@ func (c *command) dependantsCmd() *cobra.Command {
 		Use: "dependants", Short: "List dependent systems, their models, and the corrections that affect them now", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/dependants", "dependants", "no plan is in force, or it has no dependants: andon plan show", []string{"NAME", "CRITICALITY", "MODELS", "FALLBACK", "KEYS", "NOW", "TELL"}, func(d *api.PlannedDependant) []string {
-				fallback, now := "none", "served"
+				fallback := "none"
 				if d.Fallback != "" {
 					fallback = d.Fallback
 				}
 				if d.HoldDown {
 					fallback += " first"
 				}
-				if len(d.Corrections) > 0 {
-					now = strings.Join(d.Corrections[:min(len(d.Corrections), 3)], " ")
-				}
-				if d.OnFallback {
-					now = "on fallback, " + now
-				}
 				tell := strings.Join(d.Contacts, " ")
 				if len(d.Reach) > 0 {
 					tell = channels(d.Reach)
 				}
-				return []string{c.Cut(d.Name, 24), d.Criticality, c.Cut(strings.Join(d.Models, " "), 24), fallback, strconv.Itoa(d.Keys), now, tell}
+				return []string{c.Cut(d.Name, 24), d.Criticality, c.Cut(strings.Join(d.Models, " "), 24), fallback, strconv.Itoa(d.Keys), dependantNow(d), tell}
 			})
 		},
 	}
+}
+
+// dependantNow says how a dependent system is served.
+func dependantNow(d *api.PlannedDependant) string {
+	first := func(ids []string) string { return strings.Join(ids[:min(len(ids), 3)], " ") }
+	now := "served"
+	if len(d.Corrections) > 0 {
+		now = first(d.Corrections)
+	}
+	if d.OnFallback {
+		now = "on fallback, " + now
+	}
+	if len(d.PartlyReturned) > 0 {
+		now += "; " + first(d.PartlyReturned) + " given back in part"
+	}
+	if len(d.Returned) > 0 {
+		now += "; " + first(d.Returned) + " given back"
+		if slices.ContainsFunc(d.Returned, func(id string) bool { return slices.Contains(d.Corrections, id) }) {
+			now += " with a rate limit"
+		}
+		now += ", not lifted yet"
+	}
+	return now
 }
 
 func (c *command) policyCmd() *cobra.Command {

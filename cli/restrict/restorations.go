@@ -201,6 +201,9 @@ func (c restorer) printRestoration(v *api.Restoration, full bool) {
 		if v.Live() && v.Step > 0 {
 			c.printReadings(fmt.Sprintf("stage %d is breached if one of these holds, and then %s:", v.Step, afterClosing(v.OnBreach)), v.Breach)
 		}
+		if v.Live() && v.Step > 1 {
+			c.Printf("counts and gates cover only the callers that stage %d adds\n", v.Step)
+		}
 		c.Printf("stages from %s, digest %.12s\n", v.Source, v.Digest)
 		for _, h := range v.History {
 			c.Printf("  %s  %s  %s\n", c.Clock(h.At), h.By, c.Cut(h.Says, 200))

@@ -160,12 +160,27 @@ func (p correctionPage) effect() {
 		p.row("came back", term.Plural(int64(v.Displaced), "new caller")+" with a rare trait of the blocked: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
 	}
 	p.row("revision", strconv.FormatUint(v.Revision, 10))
-	if v.TimeToEffect != nil {
-		name := "in effect"
-		if v.State == "lifted" {
-			name = "gone"
+	after := func(ms float64) string { return "after " + term.Span(time.Duration(ms*float64(time.Millisecond))) }
+	if first := v.First; first != nil {
+		if first.TimeToEffect != nil {
+			p.row("in effect", after(*first.TimeToEffect))
 		}
-		p.row(name, "after "+term.Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond))))
+		var cut int64
+		for _, g := range first.Points {
+			cut += int64(g.Cut)
+		}
+		if cut > 0 {
+			p.row("cut", term.Plural(cut, "running request")+" when it was applied")
+		}
+	}
+	switch {
+	case v.TimeToEffect == nil, v.First != nil && v.First.Revision == v.Revision:
+	case v.State == "lifted":
+		p.row("gone", after(*v.TimeToEffect))
+	case v.First == nil && len(v.History) <= 1: // an earlier release
+		p.row("in effect", after(*v.TimeToEffect))
+	default:
+		p.row("last change", "enforced "+after(*v.TimeToEffect))
 	}
 	for _, g := range v.Effect.Points {
 		p.row("gateway", strings.TrimSpace(g.Name+" "+g.State+" "+g.Error))

@@ -2,6 +2,7 @@ package status
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -61,10 +62,17 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 			if now == "" {
 				now = m.Outcome
 			}
+			if m.Outcome == "served" && slices.ContainsFunc(e.Depends, func(d api.Depending) bool { return slices.Contains(d.Models, m.Model) && inStages(e.Corrections, d.ID) }) {
+				now = "depends on the caller"
+			}
 			rows = append(rows, []string{m.Model, now, term.Dash(strings.Join(append(m.Refuse, m.Change...), " "))})
 		}
 		term.Table(c.Stdout, rows)
 		for _, d := range e.Depends {
+			if inStages(e.Corrections, d.ID) {
+				c.Printf("%s is being given back in stages: whether it applies depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+				continue
+			}
 			c.Printf("%s may hold them, too: it depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
 		}
 		if len(e.Corrections) > 0 {
@@ -73,6 +81,11 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		}
 		return nil
 	})
+}
+
+// inStages reports whether a restoration has given a correction back to some callers.
+func inStages(all []api.Correction, id string) bool {
+	return slices.ContainsFunc(all, func(v api.Correction) bool { return v.ID == id && len(v.Returned) > 0 })
 }
 
 // callerWords says who a caller is.

@@ -23,6 +23,7 @@ type outlook struct {
 	Waiting []api.WaitingItem `json:"waiting"`
 	OnCall  []string          `json:"on_call"`          // "safety ann, bea"
 	Unread  []string          `json:"unread,omitempty"` // what could not be read, and why
+	Hidden  []string          `json:"hidden,omitempty"` // what the role may not read
 	Drills  []plan.DrillDue   `json:"drills,omitempty"`
 
 	Restorations []api.Restoration `json:"restorations,omitempty"`
@@ -113,6 +114,10 @@ func (c *command) printLook(o *outlook) {
 	}
 	if len(o.Drills) > 0 && o.Drills[0].Last != nil { // the halt drill
 		c.Printf("  halt drill: %s\n", c.Cut(o.Drills[0].Text(), 150))
+		printed = true
+	}
+	if len(o.Hidden) > 0 {
+		c.Printf("  not shown, since your role may not read them: %s\n", strings.Join(o.Hidden, ", "))
 		printed = true
 	}
 	for _, u := range o.Unread {

@@ -136,7 +136,11 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 		c.Printf("warning: %s\n", w.Detail)
 	}
 	c.Printf("revision %d\n", v.Revision)
-	c.Points(&v.Effect)
+	if v.First != nil && v.First.Revision == v.Revision { // with what the stops of dependent systems have cut
+		c.Points(&api.Effect{Points: v.First.Points})
+	} else {
+		c.Points(&v.Effect)
+	}
 	switch {
 	case len(pending) > 0:
 		c.Missing(pending, hope, wait)

@@ -144,17 +144,28 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 					touches = true
 				}
 			}
-			for _, org := range d.Orgs {
-				if touches && core.Reaches(s, &r.Correction, org) {
-					v.Corrections = append(v.Corrections, r.ID)
-					v.OnFallback = v.OnFallback || r.Level() >= 2 && v.Fallback != "" && r.Fallback == v.Fallback
-					break
-				}
+			if orgs := slices.DeleteFunc(slices.Clone(d.Orgs), func(org string) bool { return !touches || !core.Reaches(s, &r.Correction, org) }); len(orgs) > 0 {
+				addReaching(&v, &r.Correction, r.BackTo(orgs...))
 			}
 		}
 		out = append(out, v)
 	}
 	return out
+}
+
+// addReaching adds a correction in force whose scope has a dependent system.
+func addReaching(v *api.PlannedDependant, cor *correction.Correction, back correction.Back) {
+	if back != correction.BackToAll {
+		v.Corrections = append(v.Corrections, cor.ID)
+	}
+	switch back {
+	case correction.BackToAll, correction.BackCapped:
+		v.Returned = append(v.Returned, cor.ID)
+		return
+	case correction.BackToSome:
+		v.PartlyReturned = append(v.PartlyReturned, cor.ID)
+	}
+	v.OnFallback = v.OnFallback || cor.Level() >= 2 && v.Fallback != "" && cor.Fallback == v.Fallback
 }
 
 const maxCorrectionsShown = 50

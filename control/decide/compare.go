@@ -240,6 +240,19 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 	return e
 }
 
+// byOrg keeps one of the keys of each org, with the highest criticality among them.
+func byOrg(keys []api.Dependant) (out []api.Dependant) {
+	for _, k := range keys {
+		at := slices.IndexFunc(out, func(d api.Dependant) bool { return k.Org != "" && d.Org == k.Org })
+		if at < 0 {
+			out = append(out, k)
+		} else if preview.MoreCritical(k.Criticality, out[at].Criticality) {
+			out[at].Criticality = k.Criticality
+		}
+	}
+	return out
+}
+
 // reachOf returns the part of a preview that is stored.
 func reachOf(p *api.Preview) incident.Reach {
 	r := incident.Reach{Basis: p.Coverage.Basis, Share: preview.PreviewShareAtMost(p), Users: p.Users, Streams: p.LiveStreams}
@@ -254,9 +267,10 @@ func reachOf(p *api.Preview) incident.Reach {
 		rate := float64(max(0, served)) / max(1, over.Minutes()) // less than a minute of traffic gives no useful rate
 		r.PerMinute = &rate
 	}
-	for i, d := range p.Dependants {
+	callers := byOrg(p.Dependants)
+	for i, d := range callers {
 		if i == comparedWords {
-			r.Dependants = append(r.Dependants, fmt.Sprintf("and %d more", len(p.Dependants)-i))
+			r.Dependants = append(r.Dependants, fmt.Sprintf("and %d more", len(callers)-i))
 			break
 		}
 		r.Dependants = append(r.Dependants, fmt.Sprintf("%s (%s)", cmp.Or(d.Org, d.Key, "callers without a key"), d.Criticality))

@@ -22,6 +22,9 @@ import (
 func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
 	v := api.Correction{Correction: r.Correction, State: r.StateAt(c.EarliestNow()), Revision: r.Revision, CreatedBy: r.CreatedBy, History: r.History}
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
+	if v.State == "lifted" || v.State == "expired" {                 // its stages have ended with it
+		v.Returned = nil
+	}
 	v.Exercise = c.State.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
@@ -96,6 +99,10 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
 	}
 	v := c.ViewFor(op, r)
+	v.First = c.firstEffect(r)
+	for _, id := range r.Held {
+		addCut(v.First, c.firstEffect(c.State.Corrections[id]))
+	}
 	if v.Verified != nil && len(v.Verified.Points) == listedPoints || len(v.Effect.Points) == 0 {
 		v.Verified = c.Probes.Verified(r, v.Incident, math.MaxInt)
 	}
@@ -109,6 +116,33 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 		v.LiftTakes = a.Approvals
 	}
 	return v, nil
+}
+
+// firstEffect returns how a correction took effect when it was applied; nil if it was changed before
+// that was measured. The caller holds mu for writing.
+func (c *Service) firstEffect(r *state.Record) *api.FirstEffect {
+	switch {
+	case r == nil:
+	case r.AsApplied(), r.First != nil && r.First.Revision == r.Revision:
+		e, took := c.Effect(r, c.Cfg.Now())
+		return &api.FirstEffect{Revision: r.Revision, TimeToEffect: took, Points: e.Points}
+	case r.First != nil:
+		return &api.FirstEffect{Revision: r.First.Revision, TimeToEffect: r.First.TimeToEffect, Points: append([]api.PointEffect{}, r.First.Points...)}
+	}
+	return nil
+}
+
+// addCut adds the requests that the stop of a dependent system has cut to those of the stop that it
+// was made with.
+func addCut(to, held *api.FirstEffect) {
+	if to == nil || held == nil || held.Revision == to.Revision {
+		return
+	}
+	for _, h := range held.Points {
+		if at := slices.IndexFunc(to.Points, func(p api.PointEffect) bool { return p.Name == h.Name }); at >= 0 {
+			to.Points[at].Cut += h.Cut
+		}
+	}
 }
 
 // ChangeOne runs a command on the correction in the path, and answers with the changed

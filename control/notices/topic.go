@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/api"
 	"andon/control/alerts"
 	"andon/control/core"
 	"andon/control/state"
@@ -17,6 +18,7 @@ import (
 	"andon/notice/thread"
 	"andon/order"
 	"andon/playbook"
+	"andon/recovery"
 )
 
 // topic is what a thread is about, and what was said in it. It is a copy: it can be read without mu.
@@ -150,6 +152,10 @@ func appliedSince(r *state.Record, entry uint64) bool {
 
 func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restriction {
 	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.Gone != "", With: r.With, Foreign: foreign}
+	if slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "staged" }) {
+		back := s.Restorations.Of(r.ID)
+		x.Withdrawn = len(r.Returned) == 0 || back != nil && back.State == recovery.Tightened
+	}
 	keys := &state.State{Keys: map[string]*state.KeyRecord{}} // what Reaches reads, for use without mu
 	for _, id := range r.Scope.Keys {
 		if k := s.Keys[id]; k != nil {
@@ -161,18 +167,19 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 }
 
 // staff returns the contacts of those who are on call, command the incident, were paged about it, or
-// own a restricted model. A person without a channel is stood in for by the team's contact.
+// own a restricted model. If Andon cannot send to a person, the team's contact is told, too. One who has
+// only a phone number is a recipient all the same, so that they are listed among those to call.
 func staff(s *state.State, t *topic, in *incident.Incident, now time.Time) []string {
 	if t.Plan == nil {
 		return nil
 	}
 	names := map[string]bool{}
 	add := func(person, team string) {
-		if x := t.Plan.Team(team); x != nil && !t.dir.sendable(person) {
-			person = x.Contact
-		}
-		if t.dir.sendable(person) {
+		if len(t.dir.channels(person)) > 0 {
 			names[person] = true
+		}
+		if x := t.Plan.Team(team); x != nil && !t.dir.sendable(person) && len(t.dir.channels(x.Contact)) > 0 {
+			names[x.Contact] = true
 		}
 	}
 	for i := range t.Plan.Rosters {

@@ -136,7 +136,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if !r.StartsAt.IsZero() {
 			now = "begins " + words.Until(r.StartsAt, m.now)
 		}
-		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: true, Says: r.ID + " was recovered from gateway " + r.Gateway + " and " + now + ": " + r.Says,
+		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: r.ID + " was recovered from gateway " + r.Gateway + " and " + now + ": " + r.Says,
 			Do: "andon adopt " + r.ID, Route: "POST /api/v1/recovered/" + r.ID + "/adopt"}
 		if !r.AdoptOnly {
 			t.Or = "andon drop " + r.ID
@@ -149,7 +149,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	}
 	for _, u := range l.Undone {
 		again := func(route string, says, do string) {
-			out = append(out, api.WaitingItem{Kind: "restored", ID: u.ID, Yours: true, Says: says, Effect: m.fully(says, u.ID), Do: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route})
+			out = append(out, api.WaitingItem{Kind: "restored", ID: u.ID, Yours: m.may("correction." + route), Says: says, Effect: m.fully(says, u.ID), Do: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route})
 		}
 		for _, link := range u.Links {
 			says, do := words.Unlinked(u.ID, link)

@@ -151,10 +151,13 @@ func first(has bool) int {
 	return 1
 }
 
-// failed records what could not be read. It is not a failure if the caller may not read it
-// or the control plane does not have it.
+// failed records what could not be read. What the caller may not read is listed apart, and it is
+// no failure if the control plane does not have it.
 func (m *maker) failed(what string, err error) {
 	p := api.AsProblem(err)
+	if p.Status == http.StatusForbidden && what != "" && what != "concerns" { // only auditors know of those
+		m.out.Hidden = append(m.out.Hidden, what)
+	}
 	if p.Status != http.StatusForbidden && p.Status != http.StatusNotFound && p.Status != http.StatusMethodNotAllowed {
 		m.out.Unread = append(m.out.Unread, what+": "+cmp.Or(p.Detail, p.Title))
 	}

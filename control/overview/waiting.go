@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/control/permit"
 	"andon/control/state"
 	"andon/words"
 )
@@ -95,7 +96,8 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 				}
 			}
 		case !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy):
-			t.Due, t.Late, t.Yours = v.ReviewBy, true, true
+			t.Due, t.Late, t.Yours = v.ReviewBy, true, m.may("correction.ratify")
+			m.waitsFor(&t, nil, permit.Actions["correction.ratify"])
 			t.Says = v.ID + " is to be reviewed: is it still needed?"
 			t.OrRoute = "POST /api/v1/corrections/" + v.ID + "/lift"
 		default:
@@ -115,7 +117,7 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 		if v.Finding != "" {
 			continue
 		}
-		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID,
+		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID && m.may("review.conclude"),
 			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Effect: m.fully(v.Says, v.Subject), Do: "andon pulls", Route: "GET /api/v1/reviews"}
 		if !t.Yours {
 			t.For = "another operator"

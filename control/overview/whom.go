@@ -46,6 +46,11 @@ func (m *maker) roles() authority.Set {
 // has reports whether the reader has one of the roles.
 func (m *maker) has(roles authority.Set) bool { return m.roles().Meets(roles) }
 
+// may reports whether the reader's roles permit an action; true if it is unknown who reads.
+func (m *maker) may(action string) bool {
+	return m.me.ID == "" || m.has(permit.Actions[action]|authority.SetOf(authority.Administrator))
+}
+
 // waitsFor says whom an item waits for, unless it is the reader: these people, or else the operators with
 // one of the roles; no role stands for administrators. Those who are on call come first.
 func (m *maker) waitsFor(t *api.WaitingItem, people []string, roles authority.Set) {

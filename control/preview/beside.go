@@ -29,7 +29,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	var stops []correction.Correction
 	var partly []partStop
 	if cor.Kind == correction.Stop {
-		stops = slices.DeleteFunc(stopsForAll(c.State, now), func(o correction.Correction) bool { return own(&o) })
+		stops = slices.DeleteFunc(stopsForAll(c.State, now), func(o correction.Correction) bool { return own(&o) || o.Returned != nil })
 		partly = slices.DeleteFunc(stopsForSome(c.State, &cor.Scope, now), func(o partStop) bool { return own(&o.Correction) })
 	}
 	c.RUnlock()

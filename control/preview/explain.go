@@ -233,7 +233,7 @@ func compileFor(w *explained, force []correction.Correction, dimensions map[stri
 		if len(decides) == 0 {
 			sure = append(sure, cor)
 			if cor.Kind == correction.Capability || cor.Kind == correction.Rate || cor.Kind == correction.Stop && cor.Level() == 0 || cor.Kind == correction.Use && cor.Params.Basis == "inferred" {
-				reach = append(reach, asBlock(&cor, cor.Scope, cor.Except))
+				reach = append(reach, w.asBlock(&cor, cor.Scope, cor.Except))
 			}
 		} else if AllowsOnly(&cor) { // a value that is known and not listed refuses, whatever the others are
 			if rest := w.without(cor.Scope, dimensions); slices.ContainsFunc(CallersOf(&rest), func(l *[]string) bool { return len(*l) > 0 }) {
@@ -252,7 +252,7 @@ func compileFor(w *explained, force []correction.Correction, dimensions map[stri
 				}
 			}
 			sparing := cor.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) { return s, len(w.asked(&s, dimensions)) == 0 })
-			whole := asBlock(&cor, rest, sparing)
+			whole := w.asBlock(&cor, rest, sparing)
 			whole.Share = 0
 			open = append(open, whole)
 		}
@@ -267,13 +267,46 @@ func compileFor(w *explained, force []correction.Correction, dimensions map[stri
 }
 
 // asBlock returns a correction that refuses whom another one reaches.
-func asBlock(cor *correction.Correction, scope correction.Scope, except *correction.Scope) correction.Correction {
+func (w *explained) asBlock(cor *correction.Correction, scope correction.Scope, except *correction.Scope) correction.Correction {
 	scope.Unknown, scope.All = "", !hasConditions(&scope)
 	block := correction.Correction{ID: cor.ID, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Except: except, Share: cor.Share, Reason: cor.Reason}
 	if scope.Sessions != nil {
 		block.Reached = cor.Reached
 	}
+	for _, cl := range cor.Returned {
+		if len(w.stageAsks(&cl)) == 0 {
+			block.Returned = append(block.Returned, cl)
+		}
+	}
 	return block
+}
+
+// stageAsks returns the dimensions that are not known and on which it depends whether a stage of a
+// restoration has the caller.
+func (w *explained) stageAsks(cl *correction.Clause) []string {
+	for _, d := range []struct {
+		name   string
+		listed []string
+		own    string
+	}{{"orgs", cl.Scope.Orgs, w.Org}, {"keys", cl.Scope.Keys, w.Key}, {"tiers", cl.Scope.Tiers, w.Tier}, {"surfaces", cl.Scope.Surfaces, w.Surface}} {
+		if len(d.listed) > 0 && w.known[d.name] && !slices.Contains(d.listed, d.own) {
+			return nil
+		}
+	}
+	asks := w.asked(&cl.Scope, nil)
+	switch {
+	case cl.Share == 0 || cl.Share == 1:
+	case cl.By == correction.ByOrg:
+		if !w.known["orgs"] {
+			asks = append(asks, "orgs")
+		}
+	case w.known["keys"], cl.By != correction.ByKey && w.verified && w.known["orgs"]:
+	case cl.By == correction.ByKey || w.known["users"]:
+		asks = append(asks, "keys")
+	default:
+		asks = append(asks, "keys", "users")
+	}
+	return asks
 }
 
 func hasConditions(s *correction.Scope) bool {
@@ -339,6 +372,9 @@ func (w *explained) unknown(cor *correction.Correction, dimensions map[string]st
 	if cor.Share > 0 && cor.Share < 1 && !w.known["users"] && !w.known["keys"] {
 		decides = append(decides, "users") // by which the share is drawn
 	}
+	for i := range cor.Returned {
+		decides = append(decides, w.stageAsks(&cor.Returned[i])...)
+	}
 	if cor.Kind == correction.Use && cor.Params.Basis != "inferred" && !w.known["use_cases"] {
 		missing = append(missing, "use_cases")
 	}
@@ -370,6 +406,13 @@ func (p *policies) explain(models map[string]api.Model, name string, caller *cor
 	for _, id := range refused(p.reach) {
 		if !slices.Contains(ids, id) {
 			out.Change = append(out.Change, id)
+		}
+	}
+	var sure correction.Verdict
+	p.sure.Decide(&call, correction.At(now), &sure)
+	for _, r := range sure.Limits {
+		if r.IsCap() && !slices.Contains(out.Change, r.Correction.ID) {
+			out.Change = append(out.Change, r.Correction.ID)
 		}
 	}
 	if len(out.Change) > 0 && out.Outcome == "served" {

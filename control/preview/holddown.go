@@ -1,6 +1,9 @@
 package preview
 
 import (
+	"cmp"
+	"context"
+	"reflect"
 	"slices"
 
 	"andon/api"
@@ -47,4 +50,45 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 		out = append(out, h)
 	}
 	return out
+}
+
+// substitutedHeld corrects the number of substituted requests for dependent systems on the hold-down
+// list, which get their own fallback instead of that of the stop. refused includes the substituted.
+func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *correction.Correction, refused int64) {
+	c.RLock()
+	held, made := HoldDown(c.State, cor), c.State.Corrections[cor.ID]
+	unsplit := made != nil && len(made.Held) == 0
+	c.RUnlock()
+	if unsplit || refused == 0 {
+		return
+	}
+	var total int64
+	if v.Substituted != nil {
+		total = *v.Substituted
+	}
+	var counted []string
+	for _, h := range held {
+		if h.Model == "" || slices.ContainsFunc(h.Orgs, func(o string) bool { return slices.Contains(counted, o) }) {
+			continue
+		}
+		counted = append(counted, h.Orgs...)
+		own := *cor
+		own.Scope.Orgs, own.Except, own.Fallback = h.Orgs, nil, h.Model
+		with, without := api.Preview{Instead: c.Instead(&own)}, api.Preview{Instead: v.Instead}
+		if reflect.DeepEqual(with.Instead, without.Instead) {
+			continue
+		}
+		m, err := c.count(ctx, &own)
+		if err != nil {
+			return
+		}
+		m.substitute(&with, &own, c.fleet.Models())
+		m.substitute(&without, &own, c.fleet.Models())
+		total += *cmp.Or(with.Substituted, new(int64)) - *cmp.Or(without.Substituted, new(int64))
+	}
+	if total = min(total, refused); total > 0 {
+		v.Substituted = &total
+	} else if len(counted) > 0 {
+		v.Substituted = nil
+	}
 }

@@ -58,7 +58,7 @@ func (c *Service) refusers(cor *correction.Correction, id string, instead []api.
 // refusesCallers reports whether a correction refuses some but not all callers.
 func refusesCallers(r *correction.Correction) bool {
 	return (r.Kind == correction.Access || r.Kind == correction.Stop && r.Level() > 0) &&
-		(!onlyModels(&r.Scope) || r.Except != nil || r.Share > 0 && r.Share < 1)
+		(!onlyModels(&r.Scope) || r.Except != nil || r.Share > 0 && r.Share < 1) && r.BackTo() != correction.BackToAll
 }
 
 // apartFrom reports whether two scopes name different callers.
@@ -203,10 +203,10 @@ type partStop struct {
 func stopsForSome(s *state.State, scope *correction.Scope, now time.Time) (out []partStop) {
 	for _, r := range s.List {
 		if r.Gone != "" || apartFrom(&r.Scope, scope) || r.Kind != correction.Stop || r.Mode == correction.Shadow || len(r.Scope.Versions) > 0 || r.StateAt(now) != "active" ||
-			r.Except == nil && (r.Share == 0 || r.Share == 1) && onlyModels(&r.Scope) {
+			r.Except == nil && (r.Share == 0 || r.Share == 1) && onlyModels(&r.Scope) && r.Returned == nil || r.BackTo() == correction.BackToAll {
 			continue
 		}
-		whole := r.Correction
+		whole := *r.Keeping(func(*correction.Clause) bool { return false })
 		whole.Scope, whole.Except, whole.Share = correction.Scope{All: len(r.Scope.Models) == 0, Models: r.Scope.Models}, nil, 0
 		if out = append(out, partStop{whole, partWords(s, r)}); len(out) == mostInstead {
 			break
@@ -235,6 +235,9 @@ func partWords(s *state.State, r *state.Record) string {
 	}
 	if r.Except != nil {
 		words = append(words, "except "+r.Except.Spared())
+	}
+	if len(r.Returned) > 0 {
+		words = append(words, "unless "+r.ID+" is given back to them")
 	}
 	if len(words) == 0 {
 		return ""

@@ -11,9 +11,11 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/control/core"
 	"andon/control/fleet"
 	"andon/correction"
 	"andon/order"
+	"andon/plan"
 )
 
 // Time bounds how long gateways may take for one preview.
@@ -44,17 +46,16 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	v.Instead = c.Instead(cor)
 	m.substitute(&v, cor, c.fleet.Models())
 	c.substituted(ctx, &v, cor)
+	c.substitutedHeld(ctx, &v, cor, m.Refused)
 	if v.Substituted != nil { // gateways count them among the refused
 		m.Refused -= *v.Substituted
 	}
+	c.criticality(m, cor)
 	m.View(&v, cor)
 	c.countedByKey(&v, cor)
 	c.monitored(&v, cor)
 	v.Sessions, v.MoreSessions = cor.Reached, cor.ReachedMore
 	v.Tools = m.tools()
-	for i := range v.Dependants { // use the keys' current attributes, not those at the time of the calls
-		c.criticality(&v.Dependants[i])
-	}
 	return v
 }
 
@@ -78,18 +79,31 @@ func (c *Service) question(cor *correction.Correction) ([]byte, error) {
 	return json.Marshal(&plain)
 }
 
-func (c *Service) criticality(d *api.Dependant) {
+// criticality gives each affected key the higher of its own criticality and that of its org in the
+// plan. It uses the keys' current attributes, not those at the time of the calls.
+func (c *Service) criticality(m *Merged, cor *correction.Correction) {
 	c.RLock()
 	defer c.RUnlock()
-	k := c.State.Keys[d.Key]
-	if k == nil {
-		return
-	}
-	for _, a := range k.Attributes {
-		if v, ok := strings.CutPrefix(a, "criticality="); ok {
-			d.Criticality = v
+	planned := core.Planned(c.State).DependantsOf(cor.Scope.Models, nil)
+	for _, r := range m.keys {
+		if k := c.State.Keys[r.Name]; k != nil {
+			for _, a := range k.Attributes {
+				if v, ok := strings.CutPrefix(a, "criticality="); ok {
+					r.Criticality = v
+				}
+			}
+		}
+		for _, d := range planned {
+			if slices.Contains(d.Orgs, r.Org) && MoreCritical(d.Criticality, r.Criticality) {
+				r.Criticality = d.Criticality
+			}
 		}
 	}
+}
+
+// MoreCritical reports whether criticality a is higher than b. Unknown ones are the lowest.
+func MoreCritical(a, b string) bool {
+	return slices.Index(plan.Criticalities, a) > slices.Index(plan.Criticalities, b)
 }
 
 // Merged combines the answers of several gateways.

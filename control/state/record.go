@@ -23,6 +23,7 @@ type Record struct {
 	Gone         string // "", "lifted" or "expired"
 	History      []api.Change
 	Measured     *entry.MeasuredBody // time to effect of Revision
+	First        *entry.MeasuredBody // that of the command which applied it
 	Ratification *Ratified           // required ratification
 	Held         []string            // stops of dependent systems, applied first so that they use their fallback
 	With         string              // the stop with which this one was applied; it is in that one's Held
@@ -35,6 +36,11 @@ type Record struct {
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
 	place      int // in State.List
+}
+
+// AsApplied reports whether no command has changed the correction since the one that applied it.
+func (r *Record) AsApplied() bool {
+	return r.Gone == "" && (len(r.History) == 1 || r.First == nil && r.History[len(r.History)-1].Action == "linked")
 }
 
 // RequestID is an idempotency key. Each operator has their own.
@@ -171,7 +177,9 @@ func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order
 	return func() {
 		for _, id := range b.Corrections {
 			if r := s.Corrections[id]; r != nil && r.Revision == b.Revision {
-				r.Measured = &b
+				if r.Measured = &b; r.AsApplied() {
+					r.First = &b
+				}
 				s.keepEffect(r, &b)
 			}
 		}

@@ -47,7 +47,7 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 					if _, known := instead[cor.ID]; !known {
 						instead[cor.ID] = c.instead(&cor)
 					}
-					if x := &page.Restrictions[i]; x.State != "ended" {
+					if x := &page.Restrictions[i]; x.State != "ended" && !x.Suspended {
 						x.Instead = instead[cor.ID]
 					}
 				}
@@ -81,7 +81,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 	}
 	for _, id := range spokenOf(s, ns) {
 		if r := s.Corrections[id]; r != nil && r.Mode != correction.Shadow && core.Reaches(s, &r.Correction, page.Org) {
-			page.Restrictions = append(page.Restrictions, restriction(r, terms, now))
+			page.Restrictions = append(page.Restrictions, restriction(r, page.Org, terms, now))
 			added = append(added, r.Correction)
 		}
 	}
@@ -116,7 +116,7 @@ func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 }
 
 // restriction says no more about a correction than a refusal does.
-func restriction(r *state.Record, terms *plan.Terms, now time.Time) statuspage.Restriction {
+func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) statuspage.Restriction {
 	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.Scope.Public(), Reason: r.PublicReason,
 		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: r.ExpiresAt, State: r.StateAt(now)}
 	if r.StartsAt.After(x.From) {
@@ -132,6 +132,11 @@ func restriction(r *state.Record, terms *plan.Terms, now time.Time) statuspage.R
 		x.Instead = r.Fallback
 	}
 	switch x.State {
+	case "active":
+		back := r.BackTo(org)
+		if x.Restored, x.Suspended = words.Capital(thread.Restored(back)), back == correction.BackToAll; x.Suspended {
+			x.Instead = ""
+		}
 	case "lifted":
 		x.State, x.Until = "ended", r.Changed
 	case "expired":

@@ -33,6 +33,8 @@ type Restriction struct {
 	Foreign bool   // it has moved to another incident, and concerns only those who were told of it
 	Instead []string
 
+	Withdrawn bool // a restoration has taken back access that it had given
+
 	Reaches func(org string) bool // whether it can affect the org
 	Seen    func(org string) bool // whether it affects recorded or running calls of the org; nil: not known yet
 }

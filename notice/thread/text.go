@@ -66,9 +66,22 @@ func Does(c *correction.Correction) string {
 func what(r *Restriction) string {
 	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
 	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
-		return models + ", for some calls: " + Does(&r.Correction) + returning(r)
+		models += ", for some calls"
 	}
-	return models + ": " + Does(&r.Correction) + returning(r)
+	if back := r.BackTo(); back >= correction.BackCapped && !r.Ended {
+		return fmt.Sprintf("%s: %s (stage %d). The restriction (%s) is not lifted yet, and can apply again", models, Restored(back), len(r.Returned), Does(&r.Correction))
+	}
+	text := models + ": " + Does(&r.Correction)
+	if r.Withdrawn && !r.Ended {
+		text += "; access that had been given back was withdrawn again"
+	}
+	return text + returning(r)
+}
+
+// Restored says how far access is back, as callers notice it; "" if it is not.
+func Restored(back correction.Back) string {
+	return map[correction.Back]string{correction.BackToSome: "access may be restored for some calls", correction.BackCapped: "access is restored, with a rate limit",
+		correction.BackToAll: "access is fully restored"}[back]
 }
 
 // returning says how far a restoration has come; "" if no stage is open.
@@ -123,7 +136,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction) notice.F
 			ends = r.Changed
 		} else if kind == notice.Last { // it goes on, but no longer for these recipients
 			ends = time.Time{}
-		} else {
+		} else if r.BackTo() != correction.BackToAll {
 			f.Instead = union(f.Instead, r.Instead)
 		}
 		if since.IsZero() || begins.Before(since) {
@@ -189,7 +202,7 @@ func Builtin(audience, kind string) plan.Template {
 	case notice.First:
 		t.Text = greeting + "{{if .What}}These restrictions apply" + whose + ":{{else}}We are looking into an incident.{{end}}" + facts + more
 	case notice.Update:
-		t.Text = greeting + "{{if .What}}These restrictions apply now" + whose + ":{{else}}We are still working on the incident.{{end}}" + facts + more
+		t.Text = greeting + "{{if .What}}This is the current state of the restrictions" + strings.Replace(whose, " to ", " on ", 1) + ":{{else}}We are still working on the incident.{{end}}" + facts + more
 	default:
 		t.Text = greeting + ended
 	}

@@ -111,6 +111,7 @@ contacts:
   - name: leads-phone
     channels:
       - {kind: phone, address: "+49 30 555 0101"}
+      - {kind: email, address: leads@acme.example}
     verified_at: DAY-10
   - name: globex-desk
     channels:

@@ -1,0 +1,98 @@
+package app
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/plan"
+)
+
+// withHeldDependant applies a plan in which globex is on the hold-down list. It returns a key of
+// globex and the token of a commander.
+func (in *installation) withHeldDependant() (key, lead string) {
+	lead = in.team(func(p *plan.Plan) { p.Dependants[0].HoldDown = true }, map[string]string{})["lead-1"]
+	return in.key(`{"org":"globex"}`), lead
+}
+
+func TestAPreviewKnowsTheDependantsOfThePlan(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	globex, _ := in.withHeldDependant()
+	for _, key := range []string{globex, globex, in.d.CallerKey} {
+		in.expect("before the stop", 200, key, "sim-large")
+	}
+	in.recorded("model=sim-large", 3)
+	var p api.Preview
+	in.command(in.a.OperatorToken, "POST", "/corrections/preview", stopOfLarge, &p)
+	if p.Substituted == nil || *p.Substituted != 2 || *p.Refused != 1 || p.Dependants[0].Org != "globex" || p.Dependants[0].Criticality != "high" {
+		t.Errorf("substituted %v, refused %d, %+v", p.Substituted, *p.Refused, p.Dependants)
+	}
+}
+
+func TestViewsFollowAStopThroughItsStages(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	responder := in.colleague("desk-1", "responder")
+	globex, lead := in.withHeldDependant()
+	acme := in.key(`{"org":"acme"}`)
+	in.key(`{"org":"acme"}`)
+	for _, key := range []string{globex, acme} {
+		req, _ := http.NewRequestWithContext(t.Context(), "POST", in.a.GatewayURL()+"/v1/chat/completions",
+			strings.NewReader(`{"model":"sim-large","stream":true,"messages":[{"role":"user","content":"sim: tokens=5000 interval=10ms"}]}`))
+		req.Header.Set("Authorization", "Bearer "+key)
+		stream, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer stream.Body.Close()
+	}
+	get := func(path string, out any) { in.command(in.a.OperatorToken, "GET", path, "", out) }
+	in.says(in.printed("stop", "sim-large", "--fallback", "none", "--reason", "wrong doses", "--yes"), "cut 2 running requests")
+	in.eventually("both times to effect are in the ledger", func() bool {
+		return strings.Count(in.printed("log", "--type", "effect"), " in force on ") >= 2
+	})
+	var made, later api.Correction
+	get("/corrections/c-1", &made)
+
+	viewer := in.colleague("view-1", "viewer")
+	viewer.opens("/").reads("may not read incidents", "Waits for you 0").misses("Nothing deviates")
+	viewer.opens("/models/sim-large").reads("c-1 does not use it", "c-1").misses("sim-small answers")
+
+	in.restoresWithApproval(lead, `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.5,"soak":"1h"},{"share":1,"soak":"1h"}]}`)
+	in.restorationWhen("rs-1", inState("running", 1))
+	var e api.Explanation
+	if get("/explain?org=acme&model=sim-large", &e); len(e.Models[0].Refuse) > 0 || len(e.Depends) != 1 || !slices.Contains(e.Depends[0].On, "keys") {
+		t.Errorf("%+v, %+v", e.Models, e.Depends)
+	}
+	in.says(in.printed("explain", "org=acme"), "depends on the caller", "depends on the key and the user")
+	in.says(in.printed("dependants"), "on fallback, c-2; c-2 given back in part")
+
+	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
+	in.restorationWhen("rs-1", inState("running", 2))
+	var list api.DependantList
+	if get("/dependants", &list); list.Dependants[0].OnFallback || len(list.Dependants[0].Corrections) > 0 || !slices.Equal(list.Dependants[0].Returned, []string{"c-2"}) {
+		t.Errorf("%+v", list.Dependants[0])
+	}
+	in.says(in.printed("restorations", "show", "rs-1"), "only the callers that stage 2 adds")
+	responder.opens("/restorations/rs-1").reads("takes the role", "commander")
+
+	if get("/corrections/c-1", &later); later.First == nil || later.First.Revision != made.Revision || *later.First.TimeToEffect != *made.TimeToEffect || later.First.Points[0].Cut != 2 {
+		t.Errorf("%+v, at first %+v", later.First, made.First)
+	}
+	in.says(in.printed("corrections", "c-1"), "2 running requests when it was applied")
+	responder.opens("/corrections/c-1").reads("2 running requests were cut")
+
+	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
+	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.State == "done" })
+	responder.opens("/corrections/c-1").reads("Where it was in force", "2 running requests were cut").misses("; given back to")
+}
+
+func TestAStopWithTheDefaultFallbackSaysWhatCallersGet(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.post("/corrections", strings.Replace(stopOfLarge, `"fallback":"none",`, "", 1))
+	in.colleague("desk-1", "responder").opens("/corrections/c-1").reads("callers get", "sim-small for sim-large")
+}

@@ -1,0 +1,30 @@
+package correction
+
+import "testing"
+
+func TestHowFarAccessIsBack(t *testing.T) {
+	all, acme, limit := Scope{All: true}, Scope{Orgs: []string{"acme"}}, &Cap{Metric: "requests", Limit: 1}
+	for i, x := range []struct {
+		scope   Scope
+		clauses []Clause
+		orgs    []string
+		want    Back
+	}{
+		{all, nil, nil, BackToNone},
+		{all, []Clause{{Scope: all, Share: 0.5}}, []string{"acme"}, BackToSome},
+		{all, []Clause{{Scope: all, Share: 0.5}, {Scope: all, Share: 1}}, nil, BackToAll},
+		{all, []Clause{{Scope: all, Cap: limit}}, nil, BackCapped},
+		{all, []Clause{{Scope: all, Cap: limit}, {Scope: all}}, nil, BackToAll},
+		{all, []Clause{{Scope: acme}}, nil, BackToSome},
+		{all, []Clause{{Scope: acme}, {Scope: all, Share: 0.1}}, []string{"acme"}, BackToAll},
+		{all, []Clause{{Scope: acme}}, []string{"globex"}, BackToNone},
+		{all, []Clause{{Scope: acme}}, []string{"acme", "globex"}, BackToSome},
+		{all, []Clause{{Scope: Scope{Orgs: acme.Orgs, Tiers: []string{"free"}}}}, []string{"acme"}, BackToSome},
+		{acme, []Clause{{Scope: acme}}, nil, BackToAll},
+	} {
+		c := Correction{Scope: x.scope, Returned: x.clauses}
+		if got := c.BackTo(x.orgs...); got != x.want {
+			t.Errorf("case %d: %d, want %d", i, got, x.want)
+		}
+	}
+}

@@ -1,0 +1,22 @@
+package thread
+
+import (
+	"strings"
+	"testing"
+
+	"andon/correction"
+	"andon/notice"
+)
+
+func TestATextSaysHowFarAccessIsBack(t *testing.T) {
+	s := newStory(t)
+	r := s.stop("large", "globex")
+	r.Instead, r.Returned = []string{"small"}, []correction.Clause{{Scope: correction.Scope{Orgs: []string{"globex"}}}}
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); len(f.Instead) > 0 || !strings.Contains(f.What[0], "fully restored") {
+		t.Errorf("%+v", f)
+	}
+	r.Returned, r.Withdrawn = nil, true
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); len(f.Instead) != 1 || !strings.Contains(f.What[0], "withdrawn again") {
+		t.Errorf("%+v", f)
+	}
+}
