@@ -128,10 +128,18 @@ func (c *command) operatorsRolesCmd() *cobra.Command {
 }
 
 func (c *command) giveRoles(cmd *cobra.Command, who string, roles []string, reason string) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	var before api.OperatorList
+	_ = cl.Do(cmd.Context(), http.MethodGet, "/operators", nil, nil, &before) // without it, no undo is printed
 	return term.Send(c.Command, cmd, http.MethodPost, "/operators/"+url.PathEscape(who)+"/roles", map[string]any{"roles": roles, "reason": reason}, func(op *api.NamedOperator) error {
 		c.Printf("%s  %s  %s\n", op.ID, op.Name, op.Role)
-		if n := len(op.Held); n > 1 {
-			c.Printf("undo: andon operators roles %s --role %s\n", op.ID, strings.Join(op.Held[n-2].Roles, ","))
+		for _, was := range before.Operators {
+			if was.ID == op.ID && len(was.Roles) > 0 && was.Role != op.Role {
+				c.Printf("undo: andon operators roles %s --role %s\n", op.ID, strings.Join(was.Roles, ","))
+			}
 		}
 		return nil
 	})
