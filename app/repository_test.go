@@ -140,7 +140,7 @@ var may = map[string][]string{
 	"custody":   {"api", "authority", "correction", "ledger", "words"},
 	"control":   {"evaluation", "recovery", "afteraction", "appeal", "legalorder", "statuspage", "field", "drill", "probe", "wire", "notice", "delivery", "measure", "report", "api", "custody", "authority", "blob", "credential", "incident", "openc2", "people", "plan", "playbook", "bus", "correction", "detect", "durable", "guard", "ledger", "list", "order", "propose", "textfile", "trigger", "witness", "words", "signaltype", "triage"},
 	"console":   {"textfile", "recovery", "afteraction", "appeal", "drill", "probe", "notice", "playbook", "trigger", "people", "report", "api", "authority", "correction", "incident", "order", "plan", "propose", "words", "signaltype"},
-	"app":       {"delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
+	"app":       {"appeal", "delivery", "measure", "api", "console", "durable", "authority", "keyring", "people", "plan", "bus", "control", "credential", "correction", "gateway", "ledger", "order", "sim", "textfile", "wire", "witness", "yamlfile"},
 	"cli":       {"yamlfile", "evaluation", "recovery", "afteraction", "appeal", "legalorder", "statuspage", "drill", "wire", "probe", "notice", "api", "custody", "durable", "app", "credential", "authority", "incident", "openc2", "people", "plan", "playbook", "propose", "correction", "ledger", "list", "order", "textfile", "witness", "words", "signaltype"},
 	"demo":      {"afteraction", "api", "app", "correction", "incident", "ledger", "plan", "recovery", "sim", "words"},
 	"cmd":       {"app", "cli", "demo"},

@@ -166,7 +166,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 			}
 		})
 	default:
-		a.log.Error("the control plane has an older revision than this gateway: its ledger was rolled back, or it is a different control plane", "control", l.Revision, "gateway", beat.Revision)
+		a.log.Error("the control plane has an older revision than this gateway: its ledger was rolled back, or it is a different control plane", "control", l.Revision, "revision", beat.Revision)
 		if a.descents.Load() {
 			a.ask(a.resync) // the answer says whether the control plane has lost the order
 		}
