@@ -39,6 +39,9 @@ type RecoveredList struct {
 	Heard        string   `json:"heard,omitempty" enum:"none,some,all"` // after a restore: how many of the gateways have reported their state since the start
 	Newer        bool     `json:"newer,omitempty"`                      // a gateway had something newer than the backup
 	Awaited      []string `json:"awaited,omitempty"`                    // gateways that have not reported yet
+
+	AccessEnded []string `json:"access_ended,omitempty"` // in words: access to the control plane that had ended since the backup, and was ended again
+	AccessKnown bool     `json:"access_known,omitempty"` // the file of revocations was there. Else operators, tokens and gateways may have access that they had lost
 }
 
 type KeptAtGateway struct {

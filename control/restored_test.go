@@ -4,11 +4,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"andon/api"
 	"andon/control/core"
 	"andon/order"
+	"andon/words/wordstest"
 )
 
 // copyDir copies a folder of regular files and folders.
@@ -93,6 +95,10 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	roles := func(id, list string) {
 		w.good(w.token, "POST", "/operators/"+id+"/roles", `{"roles":[`+list+`],"reason":"r"}`, nil)
 	}
+	recovered := func() (l api.RecoveredList) {
+		w.good(w.token, "GET", "/recovered", "", &l)
+		return l
+	}
 	gone, demoted, stays := w.hire("gus", "responder"), w.hire("bea", "responder", "commander"), w.hire("cem", "responder")
 	w.passwd(stays.Token, passphrase)
 	var session api.Session
@@ -123,6 +129,10 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 		if got := w.operatorNamed("bea").Roles.String(); got != "responder" {
 			t.Errorf("roles after the restore: %s", got)
 		}
+		w.restart()
+		if l := recovered(); !l.AccessKnown || !wordstest.Match(strings.Join(l.AccessEnded, ", "), "gus ... removed, bea ... responder, token t-1 ... revoked, cem's password ...") {
+			t.Errorf("%+v", l)
+		}
 	}
 
 	// What was granted after one restore stays after the next.
@@ -139,6 +149,12 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	restore(old)
 	if w.good(w.token, "GET", "/points", "", nil); w.alarms() != 1 {
 		t.Error("no alarm says that the last administrator is back")
+	}
+
+	must(t, os.Remove(file))
+	restore(old)
+	if w.restart(); recovered().AccessKnown {
+		t.Error("the missing file goes unnoticed")
 	}
 }
 
@@ -169,4 +185,16 @@ func TestIDsAreReserved(t *testing.T) {
 	if w.ok(200, "GET", "/incidents?limit=1&after="+next, "", &list); len(list.Incidents) != 1 || list.Incidents[0].ID != "i-1" {
 		t.Errorf("%+v", list)
 	}
+}
+
+// A join token that is open in the backup may have been used since, by a gateway that was revoked.
+func TestARestoreEndsOpenJoinTokens(t *testing.T) {
+	j := newJoiners(t)
+	tok := j.make("gw-2", "")
+	j.stop()
+	joining := j.config
+	j.config = func(c *core.Config) { joining(c); c.Restored = "restored by a test" }
+	j.start()
+	_, csr := request(t)
+	j.fails("join_token_revoked", "", "POST", "/join", joinText(tok.Gateway, tok.Secret, csr))
 }

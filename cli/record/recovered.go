@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -109,7 +110,11 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		term.Table(c.Stdout, rows)
 		c.Printf("each is in force, unless a start time is shown. To keep them: %s\n", term.QuoteAll(adopt))
 		if len(drop) > 1 {
-			c.Printf("to end them: %s\n", term.QuoteAll(drop))
+			keys := ""
+			if slices.ContainsFunc(l.Recovered, func(r *api.Recovered) bool { return r.Kind == "revoked key" }) {
+				keys = ", so that the revoked keys work again"
+			}
+			c.Printf("to end them%s: %s\n", keys, term.QuoteAll(drop))
 		}
 	}
 	for _, u := range l.Undone {

@@ -115,6 +115,20 @@ func (m *maker) concerns() (out []api.WaitingItem, err error) {
 // backup.
 const restoredShown = 7 * 24 * time.Hour
 
+// accessSince says what has become of the changes of access since a backup.
+func accessSince(l *api.RecoveredList) string {
+	says := "operators, roles and tokens that were added since the backup are lost"
+	if n := len(l.AccessEnded); n > 10 {
+		says += fmt.Sprintf("; %d changes that took access away were repeated: andon log", n)
+	} else if n > 0 {
+		says += "; as it had changed since: " + strings.Join(l.AccessEnded, ", ")
+	}
+	if !l.AccessKnown {
+		says += "; the file of revocations was missing or incomplete: take access away again from operators, API tokens and gateways that lost it since"
+	}
+	return says
+}
+
 func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	var l api.RecoveredList
 	err = m.read("/recovered", &l)
@@ -125,8 +139,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if len(l.Awaited) > 0 {
 			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon gateways", Route: "GET /api/v1/points"})
 		}
-		out = append(out, api.WaitingItem{Kind: "backup", Says: "operators, API tokens and gateways have the access that they had in the backup; take it away again from those that lost it since",
-			Do: "andon operators", Route: "GET /api/v1/operators"})
+		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown, Says: accessSince(&l), Do: "andon operators", Route: "GET /api/v1/operators"})
 	}
 	for _, k := range l.Kept {
 		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("gateway %s keeps %s in force, which the ledger does not have yet; if this stays, the control plane's log says why", k.Gateway, strings.Join(k.Corrections, ", "))})

@@ -1,14 +1,16 @@
 package reconcile
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"maps"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/authority"
@@ -25,9 +27,10 @@ import (
 // reason. Revocations are stored outside of the data folder, in the format of erasures, so that
 // restoring an older backup does not give that access back. Gateways do not get them.
 type revocation struct {
-	Type string    `json:"type"`
-	Seq  uint64    `json:"seq"`
-	At   time.Time `json:"at"`
+	Type  string    `json:"type"`
+	Seq   uint64    `json:"seq"`
+	At    time.Time `json:"at"`
+	Again bool      `json:"again,omitzero"` // it repeats an earlier one, after a restore
 
 	ID      string   `json:"id"` // of the operator, token or credential
 	Gateway string   `json:"gateway,omitempty"`
@@ -35,31 +38,43 @@ type revocation struct {
 	Token   string   `json:"token_sha256,omitempty"` // of the new token
 }
 
+// typeMissing is the type of a revocation that stands for those that may be lost: the file was missing at a restore.
+const typeMissing = "file.missing"
+
+// repeated begins the reason of a revocation that is repeated.
+const repeated = "repeated after a restore; first at "
+
 // revoking lists the types of entries that are revocations.
 var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeEnrolled, entry.TypeReadmitted,
-	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeJoinRevoked, entry.TypeCredRevoked}
+	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeCredRevoked}
 
 // OpenRevocations opens the file of revocations. If the ledger comes from a backup, it repeats
-// those that the ledger lacks, and ends all sessions.
+// those that the ledger lacks, and ends all sessions and join tokens.
 func (c *Service) OpenRevocations(ctx context.Context) {
-	set, _, err := order.OpenErasures(c.Cfg.Revocations, c.orderKeys())
-	if err != nil {
+	_, missing := os.Stat(c.Cfg.Revocations)
+	set, others, err := order.OpenErasures(c.Cfg.Revocations, c.orderKeys())
+	if err != nil { // what follows is then remembered until the next start
 		c.revocationsFailed(err)
-		return
+		set, _, _ = order.OpenErasures("", nil)
+	} else if f, err := os.OpenFile(c.Cfg.Revocations, os.O_WRONLY|os.O_CREATE, 0o600); err == nil { // an empty file shows that nothing has ended
+		f.Close()
 	}
 	if c.revocations = set; c.Cfg.Restored == "" {
 		return
+	}
+	if missing != nil || err != nil || others > 0 {
+		c.keepRevocation(revocation{Type: typeMissing, At: c.State.Restored.Reserved})
 	}
 	for _, r := range c.lackedRevocations(ctx) {
 		entries, err := c.Execute(ctx, core.System, r.repeat)
 		if err != nil {
 			c.Alarm("access that was ended after the backup was taken works again: end it yourself", "id", r.ID, "entry", r.Type, "error", err)
 		} else if len(entries) > 0 {
-			c.Log.Warn("access that was ended after the backup was taken is ended again", "id", r.ID, "entry", entries[0].Type)
+			c.Log.Warn("a change of access after the backup is repeated, as far as it takes access away", "id", r.ID, "entry", entries[0].Type)
 		}
 	}
-	if _, err := c.Execute(ctx, core.System, endSessions); err != nil {
-		c.Alarm("sessions from before the backup could not be ended", "error", err)
+	if _, err := c.Execute(ctx, core.System, endShortLived); err != nil {
+		c.Alarm("sessions and join tokens from before the backup could not be ended", "error", err)
 	}
 }
 
@@ -70,19 +85,59 @@ func (c *Service) NoteRevocations(entries []ledger.Entry) {
 			continue
 		}
 		var r revocation
-		err := json.Unmarshal(e.Body, &r)
-		r.Type, r.Seq, r.At = e.Type, e.Seq, e.At
-		var signed jsontext.Value
-		if err == nil {
-			signed, err = order.Sign(order.Erasure{Type: e.Type, Body: core.Body(r)}, c.Signer())
-		}
-		if err == nil {
-			_, err = c.revocations.Add(c.orderKeys(), signed)
-		}
-		if err != nil {
+		if err := json.Unmarshal(e.Body, &r); err != nil {
 			c.revocationsFailed(err)
+			continue
+		}
+		r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, e.Actor == core.System && bytes.Contains(e.Body, []byte(repeated))
+		c.keepRevocation(r)
+	}
+}
+
+func (c *Service) keepRevocation(r revocation) {
+	signed, err := order.Sign(order.Erasure{Type: r.Type, Body: core.Body(r)}, c.Signer())
+	if err == nil {
+		_, err = c.revocations.Add(c.orderKeys(), signed)
+	}
+	if err != nil {
+		c.revocationsFailed(err)
+	}
+}
+
+// storedRevocations returns the revocations in the file, the oldest first.
+func (c *Service) storedRevocations() (all []revocation) {
+	for _, e := range c.revocations.All() {
+		if r, err := api.Read[revocation](e.Body); err == nil {
+			all = append(all, r)
 		}
 	}
+	slices.SortFunc(all, func(a, b revocation) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq)) })
+	return all
+}
+
+// endedAgain describes the access that was ended again after the last restore. complete is false if
+// more may have ended since the backup. The caller holds mu.
+func (c *Service) endedAgain() (ended []string, complete bool) {
+	complete = true
+	for _, r := range c.storedRevocations() {
+		switch op := c.State.Operators[r.ID]; {
+		case r.At.Before(c.State.Restored.Reserved):
+		case r.Type == typeMissing:
+			complete = false
+		case !r.Again:
+		case r.Type == custody.TypeOpRemoved && op != nil:
+			ended = append(ended, op.Name+" is removed")
+		case r.Type == entry.TypeRoles && op != nil:
+			ended = append(ended, op.Name+" was left with "+cmp.Or(strings.Join(r.Roles, " and "), "no role"))
+		case r.Type == entry.TypePasswordGone && op != nil:
+			ended = append(ended, op.Name+"'s password is removed")
+		case r.Type == entry.TypeCredRevoked:
+			ended = append(ended, "gateway "+r.Gateway+" is revoked")
+		case r.Type == entry.TypeAPIRevoked:
+			ended = append(ended, "token "+r.ID+" is revoked")
+		}
+	}
+	return ended, complete
 }
 
 // revocationsFailed only logs: a folder that is read-only apart from the data folder is a valid set-up.
@@ -93,19 +148,20 @@ func (c *Service) revocationsFailed(err error) {
 // lackedRevocations returns the last revocation of each type and subject, if the ledger lacks it;
 // the oldest first.
 func (c *Service) lackedRevocations(ctx context.Context) []revocation {
-	byTime := func(a, b revocation) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq)) }
-	last := map[[2]string]revocation{}
-	for _, e := range c.revocations.All() {
-		r, err := api.Read[revocation](e.Body)
-		key := [2]string{r.Type, r.ID}
+	subject := func(r revocation) [2]string {
 		if r.Type == entry.TypePasswordGone {
-			key[0] = entry.TypePassword
+			r.Type = entry.TypePassword
 		}
-		if err == nil && byTime(r, last[key]) > 0 {
-			last[key] = r
-		}
+		return [2]string{r.Type, r.ID}
 	}
-	return slices.DeleteFunc(slices.SortedFunc(maps.Values(last), byTime), func(r revocation) (has bool) {
+	all, last := c.storedRevocations(), map[[2]string]time.Time{}
+	for _, r := range all {
+		last[subject(r)] = r.At
+	}
+	return slices.DeleteFunc(all, func(r revocation) (has bool) {
+		if r.Type == typeMissing || r.At.Before(last[subject(r)]) {
+			return true
+		}
 		c.Cfg.Log.Read(ctx, r.Seq, min(r.Seq+1, c.Cfg.Log.Size()), func(e ledger.Entry) error { // one that cannot be read is repeated
 			has = e.Type == r.Type && e.At.Equal(r.At)
 			return nil
@@ -117,7 +173,7 @@ func (c *Service) lackedRevocations(ctx context.Context) []revocation {
 // repeat drafts the revocation again; nothing if the ledger does not have that access. It never
 // grants a role, and returns an error rather than leave no administrator.
 func (r revocation) repeat(s *state.State, now time.Time) ([]core.Draft, error) {
-	reason := "repeated after a restore; first at " + r.At.UTC().Format(time.RFC3339)
+	reason := repeated + r.At.UTC().Format(time.RFC3339)
 	d := core.Draft{Kind: r.Type, Body: entry.RevokedBody{ID: r.ID, Reason: reason}}
 	op := s.Operators[r.ID]
 	var left authority.Set
@@ -150,11 +206,18 @@ func (r revocation) repeat(s *state.State, now time.Time) ([]core.Draft, error) 
 	return []core.Draft{d}, nil
 }
 
-// endSessions drafts the end of all sessions: which of them have ended since is not recorded.
-func endSessions(s *state.State, _ time.Time) (drafts []core.Draft, _ error) {
+// endShortLived drafts the end of all sessions and open join tokens: which of them have ended or
+// were used since the backup is not recorded.
+func endShortLived(s *state.State, now time.Time) (drafts []core.Draft, _ error) {
+	const reason = "the ledger was restored from a backup"
 	for _, id := range slices.Sorted(maps.Keys(s.People.ByID)) {
 		if s.People.ByID[id].Kind == entry.KindSession {
-			drafts = append(drafts, core.Draft{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: "revoked", Reason: "the ledger was restored from a backup"}})
+			drafts = append(drafts, core.Draft{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: "revoked", Reason: reason}})
+		}
+	}
+	for _, t := range s.Join.TokenList {
+		if t.Open(now) == nil {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: t.ID, Reason: reason}})
 		}
 	}
 	return drafts, nil
