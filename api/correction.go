@@ -82,7 +82,7 @@ type NewExcept struct {
 	Except correction.Scope `json:"except"` // callers to spare from now on
 	Reason string           `json:"reason"` // why
 
-	FromScope bool `json:"from_scope,omitzero"` // take the users of except out of the scope of a block. This also serves users whom only the request names. A new correction replaces the block in one order, and is the answer
+	FromScope bool `json:"from_scope,omitzero"` // take the users of except out of the scope instead. This also serves users whom only the request names
 }
 
 // Approve is the body of an approval.

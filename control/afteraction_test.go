@@ -91,6 +91,17 @@ func TestAnAfterActionReview(t *testing.T) {
 	}
 }
 
+func TestAReviewKnowsUsersWhoLeftTheScope(t *testing.T) {
+	w := clocked(t)
+	w.open(`{"title":"misuse","severity":"SEV-2"}`)
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["dora","emil"]},"incident":"i-1","reason":"r"}`)
+	w.ok(200, "POST", "/corrections/c-1/except", `{"except":{"users":["dora"]},"from_scope":true,"reason":"r"}`, nil)
+	w.step("i-1/status", `{"to":"contained"}`)
+	const safe = `"reason":"r","hazards":{"teaches_attack":false,"still_open":false,"identifies":false}}`
+	w.bad(422, "invalid_field", "POST", "/after-actions/i-1/disclosure", `{"decision":"public","text":"Dora was blocked.",`+safe)
+	w.ok(200, "POST", "/after-actions/i-1/disclosure", `{"decision":"public","text":"A user was blocked.",`+safe, nil)
+}
+
 func TestAnAfterActionReviewKeepsNeedToKnow(t *testing.T) {
 	w := clocked(t)
 	bea, beaToken := w.outsider("bea", "commander")

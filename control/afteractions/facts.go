@@ -282,7 +282,7 @@ func (g *gatherer) addCorrections() {
 	for _, x := range g.Measured.Restrictions {
 		r := g.s.Corrections[x.ID]
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
-		c.Returned = nil // a review describes what was applied; stages came later
+		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "The trigger " + name
 		}

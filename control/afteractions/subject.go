@@ -153,7 +153,7 @@ func (x subject) row(s *state.State, now time.Time) api.AfterActionRow {
 		v.Title, v.Exercise = x.incident.Title, x.incident.Kind == incident.Exercise
 	case x.correction != nil:
 		applied := x.correction.Correction
-		applied.Returned = nil
+		applied.Returned, applied.Scope = nil, s.AppliedTo(x.correction)
 		v.Title = applied.Does() + " of " + applied.Reaches()
 	default:
 		v.Title = "break-glass: " + x.glass.Says

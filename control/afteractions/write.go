@@ -150,7 +150,9 @@ func (x subject) hazards(s *state.State, text string) []string {
 	var corrections []draft.Correction
 	for _, id := range ids {
 		if r := s.Corrections[id]; r != nil {
-			corrections = append(corrections, draft.Correction{Correction: r.Correction})
+			applied := r.Correction
+			applied.Scope = s.AppliedTo(r)
+			corrections = append(corrections, draft.Correction{Correction: applied})
 		}
 	}
 	return draft.Hazards(text, about, corrections)

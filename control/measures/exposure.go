@@ -100,6 +100,7 @@ func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 // together they cover its scope.
 func unsplit(s *state.State, r *state.Record) *correction.Correction {
 	cor := r.Correction
+	cor.Scope = s.AppliedTo(r) // an exposure ends when it is applied
 	if cor.Except == nil || cor.Except.Or != nil || !core.OnlyOrgs(cor.Except) {
 		return &cor
 	}

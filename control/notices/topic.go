@@ -156,6 +156,12 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 		back := s.Restorations.Of(r.ID)
 		x.Withdrawn = len(r.Returned) == 0 || back != nil && back.State == recovery.Tightened
 	}
+	x.TakenOut = len(s.AppliedTo(r).Users) - len(r.Scope.Users)
+	for _, name := range r.Scope.Lists {
+		if l := s.Lists[name]; l != nil {
+			x.Listed = append(x.Listed, l.Dimension)
+		}
+	}
 	keys := &state.State{Keys: map[string]*state.KeyRecord{}} // what Reaches reads, for use without mu
 	for _, id := range r.Scope.Keys {
 		if k := s.Keys[id]; k != nil {

@@ -155,6 +155,9 @@ func (d *drafts) digest(all []*Restriction) string {
 		h := sha256.New()
 		for _, r := range all {
 			fmt.Fprintln(h, r.ID, what(r), r.ExpiresAt.Unix(), r.PublicReason, r.Instead)
+			if fewer(r) != "" {
+				fmt.Fprintln(h, r.TakenOut)
+			}
 		}
 		d.digests[ids] = hex.EncodeToString(h.Sum(nil)[:12])
 	}

@@ -116,6 +116,35 @@ func TestARestrictionOfSomeUsersAlarmsOnlyTheirOrg(t *testing.T) {
 	s.due()
 }
 
+func TestTakingUsersOutEndsNoThread(t *testing.T) {
+	s := newStory(t)
+	s.Staff = nil
+	own, shared := s.stop("small", "acme"), s.stop("large")
+	own.Scope.Users, shared.Scope.Users = []string{"u-1"}, []string{"u-2"}
+	shared.Seen = func(org string) bool { return org == "initech" }
+	s.due("first customers [c-1] needs 1 acme-desk", "first customers [c-2] needs 1 initech-desk")
+	for n := range 2 {
+		own.TakenOut, own.Changed = n+1, s.now()
+		shared.TakenOut, shared.Changed, shared.Seen = n+1, s.now(), func(string) bool { return false } // its other users may be idle
+		s.due("update customers [c-1] needs 1 acme-desk")
+	}
+}
+
+func TestAMessageSaysThatUsersOrKeysAreMeant(t *testing.T) {
+	type scope = correction.Scope
+	some := []string{"x-1"}
+	for want, r := range map[string]Restriction{
+		"for certain end users:":               {Correction: correction.Correction{Scope: scope{Lists: some}}, Listed: []string{"users"}},
+		"for certain API keys:":                {Correction: correction.Correction{Scope: scope{Keys: some}}},
+		"for some calls of certain end users:": {Correction: correction.Correction{Scope: scope{Users: some, Tools: some}}},
+		"for some calls:":                      {Correction: correction.Correction{Scope: scope{Lists: some}}, Listed: []string{"users", "ips"}},
+	} {
+		if got := what(&r); !strings.Contains(got, want) || strings.Contains(got, "x-1") {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
 func TestWhoGotTheFirstMessageGetsTheLast(t *testing.T) {
 	for seed := range uint64(200) {
 		random, s := rand.New(rand.NewPCG(seed, 0)), newStory(t)

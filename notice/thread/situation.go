@@ -33,6 +33,9 @@ type Restriction struct {
 	Foreign bool   // it has moved to another incident, and concerns only those who were told of it
 	Instead []string
 
+	TakenOut int      // how many values have left the users of its scope
+	Listed   []string // the dimensions of the lists in its scope, such as "users"
+
 	Withdrawn bool // a restoration has taken back access that it had given
 
 	Reaches func(org string) bool // whether it can affect the org

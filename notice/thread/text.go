@@ -66,12 +66,12 @@ func Does(c *correction.Correction) string {
 func what(r *Restriction) string {
 	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
 	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
-		models += ", for some calls"
+		models += ", for " + whose(r)
 	}
 	if back := r.BackTo(); back >= correction.BackCapped && !r.Ended {
 		return fmt.Sprintf("%s: %s (stage %d). The restriction (%s) is not lifted yet, and can apply again", models, Restored(back), len(r.Returned), Does(&r.Correction))
 	}
-	text := models + ": " + Does(&r.Correction)
+	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended {
 		text += "; access that had been given back was withdrawn again"
 	}
@@ -82,6 +82,36 @@ func what(r *Restriction) string {
 func Restored(back correction.Back) string {
 	return map[correction.Back]string{correction.BackToSome: "access may be restored for some calls", correction.BackCapped: "access is restored, with a rate limit",
 		correction.BackToAll: "access is fully restored"}[back]
+}
+
+// whose says which calls a restriction affects, if it does not affect all.
+func whose(r *Restriction) string {
+	listed := func(dimension string) bool { return slices.Equal(union(r.Listed), []string{dimension}) }
+	var who string
+	switch {
+	case r.Params.Mode == "allow_only", len(r.Params.Linked) > 0:
+		return "some calls"
+	case len(r.Scope.Users) > 0, listed("users"):
+		who = "certain end users"
+	case len(r.Scope.Keys) > 0, listed("keys"):
+		who = "certain API keys"
+	default:
+		return "some calls"
+	}
+	rest := Restriction{Correction: r.Correction}
+	if rest.Scope.Users, rest.Scope.Lists = nil, nil; rest.Partial() || r.Share > 0 && r.Share < 1 {
+		return "some calls of " + who
+	}
+	return who
+}
+
+// fewer says that users were taken out of a restriction. It returns "" unless that is about one org:
+// else it is not known whose users they are.
+func fewer(r *Restriction) string {
+	if r.TakenOut <= 0 || r.Ended || len(r.Scope.Orgs) != 1 {
+		return ""
+	}
+	return "; this has been lifted for some end users, and still applies to others"
 }
 
 // returning says how far a restoration has come; "" if no stage is open.
