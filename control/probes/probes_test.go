@@ -242,6 +242,22 @@ func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 	in.await("the end of the finding", func() bool { return len(ask[api.Probes](in, "GET", "/probes", nil).Findings) == 0 })
 }
 
+// The ledger's last verdict stays effective when another correction hides the result.
+func TestAnIncidentShowsTheCurrentVerdict(t *testing.T) {
+	t.Parallel()
+	in := install(t, core.Probes{Every: time.Second})
+	in.gateways("gw-1")
+	incident := ask[api.Incident](in, "POST", "/incidents", jsontext.Value(`{"title":"misuse","severity":"SEV-3"}`)).ID
+	id := ask[api.Correction](in, "POST", "/corrections", jsontext.Value(
+		`{"kind":"rate","params":{"metric":"requests","limit":20,"window":"1m"},"scope":{"orgs":["acme"]},"reason":"r","incident":"`+incident+`"}`)).ID
+	in.entries(id + " effective")
+	in.block("acme", "")
+	in.verdict(id, verdict.Unknown)
+	if got := ask[api.Incident](in, "GET", "/incidents/"+incident, nil).Corrections[0].Verified; got != verdict.Unknown {
+		t.Errorf("the incident says %s", got)
+	}
+}
+
 func TestProbesRunBeforeAccessIsRestored(t *testing.T) {
 	t.Parallel()
 	var in *installation
