@@ -179,6 +179,7 @@ func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 	in.printed("decide", "do", "d-1", "2", "--reason", "one phrase in all")
 	in.printed("tokens", "add", "unrelated", "--roles", "responder", "--scopes", "signal.send", "--expires", "1h") // t-1, as the case is
 	in.printed("block", "org=globex", "--incident", "i-1", "--reason", "unrelated")
+	in.printed("block", "key=k-1", "--reason", "an unrelated key")
 	_, _, whole := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/ledger/export", token, "")
 	read := func(text string, more ...string) (int, string) {
 		return offline(t, append([]string{"ledger", "read", writeTemp(t, "export.jsonl", text), "--public-key", in.a.cfg.Layout().LedgerKey() + ".pub"}, more...)...)
@@ -207,6 +208,9 @@ func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 		if code, out := read(text); code != 1 || strings.Contains(out, "paid reviews") {
 			t.Errorf("%s: %d: %s", what, code, out)
 		}
+	}
+	if _, out := read(whole, "--about", "k-1"); !strings.Contains(out, "an unrelated key") {
+		t.Errorf("a key: %s", out)
 	}
 	if code, out := read(whole, "--about", "d-9"); code != 1 {
 		t.Errorf("an unknown id: %d: %s", code, out)

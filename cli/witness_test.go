@@ -88,7 +88,7 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 	}
 	public := l.LedgerKey() + ".pub"
 	run("verify", "--export", with, "--public-key", public, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "1 match their commitments")
-	run("verify", "--export", without, "--public-key", public).want(t, 0, "not in this export: 1", "ledger may have later ones", "--checkpoint")
+	run("verify", "--export", without, "--public-key", public).want(t, 0, "only as commitments: 1", "ledger may have later ones", "--checkpoint")
 	run("verify", without, "--public-key", public).want(t, 0, "sound")
 	run("verify", "--export", with, "--data", dir).want(t, 2, "--export cannot be used with")
 

@@ -260,7 +260,7 @@ func verifyExport(ctx context.Context, r io.Reader, v note.Verifier, o *VerifyOp
 	}
 	report.Personal, report.Erased = personal.held, len(personal.erased)
 	if n := len(personal.named) - len(personal.erased) - personal.held; n > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("personal values that are not in this export: %d; their commitments are", n))
+		report.Notes = append(report.Notes, fmt.Sprintf("personal values that this export has only as commitments: %d", n))
 	}
 	return o.cosignedSize(report, cosigned, keys.named)
 }

@@ -225,7 +225,7 @@ func TestExportPersonal(t *testing.T) {
 		t.Error("personal values were exported without being asked for")
 	}
 	r, err := ledger.VerifyExport(t.Context(), strings.NewReader(without), s.v, ledger.VerifyOptions{})
-	if err != nil || r.Personal != 0 || r.Erased != 1 || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "not in this export: 3") {
+	if err != nil || r.Personal != 0 || r.Erased != 1 || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "only as commitments: 3") {
 		t.Errorf("%+v, %v", r, err)
 	}
 	var b bytes.Buffer

@@ -15,9 +15,15 @@ var opening = []string{"incident.opened", "trigger.fired"}
 // About returns the entries about a decision, correction, approval, run, incident, case or signal,
 // with those that explain them, the oldest first: the decisions and runs behind corrections, the
 // corrections that decisions applied, their approvals and lists, the opening of the incident, and
-// the signals of its cases; of an appeal, what was done for its caller. It returns none if no entry names the id.
+// the signals of its cases; of an appeal, what was done for its caller; of a key, the corrections
+// that name it. It returns none if no entry names the id.
 func (h *History) About(id string) []api.LogEntry {
 	ids, incidents := map[string]bool{id: true}, map[string]bool{}
+	for _, r := range h.state.List {
+		if slices.Contains(r.Scope.Keys, id) {
+			ids[r.ID] = true
+		}
+	}
 	concerns := func(l *line) bool {
 		return slices.Contains(l.Incidents, id) || slices.ContainsFunc(l.ids, func(x string) bool { return ids[x] })
 	}
