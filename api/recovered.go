@@ -41,6 +41,7 @@ type RecoveredList struct {
 	Awaited      []string `json:"awaited,omitempty"`                    // gateways that have not reported yet
 
 	AccessEnded []string `json:"access_ended,omitempty"` // in words: access to the control plane that had ended since the backup, and was ended again
+	AccessLeft  []string `json:"access_left,omitempty"`  // who had lost access since the backup and has it again, such as the last administrator
 	AccessKnown bool     `json:"access_known,omitempty"` // the file of revocations was there. Else operators, tokens and gateways may have access that they had lost
 }
 

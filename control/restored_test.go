@@ -6,9 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/control/core"
+	"andon/control/entry"
+	"andon/control/state"
 	"andon/order"
 	"andon/words/wordstest"
 )
@@ -107,6 +110,7 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	for _, token := range []*api.Token{&revoked, &kept} {
 		w.good(stays.Token, "POST", "/tokens", `{"name":"ci","roles":["responder"],"scopes":["point.read"],"expires_in":"1d"}`, token)
 	}
+	lost := w.hire("fay", "responder")
 	var fresh api.NamedOperator
 	w.good(w.token, "POST", "/operators", `{"name":"dan","roles":["responder"]}`, &fresh)
 	old := backup()
@@ -116,19 +120,25 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	w.good(w.token, "DELETE", "/tokens/"+revoked.ID+"?reason=leaked", "", nil)
 	w.good(stays.Token, "PUT", "/password", jsonText(api.NewPassword{Current: passphrase, Password: "another phrase of words"}), nil)
 	enrolled := w.enrol(fresh.Token)
+	replaced, err := w.c.ReplaceToken("fay")
+	must(t, err)
 
 	for range 2 {
 		restore(old)
-		for _, token := range []string{gone.Token, revoked.Token, session.Token, fresh.Token} {
+		for _, token := range []string{gone.Token, revoked.Token, session.Token, fresh.Token, lost.Token} {
 			w.fails("unauthenticated", token, "GET", "/points", "")
 		}
-		for _, token := range []string{stays.Token, kept.Token, enrolled} {
+		for _, token := range []string{stays.Token, kept.Token, enrolled, replaced} {
 			w.good(token, "GET", "/points", "", nil)
 		}
 		w.fails("login_failed", "", "POST", "/session", login("cem", passphrase))
 		if got := w.operatorNamed("bea").Roles.String(); got != "responder" {
 			t.Errorf("roles after the restore: %s", got)
 		}
+		_, err := w.c.Execute(t.Context(), core.System, func(*state.State, time.Time) ([]core.Draft, error) { // as when a gateway reports
+			return []core.Draft{{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: "a gateway holds more"}}}, nil
+		})
+		must(t, err)
 		w.restart()
 		if l := recovered(); !l.AccessKnown || !wordstest.Match(strings.Join(l.AccessEnded, ", "), "gus ... removed, bea ... responder, token t-1 ... revoked, cem's password ...") {
 			t.Errorf("%+v", l)
@@ -147,8 +157,8 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	// The administrator who has removed the first one is not in the backup.
 	w.good(w.hire("eve", "administrator").Token, "DELETE", "/operators/op-1?reason=left", "", nil)
 	restore(old)
-	if w.good(w.token, "GET", "/points", "", nil); w.alarms() != 1 {
-		t.Error("no alarm says that the last administrator is back")
+	if w.good(w.token, "GET", "/points", "", nil); w.alarms() != 1 || len(recovered().AccessLeft) != 1 {
+		t.Error("nothing says that the last administrator is back")
 	}
 
 	must(t, os.Remove(file))

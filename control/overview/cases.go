@@ -123,6 +123,9 @@ func accessSince(l *api.RecoveredList) string {
 	} else if n > 0 {
 		says += "; as it had changed since: " + strings.Join(l.AccessEnded, ", ")
 	}
+	if len(l.AccessLeft) > 0 {
+		says = strings.Join(l.AccessLeft, ", ") + " had lost access since the backup and HAS IT AGAIN: add another administrator, then take it away; " + says
+	}
 	if !l.AccessKnown {
 		says += "; the file of revocations was missing or incomplete: take access away again from operators, API tokens and gateways that lost it since"
 	}
@@ -139,7 +142,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if len(l.Awaited) > 0 {
 			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon gateways", Route: "GET /api/v1/points"})
 		}
-		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown, Says: accessSince(&l), Do: "andon operators", Route: "GET /api/v1/operators"})
+		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown || len(l.AccessLeft) > 0, Says: accessSince(&l), Do: "andon operators", Route: "GET /api/v1/operators"})
 	}
 	for _, k := range l.Kept {
 		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("gateway %s keeps %s in force, which the ledger does not have yet; if this stays, the control plane's log says why", k.Gateway, strings.Join(k.Corrections, ", "))})

@@ -41,7 +41,7 @@ func (c *Service) getRecovered(cl *core.Call) error {
 	}
 	if !v.RestoredAt.IsZero() {
 		v.Heard, v.Awaited = c.heard()
-		v.AccessEnded, v.AccessKnown = c.endedAgain()
+		c.describeAccess(&v)
 		v.Newer = c.State.Restored.Newer || len(v.Kept) > 0
 		v.NothingNewer = v.Heard == HeardAll && !v.Newer
 	}

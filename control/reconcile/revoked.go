@@ -38,14 +38,22 @@ type revocation struct {
 	Token   string   `json:"token_sha256,omitempty"` // of the new token
 }
 
-// typeMissing is the type of a revocation that stands for those that may be lost: the file was missing at a restore.
-const typeMissing = "file.missing"
+// Types of notes about a restore, which stand among the revocations.
+const (
+	noteRestored = "restore.begun"
+	noteMissing  = "restore.incomplete" // the file was missing, or not all of it could be read
+	noteFailed   = "restore.failed"     // a revocation could not be repeated
+)
+
+// reportedWithin is how long after a restore its notes count. Gateways that report later, or without
+// such a note, show that the data folder went back in some other way.
+const reportedWithin = 7 * 24 * time.Hour
 
 // repeated begins the reason of a revocation that is repeated.
 const repeated = "repeated after a restore; first at "
 
 // revoking lists the types of entries that are revocations.
-var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeEnrolled, entry.TypeReadmitted,
+var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted,
 	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeCredRevoked}
 
 // OpenRevocations opens the file of revocations. If the ledger comes from a backup, it repeats
@@ -62,12 +70,15 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 	if c.revocations = set; c.Cfg.Restored == "" {
 		return
 	}
+	at := c.State.Restored.Reserved
+	c.keepRevocation(revocation{Type: noteRestored, At: at})
 	if missing != nil || err != nil || others > 0 {
-		c.keepRevocation(revocation{Type: typeMissing, At: c.State.Restored.Reserved})
+		c.keepRevocation(revocation{Type: noteMissing, At: at, Seq: 1})
 	}
 	for _, r := range c.lackedRevocations(ctx) {
 		entries, err := c.Execute(ctx, core.System, r.repeat)
 		if err != nil {
+			c.keepRevocation(revocation{Type: noteFailed, At: at, Seq: 1, ID: r.ID})
 			c.Alarm("access that was ended after the backup was taken works again: end it yourself", "id", r.ID, "entry", r.Type, "error", err)
 		} else if len(entries) > 0 {
 			c.Log.Warn("a change of access after the backup is repeated, as far as it takes access away", "id", r.ID, "entry", entries[0].Type)
@@ -115,29 +126,41 @@ func (c *Service) storedRevocations() (all []revocation) {
 	return all
 }
 
-// endedAgain describes the access that was ended again after the last restore. complete is false if
-// more may have ended since the backup. The caller holds mu.
-func (c *Service) endedAgain() (ended []string, complete bool) {
-	complete = true
+// describeAccess adds what has become of ended access at the last restore. The caller holds mu.
+func (c *Service) describeAccess(v *api.RecoveredList) {
 	for _, r := range c.storedRevocations() {
-		switch op := c.State.Operators[r.ID]; {
-		case r.At.Before(c.State.Restored.Reserved):
-		case r.Type == typeMissing:
-			complete = false
-		case !r.Again:
-		case r.Type == custody.TypeOpRemoved && op != nil:
-			ended = append(ended, op.Name+" is removed")
-		case r.Type == entry.TypeRoles && op != nil:
-			ended = append(ended, op.Name+" was left with "+cmp.Or(strings.Join(r.Roles, " and "), "no role"))
-		case r.Type == entry.TypePasswordGone && op != nil:
-			ended = append(ended, op.Name+"'s password is removed")
-		case r.Type == entry.TypeCredRevoked:
-			ended = append(ended, "gateway "+r.Gateway+" is revoked")
-		case r.Type == entry.TypeAPIRevoked:
-			ended = append(ended, "token "+r.ID+" is revoked")
+		op, name := c.State.Operators[r.ID], r.ID
+		if op != nil {
+			name = op.Name
+		}
+		switch {
+		case r.Type == noteRestored:
+			v.AccessEnded, v.AccessLeft, v.AccessKnown = nil, nil, v.RestoredAt.Sub(r.At).Abs() < reportedWithin
+		case r.Type == noteMissing:
+			v.AccessKnown = false
+		case r.Type == noteFailed:
+			v.AccessLeft = append(v.AccessLeft, name)
+		case r.Again:
+			v.AccessEnded = append(v.AccessEnded, r.words(name))
+		case r.Type == custody.TypeOpRemoved || r.Type == entry.TypeRoles: // an operator has seen to it
+			v.AccessLeft = slices.DeleteFunc(v.AccessLeft, func(left string) bool { return left == name })
 		}
 	}
-	return ended, complete
+}
+
+// words describes a revocation that was repeated. name is that of its subject.
+func (r *revocation) words(name string) string {
+	switch r.Type {
+	case custody.TypeOpRemoved:
+		return name + " is removed"
+	case entry.TypeRoles:
+		return name + " was left with " + cmp.Or(strings.Join(r.Roles, " and "), "no role")
+	case entry.TypePasswordGone:
+		return name + "'s password is removed"
+	case entry.TypeCredRevoked:
+		return "the credential " + r.ID + " of gateway " + r.Gateway + " is revoked"
+	}
+	return "token " + name + " is revoked"
 }
 
 // revocationsFailed only logs: a folder that is read-only apart from the data folder is a valid set-up.
@@ -159,7 +182,7 @@ func (c *Service) lackedRevocations(ctx context.Context) []revocation {
 		last[subject(r)] = r.At
 	}
 	return slices.DeleteFunc(all, func(r revocation) (has bool) {
-		if r.Type == typeMissing || r.At.Before(last[subject(r)]) {
+		if !slices.Contains(revoking, r.Type) || r.At.Before(last[subject(r)]) {
 			return true
 		}
 		c.Cfg.Log.Read(ctx, r.Seq, min(r.Seq+1, c.Cfg.Log.Size()), func(e ledger.Entry) error { // one that cannot be read is repeated
@@ -183,7 +206,7 @@ func (r revocation) repeat(s *state.State, now time.Time) ([]core.Draft, error) 
 			return nil, nil
 		}
 		d.Body = entry.RolesBody{ID: r.ID, Roles: (op.Roles & left).Names(), Reason: reason}
-	case entry.TypeEnrolled, entry.TypeReadmitted:
+	case entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted:
 		if !op.Active() {
 			return nil, nil
 		}
