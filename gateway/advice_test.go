@@ -47,6 +47,7 @@ func TestTheMessageOfARefusalSaysHowToGoOn(t *testing.T) {
 		{stop + `,"expires_at":"` + end + `"`, end},
 		{block + `,"expires_at":"` + end + `"`, end},
 		{`"kind":"capability","params":{"clamp":{"messages":1}}`, "start a new one"},
+		{`"kind":"capability","params":{"clamp":{"context_tokens":1}}`, "This request has about "},
 		{`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["zebra"],"action":"block"}}`, "start a new conversation"},
 	} {
 		id := apply(tc[0])

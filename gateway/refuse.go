@@ -149,7 +149,10 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	case why.clamp != "":
 		p.Detail = beyondClamps(top, []string{why.clamp})
 	case len(top.Params.Clamp) > 0:
-		p.Detail = beyondClamps(top, top.Exceeded(&c.req, false))
+		names := top.Exceeded(&c.req, false)
+		if p.Detail = beyondClamps(top, names); slices.Contains(names, "context_tokens") {
+			p.Detail += " This request has about " + strconv.FormatInt(c.req.InputTokens, 10) + " tokens, of which a new conversation keeps its instructions and tools."
+		}
 	default:
 		p.Detail = detail(top)
 	}
@@ -202,6 +205,9 @@ func detail(top *correction.Correction) string {
 		}
 		if stopsSessions(top) {
 			return "This session, or one that started it, was stopped."
+		}
+		if top.Level() == 1 {
+			return "This model takes no new sessions for now. Those that have begun go on."
 		}
 		if top.Level() >= 5 {
 			return "This model has been withdrawn for good."
@@ -258,7 +264,9 @@ func beyondClamps(c *correction.Correction, names []string) string {
 	}
 	text := "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
 	switch {
-	case slices.Contains(names, "messages") || slices.Contains(names, "context_tokens"):
+	case slices.Contains(names, "context_tokens"): // an agent's instructions and tools alone can be too long
+		text += " A shorter or a new conversation may fit."
+	case slices.Contains(names, "messages"):
 		text += " Shorten the conversation, or start a new one."
 	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
 		text += " A new session has a count of its own."
