@@ -28,3 +28,13 @@ func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
 		t.Errorf("both together:\n%s", out)
 	}
 }
+
+// A block of a list may or may not have a user whom another block lets go.
+func TestAPreviewDoesNotClaimWhoIsOnAList(t *testing.T) {
+	in := install(t)
+	in.printed("list", "load", "campaign", writeTemp(t, "users.txt", "u-1\n"), "--dimension", "users", "--reason", "r")
+	in.printed("block", "--list", "campaign", "--reason", "r")
+	in.printed("block", "user=u-2,u-3", "--reason", "r")
+	in.says(in.printed("except", "c-2", "user=u-2", "--from-scope", "--preview"), "may still be refused by c-1", "list has campaign")
+	in.says(in.printed("except", "c-2", "user=u-2", "--preview"), "only if a key", "--from-scope")
+}

@@ -111,11 +111,15 @@ func backFor(n *fleet.ModelNames, r *state.Record, b *entry.ChangedBody, after [
 	}
 	part := preview.Spared(n, &r.Correction, who)
 	then, still = back(n, part, slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID }))
-	then = strings.Replace(then, ": "+part.Reaches(), ": "+who.Spared(), 1) // the rest of the scope would read as if it was spared, too
-	switch {
-	case b.Spares != nil && sparesUsers(who):
-		then += " (only users whom a key or a trusted proxy confirms, not those whom a request names)"
-	case b.Spares == nil && len(r.Links) > 0:
+	spared := who.Spared()
+	if b.Spares != nil && sparesUsers(who) {
+		spared += ", but only if a key or a trusted proxy confirms the user, not if a request names them"
+		if len(r.Scope.Users) > 1 && !preview.AllowsOnly(&r.Correction) {
+			spared += " (for those: --from-scope)"
+		}
+	}
+	then = strings.Replace(then, ": "+part.Reaches(), ": "+spared, 1) // the rest of the scope would read as if it was spared, too
+	if b.Spares == nil && len(r.Links) > 0 {
 		then += "; " + linksStay(&r.Correction)
 	}
 	return then, still
@@ -208,9 +212,23 @@ func back(n *fleet.ModelNames, cor *correction.Correction, after []*correction.C
 	case len(rest.All) > 1:
 		then = "not served yet: " + entry.Few(rest.All) + " refuse the same callers"
 	case len(rest.Some) > 0:
-		then += "; some or all of these calls are still refused by " + entry.Few(rest.Some)
+		then += "; some or all of these calls may still be refused by " + entry.Few(rest.Some) + ifListed(rest)
 	}
 	return then, still
+}
+
+// ifListed says on which lists it depends whether the remaining corrections refuse; "" if on none.
+func ifListed(rest preview.Remaining) string {
+	var lists []string
+	for _, o := range rest.Restrict {
+		if slices.Contains(rest.Some, o.ID) && !preview.AllowsOnly(o) {
+			lists = append(lists, o.Scope.Lists...)
+		}
+	}
+	if lists == nil {
+		return ""
+	}
+	return " (who is on the list was not looked up: " + words.Command("list", "has", lists[0], "NAME") + ")"
 }
 
 // backWords says who is served again when a correction ends, whatever else is in force.
