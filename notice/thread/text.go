@@ -209,7 +209,10 @@ const (
 	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
 - {{.}}{{end}}{{else}}The incident is over, and its restrictions have ended.{{end}}
 
-{{with .Page}}Details: {{.}}{{end}}`
+{{if .What}}{{with .Since}}They had applied from: {{.}}
+{{end}}{{with .Reason}}Their reason was: {{.}}
+{{end}}This ends no other restriction that you were told of.
+{{end}}{{with .Page}}Details: {{.}}{{end}}`
 )
 
 // Builtin returns Andon's own template for an audience and a kind of message.
