@@ -32,13 +32,14 @@ type Emergency struct {
 }
 
 // NewEmergency returns a valid emergency order that can be accepted for window from now on. It
-// numbers the corrections.
+// numbers the corrections, and leaves out of them what orders do not carry.
 func NewEmergency(by string, now time.Time, window time.Duration, cs ...correction.Correction) (Emergency, error) {
 	var id [8]byte
 	rand.Read(id[:])
 	now = now.UTC().Truncate(time.Millisecond)
 	e := Emergency{ID: "e-" + hex.EncodeToString(id[:]), IssuedAt: now, NotAfter: now.Add(window), By: by}
 	for i, c := range cs {
+		c = c.Ordered()
 		c.ID = e.correctionID(i)
 		// In force on arrival, whatever the signer's clock says: if a start were in the future
 		// for a gateway, it would delay a stop. Only L2 counts from a start.

@@ -125,8 +125,14 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	if one.NamesPseudonym() || one.Scope.Sessions != nil {
 		return term.Usagef("", "an emergency order cannot name a pseudonym or a session, since gateways of every release have to read it: give a user's name, a key or an org")
 	}
+	if one.ReachedMore { // Validate allows it, since the control plane overwrites it
+		return term.Usagef("", "reached_more is set by the control plane; leave it out")
+	}
 	// The control plane cannot adapt this order for older gateways, and a gateway refuses an order
 	// that it cannot read. So it is written in a form that every release can read.
+	if one.Ticket != "" {
+		fmt.Fprintln(c.Stderr, "warning: orders do not carry the ticket, so the ledger will not have it; to keep it, write it into the reason")
+	}
 	meant := one.Does() + ": " + one.Reaches()
 	one.Scope.Models, one.Scope.Versions = modelsAndVersions(one.Scope.Models, one.Scope.Versions)
 	one.Needs = append(correction.NeedsOf(&one), correction.NeedsVerifiedLists)

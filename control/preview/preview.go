@@ -74,8 +74,8 @@ func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merg
 
 // question returns a correction as gateways are asked about it.
 func (c *Service) question(cor *correction.Correction) ([]byte, error) {
-	plain := c.withLinks(cor)
-	plain.Needs, plain.PseudonymKey = nil, "" // gateways of earlier releases count what they understand
+	plain := c.withLinks(cor).Ordered()
+	plain.Needs = nil // gateways of earlier releases count what they understand
 	return json.Marshal(&plain)
 }
 
