@@ -1,6 +1,8 @@
 package gemini
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"andon/correction"
@@ -275,5 +277,23 @@ func (r *reader) inside(name []byte) {
 	}
 }
 
-// Routes returns the methods and path templates below /v1beta, except for requests to a model.
-func Routes() []string { return table.Rows() }
+// Routes returns the methods and path templates below /v1beta, with each method of models and
+// of tuned models.
+func Routes() []string {
+	rows := slices.Clone(table.Rows())
+	for _, name := range slices.Sorted(maps.Keys(methods)) {
+		rows = append(rows, "POST /models/{model}:"+name, "POST /tunedModels/{model}:"+name)
+	}
+	return rows
+}
+
+// UploadRoutes returns the methods and path templates below /upload/v1beta.
+func UploadRoutes() []string { return uploads.Rows() }
+
+// SocketRoutes returns the methods and whole paths of the WebSockets outside of a version.
+func SocketRoutes() (rows []string) {
+	for _, path := range sockets {
+		rows = append(rows, "GET "+path)
+	}
+	return rows
+}

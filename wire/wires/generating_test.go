@@ -13,8 +13,7 @@ import (
 	"andon/wire/openai"
 )
 
-// everyRoute calls fn for each row of the wires' tables, and for Gemini's requests to a model,
-// which are in no table.
+// everyRoute calls fn for each row of the wires' tables.
 func everyRoute(t *testing.T, fn func(row string, w wire.Wire, rt wire.Route)) {
 	t.Helper()
 	n := 0
@@ -26,7 +25,9 @@ func everyRoute(t *testing.T, fn func(row string, w wire.Wire, rt wire.Route)) {
 	}{
 		{openai.Wire, "/v1", headers(), openai.Routes()},
 		{anthropic.Wire, "/v1", headers("anthropic-version", "2023-06-01"), anthropic.Routes()},
-		{gemini.Wire, "/v1beta", headers(), append([]string{"POST /models/m:generateContent", "POST /models/m:streamGenerateContent?alt=sse"}, gemini.Routes()...)},
+		{gemini.Wire, "/v1beta", headers(), append(gemini.Routes(), "GET /models/{model}", "POST /models/{model}:streamGenerateContent?alt=sse")},
+		{gemini.Wire, "/upload/v1beta", headers(), gemini.UploadRoutes()},
+		{gemini.Wire, "", headers(), gemini.SocketRoutes()},
 	} {
 		for _, row := range s.rows {
 			method, path, _ := strings.Cut(regexp.MustCompile(`\{[a-z_]+\}`).ReplaceAllString(row, "x1"), " ")

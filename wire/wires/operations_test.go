@@ -1,0 +1,95 @@
+package wires
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"andon/correction"
+	"andon/wire"
+	"andon/wire/gemini"
+)
+
+// implied has, for each operation, the features that each of its routes must have. Without them,
+// a correction that disables the feature would not reach the route.
+var implied = map[wire.Op]correction.Features{
+	wire.OpEmbed: correction.Embeddings, wire.OpTranscribe: correction.AudioInput, wire.OpSpeech: correction.AudioOutput,
+	wire.OpImage: correction.ImageOutput, wire.OpBatch: correction.Batch, wire.OpFineTune: correction.FineTuneCreate,
+	wire.OpRealtime: correction.Realtime, wire.OpFile: correction.Files,
+	wire.OpGenerate: 0, wire.OpCountTokens: 0, wire.OpListModels: 0, wire.OpGetModel: 0, wire.OpModerate: 0,
+	wire.OpRun: 0, wire.OpStored: 0, wire.OpAccount: 0,
+}
+
+// takingPictures are the rows that change a picture or a video of the caller.
+var takingPictures = []string{"POST /images/edits", "POST /images/variations", "POST /videos/edits", "POST /videos/extensions", "POST /videos/{video}/remix", "POST /videos/characters"}
+
+func TestOperationsImplyTheirFeatures(t *testing.T) {
+	everyRoute(t, func(row string, w wire.Wire, rt wire.Route) {
+		want, known := implied[rt.Op]
+		if !known {
+			t.Errorf("%s %s has the operation %d: add it to implied, with its features", w.Name(), row, rt.Op)
+		}
+		if slices.Contains(takingPictures, row) {
+			want |= correction.ImageInput | correction.ImageOutput
+		}
+		if rt.Stream {
+			want |= correction.Streaming
+		}
+		if rt.Upgrade {
+			want |= correction.Realtime
+		}
+		if lacks := want &^ rt.Features; lacks != 0 {
+			t.Errorf("%s %s lacks the features %v, so disabling them does not reach it: add them to its row", w.Name(), row, lacks)
+		}
+	})
+}
+
+// namingIdleModels are the rows that name a model and do not run it.
+var namingIdleModels = []string{
+	"openai DELETE /models/{model}",
+	"openai GET /fine_tuning/checkpoints/{model}/permissions",
+	"openai POST /fine_tuning/checkpoints/{model}/permissions",
+	"openai DELETE /fine_tuning/checkpoints/{model}/permissions/{permission}",
+	"gemini POST /cachedContents",
+	"gemini GET /models/{model}/operations",
+	"gemini GET /models/{model}/operations/{operation}",
+	"gemini GET /tunedModels/{model}",
+	"gemini PATCH /tunedModels/{model}",
+	"gemini DELETE /tunedModels/{model}",
+	"gemini POST /tunedModels/{model}:transferOwnership",
+	"gemini GET /tunedModels/{model}/operations",
+	"gemini GET /tunedModels/{model}/operations/{operation}",
+	"gemini POST /tunedModels/{model}/operations/{operation}:cancel",
+	"gemini GET /tunedModels/{model}/permissions",
+	"gemini POST /tunedModels/{model}/permissions",
+	"gemini GET /tunedModels/{model}/permissions/{permission}",
+	"gemini PATCH /tunedModels/{model}/permissions/{permission}",
+	"gemini DELETE /tunedModels/{model}/permissions/{permission}",
+}
+
+// OpStored and OpAccount imply no feature, so a route that runs a model must not have them.
+func TestRoutesThatNameAModelSayWhatItDoes(t *testing.T) {
+	met := map[string]bool{}
+	everyRoute(t, func(row string, w wire.Wire, rt wire.Route) {
+		if rt.ModelIn == wire.ModelNowhere && rt.Model == "" || rt.Op != wire.OpStored && rt.Op != wire.OpAccount {
+			return
+		}
+		row = w.Name() + " " + row
+		if met[row] = true; !slices.Contains(namingIdleModels, row) {
+			t.Errorf("%q names a model: give it the Op of what the model does, or add it to namingIdleModels if the model does not run", row)
+		}
+	})
+	for _, row := range namingIdleModels {
+		if !met[row] {
+			t.Errorf("%s is no such route: remove it from namingIdleModels", row)
+		}
+	}
+}
+
+func TestGeminiListsTheMethodsOfModels(t *testing.T) {
+	for _, row := range strings.Fields("/models/{model}:generateContent /models/{model}:predict /tunedModels/{model}:countTokens") {
+		if !slices.Contains(gemini.Routes(), "POST "+row) {
+			t.Errorf("Routes lacks POST %s, so no test of every route sees it", row)
+		}
+	}
+}
