@@ -1,12 +1,15 @@
 package playbook
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/correction"
 )
 
 var day = time.Date(2026, 10, 1, 12, 0, 0, 0, time.UTC)
@@ -157,5 +160,27 @@ func TestDigestIsOfTheContent(t *testing.T) {
 	}
 	if b.Exit[0] = "other"; a.Digest() == b.Digest() {
 		t.Fatal("another playbook has the same digest")
+	}
+}
+
+func TestVariablesAreFilledInEveryTextOfACorrection(t *testing.T) {
+	for field := range reflect.TypeFor[correction.Correction]().Fields() {
+		if field.Type != reflect.TypeFor[string]() || slices.Contains([]string{"ID", "Incident", "PseudonymKey"}, field.Name) { // a playbook cannot give these
+			continue
+		}
+		var c correction.Correction
+		reflect.ValueOf(&c).Elem().FieldByIndex(field.Index).SetString("__x__:value")
+		p := Playbook{Vars: []Var{{Name: "x"}}, Steps: []Step{{Name: "a", Correction: &c}}}
+		if got, faults := p.Fill(map[string]string{"x": "y"}); faults != nil || len(Unfilled(got.Steps[0].Correction)) > 0 {
+			t.Errorf("variables in %s are not filled in: add it to correction in vars.go %v", field.Name, faults)
+		}
+	}
+	for _, ticket := range []string{"__x__:value", "https://tickets.example/__x__:value"} {
+		c := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "r", Ticket: ticket}
+		p := Playbook{Steps: []Step{{Name: "a", Correction: &c}}}
+		p.replace(func(_, what string) (string, bool) { return sample(what), true })
+		if err := c.Validate(day); err != nil {
+			t.Errorf("a playbook with the ticket %s is refused: %v", ticket, err)
+		}
 	}
 }

@@ -57,6 +57,7 @@ func (v visitor) correction(at string, c *correction.Correction) {
 	v.one(at+".reason", "text", &c.Reason)
 	v.one(at+".public_reason", "text", &c.PublicReason)
 	v.one(at+".legal_order", "text", &c.LegalOrder)
+	v.one(at+".ticket", "link", &c.Ticket)
 	v.one(at+".fallback", "models", &c.Fallback)
 	v.one(at+".params.pin", "versions", &c.Params.Pin)
 	v.one(at+".params.use_case", "use_cases", &c.Params.UseCase)
@@ -107,6 +108,8 @@ func sample(what string) string {
 		return "DE"
 	case "attributes":
 		return "name=value"
+	case "link": // valid as a whole URL and as a part of its path
+		return "https://example.com/value"
 	}
 	return "value"
 }
