@@ -256,3 +256,10 @@ func TestRulesThatCloseACaseTogether(t *testing.T) {
 		}
 	}
 }
+
+// The text follows "you have", and stands in a column of roles.
+func TestAnEmptySetReadsAsNoRole(t *testing.T) {
+	if got := Set(0).String(); got != "no role" {
+		t.Error(got)
+	}
+}

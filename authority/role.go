@@ -66,10 +66,10 @@ func (s Set) Names() []string {
 	return out
 }
 
-// String returns the roles, separated by commas; "nobody" for the empty set.
+// String returns the roles, separated by commas; "no role" for the empty set.
 func (s Set) String() string {
 	if s == 0 {
-		return "nobody"
+		return "no role"
 	}
 	return strings.Join(s.Names(), ", ")
 }

@@ -122,3 +122,10 @@ func TestFlagsInSingularAndPlural(t *testing.T) {
 	}
 	f.run(t, "block", "--orgz", "acme").want(t, 2, "unknown flag: --orgz", "--org")
 }
+
+func TestAFlagThatIsAnArgumentIsSuggestedAsOne(t *testing.T) {
+	f := newFake(t)
+	f.run(t, "requests", "--key", "k-2").want(t, 2, "try: key=k-2")
+	f.run(t, "requests", "--user=ann").want(t, 2, "try: user=ann")
+	f.run(t, "requests", "--key").want(t, 2, "try: key=VALUE")
+}

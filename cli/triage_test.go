@@ -36,6 +36,9 @@ func TestTriageByCommands(t *testing.T) {
 	ann("mutes", "ls", "--all", "-o", "json").want(t, 0, `"lifted"`)
 
 	ann("cases", "close", "t-1", "benign").want(t, 0)
+	if open, all := ann("cases", "ls").out, ann("cases", "ls", "--all").out; strings.Contains(open, "t-1 ") || !strings.Contains(all, "t-1 ") {
+		t.Errorf("only --all lists a closed case:\n%s\n%s", open, all)
+	}
 	ann("signal", "outcomes").want(t, 0, "0 of 1")
 	ann("signal", "reviewed", "--source", "monitor", "--type", "drift", "--reason", "r").want(t, 1, "there is no task")
 }

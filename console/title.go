@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/words"
 )
 
 // title says in a few words what a correction does, and to whom.
@@ -32,7 +33,7 @@ func title(c correction.Correction) string {
 	case correction.Rate:
 		what = "Limited"
 		if p.Limit != nil {
-			what += " to " + number(*p.Limit) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+			what += " to " + number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
 			if p.Window > 0 {
 				what += " in " + p.Window.String()
 			}

@@ -59,7 +59,7 @@ func TestWhatEachRoleMayDo(t *testing.T) {
 		if permit.Actions[action] == authority.All {
 			roles = "everybody"
 		}
-		fmt.Fprintf(&got, "%s %s · %s · %s\n", rt.Method, rt.Path, action, strings.ReplaceAll(roles, "nobody", "-"))
+		fmt.Fprintf(&got, "%s %s · %s · %s\n", rt.Method, rt.Path, action, strings.ReplaceAll(roles, "no role", "-"))
 	}
 	file := filepath.Join("testdata", "roles.txt")
 	if *updateRoles {

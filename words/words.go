@@ -36,6 +36,17 @@ func Plural(n int64, one string) string {
 	return fmt.Sprintf("%d %ss", n, one)
 }
 
+// Metric names what a limit of n counts: "input tokens", or "request" for a limit of 1.
+func Metric(n int64, metric string) string {
+	if metric == "concurrent" {
+		metric += " requests"
+	}
+	if n == 1 {
+		metric = strings.TrimSuffix(metric, "s")
+	}
+	return strings.ReplaceAll(metric, "_", " ")
+}
+
 // Either joins names for a choice: "a, b or c".
 func Either(names []string) string {
 	if len(names) < 2 {

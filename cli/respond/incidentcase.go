@@ -185,11 +185,11 @@ func (c signalCommand) signalShowCmd() *cobra.Command {
 
 func (c signalCommand) caseListCmd() *cobra.Command {
 	q := map[string]*string{}
-	var urgent, overdue bool
+	var urgent, overdue, all bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List triage cases, newest first; only open ones unless --status or --overdue is given", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List triage cases, newest first; only open ones unless --all, --status or --overdue is given", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if *q["status"] == "" && !overdue {
+			if *q["status"] == "" && !overdue && !all {
 				*q["status"] = "open"
 			}
 			if urgent {
@@ -216,6 +216,7 @@ func (c signalCommand) caseListCmd() *cobra.Command {
 		},
 	}
 	filters(cmd, q, "status", "owner", "after", "limit")
+	cmd.Flags().BoolVar(&all, "all", false, "include cases that were closed or became an incident")
 	cmd.Flags().BoolVar(&urgent, "urgent", false, "first what waits for an operator, by severity and deadline")
 	cmd.Flags().BoolVar(&overdue, "overdue", false, "only those that were not looked at within detect_within")
 	return cmd

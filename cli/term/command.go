@@ -171,11 +171,26 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	}
 	hint := cmd.CommandPath() + " --help"
 	if name, unknown := strings.CutPrefix(err.Error(), "unknown flag: --"); unknown {
-		if like := likeFlags(cmd, name); len(like) > 0 {
+		if IsDimension(name) && strings.Contains(cmd.Long+cmd.Example, " "+name+"=") { // the command takes it as an argument
+			hint = name + "=" + c.valueOf("--"+name)
+		} else if like := likeFlags(cmd, name); len(like) > 0 {
 			hint = strings.Join(like, ", or ")
 		}
 	}
 	return Usagef(hint, "%v", err)
+}
+
+// valueOf returns the value that was typed for a flag, or a placeholder.
+func (c *Command) valueOf(flag string) string {
+	for i, arg := range c.Args {
+		if value, ok := strings.CutPrefix(arg, flag+"="); ok {
+			return value
+		}
+		if arg == flag && i+1 < len(c.Args) && !strings.HasPrefix(c.Args[i+1], "-") {
+			return c.Args[i+1]
+		}
+	}
+	return "VALUE"
 }
 
 // Exactly requires n arguments; its error shows the usage line.

@@ -174,6 +174,9 @@ func unable(r *plan.Roster, on []string, held map[string]authority.Set) []api.On
 				x.Trouble = "has no account"
 			case !roles.Has(r.Role):
 				x.Trouble = fmt.Sprintf("is on call as %s and has the role %s", r.Role, roles)
+				if roles == 0 {
+					x.Trouble = fmt.Sprintf("is on call as %s and has no role", r.Role)
+				}
 			default:
 				continue
 			}

@@ -250,7 +250,9 @@ func (c *Service) postRoles(cl *core.Call) error {
 		w := core.Wanted{Question: authority.Question{Act: authority.Staff}, Do: "roles", Subject: id, Says: "give " + api.Short(id) + " the roles " + roles.String(),
 			What: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: b.Reason}, Reason: b.Reason}
 		if op := s.Operators[id]; op.Active() {
-			w.Says = "give " + op.Name + " the roles " + roles.String() + ", not " + op.Roles.String()
+			if w.Says = "give " + op.Name + " the roles " + roles.String(); op.Roles != 0 {
+				w.Says += ", not " + op.Roles.String()
+			}
 			w.Tightens = roles&^op.Roles&^authority.SetOf(authority.Viewer) == 0 // removing roles needs no approval
 		}
 		return w, nil

@@ -20,6 +20,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/words"
 )
 
 // Source is the source code of the types that files hold, whose comments describe them in schemas.
@@ -140,7 +141,7 @@ func (x *Stage) Whom() string {
 		text += " on " + strings.Join(x.Surfaces, ", ")
 	}
 	if x.Cap != nil {
-		text += fmt.Sprintf(", at most %d %s", x.Cap.Limit, strings.ReplaceAll(x.Cap.Metric, "_", " "))
+		text += fmt.Sprintf(", at most %d %s", x.Cap.Limit, words.Metric(x.Cap.Limit, x.Cap.Metric))
 		if x.Cap.Window > 0 {
 			text += " in " + x.Cap.Window.String()
 		}

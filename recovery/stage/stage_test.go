@@ -180,3 +180,19 @@ func TestStagesThatWillSeeTooFewCalls(t *testing.T) {
 		t.Errorf("%s\nwant %s", got, want)
 	}
 }
+
+func TestACapOfOneIsInTheSingular(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"metric":"requests","limit":1,"window":"1h"}`:     "1 request in 1h",
+		`{"metric":"input_tokens","limit":2,"window":"1h"}`: "2 input tokens in 1h",
+		`{"metric":"concurrent","limit":1}`:                 "1 concurrent request",
+	} {
+		var x Stage
+		if err := json.Unmarshal([]byte(`{"share":1,"cap":`+text+`}`), &x); err != nil {
+			t.Fatal(err)
+		}
+		if got := x.Whom(); !strings.HasSuffix(got, want) {
+			t.Errorf("%s, want %s", got, want)
+		}
+	}
+}
