@@ -23,6 +23,7 @@ func TestEveryTextOfACorrectionIsShown(t *testing.T) {
 			args = append(args, "--"+strings.ReplaceAll(name, "_", "-"), texts[name])
 		}
 	}
+	t.Log("each text needs a flag of its name, and a value in valid if not any text will do, such as a URL")
 	in.printed(args...)
 
 	_, _, page := in.window(in.a.control.LocalLink(firstOperator, false)).send("GET", "/corrections/c-1", nil)

@@ -112,6 +112,22 @@ func TestDocsSplitCommandsAsAShell(t *testing.T) {
 
 var required = regexp.MustCompile(`(?m)^ +(?:(-[a-z]), )?(--[a-z-]+) .*\(required\)$`)
 
+var usageWithArgument = regexp.MustCompile(`Usage:\n +andon[a-z -]* \[?[A-Z]`)
+
+// takesOnlyCommands reports whether a help is that of a command with subcommands and no arguments.
+func takesOnlyCommands(help string) bool {
+	return strings.Contains(help, " [command]\n") && !usageWithArgument.MatchString(help)
+}
+
+func TestDocsMayGiveAnArgumentToACommandWithSubcommands(t *testing.T) {
+	if takesOnlyCommands("Usage:\n  andon corrections [ID] [flags]\n  andon corrections [command]\n") {
+		t.Error("an id is taken for a subcommand")
+	}
+	if help, _ := understood(t, []string{"emergency", "nothing"}); !takesOnlyCommands(help) {
+		t.Errorf("an unknown subcommand is taken for an argument:\n%s", help)
+	}
+}
+
 // TestReadmeAndDocsCommandsExist parses each command with its flags, without running it.
 func TestReadmeAndDocsCommandsExist(t *testing.T) {
 	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
@@ -133,7 +149,7 @@ func TestReadmeAndDocsCommandsExist(t *testing.T) {
 				t.Errorf("%s: %s: %s", page, line, help)
 				continue
 			}
-			if len(c.args) > 1 && !strings.HasPrefix(c.args[1], "-") && strings.Contains(help, " [command]\n") {
+			if len(c.args) > 1 && !strings.HasPrefix(c.args[1], "-") && takesOnlyCommands(help) {
 				t.Errorf("%s: %s: andon %s has no command %s", page, line, c.args[0], c.args[1])
 			}
 			for _, m := range required.FindAllStringSubmatch(help, -1) {

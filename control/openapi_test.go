@@ -99,7 +99,11 @@ func TestOpenAPIOfCorrectionsAndProblems(t *testing.T) {
 	for i := range reflect.TypeFor[correction.Correction]().NumField() {
 		name, _, _ := strings.Cut(reflect.TypeFor[correction.Correction]().Field(i).Tag.Get("json"), ",")
 		if (props[name] == nil) != slices.Contains([]string{"id", "applied_at", "links", "acknowledged", "needs", "pseudonym_key", "reached_sessions", "reached_more", "returned"}, name) {
-			t.Error("NewCorrection:", name)
+			t.Errorf("%s must be either in api.NewCorrection or, if the control plane sets it, in this test's list", name)
+		}
+		answered := at(doc, "components", "schemas", "PlainCorrection", "properties", name).(map[string]any)
+		if answered["description"] == nil && !slices.Contains([]string{"id", "params", "scope", "except"}, name) {
+			t.Errorf("%s has no description: add it under correction.Correction in api/openapi/fields.txt", name)
 		}
 	}
 	var enum []string

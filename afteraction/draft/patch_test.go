@@ -58,7 +58,7 @@ func TestAPatchDropsNoMemberSilently(t *testing.T) {
 			}
 			patch, _, _ := patched(t, func(c *correction.Correction) { fill(reflect.ValueOf(c).Elem().FieldByIndex(at)) })
 			if patch.YAML == plain.YAML && slices.Equal(patch.ByHand, plain.ByHand) {
-				t.Errorf("%s is dropped: keep it in general, or list it there as lacking", name)
+				t.Errorf("%s is dropped from a playbook that is drafted from an incident: keep it in general (patch.go) or list it there as lacking; if no playbook needs it, add it to leftOut", name)
 			}
 		}
 	}
