@@ -39,7 +39,7 @@ func TestOperationsImplyTheirFeatures(t *testing.T) {
 			want |= correction.Realtime
 		}
 		if lacks := want &^ rt.Features; lacks != 0 {
-			t.Errorf("%s %s lacks the features %v, so disabling them does not reach it: add them to its row", w.Name(), row, lacks)
+			t.Errorf("%s %s lacks the features %v, so disabling them does not reach it: add them to its row", w.Name(), row, lacks.Names())
 		}
 	})
 }
