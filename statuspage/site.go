@@ -51,8 +51,8 @@ type Update struct {
 // Newest returns the last update.
 func (in *Incident) Newest() *Update { return &in.Updates[0] }
 
-// Began returns the time of the first update.
-func (in *Incident) Began() time.Time { return in.Updates[len(in.Updates)-1].At }
+// Announced returns the time of the first update. The incident may have begun long before.
+func (in *Incident) Announced() time.Time { return in.Updates[len(in.Updates)-1].At }
 
 // Customer is what one org may know about an incident.
 type Customer struct {

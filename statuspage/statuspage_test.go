@@ -190,3 +190,15 @@ func TestTheFrontPageNamesTheNextUpdateOnce(t *testing.T) {
 		t.Error(html)
 	}
 }
+
+func TestTimesOfMessagesAreNotGivenAsThoseOfTheIncident(t *testing.T) {
+	p := publish(t, "text")
+	in := p.site.Incidents[0]
+	in.Status, in.Updates = Resolved, []Update{{At: noon, Kind: "last"}, {At: noon.Add(-time.Hour), Kind: "first"}}
+	p.write()
+	for _, path := range p.pages()[:3] {
+		if _, html := p.get(path); strings.Contains(html, "</time> to ") || !strings.Contains(html, "nnounced on <time") {
+			t.Errorf("%q: %s", path, html)
+		}
+	}
+}
