@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
+	"andon/plan"
 )
 
 func (w *world) afterAction(id string) (v api.AfterAction) {
@@ -233,5 +235,46 @@ func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
 	w.ok(200, "POST", at+"/complete", `{}`, nil)
 	if v = w.afterAction("i-1"); len(v.Changed) > 0 {
 		t.Error("completed again:", v.Changed)
+	}
+}
+
+func TestAnIncidentIsJudgedByThePlanOfItsTime(t *testing.T) {
+	w := clocked(t)
+	w.rules(house[4:], nil)
+	happens := func(n string) {
+		w.ok(201, "POST", "/signals", `{"type":"mailbox.report","source":"desk","title":"odd answers `+n+`"}`, nil)
+		w.clock.advance(2 * time.Hour)
+		w.open(`{"title":"leak","cases":["t-` + n + `"],"severity":"SEV-3"}`)
+		w.step("i-"+n+"/severity", `{"severity":"SEV-2"}`)
+		w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"1h","incident":"i-` + n + `","reason":"r"}`)
+		w.step("i-"+n+"/status", `{"to":"contained"}`)
+		w.clock.advance(48 * time.Hour)
+	}
+	happens("1")
+	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
+		p.Authority, p.Limits, p.Dependants[0].HoldDown = house[4:], nil, false
+		for _, name := range []string{"after-i-1", "another"} {
+			x := p.Threats[1]
+			x.Name, x.Detect, x.Indicators = name, correction.Duration(24*time.Hour), []plan.Indicator{{Name: "mail", Signal: "mailbox.report"}}
+			p.Threats = append(p.Threats, x)
+		}
+	}), 1)
+	happens("2")
+	w.restart()
+	var m api.Metrics
+	w.ok(200, "GET", "/metrics", "", &m)
+	limits := map[string]float64{}
+	for _, x := range m.Real.Distributions[0].Worst {
+		limits[x.ID] = x.Threshold / 3600
+	}
+	if limits["i-1"] != 1 || limits["i-2"] != 24 || m.Real.Distributions[0].Over != 1 || w.triageCase("t-1").Detection != nil {
+		t.Errorf("%s", jsonText(m.Real.Distributions[0]))
+	}
+	first, second := w.afterAction("i-1"), w.afterAction("i-2")
+	if len(first.Threats) > 0 || len(second.Threats) != 2 || len(second.Recurs) != 1 || strings.Contains(second.Recurs[0].Same, "same threat") {
+		t.Error(first.Threats, second.Threats, second.Recurs)
+	}
+	if said := jsonText(first.Summary); !strings.Contains(said, "was SEV-3") || !strings.Contains(said, "from SEV-3 to SEV-2") {
+		t.Error(said)
 	}
 }

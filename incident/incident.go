@@ -19,6 +19,7 @@ type Incident struct {
 	Severity Severity
 	Lowered  Severity // the highest severity that it had and no longer has; "" if it was never lowered
 	Assumed  bool     // no severity and no fact was given: the higher of the likely severities is assumed
+	Graded   []Graded // its opening, and each change of its severity or harm
 	Harm     []Fact   // without their texts
 	Subject  Subject
 	Marking  *Marking
@@ -240,6 +241,7 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		b.add(in, m)
+		in.Graded = []Graded{{Entry: m.Seq, To: in.Severity, Assumed: in.Assumed}}
 		b.include(in, x.Corrections)
 		for _, k := range cases {
 			k.become(b, in)

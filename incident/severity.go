@@ -172,8 +172,16 @@ func (x SeverityChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		if in.Severity.Worse(next) && !in.Assumed && in.Severity.Worse(in.Lowered) {
 			in.Lowered = in.Severity
 		}
+		in.Graded = append(in.Graded, Graded{Entry: m.Seq, From: in.Severity, To: next})
 		in.Severity, in.Harm, in.Assumed = next, facts, false
 	}, nil
+}
+
+// Graded is the severity before and after an entry, which itself may have only facts of harm.
+type Graded struct {
+	Entry    uint64
+	From, To Severity // From is "" at the opening
+	Assumed  bool
 }
 
 // done reports whether the incident has this severity, and not only by assumption.

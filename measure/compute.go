@@ -69,7 +69,7 @@ func newSet(t Thresholds, now time.Time) *set {
 		triage:  times("triage", "case", t.Triage, byPeople, "from the opening of a case until an operator assessed or closed it, or acted in its incident"),
 		decide:  times("decide", "incident", t.Decide, byPeople, "from the detection until the command for the first restriction"),
 		effect:  times("effect", "restriction", t.Effect, byGateways, "from the command until the last gateway with a lease enforced it"),
-		verify:  times("verify", "restriction", t.Verify, byGateways, "from the command until all gateways had confirmed it, or until it first refused a request; no probe checks it"),
+		verify:  times("verify", "restriction", t.Verify, byGateways, "from the command until all gateways had confirmed it, or until it first affected a request; no probe checks it"),
 		restore: times("restore", "incident", t.Restore, byPeople, "from the start of the first restriction until the last one ended"),
 		exposure: &samples{bounds: inRequests, d: api.Distribution{Name: "exposure", Unit: "requests", Per: "incident", Threshold: float64(t.Exposure),
 			Says: "requests in the scope of the first restriction that were served between the first signal and its effect"}},
@@ -80,9 +80,10 @@ func (s *set) addIncident(in *Incident) {
 	detect := api.MetricSample{ID: in.ID, Threshold: in.DetectWithin.Seconds()}
 	switch {
 	case !in.Started.IsZero():
+		detect.Note = in.doubts("started_at", in.Started)
 		s.detect.period(detect, in.Started, in.Detected)
 	case !in.FirstSignal.IsZero():
-		detect.Note = "since the first signal"
+		detect.Note = strings.TrimSuffix("since the first signal; "+in.doubts("first_signal_at", in.FirstSignal), "; ")
 		s.detect.period(detect, in.FirstSignal, in.Detected)
 	default:
 		s.detect.d.Unknown++
@@ -97,6 +98,20 @@ func (s *set) addIncident(in *Incident) {
 	if from, until := in.Restricted(s.now); !from.IsZero() {
 		s.restore.period(of, from, until)
 	}
+}
+
+// doubts says why the time to detect, counted from the time with this name, is not exact; "" if it is.
+func (in *Incident) doubts(name string, from time.Time) string {
+	var notes []string
+	if from.After(in.Detected) {
+		notes = append(notes, name+" is later than the detection")
+	}
+	for _, name := range []string{name, "detected_at"} {
+		if in.Estimated[name] {
+			notes = append(notes, name+" is an estimate")
+		}
+	}
+	return strings.Join(notes, "; ")
 }
 
 func (s *set) addExposure(in *Incident) {
@@ -128,7 +143,7 @@ func (s *set) addEffect(r *Restriction) {
 	s.effect.period(of, r.Ordered, confirmed)
 	switch at, byHit := r.Verified(); {
 	case byHit:
-		s.verify.period(api.MetricSample{ID: r.ID, Note: "first refused request"}, r.Ordered, at)
+		s.verify.period(api.MetricSample{ID: r.ID, Note: "first affected request"}, r.Ordered, at)
 	case !at.IsZero():
 		of.Note = cmp.Or(of.Note, "all gateways confirmed")
 		s.verify.period(of, r.Ordered, at)

@@ -25,8 +25,9 @@ type Incident struct {
 	FirstSignal  time.Time // when it was observed
 	Detected     time.Time // never zero
 	DetectWithin time.Duration
-	Restrictions []*Restriction // the oldest first
-	Exposure     *Exposure      // the last one that was measured; it may be out of date
+	Estimated    map[string]bool // by the name of a time, such as started_at: an operator has entered it as an estimate
+	Restrictions []*Restriction  // the oldest first
+	Exposure     *Exposure       // the last one that was measured; it may be out of date
 }
 
 // Verdict says whether a restriction was needed.
@@ -52,7 +53,7 @@ type Restriction struct {
 	Verdict   Verdict
 }
 
-// Verified returns when all gateways had confirmed the restriction or, with byHit, when it first refused
+// Verified returns when all gateways had confirmed the restriction or, with byHit, when it first affected
 // a request before that; zero if neither is known.
 func (r *Restriction) Verified() (at time.Time, byHit bool) {
 	if r.Effect == nil {

@@ -3,6 +3,7 @@ package measure
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -102,5 +103,14 @@ func TestWrongRestrictions(t *testing.T) {
 	w := Compute(&f, DefaultThresholds, time.Time{}, minute(10)).Real.Wrong
 	if got := fmt.Sprint(w.All, w.Judged, w.Wrong, w.Automatic, w.Seconds, *w.Share, w.Threshold, w.Latest); got != "5 4 2 1 180 0.5 0.2 [c-2 c-1]" {
 		t.Error(got)
+	}
+}
+
+func TestADoubtfulStartIsMarked(t *testing.T) {
+	f := oneIncident(false)
+	f.Incidents[0].Started, f.Incidents[0].Estimated = minute(11), map[string]bool{"started_at": true}
+	note := find(Compute(f, DefaultThresholds, time.Time{}, minute(200)).Real, "detect").Worst[0].Note
+	if !strings.Contains(note, "later") || !strings.Contains(note, "estimate") {
+		t.Error(note)
 	}
 }

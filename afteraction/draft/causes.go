@@ -64,13 +64,31 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	return out
 }
 
-// threats returns the threats of the plan that the incident matched: those that it names, or else those
-// with its first signal as an indicator and one of its models. The threat of its own patch is no match.
-func (f *Facts) threats() (names []string) {
+// threats returns the threats that the incident matched. One that came into the plan later counts only if it is named.
+func (f *Facts) threats() []string {
 	if f.Plan == nil {
 		return f.Threats
 	}
-	others := slices.DeleteFunc(slices.Clone(f.Plan.Threats), func(t plan.Threat) bool { return t.Name == PatchName(f.Row.ID) })
+	named := slices.DeleteFunc(f.matched(f.Plan), func(name string) bool { return !slices.Contains(f.Threats, name) })
+	then := f.matched(f.Then)
+	if len(named) == 0 {
+		return then
+	}
+	for _, name := range then {
+		if slices.Contains(f.Threats, name) && !slices.Contains(named, name) {
+			named = append(named, name)
+		}
+	}
+	return named
+}
+
+// matched returns the threats of a plan that the incident matched: those that it names, or else those
+// with its first signal as an indicator and one of its models. The threat of its own patch is no match.
+func (f *Facts) matched(p *plan.Plan) (names []string) {
+	if p == nil {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Clone(p.Threats), func(t plan.Threat) bool { return t.Name == PatchName(f.Row.ID) })
 	for _, t := range others {
 		if slices.Contains(f.Threats, t.Name) {
 			names = append(names, t.Name)

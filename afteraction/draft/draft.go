@@ -26,7 +26,7 @@ func Make(f *Facts) *api.AfterAction {
 		v.Plan.Applied = v.Plan.Applied || applied(f.Plan, v.Plan.YAML)
 	} else {
 		v.Threats, v.Drafted = f.threats(), f.letThrough()
-		v.Plan = f.patch(v.Threats)
+		v.Plan = f.patch(f.matched(f.Plan)) // what the plan of today still lacks
 	}
 	if v.State == afteraction.Complete && f.Review.Completion != nil {
 		v.Changed, v.ChangedBy = f.changedSince(f.Review.Completion.Entry)
@@ -137,6 +137,8 @@ func (f *Facts) recurrences(v *api.AfterAction) (out []api.Recurrence) {
 		model, origin, cause := shared(v.Models, e.Models), shared(v.Findings.Origins, e.Origins), shared(through, e.LetThrough)
 		if threat := shared(v.Threats, e.Threats); threat != "" {
 			e.Same = "the same threat, " + threat
+		} else if own := PatchName(e.ID); slices.Contains(v.Threats, own) { // it was not in the plan then
+			e.Same = "a review that proposed the threat " + own + ", which this incident matched"
 		} else if model != "" && origin != "" && cause != "" {
 			e.Same = "the same causes on " + model + ": " + afteraction.Origins.Says(origin) + ", and " + afteraction.LetThrough.Says(cause)
 		} else {

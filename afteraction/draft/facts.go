@@ -22,10 +22,9 @@ type Facts struct {
 	Models   []string
 	Threats  []string // that its subject, its signals, its decisions or its playbooks name
 
-	Measured  measure.Incident
-	Estimated map[string]bool // by the names of incident.TimeNames: an operator has entered it as an estimate
-	Limits    measure.Thresholds
-	Ended     time.Time // when it was resolved, or else closed
+	Measured measure.Incident
+	Limits   measure.Thresholds
+	Ended    time.Time // when it was resolved, or else closed
 
 	Timeline  []Entry // in the order of their times
 	Truncated bool
@@ -45,6 +44,7 @@ type Facts struct {
 
 	Earlier []Earlier  // incidents of the year before it
 	Plan    *plan.Plan // in force; nil: there is none
+	Then    *plan.Plan // has the threats that were in force when it was opened; nil: there was no plan
 	Now     time.Time
 }
 
@@ -56,6 +56,7 @@ type Entry struct {
 	Corrections []string               // that the verdict or the effect is about
 	Cut         int                    // running requests that the effect ended
 	Applied     *correction.Correction // that it created
+	Graded      *incident.Graded       // if it opened an incident, or set its severity or harm
 	Restoration string                 // the id, if it is about one
 	Stage       int                    // of the restoration, from 1; 0: none
 }

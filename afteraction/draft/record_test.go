@@ -90,3 +90,26 @@ func TestAFirstSignalThatWasSetIsNamed(t *testing.T) {
 	f.Measured.FirstSignal = minute(5)
 	has(t, Make(f).Summary[0].Text, "first_signal_at", "12:05:00")
 }
+
+func TestAfterABreachAnOperatorIsAwaited(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Waits = []Wait{{From: minute(140), Until: minute(200), For: "the release of n-2"}}
+	f.Timeline = []Entry{entryAt(140, "restoration.breached", "", "breach"), entryAt(200, "notice.released", "ann", ""), entryAt(230, "approval.asked", "ann", ""),
+		entryAt(231, "restoration.agreed", "bea", ""), entryAt(240, "incident.note", "ann", "")}
+	v := Make(f)
+	for i, want := range []string{"an operator, to resume rs-1", "an operator, to resume rs-1", "does not show"} {
+		cause, _, _ := strings.Cut(v.Delays[i].WaitedFor, "(")
+		has(t, cause, want)
+	}
+	has(t, flow(v.Summary), "breach")
+}
+
+func TestNoticesSayWhoWasToldAndWhoWasNot(t *testing.T) {
+	f := late(t, stopLarge)
+	update := f.Notices[0]
+	update.ID, update.ReleasedAt, update.WithdrawnBy = "n-2", time.Time{}, "system"
+	f.Notices = append(f.Notices, update)
+	v := Make(f)
+	has(t, flow(v.Unanswered), "n-2", "never released")
+	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "tell" })].Note, "customers")
+}

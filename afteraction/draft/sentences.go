@@ -13,6 +13,7 @@ import (
 	"andon/measure"
 	"andon/notice"
 	"andon/probe/verdict"
+	"andon/recovery"
 	"andon/trigger"
 	"andon/words"
 )
@@ -33,6 +34,17 @@ func (e *Entry) sentence() string {
 	}
 	if !strings.ContainsAny(text[max(0, len(text)-1):], ".?!") {
 		text += "."
+	}
+	switch g := e.Graded; {
+	case g == nil:
+	case g.Assumed:
+		text += " " + string(g.To) + " was assumed."
+	case g.From == "":
+		text += " It was " + string(g.To) + "."
+	case g.From == g.To:
+		text += " It stayed " + string(g.To) + "."
+	default:
+		text += " It went from " + string(g.From) + " to " + string(g.To) + "."
 	}
 	return text
 }
@@ -107,7 +119,7 @@ func (f *Facts) first(kind string) *Entry {
 	return nil
 }
 
-// summary says how the incident was noticed, contained and ended.
+// summary says how the incident was noticed, graded, contained and ended, and which gates were breached.
 func (f *Facts) summary() (out []api.Sentence) {
 	if len(f.Signals) > 0 && f.Signals[0].Type != trigger.SignalFired {
 		s := f.Signals[0]
@@ -126,6 +138,11 @@ func (f *Facts) summary() (out []api.Sentence) {
 	add(f.first("incident.opened"))
 	if all := f.restrictions(); len(all) > 0 {
 		out = append(out, all[0])
+	}
+	for i := range f.Timeline {
+		if e := &f.Timeline[i]; e.Type == "incident.severity" || e.Type == recovery.TypeBreached {
+			add(e)
+		}
 	}
 	add(f.first("incident.closed"))
 	if len(out) == 0 && len(f.Timeline) > 0 {
@@ -256,7 +273,7 @@ func (f *Facts) told() (out []api.Sentence) {
 // maxNamed is how many contacts are named for one notice.
 const maxNamed = 5
 
-// unanswered lists the notices that are still held, that their audience never got, or that a contact has
+// unanswered lists the notices that are still held, that were withdrawn, or that a contact has
 // not acknowledged. Last messages ask for no answer.
 func (f *Facts) unanswered() (out []api.Sentence) {
 	for i := range f.Notices {
@@ -271,7 +288,9 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 		}
 		failed := n.Totals != nil && n.Totals.Failed > 0
 		switch {
-		case n.Waits(), n.WithdrawnBy != "" && !f.reached(n.Audience):
+		case n.WithdrawnBy != "":
+			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."})
+		case n.Waits():
 			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released."})
 		case n.Released() && (failed || silent > 0 && n.Kind != notice.Last):
 			text := fmt.Sprintf("Notice %s to %s: %d of %s did not answer", n.ID, n.Whom(), silent, words.Plural(int64(n.Count), "contact"))
@@ -287,11 +306,6 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 		}
 	}
 	return out
-}
-
-// reached reports whether any notice to an audience was released.
-func (f *Facts) reached(audience string) bool {
-	return slices.ContainsFunc(f.Notices, func(n notice.Notice) bool { return n.Audience == audience && n.Released() })
 }
 
 // refused lists the refused commands of the operators who took part, until the incident ended.

@@ -53,7 +53,7 @@ func (f *Facts) entered(name string, at time.Time, missing string) moment {
 	switch {
 	case at.IsZero():
 		return moment{note: missing}
-	case f.Estimated[name]:
+	case f.Measured.Estimated[name]:
 		return moment{at, name + " is an estimate"}
 	}
 	return moment{at: at}
@@ -62,7 +62,7 @@ func (f *Facts) entered(name string, at time.Time, missing string) moment {
 func (f *Facts) firstSignal() moment {
 	m := f.entered("first_signal_at", f.Measured.FirstSignal, "there was no signal")
 	if len(f.Signals) > 0 && f.Signals[0].Type == trigger.SignalFired && f.Signals[0].At.Equal(m.at) {
-		m.note = cmp.Or(m.note, "counted from the signal that reached the trigger; earlier ones are not in the ledger")
+		m.note = cmp.Or(m.note, "counted from the signal that reached the trigger; there may be earlier ones")
 	}
 	return m
 }
@@ -73,7 +73,7 @@ func (f *Facts) durations() (out []api.Lasted) {
 	ordered, began := moment{note: "nothing was restricted"}, moment{note: "nothing was restricted"}
 	effect, restored := moment{note: "no gateway has confirmed it"}, moment{note: "a restriction is still in force"}
 	probed, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was sent"}
-	verified, how := moment{note: "not all gateways have confirmed it, and no refused request was counted"}, ""
+	verified, how := moment{note: "not all gateways have confirmed it, and no affected request was counted"}, ""
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]
 		if ordered = (moment{at: r.Ordered}); r.Effect != nil {
@@ -87,7 +87,7 @@ func (f *Facts) durations() (out []api.Lasted) {
 			probed = moment{at: f.Timeline[i].At}
 		}
 		if at, byHit := r.Verified(); byHit {
-			verified, how = moment{at: at}, "until it first refused a request"
+			verified, how = moment{at: at}, "until it first affected a request"
 		} else if !at.IsZero() {
 			verified = moment{at, effect.note}
 		}
@@ -97,9 +97,10 @@ func (f *Facts) durations() (out []api.Lasted) {
 			began = moment{at: from}
 		}
 	}
+	whom := ""
 	for _, n := range f.Notices {
 		if n.Released() && !n.ReleasedAt.Before(ordered.at) && (told.at.IsZero() || n.ReleasedAt.Before(told.at)) {
-			told = moment{at: n.ReleasedAt}
+			told, whom = moment{at: n.ReleasedAt}, n.ID+", to "+n.Whom()
 		}
 	}
 	start, end := signal, f.entered("resolved_at", f.Ended, "it has not ended")
@@ -114,10 +115,13 @@ func (f *Facts) durations() (out []api.Lasted) {
 		started := f.entered("started_at", in.Started, "")
 		out = append(out, between(toSignal, "to the first signal", started, signal))
 		detect = noting(between("detect", "to detect", started, detected), "from started_at")
+		if in.Started.After(in.Detected) {
+			detect = noting(detect, "started_at is later than the detection")
+		}
 	}
 	return append(out, detect, between("decide", "to decide", detected, ordered), between("effect", "to take effect", ordered, effect),
 		noting(between("verify", "to verify", ordered, verified), how),
-		between("probe", "until probes found it effective", ordered, probed), between("tell", "to the first notice", ordered, told),
+		between("probe", "until probes found it effective", ordered, probed), noting(between("tell", "to the first notice", ordered, told), whom),
 		noting(between("restore", "restricted", began, restored), f.within(began.at)...), between("whole", "from the first signal to the end", start, end))
 }
 
@@ -230,14 +234,29 @@ func (f *Facts) running(at *Entry) string {
 	return strings.Join(all, "; and for ")
 }
 
+// tightened returns the restorations that only an operator could resume once an entry was written.
+func (f *Facts) tightened(at *Entry) []string {
+	ids := map[string]bool{}
+	for i := 0; i < len(f.Timeline) && !f.Timeline[i].When().After(at.When()); i++ {
+		switch e := &f.Timeline[i]; e.Type {
+		case recovery.TypeBreached, recovery.TypeTightened:
+			ids[e.Restoration] = true
+		case recovery.TypeAgreed, recovery.TypeOpened, recovery.TypeAborted, recovery.TypeDone:
+			delete(ids, e.Restoration)
+		}
+	}
+	return slices.Sorted(maps.Keys(ids))
+}
+
 // waitedFor says what was waited for between two entries. Only a wait that the second entry ends is a cause. The
 // operator who took the next step may not have been waited for, and what else was open may have held up nothing.
 func (f *Facts) waitedFor(before, after *Entry) string {
 	var ended, open []string
+	tightened := f.tightened(before)
 	for _, w := range f.Waits {
 		switch {
 		case w.From.After(before.When()) || !w.Until.IsZero() && w.Until.Before(after.When()):
-		case w.Until.Equal(after.When()) && !w.Dropped:
+		case w.Until.Equal(after.When()) && !w.Dropped && (len(tightened) == 0 || !hasPrefix(after, "notice.")): // a notice resumes nothing
 			ended = append(ended, w.For)
 		default:
 			open = append(open, w.For)
@@ -247,6 +266,8 @@ func (f *Facts) waitedFor(before, after *Entry) string {
 	switch running := f.running(before); {
 	case len(ended) > 0:
 		return strings.Join(ended, "; and for ")
+	case len(tightened) > 0:
+		text = "an operator, to resume " + strings.Join(tightened, " and ")
 	case running != "" && after.By != "":
 		text = running + "; " + after.By + " took the next step"
 	case running != "":

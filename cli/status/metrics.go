@@ -84,6 +84,8 @@ func inSeconds(s float64) string {
 	return term.Span(time.Duration(min(s, 1e9) * float64(time.Second)))
 }
 
+const ownThreshold = "detect: if an incident's threat had a detect_within, OVER counts by that instead of THRESHOLD"
+
 var metricHead = []string{"METRIC", "PER", "COUNT", "P50", "P90", "P99", "MAX", "THRESHOLD", "OVER", "PENDING", "UNKNOWN"}
 
 func metricRow(d *api.Distribution) []string {
@@ -102,6 +104,7 @@ func (c *command) printMetrics(set *api.MetricSet) {
 	}
 	term.Table(c.Stdout, rows)
 	c.Printf("verify is what gateways report, not the verdict of probes; exposure is in requests\n")
+	c.Printf("%s\n", ownThreshold)
 	w := &set.Wrong
 	c.Printf("wrong restrictions: %d of %d judged", w.Wrong, w.Judged)
 	if w.Share != nil && *w.Share > w.Threshold {
@@ -116,6 +119,9 @@ func (c *command) printMetrics(set *api.MetricSet) {
 func (c *command) printMetric(d *api.Distribution) {
 	c.Wrapped(d.Name+": ", "  ", d.Says)
 	term.Table(c.Stdout, [][]string{metricHead, metricRow(d)})
+	if d.Name == "detect" {
+		c.Printf("%s\n", ownThreshold)
+	}
 	if len(d.Worst) == 0 {
 		return
 	}

@@ -62,6 +62,9 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 			if f.TLP = stricter(f.TLP, e.TLP); g.verdicts[e.Seq] != "" {
 				x.Text = g.verdicts[e.Seq]
 			}
+			if i := slices.IndexFunc(g.graded, func(x incident.Graded) bool { return x.Entry == e.Seq }); i >= 0 {
+				x.Graded = &g.graded[i]
+			}
 			if err := c.readBody(ctx, &x); err != nil {
 				return nil, err
 			}
@@ -135,6 +138,7 @@ type gatherer struct {
 	entries []uint64          // that are not on an incident's timeline
 	names   map[string]string // of operators, by id
 
+	graded   []incident.Graded // of the parts
 	verdicts map[uint64]string // the texts of verdicts on hard stops and break-glass, by their entries
 }
 
@@ -148,7 +152,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		return nil, err
 	}
 	g := &gatherer{subject: x, s: s, op: op, reader: fleet.ReaderOf(s, op), parts: []string{x.id}, names: map[string]string{},
-		Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Now: now,
+		Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
 			Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
 	for id, op := range s.Operators {
 		g.names[id] = op.Name
@@ -165,7 +169,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 	g.addCorrections()
 	g.addNotices()
 	g.addWaits()
-	g.addEarlier()
+	g.addEarlier(g.planned())
 	g.entries = append(g.entries, s.AfterActions.Beside(x.id)...)
 	began := cmp.Or(g.Measured.FirstSignal, x.began())
 	others := g.others(began)
@@ -211,11 +215,7 @@ func distinct[T cmp.Ordered](all []T) []T { return slices.Compact(slices.Sorted(
 
 func (g *gatherer) addIncident() {
 	in, b := g.incident, g.s.Book()
-	g.Severity, g.TLP, g.Measured, g.Estimated = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now), map[string]bool{}
-	for _, held := range in.Times {
-		t := held.Last()
-		g.Estimated[held.Name] = !t.Auto && (t.Status == "estimated" || t.Precision != "second" && t.Precision != "minute")
-	}
+	g.Severity, g.TLP, g.Measured = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now)
 	g.Ended = endOf(in)
 	for _, r := range in.Roles {
 		r.Operator = g.s.NameOf(r.Operator)
@@ -227,6 +227,7 @@ func (g *gatherer) addIncident() {
 			continue
 		}
 		g.parts, g.TLP = append(g.parts, part.ID), stricter(g.TLP, part.Marking.Label())
+		g.graded = append(g.graded, part.Graded...)
 		g.Last = max(g.Last, part.Entries[len(part.Entries)-1])
 		g.Models, g.Threats = append(g.Models, part.Subject.Models...), append(g.Threats, part.Subject.Threats...)
 		for _, id := range part.Cases {
@@ -387,15 +388,15 @@ func (g *gatherer) addVerdicts(about []string) {
 	}
 }
 
-// addEarlier adds the real incidents of the year before the subject.
-func (g *gatherer) addEarlier() {
+// addEarlier adds the real incidents of the year before the subject, which can match some threats.
+func (g *gatherer) addEarlier(threats []string) {
 	for _, in := range g.s.Book().Incidents() {
 		if in == g.incident || in.OpenedAt.After(g.began()) {
 			break
 		}
 		if g.began().Sub(in.OpenedAt) <= year && happened(in) && g.s.Book().Sees(g.reader, in) {
 			e := causesOf(g.s, subject{id: in.ID, incident: in})
-			if len(e.Threats)+len(e.Origins) == 0 { // nothing can recur
+			if len(e.Threats)+len(e.Origins) == 0 && !slices.Contains(threats, draft.PatchName(in.ID)) { // nothing can recur
 				continue
 			}
 			e.Recurrence = api.Recurrence{ID: in.ID, Title: in.Title, At: in.OpenedAt,
@@ -406,6 +407,15 @@ func (g *gatherer) addEarlier() {
 			}
 		}
 	}
+}
+
+// planned returns the threats that the subject can match: those that it names, and those of the plan of its time.
+func (g *gatherer) planned() []string {
+	names := slices.Clone(g.Threats)
+	for i := 0; g.Then != nil && i < len(g.Then.Threats); i++ {
+		names = append(names, g.Then.Threats[i].Name)
+	}
+	return names
 }
 
 // happened reports whether an incident counts for recurrence.
@@ -420,9 +430,6 @@ func causesOf(s *state.State, x subject) draft.Earlier {
 	e := draft.Earlier{Origins: r.Findings.Origins, LetThrough: r.Findings.LetThrough}
 	if done := r.Completion; done != nil && done.Waive == "" {
 		e.Threats, e.Models, e.LetThrough = done.Threats, done.Models, draft.LetThrough(e.LetThrough, done.Drafted)
-		if p := s.Plan.Current; len(e.Threats) == 0 && p != nil && p.Threat(draft.PatchName(x.id)) != nil {
-			e.Threats = []string{draft.PatchName(x.id)}
-		}
 	} else if x.incident != nil {
 		e.Threats, e.Models = x.incident.Subject.Threats, x.incident.Subject.Models
 	}

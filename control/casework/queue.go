@@ -67,7 +67,7 @@ func (c *Service) getTriages(cl *core.Call) error {
 }
 
 func (q *queue) detection(k *incident.Case) (triage.Detection, bool) {
-	return q.s.Triage().Detection(core.Planned(q.s), k, q.now)
+	return q.s.Detection(k, q.now)
 }
 
 func (q *queue) overdue(k *incident.Case) bool {

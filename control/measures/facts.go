@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"andon/control/core"
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
@@ -91,7 +90,7 @@ func IncidentFacts(s *state.State, root *incident.Incident, now time.Time) *meas
 		for _, id := range in.Cases {
 			k := b.Case(id)
 			earliest(&x.Detected, k.LookedAt)
-			if d, ok := s.Triage().Detection(core.Planned(s), k, now); ok && (x.DetectWithin == 0 || time.Duration(d.Within) < x.DetectWithin) {
+			if d, ok := s.Detection(k, now); ok && (x.DetectWithin == 0 || time.Duration(d.Within) < x.DetectWithin) {
 				x.DetectWithin = time.Duration(d.Within)
 			}
 			for _, id := range k.Signals {
@@ -113,6 +112,11 @@ func IncidentFacts(s *state.State, root *incident.Incident, now time.Time) *meas
 		if t, ok := root.Time(name); ok && !t.Auto && !t.Value.IsZero() {
 			*to = t.Value
 		}
+	}
+	x.Estimated = map[string]bool{}
+	for _, held := range root.Times {
+		t := held.Last()
+		x.Estimated[held.Name] = !t.Auto && (t.Status == "estimated" || t.Precision != "second" && t.Precision != "minute")
 	}
 	return x
 }

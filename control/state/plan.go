@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -12,9 +13,11 @@ import (
 
 	"andon/api"
 	"andon/control/entry"
+	"andon/incident"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
+	"andon/triage"
 )
 
 // planState has the plan in force and its history.
@@ -23,6 +26,23 @@ type planState struct {
 	Versions []api.PlanVersionRef
 	Limited  map[string]time.Time // since when each limit of Current applies, by name
 	Acts     bool                 // triggers of Current apply what they may
+	threats  [][]plan.Threat      // of each of Versions
+}
+
+// ThreatsAt returns a plan with only the threats that were in force at a time, or with those of today
+// if the time is zero; nil if there was no plan. What has happened is judged by it.
+func (p *planState) ThreatsAt(at time.Time) *plan.Plan {
+	for i, v := range slices.Backward(p.Versions) {
+		if at.IsZero() || !v.AppliedAt.After(at) {
+			return &plan.Plan{Threats: p.threats[i]}
+		}
+	}
+	return nil
+}
+
+// Detection measures a case by the plan that was in force when it was looked at or closed; until then, by today's.
+func (s *State) Detection(k *incident.Case, now time.Time) (triage.Detection, bool) {
+	return s.Triage().Detection(s.Plan.ThreatsAt(cmp.Or(k.LookedAt, k.ClosedAt)), k, now)
 }
 
 // Version returns the number of the plan in force; 0 if there is none.
@@ -76,6 +96,7 @@ func foldPlan(s *State, e ledger.Entry, b entry.PlanBody, _ *order.Order) (func(
 	limited := s.Plan.limitedSince(&p, v.AppliedAt)
 	return func() {
 		s.Plan.Current, s.Plan.Versions, s.Plan.Limited, s.Plan.Acts = &p, append(s.Plan.Versions, v), limited, b.Acts
+		s.Plan.threats = append(s.Plan.threats, p.Threats)
 	}, nil
 }
 
