@@ -184,6 +184,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	if a := v.Approval; v.State != "waiting" || !strings.Contains(a.Says, v.Digest[:12]) || !strings.Contains(fmt.Sprint(a.Changes), "stage 2 org acme all callers; passes after 1h") {
 		t.Fatalf("%+v\n%+v", v, a)
 	}
+	in.says(fmt.Sprint(v.Approval.Changes), "stage 1 of rs-2 opens")
 	in.refuses("POST", "/restorations/rs-2/resume", because, "has not been approved")
 	in.expect("before the approval", 503, in.d.CallerKey, "sim-large")
 	approve(v)

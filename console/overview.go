@@ -112,7 +112,11 @@ func (t item) More() string {
 // Reach returns how to reach those whom the item waits for.
 func (t item) Reach() (out []string) {
 	for _, c := range t.Call {
-		if way := c.Contact + ", " + c.Kind + " " + c.Address; !slices.Contains(out, way) {
+		way := c.Kind + " " + c.Address
+		if c.Contact != t.For {
+			way = c.Contact + ", " + way
+		}
+		if !slices.Contains(out, way) {
 			out = append(out, way)
 		}
 	}

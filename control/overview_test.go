@@ -255,7 +255,7 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 		"/plan":        `{"plan":{"contacts":[{"name":"bea","channels":[{"kind":"email","address":"bea@example.com"},{"kind":"phone","address":"+49 30 1"}]}]}}`,
 		"/approvals":   `{"approvals":[{"id":"a-1","says":"x","state":"open","can_answer":["dan","cem"],"your_word":"no"},{"id":"a-2","says":"x","state":"open","can_answer":[],"your_word":"no"}]}`,
 		"/decisions":   `{"decisions":[{"id":"d-1","question":"q","state":"open"}]}`,
-		"/incidents":   `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"open","severity":"SEV-1","lead":"op-2"}]}`,
+		"/incidents":   `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"open","severity":"SEV-1","lead":"op-2"},{"id":"i-2","kind":"incident","severity":"SEV-2","lead":"op-2","next_command":"andon approve a-1"}]}`,
 		"/cases":       `{"cases":[{"id":"t-1","title":"t"}]}`,
 		"/tasks":       `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"owner":"op-2"}]}`,
 		"/alerts":      `{"alerts":[{"name":"pager","state":"failing"}]}`,
@@ -275,6 +275,7 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "another operator...added...", ""},
 		{"ratification", "c-1", "cem", "safety-team #safety"}, {"decision", "d-1", "bea", "bea +49 30 1"},
 		{"incident", "i-1", "bea", "bea +49 30 1"}, {"task", "k-1", "bea", "bea +49 30 1"}, {"triage", "t-1", "bea", "bea +49 30 1"}, {"alerts", "pager", "bea", "bea +49 30 1"}, {"review", "v-1", "another operator", ""},
+		{"incident", "i-2", "the approval of a-1", ""},
 	} {
 		x := waits(t, o, tc.kind, tc.id)
 		var call []string

@@ -251,6 +251,13 @@ func TestReachesSaysWhoWasGivenBack(t *testing.T) {
 	}
 }
 
+func TestReachesLeavesOutStagesForOtherOrgs(t *testing.T) {
+	c := stopWith("c-1", Clause{Stage: "1", Scope: Scope{Orgs: []string{"acme"}}})
+	if c.Scope = (Scope{Orgs: []string{"globex"}}); c.Reaches() != "org globex" {
+		t.Error(c.Reaches())
+	}
+}
+
 func BenchmarkDecideReturned(b *testing.B) {
 	p := compile(b, stopWith("c-1", part("1", 0.1, ""), part("2", 0.5, "")))
 	requests := make([]Request, 1024)

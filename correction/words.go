@@ -124,7 +124,7 @@ func (c *Correction) Reaches() string {
 	if c.Share > 0 && c.Share < 1 {
 		text += fmt.Sprintf(", %g %% of the subjects", c.Share*100)
 	}
-	if len(c.Returned) > 0 {
+	if c.BackTo() != BackToNone { // a stage may be for other orgs than those in scope
 		text += "; given back to " + c.givenBack()
 	}
 	return text
@@ -136,6 +136,9 @@ func (c *Correction) givenBack() string {
 	for i := range c.Returned {
 		cl := &c.Returned[i]
 		share := shareLimit(cl.Share)
+		if one := (Correction{Scope: c.Scope, Params: c.Params, Returned: c.Returned[i : i+1]}); one.BackTo() == BackToNone {
+			continue
+		}
 		if slices.ContainsFunc(c.Returned[i+1:], func(o Clause) bool {
 			return shareLimit(o.Share) >= share && (o.Scope.All || reflect.DeepEqual(o.Scope, cl.Scope))
 		}) {

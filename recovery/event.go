@@ -122,7 +122,11 @@ func (e *Event) Says() string {
 	case TypeBaseline:
 		text = "the error rate and latency before " + all + " were recorded"
 	}
-	if e.Reason != "" {
+	switch {
+	case e.Reason == "":
+	case e.Type == TypeAgreed, e.Cause == ByOperator && (e.Type == TypePassed || e.Type == TypeDone): // an approver may have written the entry
+		text += "; the reason of the request: " + e.Reason
+	default:
 		text += ": " + e.Reason
 	}
 	return text

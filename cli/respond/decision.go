@@ -299,7 +299,7 @@ func (c decisionCommand) decide(cmd *cobra.Command, path string, body any, limit
 	}
 	var late error
 	for _, a := range d.Decided.Applied {
-		err := c.Settle(cmd.Context(), cl, a.ID, sent, limit, term.Outcome{What: term.Tidy(a.Says), Undo: "andon lift " + a.ID})
+		err := c.Settle(cmd.Context(), cl, a.ID, sent, limit, term.Outcome{What: term.Tidy(a.Says), Undo: "andon lift " + a.ID, Together: true})
 		if err != nil && term.ExitCode(err) != term.ExitPending {
 			return err
 		}

@@ -14,12 +14,13 @@ import (
 
 // Outcome is what Settle prints about an accepted command.
 type Outcome struct {
-	What    string // description
-	Told    bool   // what was done is printed already
-	Undo    string // the command that undoes it; "" if there is none
-	Warn    []api.Warning
-	Named   []api.NamedModel
-	Instead []api.Instead
+	What     string // description
+	Told     bool   // what was done is printed already
+	Undo     string // the command that undoes it; "" if there is none
+	Warn     []api.Warning
+	Named    []api.NamedModel
+	Instead  []api.Instead
+	Together bool // the stop that it was made with, if any, is printed too, and counts what both have cut
 }
 
 // Settle waits until every gateway enforces an accepted change, and prints the state of each. If
@@ -136,11 +137,14 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 		c.Printf("warning: %s\n", w.Detail)
 	}
 	c.Printf("revision %d\n", v.Revision)
+	points := v.Effect.Points
 	if v.First != nil && v.First.Revision == v.Revision { // with what the stops of dependent systems have cut
-		c.Points(&api.Effect{Points: v.First.Points})
-	} else {
-		c.Points(&v.Effect)
+		points = v.First.Points
 	}
+	for i := 0; o.Together && v.With != "" && i < len(points); i++ {
+		points[i].Cut = 0
+	}
+	c.Points(&api.Effect{Points: points})
 	switch {
 	case len(pending) > 0:
 		c.Missing(pending, hope, wait)

@@ -48,7 +48,10 @@ func stagesLeft(s *state.State, id string) string {
 // stageChanges describes an entry of a restoration, before and after. An agreement has a line for each stage.
 func stageChanges(s *state.State, d core.Draft, e *recovery.Event) (out []api.ActChange) {
 	if e.Type != recovery.TypeAgreed {
-		v := api.ActChange{What: api.ChangeBegins, Then: s.Tell(d.Entry()).Text}
+		v := api.ActChange{What: api.ChangeBegins, Then: "once it is approved: " + s.Tell(d.Entry()).Text}
+		if e.Type == recovery.TypeOpened {
+			v.Then = fmt.Sprintf("once it is approved, stage %d of %s opens for %s", e.Step, e.ID, e.Whom)
+		}
 		for _, g := range e.Gates {
 			if g.Holds != "yes" {
 				v.Unmet = append(v.Unmet, g.String())

@@ -198,8 +198,10 @@ func (m *maker) incidents() (out []api.WaitingItem, err error) {
 		}
 		if strings.HasPrefix(t.Do, "andon approve ") { // that request is an item of its own, and does not wait for the commander
 			t.Do = "andon incident show " + i.ID
-		}
-		if i.Lead != "" {
+			if !t.Yours {
+				t.For = "the approval of " + strings.Fields(i.NextCommand)[2]
+			}
+		} else if i.Lead != "" {
 			m.waitsFor(&t, []string{m.nameOf(i.Lead)}, 0)
 		}
 		if i.NextStep != "" {

@@ -67,6 +67,14 @@ func (c *Service) store(j *job, gateway string, res result) {
 	k.results[gateway], k.rows, k.summary = res, res.rows, nil
 }
 
+// unprobed says why a correction has no verdict. Any change of it, such as its ratification, needs a new probe.
+func unprobed(r *state.Record) string {
+	if len(r.History) > 1 {
+		return "it has not been probed since its last change"
+	}
+	return "it has not been probed yet"
+}
+
 // points returns the verdicts about a correction at the gateways. pending reports whether a gateway that can be
 // probed has no result yet. k may be nil. The caller holds both locks.
 func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint, pending bool) {
@@ -79,7 +87,7 @@ func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint,
 		if err := c.probeable(p); inForce && err != nil {
 			res, pending = result{why: err.Error()}, pending || p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease)
 		} else if inForce && res.boot != p.Boot() {
-			res, pending = result{why: cmp.Or(c.waitsFor(p, r), "it has not been probed yet")}, true
+			res, pending = result{why: cmp.Or(c.waitsFor(p, r), unprobed(r))}, true
 		}
 		if pending = pending || res.retry; len(res.rows) == 0 && res.why != "" && !res.elsewhere {
 			all = append(all, api.VerifiedPoint{Name: p.Gateway, Via: res.via, State: verdict.Unknown, Why: res.why, At: res.at})
@@ -113,7 +121,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 	case !probed && (!inForce || verdict.Failed(recorded.State)): // the control plane has restarted since
 		v = api.Verified{State: recorded.State, Why: recorded.Why, At: recorded.At}
 	case !probed && most == 0 && !public:
-		v = api.Verified{State: verdict.Unknown, Why: "it has not been probed yet", Gateways: len(c.fleet.Points)}
+		v = api.Verified{State: verdict.Unknown, Why: unprobed(r), Gateways: len(c.fleet.Points)}
 	case most == 0 && !public && k.summary != nil && k.summaryFleet == c.fleetNow:
 		v = *k.summary
 	default:

@@ -63,7 +63,7 @@ func loosening(s *state.State, r *recovery.Record) (out []authority.Question) {
 }
 
 // doAgreed drafts what follows from an agreement.
-func (c *Service) doAgreed(s *state.State, op *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
+func (c *Service) doAgreed(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
 	a, err := api.Read[agreement](what)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (c *Service) doAgreed(s *state.State, op *state.Operator, what jsontext.Val
 		return nil, err
 	}
 	if a.Stages == nil {
-		return c.advance(s, op, r, &a, now)
+		return c.advance(s, r, &a, now)
 	}
 	e := r.Event(recovery.TypeAgreed, "", a.Reason)
 	e.Stages, e.Digest, e.Source, e.To = a.Stages, a.Stages.Digest(r.Corrections), a.Source, r.Proven
@@ -97,7 +97,7 @@ func (c *Service) doAgreed(s *state.State, op *state.Operator, what jsontext.Val
 }
 
 // advance drafts the opening of the next stage, whatever the gates say.
-func (c *Service) advance(s *state.State, op *state.Operator, r *recovery.Record, a *agreement, now time.Time) ([]core.Draft, error) {
+func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now time.Time) ([]core.Draft, error) {
 	c.RLock()
 	defer c.RUnlock()
 	in, found := c.look(s, r)
@@ -109,7 +109,7 @@ func (c *Service) advance(s *state.State, op *state.Operator, r *recovery.Record
 	}
 	var events []*recovery.Event
 	if r.State == recovery.Paused {
-		events = append(events, r.Event(recovery.TypeResumed, "", a.Reason))
+		events = append(events, r.Event(recovery.TypeResumed, "", ""))
 	}
-	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, op.Name+" did not wait: "+a.Reason)), now)
+	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "without waiting; the reason of the request: "+a.Reason)), now)
 }

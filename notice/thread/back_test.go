@@ -15,8 +15,12 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); len(f.Instead) > 0 || !strings.Contains(f.What[0], "fully restored") {
 		t.Errorf("%+v", f)
 	}
+	r.Returned[0].Scope.Orgs = []string{"acme"}
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); !strings.Contains(f.What[0], "still applies") {
+		t.Errorf("%+v", f)
+	}
 	r.Returned, r.Withdrawn = nil, true
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); len(f.Instead) != 1 || !strings.Contains(f.What[0], "withdrawn again") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); len(f.Instead) != 1 || !strings.Contains(f.What[0], "withdrawn again") || !strings.Contains(f.What[0], "was given back") {
 		t.Errorf("%+v", f)
 	}
 }

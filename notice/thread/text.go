@@ -73,7 +73,7 @@ func what(r *Restriction) string {
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended {
-		text += "; access that had been given back was withdrawn again"
+		text += "; for a time, access was given back to some or all callers, and it was withdrawn again"
 	}
 	return text + returning(r)
 }
@@ -118,6 +118,9 @@ func fewer(r *Restriction) string {
 func returning(r *Restriction) string {
 	if len(r.Returned) == 0 || r.Ended {
 		return ""
+	}
+	if r.BackTo() == correction.BackToNone { // the open stages are for other orgs
+		return fmt.Sprintf("; this is being lifted in stages, and still applies in full (stage %d)", len(r.Returned))
 	}
 	last, whom := &r.Returned[len(r.Returned)-1], "all callers"
 	switch {
