@@ -50,6 +50,6 @@ type Point struct {
 	Vouched   uint64 `json:"vouched_entries,omitempty"` // number of ledger entries up to which it has cosigned the ledger
 	SplitView string `json:"split_view,omitempty"`      // how the ledger that it has seen differs from this one; it continues to enforce
 
-	Credential        string    `json:"credential" enum:"own,local,shared,revoked"` // how it connects: own: with its own credential; local: in the control plane's process; shared: with the token that gateways share; revoked: it cannot connect
-	CredentialExpires time.Time `json:"credential_expires_at,omitzero"`             // when its own certificate ends, unless it is renewed
+	Credential        string    `json:"credential" enum:"own,local,shared,revoked,unknown"` // how it connects: own: with its own credential; local: in the control plane's process; shared: with the token that gateways share; revoked: it cannot connect; unknown: it cannot either, since it joined after the backup that was restored
+	CredentialExpires time.Time `json:"credential_expires_at,omitzero"`                     // when its own certificate ends, unless it is renewed
 }

@@ -9,19 +9,21 @@ import (
 // Recovered is something that was recovered from a gateway after a restore, and that no
 // operator has adopted or dropped yet.
 type Recovered struct {
-	Kind     string    `json:"kind" enum:"correction,revoked key,list"` // correction, revoked key, list
-	ID       string    `json:"id"`                                      // c-7, k-3, list:banned
-	Says     string    `json:"says"`                                    // in words
-	Gateway  string    `json:"gateway"`                                 // gateway that had it
-	Revision uint64    `json:"revision"`                                // its revision in the history that was lost
-	At       time.Time `json:"at"`                                      // when it was recovered
+	Kind     string    `json:"kind" enum:"correction,revoked key,list,application"` // correction, revoked key, list, application
+	ID       string    `json:"id"`                                                  // c-7, k-3, list:banned, app:reader
+	Says     string    `json:"says"`                                                // in words
+	Gateway  string    `json:"gateway"`                                             // gateway that had it
+	Revision uint64    `json:"revision"`                                            // its revision in the history that was lost
+	At       time.Time `json:"at"`                                                  // when it was recovered
 
-	AdoptOnly bool `json:"adopt_only,omitempty"` // it cannot be dropped: the list was changed since, or the backup has none
+	AdoptOnly bool `json:"adopt_only,omitempty"` // it cannot be dropped: it is an application, or a list that was changed since or that the backup lacks
 	Ended     bool `json:"ended,omitempty"`      // the backup has this correction, but it had ended later: drop ends it again
+
+	Beside string `json:"beside,omitempty"` // id of the backup's form of this correction, which is in force, too, until it is lifted
 
 	StartsAt time.Time `json:"starts_at,omitzero"` // when the correction begins, if it has not begun yet
 
-	Name string        `json:"-"` // name of the list
+	Name string        `json:"-"` // name of the list or application
 	Was  order.ListRef `json:"-"` // version of the list in the backup
 }
 

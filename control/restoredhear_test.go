@@ -92,3 +92,22 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 		text = after
 	}
 }
+
+// A revoked gateway cannot report, so a restored control plane does not wait for it.
+func TestARevokedGatewayIsNotAwaited(t *testing.T) {
+	j := newJoiners(t)
+	tok := j.make("gw-2", "")
+	_, csr := request(t)
+	j.good("", "POST", "/join", joinText(tok.Gateway, tok.Secret, csr), nil)
+	j.stop()
+	joining := j.config
+	j.config = func(c *core.Config) { joining(c); c.Restored = "restored by a test" }
+	j.start()
+	j.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: 9, Head: order.Hash{1}})
+	var before, after api.RecoveredList
+	j.ok(200, "GET", "/recovered", "", &before)
+	j.ok(200, "POST", "/points/gw-2/revoke", `{"reason":"r"}`, nil)
+	if j.ok(200, "GET", "/recovered", "", &after); len(before.Awaited) != 1 || len(after.Awaited) != 0 {
+		t.Error(before.Awaited, after.Awaited)
+	}
+}

@@ -109,7 +109,17 @@ type Kept struct {
 	Lists       []ListRef                `json:"lists,omitempty"`   // lists that the corrections name
 	Keys        []Key                    `json:"keys,omitempty"`    // callers' keys that are still accepted
 	Revoked     []string                 `json:"revoked,omitempty"` // hashes of callers' keys that are refused, whatever the state says
+	Uses        []KeptUses               `json:"uses,omitempty"`    // callers' keys whose use cases differ in the state
 	Held        Held                     `json:"held"`              // the proof, for the control plane
+}
+
+// KeptUses holds the use cases that a key had at the gateway. They are the only member of a key
+// that changes, with the registration of its application. Neither more nor fewer are stricter in
+// general, since corrections both refuse and spare calls by them, so the gateway's stay.
+type KeptUses struct {
+	Hash     string   `json:"hash"`
+	UseCases []string `json:"use_cases,omitempty"`
+	Instead  []string `json:"instead,omitempty"` // those of the adopted state; a later change of them applies
 }
 
 // Name returns a name for a position in another history. It identifies a Kept, and is in
@@ -120,7 +130,7 @@ func (p Position) Name() string {
 
 // Empty reports whether nothing is kept.
 func (k *Kept) Empty() bool {
-	return len(k.Corrections)+len(k.Lists)+len(k.Keys)+len(k.Revoked) == 0
+	return len(k.Corrections)+len(k.Lists)+len(k.Keys)+len(k.Revoked)+len(k.Uses) == 0
 }
 
 // Since is what a control plane itself has done since a gateway's state was issued, so that it
@@ -173,19 +183,22 @@ func Forgotten(held, now *State, since Since) Kept {
 			k.Lists = append(k.Lists, l)
 		}
 	}
-	hashes := make(map[string]bool, len(held.Keys))
+	hashes := make(map[string]*Key, len(held.Keys))
 	for i := range held.Keys {
-		hashes[held.Keys[i].Hash] = true
+		hashes[held.Keys[i].Hash] = &held.Keys[i]
 	}
 	for i := range now.Keys {
-		if key := &now.Keys[i]; hashes[key.Hash] {
+		if key := &now.Keys[i]; hashes[key.Hash] != nil {
+			if uses := hashes[key.Hash].UseCases; !slices.Equal(uses, key.UseCases) {
+				k.Uses = append(k.Uses, KeptUses{Hash: key.Hash, UseCases: uses, Instead: key.UseCases})
+			}
 			delete(hashes, key.Hash)
 		} else if !since.IsNew(key) {
 			k.Revoked = append(k.Revoked, key.Hash)
 		}
 	}
 	for i := range held.Keys {
-		if key := &held.Keys[i]; hashes[key.Hash] && !since.Revoked(key) {
+		if key := &held.Keys[i]; hashes[key.Hash] != nil && !since.Revoked(key) {
 			k.Keys = append(k.Keys, *key)
 		}
 	}
@@ -293,7 +306,11 @@ func (s *State) With(kept []*Kept) *State {
 	for _, k := range s.Keys {
 		keys[k.Hash] = true
 	}
+	uses := map[string]KeptUses{}
 	for _, k := range kept {
+		for _, u := range k.Uses {
+			uses[u.Hash] = u
+		}
 		for _, c := range k.Corrections {
 			for ids[c.ID] {
 				other := *c
@@ -317,6 +334,11 @@ func (s *State) With(kept []*Kept) *State {
 		}
 		for _, hash := range k.Revoked {
 			refused[hash] = true
+		}
+	}
+	for i := range next.Keys {
+		if u, ok := uses[next.Keys[i].Hash]; ok && slices.Equal(next.Keys[i].UseCases, u.Instead) {
+			next.Keys[i].UseCases = u.UseCases
 		}
 	}
 	next.Keys = slices.DeleteFunc(next.Keys, func(k Key) bool { return refused[k.Hash] })

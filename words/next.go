@@ -73,7 +73,14 @@ func Awaited(names []string) string {
 	if n := len(names) - 5; n > 0 {
 		names, more = names[:5], fmt.Sprintf(" and %d more", n)
 	}
-	return "gateways that have not reported yet and may hold newer orders than the backup: " + strings.Join(names, ", ") + more
+	return "gateways that have not reported yet and may hold newer orders than the backup: " + strings.Join(names, ", ") + more +
+		" (for one that will not come back: " + Command("gateways", "remove", names[0]) + ")"
+}
+
+// Beside returns a sentence that the backup's form of a recovered correction is in force, too,
+// and the command that ends that form.
+func Beside(id, backups string) (says, do string) {
+	return backups + " is in force beside " + id + " as the backup has it, also for calls that " + id + " spares; to keep only " + id, Command("lift", backups)
 }
 
 // Unlinked returns a sentence that a restore has undone an unlink, and the command that

@@ -1,7 +1,9 @@
 package record
 
 import (
+	"context"
 	"errors"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,6 +14,7 @@ import (
 
 	"andon/api"
 	apiclient "andon/api/client"
+	"andon/cli/restrict"
 	"andon/cli/term"
 	"andon/words"
 )
@@ -38,7 +41,7 @@ func (c *command) recoveredCmds() []*cobra.Command {
 }
 
 func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
-	var reason string
+	var reason, wait string
 	var glass bool
 	cmd := &cobra.Command{
 		Use: verb + " [ID…]", Short: short, Example: example,
@@ -46,10 +49,11 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 			if len(args) == 0 {
 				return term.Show(c.Command, cmd, "/recovered", c.printRecovered)
 			}
-			cl, err := c.Client()
+			cl, limit, err := c.Waiter(wait)
 			if err != nil {
 				return err
 			}
+			sent := time.Now()
 			var late error
 			done := []api.Recovered{}
 			for _, id := range args {
@@ -68,7 +72,11 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 				done = append(done, r)
 				if c.Output != "json" {
 					c.Printf("%s  %s  %s\n", r.ID, map[string]string{"adopt": "adopted", "drop": "dropped"}[verb], r.Says)
+					c.printBeside(&r)
 				}
+			}
+			if verb == "drop" && len(done) > 0 {
+				late = errors.Join(late, c.awaitDropped(cmd.Context(), cl, done, sent, limit))
 			}
 			if c.Output == "json" {
 				return errors.Join(c.JSON(done), late)
@@ -79,8 +87,27 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 	term.AddReason(cmd, &reason)
 	if verb == "drop" {
 		term.AddBreakGlass(cmd, &glass)
+		term.AddWait(cmd, &wait)
 	}
 	return cmd
+}
+
+// awaitDropped waits until the gateways have what was dropped, and the content of its lists.
+func (c *command) awaitDropped(ctx context.Context, cl *term.Client, done []api.Recovered, sent time.Time, wait time.Duration) error {
+	if _, err := c.Everywhere(ctx, cl, "the drop", sent, wait); err != nil {
+		return err
+	}
+	t := *c.Command
+	if t.Output == "json" { // the output is the dropped items alone
+		t.Stdout = io.Discard
+	}
+	var late error
+	for _, r := range done {
+		if name, ok := strings.CutPrefix(r.ID, "list:"); ok {
+			late = errors.Join(late, restrict.AwaitList(ctx, &t, cl, name, wait))
+		}
+	}
+	return late
 }
 
 func (c *command) printRecovered(l *api.RecoveredList) error {
@@ -117,6 +144,9 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 			c.Printf("to end them%s: %s\n", keys, term.QuoteAll(drop))
 		}
 	}
+	for _, r := range l.Recovered {
+		c.printBeside(r)
+	}
 	for _, u := range l.Undone {
 		for _, link := range u.Links {
 			says, do := words.Unlinked(u.ID, link)
@@ -135,6 +165,14 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		c.Printf("gateway %s enforces %s, which the ledger does not have yet\n", k.Gateway, strings.Join(k.Corrections, ", "))
 	}
 	return nil
+}
+
+// printBeside says how to end the backup's form of a recovered correction.
+func (c *command) printBeside(r *api.Recovered) {
+	if r.Beside != "" {
+		says, do := words.Beside(r.ID, r.Beside)
+		c.Printf("%s: %s\n", says, do)
+	}
 }
 
 // restoredShown is how long andon status shows that the ledger was restored from a backup.

@@ -62,6 +62,15 @@ func addListFlags(cmd *cobra.Command, reason, wait *string) {
 
 func listPath(name string) string { return "/lists/" + url.PathEscape(name) }
 
+// AwaitList waits until every gateway holds a list as it is now, and prints where it stands.
+func AwaitList(ctx context.Context, t *term.Command, cl *term.Client, name string, wait time.Duration) error {
+	var v api.List
+	if err := cl.Do(ctx, http.MethodGet, listPath(name), nil, nil, &v); err != nil {
+		return fmt.Errorf("the list was accepted, but its state could not be read: %w", err)
+	}
+	return (&command{t}).listSettle(ctx, cl, &v, wait)
+}
+
 // listSettle waits until every gateway decides by the list as it is now, and
 // says where it stands.
 func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, wait time.Duration) error {

@@ -1,6 +1,7 @@
 package entry
 
 import (
+	"strings"
 	"time"
 
 	"andon/api"
@@ -28,6 +29,25 @@ type RecoveredBody struct {
 	Replaces    []Replacement           `json:"replaces,omitempty"`
 	Ended       []string                `json:"ended,omitempty"` // corrections of this ledger that were no longer in the gateway's state
 	Undone      []api.Undone            `json:"undone,omitempty"`
+	Apps        []RecoveredApp          `json:"apps,omitempty"`
+}
+
+// RecoveredApp is the registration of an application, as the keys of a gateway show it.
+type RecoveredApp struct {
+	Name     string   `json:"name"`
+	UseCases []string `json:"use_cases,omitempty"` // none: the registration was removed
+}
+
+// Says describes the registration; was are the use cases that it replaces.
+func (a RecoveredApp) Says(was []string) string {
+	is, had := "is not registered", "no registration"
+	if len(a.UseCases) > 0 {
+		is = "is registered for " + strings.Join(a.UseCases, ", ")
+	}
+	if len(was) > 0 {
+		had = strings.Join(was, ", ")
+	}
+	return "application " + a.Name + " " + is + "; the backup had " + had
 }
 
 // ReservedBody gives the reason why new ids continue at the next multiple of 100,000.

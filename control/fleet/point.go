@@ -72,6 +72,7 @@ type Point struct {
 	selfStale   bool // it reports that it has no lease
 	emergencies []string
 	Heard       bool                      // everything it holds is in this ledger; anything else was recovered
+	Unrecorded  bool                      // it was refused, since the ledger does not have its credential
 	Forgotten   []string                  // corrections that it enforces and this ledger does not have
 	Lists       map[string]order.ListHeld // reported
 	Detectors   []string                  // reported
@@ -267,6 +268,9 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.boot, LastSeen: core.UTC(p.Seen), Foreign: p.foreign, Error: p.Trouble(now),
 	}
 	v.Credential, v.CredentialExpires = c.CredentialOf(p.Gateway)
+	if p.Unrecorded && p.Seen.IsZero() && c.State.Join.Credentials[p.Gateway] == nil {
+		v.Credential = "unknown"
+	}
 	if v.Vouched, v.SplitView = c.audit.WitnessOf(p.Gateway); v.Error == "" {
 		v.Error = v.SplitView // must be visible in every list of gateways
 	}

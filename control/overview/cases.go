@@ -162,6 +162,10 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			t.Says = r.ID + " had ended after the backup, as gateway " + r.Gateway + " knows, and " + now + " again: " + r.Says
 		}
 		out = append(out, t)
+		if r.Beside != "" {
+			says, do := words.Beside(r.ID, r.Beside)
+			out = append(out, api.WaitingItem{Kind: "restored", ID: r.Beside, Yours: m.may("correction.lift"), Says: says, Effect: m.fully(says, r.Beside), Do: do, Route: "POST /api/v1/corrections/" + r.Beside + "/lift"})
+		}
 	}
 	for _, u := range l.Undone {
 		again := func(route string, says, do string) {

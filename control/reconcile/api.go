@@ -16,6 +16,8 @@ import (
 	"andon/control/namedlist"
 	"andon/control/state"
 	"andon/correction"
+	"andon/order"
+	"andon/words"
 )
 
 func (c *Service) getRecovered(cl *core.Call) error {
@@ -23,8 +25,9 @@ func (c *Service) getRecovered(cl *core.Call) error {
 	v := api.RecoveredList{Recovered: []*api.Recovered{}, Kept: []api.KeptAtGateway{}}
 	for _, i := range c.State.Unseen() {
 		item := *i
-		item.AdoptOnly = i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
-		if i.Kind == state.RecoveredCorrection {                                                                                      // as it is now: its share may have changed
+		item.Beside = beside(c.State, i)
+		item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
+		if i.Kind == state.RecoveredCorrection {                                                                                                     // as it is now: its share may have changed
 			cor := &c.State.Corrections[i.ID].Correction
 			if item.Says = state.CorrectionFully(cor); cor.StartsAt.After(c.Cfg.Now()) {
 				item.StartsAt = cor.StartsAt
@@ -50,6 +53,19 @@ func (c *Service) getRecovered(cl *core.Call) error {
 	return cl.Reply(http.StatusOK, v)
 }
 
+// beside returns the id of the backup's form of a recovered correction, if that is in force.
+func beside(s *state.State, i *api.Recovered) string {
+	id, ok := strings.CutSuffix(i.ID, order.Suffixed("", i.Revision, correction.MaxValueBytes))
+	r := s.Corrections[id]
+	if !ok || i.Kind != state.RecoveredCorrection || r == nil || r.Gone != "" {
+		return ""
+	}
+	if r.History[0].At.After(s.Restored.Since(i.Kind, i.ID, i.At)) { // another correction, which got the same id after the restore
+		return ""
+	}
+	return id
+}
+
 func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
 	if err := api.ReasonGiven(b.Reason); err != nil {
 		return err
@@ -61,6 +77,7 @@ func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
 			return nil, err
 		}
 		item = *i
+		item.Beside = beside(s, i)
 		body := entry.KeptOnBody{ID: i.ID, Reason: b.Reason}
 		switch i.Kind {
 		case state.RecoveredCorrection:
@@ -74,6 +91,8 @@ func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
 			err = cl.Op.May("key.revoke")
 		case state.RecoveredList:
 			err = cl.Op.May("list.put")
+		case state.RecoveredApp:
+			err = cl.Op.May("app.register")
 		}
 		return []core.Draft{{Kind: entry.TypeKeptOn, Body: body}}, err
 	})
@@ -104,6 +123,10 @@ func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
 		err = c.reinstate(cl.R.Context(), cl.Op, i, b.Reason, glass)
 	case state.RecoveredList:
 		err = c.putBack(cl.R.Context(), cl.Op, i, b.Reason, glass)
+	case state.RecoveredApp:
+		p := api.BadField("id", i.ID+" cannot be dropped: "+i.Says)
+		p.Hint = "change it with andon apps register or andon apps remove, or keep it: " + words.Command("adopt", i.ID)
+		err = p
 	}
 	if err != nil {
 		return err

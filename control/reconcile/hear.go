@@ -93,6 +93,10 @@ func (c *Service) heard() (how string, awaited []string) {
 			awaited = append(awaited, name)
 		}
 	}
+	awaited = slices.DeleteFunc(awaited, func(name string) bool { // it cannot report
+		how, _ := c.CredentialOf(name)
+		return how == core.CredentialRevoked
+	})
 	slices.Sort(awaited)
 	switch {
 	case !connected:

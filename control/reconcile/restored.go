@@ -47,6 +47,9 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 		}
 	}
 	b.Keys = forgottenKeys(s, held, kept.Keys, now)
+	if newest { // else a later state has shown the registrations
+		b.Apps = forgottenApps(s, held)
+	}
 	b.Revoked = unrevokedKeys(s, kept.Revoked)
 	for _, id := range held.Adopted {
 		if !s.Adopted[id] {

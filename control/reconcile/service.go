@@ -44,7 +44,7 @@ func (c *Service) Module() core.Module {
 				Doc("listRecovered", "List what was recovered from gateways after a restore from a backup, and has to be adopted or dropped", "All of it is in force, except corrections with a later starts_at. Kept lists what gateways enforce and the ledger does not have yet: it is recovered within seconds, or the control plane's log has the reason.").
 				Gives(200, api.RecoveredList{}, "The recovered items"),
 			core.PostBody("/api/v1/recovered/{id}/adopt", "recovered.adopt", c.postAdopt).
-				Doc("adoptRecovered", "Adopt a recovered item. This needs the same approvals as creating it").In("id", "of the item: c-7, k-3 or list:NAME").
+				Doc("adoptRecovered", "Adopt a recovered item. This needs the same approvals as creating it").In("id", "of the item: c-7, k-3, list:NAME or app:NAME").
 				Gives(200, api.Recovered{}, "The adopted item"),
 			core.PostBody("/api/v1/recovered/{id}/drop", "recovered.drop", c.postDrop).
 				Doc("dropRecovered", "Drop a recovered item. This needs the same approvals as a lift", "A correction is lifted, a revoked key becomes valid again, and a list gets its content from the backup.").

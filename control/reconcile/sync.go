@@ -123,7 +123,7 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 	}
 	if taken {
 		c.Alarm("this ledger was restored from a backup: recovered the latest orders from a gateway. Review them: andon status",
-			"gateway", gateway, "revision", held.Revision, "corrections", len(b.Corrections), "lists", len(b.Lists), "keys", len(b.Keys), "revoked_keys", len(b.Revoked))
+			"gateway", gateway, "revision", held.Revision, "corrections", len(b.Corrections), "lists", len(b.Lists), "apps", len(b.Apps), "keys", len(b.Keys), "revoked_keys", len(b.Revoked))
 	}
 	return order.ForgottenAnswer{Taken: true}, nil
 }

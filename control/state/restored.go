@@ -19,12 +19,14 @@ const (
 	RecoveredCorrection = "correction"
 	RecoveredRevocation = "revoked key"
 	RecoveredList       = "list"
+	RecoveredApp        = "application"
 )
 
 type restoredState struct {
 	heads    []order.Position             // every revision made by this ledger, ascending
 	Taken    map[order.Position]time.Time // positions of other histories that were recovered: when their state was issued
 	AsOf     map[string]time.Time         // by kind and id: when the state that it was recovered from was issued
+	Apps     map[string]time.Time         // by name: when an operator last registered or removed the application
 	Open     []*api.Recovered
 	Undone   []api.Undone // recovered corrections that are now in force with other values
 	Reserved time.Time    // when ids were last reserved
@@ -93,11 +95,12 @@ func foldRecovered(s *State, e ledger.Entry, b entry.RecoveredBody, o *order.Ord
 		}
 		o.Put = append(o.Put, c.Ordered())
 	}
+	after, setApps := s.foldRecoveredApps(e, &b, o)
 	for _, k := range b.Keys {
 		if k.ID == "" || s.Keys[k.ID] != nil || s.KeyHashes[k.Hash] {
 			return nil, fmt.Errorf("key %q already exists: %w", k.ID, api.ErrInconsistent)
 		}
-		o.PutKeys = append(o.PutKeys, s.KeyForOrder(k))
+		o.PutKeys = append(o.PutKeys, after.KeyForOrder(k))
 	}
 	for _, id := range b.Revoked {
 		if k := s.Keys[id]; k == nil || !k.RevokedAt.IsZero() {
@@ -116,6 +119,7 @@ func foldRecovered(s *State, e ledger.Entry, b entry.RecoveredBody, o *order.Ord
 		for _, end := range replace {
 			end()
 		}
+		setApps()
 		s.recover(&b, e)
 	}, nil
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -67,9 +68,55 @@ func (s *State) foldApp(e ledger.Entry, o *order.Order, name string, next *AppRe
 	set(before)
 	return func() {
 		set(next)
+		if s.Restored.Apps == nil {
+			s.Restored.Apps = map[string]time.Time{}
+		}
+		s.Restored.Apps[name] = e.At.UTC()
+		s.Restored.close("app:" + name)
 		s.Weight += weight
 		for _, k := range reached {
 			k.Revision = s.Revision
 		}
 	}, nil
+}
+
+// foldRecoveredApps adds the keys to o whose use cases change with the recovered applications.
+// after has only the applications, as they are once apply was called.
+func (s *State) foldRecoveredApps(e ledger.Entry, b *entry.RecoveredBody, o *order.Order) (after *State, apply func()) {
+	if len(b.Apps) == 0 {
+		return s, func() {}
+	}
+	after = &State{Apps: map[string]*AppRecord{}}
+	maps.Copy(after.Apps, s.Apps)
+	var items []*api.Recovered
+	for _, a := range b.Apps {
+		var was []string
+		if old := s.Apps[a.Name]; old != nil {
+			was = old.UseCases
+		}
+		if delete(after.Apps, a.Name); len(a.UseCases) > 0 {
+			after.Apps[a.Name] = &AppRecord{entry.AppBody{Name: a.Name, UseCases: a.UseCases, Reason: "recovered from gateway " + b.Gateway}, e.At.UTC(), e.Actor}
+		}
+		items = append(items, &api.Recovered{Kind: RecoveredApp, ID: "app:" + a.Name, Name: a.Name, Says: a.Says(was), Gateway: b.Gateway, Revision: b.Revision, At: e.At.UTC(), AdoptOnly: true})
+	}
+	weight := 0
+	var reached []*KeyRecord
+	for _, k := range s.KeyList {
+		if was, is := s.KeyForOrder(k.Key), after.KeyForOrder(k.Key); k.RevokedAt.IsZero() && !slices.Equal(was.UseCases, is.UseCases) {
+			weight, reached = weight+EncodedSize(is)-EncodedSize(was), append(reached, k)
+			if !slices.Contains(b.Revoked, k.ID) {
+				o.PutKeys = append(o.PutKeys, is)
+			}
+		}
+	}
+	return after, func() {
+		s.Apps, s.Weight = after.Apps, s.Weight+weight
+		for _, k := range reached {
+			k.Revision = s.Revision
+		}
+		for _, i := range items {
+			s.Restored.close(i.ID)
+			s.Restored.Open = append(s.Restored.Open, i)
+		}
+	}
 }

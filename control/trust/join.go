@@ -97,6 +97,6 @@ func (c *Service) listUnknown(id credential.Identity, key string) {
 	case !p.Seen.IsZero(): // another process has connected under this name
 		return
 	}
-	c.unknown[id.Name] = true
+	c.unknown[id.Name], p.Unrecorded = true, true
 	p.Err = "it gets no orders, since this ledger does not have its credential: it joined after the backup, and may have been revoked since. Only if it is still trusted, let it join again: andon join-token add --gateway " + id.Name
 }
