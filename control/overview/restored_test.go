@@ -25,7 +25,7 @@ func TestTheNextStepsAfterARestore(t *testing.T) {
 			case *api.PointList:
 				v.Points = points
 			case *api.RecoveredList:
-				v.RestoredAt = restoredAt
+				v.RestoredAt, v.AccessKnown = restoredAt, true
 			case *api.CorrectionList:
 			default:
 				return &api.Problem{Status: http.StatusNotFound}

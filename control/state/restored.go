@@ -12,6 +12,7 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/order"
+	"andon/words"
 )
 
 // Kinds of recovered items that an operator has to review.
@@ -42,8 +43,8 @@ var backupEvents = []declared{
 	Event[entry.RecoveredBody]{Type: entry.TypeRecovered, Fold: foldRecovered,
 		About: func(b entry.RecoveredBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
 		Text: func(b entry.RecoveredBody) string {
-			return fmt.Sprintf("gateway %s held revision %d, which the ledger had lost: %d corrections, %d lists, %d keys and %d revoked keys recovered",
-				b.Gateway, b.Revision, len(b.Corrections), len(b.Lists), len(b.Keys), len(b.Revoked))
+			return fmt.Sprintf("gateway %s held revision %d, which the ledger had lost: %s, %s, %s and %s recovered", b.Gateway, b.Revision,
+				words.Plural(int64(len(b.Corrections)), "correction"), words.Plural(int64(len(b.Lists)), "list"), words.Plural(int64(len(b.Keys)), "key"), words.Plural(int64(len(b.Revoked)), "revoked key"))
 		}},
 	Event[entry.ReservedBody]{Type: entry.TypeReserved, Fold: foldReserved, Text: func(b entry.ReservedBody) string {
 		return "ids continue at the next full hundred thousand" + because(b.Reason)
@@ -164,9 +165,9 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 	}
 	for _, l := range b.Lists {
 		old, was := s.Lists[l.Name], order.ListRef{}
-		says := fmt.Sprintf("list %s (%d entries)", l.Name, l.Entries)
+		says := fmt.Sprintf("list %s (%s)", l.Name, words.Plural(int64(l.Entries), "entry"))
 		if old != nil {
-			was, says = old.ListRef, fmt.Sprintf("list %s with %d entries; the backup had %d", l.Name, l.Entries, old.Entries)
+			was, says = old.ListRef, fmt.Sprintf("list %s with %s; the backup had %d", l.Name, words.Plural(int64(l.Entries), "entry"), old.Entries)
 			s.Weight -= EncodedSize(old.ListRef)
 		}
 		s.Lists[l.Name] = &ListRecord{ListRef: l, Body: entry.ListBody{List: l, Action: "recovered", Reason: reason}, Since: e.At.UTC(), By: e.Actor, Entry: e.Seq, Revision: s.Revision}

@@ -41,9 +41,9 @@ func Does(c *correction.Correction) string {
 	case c.Kind == correction.Access:
 		return "access is blocked"
 	case p.Limit != nil && p.Window > 0:
-		return fmt.Sprintf("at most %d %s are allowed in %s", *p.Limit, plain(p.Metric), words.Span(time.Duration(p.Window)))
+		return fmt.Sprintf("the limit is %d %s in %s", *p.Limit, words.Metric(*p.Limit, p.Metric), words.Span(time.Duration(p.Window)))
 	case p.Limit != nil:
-		return fmt.Sprintf("at most %d %s are allowed", *p.Limit, plain(p.Metric))
+		return fmt.Sprintf("the limit is %d %s", *p.Limit, words.Metric(*p.Limit, p.Metric))
 	case p.Action == "acknowledge":
 		return "the use for " + p.UseCase + " has to be acknowledged by " + Clock(p.AcknowledgeBy)
 	case c.Kind == correction.Use:
