@@ -1,10 +1,13 @@
 package app
 
 import (
+	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
 	"testing"
+
+	"andon/api"
 )
 
 // The preview of a lift promises no call that other corrections may refuse, and does not count on
@@ -37,4 +40,18 @@ func TestAPreviewDoesNotClaimWhoIsOnAList(t *testing.T) {
 	in.printed("block", "user=u-2,u-3", "--reason", "r")
 	in.says(in.printed("except", "c-2", "user=u-2", "--from-scope", "--preview"), "may still be refused by c-1", "list has campaign")
 	in.says(in.printed("except", "c-2", "user=u-2", "--preview"), "only if a key", "--from-scope")
+}
+
+// A restore leaves lists as they are, and says so whether or not it has anything to do.
+func TestARestoreNamesTheListsThatItLeaves(t *testing.T) {
+	in := install(t)
+	in.printed("list", "load", "campaign", writeTemp(t, "users.txt", "u-1\n"), "--dimension", "users", "--reason", "r")
+	in.printed("block", "--list", "campaign", "--reason", "r")
+	var c api.Correction
+	in.command(in.a.OperatorToken, http.MethodGet, "/corrections/c-1", "", &c)
+	in.printed("list", "add", "campaign", "u-2", "--reason", "r")
+	ask := fmt.Sprintf(`{"revision":%d,"reason":"r"}`, c.Revision)
+	if _, _, got := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/restore", in.a.OperatorToken, ask); !strings.Contains(got, "nothing_to_restore") || !strings.Contains(got, "list campaign") {
+		t.Error(got)
+	}
 }

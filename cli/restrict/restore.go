@@ -42,7 +42,7 @@ With --before, --revision or --at:
 return to the corrections of an earlier time, in one step on all gateways. Those that were made
 since are lifted, those that were lifted come back, and changes to the others are undone. It
 needs the same approvals as a lift. Corrections that ended by themselves stay ended, models in
-custody stay there, and revoked keys stay revoked.`,
+custody stay there, and lists, keys and applications stay as they are now.`,
 		Example: `  andon restore c-12 --preview
   andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"
   andon restore --before c-12 --preview
@@ -194,6 +194,6 @@ func (c restorer) printRestored(v *api.Restored, done bool) {
 		c.Printf("  not touched: %s\n", l)
 	}
 	if len(v.Lift)+len(v.Reinstate)+len(v.Change) == 0 {
-		c.Printf("  nothing is different\n")
+		c.Printf("  no correction is different\n")
 	}
 }

@@ -266,12 +266,15 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		c.fleet.Probes.Before(cl.R.Context(), planned.Corrections()...)
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		b := show(s, c.EarliestNow())
+		b, left := show(s, c.EarliestNow()), ""
+		if len(v.Left) > 0 {
+			left = "; a restore does not undo that " + entry.Few(v.Left)
+		}
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) == 0 {
-			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("nothing has changed since revision %d", b.Revision))
+			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("no correction has changed since revision %d", b.Revision)+left)
 		}
 		return core.Wanted{Questions: RestoreQuestions(s, &b), Do: "restore", Subject: "state",
-			Says: restoreSays(s, &b),
+			Says: restoreSays(s, &b) + left,
 			What: b, Reason: ask.Reason, Glass: glass, Tightens: len(b.Lift)+len(b.Change) == 0}, nil
 	})
 	if err != nil {

@@ -161,7 +161,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 			c.RUnlock()
 			seen.back = &back
 			if lifts = back.Lift; len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
-				note(api.NewProblem("nothing_to_restore", "nothing has changed since then"))
+				note(api.NewProblem("nothing_to_restore", "no correction has changed since then"))
 			}
 			for _, cor := range append(slices.Clone(back.Reinstate), back.Change...)[:min(comparedEach, len(back.Reinstate)+len(back.Change))] {
 				add(m.effect(ctx, cor, false), false)

@@ -221,7 +221,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 		if then != nil {
 			back, _ := correct.DiffTo(s, then, c.EarliestNow())
 			if len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
-				return core.Wanted{}, api.NewProblem("nothing_to_restore", "nothing has changed since then")
+				return core.Wanted{}, api.NewProblem("nothing_to_restore", "no correction has changed since then")
 			}
 			if back.Reason = id; !restricted(s, d) {
 				back.Reason = correct.Curtailed(id+": "+ask.Rationale, "")
