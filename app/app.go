@@ -47,7 +47,7 @@ type App struct {
 	log   *slog.Logger
 
 	// OperatorToken is the token of the first operator. It is set by Start, and is "" if this
-	// process has no control plane.
+	// process has no control plane, or that operator was removed.
 	OperatorToken string
 
 	started *config.Config             // as it was read at the start

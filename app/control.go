@@ -157,6 +157,12 @@ func (a *App) operator() error {
 		a.OperatorToken = token
 		return nil
 	}
+	if !a.dev && a.control.OperatorRemoved(firstOperator) { // another administrator remains, who can be readmitted
+		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			a.log.Warn("cannot delete the token of the operator who was removed; it no longer works", "file", name, "error", err)
+		}
+		return nil
+	}
 	token, created, err := a.control.EnsureOperator(firstOperator)
 	if err == nil && !created {
 		a.log.Warn("the operator token was lost: made a new one", "file", name)

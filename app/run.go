@@ -117,7 +117,9 @@ func printControl(a *App, out io.Writer) {
 	if a.reports != "" {
 		fmt.Fprintf(out, "reports   %s\n", a.reports)
 	}
-	fmt.Fprintf(out, "operator token in %s\n", a.cfg.Layout().OperatorToken())
+	if a.OperatorToken != "" {
+		fmt.Fprintf(out, "operator token in %s\n", a.cfg.Layout().OperatorToken())
+	}
 	if a.cfg.Control.TLS.Mode == "auto" {
 		fmt.Fprintf(out, "certificate of its authority, for --ca, in %s\n", a.cfg.Layout().CA()+".crt")
 	}

@@ -74,3 +74,6 @@ func (c *Control) StatusPages() *statuspages.Service { return c.statusPages }
 
 // Source returns the address or network that a request comes from, behind the trusted proxies.
 func (c *Control) Source(r *http.Request) string { return c.operators.Logins.Source(r) }
+
+// OperatorRemoved reports whether an operator with the name was removed, and no other has it.
+func (c *Control) OperatorRemoved(name string) bool { return c.operators.Removed(name) }

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -78,6 +79,13 @@ func (c *Service) EnsureOperator(name string) (token string, created bool, err e
 		return "", false, nil
 	}
 	return token, true, nil
+}
+
+// Removed reports whether an operator with the name was removed, and no other has it.
+func (c *Service) Removed(name string) bool {
+	c.RLock()
+	defer c.RUnlock()
+	return OperatorNamed(c.State, name) == nil && slices.ContainsFunc(c.State.OperatorList, func(id string) bool { return c.State.Operators[id].Name == name })
 }
 
 // ReplaceToken gives an operator a new token if the old one is lost. The old one becomes
