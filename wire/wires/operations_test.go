@@ -1,6 +1,7 @@
 package wires
 
 import (
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -90,6 +91,30 @@ func TestGeminiListsTheMethodsOfModels(t *testing.T) {
 	for _, row := range strings.Fields("/models/{model}:generateContent /models/{model}:predict /tunedModels/{model}:countTokens") {
 		if !slices.Contains(gemini.Routes(), "POST "+row) {
 			t.Errorf("Routes lacks POST %s, so no test of every route sees it", row)
+		}
+	}
+}
+
+// A stop keeps a caller from fetching stored output only on routes with Answers.
+func TestRoutesThatFetchSayWhetherItIsOutput(t *testing.T) {
+	const file = "testdata/without-output.txt"
+	data, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed, met := strings.Split(strings.TrimSpace(string(data)), "\n"), map[string]bool{}
+	everyRoute(t, func(row string, w wire.Wire, rt wire.Route) {
+		if rt.Op != wire.OpStored || rt.Answers || rt.Upgrade || !strings.HasPrefix(row, "GET ") {
+			return
+		}
+		row = w.Name() + " " + row
+		if met[row] = true; !slices.Contains(listed, row) {
+			t.Errorf("%q is served while its model is stopped: give it Answers if it can return a model's output, else add it to %s", row, file)
+		}
+	})
+	for _, row := range listed {
+		if !met[row] {
+			t.Errorf("%s is no such route: remove it from %s", row, file)
 		}
 	}
 }
