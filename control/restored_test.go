@@ -154,6 +154,19 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 		t.Errorf("roles after the next restore: %s", got)
 	}
 
+	// Two restores of one backup give the same id to two operators.
+	restore(old)
+	pat := w.hire("pat", "viewer")
+	w.good(w.token, "DELETE", "/operators/"+pat.ID+"?reason=left", "", nil)
+	restore(old)
+	var quinn api.NamedOperator
+	if w.good(w.token, "POST", "/operators", `{"name":"quinn","roles":["responder"]}`, &quinn); quinn.ID != pat.ID {
+		t.Fatal("the ids differ: nothing is tested")
+	}
+	restore(backup())
+	w.fails("unauthenticated", pat.Token, "GET", "/points", "")
+	w.good(quinn.Token, "GET", "/points", "", nil)
+
 	// The administrator who has removed the first one is not in the backup.
 	w.good(w.hire("eve", "administrator").Token, "DELETE", "/operators/op-1?reason=left", "", nil)
 	restore(old)
@@ -162,9 +175,11 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 	}
 
 	must(t, os.Remove(file))
-	restore(old)
-	if w.restart(); recovered().AccessKnown {
-		t.Error("the missing file goes unnoticed")
+	for range 2 { // the second time there is a file, which is younger than the backup
+		restore(old)
+		if w.restart(); recovered().AccessKnown {
+			t.Error("the missing revocations go unnoticed")
+		}
 	}
 }
 

@@ -127,7 +127,7 @@ func accessSince(l *api.RecoveredList) string {
 		says = strings.Join(l.AccessLeft, ", ") + " had lost access since the backup and HAS IT AGAIN: add another administrator, then take it away; " + says
 	}
 	if !l.AccessKnown {
-		says += "; the file of revocations was missing or incomplete: take access away again from operators, API tokens and gateways that lost it since"
+		says += "; the file of revocations does not cover all the time since: take access away again from operators, API tokens and gateways that lost it since"
 	}
 	return says
 }

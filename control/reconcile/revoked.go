@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/control/certs"
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/operators"
@@ -32,16 +32,18 @@ type revocation struct {
 	At    time.Time `json:"at"`
 	Again bool      `json:"again,omitzero"` // it repeats an earlier one, after a restore
 
-	ID      string   `json:"id"` // of the operator, token or credential
-	Gateway string   `json:"gateway,omitempty"`
-	Roles   []string `json:"roles,omitempty"`        // that are left
-	Token   string   `json:"token_sha256,omitempty"` // of the new token
+	ID      string    `json:"id"`               // of the operator, token or credential
+	Created time.Time `json:"created,omitzero"` // of that: after two restores of one backup, two can have the same id
+	Gateway string    `json:"gateway,omitempty"`
+	Roles   []string  `json:"roles,omitempty"`        // that are left
+	Token   string    `json:"token_sha256,omitempty"` // of the new token
 }
 
-// Types of notes about a restore, which stand among the revocations.
+// Types of notes, which stand among the revocations.
 const (
+	noteBegun    = "file.begun" // it has all revocations after the ledger's entry of this time
 	noteRestored = "restore.begun"
-	noteMissing  = "restore.incomplete" // the file was missing, or not all of it could be read
+	noteMissing  = "restore.incomplete" // the file is younger than the backup, or not all of it could be read
 	noteFailed   = "restore.failed"     // a revocation could not be repeated
 )
 
@@ -59,20 +61,23 @@ var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken,
 // OpenRevocations opens the file of revocations. If the ledger comes from a backup, it repeats
 // those that the ledger lacks, and ends all sessions and join tokens.
 func (c *Service) OpenRevocations(ctx context.Context) {
-	_, missing := os.Stat(c.Cfg.Revocations)
 	set, others, err := order.OpenErasures(c.Cfg.Revocations, c.orderKeys())
 	if err != nil { // what follows is then remembered until the next start
 		c.revocationsFailed(err)
 		set, _, _ = order.OpenErasures("", nil)
-	} else if f, err := os.OpenFile(c.Cfg.Revocations, os.O_WRONLY|os.O_CREATE, 0o600); err == nil { // an empty file shows that nothing has ended
-		f.Close()
 	}
-	if c.revocations = set; c.Cfg.Restored == "" {
+	c.revocations = set
+	stored := c.storedRevocations()
+	begun := slices.IndexFunc(stored, func(r revocation) bool { return r.Type == noteBegun })
+	if begun < 0 {
+		c.keepRevocation(revocation{Type: noteBegun, At: c.State.Last})
+	}
+	if c.Cfg.Restored == "" {
 		return
 	}
 	at := c.State.Restored.Reserved
 	c.keepRevocation(revocation{Type: noteRestored, At: at})
-	if missing != nil || err != nil || others > 0 {
+	if begun < 0 || stored[begun].At.After(c.backupEnds) || others > 0 {
 		c.keepRevocation(revocation{Type: noteMissing, At: at, Seq: 1})
 	}
 	for _, r := range c.lackedRevocations(ctx) {
@@ -101,8 +106,24 @@ func (c *Service) NoteRevocations(entries []ledger.Entry) {
 			continue
 		}
 		r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, e.Actor == core.System && bytes.Contains(e.Body, []byte(repeated))
+		r.Created = r.subjectCreated(c.State) // no other command runs, so the state can be read
 		c.keepRevocation(r)
 	}
+}
+
+// subjectCreated returns when the operator, token or credential with the revocation's id was created;
+// zero if there is none.
+func (r *revocation) subjectCreated(s *state.State) time.Time {
+	if op := s.Operators[r.ID]; op != nil {
+		return op.Created
+	}
+	if k := s.People.ByID[r.ID]; k != nil {
+		return k.Made
+	}
+	if i := slices.IndexFunc(s.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == r.ID }); i >= 0 {
+		return s.Join.CredList[i].Issued
+	}
+	return time.Time{}
 }
 
 func (c *Service) keepRevocation(r revocation) {
@@ -168,7 +189,7 @@ func (c *Service) revocationsFailed(err error) {
 	c.Log.Warn("ended access is not recorded outside of the data folder: restoring an older backup would give it back. Set control.erasures to a file in a writable folder", "file", c.Cfg.Revocations, "error", err)
 }
 
-// lackedRevocations returns the last revocation of each type and subject, if the ledger lacks it;
+// lackedRevocations returns the last revocation of each type and subject, if the ledger has the subject and lacks it;
 // the oldest first.
 func (c *Service) lackedRevocations(ctx context.Context) []revocation {
 	subject := func(r revocation) [2]string {
@@ -177,12 +198,15 @@ func (c *Service) lackedRevocations(ctx context.Context) []revocation {
 		}
 		return [2]string{r.Type, r.ID}
 	}
-	all, last := c.storedRevocations(), map[[2]string]time.Time{}
+	all := slices.DeleteFunc(c.storedRevocations(), func(r revocation) bool {
+		return !slices.Contains(revoking, r.Type) || r.Created.IsZero() || !r.Created.Equal(r.subjectCreated(c.State))
+	})
+	last := map[[2]string]time.Time{}
 	for _, r := range all {
 		last[subject(r)] = r.At
 	}
 	return slices.DeleteFunc(all, func(r revocation) (has bool) {
-		if !slices.Contains(revoking, r.Type) || r.At.Before(last[subject(r)]) {
+		if r.At.Before(last[subject(r)]) {
 			return true
 		}
 		c.Cfg.Log.Read(ctx, r.Seq, min(r.Seq+1, c.Cfg.Log.Size()), func(e ledger.Entry) error { // one that cannot be read is repeated

@@ -4,6 +4,7 @@ package reconcile
 
 import (
 	"sync/atomic"
+	"time"
 
 	"andon/api"
 	"andon/bus"
@@ -27,6 +28,7 @@ type Service struct {
 	retention   *retention.Service
 	trust       *trust.Service
 	revocations *order.Erasures // nil: they are not stored
+	backupEnds  time.Time       // of the last entry of a ledger that was restored before this start
 	heldLists   heldLists       // has its own lock
 	Listening   atomic.Int64    // when messages from gateways were first accepted, in Unix ns; 0: not yet
 }

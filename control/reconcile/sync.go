@@ -23,6 +23,7 @@ func (c *Service) ReserveIDs(why string) error {
 	if why == "" {
 		return nil
 	}
+	c.backupEnds = c.State.Last
 	_, err := c.Execute(context.Background(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
 		return []core.Draft{{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: why}}}, nil
 	})
