@@ -172,7 +172,7 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	hint := cmd.CommandPath() + " --help"
 	if name, unknown := strings.CutPrefix(err.Error(), "unknown flag: --"); unknown {
 		if IsDimension(name) && strings.Contains(cmd.Long+cmd.Example, " "+name+"=") { // the command takes it as an argument
-			hint = name + "=" + c.valueOf("--"+name)
+			hint = name + "=" + valueOf(c.Args, "--"+name)
 		} else if like := likeFlags(cmd, name); len(like) > 0 {
 			hint = strings.Join(like, ", or ")
 		}
@@ -181,13 +181,13 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 }
 
 // valueOf returns the value that was typed for a flag, or a placeholder.
-func (c *Command) valueOf(flag string) string {
-	for i, arg := range c.Args {
+func valueOf(args []string, flag string) string {
+	for i, arg := range args {
 		if value, ok := strings.CutPrefix(arg, flag+"="); ok {
 			return value
 		}
-		if arg == flag && i+1 < len(c.Args) && !strings.HasPrefix(c.Args[i+1], "-") {
-			return c.Args[i+1]
+		if arg == flag && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
+			return args[i+1]
 		}
 	}
 	return "VALUE"
