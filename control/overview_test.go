@@ -54,6 +54,13 @@ func overviewWorld(t *testing.T) (*world, map[string]string) {
 	return w, tok
 }
 
+func TestStatusWarnsIfPagesReachNoOne(t *testing.T) {
+	w, _ := overviewWorld(t)
+	if got := jsonText(w.waiting("alerts")); !strings.Contains(got, "reach com") || !strings.Contains(got, "control.alerts") {
+		t.Error(got)
+	}
+}
+
 func TestOverview(t *testing.T) {
 	w, tok := overviewWorld(t)
 	var o api.Overview

@@ -62,14 +62,15 @@ type Page struct {
 // Wakes reports whether the page counts towards the limit.
 func (p *Page) Wakes() bool { return !p.Morning.IsZero() && !p.Held }
 
+// text says whom the page is for. The ledger does not know whether it was sent, or has arrived.
 func (p *Page) text() string {
 	switch {
 	case p.Held:
 		return "held for the morning message of " + p.Roster
 	case p.InsteadOf != "":
-		return "paged " + p.Person + " instead of " + p.InsteadOf + ", who was woken twice tonight"
+		return "a page is due for " + p.Person + " instead of " + p.InsteadOf + ", who has reached the limit of pages for tonight"
 	}
-	return "paged " + p.Person
+	return "a page is due for " + p.Person
 }
 
 // addressed puts whom a message is for before it.

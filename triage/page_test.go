@@ -2,6 +2,7 @@ package triage
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -169,4 +170,13 @@ func TestTheOwnerOfAPoorSourceGetsATask(t *testing.T) {
 	}
 	judge(2, "benign")
 	d.told("right in 0 of its last 10")
+}
+
+func TestTheLedgerDoesNotSayThatAPageArrived(t *testing.T) {
+	for _, p := range []Page{{Person: "ann"}, {Person: "ann", InsteadOf: "bea"}} {
+		text := (&Told{Case: "t-1", Pages: []Page{p}}).Text()
+		if !strings.Contains(text, "due for ann") || strings.Contains(text, "paged") || strings.Contains(text, "woken") {
+			t.Error(text)
+		}
+	}
 }

@@ -215,7 +215,39 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		}
 		out = append(out, t)
 	}
+	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, state.AlertPage) }) {
+		if people := m.withoutContact(); len(people) > 0 {
+			out = append(out, api.WaitingItem{Kind: "alerts", Do: "andon alerts --help", Route: "GET /api/v1/alerts",
+				Says: "pages may not reach " + strings.Join(people, ", ") + " (on call): add an endpoint with the event page to control.alerts, or to the plan a contact of that name that Andon can send to"})
+		}
+	}
 	return out, err
+}
+
+// withoutContact returns the first person on call of each roster, unless a channel of their contact works as far as is known.
+func (m *maker) withoutContact() (people []string) {
+	if m.current.Plan == nil {
+		return nil
+	}
+	for _, r := range m.duty.Rosters {
+		if len(r.OnCall) > 0 && !slices.Contains(people, r.OnCall[0]) {
+			people = append(people, r.OnCall[0])
+		}
+	}
+	named := false
+	for i := range m.current.Plan.Contacts {
+		named = named || slices.Contains(people, m.current.Plan.Contacts[i].Name)
+	}
+	var got api.ContactList
+	if named && m.read("/contacts", &got) != nil {
+		return nil
+	}
+	for _, c := range got.Contacts {
+		if slices.ContainsFunc(c.Channels, func(x api.ContactChannel) bool { return x.Kind != "phone" && x.Trouble == "" }) {
+			people = slices.DeleteFunc(people, func(name string) bool { return name == c.Name })
+		}
+	}
+	return people
 }
 
 // gateways are gateways in trouble.
