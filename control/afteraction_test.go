@@ -3,6 +3,7 @@ package control
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -51,7 +52,13 @@ func TestAnAfterActionReview(t *testing.T) {
 		!strings.Contains(v.Delays[0].WaitedFor, "t-1") || !strings.Contains(v.Plan.YAML, "threats:") || len(v.Plan.Problems) > 0 {
 		t.Errorf("at containment: %s", jsonText(v))
 	}
-	w.step("i-1/status", `{"to":"resolved"}`)
+	w.clock.advance(1500 * time.Millisecond)
+	if in := w.step("i-1/status", `{"to":"resolved"}`); !strings.Contains(strings.Join(in.Warnings, "\n"), "in force: c-1") {
+		t.Errorf("resolved while c-1 is in force: %q", in.Warnings)
+	}
+	if all := w.afterAction("i-1").Durations; math.Mod(*all[len(all)-1].Seconds, 1) == 0 {
+		t.Errorf("the end is cut to seconds: %s", jsonText(all))
+	}
 	w.step("i-1/close", `{"reason":"resolved","owners":{"c-1":"ann"}}`) // the review does not stand in its way
 	w.bad(409, "out_of_order", "POST", at+"/complete", `{}`)
 	w.bad(422, "invalid_field", "POST", at+"/complete", `{"waive":"no time"}`)

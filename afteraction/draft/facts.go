@@ -25,6 +25,7 @@ type Facts struct {
 	Measured measure.Incident
 	Limits   measure.Thresholds
 	Ended    time.Time // when it was resolved, or else closed
+	Closed   time.Time
 
 	Timeline  []Entry // in the order of their times
 	Truncated bool
@@ -46,6 +47,7 @@ type Facts struct {
 	Plan    *plan.Plan // in force; nil: there is none
 	Then    *plan.Plan // has the threats that were in force when it was opened; nil: there was no plan
 	Now     time.Time
+	System  string // the actor that stands for Andon itself
 }
 
 // Entry is an entry of the timeline.

@@ -113,3 +113,50 @@ func TestNoticesSayWhoWasToldAndWhoWasNot(t *testing.T) {
 	has(t, flow(v.Unanswered), "n-2", "never released")
 	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "tell" })].Note, "customers")
 }
+
+func TestADraftThatAndonReplacedIsNotUnanswered(t *testing.T) {
+	f := late(t, stopLarge)
+	f.System, f.Notices[0].WrittenAt = "control", minute(139)
+	old := f.Notices[0]
+	old.ID, old.WrittenAt, old.ReleasedAt = "n-9", minute(135), time.Time{}
+	f.Notices = append(f.Notices, old)
+	for by, listed := range map[string]bool{"control": false, "op-1": true} {
+		f.Notices[1].WithdrawnBy = by
+		if got := flow(Make(f).Unanswered); strings.Contains(got, "n-9") != listed {
+			t.Errorf("withdrawn by %s: %s", by, got)
+		}
+	}
+}
+
+func TestTheStatusResolvedEndsNoRestriction(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Ended = minute(150)
+	waited := func(v *api.AfterAction) bool {
+		return slices.ContainsFunc(v.Delays, func(d api.Delay) bool { return d.WaitedFor == "bea" })
+	}
+	v := Make(f)
+	whole := v.Durations[len(v.Durations)-1]
+	if has(t, whole.Says, "last restriction"); *whole.Seconds != 290*60 || !waited(v) {
+		t.Errorf("%v s, %+v", *whole.Seconds, v.Delays)
+	}
+
+	f.Measured.Restrictions[0].Until = time.Time{}
+	v = Make(f)
+	whole = v.Durations[len(v.Durations)-1]
+	if has(t, whole.Says+whole.Note, "resolved", "still in force"); !waited(v) {
+		t.Errorf("%+v", v.Delays)
+	}
+	if f.Closed = minute(160); waited(Make(f)) {
+		t.Error("a gap after the closing is a delay")
+	}
+}
+
+func TestEveryDurationNamesItsStartAndEnd(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Measured.Started = minute(-5)
+	for _, d := range Make(f).Durations {
+		if _, rest, _ := strings.Cut(d.Says, "from "); !strings.Contains(rest, " to ") && !strings.Contains(rest, " until ") {
+			t.Error(d.Says)
+		}
+	}
+}

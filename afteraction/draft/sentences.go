@@ -273,8 +273,8 @@ func (f *Facts) told() (out []api.Sentence) {
 // maxNamed is how many contacts are named for one notice.
 const maxNamed = 5
 
-// unanswered lists the notices that are still held, that were withdrawn, or that a contact has
-// not acknowledged. Last messages ask for no answer.
+// unanswered lists the notices that are still held, that were withdrawn (unless Andon replaced them), or
+// that a contact has not acknowledged. Last messages ask for no answer.
 func (f *Facts) unanswered() (out []api.Sentence) {
 	for i := range f.Notices {
 		n := &f.Notices[i]
@@ -288,6 +288,9 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 		}
 		failed := n.Totals != nil && n.Totals.Failed > 0
 		switch {
+		case n.WithdrawnBy != "" && n.WithdrawnBy == f.System && slices.ContainsFunc(f.Notices, func(x notice.Notice) bool {
+			return x.ID != n.ID && x.Audience == n.Audience && x.Thread == n.Thread && x.WrittenAt.After(n.WrittenAt)
+		}): // a later notice took its place
 		case n.WithdrawnBy != "":
 			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."})
 		case n.Waits():
@@ -308,9 +311,9 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 	return out
 }
 
-// refused lists the refused commands of the operators who took part, until the incident ended.
+// refused lists the refused commands of the operators who took part, until the response ended.
 func (f *Facts) refused() (out []api.Sentence) {
-	took := map[string]bool{}
+	took, end := map[string]bool{}, f.responseEnd()
 	for _, r := range f.Roles {
 		took[r.Operator] = true
 	}
@@ -321,7 +324,7 @@ func (f *Facts) refused() (out []api.Sentence) {
 		if f.Row.State == afteraction.Complete && r.At.After(f.Row.CompletedAt) {
 			continue // it changed nothing, so it does not change a completed review
 		}
-		if took[r.By] && (f.Ended.IsZero() || !r.At.After(f.Ended)) {
+		if took[r.By] && (end.IsZero() || !r.At.After(end)) {
 			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + strings.ReplaceAll(r.Code, "_", " ") + "."}
 			if len(r.Others) > 0 {
 				s.Text += " It may have been meant for another incident that was open then: " + words.Either(r.Others) + "."

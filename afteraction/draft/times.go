@@ -73,7 +73,7 @@ func (f *Facts) durations() (out []api.Lasted) {
 	ordered, began := moment{note: "nothing was restricted"}, moment{note: "nothing was restricted"}
 	effect, restored := moment{note: "no gateway has confirmed it"}, moment{note: "a restriction is still in force"}
 	probed, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was sent"}
-	verified, how := moment{note: "not all gateways have confirmed it, and no affected request was counted"}, ""
+	verified, how := moment{note: "not all gateways have confirmed it, and no affected request was counted"}, "until it was confirmed"
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]
 		if ordered = (moment{at: r.Ordered}); r.Effect != nil {
@@ -103,26 +103,53 @@ func (f *Facts) durations() (out []api.Lasted) {
 			told, whom = moment{at: n.ReleasedAt}, n.ID+", to "+n.Whom()
 		}
 	}
-	start, end := signal, f.entered("resolved_at", f.Ended, "it has not ended")
+	start, since := signal, "from the first signal"
 	if start.at.IsZero() && !detected.at.IsZero() {
-		start = moment{detected.at, "counted from the detection: there was no signal"}
+		start, since = moment{detected.at, "there was no signal"}, "from the detection"
 	}
-	if end.at.IsZero() && !restored.at.IsZero() {
-		end = moment{restored.at, "until the last restriction ended: it is not marked as resolved"}
+	whole := between("whole", since+" until the incident was resolved or closed", start, f.entered("resolved_at", f.Ended, "it has not ended"))
+	switch toLast := since + " to the end of the last restriction"; {
+	case !began.at.IsZero() && restored.at.IsZero():
+		whole = noting(whole, restored.note)
+	case restored.at.IsZero() || restored.at.Before(f.Ended):
+	case f.Ended.IsZero():
+		whole = between("whole", toLast, start, moment{restored.at, "it is not marked as resolved"})
+	default:
+		if whole = between("whole", toLast, start, restored); restored.at.After(f.Ended) {
+			whole = noting(whole, "the incident was resolved or closed "+afteraction.Span(restored.at.Sub(f.Ended))+" earlier")
+		}
 	}
-	detect := between("detect", "to detect", signal, detected)
+	detect := between("detect", "to detect, from the first signal to the detection", signal, detected)
 	if !in.Started.IsZero() { // as in the metrics
 		started := f.entered("started_at", in.Started, "")
-		out = append(out, between(toSignal, "to the first signal", started, signal))
-		detect = noting(between("detect", "to detect", started, detected), "from started_at")
+		out = append(out, between(toSignal, "from the start of the incident to the first signal", started, signal))
+		detect = between("detect", "to detect, from the start of the incident to the detection", started, detected)
 		if in.Started.After(in.Detected) {
 			detect = noting(detect, "started_at is later than the detection")
 		}
 	}
-	return append(out, detect, between("decide", "to decide", detected, ordered), between("effect", "to take effect", ordered, effect),
-		noting(between("verify", "to verify", ordered, verified), how),
-		between("probe", "until probes found it effective", ordered, probed), noting(between("tell", "to the first notice", ordered, told), whom),
-		noting(between("restore", "restricted", began, restored), f.within(began.at)...), between("whole", "from the first signal to the end", start, end))
+	return append(out, detect, between("decide", "to decide, from the detection to the first restriction", detected, ordered),
+		between("effect", "to take effect, from the first restriction until the gateways enforced it", ordered, effect),
+		between("verify", "to verify, from the first restriction "+how, ordered, verified),
+		between("probe", "from the first restriction until probes found it effective", ordered, probed),
+		noting(between("tell", "from the first restriction to the release of the first notice", ordered, told), whom),
+		noting(between("restore", "restricted, from the start of the first restriction to the end of the last", began, restored), f.within(began.at)...), whole)
+}
+
+// responseEnd returns when the response ended; zero if it goes on. It goes on after the status resolved
+// while a restriction is in force, but not after the incident is closed: what stays then has an owner.
+func (f *Facts) responseEnd() time.Time {
+	from, until := f.Measured.Restricted(f.Now)
+	if f.Ended.IsZero() || from.IsZero() {
+		return f.Ended
+	}
+	if until.IsZero() || !f.Closed.IsZero() && f.Closed.Before(until) {
+		until = f.Closed
+	}
+	if until.IsZero() || until.After(f.Ended) {
+		return until
+	}
+	return f.Ended
 }
 
 // noting adds to the note of a duration, unless that is unknown.
@@ -177,16 +204,17 @@ func (f *Facts) exposure() api.Exposed {
 // longestGaps is how many delays a review names.
 const longestGaps = 3
 
-// delays returns the longest gaps between two steps, until the incident ended. Further signals and
+// delays returns the longest gaps between two steps, until the response ended. Further signals and
 // reminders are no steps: they do not end a wait.
 func (f *Facts) delays() (out []api.Delay) {
 	var before *Entry
+	end := f.responseEnd()
 	for i := range f.Timeline {
 		e := &f.Timeline[i]
 		if before != nil && hasPrefix(e, "signal.", "paging.", "trigger.updated", "approval.lapsed", "run.alarmed") {
 			continue
 		}
-		if !f.Ended.IsZero() && e.When().After(f.Ended) {
+		if !end.IsZero() && e.When().After(end) {
 			break
 		}
 		if before != nil && e.When().After(before.When()) {

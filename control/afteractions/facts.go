@@ -188,6 +188,9 @@ func endOf(in *incident.Incident) time.Time {
 		return time.Time{}
 	}
 	t, _ := in.Time("resolved_at")
+	if t.Auto && t.At.Truncate(time.Second).Equal(t.Value) { // the value is cut to seconds
+		return t.At
+	}
 	return cmp.Or(t.Value, in.ClosedAt)
 }
 
@@ -217,6 +220,9 @@ func (g *gatherer) addIncident() {
 	in, b := g.incident, g.s.Book()
 	g.Severity, g.TLP, g.Measured = in.Severity, in.Marking.Label(), *measures.IncidentFacts(g.s, in, g.Now)
 	g.Ended = endOf(in)
+	if in.Status == incident.StatusClosed {
+		g.Closed = in.ClosedAt
+	}
 	for _, r := range in.Roles {
 		r.Operator = g.s.NameOf(r.Operator)
 		g.Roles = append(g.Roles, r)
@@ -324,6 +330,7 @@ func (g *gatherer) threads() []string {
 }
 
 func (g *gatherer) addNotices() {
+	g.System = state.System
 	for _, thread := range g.threads() {
 		for _, n := range g.s.Notices.Of(thread) {
 			one := *n

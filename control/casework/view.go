@@ -2,6 +2,7 @@ package casework
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -79,11 +80,32 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 			c.addContents(&v, r, f, early)
 		}
 	}
+	if in.Status == incident.StatusResolved {
+		v.Warnings = append(v.Warnings, stillInForce(v.Corrections)...)
+	}
 	v.Version, v.Viewers = in.Entries[len(in.Entries)-1], c.Hub.Viewers(in.ID)
 	if in.Status != incident.StatusClosed {
 		v.Missing = b.Open(in, nil, factsOf(s, in, early))
 	}
 	return v
+}
+
+// stillInForce warns of the corrections that a resolved incident still has in force.
+func stillInForce(all []api.IncidentCorrection) []string {
+	const named = 5
+	var ids []string
+	for _, x := range all {
+		if x.State == "active" {
+			ids = append(ids, x.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	if len(ids) > named {
+		ids = append(ids[:named], "and more")
+	}
+	return []string{"the status resolved lifts nothing; still in force: " + strings.Join(ids, ", ")}
 }
 
 // addContents adds to the view of an incident what the reader may see in f: that incident itself, or
