@@ -82,12 +82,15 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	if get("/corrections/c-1", &later); later.First == nil || later.First.Revision != made.Revision || *later.First.TimeToEffect != *made.TimeToEffect || later.First.Points[0].Cut != 2 {
 		t.Errorf("%+v, at first %+v", later.First, made.First)
 	}
-	in.says(in.printed("corrections", "c-1"), "2 running requests when it was applied")
+	in.says(in.printed("corrections", "c-1"), "2 running requests when it was applied, including those of c-2")
 	responder.opens("/corrections/c-1").reads("2 running requests were cut")
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.State == "done" })
 	responder.opens("/corrections/c-1").reads("Where it was in force", "2 running requests were cut").misses("; given back to")
+	if out := in.printed("corrections", "c-1"); strings.Contains(out, "effective:\n") {
+		t.Error(out)
+	}
 }
 
 func TestAStopWithTheDefaultFallbackSaysWhatCallersGet(t *testing.T) {

@@ -94,7 +94,9 @@ func TestManyReportsShareFewCases(t *testing.T) {
 	_, token := w.outsider("bob", "responder")
 	w.ok(201, "POST", "/incidents", `{"title":"secret","cases":["t-1"],"marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}}}`, nil)
 	responder := []string{"Authorization", "Bearer " + token}
-	w.bad(404, "not_found", "GET", "/reports/"+last.ID(), "", responder...)
+	if p := w.bad(404, "not_found", "GET", "/reports/"+last.ID(), "", responder...); p.Hint != "andon reports ls" {
+		t.Errorf("%+v", p)
+	}
 	if w.ok(200, "GET", "/reports", "", &first, responder...); first.Total != 0 {
 		t.Errorf("%d reports of a secret incident are listed", first.Total)
 	}

@@ -108,6 +108,9 @@ func (c *command) printNotice(n *api.Notice) error {
 	if len(n.Deliveries) > 0 {
 		rows := [][]string{{"CONTACT", "CHANNEL", "STATE", "SINCE", "PHONE", "NOTE"}}
 		for _, d := range n.Deliveries[:min(len(n.Deliveries), maxRows)] {
+			if d.State == notice.Answered && d.Cause != "" { // an operator recorded it; the channel is not known
+				d.Channel = "-"
+			}
 			rows = append(rows, []string{d.Contact, d.Channel, d.State, term.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
 		}
 		term.Table(c.Stdout, rows)

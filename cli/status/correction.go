@@ -170,7 +170,11 @@ func (p correctionPage) effect() {
 			cut += int64(g.Cut)
 		}
 		if cut > 0 {
-			p.row("cut", term.Plural(cut, "running request")+" when it was applied")
+			text := term.Plural(cut, "running request") + " when it was applied"
+			if len(v.Held) > 0 {
+				text += ", including those of " + strings.Join(v.Held, ", ")
+			}
+			p.row("cut", text)
 		}
 	}
 	switch {
@@ -194,7 +198,7 @@ func (p correctionPage) probes() {
 	}
 	p.row("probes", verifiedWords(found, p.now))
 	for _, g := range found.Points {
-		parts := []string{g.Name, g.Wire, term.Verdict(g.State) + ":", cmp.Or(g.Affected, g.Why)}
+		parts := []string{g.Name, g.Wire, strings.TrimSuffix(term.Verdict(g.State)+": "+cmp.Or(g.Affected, g.Why), ": ")}
 		if g.Via == "itself" {
 			parts = append(parts, "(it called itself)")
 		}

@@ -56,7 +56,7 @@ func (c *Command) PrintAct(a *Act) {
 			note = " (does not count any more)"
 		}
 		if x.Note != "" {
-			note += " (" + strings.ToUpper(x.Note[:1]) + x.Note[1:] + ")"
+			note += " (" + strings.NewReplacer("made by ", "account created by ", " before", " earlier").Replace(x.Note) + ")"
 		}
 		if x.Reason != "" {
 			note = ": " + x.Reason + note

@@ -2,6 +2,7 @@ package notices_test
 
 import (
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -154,6 +155,11 @@ func TestWhoHasNotAnsweredIsListedWithThePhoneNumber(t *testing.T) {
 
 	w.do(200, "POST "+link, "", nil)
 	w.do(200, "POST /notices/n-1/answers", `{"contact":"globex-desk","note":"by phone"}`, &n)
+	if !slices.ContainsFunc(n.Deliveries, func(d api.NoticeDelivery) bool {
+		return d.Contact == "globex-desk" && strings.HasSuffix(d.Cause, ": by phone")
+	}) {
+		t.Errorf("the note is not shown: %+v", n.Deliveries)
+	}
 	if w.says("/notices/unanswered", `"contacts":[]`); n.State != "answered" {
 		t.Errorf("%+v", n)
 	}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -122,6 +123,12 @@ func (c *Service) view(n *notice.Notice, most int) (v api.Notice, err error) {
 		NextUpdate: n.NextUpdate, Run: n.Run, WrittenAt: n.WrittenAt, ReleasedAt: n.ReleasedAt, Withdrawn: n.WithdrawnAs, Recipients: n.Count, Totals: delivery.Count(all)}
 	c.RLock()
 	paused := c.paused()
+	recorded := map[string]string{} // by contact: an answer that an operator has entered
+	for _, a := range n.Answers {
+		if a.Channel == "" {
+			recorded[a.Contact] = strings.TrimSuffix("recorded by "+c.State.NameOf(a.By)+": "+a.Note, ": ")
+		}
+	}
 	for v.WrittenBy = c.State.NameOf(n.WrittenBy); len(v.ReleasedBy) < len(n.ReleasedBy); {
 		v.ReleasedBy = append(v.ReleasedBy, c.State.NameOf(n.ReleasedBy[len(v.ReleasedBy)]))
 	}
@@ -151,7 +158,9 @@ func (c *Service) view(n *notice.Notice, most int) (v api.Notice, err error) {
 				continue
 			}
 			x := viewDelivery(&all[i], r, dir)
-			if x.Cause == "" && n.Waits() {
+			if x.State == notice.Answered {
+				x.Cause = recorded[x.Contact]
+			} else if x.Cause == "" && n.Waits() {
 				x.Cause = c.trouble(x.Contact, &all[i].Channels[r.Channel])
 			} else if x.State == notice.Queued && paused != "" {
 				x.Cause = "notices are paused: " + paused

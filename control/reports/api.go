@@ -60,7 +60,9 @@ func (c *Service) getReport(cl *core.Call) error {
 	r := s.Reports.Get(id)
 	if r == nil || !s.Book().SeesCase(fleet.ReaderOf(s, cl.Op), CaseOf(s, r)) {
 		c.RUnlock()
-		return api.NewProblem("not_found", "there is no report "+strconv.Quote(api.Short(id)))
+		p := api.NewProblem("not_found", "there is no report "+strconv.Quote(api.Short(id)))
+		p.Hint = "andon reports ls"
+		return p
 	}
 	v := view(s, r)
 	c.RUnlock()
