@@ -61,6 +61,7 @@ type fleet struct {
 	api     *client.Client
 	callers *http.Client
 	key     string // of the org acme
+	blocked string // key that a correction refuses
 	limited string // key of an org whose users have a limit
 
 	empty footprint    // of the control plane before the load
@@ -185,7 +186,11 @@ func (f *fleet) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	f.key, f.limited = key.Secret, limited.Secret
+	blocked, err := post[api.Key](ctx, f, "/keys", `{"org":"acme"}`)
+	if err != nil {
+		return err
+	}
+	f.key, f.limited, f.blocked = key.Secret, limited.Secret, blocked.Secret
 	if err := f.loadList(ctx, "first"); err != nil {
 		return err
 	}
@@ -193,6 +198,7 @@ func (f *fleet) prepare(ctx context.Context) error {
 		`"kind":"rate","params":{"metric":"requests","limit":100000,"window":"1m","per":"user"},"scope":{"orgs":["initech"]}`,
 		`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["` + marker + `"],"action":"block"}},"scope":{"models":["` + model + `"]}`,
 		`"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]}`,
+		`"kind":"access","params":{"mode":"block"},"scope":{"keys":["` + blocked.ID + `"]}`,
 	} {
 		if _, err := post[struct{}](ctx, f, "/corrections", `{%s,"reason":"soak test"}`, c); err != nil { // there is no gateway to wait for
 			return err

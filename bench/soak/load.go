@@ -28,6 +28,7 @@ type load struct {
 func (f *fleet) loads() []*load {
 	return []*load{
 		{name: fmt.Sprint(callsEach, " plain calls"), every: 100 * time.Millisecond, together: 4, round: f.plainCalls},
+		{name: fmt.Sprint(refusedEach, " refused calls"), every: 100 * time.Millisecond, together: 4, round: f.refusedCalls},
 		{name: "call under a limit", every: 250 * time.Millisecond, together: 4, round: f.limitedCall},
 		{name: "stream read to its end", every: 500 * time.Millisecond, together: 8, round: f.wholeStream},
 		{name: "stream that hangs up", every: 250 * time.Millisecond, together: 4, round: f.hangUp},

@@ -107,6 +107,22 @@ func (f *fleet) plainCalls(ctx context.Context, round int) error {
 	return nil
 }
 
+// refusedEach is how many calls a round of refused calls makes, one after the other.
+const refusedEach = 10
+
+// refusedCalls makes calls with a blocked key. So the gateways' rings of decisions are full before the
+// warm-up ends.
+func (f *fleet) refusedCalls(ctx context.Context, round int) error {
+	for i := range refusedEach {
+		c := f.inTurn(round+i, "Hello")
+		c.key = f.blocked
+		if err := f.expect(ctx, c, http.StatusForbidden); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // limitedCall makes a call under a limit that the gateways share. It is repeated if it is refused,
 // as happens while the other gateway does not get the processor.
 func (f *fleet) limitedCall(ctx context.Context, round int) error {
