@@ -80,7 +80,7 @@ func Awaited(names []string) string {
 // Beside returns a sentence that the backup's form of a recovered correction is in force, too,
 // and the command that ends that form.
 func Beside(id, backups string) (says, do string) {
-	return backups + " is in force beside " + id + " as the backup has it, also for calls that " + id + " spares; to keep only " + id, Command("lift", backups)
+	return backups + " is in force beside " + id + " as the backup has it, also for any calls that " + id + " leaves out; to keep only " + id, Command("lift", backups)
 }
 
 // Unlinked returns a sentence that a restore has undone an unlink, and the command that

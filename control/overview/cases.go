@@ -121,7 +121,7 @@ func accessSince(l *api.RecoveredList) string {
 	if n := len(l.AccessEnded); n > 10 {
 		says += fmt.Sprintf("; %d changes that took access away were repeated: andon log", n)
 	} else if n > 0 {
-		says += "; as it had changed since: " + strings.Join(l.AccessEnded, ", ")
+		says += ". Ended again, as before the restore: " + strings.Join(l.AccessEnded, ", ")
 	}
 	if len(l.AccessLeft) > 0 {
 		says = strings.Join(l.AccessLeft, ", ") + " had lost access since the backup and HAS IT AGAIN: add another administrator, then take it away; " + says

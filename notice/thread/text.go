@@ -111,7 +111,7 @@ func fewer(r *Restriction) string {
 	if r.TakenOut <= 0 || r.Ended || len(r.Scope.Orgs) != 1 {
 		return ""
 	}
-	return "; this has been lifted for some end users, and still applies to others"
+	return "; this restriction no longer covers some end users (another one may), and still covers others"
 }
 
 // returning says how far a restoration has come; "" if no stage is open.
@@ -214,7 +214,7 @@ const (
 
 {{if .What}}{{with .Since}}They had applied from: {{.}}
 {{end}}{{with .Reason}}Their reason was: {{.}}
-{{end}}This ends no other restriction that you were told of.
+{{end}}This ends no other restriction.
 {{end}}{{with .Page}}Details: {{.}}{{end}}`
 )
 
