@@ -175,3 +175,23 @@ func TestEveryGenerationIsUnderstood(t *testing.T) {
 		}
 	})
 }
+
+// Without SSE, a stream is taken for Gemini's JSON array, and a stop would end it without an error.
+func TestARouteThatStreamsOnRequestSaysHow(t *testing.T) {
+	streaming := 0
+	everyRoute(t, func(row string, w wire.Wire, rt wire.Route) {
+		if rt.Op == wire.OpCountTokens || row == "POST /responses/compact" { // they share a reader with routes that stream, and never do
+			return
+		}
+		var e wire.Envelope
+		if rt.Body != wire.BodyJSON || w.Read(rt, []byte(`{"model":"m","stream":true}`), &e) != nil || !e.Stream || rt.Stream {
+			return
+		}
+		if streaming++; !rt.SSE {
+			t.Errorf(`%s %s accepts "stream":true, and its row lacks SSE`, w.Name(), row)
+		}
+	})
+	if streaming < 5 {
+		t.Errorf("only %d routes were found to stream", streaming)
+	}
+}
