@@ -258,7 +258,16 @@ func planLines(v *api.AfterAction) []api.Sentence {
 	for _, problem := range p.Problems {
 		all = append(all, "Correct this first: "+problem)
 	}
-	return texts(append(append(all, p.ByHand...), strings.Split(v.Findings.Plan, "\n")...)...)
+	all = append(all, p.ByHand...)
+	if answer := strings.TrimSpace(v.Findings.Plan); answer != "" { // it may reject the proposal
+		for i := range all {
+			all[i] = labelled("Andon's proposal: ", all[i])
+		}
+		for line := range strings.Lines(answer) {
+			all = append(all, labelled("The operator's answer: ", strings.TrimSpace(line)))
+		}
+	}
+	return texts(all...)
 }
 
 func recurrences(all []api.Recurrence) (lines []api.Sentence) {

@@ -68,3 +68,11 @@ func TestDiff(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAnAnswerIsToldFromTheProposal(t *testing.T) {
+	var v api.AfterAction
+	v.Plan.Says, v.Findings.Plan = "Add a file.", "nothing changes"
+	if lines := planLines(&v); len(lines) != 2 || !strings.HasPrefix(lines[0].Text, "Andon") || !strings.Contains(lines[1].Text, "operator") {
+		t.Error(lines)
+	}
+}

@@ -24,13 +24,13 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	if unread := in.Detected.Sub(in.FirstSignal); len(f.Signals) == 0 {
 		add(afteraction.NoSignal, "an operator noticed it")
 	} else if unread > f.Limits.Triage {
-		add(afteraction.Unread, "the first signal was read after "+afteraction.Span(unread))
+		add(afteraction.Unread, "the detection came "+afteraction.Span(unread)+" after the first signal")
 	}
 	if len(f.Signals) > 0 && len(f.Triggers) == 0 {
 		add(afteraction.NoTrigger, "an operator had to act on "+f.Signals[0].Type)
 	}
 	if len(f.Playbooks) == 0 {
-		add(afteraction.NoPlaybook, "each step was decided by hand")
+		add(afteraction.NoPlaybook, "the ledger has no run for it")
 	}
 	for _, r := range f.Row.Reasons {
 		if cause := map[string]string{afteraction.Ineffective: afteraction.Ineffective, afteraction.TooWide: afteraction.TooWide,
@@ -53,8 +53,9 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	}
 	for _, s := range f.Signals {
 		for i := range f.Corrections {
-			if c := &f.Corrections[i]; s.Type == signaltype.UpstreamFailing && !s.At.Before(in.Restrictions[i].From) && shared(s.Models, c.Instead) != "" {
-				add(afteraction.FallbackFailed, shared(s.Models, c.Instead)+" failed while it answered under "+c.ID)
+			c, r := &f.Corrections[i], in.Restrictions[i]
+			if during := !s.At.Before(r.From) && (r.Until.IsZero() || s.At.Before(r.Until)); during && s.Type == signaltype.UpstreamFailing && shared(s.Models, c.Instead) != "" {
+				add(afteraction.FallbackFailed, shared(s.Models, c.Instead)+" failed while it was the fallback under "+c.ID)
 			}
 		}
 	}

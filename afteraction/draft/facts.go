@@ -39,9 +39,10 @@ type Facts struct {
 	Roles       []incident.RoleHeld
 	Waits       []Wait
 	Notices     []notice.Notice
-	Silent      map[string][]string // by notice: the contacts that have not answered, as far as they are known
+	Silent      map[string][]string // by notice: the contacts that got it and have not answered, as far as they are known
 	Refusals    []Refusal
 	Unreviewed  []api.Review // hard stops and uses of break-glass without a verdict
+	Unjustified []string     // hard stops that were found not justified
 
 	Earlier []Earlier  // incidents of the year before it
 	Plan    *plan.Plan // in force; nil: there is none

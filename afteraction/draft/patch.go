@@ -200,11 +200,11 @@ func (p *patcher) threat(signal, source, owner string, triggered bool) {
 }
 
 // rung returns the correction for a new playbook: the last that an operator applied, that was not found
-// to fail, and of whose class the threats' playbooks have none. A new threat always needs one.
+// to fail or to be unjustified, and of whose class the threats' playbooks have none. A new threat always needs one.
 func (p *patcher) rung(newThreat bool) *Correction {
 	for i := range slices.Backward(p.Corrections) {
 		c := &p.Corrections[i]
-		failed := verdict.Failed(c.Verdict) || slices.ContainsFunc(p.Row.Reasons, func(r api.AfterActionReason) bool {
+		failed := verdict.Failed(c.Verdict) || slices.Contains(p.Unjustified, c.ID) || slices.ContainsFunc(p.Row.Reasons, func(r api.AfterActionReason) bool {
 			return r.Subject == c.ID && (r.Kind == afteraction.Ineffective || r.Kind == afteraction.TooWide)
 		})
 		if !failed && c.LegalOrder == "" && c.Level() <= 4 && (newThreat || !c.Playbook && !p.answers(c.Class())) {

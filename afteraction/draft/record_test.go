@@ -10,6 +10,9 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/measure"
+	"andon/notice"
+	"andon/recovery"
+	"andon/signaltype"
 )
 
 const stopLarge = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`
@@ -157,6 +160,54 @@ func TestEveryDurationNamesItsStartAndEnd(t *testing.T) {
 	for _, d := range Make(f).Durations {
 		if _, rest, _ := strings.Cut(d.Says, "from "); !strings.Contains(rest, " to ") && !strings.Contains(rest, " until ") {
 			t.Error(d.Says)
+		}
+	}
+}
+
+func TestOnlyADeliveredNoticeWentToAnyone(t *testing.T) {
+	for name, tc := range map[string]struct {
+		totals       *notice.Totals
+		went, silent bool
+	}{
+		"queued":    {nil, false, false},
+		"failed":    {&notice.Totals{Failed: 3}, false, false},
+		"exercise":  {&notice.Totals{Held: 3}, false, false},
+		"in part":   {&notice.Totals{Sent: 1, Failed: 2}, false, true},
+		"delivered": {&notice.Totals{Sent: 3}, true, true},
+	} {
+		f := late(t, stopLarge)
+		f.Notices[0].Totals = tc.totals
+		v := Make(f)
+		if len(v.Unanswered) != 1 || strings.Contains(flow(v.Told), "went to") != tc.went || strings.Contains(flow(v.Unanswered), "did not answer") != tc.silent {
+			t.Errorf("%s: %v %v", name, v.Told, v.Unanswered)
+		}
+	}
+}
+
+func TestTheSummaryHasEachRestrictionAndTheReturnOfAccess(t *testing.T) {
+	f := late(t, stopLarge)
+	second := f.Corrections[0]
+	second.ID = "c-2"
+	f.Corrections, f.Measured.Restrictions = append(f.Corrections, second), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
+	f.Timeline = []Entry{entryAt(140, recovery.TypeOpened, "", "stage 1 opened"), entryAt(150, recovery.TypeTightened, "", "rs-1 tightened"), entryAt(160, recovery.TypeOpened, "", "stage 1 opened again")}
+	has(t, flow(Make(f).Summary), "c-1", "c-2", "stage 1 opened.", "tightened", "opened again")
+}
+
+func TestAnUnjustifiedStopIsNotProposed(t *testing.T) {
+	f := late(t, stopLarge)
+	p := &patcher{Facts: f}
+	same(t, "without a verdict", p.rung(true).ID, "c-1")
+	f.Unjustified = []string{"c-1"}
+	same(t, "not justified", p.rung(true).ID, "")
+}
+
+func TestAFallbackFailsOnlyWhileItsCorrectionLasts(t *testing.T) {
+	for at, want := range map[int]bool{200: true, 295: false} {
+		f := late(t, stopLarge)
+		f.Corrections[0].Instead = []string{"sim-small"}
+		f.Signals = append(f.Signals, Signal{Type: signaltype.UpstreamFailing, At: minute(at), Models: []string{"sim-small"}})
+		if causes := LetThrough(nil, f.letThrough()); slices.Contains(causes, afteraction.FallbackFailed) != want {
+			t.Error(at, causes)
 		}
 	}
 }

@@ -119,7 +119,7 @@ func (f *Facts) first(kind string) *Entry {
 	return nil
 }
 
-// summary says how the incident was noticed, graded, contained and ended, and which gates were breached.
+// summary says how the incident was noticed, graded, contained and ended, and when access was given back and withdrawn.
 func (f *Facts) summary() (out []api.Sentence) {
 	if len(f.Signals) > 0 && f.Signals[0].Type != trigger.SignalFired {
 		s := f.Signals[0]
@@ -136,12 +136,24 @@ func (f *Facts) summary() (out []api.Sentence) {
 	}
 	add(f.first(trigger.TypeFired))
 	add(f.first("incident.opened"))
-	if all := f.restrictions(); len(all) > 0 {
-		out = append(out, all[0])
+	all := f.restrictions()
+	out = append(out, all[:min(len(all), maxNamed)]...)
+	if more := len(all) - maxNamed; more > 0 {
+		out = append(out, api.Sentence{At: all[maxNamed].At, Text: "Not listed here: " + words.Plural(int64(more), "more restriction") + "."})
 	}
+	back := map[string]bool{} // by restoration: a stage has opened since one last closed
 	for i := range f.Timeline {
-		if e := &f.Timeline[i]; e.Type == "incident.severity" || e.Type == recovery.TypeBreached {
+		switch e := &f.Timeline[i]; e.Type {
+		case "incident.severity", recovery.TypeDone:
 			add(e)
+		case recovery.TypeOpened:
+			if !back[e.Restoration] {
+				add(e)
+			}
+			back[e.Restoration] = true
+		case recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted:
+			add(e)
+			back[e.Restoration] = false
 		}
 	}
 	add(f.first("incident.closed"))
@@ -257,12 +269,13 @@ func (f *Facts) lasted(r *measure.Restriction) string {
 	return "It is still in force."
 }
 
+// told lists the released notices. One "went to" its recipients only if the ledger shows that all were reached.
 func (f *Facts) told() (out []api.Sentence) {
 	for i := range f.Notices {
 		if n := &f.Notices[i]; n.Released() {
 			text := fmt.Sprintf("Notice %s (%s) went to %s", n.ID, n.Kind, n.Whom())
-			if n.Totals != nil && n.Totals.Failed > 0 {
-				text += fmt.Sprintf(", but %d could not be reached", n.Totals.Failed)
+			if lacks := undelivered(n); len(lacks) > 0 {
+				text = fmt.Sprintf("Notice %s (%s) was released for %s, but %s", n.ID, n.Kind, n.Whom(), strings.Join(lacks, ", and "))
 			}
 			out = append(out, api.Sentence{At: n.ReleasedAt, Text: text + ".", Entries: []uint64{n.Order}})
 		}
@@ -270,23 +283,57 @@ func (f *Facts) told() (out []api.Sentence) {
 	return out
 }
 
-// maxNamed is how many contacts are named for one notice.
-const maxNamed = 5
+// undelivered says whom a released notice is not known to have reached. The ledger has its totals only
+// once no delivery is queued, which can take days.
+func undelivered(n *notice.Notice) (lacks []string) {
+	t := n.Totals
+	if n.Count > 0 && (t == nil || t.Queued > 0) {
+		lacks = append(lacks, "its delivery is not confirmed yet (andon notices show "+n.ID+")")
+	}
+	if t != nil && t.Failed > 0 {
+		lacks = append(lacks, fmt.Sprintf("%d could not be reached", t.Failed))
+	}
+	if t != nil && t.Held > 0 {
+		lacks = append(lacks, "it was not sent to "+words.Plural(int64(t.Held), "contact"))
+	}
+	if n.Exercise && n.Public {
+		lacks = append(lacks, "an exercise is not published")
+	}
+	return lacks
+}
 
-// unanswered lists the notices that are still held, that were withdrawn (unless Andon replaced them), or
-// that a contact has not acknowledged. Last messages ask for no answer.
-func (f *Facts) unanswered() (out []api.Sentence) {
-	for i := range f.Notices {
-		n := &f.Notices[i]
+// silence says how many contacts got a notice and have not answered; "" if none is known to. Last messages
+// ask for no answer.
+func (f *Facts) silence(n *notice.Notice) string {
+	names := f.Silent[n.ID]
+	silent := len(names)
+	if t := n.Totals; t != nil && silent == 0 {
 		answered := map[string]bool{}
 		for _, a := range n.Answers {
 			answered[a.Contact] = true
 		}
-		silent := n.Count - len(answered)
-		if n.Totals != nil {
-			silent = min(silent, n.Count-n.Totals.Answered)
-		}
-		failed := n.Totals != nil && n.Totals.Failed > 0
+		silent = t.Sent - max(0, len(answered)-t.Answered) // answers can come after the totals
+	}
+	if silent <= 0 || n.Kind == notice.Last {
+		return ""
+	}
+	text := fmt.Sprintf("%d of %s did not answer", silent, words.Plural(int64(n.Count), "contact"))
+	if len(names) > maxNamed {
+		text += " (" + strings.Join(names[:maxNamed], ", ") + "; all are in: andon notices show " + n.ID + ")"
+	} else if len(names) > 0 {
+		text += " (" + strings.Join(names, ", ") + ")"
+	}
+	return text
+}
+
+// maxNamed is how many contacts are named for one notice, and how many restrictions in the summary.
+const maxNamed = 5
+
+// unanswered lists the notices that are still held, that were withdrawn (unless Andon replaced them), or
+// that a contact has not got or not acknowledged.
+func (f *Facts) unanswered() (out []api.Sentence) {
+	for i := range f.Notices {
+		n := &f.Notices[i]
 		switch {
 		case n.WithdrawnBy != "" && n.WithdrawnBy == f.System && slices.ContainsFunc(f.Notices, func(x notice.Notice) bool {
 			return x.ID != n.ID && x.Audience == n.Audience && x.Thread == n.Thread && x.WrittenAt.After(n.WrittenAt)
@@ -295,17 +342,14 @@ func (f *Facts) unanswered() (out []api.Sentence) {
 			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."})
 		case n.Waits():
 			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released."})
-		case n.Released() && (failed || silent > 0 && n.Kind != notice.Last):
-			text := fmt.Sprintf("Notice %s to %s: %d of %s did not answer", n.ID, n.Whom(), silent, words.Plural(int64(n.Count), "contact"))
-			if names := f.Silent[n.ID]; len(names) > maxNamed {
-				text += " (" + strings.Join(names[:maxNamed], ", ") + "; all are in: andon notices show " + n.ID + ")"
-			} else if len(names) > 0 {
-				text += " (" + strings.Join(names, ", ") + ")"
+		default:
+			open := undelivered(n)
+			if text := f.silence(n); text != "" {
+				open = slices.Insert(open, 0, text)
 			}
-			if failed {
-				text += fmt.Sprintf(", and %d could not be reached", n.Totals.Failed)
+			if len(open) > 0 {
+				out = append(out, api.Sentence{At: n.ReleasedAt, Text: "Notice " + n.ID + " to " + n.Whom() + ": " + strings.Join(open, ", and ") + ".", Entries: []uint64{n.Order}})
 			}
-			out = append(out, api.Sentence{At: n.ReleasedAt, Text: text + ".", Entries: []uint64{n.Order}})
 		}
 	}
 	return out

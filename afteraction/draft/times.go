@@ -71,8 +71,8 @@ func (f *Facts) durations() (out []api.Lasted) {
 	in := &f.Measured
 	signal, detected := f.firstSignal(), f.entered("detected_at", in.Detected, "there is no incident")
 	ordered, began := moment{note: "nothing was restricted"}, moment{note: "nothing was restricted"}
-	effect, restored := moment{note: "no gateway has confirmed it"}, moment{note: "a restriction is still in force"}
-	probed, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was sent"}
+	effect, restored := moment{note: "not all gateways have confirmed it"}, moment{note: "a restriction is still in force"}
+	probed, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was released after it"}
 	verified, how := moment{note: "not all gateways have confirmed it, and no affected request was counted"}, "until it was confirmed"
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]

@@ -386,6 +386,9 @@ func (g *gatherer) addVerdicts(about []string) {
 		if r := g.s.Corrections[v.Subject]; id != g.id && !slices.Contains(about, v.Subject) && (r == nil || !slices.Contains(about, r.With)) {
 			continue
 		}
+		if v.Of == "pull" && v.Finding == "not_justified" {
+			g.Unjustified = append(g.Unjustified, v.Subject)
+		}
 		if v.Finding == "" {
 			g.Unreviewed = append(g.Unreviewed, *v)
 		} else if seq := g.s.AfterActions.Verdict(id); seq > 0 {

@@ -21,7 +21,7 @@ type Service struct {
 	refusals refusals
 	listings listings
 
-	// Silent returns the contacts that have not answered a notice. It is called without locks.
+	// Silent returns the contacts that got a notice and have not answered it. It is called without locks.
 	Silent func(*notice.Notice) []string
 }
 

@@ -275,3 +275,15 @@ func TestBadNoticesNameTheirField(t *testing.T) {
 	}
 	w.do(404, "POST /notices", `{"to":["ann"],"text":"x","incident":"i-9"}`, nil)
 }
+
+func TestAQueuedNoticeSaysThatItWasNotDelivered(t *testing.T) {
+	w := newWorld(t)
+	w.answer("globex-desk", 503)
+	w.send(`{"to":["globex-desk"],"text":"One."}`)
+	w.says("/notices/unanswered", `"tries":`)
+	w.send(`{"to":["globex-desk"],"text":"Two."}`)
+	var l api.UnansweredList
+	if w.do(200, "GET /notices/unanswered", "", &l); len(l.Contacts) == 0 || l.Contacts[0].State != "queued" || l.Contacts[0].Cause == "" {
+		t.Errorf("%+v", l)
+	}
+}

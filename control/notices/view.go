@@ -87,14 +87,14 @@ func (c *writer) status(n *notice.Notice) ([]delivery.Status, error) {
 	return all, err
 }
 
-// Silent returns the contacts that have not answered a notice; none if its recipients cannot be read.
+// Silent returns the contacts that got a notice and have not answered it; none if its recipients cannot be read.
 func (c *Service) Silent(n *notice.Notice) (contacts []string) {
 	if c.outbox == nil {
 		return nil
 	}
 	all, _ := c.status(n) // the counts are in the ledger
 	for i := range all {
-		if all[i].Best().State != notice.Answered {
+		if all[i].Best().State == notice.Sent {
 			contacts = append(contacts, all[i].Contact)
 		}
 	}
@@ -297,6 +297,9 @@ func (c *Service) unanswered(newest []*notice.Notice, now time.Time, onlyCalls b
 				continue
 			}
 			x := api.Unanswered{NoticeDelivery: viewDelivery(s, best, dir), Notice: n.ID, Incident: n.Incident, Since: n.ReleasedAt}
+			if best.State == notice.Queued && x.Cause == "" { // not tried yet, such as behind an earlier notice
+				x.Cause = strings.TrimSuffix("not delivered yet; "+c.trouble(s.Contact, &s.Channels[best.Channel]), "; ")
+			}
 			missed := best.State == notice.Failed || !s.Reached() && now.Sub(n.ReleasedAt) >= callAfter
 			if x.Call = missed && n.Kind != notice.Test; x.Call {
 				calls = append(calls, x)
