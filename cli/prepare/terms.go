@@ -48,6 +48,8 @@ func dependantNow(d *api.PlannedDependant) string {
 	}
 	if d.OnFallback {
 		now = "on fallback, " + now
+	} else if len(d.Corrections) > 0 {
+		now = "restricted by " + now
 	}
 	if len(d.PartlyReturned) > 0 {
 		now += "; " + first(d.PartlyReturned) + " given back in part"
