@@ -364,3 +364,15 @@ func TestARestoredBackupOpensNoStage(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 }
+
+func TestARestorationNamesACorrectionThatEndedWithoutIt(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.post("/corrections", stopOfLarge)
+	in.post("/corrections", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
+	in.post("/restorations", `{"corrections":["c-1","c-2"],"reason":"fixed",`+slowStages+`}`)
+	in.post("/restorations/rs-1/tighten", because)
+	in.post("/corrections/c-2/lift", because)
+	in.says(in.printed("restorations", "show", "rs-1"), "c-1 (sim-large): in force", "c-2 (sim-small): no longer in force")
+	in.says(in.post("/restorations/rs-1/abort", because).Next.Says, "restore c-1 --preview")
+}

@@ -63,7 +63,7 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction), Then: state.CorrectionFully(&b.Change[i]) + untilWords(&b.Change[i])})
 			}
 		case *recovery.Event:
-			out = append(out, stageChanges(s, d, b)...)
+			out = append(out, stageChanges(s, d, b, now)...)
 		case entry.ListBody:
 			v := api.ActChange{What: api.ChangeChanges, Subject: "list " + b.List.Name, Then: words.Plural(b.Names, "entry")}
 			if l := s.Lists[b.List.Name]; l != nil {

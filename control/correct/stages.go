@@ -3,7 +3,9 @@ package correct
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/control/core"
@@ -46,7 +48,7 @@ func stagesLeft(s *state.State, id string) string {
 }
 
 // stageChanges describes an entry of a restoration, before and after. An agreement has a line for each stage.
-func stageChanges(s *state.State, d core.Draft, e *recovery.Event) (out []api.ActChange) {
+func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time) (out []api.ActChange) {
 	if e.Type != recovery.TypeAgreed {
 		v := api.ActChange{What: api.ChangeBegins, Then: "once it is approved: " + s.Tell(d.Entry()).Text}
 		if e.Type == recovery.TypeOpened {
@@ -69,7 +71,14 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event) (out []api.Ac
 		}
 		now = x.Whom()
 	}
-	return append(out, api.ActChange{What: api.ChangeEnds, Subject: strings.Join(e.Corrections, ", "), Now: now, Then: "lifted after the last stage"})
+	left := slices.DeleteFunc(slices.Clone(e.Corrections), func(id string) bool { // some may have ended without the restoration
+		k := s.Corrections[id]
+		return k != nil && (k.Gone != "" || k.StateAt(at) == "expired")
+	})
+	if len(left) == 0 {
+		return out
+	}
+	return append(out, api.ActChange{What: api.ChangeEnds, Subject: strings.Join(left, ", "), Now: now, Then: "lifted after the last stage"})
 }
 
 // withoutOldStages removes the clauses from the earlier version of a correction, unless it has the same ones now.

@@ -28,7 +28,7 @@ func find(s *state.State, id string) (*recovery.Record, error) {
 }
 
 // live is find for a restoration that has not ended.
-func live(s *state.State, id string) (*recovery.Record, error) {
+func (c *Service) live(s *state.State, id string) (*recovery.Record, error) {
 	r, err := find(s, id)
 	switch {
 	case err != nil || r.Live():
@@ -36,7 +36,11 @@ func live(s *state.State, id string) (*recovery.Record, error) {
 	case r.State == recovery.Done:
 		return nil, refused(id+" is done, and its corrections have ended", "to restrict again, see what would come back: "+undo(s, r))
 	}
-	return nil, refused(id+" was aborted, so its corrections restrict as before", "to start again: "+again(r))
+	hint := "its corrections have ended"
+	if command := again(s, r, c.EarliestNow()); command != "" {
+		hint = "to start again: " + command
+	}
+	return nil, refused(id+" was aborted", hint)
 }
 
 // change runs a command that needs no approval, and answers. decide returns nil if there is nothing to do.
@@ -46,7 +50,7 @@ func (c *Service) change(cl *core.Call, reason string, decide func(*state.State,
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		r, err := live(s, id)
+		r, err := c.live(s, id)
 		if err != nil {
 			return nil, err
 		}
@@ -196,7 +200,7 @@ func (c *Service) agree(cl *core.Call, reason, verb string, to func(*state.State
 	}
 	id := cl.R.PathValue("id")
 	return c.answer(cl, id, http.StatusOK, c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
-		r, err := live(s, id)
+		r, err := c.live(s, id)
 		if err != nil {
 			return core.Wanted{}, err
 		}

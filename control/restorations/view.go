@@ -92,7 +92,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 		return err
 	}
 	c.RLock()
-	v := describe(c.State, cl.Op, r)
+	v := describe(c.State, cl.Op, r, c.EarliestNow())
 	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, c.input(c.State, r))...), c.warnings(c.State, r)
 	c.RUnlock()
 	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
@@ -101,7 +101,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 }
 
 // describe returns what the ledger has of a restoration.
-func describe(s *state.State, op *state.Operator, r *recovery.Record) *api.Restoration {
+func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.Time) *api.Restoration {
 	v := &api.Restoration{ID: r.ID, State: r.State, Cause: r.Cause, Step: r.Step(), Proven: r.Proven, Needs: []string{}, Gates: []stage.Reading{}, Breach: []stage.Reading{},
 		Corrections: r.Corrections, Models: modelsOf(s, r.Corrections), Watch: r.Stages.Watch, Every: r.Stages.Every, Unwatched: r.Stages.Unwatched.String(), Source: r.Source, Digest: r.Digest,
 		Breaches: r.Breaches, RequestedBy: s.NameOf(r.History[0].By), RequestedAt: r.History[0].At}
@@ -134,34 +134,62 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record) *api.Resto
 	if r.Cause == recovery.ByBreach {
 		v.Breach = append(v.Breach, r.Last(recovery.TypeBreached).Gates...)
 	}
-	v.Says = says(r, v.Models)
+	v.Says = says(s, r, now)
 	return v
 }
 
-// says returns the state of a restoration in a line.
-func says(r *recovery.Record, models []string) string {
-	what := strings.Join(r.Corrections, ", ")
-	if len(models) > 0 {
-		what += " (" + strings.Join(models, ", ") + ")"
+// standing divides the corrections of a restoration into those that have not ended, and the others.
+func standing(s *state.State, r *recovery.Record, now time.Time) (left, ended []string) {
+	for _, id := range r.Corrections {
+		if at := s.Corrections[id].StateAt(now); at == "active" || at == "scheduled" {
+			left = append(left, id)
+		} else {
+			ended = append(ended, id)
+		}
 	}
+	return left, ended
+}
+
+// says returns the state of a restoration's corrections in a line. Each can end, or come back, without it.
+func says(s *state.State, r *recovery.Record, now time.Time) string {
+	var parts []string
+	add := func(ids []string, text string) {
+		if len(ids) == 0 {
+			return
+		}
+		what := strings.Join(ids, ", ")
+		if models := modelsOf(s, ids); len(models) > 0 {
+			what += " (" + strings.Join(models, ", ") + ")"
+		}
+		parts = append(parts, what+": "+text)
+	}
+	left, ended := standing(s, r, now)
 	switch {
 	case r.State == recovery.Done:
-		return what + ": no longer in force"
+		add(left, "in force again")
+	case !r.Live() && slices.ContainsFunc(left, func(id string) bool { return len(s.Corrections[id].Returned) > 0 }):
+		add(left, "in force, but a later restoration has opened a stage")
 	case r.Step() == 0:
-		return what + ": in force for all callers in scope"
+		add(left, "in force for all callers in scope")
+	default:
+		add(left, fmt.Sprintf("stage %d of %d, access is back for %s", r.Step(), len(r.Stages.Steps), r.Stage().Whom()))
 	}
-	return fmt.Sprintf("%s: stage %d of %d, access is back for %s", what, r.Step(), len(r.Stages.Steps), r.Stage().Whom())
+	add(ended, "no longer in force")
+	return strings.Join(parts, "; ")
 }
 
 // view adds what the gates know now. The caller holds the core's lock.
 func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *api.Restoration {
-	v := describe(s, op, r)
+	v := describe(s, op, r, c.EarliestNow())
 	switch r.State {
 	case recovery.Done:
 		v.Next.Says = "nothing: it is done"
 		return v
 	case recovery.Aborted:
-		v.Next.Says = "nothing: it was aborted. To start again: " + again(r)
+		v.Next.Says = "nothing: it was aborted"
+		if command := again(s, r, c.EarliestNow()); command != "" {
+			v.Next.Says += ". To start again: " + command
+		}
 		return v
 	}
 	in, found := c.look(s, r)
@@ -224,9 +252,13 @@ func approvable(s *state.State, r *recovery.Record) string {
 	return act
 }
 
-// again returns the command that restores the same corrections.
-func again(r *recovery.Record) string {
-	return words.Command(slices.Concat([]string{"restore"}, r.Corrections, []string{"--preview"})...)
+// again returns the command that restores those of the corrections that have not ended; "" if all have.
+func again(s *state.State, r *recovery.Record, now time.Time) string {
+	left, _ := standing(s, r, now)
+	if len(left) == 0 {
+		return ""
+	}
+	return words.Command(slices.Concat([]string{"restore"}, left, []string{"--preview"})...)
 }
 
 // warnings names what will not work as the stages say. The caller holds the core's lock.
