@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/control/entry"
 	"andon/correction"
 	"andon/plan"
 )
@@ -214,6 +215,7 @@ func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
 	tok := w.rules(house[4:], nil)
 	w.open(`{"title":"leak","severity":"SEV-2"}`)
 	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"r"}`)
+	soon(t, "the effect is measured", func() bool { return len(w.entriesOf(entry.TypeMeasured)) > 0 }) // else that entry could follow the completion
 	w.step("i-1/status", `{"to":"contained"}`)
 	const at = "/after-actions/i-1"
 	w.ok(200, "POST", at+"/findings", `{"origins":["misuse"],"surprised":"s","went_well":"w","plan":"p","no_actions":"none"}`, nil)
