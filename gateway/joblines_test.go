@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
@@ -260,5 +259,3 @@ func TestLongResults(t *testing.T) {
 		t.Errorf("%d, %d bytes", a.status, len(a.body))
 	}
 }
-
-var quiet = slog.New(slog.DiscardHandler)
