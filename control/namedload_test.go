@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/words/wordstest"
 )
 
 func numbered(from, to int) string {
@@ -184,6 +185,10 @@ func TestALoadNamesWhoWasRemovedByHand(t *testing.T) {
 	}
 	// They are named once. After that they are on the list like others.
 	if v = w.load(200, "banned?reason=r", numbered(1, 13)); len(v.Warnings) != 0 {
+		t.Errorf("%s", jsonText(v.Warnings))
+	}
+	// keep_removed takes one off that has come back, and says so.
+	if v = w.load(200, "banned?reason=r&keep_removed=true", numbered(1, 13)); len(v.Warnings) != 1 || !wordstest.Match(v.Warnings[0].Detail, "...u-2...this load removes...") || w.on("banned", "u-2") != "" {
 		t.Errorf("%s", jsonText(v.Warnings))
 	}
 	// An entry that is added by hand again is no longer kept off the list.

@@ -161,7 +161,7 @@ func textRead(name string, l *api.ListLoad) []api.ActChange {
 		from = "column " + l.Column
 	}
 	return []api.ActChange{{What: api.ChangeChanges, Subject: "list " + name,
-		Then: fmt.Sprintf("is loaded from a file (%s: first %s, last %s); what the file lacks is removed", from, api.Short(l.First), api.Short(l.Last))}}
+		Then: fmt.Sprintf("is loaded from a file (%s: first %s, last %s); entries that are not taken from it are removed", from, api.Short(l.First), api.Short(l.Last))}}
 }
 
 // partly adds to the error of a load what it has done before. A refusal of the rest has no other
@@ -268,7 +268,7 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 		out = append(out, api.Warning{Code: "list_comments", Field: "body", Detail: fmt.Sprintf("lines that begin with # were ignored as comments: %d; format=lines (--lines) uses them as entries", r.Comments)})
 	}
 	if r.StayOff > 0 {
-		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("the text has entries that were removed permanently; they stay off the list: %d. Add them by hand if they belong on it", r.StayOff)})
+		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("left out, since they were removed permanently: %s of the text. Add them by hand if they belong on the list", words.Plural(int64(r.StayOff), "row"))})
 	}
 	if old != nil && o.Like == nil && slices.Contains(slices.Collect(maps.Values(old.ClearedHashes())), true) {
 		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: "the former content cannot be read, so entries that were removed permanently may be back on the list: remove them again"})
@@ -278,7 +278,7 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	}
 	said := "are back on the list; keep_removed=true (--keep-removed) leaves such entries out"
 	if o.Keep {
-		said = "stay off the list"
+		said = "are left out: this load removes any of them that is on the list now"
 	}
 	var names []string
 	for _, e := range r.Back[:min(len(r.Back), 5)] {
