@@ -1,6 +1,7 @@
 package wires
 
 import (
+	"bytes"
 	"errors"
 	"regexp"
 	"strings"
@@ -130,6 +131,43 @@ var asking = map[string]struct{ body, usage string }{
 	"gemini.generateContent":       {`{"contents":[{"parts":[{"text":"a"}]}],"tools":[{"googleSearch":{}},{"functionDeclarations":[{"name":"f"}]}]}`, `{"usageMetadata":{"promptTokenCount":3,"candidatesTokenCount":4}}`},
 	"gemini.streamGenerateContent": {`{"contents":[{"parts":[{"text":"a"}]}],"tools":[{"googleSearch":{}},{"functionDeclarations":[{"name":"f"}]}]}`, `{"usageMetadata":{"promptTokenCount":3,"candidatesTokenCount":4}}`},
 	"gemini.interactions":          {`{"model":"m","input":"a","tools":[{"type":"google_search"},{"type":"function","name":"f"}]}`, `{"usage":{"total_input_tokens":3,"total_output_tokens":4}}`},
+}
+
+// demanding has, for each API in asking, a request that sets its output limit to 9000, its
+// temperature to 0.9 and, if the API has that, 8 choices, each where the API's documentation has it.
+var demanding = map[string]string{
+	"openai.chat":                  `{"model":"m","messages":[{"role":"user","content":"a"}],"max_completion_tokens":9000,"temperature":0.9,"n":8}`,
+	"openai.completions":           `{"model":"m","prompt":"a","max_tokens":9000,"temperature":0.9,"n":8}`,
+	"openai.responses":             `{"model":"m","input":"a","max_output_tokens":9000,"temperature":0.9}`,
+	"anthropic.messages":           `{"model":"m","messages":[{"role":"user","content":"a"}],"max_tokens":9000,"temperature":0.9}`,
+	"anthropic.complete":           `{"model":"m","prompt":"a","max_tokens_to_sample":9000,"temperature":0.9}`,
+	"gemini.generateContent":       `{"contents":[{"parts":[{"text":"a"}]}],"generationConfig":{"maxOutputTokens":9000,"temperature":0.9,"candidateCount":8}}`,
+	"gemini.streamGenerateContent": `{"contents":[{"parts":[{"text":"a"}]}],"generationConfig":{"maxOutputTokens":9000,"temperature":0.9,"candidateCount":8}}`,
+	"gemini.interactions":          `{"model":"m","input":"a","generation_config":{"max_output_tokens":9000,"temperature":0.9}}`,
+}
+
+// A reader that is borrowed from another API inserts bounds where that one has them, and leaves
+// the request's own values.
+func TestClampsReplaceWhatARequestAsksFor(t *testing.T) {
+	everyRoute(t, func(row string, w wire.Wire, rt wire.Route) {
+		if rt.Op != wire.OpGenerate || boundless[rt.API] {
+			return
+		}
+		body := []byte(demanding[rt.API])
+		if !bytes.Contains(body, []byte("9000")) {
+			t.Errorf("%s %s generates: add a request to demanding", rt.API, row)
+			return
+		}
+		var e wire.Envelope
+		err := w.Read(rt, body, &e)
+		var out []byte
+		if err == nil {
+			out, err = wire.Rewrite(nil, body, &e, &wire.Change{OutputTokens: 77, Temperature: 0.1, Choices: 1})
+		}
+		if err != nil || bytes.ContainsAny(out, "89") {
+			t.Errorf("%s: %s became %s, %v", rt.API, body, out, err)
+		}
+	})
 }
 
 // boundless are the generating APIs without an output limit. A clamp on it refuses their
