@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/gateway/settings"
+	"andon/order"
 )
 
 // While a sweep still has callers to tell, a stream that it has told does none of its closing
@@ -70,4 +71,15 @@ func TestTheEndOfAStreamNamesOnlyItsOwnRequest(t *testing.T) {
 			t.Errorf("the end of %s names %v: %s", own, named, end)
 		}
 	}
+}
+
+func TestHeartbeatsSayHowManyCallsARevisionEnded(t *testing.T) {
+	p := newPlane(t)
+	var cuts map[uint64]int
+	p.onBeat = func(b order.Beat, _ *order.Lease) { cuts = b.Cuts }
+	g := p.start(startSim(t), nil)
+	openStream(t, g, "/v1/chat/completions", chat("sim-large", "sim: tokens=9 stall=2", `,"stream":true`)).next(t)
+	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"fallback":"none","scope":{"models":["sim-large"]},"reason":"test"}`)
+	stop := p.revision()
+	p.await("a heartbeat with the count", func() bool { return len(cuts) == 1 && cuts[stop] == 1 })
 }

@@ -57,6 +57,9 @@ type Beat struct {
 
 	Stages map[string]Stage `json:"stages,omitempty"` // by name, at most MaxStages: the stages of restorations in its order
 
+	// By revision, for the latest that ended running requests: how many. A heartbeat can overtake the Ack.
+	Cuts map[uint64]int `json:"cuts,omitempty"`
+
 	Forgotten []string `json:"forgotten,omitempty"` // ids of corrections that it keeps in force and the control plane has lost
 }
 

@@ -89,17 +89,15 @@ func (c *Service) accepted(p *Point, revision uint64, now time.Time) {
 	}
 }
 
-// enforced records that a gateway enforces a revision, and thus all earlier ones. cut is
-// the number of running requests that exactly this revision ended.
-func (c *Service) enforced(p *Point, revision uint64, now time.Time, cut int) {
+// enforced records that a gateway enforces a revision, and thus all earlier ones. cuts has,
+// by revision, how many running requests each ended.
+func (c *Service) enforced(p *Point, revision uint64, now time.Time, cuts map[uint64]int) {
 	for _, t := range c.trackers {
 		if t.revision > revision {
 			continue
 		}
 		e := t.of(p.Gateway)
-		if t.revision == revision {
-			e.Cut = max(e.Cut, cut)
-		}
+		e.Cut = max(e.Cut, cuts[t.revision])
 		if !e.EnforcingAt.IsZero() || c.awaitsAny(p, t.corrections) {
 			continue
 		}

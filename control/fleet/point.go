@@ -195,7 +195,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.foreign = !c.State.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
 	p.Heard = p.Heard || !ahead && len(b.Forgotten) == 0 && c.State.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
 	if !ahead {
-		c.enforced(p, b.Revision, now, 0)
+		c.enforced(p, b.Revision, now, b.Cuts)
 	}
 	c.show(p, now)
 	if !p.Known {
@@ -225,7 +225,7 @@ func (c *Service) ack(a order.Ack) {
 		if p.Revision >= p.Refused && !p.Diverged {
 			p.Refused, p.Err = 0, ""
 		}
-		c.enforced(p, a.Revision, now, a.Cut)
+		c.enforced(p, a.Revision, now, map[uint64]int{a.Revision: a.Cut})
 	case order.PhaseRefused:
 		if c.cannotRead(p) {
 			c.Log.Info("a gateway of an earlier release cannot read an order and gets a stand-in with the whole state", "gateway", a.Gateway, "revision", c.State.Revision)

@@ -39,21 +39,22 @@ type Agent struct {
 	follower *order.Follower
 	lists    *listStore
 	jobs     chan func()
-	leased   bool          // whether the lease was valid at the last check
-	synced   bool          // a signed state was accepted, by this process or an earlier one
-	trouble  string        // why the last order is not in force or not stored
-	undone   bool          // a job has panicked: what is in force may be incomplete until enforce has succeeded
-	unkept   int           // calls ended by an order in force that is not on disk yet; -1: the order is on disk
-	resync   chan struct{} // requests the full state
-	keys     chan struct{} // requests the successors of the trusted keys
-	beat     chan struct{} // requests a heartbeat ahead of time
-	handing  chan struct{} // requests that forgotten orders are sent to the control plane
-	descents atomic.Bool   // the control plane reports whether its states continue the ones held here
-	ahead    bool          // the control plane does not know the revision held here, and has no later one
-	wake     *time.Timer   // fires when a verdict changes without a new order
-	last     Ordered       // what was last put in force, with all its clauses
-	restage  bool          // a stage has opened or closed since then
-	stageDue *time.Timer   // fires when a stage may have to be closed
+	leased   bool           // whether the lease was valid at the last check
+	synced   bool           // a signed state was accepted, by this process or an earlier one
+	trouble  string         // why the last order is not in force or not stored
+	undone   bool           // a job has panicked: what is in force may be incomplete until enforce has succeeded
+	cuts     map[uint64]int // for order.Beat.Cuts; replaced, never changed
+	unkept   int            // calls ended by an order in force that is not on disk yet; -1: the order is on disk
+	resync   chan struct{}  // requests the full state
+	keys     chan struct{}  // requests the successors of the trusted keys
+	beat     chan struct{}  // requests a heartbeat ahead of time
+	handing  chan struct{}  // requests that forgotten orders are sent to the control plane
+	descents atomic.Bool    // the control plane reports whether its states continue the ones held here
+	ahead    bool           // the control plane does not know the revision held here, and has no later one
+	wake     *time.Timer    // fires when a verdict changes without a new order
+	last     Ordered        // what was last put in force, with all its clauses
+	restage  bool           // a stage has opened or closed since then
+	stageDue *time.Timer    // fires when a stage may have to be closed
 }
 
 // Open reads the orders that an earlier process has stored in the data folder. Damaged files
@@ -223,6 +224,7 @@ func (a *Agent) enforce(received time.Time) int {
 	took := time.Since(received)
 	a.log.Info("order in force", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
 	a.unkept, a.undone = cut, false
+	a.noteCut(s.Revision, cut)
 	a.keep(received, took)
 	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() {
 		a.ask(a.beat) // reports which lists are held, and the stages
@@ -231,6 +233,22 @@ func (a *Agent) enforce(received time.Time) int {
 		a.ask(a.resync)
 	}
 	return cut
+}
+
+// reportedCuts is for how many revisions heartbeats report the calls that they ended.
+const reportedCuts = 16
+
+func (a *Agent) noteCut(revision uint64, cut int) {
+	cuts := map[uint64]int{}
+	for r, n := range a.cuts {
+		if r <= revision && revision-r < reportedCuts { // later ones are of a history that was lost
+			cuts[r] = n
+		}
+	}
+	if cut > 0 {
+		cuts[revision] += cut
+	}
+	a.cuts = cuts
 }
 
 // keep stores the order in force on disk, and acknowledges it. If it cannot be stored it stays

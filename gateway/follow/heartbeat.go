@@ -117,7 +117,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	var emergencies [][]byte
 	var sent int64
 	undone, began := false, a.Clock.stageTime()
-	if err := a.Do(ctx, func() { beat, emergencies, sent = a.report(); undone = a.undone }); err != nil {
+	if err := a.Do(ctx, func() { beat, emergencies, sent = a.report(); beat.Cuts, undone = a.cuts, a.undone }); err != nil {
 		return err
 	}
 	if undone { // a heartbeat would claim that the order is in force
