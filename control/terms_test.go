@@ -199,3 +199,24 @@ func (w *world) secretOf(body string) string {
 	w.ok(201, "POST", "/keys", body, &v)
 	return v.Secret
 }
+
+func TestADependantIsNotOnAFallbackThatRefusesIt(t *testing.T) {
+	w := newWorld(t, nil)
+	w.rules(house, func(p *plan.Plan) { p.Dependants[0].HoldDown = true })
+	w.create(stopLarge)
+	for _, x := range []struct {
+		then string
+		on   bool
+		ids  string
+	}{
+		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"models":["sim-small"]}`, true, "c-2"},
+		{`"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"],"models":["sim-small"]}`, true, "c-2 c-4"},
+		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]}`, false, "c-2 c-4 c-5"},
+	} {
+		w.create(`{` + x.then + `,"reason":"r"}`)
+		var list api.DependantList
+		if w.ok(200, "GET", "/dependants", "", &list); list.Dependants[0].OnFallback != x.on || strings.Join(list.Dependants[0].Corrections, " ") != x.ids {
+			t.Errorf("after %s: %s", x.then, jsonText(list))
+		}
+	}
+}

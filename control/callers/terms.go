@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/fleet"
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
@@ -115,6 +116,7 @@ func (c *Service) getDependants(cl *core.Call) error {
 }
 
 func (c *Service) dependants() (out []api.PlannedDependant) {
+	names := c.fleet.ModelNames()
 	c.RLock()
 	defer c.RUnlock()
 	s, now := c.State, c.EarliestNow()
@@ -148,9 +150,31 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 				addReaching(&v, &r.Correction, r.BackTo(orgs...))
 			}
 		}
+		if v.OnFallback {
+			addOnFallback(&v, names, s, now)
+		}
 		out = append(out, v)
 	}
 	return out
+}
+
+// addOnFallback adds the corrections that refuse a dependent system's calls to its fallback. If one
+// refuses them all, the system is not on its fallback.
+func addOnFallback(v *api.PlannedDependant, names *fleet.ModelNames, s *state.State, now time.Time) {
+	calls := preview.CallersReached(names, &correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Orgs: v.Orgs, Models: []string{v.Fallback}}})
+	for _, r := range s.List {
+		back := r.BackTo(v.Orgs...)
+		if r.StateAt(now) != "active" || r.Kind == correction.Stop && r.Level() < 2 || back == correction.BackToAll {
+			continue
+		}
+		refused := calls.RefusedBy(&r.Correction)
+		if refused != preview.Nobody && !slices.Contains(v.Corrections, r.ID) && len(v.Corrections) < maxCorrectionsShown {
+			v.Corrections = append(v.Corrections, r.ID)
+		}
+		if refused == preview.All && back != correction.BackToSome && back != correction.BackCapped {
+			v.OnFallback = false
+		}
+	}
 }
 
 // addReaching adds a correction in force whose scope has a dependent system.
