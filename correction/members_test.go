@@ -64,6 +64,38 @@ func TestOlderGatewaysGetNoUnknownMember(t *testing.T) {
 	}
 }
 
+// nestedMembers are the JSON members of the types that came with a later member. A gateway that
+// announces that member's feature accepts these and no others.
+var nestedMembers = map[reflect.Type]string{
+	reflect.TypeFor[Clause]():  "stage scope share seed by cap watch proven unwatched",
+	reflect.TypeFor[Cap]():     "metric limit window per",
+	reflect.TypeFor[Session](): "org id",
+}
+
+func TestNestedTypesKeepTheirMembers(t *testing.T) {
+	seen := map[reflect.Type]bool{}
+	var walk func(reflect.Type)
+	walk = func(typ reflect.Type) {
+		for typ.Kind() == reflect.Pointer || typ.Kind() == reflect.Slice || typ.Kind() == reflect.Map {
+			typ = typ.Elem()
+		}
+		if typ.Kind() != reflect.Struct || typ.PkgPath() != reflect.TypeFor[Correction]().PkgPath() || seen[typ] {
+			return
+		}
+		seen[typ] = true
+		for field := range typ.Fields() {
+			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			if releasedMembers[typ] == "" && !slices.Contains(strings.Fields(nestedMembers[typ]), name) {
+				t.Errorf("%s.%s is new, and gateways that know only the rest of %[1]s would reject it: give it a feature of its own in meanings, then list it in nestedMembers", typ.Name(), field.Name)
+			}
+			walk(field.Type)
+		}
+	}
+	if walk(reflect.TypeFor[Correction]()); len(seen) != len(releasedMembers)+len(nestedMembers) {
+		t.Errorf("%d types are part of a correction, and %d are listed", len(seen), len(releasedMembers)+len(nestedMembers))
+	}
+}
+
 func hasMember(t *testing.T, c *Correction, name string) bool {
 	t.Helper()
 	text, err := json.Marshal(c)

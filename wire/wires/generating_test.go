@@ -146,23 +146,30 @@ var demanding = map[string]string{
 	"gemini.interactions":          `{"model":"m","input":"a","generation_config":{"max_output_tokens":9000,"temperature":0.9}}`,
 }
 
+// withoutSampling are the generating APIs whose readers know no output limit, temperature or choices.
+var withoutSampling = map[string]bool{"openai.responses.compact": true, "openai.decisions": true, "gemini.decisions": true}
+
 // A reader that is borrowed from another API inserts bounds where that one has them, and leaves
 // the request's own values.
 func TestClampsReplaceWhatARequestAsksFor(t *testing.T) {
 	everyRoute(t, func(row string, w wire.Wire, rt wire.Route) {
-		if rt.Op != wire.OpGenerate || boundless[rt.API] {
+		if rt.Op != wire.OpGenerate || withoutSampling[rt.API] {
 			return
 		}
 		body := []byte(demanding[rt.API])
-		if !bytes.Contains(body, []byte("9000")) {
-			t.Errorf("%s %s generates: add a request to demanding", rt.API, row)
+		change := wire.Change{OutputTokens: 77, Temperature: 0.1, Choices: 1}
+		if boundless[rt.API] {
+			change.OutputTokens = 0
+		}
+		if !bytes.ContainsAny(body, "89") {
+			t.Errorf("%s %s generates: add a request to demanding, or the API to withoutSampling", rt.API, row)
 			return
 		}
 		var e wire.Envelope
 		err := w.Read(rt, body, &e)
 		var out []byte
 		if err == nil {
-			out, err = wire.Rewrite(nil, body, &e, &wire.Change{OutputTokens: 77, Temperature: 0.1, Choices: 1})
+			out, err = wire.Rewrite(nil, body, &e, &change)
 		}
 		if err != nil || bytes.ContainsAny(out, "89") {
 			t.Errorf("%s: %s became %s, %v", rt.API, body, out, err)
