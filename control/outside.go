@@ -76,4 +76,8 @@ func (c *Control) StatusPages() *statuspages.Service { return c.statusPages }
 func (c *Control) Source(r *http.Request) string { return c.operators.Logins.Source(r) }
 
 // OperatorRemoved reports whether an operator with the name was removed, and no other has it.
-func (c *Control) OperatorRemoved(name string) bool { return c.operators.Removed(name) }
+func (c *Control) OperatorRemoved(name string) bool {
+	c.RLock()
+	defer c.RUnlock()
+	return operators.Removed(c.State, name)
+}

@@ -82,10 +82,8 @@ func (c *Service) EnsureOperator(name string) (token string, created bool, err e
 }
 
 // Removed reports whether an operator with the name was removed, and no other has it.
-func (c *Service) Removed(name string) bool {
-	c.RLock()
-	defer c.RUnlock()
-	return OperatorNamed(c.State, name) == nil && slices.ContainsFunc(c.State.OperatorList, func(id string) bool { return c.State.Operators[id].Name == name })
+func Removed(s *state.State, name string) bool {
+	return OperatorNamed(s, name) == nil && slices.ContainsFunc(s.OperatorList, func(id string) bool { return s.Operators[id].Name == name })
 }
 
 // ReplaceToken gives an operator a new token if the old one is lost. The old one becomes
