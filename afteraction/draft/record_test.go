@@ -189,8 +189,8 @@ func TestTheSummaryHasEachRestrictionAndTheReturnOfAccess(t *testing.T) {
 	second := f.Corrections[0]
 	second.ID = "c-2"
 	f.Corrections, f.Measured.Restrictions = append(f.Corrections, second), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
-	f.Timeline = []Entry{entryAt(140, recovery.TypeOpened, "", "stage 1 opened"), entryAt(150, recovery.TypeTightened, "", "rs-1 tightened"), entryAt(160, recovery.TypeOpened, "", "stage 1 opened again")}
-	has(t, flow(Make(f).Summary), "c-1", "c-2", "stage 1 opened.", "tightened", "opened again")
+	f.Timeline = []Entry{entryAt(140, recovery.TypeOpened, "", "stage 1 opened"), entryAt(145, recovery.TypeOpened, "", "stage 2 opened"), entryAt(150, recovery.TypeTightened, "", "rs-1 tightened"), entryAt(160, recovery.TypeOpened, "", "stage 1 opened again")}
+	has(t, flow(Make(f).Summary), "c-1", "c-2", "stage 1 opened.", "stage 2 opened", "tightened", "opened again")
 }
 
 func TestAnUnjustifiedStopIsNotProposed(t *testing.T) {

@@ -141,19 +141,10 @@ func (f *Facts) summary() (out []api.Sentence) {
 	if more := len(all) - maxNamed; more > 0 {
 		out = append(out, api.Sentence{At: all[maxNamed].At, Text: "Not listed here: " + words.Plural(int64(more), "more restriction") + "."})
 	}
-	back := map[string]bool{} // by restoration: a stage has opened since one last closed
 	for i := range f.Timeline {
 		switch e := &f.Timeline[i]; e.Type {
-		case "incident.severity", recovery.TypeDone:
+		case "incident.severity", recovery.TypeOpened, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted, recovery.TypeDone:
 			add(e)
-		case recovery.TypeOpened:
-			if !back[e.Restoration] {
-				add(e)
-			}
-			back[e.Restoration] = true
-		case recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted:
-			add(e)
-			back[e.Restoration] = false
 		}
 	}
 	add(f.first("incident.closed"))
