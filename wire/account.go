@@ -1,11 +1,14 @@
 package wire
 
-import "andon/wire/scan"
+import (
+	"andon/correction"
+	"andon/wire/scan"
+)
 
 // Names of the members that decisions need, for JSON bodies that are not generation bodies.
 var (
 	accountNames = scan.NewNames(false, "model", "stream", "stream_format", "purpose", "input_file_id", "training_file", "endpoint", "session",
-		"n", "user", "safety_identifier", "previous_response_id", "conversation", "max_tokens_to_sample")
+		"n", "user", "safety_identifier", "previous_response_id", "conversation", "max_tokens_to_sample", "input_reference")
 	modelNames = scan.NewNames(false, "model")
 	idNames    = scan.NewNames(false, "id")
 )
@@ -121,6 +124,10 @@ func (r *account) member(name []byte) {
 				e.Choices = max(e.Choices, v)
 			}
 			return
+		}
+	case "input_reference": // the picture that a video starts from
+		if r.rt.Op == OpImage && s.Kind() != 'n' {
+			e.Use(correction.ImageInput)
 		}
 	case "max_tokens_to_sample":
 		if r.rt.Op == OpGenerate {

@@ -5,6 +5,8 @@ import (
 	"mime"
 	"strings"
 	"unicode/utf8"
+
+	"andon/correction"
 )
 
 // IsForm reports whether a content type is multipart/form-data. The result for a malformed one
@@ -195,6 +197,9 @@ func (f *form) field(name, kind string, file bool, at Region) *Problem {
 	}
 	if which == fieldFile && !f.seen[which] || file && f.e.FileAt.End == 0 {
 		f.e.FileAt = at
+	}
+	if f.rt.Op == OpImage && (file || strings.EqualFold(base, "input_reference")) {
+		f.e.Use(correction.ImageInput)
 	}
 	if file || which == fieldFile {
 		f.e.BringFile(mediumOf[f.rt.Op], f.body[at.Start:at.End], &OpenAIRates)

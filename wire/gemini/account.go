@@ -146,7 +146,7 @@ func given(raw, param string) (is bool) {
 
 // The members that decisions need in bodies that are not generation bodies.
 var (
-	accountNames = scan.NewNames(true, "model", "baseModel", "batch", "stream")
+	accountNames = scan.NewNames(true, "model", "baseModel", "batch", "stream", "instances")
 	modelNames   = scan.NewNames(true, "model")
 )
 
@@ -225,12 +225,31 @@ func (r *reader) account() (named bool) {
 			}
 		case "batch":
 			r.inside(name)
+		case "instances":
+			if r.rt.Op != wire.OpImage {
+				r.inside(name)
+			} else if s.Kind() == '[' {
+				s.Elements(r.instance)
+			} else {
+				r.instance()
+			}
 		default:
 			s.Distinct(name, accountNames)
 			r.inside(name)
 		}
 	}
 	return named
+}
+
+// instance reads one request for a picture or a video. Its texts and numbers are plain values:
+// whatever else it has, such as image, video, lastFrame or referenceImages, counts as a picture.
+func (r *reader) instance() {
+	r.s.Members(func([]byte) {
+		if k := r.s.Kind(); k == '{' || k == '[' {
+			r.e.Use(correction.ImageInput)
+		}
+		r.s.Skip()
+	})
 }
 
 // inside skips a value. On routes that start a model in ways that the body describes, it

@@ -1,6 +1,7 @@
 package wires
 
 import (
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -116,5 +117,46 @@ func TestRoutesThatFetchSayWhetherItIsOutput(t *testing.T) {
 		if !met[row] {
 			t.Errorf("%s is no such route: remove it from %s", row, file)
 		}
+	}
+}
+
+// Routes that make pictures or video from a text can also start from a picture.
+func TestPicturesInRequestsForMediaAreSeen(t *testing.T) {
+	const form = "--b\r\nContent-Disposition: form-data; name=\"%s\r\n\r\nx\r\n--b--\r\n"
+	predicting := map[string]bool{
+		`{"instances":[{"prompt":"a"}],"parameters":{"sampleCount":1}}`:                       false,
+		`{"instances":[{"prompt":"a"},{"prompt":"a","image":{"bytesBase64Encoded":"AAAA"}}]}`: true,
+		`{"instances":{"referenceImages":[{}]}}`:                                              true,
+	}
+	cases := map[string]map[string]bool{
+		"openai POST /videos": {
+			`{"model":"m","prompt":"a","input_reference":null}`:            false,
+			`{"model":"m","prompt":"a","input_reference":{"file_id":"f"}}`: true,
+			fmt.Sprintf(form, `prompt"`):                                   false,
+			fmt.Sprintf(form, `input_reference"; filename="p.png"`):        true,
+			fmt.Sprintf(form, `input_reference[file_id]"`):                 true,
+		},
+		"gemini POST /models/{model}:predict":            predicting,
+		"gemini POST /models/{model}:predictLongRunning": predicting,
+	}
+	met := map[string]bool{}
+	everyRoute(t, func(row string, w wire.Wire, rt wire.Route) {
+		row = w.Name() + " " + row
+		for body, want := range cases[row] {
+			met[row] = true
+			var e wire.Envelope
+			var err error
+			if strings.HasPrefix(body, "--") {
+				err = wire.ReadForm(rt, "multipart/form-data; boundary=b", []byte(body), &e)
+			} else {
+				err = w.Read(rt, []byte(body), &e)
+			}
+			if got := e.Features&correction.ImageInput != 0; err != nil || got != want {
+				t.Errorf("%s, %q: a picture is seen: %v; %v", row, body, got, err)
+			}
+		}
+	})
+	if len(met) != len(cases) {
+		t.Errorf("only these routes were found: %v", met)
 	}
 }
