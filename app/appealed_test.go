@@ -195,3 +195,36 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 	in.recorded("model=sim-small", 3)
 	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "andon list remove again")
 }
+
+// An entry of a list matches its name in every org, and an appeal is about one.
+func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
+	const others = "in orgs other than acme"
+	in := install(t)
+	for _, list := range []string{"own", "all"} {
+		in.loadUsers(list, "dora", "emil", "other")
+	}
+	in.printed("block", "--list", "own", "org=acme", "--reason", "r")
+	in.printed("block", "--list", "all", "--reason", "r")
+	_, a := in.overturned("dora")
+	if len(a.Remedies) != 2 {
+		t.Fatalf("%+v", a.Remedies)
+	}
+	for _, r := range a.Remedies {
+		if strings.Contains(r.Says, others) != (r.List == "all") {
+			t.Errorf("%+v", r)
+		}
+	}
+	in.says(in.printed("appeals", "show", a.ID), others)
+	in.says(in.printed("status"), others)
+	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/appeals").reads(others)
+	for _, args := range [][2]string{{"own", "dora"}, {"all", "emil"}} {
+		if out := in.printed("list", "remove", args[0], args[1], "--reason", "r", "-o", "json"); strings.Contains(out, "other_orgs") {
+			t.Errorf("%s: %s", args, out)
+		}
+	}
+
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+	_, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/lists/all/remove", tokens["lead-1"], `{"entries":["`+a.Call.User+`"],"reason":"r"}`)
+	in.says(answer, "other_orgs")
+	in.says(in.printed("approvals", "show", "a-1"), a.Call.User, "appeal "+a.ID+", org acme, key "+a.Call.Key, "andon requests", others)
+}

@@ -77,7 +77,7 @@ func postRemedy(v *visit) error {
 		r := &a.Remedies[i]
 		var l api.List
 		l, err = post[api.List](v, "/lists/"+url.PathEscape(r.List)+"/remove", api.ListEdit{Entries: []string{r.Entry}, Reason: reason, StayOff: true})
-		warnings = l.Warnings
+		warnings = slices.DeleteFunc(l.Warnings, func(w api.Warning) bool { return w.Code == "other_orgs" }) // the proposal has said it
 	case i >= 0 && a.Remedies[i].Do == "except":
 		r := &a.Remedies[i]
 		_, err = post[api.Correction](v, "/corrections/"+url.PathEscape(r.Correction)+"/except", api.NewExcept{Except: *r.Except, Reason: reason, FromScope: r.FromScope})

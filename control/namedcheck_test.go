@@ -18,8 +18,9 @@ func TestEntriesThatReachNobodyAreTold(t *testing.T) {
 		{"attributes", "region=EU\n", "unknown_caller", `keys have "region=eu"`},
 		{"keys", "k-9\n", "unknown_caller", `"k-9"`},
 		{"users", "4.91712E+11\nu-1\n", "shortened_number", `shortened: 1, such as "4.91712E+11"`},
+		{"users", "user_id,n\nu-1,1\n#N/A,2\n#REF!,3\n#N/A,4\nTotal,10\n", "spreadsheet_row", `4, such as "#N/A", "#REF!", "Total"`},
 		{"orgs", "acme\n", "", ""},
-		{"users", "alice\n1E5\nE+1\n", "", ""},
+		{"users", "alice\n1E5\nE+1\ntotally\n", "", ""},
 	} {
 		v := w.load(201, "l-"+c.dimension+c.code+"?dimension="+c.dimension+"&reason=r", c.text)
 		var got []string

@@ -164,9 +164,12 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 		case value == "", l.Names() == 1: // a list cannot be empty
 			return nil, false
 		default:
+			says := "remove " + strings.TrimSuffix(l.Dimension, "s") + " " + value + " from the list " + name + " of " + r.ID
+			if others := namedlist.OtherOrgs(a.s, name, a.Org); others != "" {
+				says += " (" + others + ")"
+			}
 			out = append(out, api.AppealRemedy{Do: "remove", List: name, Entry: value, Approval: namedlist.WaitingRemoval(a.s, name, &x.member),
-				Says:    "remove " + strings.TrimSuffix(l.Dimension, "s") + " " + value + " from the list " + name + " of " + r.ID,
-				Command: a.command("list", "remove", name, value, "--stay-off")})
+				Says: says, Command: a.command("list", "remove", name, value, "--stay-off")})
 		}
 	}
 	return out, len(lists) > 0

@@ -3,6 +3,7 @@ package namedlist
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"andon/api"
@@ -23,6 +24,9 @@ type entryCheck struct {
 
 	unknown, shortened int
 	first, number      string // first unknown entry, and first shortened number
+
+	strays int      // entries that look like errors or totals of a spreadsheet
+	stray  []string // the first few of them, each once
 
 	pseudonyms bool // an entry is a pseudonym
 }
@@ -76,6 +80,11 @@ func (e *entryCheck) entry(entry string) (string, error) {
 			e.number = strings.Clone(entry)
 		}
 	}
+	if isStray(entry) {
+		if e.strays++; len(e.stray) < maxNamed && !slices.Contains(e.stray, entry) {
+			e.stray = append(e.stray, strings.Clone(entry))
+		}
+	}
 	return entry, nil
 }
 
@@ -98,7 +107,24 @@ func (e *entryCheck) warnings() (out []api.Warning) {
 	if e.shortened > 0 {
 		out = append(out, api.Warning{Code: "shortened_number", Field: "body", Detail: fmt.Sprintf("numbers that a spreadsheet has shortened: %d, such as %q; their last digits are lost, so they match no caller. Save the column as text", e.shortened, api.Short(e.number))})
 	}
+	if e.strays > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`entries that look like errors or totals of a spreadsheet: %d, such as "%s"; they were taken like any other. An error may stand for a caller who is missing: correct the sheet, and load it again`, e.strays, strings.Join(e.stray, `", "`))})
+	}
 	return out
+}
+
+// formulaError matches what spreadsheets write for a formula that fails, such as #N/A, #REF! or #NAME?.
+var formulaError = regexp.MustCompile(`^#(?:N/[AD]|NV|[\p{Lu}/0¡¿]{3,12}[!?])$`)
+
+// totals are the labels that spreadsheets give to the rows that they add to a table.
+var totals = []string{"total", "totals", "grand total", "subtotal", "sum", "(blank)"}
+
+// isStray reports whether an entry looks like an error or a total of a spreadsheet.
+func isStray(entry string) bool {
+	if strings.HasPrefix(entry, "#") {
+		return formulaError.MatchString(entry)
+	}
+	return slices.ContainsFunc(totals, func(t string) bool { return len(t) == len(entry) && strings.EqualFold(t, entry) })
 }
 
 // shortened matches long numbers as spreadsheets write them.

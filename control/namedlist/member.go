@@ -218,6 +218,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 	if len(unsure) > 0 {
 		r.warnings = append(r.warnings, stillListed(l, unsure, len(x.Entries)))
 	}
+	r.warnings = append(r.warnings, c.otherOrgsWarnings(l, r.found)...)
 	if r.counted = int64(len(r.found)); l.Dimension == "users" {
 		var folded []string
 		for _, e := range r.entries {

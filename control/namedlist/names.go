@@ -120,6 +120,7 @@ func (c *Service) ChangedEntries(id string) (out []api.ActChange) {
 		if n.Removed {
 			v.What, v.Then = api.ChangeEnds, "is removed from the list "+n.List
 		}
+		v.Then += c.whoIs(n.List, e)
 		out = append(out, v)
 	}
 	return append(out, n.Notes...)

@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/appeal"
 	"andon/control/state"
+	"andon/correction"
 	named "andon/list"
 	"andon/order"
 	"andon/words"
@@ -82,4 +83,83 @@ func overturnedWarnings(list string, all []Overturned) (out []api.Warning) {
 func (o Overturned) Says() string {
 	return fmt.Sprintf("this puts %s on %s, although that caller's appeal %s was overturned; to take the caller off: %s", o.Entry, o.List, o.Appeal,
 		words.Command("list", "remove", o.List, o.Entry, "--stay-off", "--reason", "appeal "+o.Appeal+" was overturned"))
+}
+
+// appealOf returns the latest overturned appeal of the caller whom an entry of a list stands for;
+// nil if there is none. The caller holds mu.
+func (c *Service) appealOf(l *state.ListRecord, entry string) *appeal.Appeal {
+	if l == nil {
+		return nil
+	}
+	if l.Dimension == "users" {
+		entry = correction.FoldUser(entry)
+		if key := c.fleet.Pseudonyms(); key != nil && !correction.IsPseudonym(entry) {
+			entry = key.Of(entry)
+		}
+	}
+	for _, a := range slices.Backward(c.State.Appeals.All()) {
+		if a.Status() == appeal.Overturned && a.Call() != nil && ValueOf(l.Dimension, a.Call()) == entry {
+			return a
+		}
+	}
+	return nil
+}
+
+// OtherOrgs says for whom else the removal of one org's user from a list ends a restriction, since
+// an entry matches its name in every org. It returns "" if no correction applies the list to
+// another org.
+func OtherOrgs(s *state.State, list, org string) string {
+	if l := s.Lists[list]; l == nil || l.Dimension != "users" || org == "" {
+		return ""
+	}
+	otherOrg := func(o string) bool { return o != org }
+	otherKey := func(id string) bool { return s.Keys[id] == nil || s.Keys[id].Org != org }
+	var ids []string
+	for _, r := range ListLoosens(s, list, "removed") {
+		orgs, keys := r.Scope.Orgs, r.Scope.Keys
+		if r.Mode != correction.Shadow && (len(orgs) == 0 || slices.ContainsFunc(orgs, otherOrg)) && (len(keys) == 0 || slices.ContainsFunc(keys, otherKey)) {
+			ids = append(ids, r.ID)
+		}
+	}
+	if ids == nil {
+		return ""
+	}
+	return "this also ends " + someNames(ids) + " for users of the same name in orgs other than " + org
+}
+
+// otherOrgsWarnings warns if entries to remove are users with an overturned appeal, and their
+// removal reaches beyond their org. The caller must not hold mu.
+func (c *Service) otherOrgsWarnings(l *state.ListRecord, entries []string) (out []api.Warning) {
+	c.RLock()
+	defer c.RUnlock()
+	for _, e := range entries[:min(len(entries), MaxAsked)] {
+		a := c.appealOf(l, e)
+		if a == nil {
+			continue
+		}
+		if others := OtherOrgs(c.State, l.Name, a.Call().Org); others != "" && len(out) < maxNamed {
+			out = append(out, api.Warning{Code: "other_orgs", Field: "entries", Detail: fmt.Sprintf("appeal %s is about %s in one org, but a list has no orgs: %s", a.ID, e, others)})
+		}
+	}
+	return out
+}
+
+// whoIs says what is known of the caller behind an entry of a list; "" if no more than the entry.
+// The caller must not hold mu.
+func (c *Service) whoIs(list, entry string) string {
+	c.RLock()
+	defer c.RUnlock()
+	text := ""
+	if a := c.appealOf(c.State.Lists[list], entry); a != nil {
+		if text = "; the caller of the overturned appeal " + a.ID; a.Call().Org != "" {
+			text += ", org " + a.Call().Org
+		}
+		if a.Call().Key != "" {
+			text += ", key " + a.Call().Key
+		}
+	}
+	if correction.IsPseudonym(entry) {
+		text += "; the calls of this pseudonym: " + words.Command("requests", entry)
+	}
+	return text
 }
