@@ -61,7 +61,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.monitors = monitors.New(k, c.fleet)
 	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
 	c.callers = callers.New(k, c.fleet, c.preview)
-	c.correct = correct.New(k, c.callers, c.fleet, c.preview)
+	c.correct = correct.New(k, c.callers, c.fleet, c.namedlist, c.preview)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.intake = intake.New(k, c.casework, c.operators)

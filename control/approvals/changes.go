@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/correct"
+	"andon/control/namedlist"
 	"andon/control/state"
 )
 
@@ -29,7 +30,20 @@ func (c *Service) changes(ctx context.Context, op *state.Operator, id string) (o
 	if err := c.namedlist.Prepare(id); err != nil {
 		return []api.ActChange{{What: api.ChangeNone, Then: api.AsProblem(err).Detail}}
 	}
-	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+	err := c.namedlist.WithLookups(ctx, func(k *namedlist.Lookups) (err error) {
+		out, err = c.drafted(ctx, k, op, id)
+		return err
+	})
+	if err != nil || len(out) == 0 || out[0].What == api.ChangeNone {
+		return out
+	}
+	out = append(out, c.namedlist.ChangedEntries(id)...)
+	return out[:min(len(out), maxChanges)]
+}
+
+// drafted describes the entries that a request would write now.
+func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.Operator, id string) (out []api.ActChange, err error) {
+	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		p := s.Authority.Acts[id]
 		if p == nil || p.State != state.ActOpen {
 			return nil, nil
@@ -42,12 +56,8 @@ func (c *Service) changes(ctx context.Context, op *state.Operator, id string) (o
 			out = []api.ActChange{{What: api.ChangeNone, Then: gone}}
 			return nil, nil
 		}
-		out = correct.Changes(c.fleet.ModelNames(), s, op, drafts, c.EarliestNow())
+		out = correct.Changes(c.fleet.ModelNames(), k, s, op, drafts, c.EarliestNow())
 		return nil, nil
 	})
-	if err != nil || len(out) == 0 || out[0].What == api.ChangeNone {
-		return out
-	}
-	out = append(out, c.namedlist.ChangedEntries(id)...)
-	return out[:min(len(out), maxChanges)]
+	return out, err
 }

@@ -15,6 +15,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/fleet"
+	"andon/control/namedlist"
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
@@ -83,7 +84,13 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		}
 		return run(ctx)
 	})
-	if v.Changes, err = c.changes(cl, id, &ask); err != nil {
+	given := ask.Except
+	err = c.lists.WithLookups(cl.R.Context(), func(k *namedlist.Lookups) (err error) {
+		ask.Except = given // changes replaces it
+		v.Changes, err = c.changes(cl, k, id, &ask)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	if ask.Do != "lift" {
@@ -126,7 +133,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 
 // changes returns what a lift or an exception changes for callers and, for a ratification, what
 // happens if nobody ratifies the correction in time.
-func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []api.ActChange, err error) {
+func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *api.ChangeAsk) (out []api.ActChange, err error) {
 	var more *correction.Scope
 	if ask.Do == "except" {
 		if ask.FromScope {
@@ -160,7 +167,7 @@ func (c *Service) changes(cl *core.Call, id string, ask *api.ChangeAsk) (out []a
 				drafts = append(drafts, NotYetLifted(drafts, DraftLifted(s, o, "preview", c.EarliestNow()))...)
 			}
 		}
-		out = slices.DeleteFunc(Changes(names, s, cl.Op, drafts, c.EarliestNow()), func(x api.ActChange) bool { // the others have their own previews
+		out = slices.DeleteFunc(Changes(names, k, s, cl.Op, drafts, c.EarliestNow()), func(x api.ActChange) bool { // the others have their own previews
 			return slices.ContainsFunc(drafts[own:], func(d core.Draft) bool {
 				b, ok := d.Body.(entry.ChangedBody)
 				return ok && b.ID == x.Subject

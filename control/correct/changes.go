@@ -12,6 +12,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/fleet"
+	"andon/control/namedlist"
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
@@ -22,8 +23,8 @@ import (
 )
 
 // Changes describes the entries of a command, before and after. n are the names of models.
-func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
-	after := inForceAfter(s, drafts, now)
+func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
+	after, lists := inForceAfter(s, drafts, now), listReader{n, s, k}
 	ends := func(id string) {
 		r := s.Corrections[id]
 		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: Unmet(s, op, id)}
@@ -31,7 +32,7 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 			v.Unmet = append(v.Unmet, left)
 		}
 		if r.StateAt(now) != "scheduled" {
-			v.Then, v.Still = back(n, &r.Correction, after)
+			v.Then, v.Still = back(lists, &r.Correction, after)
 		}
 		out = append(out, v)
 	}
@@ -45,7 +46,7 @@ func Changes(n *fleet.ModelNames, s *state.State, op *state.Operator, drafts []c
 			v := changed(s.Corrections[b.ID], &b)
 			if b.Spares != nil || len(b.UsersOut) > 0 {
 				then := ""
-				then, v.Still = backFor(n, s.Corrections[b.ID], &b, after)
+				then, v.Still = backFor(lists, s.Corrections[b.ID], &b, after)
 				v.Then, v.Unmet = v.Then+"; "+then, Unmet(s, op, b.ID)
 			}
 			out = append(out, v)
@@ -104,13 +105,13 @@ func changed(r *state.Record, b *entry.ChangedBody) api.ActChange {
 }
 
 // backFor is back for the callers whom a change spares, or takes out of the scope.
-func backFor(n *fleet.ModelNames, r *state.Record, b *entry.ChangedBody, after []*correction.Correction) (then string, still []string) {
+func backFor(lists listReader, r *state.Record, b *entry.ChangedBody, after []*correction.Correction) (then string, still []string) {
 	who := b.Spares
 	if who == nil {
 		who = &correction.Scope{Users: b.UsersOut}
 	}
-	part := preview.Spared(n, &r.Correction, who)
-	then, still = back(n, part, slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID }))
+	part := preview.Spared(lists.names, &r.Correction, who)
+	then, still = back(lists, part, slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID }))
 	spared := who.Spared()
 	if b.Spares != nil && sparesUsers(who) {
 		spared += ", but only if a key or a trusted proxy confirms the user, not if a request names them"
@@ -198,12 +199,14 @@ func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*co
 
 // back says who is served again when a correction ends, and lists those that go on to restrict the
 // same callers.
-func back(n *fleet.ModelNames, cor *correction.Correction, after []*correction.Correction) (then string, still []string) {
+func back(lists listReader, cor *correction.Correction, after []*correction.Correction) (then string, still []string) {
 	if then = backWords(cor); cor.Mode == correction.Shadow {
 		return then, nil
 	}
-	rest := preview.Remain(n, cor, after)
+	resolved, found := lists.resolve(cor, after)
+	rest := preview.Remain(lists.names, cor, resolved)
 	for _, o := range rest.Restrict {
+		o = after[slices.IndexFunc(after, func(a *correction.Correction) bool { return a.ID == o.ID })] // with its lists
 		still = append(still, o.ID+" ("+state.CorrectionFully(o)+")")
 	}
 	switch {
@@ -212,23 +215,12 @@ func back(n *fleet.ModelNames, cor *correction.Correction, after []*correction.C
 	case len(rest.All) > 1:
 		then = "not served yet: " + entry.Few(rest.All) + " refuse the same callers"
 	case len(rest.Some) > 0:
-		then += "; some or all of these calls may still be refused by " + entry.Few(rest.Some) + ifListed(rest)
+		then += "; some or all of these calls may still be refused by " + entry.Few(rest.Some) + lists.unknown(cor, rest)
+	}
+	if len(found) > 0 {
+		then += " (" + entry.Few(found) + ")"
 	}
 	return then, still
-}
-
-// ifListed says on which lists it depends whether the remaining corrections refuse; "" if on none.
-func ifListed(rest preview.Remaining) string {
-	var lists []string
-	for _, o := range rest.Restrict {
-		if slices.Contains(rest.Some, o.ID) && !preview.AllowsOnly(o) {
-			lists = append(lists, o.Scope.Lists...)
-		}
-	}
-	if lists == nil {
-		return ""
-	}
-	return " (who is on the list was not looked up: " + words.Command("list", "has", lists[0], "NAME") + ")"
 }
 
 // backWords says who is served again when a correction ends, whatever else is in force.

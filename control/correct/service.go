@@ -10,6 +10,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/fleet"
+	"andon/control/namedlist"
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/openc2"
@@ -21,13 +22,14 @@ type Service struct {
 	*core.Core
 	callers *callers.Service
 	fleet   *fleet.Service
+	lists   *namedlist.Service
 	preview *preview.Service
 	lapsed  core.Derived[[]*state.Record]
 }
 
 // New returns the service.
-func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, preview *preview.Service) *Service {
-	return &Service{Core: c, callers: callers, fleet: fleet, preview: preview}
+func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, lists *namedlist.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, callers: callers, fleet: fleet, lists: lists, preview: preview}
 }
 
 // Module returns the package's routes, clock, message handlers and actions.
