@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/plan"
 )
 
 // The preview of a lift promises no call that other corrections may refuse, and does not count on
@@ -33,13 +34,29 @@ func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
 }
 
 // A block of a list may or may not have a user whom another block lets go.
-func TestAPreviewDoesNotClaimWhoIsOnAList(t *testing.T) {
+func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 	in := install(t)
-	in.printed("list", "load", "campaign", writeTemp(t, "users.txt", "u-1\n"), "--dimension", "users", "--reason", "r")
+	in.loadUsers("campaign", "u-1", "other")
 	in.printed("block", "--list", "campaign", "--reason", "r")
-	in.printed("block", "user=u-2,u-3", "--reason", "r")
-	in.says(in.printed("except", "c-2", "user=u-2", "--from-scope", "--preview"), "may still be refused by c-1", "list has campaign")
+	in.printed("block", "user=u-1,u-2,u-3", "--reason", "r")
+	without := func(user string) string {
+		return in.printed("except", "c-2", "user="+user, "--from-scope", "--preview")
+	}
+	in.says(without("u-1"), "not served yet: c-1", "campaign of c-1 has u-1")
+	out := without("u-2")
+	if in.says(out, "served again: user u-2", "does not have u-2"); strings.Contains(out, "may still be refused") || strings.Contains(out, "still in force") {
+		t.Error(out)
+	}
+	in.says(in.printed("lift", "c-2", "--preview"), "may still be refused by c-1", "has u-1")
 	in.says(in.printed("except", "c-2", "user=u-2", "--preview"), "only if a key", "--from-scope")
+
+	// A name is not compared with the pseudonyms on a list.
+	in.printed("list", "add", "campaign", "~0000000000000001", "--reason", "r")
+	in.says(without("u-2"), "may still be refused by c-1", "list has campaign u-2")
+
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/c-2/except", tokens["lead-1"], `{"from_scope":true,"reason":"r","except":{"users":["u-1"]}}`)
+	in.says(in.printed("approvals", "show", "a-1"), "not served yet: c-1", "has u-1")
 }
 
 // A restore leaves lists as they are, and says so whether or not it has anything to do.
@@ -53,5 +70,16 @@ func TestARestoreNamesTheListsThatItLeaves(t *testing.T) {
 	ask := fmt.Sprintf(`{"revision":%d,"reason":"r"}`, c.Revision)
 	if _, _, got := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/restore", in.a.OperatorToken, ask); !strings.Contains(got, "nothing_to_restore") || !strings.Contains(got, "list campaign") {
 		t.Error(got)
+	}
+}
+
+func TestARestorationSaysThatItMovesAnExpiry(t *testing.T) {
+	in := install(t)
+	in.printed("block", "org=acme", "--for", "10m", "--reason", "r")
+	in.printed("block", "org=globex", "--for", "100h", "--reason", "r")
+	in.says(in.printed("restore", "c-1", "--preview"), "warning: this extends c-1")
+	in.says(in.printed("restore", "c-1", "--reason", "r", "--yes"), "has extended c-1")
+	if out := in.printed("restore", "c-2", "--preview"); strings.Contains(out, "extend") {
+		t.Error(out)
 	}
 }

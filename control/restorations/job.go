@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/api"
 	"andon/control/core"
 	"andon/control/correct"
 	"andon/control/entry"
@@ -140,6 +141,29 @@ func (c *Service) drafts(s *state.State, r *recovery.Record, events []*recovery.
 	return out, nil
 }
 
+// extendedFor is the reason with which a restoration moves an expiry.
+func extendedFor(r *recovery.Record) string {
+	return "it must not end before the last stage of " + r.ID
+}
+
+// expiryWarnings names the corrections whose expiry a restoration moves, or has moved.
+func (c *Service) expiryWarnings(s *state.State, r *recovery.Record) (out []string) {
+	now, next := c.EarliestNow(), map[string]time.Time{}
+	for _, d := range c.extensions(s, r, now) {
+		b := d.Body.(entry.ChangedBody)
+		next[b.ID] = b.ExpiresAt
+	}
+	at := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
+	for _, k := range inForce(s, r, now) {
+		if until, moves := next[k.ID]; moves {
+			out = append(out, "this extends "+k.ID+" from "+at(k.ExpiresAt)+" to about "+at(until)+", so that it does not end before the last stage")
+		} else if slices.ContainsFunc(k.History, func(h api.Change) bool { return h.Reason == extendedFor(r) }) && !k.ExpiresAt.IsZero() {
+			out = append(out, "this has extended "+k.ID+", so that it does not end before the last stage; it now expires at "+at(k.ExpiresAt))
+		}
+	}
+	return out
+}
+
 // extensions moves the expiry of corrections behind the last stage, since it would give everything back at once.
 func (c *Service) extensions(s *state.State, r *recovery.Record, now time.Time) (out []core.Draft) {
 	const margin = time.Hour
@@ -150,7 +174,7 @@ func (c *Service) extensions(s *state.State, r *recovery.Record, now time.Time) 
 	}
 	for _, k := range inForce(s, r, c.EarliestNow()) {
 		if !k.ExpiresAt.IsZero() && k.ExpiresAt.Before(now.Add(left+margin/2)) {
-			out = append(out, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: k.ID, ExpiresAt: until.UTC().Truncate(time.Second), Reason: "it must not end before the last stage of " + r.ID}})
+			out = append(out, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: k.ID, ExpiresAt: until.UTC().Truncate(time.Second), Reason: extendedFor(r)}})
 		}
 	}
 	return out

@@ -269,6 +269,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
 		out = append(out, "no stage is for all callers: once the last one has passed, any others get access at once, and no gate watches them")
 	}
+	out = append(out, c.expiryWarnings(s, r)...)
 	var old []string
 	lacking := map[string][]string{} // gateways, by detector
 	for _, p := range fleet.Ordered(c.fleet) {
