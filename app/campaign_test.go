@@ -175,7 +175,7 @@ func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 	in.command(token, http.MethodPost, "/incidents", `{"title":"misuse","cases":["t-1"],"severity":"SEV-3"}`, nil)
 	in.printed("list", "load", "campaign", writeTemp(t, "users.txt", "u-1\nu-2\n"), "--dimension", "users", "--reason", "a campaign")
 	options := writeTemp(t, "options.json", `[{"title":"block","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"lists":["campaign"]},"reason":"r"}]}]`)
-	in.printed("decide", "open", "block them?", "--incident", "i-1", "--options", options)
+	in.printed("decide", "open", "block them?", "--incident", "i-1", "--options", options, "--known", "they share a tool")
 	in.printed("decide", "do", "d-1", "2", "--reason", "one phrase in all")
 	in.printed("tokens", "add", "unrelated", "--roles", "responder", "--scopes", "signal.send", "--expires", "1h") // t-1, as the case is
 	in.printed("block", "org=globex", "--incident", "i-1", "--reason", "unrelated")
@@ -191,6 +191,7 @@ func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
 		if err := json.Unmarshal([]byte(out), &log); err != nil || strings.Contains(out, "unrelated") {
 			t.Fatalf("%s: %v: %s", id, err, out)
 		}
+		in.says(out, "known: they share a tool")
 		var got []string
 		for _, e := range log.Entries {
 			if e.Name == firstOperator {

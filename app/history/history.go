@@ -13,11 +13,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/go-json-experiment/json"
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/api"
 	"andon/control/entry"
 	"andon/control/state"
+	"andon/incident"
 	"andon/ledger"
 )
 
@@ -93,7 +95,7 @@ func (h *History) add(e ledger.Entry) error {
 		return err
 	}
 	told := s.Tell(e)
-	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Text, Incidents: distinct(s.Timelines(about), about.Inside)}}
+	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Text + basis(e), Incidents: distinct(s.Timelines(about), about.Inside)}}
 	if op := s.Operators[e.Actor]; op != nil {
 		l.Name = op.Name
 	}
@@ -112,6 +114,25 @@ func (h *History) add(e ledger.Entry) error {
 	}
 	h.lines = append(h.lines, l)
 	return nil
+}
+
+// basis returns what the entry of a decision says was known and missing; "" for other entries.
+func basis(e ledger.Entry) (text string) {
+	if e.Type != incident.TypeDecisionOpened && e.Type != incident.TypeDecisionMade {
+		return ""
+	}
+	var b struct {
+		Known   string `json:"known"`
+		Missing string `json:"missing"`
+	}
+	_ = json.Unmarshal(e.Body, &b) // the state has read it
+	if b.Known != "" {
+		text += "; known: " + b.Known
+	}
+	if b.Missing != "" {
+		text += "; missing: " + b.Missing
+	}
+	return text
 }
 
 // distinct returns the ids in some lists, each once.
