@@ -56,6 +56,11 @@ func TestLedgerVerifyProveExport(t *testing.T) {
 		t.Errorf("export: %v\n%s", err, data)
 	}
 	run("export", "--data", dir, "-f", export).want(t, 1, "file exists")
+	key, absent := config.LayoutOf(dir).LedgerKey()+".pub", filepath.Join(dir, "absent")
+	for _, verb := range []string{"verify", "read"} {
+		run(verb, absent, "--public-key", key).want(t, 1, "no such file", "andon ledger export")
+		run(verb, export, "--public-key", absent).want(t, 1, "no such file", "data folder")
+	}
 	run("verify", "--data", t.TempDir()).want(t, 1, "no such file")
 
 	// One changed byte is detected.

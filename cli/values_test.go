@@ -118,6 +118,8 @@ func TestAShareIsWrittenEitherWay(t *testing.T) {
 	f.run(t, "unlink", "device=d-1", "c-2", "--reason", "r").want(t, 2, "the correction comes first", "try: andon unlink c-2 device=d-1")
 	f.run(t, "extend", "2h", "c-1", "--reason", "r").want(t, 2, "try: andon extend c-1 --for 2h")
 	f.on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","detail":"there is no correction \"sim-large\""}`)
+	f.on("POST /corrections/c3/lift", 404, `{"code":"not_found","detail":"there is no correction \"c3\""}`)
+	f.run(t, "lift", "c3", "--reason", "r").want(t, 1, "; did you mean c-3?", "try: the ids are in")
 	f.run(t, "lift", "sim-large", "--reason", "r").want(t, 1, "there is no correction", "the ids are in: andon corrections")
 	f.run(t, "prohibit", "legal", "--threshold", "high", "--all", "--reason", "r").want(t, 2, `--threshold "high" is not a number`, "try: --threshold 0.5")
 	f.run(t, "propose", "x", "--apply", "first").want(t, 2, `--apply "first" is not a whole number`)

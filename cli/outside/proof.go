@@ -69,11 +69,11 @@ authentic, also if it shows shortfalls.`,
 			}
 			verifier, err := ledger.ReadVerifier(key)
 			if err != nil {
-				return err
+				return term.IfMissing(err, term.WhereKey)
 			}
 			data, err := os.ReadFile(args[0])
 			if err != nil {
-				return fmt.Errorf("read proof: %w", err)
+				return term.IfMissing(fmt.Errorf("read proof: %w", err), "to write a proof: andon legal-orders prove --help")
 			}
 			var s *legalorder.Statement
 			p, err := api.Read[api.ComplianceProof](data)

@@ -85,12 +85,12 @@ the list on another machine.`,
 func (c *command) ledgerVerify(ctx context.Context, file, key string, a *assurance) error {
 	v, err := ledger.ReadVerifier(key)
 	if err != nil {
-		return err
+		return term.IfMissing(err, term.WhereKey)
 	}
 	if a.export != "" {
 		in, err := os.Open(a.export)
 		if err != nil {
-			return fmt.Errorf("read export: %w", err)
+			return term.IfMissing(fmt.Errorf("read export: %w", err), whereExport)
 		}
 		defer in.Close()
 		return c.verifyExport(ctx, in, v, a)

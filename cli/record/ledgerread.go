@@ -20,6 +20,9 @@ import (
 
 const readExample = "andon ledger read ledger.jsonl --public-key ledger.key.pub"
 
+// whereExport says how to get an export, for term.IfMissing.
+const whereExport = "to write an export: andon ledger export -f ledger.jsonl"
+
 func (c *command) ledgerReadCmd() *cobra.Command {
 	var key, about string
 	cmd := &cobra.Command{
@@ -61,11 +64,11 @@ the opening of the incident, the decision, who asked and who approved, and the c
 func (c *command) readExport(ctx context.Context, path, key string) (*history.History, error) {
 	v, err := ledger.ReadVerifier(key)
 	if err != nil {
-		return nil, err
+		return nil, term.IfMissing(err, term.WhereKey)
 	}
 	in, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("read export: %w", err)
+		return nil, term.IfMissing(fmt.Errorf("read export: %w", err), whereExport)
 	}
 	defer in.Close()
 	h, err := history.Read(ctx, in, v)

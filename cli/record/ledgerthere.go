@@ -45,7 +45,7 @@ func (c *command) verifyThere(ctx context.Context, key string, a *assurance) err
 		v, err = c.keyFromThere(ctx)
 	}
 	if err != nil {
-		return err
+		return term.IfMissing(err, term.WhereKey)
 	}
 	in, err := c.Download(ctx, "/ledger/export")
 	if err != nil {

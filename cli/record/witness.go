@@ -31,7 +31,7 @@ type assurance struct {
 func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
 		if o.Trusted, err = os.ReadFile(a.checkpoint); err != nil {
-			return o, fmt.Errorf("read checkpoint: %w", err)
+			return o, term.IfMissing(fmt.Errorf("read checkpoint: %w", err), "it is the saved output of: andon ledger checkpoint")
 		}
 	}
 	if a.quorum != 0 && len(a.witnesses) == 0 {

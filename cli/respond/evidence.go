@@ -302,15 +302,15 @@ func (c evidenceCommand) evidenceVerify(file, proof, key string) error {
 	}
 	content, err := read(file)
 	if err != nil {
-		return fmt.Errorf("verify evidence: %w", err)
+		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon evidence get --help")
 	}
 	p, err := read(proof)
 	if err != nil {
-		return fmt.Errorf("verify evidence: %w", err)
+		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon evidence get --help")
 	}
 	v, err := ledger.ReadVerifier(key)
 	if err != nil {
-		return err
+		return term.IfMissing(err, term.WhereKey)
 	}
 	if err := json.Unmarshal(p, new(jsontext.Value)); term.EndsEarly(err) {
 		return term.Incomplete(proof, "it is cut off", "write the document and its proof again: andon evidence get --help")

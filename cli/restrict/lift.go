@@ -221,7 +221,7 @@ func withIDHint(err error, id string, lifts bool) error {
 	hinted := *p
 	hinted.Hint = "the ids are in: andon corrections"
 	if n := strings.TrimLeft(id, "cC-"); n != "" && strings.Trim(n, "0123456789") == "" && id != "c-"+n {
-		hinted.Hint = "did you mean c-" + n + "? " + hinted.Hint
+		hinted.Detail += "; did you mean c-" + n + "?"
 	} else if lifts && !strings.HasPrefix(id, "c-") {
 		hinted.Hint = term.QuoteAll([]string{"lift", "model=" + id}) + ", or user=" + id + "; " + hinted.Hint
 	}

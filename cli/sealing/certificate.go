@@ -34,7 +34,7 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 			defer resp.Body.Close()
 			data, err := io.ReadAll(io.LimitReader(resp.Body, apiclient.MaxAnswer))
 			if err != nil {
-				return fmt.Errorf("read the certificate: %w", err)
+				return term.IfMissing(fmt.Errorf("read the certificate: %w", err), "to write one: andon custody certificate --help")
 			}
 			if file == "" || file == "-" {
 				_, err = c.Stdout.Write(data)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"os"
 	"strings"
@@ -20,6 +21,18 @@ func EndsEarly(err error) bool { return errors.Is(err, io.ErrUnexpectedEOF) || e
 func Incomplete(file, why, do string) error {
 	return WithHint(fmt.Errorf("%s is incomplete: %s", file, why), do)
 }
+
+// IfMissing adds a hint to an error that says that a file does not exist. from says how to get the
+// file. Other errors are returned as they are.
+func IfMissing(err error, from string) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return WithHint(err, "another path; "+from)
+	}
+	return err
+}
+
+// WhereKey says how to get the ledger's public key, for IfMissing.
+const WhereKey = "the key is ledger.key.pub in the control plane's data folder"
 
 // WriteNew writes a new file. It is an error if the file exists.
 func WriteNew(name string, data []byte) error {
