@@ -83,7 +83,7 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 		t.Errorf("%+v, at first %+v", later.First, made.First)
 	}
 	in.says(in.printed("corrections", "c-1"), "2 running requests when it was applied, including those of c-2")
-	responder.opens("/corrections/c-1").reads("2 running requests were cut")
+	responder.opens("/corrections/c-1").reads("2 running requests were cut", "includes the requests that c-2 cut")
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.State == "done" })
