@@ -131,6 +131,43 @@ func TestADraftThatAndonReplacedIsNotUnanswered(t *testing.T) {
 	}
 }
 
+func TestAReviewSaysWhoGotNoneOfTheHeldUpdates(t *testing.T) {
+	f := late(t, stopLarge)
+	f.System, f.Notices = "control", nil
+	add := func(id, kind string, released bool, orgs ...string) {
+		n := notice.Notice{Written: notice.Written{Ref: notice.Ref{ID: id}, Kind: kind, Audience: notice.Customers, Count: 1, Orgs: orgs}, WrittenAt: minute(140 + len(f.Notices)), WithdrawnBy: f.System}
+		if released {
+			n.ReleasedAt, n.WithdrawnBy, n.Totals = n.WrittenAt, "", &notice.Totals{Answered: 1}
+		}
+		f.Notices = append(f.Notices, n)
+	}
+	add("n-1", notice.First, true, "acme", "globex")
+	add("n-2", notice.Update, false, "acme", "globex")
+	add("n-3", notice.Update, false, "acme", "globex")
+	add("n-4", notice.Update, true, "globex")
+	add("n-5", notice.Last, true, "acme", "globex")
+	f.Notices[4].Totals, f.Silent = &notice.Totals{Sent: 1}, map[string][]string{"n-5": {"acme-desk"}}
+	got := Make(f).Unanswered
+	if len(got) != 2 || strings.Contains(flow(got), "globex") {
+		t.Fatal(flow(got))
+	}
+	has(t, got[0].Text, "None of 2", "n-2, n-3", "acme")
+	has(t, got[1].Text, "n-5", "did not answer", "acme-desk")
+}
+
+func TestAReviewSaysWhyVerifyIsShorterThanEffect(t *testing.T) {
+	f := late(t, stopLarge)
+	r := f.Measured.Restrictions[0]
+	r.Effect = &measure.Effect{Took: 87 * time.Millisecond, Confirmed: true}
+	for hit, noted := range map[time.Duration]bool{39 * time.Millisecond: true, time.Second: false} {
+		r.FirstHit = r.Ordered.Add(hit)
+		all := Make(f).Durations
+		if d := all[slices.IndexFunc(all, func(d api.Lasted) bool { return d.Name == "verify" })]; strings.Contains(d.Note, "last gateway") != noted || d.Status != known {
+			t.Errorf("first hit after %v: %+v", hit, d)
+		}
+	}
+}
+
 func TestTheStatusResolvedEndsNoRestriction(t *testing.T) {
 	f := late(t, stopLarge)
 	f.Ended = minute(150)

@@ -3,6 +3,7 @@ package draft
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -293,8 +294,7 @@ func undelivered(n *notice.Notice) (lacks []string) {
 	return lacks
 }
 
-// silence says how many contacts got a notice and have not answered; "" if none is known to. Last messages
-// ask for no answer.
+// silence says how many contacts got a notice and have not answered; "" if none is known to.
 func (f *Facts) silence(n *notice.Notice) string {
 	names := f.Silent[n.ID]
 	silent := len(names)
@@ -305,10 +305,13 @@ func (f *Facts) silence(n *notice.Notice) string {
 		}
 		silent = t.Sent - max(0, len(answered)-t.Answered) // answers can come after the totals
 	}
-	if silent <= 0 || n.Kind == notice.Last {
+	if silent <= 0 {
 		return ""
 	}
 	text := fmt.Sprintf("%d of %s did not answer", silent, words.Plural(int64(n.Count), "contact"))
+	if n.Kind == notice.Last {
+		text += " this last message"
+	}
 	if len(names) > maxNamed {
 		text += " (" + strings.Join(names[:maxNamed], ", ") + "; all are in: andon notices show " + n.ID + ")"
 	} else if len(names) > 0 {
@@ -320,15 +323,72 @@ func (f *Facts) silence(n *notice.Notice) string {
 // maxNamed is how many contacts are named for one notice, and how many restrictions in the summary.
 const maxNamed = 5
 
-// unanswered lists the notices that are still held, that were withdrawn (unless Andon replaced them), or
+// some names the first of a list, and counts the others.
+func some(all []string) string {
+	if more := len(all) - maxNamed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxNamed], ", "), more)
+	}
+	return strings.Join(all, ", ")
+}
+
+// readers returns the orgs that a notice is for, or else its audience.
+func readers(n *notice.Notice) []string {
+	if len(n.Orgs) > 0 {
+		return n.Orgs
+	}
+	return []string{"the audience " + n.Audience}
+}
+
+// missed says who got none of the held notices that Andon withdrew. A later notice that was released makes up
+// for them, unless it is the last one: that says only that the restrictions are over.
+func (f *Facts) missed() (out []api.Sentence) {
+	told, held := map[string]time.Time{}, map[string][]string{}
+	for i := range f.Notices {
+		n := &f.Notices[i]
+		for _, who := range readers(n) {
+			if n.Released() && n.Kind != notice.Last && n.WrittenAt.After(told[who]) {
+				told[who] = n.WrittenAt
+			}
+		}
+	}
+	written := map[string]time.Time{}
+	for i := range f.Notices {
+		n := &f.Notices[i]
+		for _, who := range readers(n) {
+			if f.withdrew(n) && !told[who].After(n.WrittenAt) {
+				held[who], written[n.ID] = append(held[who], n.ID), n.WrittenAt
+			}
+		}
+	}
+	alike := map[string][]string{} // readers, by the notices that they missed
+	for _, who := range slices.Sorted(maps.Keys(held)) {
+		key := strings.Join(held[who], " ")
+		alike[key] = append(alike[key], who)
+	}
+	for _, key := range slices.Sorted(maps.Keys(alike)) {
+		ids := strings.Fields(key)
+		text := fmt.Sprintf("Notice %s did not reach %s: it was never released, and Andon withdrew it when it was out of date.", key, some(alike[key]))
+		if len(ids) > 1 {
+			text = fmt.Sprintf("None of %d held notices (%s) reached %s: they were never released, and Andon withdrew each when it was out of date.", len(ids), some(ids), some(alike[key]))
+		}
+		out = append(out, api.Sentence{At: written[ids[0]], Text: text})
+	}
+	return out
+}
+
+// withdrew reports whether Andon itself withdrew a notice.
+func (f *Facts) withdrew(n *notice.Notice) bool {
+	return n.WithdrawnBy != "" && n.WithdrawnBy == f.System
+}
+
+// unanswered lists what was missed, and then the notices that are still held, that an operator withdrew, or
 // that a contact has not got or not acknowledged.
-func (f *Facts) unanswered() (out []api.Sentence) {
+func (f *Facts) unanswered() []api.Sentence {
+	out := f.missed()
 	for i := range f.Notices {
 		n := &f.Notices[i]
 		switch {
-		case n.WithdrawnBy != "" && n.WithdrawnBy == f.System && slices.ContainsFunc(f.Notices, func(x notice.Notice) bool {
-			return x.ID != n.ID && x.Audience == n.Audience && x.Thread == n.Thread && x.WrittenAt.After(n.WrittenAt)
-		}): // a later notice took its place
+		case f.withdrew(n):
 		case n.WithdrawnBy != "":
 			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."})
 		case n.Waits():

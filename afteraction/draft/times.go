@@ -128,9 +128,13 @@ func (f *Facts) durations() (out []api.Lasted) {
 			detect = noting(detect, "started_at is later than the detection")
 		}
 	}
+	verify := between("verify", "to verify, from the first restriction "+how, ordered, verified)
+	if verified.at.Before(effect.at) {
+		verify = noting(verify, "shorter than the time to take effect, which lasts until the last gateway has confirmed it")
+	}
 	return append(out, detect, between("decide", "to decide, from the detection to the first restriction", detected, ordered),
 		between("effect", "to take effect, from the first restriction until the gateways enforced it", ordered, effect),
-		between("verify", "to verify, from the first restriction "+how, ordered, verified),
+		verify,
 		between("probe", "from the first restriction until probes found it effective", ordered, probed),
 		noting(between("tell", "from the first restriction to the release of the first notice", ordered, told), whom),
 		noting(between("restore", "restricted, from the start of the first restriction to the end of the last", began, restored), f.within(began.at)...), whole)
