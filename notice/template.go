@@ -18,6 +18,7 @@ import (
 type Fields struct {
 	Model       List   // the models
 	What        List   // what is restricted, in the reader's words
+	Changes     List   // in an update, what has changed that What does not show, such as a restriction that has ended
 	Since       string // when that began, or will begin
 	Until       string // when it ends by itself; in a last message, when it ended
 	Instead     List   // the models that answer instead
@@ -56,7 +57,7 @@ func (f Fields) Without(names ...string) Fields {
 
 // sample has a value in every field.
 var sample = Fields{Model: List{"a"}, What: List{"b", "c"}, Since: "d", Until: "e", Instead: List{"f"}, Differences: "g", Reason: "h", NextUpdate: "i",
-	Page: "j", Appeal: "k", You: "l", Incident: "m", Exercise: true}
+	Page: "j", Appeal: "k", You: "l", Incident: "m", Exercise: true, Changes: List{"n"}}
 
 // TemplateError is a fault of a template.
 type TemplateError struct {

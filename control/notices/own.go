@@ -165,7 +165,7 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 		next = nextMark
 	}
 	if b.Text == "" {
-		c.render(t, d, about, next, b.Redact)
+		c.render(t, d, about, nil, next, b.Redact)
 	} else {
 		d.Subject, d.Text = thread.Subject(b.Text), strings.TrimSpace(b.Text)
 	}

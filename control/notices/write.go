@@ -120,8 +120,8 @@ func route(now []thread.Channel, before *delivery.Status, exercise bool) []threa
 }
 
 // render gives a draft the text of its template.
-func (c *writer) render(t *topic, d *draft, about []*thread.Restriction, nextUpdate string, redact []string) {
-	f := t.Fields(d.Audience, d.Kind, about)
+func (c *writer) render(t *topic, d *draft, about []*thread.Restriction, before *notice.Notice, nextUpdate string, redact []string) {
+	f := t.Fields(d.Audience, d.Kind, about, before)
 	if f.NextUpdate = nextUpdate; !d.Public && len(d.to) > 0 && c.page(&d.Written, &d.to[0].Party) != "" {
 		f.Page = notice.PageMark
 	}

@@ -12,15 +12,15 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 	s := newStory(t)
 	r := s.stop("large", "globex")
 	r.Instead, r.Returned = []string{"small"}, []correction.Clause{{Scope: correction.Scope{Orgs: []string{"globex"}}}}
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); len(f.Instead) > 0 || !strings.Contains(f.What[0], "fully restored") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) > 0 || !strings.Contains(f.What[0], "fully restored") {
 		t.Errorf("%+v", f)
 	}
 	r.Returned[0].Scope.Orgs = []string{"acme"}
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); !strings.Contains(f.What[0], "still applies") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); !strings.Contains(f.What[0], "still applies") {
 		t.Errorf("%+v", f)
 	}
 	r.Returned, r.Withdrawn = nil, true
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions); len(f.Instead) != 1 || !strings.Contains(f.What[0], "withdrawn again") || !strings.Contains(f.What[0], "was given back") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) != 1 || !strings.Contains(f.What[0], "withdrawn again") || !strings.Contains(f.What[0], "was given back") {
 		t.Errorf("%+v", f)
 	}
 }

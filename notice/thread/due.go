@@ -24,6 +24,7 @@ type Heard struct {
 	Index       int            // among that notice's recipients
 	Corrections []string       // that it has heard of since its first message
 	situation   string         // of the latest message that Andon wrote; "": an operator's was later
+	described   *notice.Notice // the latest that Andon wrote, which an update is compared with; nil: none
 }
 
 // Over reports whether the contact has got the last message.
@@ -40,8 +41,12 @@ func (t Told) Add(n *notice.Notice, recipients []Party) {
 	}
 	for i, p := range recipients {
 		key := [2]string{p.Contact, p.Thread}
-		h := &Heard{p, n, i, n.Corrections, n.Situation}
+		h := &Heard{p, n, i, n.Corrections, n.Situation, nil}
+		if n.Situation != "" {
+			h.described = n
+		}
 		if was := t[key]; was != nil && !was.Over() {
+			h.described = cmp.Or(h.described, was.described)
 			if was.Follows && !p.Follows {
 				h.Party, h.Corrections = was.Party, nil
 			}
@@ -74,15 +79,16 @@ type Message struct {
 	Audience, Kind string
 	Parties        []Party // none for the status page
 	Restrictions   []*Restriction
-	Situation      string // digest of what it says about them
-	Needs          int    // operators who have to release it
-	Timed          bool   // it is released after AutoReleaseAfter without them
+	Before         *notice.Notice // what an update is compared with; nil: nothing
+	Situation      string         // digest of what it says about them
+	Needs          int            // operators who have to release it
+	Timed          bool           // it is released after AutoReleaseAfter without them
 }
 
 // Due returns the messages that bring every contact up to date. Contacts that get the same text
 // share one.
 func Due(s *Situation, told Told) []Message {
-	d := &drafts{Situation: s, byText: map[string]*Message{}, digests: map[string]string{}}
+	d := &drafts{Situation: s, byText: map[string]*Message{}, digests: map[string]string{}, news: map[comparison]string{}}
 	planned, open, latest := s.parties(), map[string]bool{}, map[string]*Heard{}
 	byName := map[string]*Party{}
 	for i := range planned {
@@ -105,7 +111,7 @@ func Due(s *Situation, told Told) []Message {
 			continue
 		}
 		if hits, over := s.hits(&p, nil), latest[p.Contact]; len(hits) > 0 && (over == nil || changedSince(hits, over)) {
-			d.add(notice.First, p, hits)
+			d.add(notice.First, p, hits, nil)
 		}
 	}
 	out := make([]Message, 0, len(d.byText))
@@ -123,7 +129,14 @@ func changedSince(all []*Restriction, h *Heard) bool {
 type drafts struct {
 	*Situation
 	byText  map[string]*Message
-	digests map[string]string // by the ids of restrictions
+	digests map[string]string     // by the ids of restrictions
+	news    map[comparison]string // what an update says has changed
+}
+
+// comparison is an earlier message, and the key of the one that follows it.
+type comparison struct {
+	before *notice.Notice
+	next   string
 }
 
 // follow adds what is due for a contact that has been told, and reports whether anything is. planned
@@ -137,13 +150,13 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	hits := d.hits(&p, known)
 	switch {
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
-		d.add(notice.Last, p, slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) }))
+		d.add(notice.Last, p, slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) }), nil)
 	case len(hits) == 0 || !p.Follows || d.digest(hits) == h.situation:
 		return false
 	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
 		return false
 	default:
-		d.add(notice.Update, p, hits)
+		d.add(notice.Update, p, hits, h.described)
 	}
 	return true
 }
@@ -164,12 +177,19 @@ func (d *drafts) digest(all []*Restriction) string {
 	return d.digests[ids]
 }
 
-func (d *drafts) add(kind string, p Party, about []*Restriction) {
+func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.Notice) {
 	digest := d.digest(about)
 	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest)
+	if c := (comparison{before, key}); before != nil {
+		if d.news[c] == "" {
+			f := d.Fields(p.Audience, kind, about, before)
+			d.news[c] = fmt.Sprintf("%q %q", []string(f.What), []string(f.Changes))
+		}
+		key += d.news[c]
+	}
 	m := d.byText[key]
 	if m == nil {
-		m = &Message{Audience: p.Audience, Kind: kind, Restrictions: about, Situation: digest}
+		m = &Message{Audience: p.Audience, Kind: kind, Restrictions: about, Before: before, Situation: digest}
 		switch d.byText[key] = m; {
 		case p.Audience == notice.Authorities:
 			m.Needs = 2

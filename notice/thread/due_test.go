@@ -188,7 +188,7 @@ func TestTextsAreInTheReadersWords(t *testing.T) {
 	r.Kind, r.Params = correction.Capability, correction.Params{Disable: []string{"image_input"}}
 	r = s.stop("large")
 	r.Kind, r.Params = correction.Capability, correction.Params{Filter: &correction.Filter{Direction: "output", Patterns: []string{"needle"}}}
-	f := s.Fields(notice.Customers, notice.First, s.Restrictions)
+	f := s.Fields(notice.Customers, notice.First, s.Restrictions, nil)
 	subject, text := Write(s.Plan, notice.Customers, notice.First, &f)
 	const want = `Hello {you},
 

@@ -143,28 +143,69 @@ func Clock(t time.Time) string {
 	return t.UTC().Format("2 Jan 2006, 15:04 UTC")
 }
 
-// Fields returns the fields of a template that describe restrictions of the situation.
-func (s *Situation) Fields(audience, kind string, about []*Restriction) notice.Fields {
+// line describes a restriction for an audience.
+func line(audience string, r *Restriction) string {
+	switch {
+	case audience == notice.Staff && r.names():
+		return what(r) + " (" + r.ID + ", certain customers)"
+	case audience == notice.Staff:
+		return what(r) + " (" + r.ID + ")"
+	case r.names() && audience != notice.Customers && audience != notice.Dependants:
+		return what(r) + " (certain customers)"
+	}
+	return what(r)
+}
+
+// item is one line of a message, with the restrictions that it stands for.
+type item struct {
+	text string
+	of   []*Restriction
+}
+
+// gist is the line of a restriction without the users that were taken out of it.
+func gist(audience string, r *Restriction) string {
+	return strings.Replace(line(audience, r), fewer(r), "", 1)
+}
+
+// items gives restrictions that read the same one line. If users were taken out of any, the line says so.
+func items(audience string, all []*Restriction) (out []item) {
+	at := map[string]int{}
+	for _, r := range all {
+		key := gist(audience, r)
+		i, known := at[key]
+		if !known {
+			i, at[key], out = len(out), len(out), append(out, item{text: key})
+		}
+		if out[i].of = append(out[i].of, r); fewer(r) != "" {
+			out[i].text = line(audience, r)
+		}
+	}
+	return out
+}
+
+// atMost shortens a list for a message.
+func atMost(all []string) []string {
+	const most = 20
+	if more := len(all) - most; more > 0 {
+		return append(all[:most], fmt.Sprintf("and %d more", more))
+	}
+	return all
+}
+
+// Fields returns the fields of a template that describe restrictions of the situation. before is the
+// message that an update is compared with, or nil.
+func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
 	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
 	var since, until time.Time
 	var reasons, differences []string
+	var listed []*Restriction
 	timed := true
 	for _, r := range about {
 		if f.Model = union(f.Model, r.Scope.Models); r.Ended && kind != notice.Last {
 			continue
 		}
-		says, begins, ends := what(r), cmp.Or(r.StartsAt, r.AppliedAt), r.ExpiresAt
-		switch {
-		case audience == notice.Staff && r.names():
-			says += " (" + r.ID + ", certain customers)"
-		case audience == notice.Staff:
-			says += " (" + r.ID + ")"
-		case r.names() && audience != notice.Customers && audience != notice.Dependants:
-			says += " (certain customers)"
-		}
-		if !slices.Contains(f.What, says) {
-			f.What = append(f.What, says)
-		}
+		listed = append(listed, r)
+		begins, ends := cmp.Or(r.StartsAt, r.AppliedAt), r.ExpiresAt
 		if kind == notice.Last && r.Ended {
 			ends = r.Changed
 		} else if kind == notice.Last { // it goes on, but no longer for these recipients
@@ -190,10 +231,10 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction) notice.F
 		}
 	}
 	f.Reason, f.Differences = strings.TrimPrefix(strings.Join(union(reasons), "; "), "; "), strings.Join(union(differences), " ")
-	const most = 20
-	if more := len(f.What) - most; more > 0 {
-		f.What = append(f.What[:most], fmt.Sprintf("and %d more", more))
+	for _, x := range items(audience, listed) {
+		f.What = append(f.What, x.text+x.mark(before))
 	}
+	f.What, f.Changes = atMost(f.What), atMost(s.changes(audience, listed, &f, before))
 	return f
 }
 
@@ -202,7 +243,10 @@ const (
 	facts = `{{range .What}}
 - {{.}}{{end}}
 
-{{with .Since}}From: {{.}}
+{{with .Changes}}Changes:{{range .}}
+- {{.}}{{end}}
+
+{{end}}{{with .Since}}From: {{.}}
 {{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}further notice{{end}}
 {{end}}{{with .Reason}}Reason: {{.}}
 {{end}}{{with .Instead}}Served instead: {{.}}. {{$.Differences}}

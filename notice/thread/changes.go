@@ -1,0 +1,77 @@
+package thread
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"andon/notice"
+)
+
+// Marks of the lines of an update.
+const (
+	markNew     = " (new)"
+	markAnother = " (new: another restriction of this kind)"
+	markChanged = " (changed)"
+)
+
+var unmark = strings.NewReplacer(markNew, "", markAnother, "", markChanged, "")
+
+// mark says how a line differs from an earlier message; "" if it does not, or if there is none.
+func (x *item) mark(before *notice.Notice) string {
+	if before == nil {
+		return ""
+	}
+	added, changed := 0, false
+	for _, r := range x.of {
+		if !slices.Contains(before.Corrections, r.ID) {
+			added++
+		} else if r.Changed.After(before.WrittenAt) { // a ratification changes no line, nor does a further user who is taken out
+			changed = changed || fewer(r) != "" || !strings.Contains(unmark.Replace(before.Text)+"\n", x.text+"\n")
+		}
+	}
+	switch {
+	case added == len(x.of):
+		return markNew
+	case added > 0:
+		return markAnother
+	case changed:
+		return markChanged
+	}
+	return ""
+}
+
+// changes lists what has changed since an earlier message and has no line to mark: restrictions that no
+// longer apply, the end and the fallback. The last two are compared only if that message shows them.
+func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fields, before *notice.Notice) (out []string) {
+	if before == nil {
+		return nil
+	}
+	for _, r := range s.Restrictions {
+		if !slices.Contains(before.Corrections, r.ID) || slices.ContainsFunc(about, func(x *Restriction) bool { return x == r || x.With == r.ID && !r.Ended }) {
+			continue
+		}
+		over := *r
+		over.Ended = true
+		was := line(audience, &over)
+		text := "No longer applies: " + was
+		if slices.ContainsFunc(about, func(x *Restriction) bool { return gist(audience, x) == was }) {
+			text += " (but another restriction of this kind does)"
+		}
+		if !slices.Contains(out, text) {
+			out = append(out, text)
+		}
+	}
+	_, rest, shown := strings.Cut(before.Text, "\nUntil: ")
+	if until, _, _ := strings.Cut(rest, "\n"); shown && until != cmp.Or(f.Until, "further notice") {
+		out = append(out, "The end has changed. It was: until "+until)
+	}
+	switch had := strings.Contains(rest, "\nServed instead: "); {
+	case !shown:
+	case had && len(f.Instead) == 0:
+		out = append(out, "No other model is served instead any more")
+	case len(f.Instead) > 0 && !strings.Contains(rest, "\nServed instead: "+f.Instead.String()+"."):
+		out = append(out, "Now served instead: "+f.Instead.String())
+	}
+	return out
+}

@@ -1,0 +1,69 @@
+package thread
+
+import (
+	"strings"
+	"testing"
+
+	"andon/correction"
+	"andon/notice"
+)
+
+// texts releases what is due, and returns the texts by contact.
+func (s *story) texts() map[string]string {
+	out := map[string]string{}
+	for _, m := range Due(&s.Situation, s.told) {
+		f := s.Fields(m.Audience, m.Kind, m.Restrictions, m.Before)
+		_, text := Write(s.Plan, m.Audience, m.Kind, &f)
+		s.release(m)
+		for _, p := range m.Parties {
+			out[p.Contact], s.told[[2]string{p.Contact, p.Thread}].Notice.Text = text, text
+		}
+	}
+	return out
+}
+
+func (s *story) counts(text string, want map[string]int) {
+	s.Helper()
+	for part, n := range want {
+		if strings.Count(text, part) != n {
+			s.Errorf("want %d of %q in:\n%s", n, part, text)
+		}
+	}
+}
+
+func TestAnUpdateSaysWhatHasChanged(t *testing.T) {
+	s := newStory(t)
+	large := s.stop("large")
+	s.counts(s.texts()["acme-desk"], map[string]int{"(new": 0, "Changes": 0})
+
+	small := s.stop("small", "acme")
+	large.Changed = s.now() // ratified
+	s.counts(s.texts()["acme-desk"], map[string]int{"small: the model is stopped (new)": 1, "large: the model is stopped\n": 1, "Changes": 0})
+
+	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Kind: notice.Update}}, []Party{s.told[[2]string{"acme-desk", "i-1"}].Party}) // an operator's own words
+	s.lift(small)
+	large.Returned, large.Changed = []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.1}}, s.now()
+	all := s.texts()
+	s.counts(all["acme-desk"], map[string]int{"(stage 1) (changed)": 1, "No longer applies: small": 1, "(new": 0})
+	s.counts(all["initech-desk"], map[string]int{"(stage 1) (changed)": 1, "small": 0})
+
+	large.ExpiresAt, large.Instead, large.Changed = s.now(), []string{"small"}, s.now()
+	s.counts(s.texts()["acme-desk"], map[string]int{"(changed)": 0, "It was: until further notice": 1, "Now served instead: small": 1, "No longer": 0})
+}
+
+func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
+	s := newStory(t)
+	block := func() *Restriction {
+		r := s.stop("large", "acme")
+		r.Kind, r.Params, r.Scope.Users = correction.Access, correction.Params{Mode: "block"}, []string{"eve"}
+		return r
+	}
+	first := block()
+	s.texts()
+	second := block()
+	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, markAnother: 1})
+	second.TakenOut, second.Changed = 1, s.now()
+	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, "no longer covers some": 1, markChanged: 1})
+	s.lift(first)
+	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies": 1, "but another restriction": 1, markChanged: 0})
+}
