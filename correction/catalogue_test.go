@@ -82,25 +82,46 @@ func TestEveryFeatureHasItsName(t *testing.T) {
 	}
 }
 
+func TestACustomerReadsWhatAScopeMeansForIt(t *testing.T) {
+	for _, d := range append(dimensions[:], dimension{name: "lists", subject: true}) {
+		if w := callerWords[d.name]; d.subject && (w.call == "" || w.org == "") {
+			t.Errorf("%s has no words for callers", d.name)
+		}
+	}
+	c := Correction{Scope: Scope{Models: []string{"large"}, Orgs: []string{"acme", "globex"}, Users: []string{"eve"}}}
+	if got := c.ScopeForOrg(); got != "model large, your organisation, selected end users" {
+		t.Error(got)
+	}
+	c.Kind, c.Params.Mode, c.Scope.Surfaces = Access, "allow_only", []string{"api"} // the reader is not among those that it names
+	for _, got := range []string{c.PublicScope(), c.ScopeForOrg()} {
+		if got != "model large, surface api, all callers that are not allowed by name" {
+			t.Error(got)
+		}
+	}
+	if c.Scope = (Scope{Lists: []string{"good"}}); c.PublicScope() != "all callers that are not allowed by name" {
+		t.Error(c.PublicScope())
+	}
+}
+
 func TestScopeString(t *testing.T) {
 	for _, tc := range []struct {
 		scope          Scope
 		full, publicly string
 	}{
 		{Scope{All: true}, "everything", "everything"},
-		{Scope{Models: []string{"sim-large"}, Orgs: []string{"acme"}}, "model sim-large, org acme", "model sim-large, certain orgs"},
-		{Scope{Users: []string{"a", "b"}}, "user a or b", "certain users"},
+		{Scope{Models: []string{"sim-large"}, Orgs: []string{"acme"}}, "model sim-large, org acme", "model sim-large, your organisation"},
+		{Scope{Users: []string{"a", "b"}}, "user a or b", "this end user"},
 		{Scope{Models: []string{"a", "b", "c", "d"}}, "model a or b or c or d", "model a or b or c or d"},
-		{Scope{Users: []string{"a", "b", "c", "d", "e"}}, "user a or b or c or 2 more", "certain users"},
+		{Scope{Users: []string{"a", "b", "c", "d", "e"}}, "user a or b or c or 2 more", "this end user"},
 		{Scope{Tools: []string{"web"}, UseCases: []string{"x/y"}, When: `tier == "free"`}, `tool web, use case x/y, when tier == "free"`, "tool web, use case x/y, when certain conditions hold"},
-		{Scope{Lists: []string{"bad"}}, "list bad", "certain lists"},
+		{Scope{Lists: []string{"bad"}}, "list bad", "this caller (listed by the provider)"},
 		{Scope{}, "nothing", "nothing"},
 	} {
 		if got := tc.scope.String(); got != tc.full {
 			t.Errorf("String() = %q, want %q", got, tc.full)
 		}
-		if got := tc.scope.Public(); got != tc.publicly {
-			t.Errorf("Public() = %q, want %q", got, tc.publicly)
+		if got := (&Correction{Scope: tc.scope}).PublicScope(); got != tc.publicly {
+			t.Errorf("PublicScope() = %q, want %q", got, tc.publicly)
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 const shown = 3
 
 // String describes the scope for operators: "everything", "model sim-large, org acme", "user u1
-// or u2 or u3 or 997 more". It names subjects, so do not show it to callers; use Public for
-// them.
+// or u2 or u3 or 997 more". It names subjects, so do not show it to callers; use
+// [Correction.PublicScope] for them.
 func (s *Scope) String() string {
 	return s.describe(writeDimension)
 }
@@ -21,17 +21,48 @@ func writeDimension(b *strings.Builder, d *dimension, values []string) {
 	writeValues(b, values)
 }
 
-// Public describes the scope for callers. It names the models and other things that are
-// restricted, but not the subjects ("model sim-large, certain orgs") or the when expression.
-func (s *Scope) Public() string {
-	pub := *s
-	if s.When != "" {
+// callerWords says what a dimension that names callers means for a call that was refused, and for an org
+// that the scope reaches. The words show neither values nor whether other orgs are named.
+var callerWords = map[string]struct{ call, org string }{
+	"orgs":       {"your organisation", "your organisation"},
+	"users":      {"this end user", "selected end users"},
+	"keys":       {"this API key", "one or more of your API keys"},
+	"tiers":      {"this tier of service", "selected tiers of service"},
+	"ips":        {"this IP address", "calls from selected IP addresses"},
+	"countries":  {"calls from this country", "calls from selected countries"},
+	"attributes": {"accounts such as this one", "selected kinds of accounts"},
+	"sessions":   {"this session", "selected sessions"},
+	"lists":      {"this caller (listed by the provider)", "those of your callers that the provider has listed"},
+}
+
+// PublicScope describes the scope for a caller whom the correction has refused: "model sim-large, your
+// organisation". It names the models and other things that are restricted, but no subject and no expression.
+func (c *Correction) PublicScope() string {
+	return c.publicScope(func(name string) string { return callerWords[name].call })
+}
+
+// ScopeForOrg is PublicScope for an org that the correction reaches, perhaps in only some of its calls.
+func (c *Correction) ScopeForOrg() string {
+	return c.publicScope(func(name string) string { return callerWords[name].org })
+}
+
+func (c *Correction) publicScope(callers func(dimension string) string) string {
+	pub := c.Scope
+	if pub.When != "" {
 		pub.When = "certain conditions hold"
+	}
+	if c.allowOnly() { // its subjects are those whom it does not refuse
+		for i, l := range pub.lists() {
+			if dimensions[i].subject {
+				*l = nil
+			}
+		}
+		pub.Lists = nil
+		return strings.TrimPrefix(pub.String()+", all callers that are not allowed by name", "nothing, ")
 	}
 	return pub.describe(func(b *strings.Builder, d *dimension, values []string) {
 		if d.subject {
-			b.WriteString("certain ")
-			b.WriteString(d.name)
+			b.WriteString(callers(d.name))
 			return
 		}
 		writeDimension(b, d, values)

@@ -64,7 +64,7 @@ func FuzzParse(f *testing.F) {
 		var v Verdict
 		p.Decide(&r, At(at), &v)
 		p.NextChange(at)
-		_ = c.Scope.String() + c.Scope.Public()
+		_ = c.Scope.String() + c.PublicScope() + c.ScopeForOrg()
 	})
 }
 

@@ -119,7 +119,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	now := time.Now()
 	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), title(top)
 	p.Status = top.Status()
-	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.Scope.Public(), top.PublicReason
+	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.PublicScope(), top.PublicReason
 	p.Command = top.Command()
 	if top.LegalOrder != "" {
 		p.Reason = strings.TrimSpace(top.LegalOrder + ". " + p.Reason)

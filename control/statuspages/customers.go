@@ -117,13 +117,10 @@ func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 
 // restriction says no more about a correction than a refusal does.
 func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) statuspage.Restriction {
-	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.Scope.Public(), Reason: r.PublicReason,
+	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.ScopeForOrg(), Reason: r.PublicReason,
 		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: r.ExpiresAt, State: r.StateAt(now)}
 	if r.StartsAt.After(x.From) {
 		x.From = r.StartsAt
-	}
-	if r.Params.Mode == core.AllowOnly {
-		x.Scope = "all callers that are not allowed by name"
 	}
 	if r.Except != nil || r.Share > 0 && r.Share < 1 {
 		x.Scope += ", with exceptions"
