@@ -2,6 +2,7 @@ package control
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/go-json-experiment/json"
@@ -74,5 +75,26 @@ func TestARequestWithARealCorrectionIsNoExercise(t *testing.T) {
 	a := w.asked(tok["com"], "/restore", `{"before":"c-1","reason":"fixed"}`)
 	if v := w.act(a.ID); v.Exercise || !slices.Equal(v.Incidents, []string{"i-1"}) {
 		t.Error(jsonText(v))
+	}
+}
+
+func TestTheTimelineNamesWhoAskedForAnApprovedCommand(t *testing.T) {
+	w := withEvidence(t)
+	tok := w.rules(house, nil)
+	w.gate("gw-1", true).snapshots(honest("gw-1", `{"role":"system","content":"prompt"}`))
+	w.open(`{"title":"odd answers"}`)
+	w.create(stopInIncident)
+	w.sealed("e-1")
+	a := w.asked(tok["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`)
+	for _, who := range []string{"ap1", "ap2"} {
+		w.do("POST", apiRoot+"/approvals/"+a.ID+"/approve", `{"reason":"looked"}`, nil, "Authorization", "Bearer "+tok[who])
+	}
+	w.sealed("e-2")
+	named := map[string]bool{}
+	for _, e := range w.timeline("i-1", "").Entries {
+		named[e.Type] = named[e.Type] || strings.Contains(e.Text, "asked for by com in "+a.ID)
+	}
+	if !named["correction.lifted"] || named["correction.created"] || named["approval.given"] || named["evidence.sealed"] {
+		t.Error(jsonText(w.timeline("i-1", "")))
 	}
 }

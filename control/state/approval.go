@@ -86,7 +86,8 @@ func foldEnded(s *State, e ledger.Entry, b entry.EndedBody, _ *order.Order) (fun
 		_, p.State, _ = strings.Cut(e.Type, ".")
 		p.Ended, p.Why = e.At.UTC(), b.Why
 		if e.Type == entry.TypeCarried {
-			s.Authority.executing = executing{p, e.Seq + uint64(max(0, b.Then))}
+			s.Authority.executing = executing{p, e.Seq, e.Seq + uint64(max(0, b.Then))}
+			s.Authority.carried = append(s.Authority.carried, s.Authority.executing)
 		}
 	}, nil
 }

@@ -21,6 +21,7 @@ type authorityState struct {
 	Reviews                   map[string]*api.Review
 	Reviewed                  []string // ids, in the order of opening
 	executing                 executing
+	carried                   []executing // in the order of their entries
 }
 
 var authorityEvents = []declared{
@@ -160,8 +161,8 @@ func (r *Record) RuledBy() []string {
 
 // executing is an approved command whose entries are being applied.
 type executing struct {
-	act   *PendingAct
-	until uint64 // its last entry
+	act         *PendingAct
+	from, until uint64 // its first and last entry
 }
 
 // executed stores the outcome of an approved command if e is one of its entries.

@@ -3,6 +3,7 @@ package state
 import (
 	"regexp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -203,6 +204,10 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 		return incident.Told{Text: e.Type}
 	}
 	told := d.tell(s, e)
+	all := s.Authority.carried // the actor of their entries is the last approver
+	if i := sort.Search(len(all), func(i int) bool { return all[i].until >= e.Seq }); i < len(all) && all[i].from <= e.Seq {
+		told.Text += " (asked for by " + all[i].act.By + " in " + all[i].act.ID + ")"
+	}
 	told.Text = operatorID.ReplaceAllStringFunc(told.Text, func(id string) string {
 		name := s.NameOf(id)
 		if strings.Contains(told.Text, id+" ("+name+")") { // it says both
