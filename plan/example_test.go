@@ -1,7 +1,9 @@
 package plan
 
 import (
+	"os"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -53,6 +55,36 @@ func TestTheExampleOfDevelopersHasAllClasses(t *testing.T) {
 	for _, class := range Classes() {
 		if !slices.ContainsFunc(p.Threats, func(x Threat) bool { return x.Class == class }) {
 			t.Error(class)
+		}
+	}
+}
+
+// TestTheSmallestPlanOfTheManual checks that it loads, that it needs each of its lines, and that the
+// faults of a plan without them name them all at once.
+func TestTheSmallestPlanOfTheManual(t *testing.T) {
+	manual, err := os.ReadFile("../docs/plan.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, text, _ := strings.Cut(string(manual), "```yaml\n")
+	text, _, _ = strings.Cut(text, "```")
+	faults := func(text string) string {
+		if _, err := Load(fstest.MapFS{"plan.yaml": {Data: []byte(text)}}); err != nil {
+			return err.Error()
+		}
+		return ""
+	}
+	if got := faults(text); got != "" {
+		t.Fatal(got)
+	}
+	all := faults("threats: []\n")
+	for line := range strings.Lines(text) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		if faults(strings.Replace(text, line, "", 1)) == "" {
+			t.Errorf("the plan does not need %s", key)
+		}
+		if !strings.Contains(all, key+": missing") || value[0] == '[' && !strings.Contains(all, value) {
+			t.Errorf("the faults do not name %s:\n%s", line, all)
 		}
 	}
 }

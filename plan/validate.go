@@ -88,12 +88,23 @@ func (c *checker) head() {
 		c.wrong("review_by", "missing: give the day by which the whole plan is reviewed again")
 	}
 	c.ref("owner", "teams", c.p.Owner, true)
+	c.needed("teams", len(c.p.Teams), "{name: operations, members: [ana]}")
+	c.needed("surfaces", len(c.p.Surfaces), "{name: api, route: gateway, gateways: [gw-1], owner: operations}")
+	c.needed("models", len(c.p.Models), "{name: sim-large, surfaces: [api], owner: operations}")
 	c.ref("assurance", "teams", c.p.Assurance, false)
 	if c.p.Assurance != "" && c.p.Assurance == c.p.Owner {
 		c.wrong("assurance", "is the owner, too; name another team")
 	}
 	if d := time.Duration(c.p.UndoAlone); d != 0 && (d < time.Minute || d > time.Hour) {
 		c.wrong("undo_alone", c.p.UndoAlone.String()+" is out of bounds; give 1m to 1h, or leave it out")
+	}
+}
+
+// needed checks a section that no plan can do without. The example has every field that an entry needs, so
+// that one run names all that is missing.
+func (c *checker) needed(section string, n int, example string) {
+	if n == 0 {
+		c.wrong(section, "missing: a plan needs at least one, such as ["+example+"]")
 	}
 }
 

@@ -30,9 +30,6 @@ var (
 const day = correction.Duration(24 * 3600e9)
 
 func (c *checker) models() {
-	if len(c.p.Models) == 0 {
-		c.wrong("models", "missing: a plan is about at least one model")
-	}
 	c.count("models", len(c.p.Models), MaxEntries)
 	seen := map[string]string{} // all names by which a model is called
 	once := func(path, name string) {
