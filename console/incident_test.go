@@ -33,6 +33,16 @@ func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
 	}
 }
 
+func TestPiecesOfEvidenceCanBeToldApart(t *testing.T) {
+	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night}
+	sealed := api.EvidenceList{Evidence: []api.EvidenceView{{Evidence: api.Evidence{ID: "e-1", Before: 5, SealedAt: night}}, {Evidence: api.Evidence{ID: "e-2", At: night, SealedAt: night}}}}
+	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
+		"/evidence": sealed, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{}, "/operators": api.OperatorList{}}
+	if page := a.markup(t, "/incidents/i-7"); !strings.Contains(page, "e-1: what was in force before revision 5") || !strings.Contains(page, "e-2: what was in force at ") {
+		t.Error(page)
+	}
+}
+
 func TestARemovedOperatorIsNotOffered(t *testing.T) {
 	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night}
 	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
