@@ -30,6 +30,8 @@ func TestSessionsPastTheGateway(t *testing.T) {
 		`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"test"}`,
 		`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"test"}`,
 		`{"kind":"capability","params":{"disable":["realtime"]},"scope":{"all":true},"reason":"test"}`,
+		`{"kind":"capability","params":{"disable":["audio_input"]},"scope":{"all":true},"reason":"test"}`,
+		`{"kind":"capability","params":{"disable":["image_input"]},"scope":{"all":true},"reason":"test"}`,
 		`{"kind":"capability","params":{"disable":["tool:shell"]},"scope":{"all":true},"reason":"test"}`,
 		`{"kind":"capability","params":{"clamp":{"output_tokens":100}},"scope":{"all":true},"reason":"test"}`,
 		`{"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["x1"],"action":"cut"}},"scope":{"models":["sim-large"]},"reason":"test"}`,

@@ -64,6 +64,10 @@ func ReadAccount(rt Route, body []byte, e *Envelope) error {
 	if rt.Named && !r.model {
 		return missingModel()
 	}
+	if rt.HasParts() {
+		s.Reset(body)
+		e.ReadParts(s, nil)
+	}
 	if rt.Deployed {
 		e.Deploy(rt)
 	}

@@ -186,7 +186,30 @@ func (a api) Read(rt wire.Route, body []byte, e *wire.Envelope) error {
 		return &wire.Problem{Status: 400, Code: scan.CodeMissing, Title: "The request body cannot be used", Param: "model",
 			Detail: `"model" is missing; it must be a string that names the model`}
 	}
+	if rt.HasParts() {
+		s.Reset(body)
+		s.Loose()
+		e.ReadParts(s, r.medium)
+	}
 	return nil
+}
+
+// medium reads a member that gives media, and reports whether it is one.
+func (r *reader) medium(name []byte) bool {
+	switch string(name) {
+	case "inlineData", "inline_data", "fileData", "file_data":
+		if r.s.Kind() == '{' {
+			r.data()
+			return true
+		}
+	case "mimeType", "mime_type":
+		if r.s.Kind() == '"' {
+			mime, _, _ := r.s.Text()
+			r.e.Use(brings(mime))
+			return true
+		}
+	}
+	return false
 }
 
 // account reads the outermost object, and reports whether it names a model.

@@ -87,13 +87,16 @@ var table = route.NewTable(
 		GET /live/sessions/{session}/attach
 		GET /live/sessions/{session}/fork
 	`),
-	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime}, `
+	// These sessions bypass the gateway, so they count as using all media that they can take.
+	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime | wire.Media}, `
 		POST:form /realtime/calls
 		POST:json /realtime/client_secrets
+	`),
+	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime | correction.AudioInput}, `
 		POST:json /realtime/transcription_sessions
 		POST:json /realtime/translations/client_secrets
 	`),
-	route.On(as(asksModel, "openai.realtime.sessions", wire.OpRealtime, correction.Realtime), `
+	route.On(as(asksModel, "openai.realtime.sessions", wire.OpRealtime, correction.Realtime|wire.Media), `
 		POST:json /realtime/calls/{call}/accept
 		POST:json /realtime/sessions
 		POST:json /live/sessions
