@@ -191,6 +191,14 @@ own token stays valid.`,
 					return term.Usagef("", "the passwords differ; nothing was changed")
 				}
 			}
+			if len(secrets) == 1 && !c.Interactive { // if a second line were ignored, swapped lines would set the old password
+				if second := term.FurtherSecret(c.Command); second != "" && second != secrets[0] {
+					if len(me.Factors) == 0 {
+						return term.Usagef("write only the new password to stdin", "stdin has two lines, but %s has no current password; nothing was changed", me.Name)
+					}
+					secrets = append(secrets, second)
+				}
+			}
 			body := map[string]string{"password": secrets[0]}
 			if len(secrets) > 1 {
 				body["current"] = secrets[1]
@@ -200,6 +208,9 @@ own token stays valid.`,
 				SetAt time.Time `json:"set_at"`
 			}
 			if err := cl.Do(cmd.Context(), http.MethodPut, "/password", nil, body, &set); err != nil {
+				if p := (*term.Problem)(nil); errors.As(err, &p) && p.Code == "login_failed" && !c.Interactive {
+					p.Hint = "nothing was changed; write the new password on the first line of stdin, and the current one on the second"
+				}
 				return err
 			}
 			if c.Output == "json" {

@@ -176,3 +176,13 @@ func (c *Command) Secrets(questions ...string) ([]string, error) {
 	}
 	return out, nil
 }
+
+// FurtherSecret returns the line of stdin after those that Secrets has read; "" if there is
+// none, or if stdin is a terminal.
+func FurtherSecret(c *Command) string {
+	if f, ok := c.Stdin.(*os.File); c.lines == nil || ok && term.IsTerminal(int(f.Fd())) {
+		return ""
+	}
+	text, _ := c.lines.ReadString('\n')
+	return strings.TrimRight(text, "\r\n")
+}

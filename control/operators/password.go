@@ -32,7 +32,7 @@ func (c *Service) putPassword(cl *core.Call) error {
 		return api.BadField("password", err.Error())
 	}
 	proved := op.Via != nil && op.Via.Fresh()
-	if op.Verifier != "" && !proved {
+	if op.Verifier != "" && (!proved || b.Current != "") { // a wrong one may mean that the two were swapped
 		if b.Current == "" || len(b.Current) > people.MaxPasswordBytes {
 			return api.BadField("current", "also give the current password, so that a stolen token cannot change it")
 		}
