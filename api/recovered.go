@@ -45,6 +45,17 @@ type RecoveredList struct {
 	AccessEnded []string `json:"access_ended,omitempty"` // in words: access to the control plane that had ended since the backup, and was ended again
 	AccessLeft  []string `json:"access_left,omitempty"`  // who had lost access since the backup and has it again, such as the last administrator
 	AccessKnown bool     `json:"access_known,omitempty"` // the file of revocations was there. Else operators, tokens and gateways may have access that they had lost
+
+	RolesLost []LostRoles `json:"roles_lost,omitempty"` // operators who were given a role after the backup, until their roles are set again
+
+	RevocationsError string `json:"revocations_error,omitempty"` // why the file of revocations cannot be written, also without a restore. Until it can, restoring a backup gives ended access back
+}
+
+// LostRoles is an operator who lacks a role since a restore, which never grants one.
+type LostRoles struct {
+	Name string   `json:"name"`
+	Had  []string `json:"had"` // roles before the restore
+	Has  []string `json:"has"` // roles now: those of them that the backup has, too
 }
 
 type KeptAtGateway struct {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"testing"
+	"time"
 )
 
 func TestRestoreSaysWhichStateAndWhereItStands(t *testing.T) {
@@ -22,4 +23,12 @@ func TestAWordTooMany(t *testing.T) {
 	f := newFake(t)
 	f.run(t, "concern", "status", "cr_x").want(t, 2, `unexpected argument "cr_x"`, "andon concern status --receipt")
 	f.run(t, "concern", "stattus").want(t, 2, `unknown command "stattus"`, "andon concern status")
+}
+
+// Each command for several items has the same effect on all of them.
+func TestAdoptKeepsOppositeCasesApart(t *testing.T) {
+	f := newFake(t).on("GET /recovered", 200, `{"restored_at":"`+noon.Format(time.RFC3339)+`","roles_lost":[{"name":"bea","had":["commander"],"has":[]}],"recovered":[
+		{"kind":"correction","id":"c-1","ended":true},{"kind":"correction","id":"c-7"},{"kind":"revoked key","id":"k-3"},{"kind":"application","id":"app:a","adopt_only":true}]}`)
+	f.run(t, "adopt").want(t, 0, "andon adopt c-7 k-3 app:a\n", "andon drop c-1\n", "andon drop c-7\n", "andon drop k-3\n", "andon adopt c-1\n",
+		"bea has no role", "andon operators roles bea --role commander")
 }

@@ -38,6 +38,7 @@ func (c *Control) recordOnce(ctx context.Context) {
 	c.Guard.Do("defaults of decisions", func() { c.decide.TakeDefaults(ctx) })
 	c.Guard.Do("requests for approval", func() { c.approvals.EndStale(ctx) })
 	c.Guard.Do("names in requests for approval", c.namedlist.ForgetNames)
+	c.Guard.Do("the file of revocations", c.reconcile.RetryRevocations)
 	c.Guard.Do("reminders", func() { c.alerts.Remind(ctx) })
 	if c.Cfg.Now().Before(c.RecordAfter) || !c.anythingToRecord() {
 		return

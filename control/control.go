@@ -113,6 +113,7 @@ func (c *Control) readAll(ctx context.Context) error {
 		if _, err := c.State.Fold(e); err != nil {
 			return fmt.Errorf("read ledger entry %d (%s): %w", e.Seq, e.Type, err)
 		}
+		c.reconcile.ReplayRevocation(e)
 		return nil
 	})
 }
@@ -124,6 +125,9 @@ func (c *Control) recall() {
 	for name, d := range c.State.Points {
 		// Its lease may have been issued just before the last process ended.
 		c.fleet.Points[name] = &fleet.Point{Gateway: name, PointBody: *d, Known: true, Lease: c.Started.Add(c.Cfg.Lease + fleet.LeaseSlack)}
+		if fleet.Revoked(c.Core, name) {
+			fleet.NoLeaseAfter(c.fleet, name, c.State.Join.Credentials[name].Revoked)
+		}
 	}
 	c.fleet.Arrange()
 	for _, r := range c.State.List {

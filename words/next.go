@@ -77,6 +77,17 @@ func Awaited(names []string) string {
 		" (for one that will not come back: " + Command("gateways", "remove", names[0]) + ")"
 }
 
+// RolesLost returns a sentence that a restore has cost an operator a role, and the command that
+// gives it back.
+func RolesLost(name string, had, has []string) (says, do string) {
+	now := "no role"
+	if len(has) > 0 {
+		now = "only " + strings.Join(has, " and ")
+	}
+	return name + " has " + now + ": the change to " + strings.Join(had, " and ") + " came after the backup, and a restore grants no role",
+		Command("operators", "roles", name, "--role", strings.Join(had, ","))
+}
+
 // Beside returns a sentence that the backup's form of a recovered correction is in force, too,
 // and the command that ends that form.
 func Beside(id, backups string) (says, do string) {

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -110,6 +109,19 @@ func (c *command) awaitDropped(ctx context.Context, cl *term.Client, done []api.
 	return late
 }
 
+// nextSteps are the commands for several items at once. Each has the same effect on all of its
+// items; the first two lead back to the state before the restore.
+var nextSteps = []struct {
+	says, verb string
+	fits       func(*api.Recovered) bool
+}{
+	{"to keep what was added or changed after the backup", "adopt", func(r *api.Recovered) bool { return !r.Ended }},
+	{"to end again what had ended after the backup", "drop", func(r *api.Recovered) bool { return r.Ended }},
+	{"instead, to undo what was added or changed", "drop", func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
+	{"instead, to let the revoked keys work again", "drop", func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
+	{"instead, to keep in force what had ended", "adopt", func(r *api.Recovered) bool { return r.Ended }},
+}
+
 func (c *command) printRecovered(l *api.RecoveredList) error {
 	if !l.RestoredAt.IsZero() && c.Now().Before(l.RestoredAt.Add(restoredShown)) {
 		if l.NothingNewer || l.Heard != "" && !l.Newer {
@@ -120,28 +132,32 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		if len(l.Awaited) > 0 {
 			c.Printf("%s\n", words.Awaited(l.Awaited))
 		}
+		for _, r := range l.RolesLost {
+			says, do := words.RolesLost(r.Name, r.Had, r.Has)
+			c.Printf("%s: %s\n", says, do)
+		}
 	}
 	if len(l.Recovered)+len(l.Kept)+len(l.Undone) == 0 {
 		c.Printf("no recovered corrections are left to review\n")
 		return nil
 	}
 	rows := [][]string{{"ID", "WHAT", "FROM", "RECOVERED"}}
-	adopt, drop := []string{"adopt"}, []string{"drop"}
 	for _, r := range l.Recovered {
-		if adopt = append(adopt, r.ID); !r.AdoptOnly {
-			drop = append(drop, r.ID)
-		}
 		rows = append(rows, []string{r.ID, whatOf(r, c.Now()), r.Gateway, term.Until(r.At, c.Now())})
 	}
 	if len(l.Recovered) > 0 {
 		term.Table(c.Stdout, rows)
-		c.Printf("each is in force, unless a start time is shown. To keep them: %s\n", term.QuoteAll(adopt))
-		if len(drop) > 1 {
-			keys := ""
-			if slices.ContainsFunc(l.Recovered, func(r *api.Recovered) bool { return r.Kind == "revoked key" }) {
-				keys = ", so that the revoked keys work again"
+		c.Printf("each is in force, unless a start time is shown\n")
+	}
+	for _, next := range nextSteps {
+		args := []string{next.verb}
+		for _, r := range l.Recovered {
+			if next.fits(r) {
+				args = append(args, r.ID)
 			}
-			c.Printf("to end them%s: %s\n", keys, term.QuoteAll(drop))
+		}
+		if len(args) > 1 {
+			c.Printf("%s: %s\n", next.says, term.QuoteAll(args))
 		}
 	}
 	for _, r := range l.Recovered {

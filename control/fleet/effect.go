@@ -160,7 +160,7 @@ func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
 func (c *Service) allSeen() bool {
 	for _, p := range c.Points {
-		if p.Seen.IsZero() {
+		if p.Seen.IsZero() && !Revoked(c.Core, p.Gateway) {
 			return false
 		}
 	}

@@ -126,6 +126,20 @@ func (p *Point) Trouble(now time.Time) string {
 	return p.Err
 }
 
+// Revoked reports whether a gateway's credential is revoked, so that it cannot report. The caller holds mu.
+func Revoked(c *core.Core, gateway string) bool {
+	how, _ := c.CredentialOf(gateway)
+	return how == core.CredentialRevoked
+}
+
+// NoLeaseAfter shortens the lease that a gateway is assumed to have at the start: it got none
+// after this time. It must be called before the control plane listens.
+func NoLeaseAfter(c *Service, gateway string, at time.Time) {
+	if p, end := c.Points[gateway], at.Add(c.Cfg.Lease+LeaseSlack); p != nil && end.Before(p.Lease) {
+		p.Lease = end
+	}
+}
+
 // Heartbeat applies a heartbeat and returns a new lease for the current revision. The gateway
 // checks whether it has that revision.
 func (c *Service) Heartbeat(b order.Beat) order.Lease {

@@ -135,6 +135,10 @@ func accessSince(l *api.RecoveredList) string {
 func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	var l api.RecoveredList
 	err = m.read("/recovered", &l)
+	if l.RevocationsError != "" {
+		says := "the file of revocations cannot be written, so a restore would give ended access back: repair its disk, or set control.erasures to a writable file"
+		out = append(out, api.WaitingItem{Kind: "control", Late: true, Says: says, Effect: says + ". Andon keeps trying; the error is: " + l.RevocationsError})
+	}
 	if !l.RestoredAt.IsZero() && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
 		w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
 		says, late := w.Says()
@@ -143,6 +147,10 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon gateways", Route: "GET /api/v1/points"})
 		}
 		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown || len(l.AccessLeft) > 0, Says: accessSince(&l), Do: "andon operators", Route: "GET /api/v1/operators"})
+		for _, r := range l.RolesLost {
+			says, do := words.RolesLost(r.Name, r.Had, r.Has)
+			out = append(out, api.WaitingItem{Kind: "backup", ID: r.Name, Late: len(r.Has) == 0, Says: says, Do: do, Route: "POST /api/v1/operators/" + r.Name + "/roles"})
+		}
 	}
 	for _, k := range l.Kept {
 		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("gateway %s keeps %s in force, which the ledger does not have yet; if this stays, the control plane's log says why", k.Gateway, strings.Join(k.Corrections, ", "))})

@@ -36,6 +36,9 @@ func (c *Service) getRecovered(cl *core.Call) error {
 		v.Recovered = append(v.Recovered, &item)
 	}
 	v.Undone = stillUndone(c.State)
+	if why := c.revocations.failure.Load(); why != nil {
+		v.RevocationsError = *why
+	}
 	v.RestoredAt, v.Restored = c.State.Restored.Reserved, c.State.Restored.Why
 	for _, p := range c.fleet.Points {
 		if len(p.Forgotten) > 0 {

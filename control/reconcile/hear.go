@@ -7,6 +7,7 @@ import (
 
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/fleet"
 	"andon/correction"
 	"andon/ledger"
 )
@@ -37,7 +38,7 @@ func (c *Service) HeardGateways(drafts []core.Draft) bool {
 	c.RLock()
 	defer c.RUnlock()
 	for name := range c.State.Points {
-		if p := c.fleet.Points[name]; name != c.Cfg.Local && (p == nil || p.Seen.IsZero() || p.Diverged) {
+		if p := c.fleet.Points[name]; name != c.Cfg.Local && !fleet.Revoked(c.Core, name) && (p == nil || p.Seen.IsZero() || p.Diverged) {
 			return false
 		}
 	}
@@ -93,10 +94,7 @@ func (c *Service) heard() (how string, awaited []string) {
 			awaited = append(awaited, name)
 		}
 	}
-	awaited = slices.DeleteFunc(awaited, func(name string) bool { // it cannot report
-		how, _ := c.CredentialOf(name)
-		return how == core.CredentialRevoked
-	})
+	awaited = slices.DeleteFunc(awaited, func(name string) bool { return fleet.Revoked(c.Core, name) })
 	slices.Sort(awaited)
 	switch {
 	case !connected:

@@ -16,6 +16,7 @@ import (
 	"andon/control/certs"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/fleet"
 	"andon/control/operators"
 	"andon/control/state"
 	"andon/custody"
@@ -61,31 +62,41 @@ var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken,
 // OpenRevocations opens the file of revocations. If the ledger comes from a backup, it repeats
 // those that the ledger lacks, and ends all sessions and join tokens.
 func (c *Service) OpenRevocations(ctx context.Context) {
+	f := &c.revocations
 	set, others, err := order.OpenErasures(c.Cfg.Revocations, c.orderKeys())
-	if err != nil { // what follows is then remembered until the next start
+	if err != nil {
 		c.revocationsFailed(err)
 		set, _, _ = order.OpenErasures("", nil)
 	}
-	c.revocations = set
+	f.set.Store(set)
 	stored := c.storedRevocations()
 	begun := slices.IndexFunc(stored, func(r revocation) bool { return r.Type == noteBegun })
-	if begun < 0 {
-		c.keepRevocation(revocation{Type: noteBegun, At: c.State.Last})
+	has := map[[2]int64]bool{}
+	for _, r := range stored {
+		has[r.entry()] = true
 	}
+	lacks := slices.DeleteFunc(f.replayed, func(r revocation) bool { return has[r.entry()] }) // the last process could not write them
+	if f.replayed = nil; begun < 0 {
+		lacks = append(lacks, revocation{Type: noteBegun, At: c.State.Last})
+	}
+	c.keepRevocations(lacks...)
 	if c.Cfg.Restored == "" {
 		return
 	}
 	at := c.State.Restored.Reserved
-	c.keepRevocation(revocation{Type: noteRestored, At: at})
+	c.keepRevocations(revocation{Type: noteRestored, At: at})
 	if begun < 0 || stored[begun].At.After(c.backupEnds) || others > 0 {
-		c.keepRevocation(revocation{Type: noteMissing, At: at, Seq: 1})
+		c.keepRevocations(revocation{Type: noteMissing, At: at, Seq: 1})
 	}
 	for _, r := range c.lackedRevocations(ctx) {
 		entries, err := c.Execute(ctx, core.System, r.repeat)
 		if err != nil {
-			c.keepRevocation(revocation{Type: noteFailed, At: at, Seq: 1, ID: r.ID})
+			c.keepRevocations(revocation{Type: noteFailed, At: at, Seq: 1, ID: r.ID})
 			c.Alarm("access that was ended after the backup was taken works again: end it yourself", "id", r.ID, "entry", r.Type, "error", err)
 		} else if len(entries) > 0 {
+			if r.Type == entry.TypeCredRevoked {
+				fleet.NoLeaseAfter(c.fleet, r.Gateway, r.At)
+			}
 			c.Log.Warn("a change of access after the backup is repeated, as far as it takes access away", "id", r.ID, "entry", entries[0].Type)
 		}
 	}
@@ -94,22 +105,38 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 	}
 }
 
+// ReplayRevocation remembers an entry that was read at the start, if it is a revocation.
+func (c *Service) ReplayRevocation(e ledger.Entry) {
+	if r, ok := c.revocationOf(e); ok && c.revocations.set.Load() == nil {
+		c.revocations.replayed = append(c.revocations.replayed, r)
+	}
+}
+
 // NoteRevocations stores the revocations among new entries.
 func (c *Service) NoteRevocations(entries []ledger.Entry) {
 	for _, e := range entries {
-		if c.revocations == nil || !slices.Contains(revoking, e.Type) {
-			continue
+		if r, ok := c.revocationOf(e); ok && c.revocations.set.Load() != nil {
+			c.keepRevocations(r)
 		}
-		var r revocation
-		if err := json.Unmarshal(e.Body, &r); err != nil {
-			c.revocationsFailed(err)
-			continue
-		}
-		r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, e.Actor == core.System && bytes.Contains(e.Body, []byte(repeated))
-		r.Created = r.subjectCreated(c.State) // no other command runs, so the state can be read
-		c.keepRevocation(r)
 	}
 }
+
+// revocationOf returns the revocation in an entry that was just applied, if it is one.
+func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
+	if !slices.Contains(revoking, e.Type) {
+		return r, false
+	}
+	if err := json.Unmarshal(e.Body, &r); err != nil {
+		c.Log.Error("an entry cannot be read for the file of revocations", "entry", e.Seq, "error", err)
+		return r, false
+	}
+	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, e.Actor == core.System && bytes.Contains(e.Body, []byte(repeated))
+	r.Created = r.subjectCreated(c.State) // no other command runs, so the state can be read
+	return r, true
+}
+
+// entry identifies the revocation's ledger entry, also among the histories of several restores.
+func (r *revocation) entry() [2]int64 { return [2]int64{int64(r.Seq), r.At.UnixNano()} }
 
 // subjectCreated returns when the operator, token or credential with the revocation's id was created;
 // zero if there is none.
@@ -126,19 +153,9 @@ func (r *revocation) subjectCreated(s *state.State) time.Time {
 	return time.Time{}
 }
 
-func (c *Service) keepRevocation(r revocation) {
-	signed, err := order.Sign(order.Erasure{Type: r.Type, Body: core.Body(r)}, c.Signer())
-	if err == nil {
-		_, err = c.revocations.Add(c.orderKeys(), signed)
-	}
-	if err != nil {
-		c.revocationsFailed(err)
-	}
-}
-
 // storedRevocations returns the revocations in the file, the oldest first.
 func (c *Service) storedRevocations() (all []revocation) {
-	for _, e := range c.revocations.All() {
+	for _, e := range c.revocations.set.Load().All() {
 		if r, err := api.Read[revocation](e.Body); err == nil {
 			all = append(all, r)
 		}
@@ -149,6 +166,7 @@ func (c *Service) storedRevocations() (all []revocation) {
 
 // describeAccess adds what has become of ended access at the last restore. The caller holds mu.
 func (c *Service) describeAccess(v *api.RecoveredList) {
+	given := map[string][]string{} // the roles that each operator was last given, by id
 	for _, r := range c.storedRevocations() {
 		op, name := c.State.Operators[r.ID], r.ID
 		if op != nil {
@@ -165,6 +183,15 @@ func (c *Service) describeAccess(v *api.RecoveredList) {
 			v.AccessEnded = append(v.AccessEnded, r.words(name))
 		case r.Type == custody.TypeOpRemoved || r.Type == entry.TypeRoles: // an operator has seen to it
 			v.AccessLeft = slices.DeleteFunc(v.AccessLeft, func(left string) bool { return left == name })
+			if op.Active() && op.Own() && op.Created.Equal(r.Created) {
+				given[r.ID] = r.Roles
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(given)) {
+		op := c.State.Operators[id]
+		if had, _ := authority.ParseRoles(given[id]...); had&^op.Roles != 0 && op.Roles&^had == 0 {
+			v.RolesLost = append(v.RolesLost, api.LostRoles{Name: op.Name, Had: had.Names(), Has: append([]string{}, op.Roles.Names()...)})
 		}
 	}
 }
@@ -182,11 +209,6 @@ func (r *revocation) words(name string) string {
 		return "the credential " + r.ID + " of gateway " + r.Gateway + " is revoked"
 	}
 	return "token " + name + " is revoked"
-}
-
-// revocationsFailed only logs: a folder that is read-only apart from the data folder is a valid set-up.
-func (c *Service) revocationsFailed(err error) {
-	c.Log.Warn("ended access is not recorded outside of the data folder: restoring an older backup would give it back. Set control.erasures to a file in a writable folder", "file", c.Cfg.Revocations, "error", err)
 }
 
 // lackedRevocations returns the last revocation of each type and subject, if the ledger has the subject and lacks it;

@@ -27,10 +27,10 @@ type Service struct {
 	namedlist   *namedlist.Service
 	retention   *retention.Service
 	trust       *trust.Service
-	revocations *order.Erasures // nil: they are not stored
-	backupEnds  time.Time       // of the last entry of a ledger that was restored before this start
-	heldLists   heldLists       // has its own lock
-	Listening   atomic.Int64    // when messages from gateways were first accepted, in Unix ns; 0: not yet
+	revocations revocationFile
+	backupEnds  time.Time    // of the last entry of a ledger that was restored before this start
+	heldLists   heldLists    // has its own lock
+	Listening   atomic.Int64 // when messages from gateways were first accepted, in Unix ns; 0: not yet
 }
 
 // New returns the service.
