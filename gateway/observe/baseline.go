@@ -6,6 +6,7 @@ import (
 	"hash/fnv"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -94,6 +95,10 @@ func (t *baselines) keep(now time.Time) {
 	if hour := t.hour(now); hour != t.kept && t.storing.TryLock() {
 		t.kept = hour
 		go t.store(t.snapshot())
+		// A map whose entries are replaced at random keeps growing, and never shrinks.
+		compact := make(map[uint64]*baseline, len(t.of))
+		maps.Copy(compact, t.of)
+		t.of = compact
 	}
 }
 
@@ -164,6 +169,7 @@ func (t *baselines) find(id uint64, user bool, hour int32) *baseline {
 		for other, o := range t.of { // in random order
 			if o.User && (hour-o.First <= 24 || !user) {
 				delete(t.of, other)
+				b = o // used again, since those that were read from the file can only be freed all at once
 				break
 			}
 			if tried++; tried == 16 {
@@ -171,7 +177,10 @@ func (t *baselines) find(id uint64, user bool, hour int32) *baseline {
 			}
 		}
 	}
-	b = &baseline{ID: id, First: hour, Hour: hour, User: user}
+	if b == nil {
+		b = new(baseline)
+	}
+	*b = baseline{ID: id, First: hour, Hour: hour, User: user}
 	t.of[id] = b
 	return b
 }

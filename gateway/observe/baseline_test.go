@@ -13,3 +13,20 @@ func TestBaselinesAreCopiedOnce(t *testing.T) {
 		t.Errorf("%v allocations for %d baselines", n, copied)
 	}
 }
+
+func TestAFullTableOfBaselinesTakesNoMoreMemory(t *testing.T) {
+	table := &baselines{of: map[uint64]*baseline{}}
+	var id uint64
+	for ; id < maxBaselines; id++ {
+		table.find(id, true, 0).add(use{5, 5}, 0)
+	}
+	n := testing.AllocsPerRun(1000, func() {
+		id++
+		if b := table.find(id, true, 1); *b != (baseline{ID: id, First: 1, Hour: 1, User: true}) {
+			t.Fatalf("a new user begins with %+v", *b)
+		}
+	})
+	if n > 0 || len(table.of) != maxBaselines {
+		t.Errorf("%v allocations for each new user, and %d baselines", n, len(table.of))
+	}
+}
