@@ -79,6 +79,8 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 	if x.probe != nil {
 		x.probed().found(d.Corrections...)
 	}
-	g.decisions.add(d)
+	if g.decisions != nil {
+		g.decisions.add(d)
+	}
 	x.told.decided(d, x.rt.Upgrade)
 }

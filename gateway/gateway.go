@@ -86,7 +86,7 @@ type Gateway struct {
 	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
 	holds         holds
 	releases      releases
-	decisions     *decisions
+	decisions     *decisions // nil in the sandbox of a probe
 	pseudo        *record.Pseudonyms
 	recorder      *record.Recorder // nil: nothing is recorded
 	traits        *trait.Store     // nil if recorder is

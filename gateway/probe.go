@@ -68,10 +68,10 @@ func (p *probes) newSandbox() *Gateway {
 		boot: g.boot + "probe" + strconv.FormatUint(p.made, 36) + "-", log: slog.New(slog.DiscardHandler), limits: limit.New(), jobs: job.InMemory()}
 	s.cfg.Identity.Mode = "open"
 	if sinks := p.sinks.Load(); sinks != nil {
-		s.live, s.decisions, s.sessions, s.lineage, s.metrics = sinks.live, sinks.decisions, sinks.sessions, sinks.lineage, sinks.metrics
+		s.live, s.sessions, s.lineage, s.metrics = sinks.live, sinks.sessions, sinks.lineage, sinks.metrics
 		s.offer.Store(sinks.catalog())
 	} else {
-		s.live, s.decisions, s.sessions, s.lineage = new(registry), new(decisions), newSessions(), lineage.New()
+		s.live, s.sessions, s.lineage = new(registry), newSessions(), lineage.New()
 		s.metrics = newMetrics(s)
 	}
 	s.autonomy.seed, s.releases.seed = s.sessions.seed, s.sessions.seed

@@ -234,6 +234,9 @@ func TestRandomProbesLeaveNoTrace(t *testing.T) {
 			t.Errorf("no probe got status %d: %v", status, statuses)
 		}
 	}
+	if sandbox := must(g.probes.sandbox("a")); sandbox.decisions != nil {
+		t.Errorf("%d decisions on probes take up memory, and nothing reads them", sandbox.decisions.next.Load())
+	}
 	compare := func(after map[string]string) (changed []string) {
 		for name, v := range after {
 			if before[name] != v {
