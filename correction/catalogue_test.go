@@ -92,6 +92,9 @@ func TestACustomerReadsWhatAScopeMeansForIt(t *testing.T) {
 	if got := c.ScopeForOrg(); got != "model large, your organisation, selected end users" {
 		t.Error(got)
 	}
+	if got := c.Scope.Public(); got != "model large, certain orgs, certain users" {
+		t.Error(got)
+	}
 	c.Kind, c.Params.Mode, c.Scope.Surfaces = Access, "allow_only", []string{"api"} // the reader is not among those that it names
 	for _, got := range []string{c.PublicScope(), c.ScopeForOrg()} {
 		if got != "model large, surface api, all callers that are not allowed by name" {

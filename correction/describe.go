@@ -21,6 +21,27 @@ func writeDimension(b *strings.Builder, d *dimension, values []string) {
 	writeValues(b, values)
 }
 
+// Public describes the scope for anybody. It names the models and other things that are
+// restricted, but not the subjects ("model sim-large, certain orgs") or the when expression.
+func (s *Scope) Public() string {
+	return s.public(func(name string) string { return "certain " + name })
+}
+
+// public describes the scope with other words for each dimension that names callers.
+func (s *Scope) public(callers func(dimension string) string) string {
+	pub := *s
+	if pub.When != "" {
+		pub.When = "certain conditions hold"
+	}
+	return pub.describe(func(b *strings.Builder, d *dimension, values []string) {
+		if d.subject {
+			b.WriteString(callers(d.name))
+			return
+		}
+		writeDimension(b, d, values)
+	})
+}
+
 // callerWords says what a dimension that names callers means for a call that was refused, and for an org
 // that the scope reaches. The words show neither values nor whether other orgs are named.
 var callerWords = map[string]struct{ call, org string }{
@@ -47,26 +68,17 @@ func (c *Correction) ScopeForOrg() string {
 }
 
 func (c *Correction) publicScope(callers func(dimension string) string) string {
-	pub := c.Scope
-	if pub.When != "" {
-		pub.When = "certain conditions hold"
+	if !c.allowOnly() {
+		return c.Scope.public(callers)
 	}
-	if c.allowOnly() { // its subjects are those whom it does not refuse
-		for i, l := range pub.lists() {
-			if dimensions[i].subject {
-				*l = nil
-			}
+	rest := c.Scope // its subjects are those whom it does not refuse
+	for i, l := range rest.lists() {
+		if dimensions[i].subject {
+			*l = nil
 		}
-		pub.Lists = nil
-		return strings.TrimPrefix(pub.String()+", all callers that are not allowed by name", "nothing, ")
 	}
-	return pub.describe(func(b *strings.Builder, d *dimension, values []string) {
-		if d.subject {
-			b.WriteString(callers(d.name))
-			return
-		}
-		writeDimension(b, d, values)
-	})
+	rest.Lists = nil
+	return strings.TrimPrefix(rest.Public()+", all callers that are not allowed by name", "nothing, ")
 }
 
 // Spared describes an except for operators and shows which conditions must hold together: "org
