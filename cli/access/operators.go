@@ -191,11 +191,8 @@ own token stays valid.`,
 					return term.Usagef("", "the passwords differ; nothing was changed")
 				}
 			}
-			if len(secrets) == 1 && !c.Interactive { // if a second line were ignored, swapped lines would set the old password
+			if len(secrets) == 1 && len(me.Factors) > 0 && !c.Interactive { // if a second line were ignored, swapped lines would set the old password
 				if second := term.FurtherSecret(c.Command); second != "" && second != secrets[0] {
-					if len(me.Factors) == 0 {
-						return term.Usagef("write only the new password to stdin", "stdin has two lines, but %s has no current password; nothing was changed", me.Name)
-					}
 					secrets = append(secrets, second)
 				}
 			}

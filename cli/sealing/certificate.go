@@ -34,7 +34,7 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 			defer resp.Body.Close()
 			data, err := io.ReadAll(io.LimitReader(resp.Body, apiclient.MaxAnswer))
 			if err != nil {
-				return term.IfMissing(fmt.Errorf("read the certificate: %w", err), "to write one: andon custody certificate --help")
+				return fmt.Errorf("read the certificate: %w", err)
 			}
 			if file == "" || file == "-" {
 				_, err = c.Stdout.Write(data)
@@ -66,7 +66,7 @@ use "andon ledger prove".`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			signed, err := os.ReadFile(args[0])
 			if err != nil {
-				return fmt.Errorf("read the certificate: %w", err)
+				return term.IfMissing(fmt.Errorf("read the certificate: %w", err), "to write one: andon custody certificate --help")
 			}
 			trusted, err := c.orderKey(key, data)
 			if err != nil {

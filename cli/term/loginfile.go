@@ -178,11 +178,20 @@ func (c *Command) Secrets(questions ...string) ([]string, error) {
 }
 
 // FurtherSecret returns the line of stdin after those that Secrets has read; "" if there is
-// none, or if stdin is a terminal.
+// none, or if stdin is a terminal. It waits only briefly, since the writer may keep a pipe open.
 func FurtherSecret(c *Command) string {
 	if f, ok := c.Stdin.(*os.File); c.lines == nil || ok && term.IsTerminal(int(f.Fd())) {
 		return ""
 	}
-	text, _ := c.lines.ReadString('\n')
-	return strings.TrimRight(text, "\r\n")
+	line := make(chan string, 1)
+	go func() {
+		text, _ := c.lines.ReadString('\n')
+		line <- strings.TrimRight(text, "\r\n")
+	}()
+	select {
+	case text := <-line:
+		return text
+	case <-time.After(500 * time.Millisecond):
+		return ""
+	}
 }
