@@ -124,7 +124,7 @@ func queried(rt *wire.Route, method, path, raw string) bool {
 		return method == "GET" && strings.HasSuffix(path, ":download")
 	case "sse":
 		switch {
-		case rt.API == Stream:
+		case rt.Stream: // a method that always streams
 			rt.SSE = true
 		case !rt.SSE:
 			return false

@@ -26,7 +26,7 @@ func everyRoute(t *testing.T, fn func(row string, w wire.Wire, rt wire.Route)) {
 	}{
 		{openai.Wire, "/v1", headers(), openai.Routes()},
 		{anthropic.Wire, "/v1", headers("anthropic-version", "2023-06-01"), anthropic.Routes()},
-		{gemini.Wire, "/v1beta", headers(), append(gemini.Routes(), "GET /models/{model}", "POST /models/{model}:streamGenerateContent?alt=sse")},
+		{gemini.Wire, "/v1beta", headers(), append(withEvents(gemini.Routes()), "GET /models/{model}")},
 		{gemini.Wire, "/upload/v1beta", headers(), gemini.UploadRoutes()},
 		{gemini.Wire, "", headers(), gemini.SocketRoutes()},
 	} {
@@ -239,4 +239,15 @@ func TestARouteThatStreamsOnRequestSaysHow(t *testing.T) {
 	if streaming < 5 {
 		t.Errorf("only %d routes were found to stream", streaming)
 	}
+}
+
+// withEvents adds the form with server-sent events of each method of Gemini that streams.
+func withEvents(rows []string) []string {
+	for _, row := range rows {
+		method, path, _ := strings.Cut(strings.ReplaceAll(row, "{model}", "x1"), " ")
+		if rt, _ := gemini.Wire.Match(method, "/v1beta"+path, "", headers()); rt.Stream && !rt.SSE {
+			rows = append(rows, row+"?alt=sse")
+		}
+	}
+	return rows
 }
