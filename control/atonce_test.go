@@ -45,6 +45,34 @@ func TestTwoPeopleStopTheSame(t *testing.T) {
 	}
 }
 
+func TestASecondCommandThatDoesMoreIsNotDropped(t *testing.T) {
+	const stop, block = `"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}`, `"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"],"orgs":["acme"]}`
+	for _, tc := range []struct {
+		what, first, second string
+		same                bool
+	}{
+		{stop, `,"fallback":"sim-small"`, `,"fallback":"sim-small"`, true},
+		{stop, `,"fallback":"none"`, ``, true},
+		{stop, `,"fallback":"sim-small"`, ``, false},
+		{stop, ``, `,"fallback":"none"`, false},
+		{block, `,"public_reason":"a"`, ``, true},
+		{block, `,"fallback":"sim-small"`, ``, false},
+		{block, ``, `,"public_reason":"a"`, false},
+		{block, ``, `,"review_in":"10m"`, false},
+		{block, `,"mode":"shadow"`, ``, false},
+	} {
+		w := clocked(t)
+		w.gate("gw-1", true)
+		bea := w.hire("bea", "commander").Token
+		first := w.create(`{"reason":"a",` + tc.what + tc.first + `}`)
+		var second api.Correction
+		w.good(bea, "POST", "/corrections", `{"reason":"b",`+tc.what+tc.second+`}`, &second)
+		if (first.ID == second.ID) != tc.same {
+			t.Errorf("%s with %s, then with %s: %s and %s", tc.what, tc.first, tc.second, first.ID, second.ID)
+		}
+	}
+}
+
 // TestTwoPeopleOpenTheSameCase: there is one incident, and the second one hears its id.
 func TestTwoPeopleOpenTheSameCase(t *testing.T) {
 	w := newWorld(t, nil)

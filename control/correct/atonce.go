@@ -1,6 +1,7 @@
 package correct
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -41,7 +42,7 @@ func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction
 			continue
 		}
 		is := asAsked(s, r)
-		if sameIncident(s, r, cor.Incident) && saysAsMuch(&is, &cor) && preview.CallersReached(names, &cor).AllReachedBy(&is) && preview.CallersReached(names, &is).AllReachedBy(&cor) {
+		if sameIncident(s, r, cor.Incident) && saysAsMuch(is, cor, now) && preview.CallersReached(names, &cor).AllReachedBy(&is) && preview.CallersReached(names, &is).AllReachedBy(&cor) {
 			return r
 		}
 	}
@@ -54,22 +55,28 @@ func sameIncident(s *state.State, r *state.Record, id string) bool {
 	return id == "" || in != nil && s.Book().Root(s.Book().IncidentOf(r.ID)) == in
 }
 
-// saysAsMuch reports whether a correction does as much to the callers whom it reaches as another
-// one, lasts as long, and tells them the same.
-func saysAsMuch(is, cor *correction.Correction) bool {
-	for _, text := range [][2]string{{cor.Fallback, is.Fallback}, {cor.PublicReason, is.PublicReason}, {cor.LegalOrder, is.LegalOrder}, {cor.Ticket, is.Ticket}} {
-		if text[0] != "" && text[0] != text[1] {
-			return false
-		}
-	}
-	if !is.ExpiresAt.IsZero() && (cor.ExpiresAt.IsZero() || cor.ExpiresAt.After(is.ExpiresAt.Add(atOnce))) {
+// saysAsMuch reports whether a correction in force does as much to the callers whom it reaches as a
+// new one, lasts as long, is reviewed as soon, and tells them the same. Every field that is not named
+// here has to be equal.
+func saysAsMuch(is, cor correction.Correction, now time.Time) bool {
+	if !is.ExpiresAt.IsZero() && (cor.ExpiresAt.IsZero() || cor.ExpiresAt.After(is.ExpiresAt.Add(atOnce))) ||
+		!cor.ReviewBy.IsZero() && (is.ReviewBy.IsZero() || cor.ReviewBy.Before(is.ReviewBy.Add(-atOnce))) || cor.StartsAt.After(now) {
 		return false
 	}
-	does, asked := is.Params, cor.Params
-	if cor.Level() >= 2 && is.Level() >= 3 && is.Level() >= cor.Level() {
-		does, asked = correction.Params{}, correction.Params{}
+	cor.PublicReason, cor.LegalOrder, cor.Ticket = cmp.Or(cor.PublicReason, is.PublicReason), cmp.Or(cor.LegalOrder, is.LegalOrder), cmp.Or(cor.Ticket, is.Ticket)
+	if is.Fallback == correction.NoFallback && cor.Fallback == "" { // the strictest
+		cor.Fallback = is.Fallback
 	}
-	return is.Kind == cor.Kind && (is.Mode == correction.Shadow) == (cor.Mode == correction.Shadow) && reflect.DeepEqual(does, asked)
+	if cor.Level() >= 2 && is.Level() >= 3 && is.Level() >= cor.Level() {
+		cor.Params = is.Params
+	}
+	for _, c := range []*correction.Correction{&is, &cor} {
+		c.Scope, c.Except, c.Share, c.Incident = correction.Scope{}, nil, 0, "" // the caller compares these
+		c.StartsAt, c.ReviewBy, c.ExpiresAt, c.AppliedAt = time.Time{}, time.Time{}, time.Time{}, time.Time{}
+		c.ID, c.Reason, c.Mode = "", "", cmp.Or(c.Mode, correction.Enforce)
+		c.Links, c.Reached, c.ReachedMore, c.Needs, c.PseudonymKey = nil, nil, false, nil, "" // follow from the others
+	}
+	return reflect.DeepEqual(is, cor)
 }
 
 // alreadyWarning says that a correction does what a new one would, which was not made.
