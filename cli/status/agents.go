@@ -20,7 +20,7 @@ func (c *command) agentsListCmd() *cobra.Command {
 	var org, key string
 	limit := 50
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the sessions that no other has started, the most recently active first", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List the sessions that no other has started, the most recently active first (to the minute)", Args: cobra.NoArgs,
 		Example: "  andon agents ls --org acme",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"org": {org}, "key": {key}, "limit": {strconv.Itoa(limit)}}
