@@ -57,7 +57,10 @@ func Reaches(s *state.State, cor *correction.Correction, org string) bool {
 	}
 	sc := &cor.Scope
 	if cor.Params.Mode == AllowOnly {
-		return !slices.Contains(sc.Orgs, org)
+		rest := *sc
+		rest.Orgs = nil
+		some := rest.NamesCallers() || len(sc.Tiers)+len(sc.Countries) > 0 || sc.When != "" // of an org's callers are admitted
+		return some || !slices.Contains(sc.Orgs, org)
 	}
 	if of := cor.SessionOrgs(); len(sc.Orgs) > 0 && !slices.Contains(sc.Orgs, org) || of != nil && !slices.Contains(of, org) {
 		return false
@@ -66,6 +69,11 @@ func Reaches(s *state.State, cor *correction.Correction, org string) bool {
 		k := s.Keys[id]
 		return k != nil && k.Org == org
 	})
+}
+
+// ReachesByLink reports whether a linked block can follow its subject to an org, whichever its scope names.
+func ReachesByLink(cor *correction.Correction, org string) bool {
+	return len(cor.Params.Linked) > 0 && Reaches(nil, &correction.Correction{Except: cor.Except}, org)
 }
 
 // OnlyOrgs reports whether a scope names orgs and nothing else.

@@ -42,8 +42,9 @@ func (all *records) inform(r *thread.Restriction) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if x := all.of[r.ID]; x != nil && x.orgs != nil {
-		orgs, everyone := x.orgs, !x.orgs.Complete && !r.Partial()
+		orgs, everyone := x.orgs, x.orgs.Unsure || !x.orgs.Complete && !r.Partial()
 		r.Seen = func(org string) bool { return everyone || orgs.Has(org) }
+		r.Hit = func(org string) bool { return orgs.Hit[org] }
 	}
 }
 
@@ -118,10 +119,17 @@ func (c *writer) ask(ctx context.Context, x *record) error {
 	}
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if x.orgs == nil || orgs.Complete || !x.orgs.Complete { // a gateway that is away for a moment widens no audience
-		x.orgs = orgs
-		all.version++
+	if old := x.orgs; old != nil {
+		maps.Copy(orgs.Hit, old.Hit) // gateways delete old calls
+
+		if old.Complete && !orgs.Complete { // a gateway that is away for a moment widens no audience
+			kept := *old
+			kept.Hit = orgs.Hit
+			orgs = &kept
+		}
 	}
+	x.orgs = orgs
+	all.version++
 	return nil
 }
 

@@ -169,6 +169,9 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 		}
 	}
 	x.Reaches = func(org string) bool { return core.Reaches(keys, &x.Correction, org) }
+	if len(r.Params.Linked) > 0 {
+		x.Links = func(org string) bool { return core.ReachesByLink(&x.Correction, org) }
+	}
 	return x
 }
 

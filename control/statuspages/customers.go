@@ -80,12 +80,21 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 		page.Terms, page.TermsSource = terms.Name, terms.Source
 	}
 	for _, id := range spokenOf(s, ns) {
-		if r := s.Corrections[id]; r != nil && r.Mode != correction.Shadow && core.Reaches(s, &r.Correction, page.Org) {
+		if r := s.Corrections[id]; r != nil && r.Mode != correction.Shadow &&
+			(core.Reaches(s, &r.Correction, page.Org) || core.ReachesByLink(&r.Correction, page.Org) && toldOf(ns, id)) {
 			page.Restrictions = append(page.Restrictions, restriction(r, page.Org, terms, now))
 			added = append(added, r.Correction)
 		}
 	}
 	return added
+}
+
+// toldOf reports whether a message names a correction that is known to affect all its recipients. One that
+// an operator sent to several orgs names what affects any of them.
+func toldOf(ns []*notice.Notice, id string) bool {
+	return slices.ContainsFunc(ns, func(n *notice.Notice) bool {
+		return slices.Contains(n.Corrections, id) && (n.Situation != "" || len(n.Orgs) == 1)
+	})
 }
 
 // spokenOf returns the corrections that messages name. A message in an operator's own words names

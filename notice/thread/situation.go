@@ -40,6 +40,8 @@ type Restriction struct {
 
 	Reaches func(org string) bool // whether it can affect the org
 	Seen    func(org string) bool // whether it affects recorded or running calls of the org; nil: not known yet
+	Hit     func(org string) bool // whether it has refused, ended or changed a call of the org; nil: not known yet
+	Links   func(org string) bool // whether a link can lead it to an org outside its scope; nil: never
 }
 
 // Partial reports whether the restriction affects only some calls of the orgs that it reaches.
@@ -56,7 +58,15 @@ func (r *Restriction) names() bool {
 
 // NeedsRecord reports whether only recorded calls can tell whom of the plan a restriction affects.
 func (s *Situation) NeedsRecord(r *Restriction) bool {
-	if r.Ended || r.Foreign || r.names() || s.Plan == nil {
+	if r.Ended || r.Foreign || s.Plan == nil {
+		return false
+	}
+	if r.Links != nil || slices.ContainsFunc(s.Plan.Dependants, func(d plan.Dependant) bool {
+		return s.ofOtherModels(r, d.Models) && slices.ContainsFunc(d.Orgs, r.Reaches)
+	}) {
+		return true
+	}
+	if r.names() {
 		return false
 	}
 	return r.Partial() && len(s.Plan.Dependants) > 0 || slices.ContainsFunc(s.Plan.Contacts, func(c plan.Contact) bool { return len(c.Orgs) > 0 })
@@ -79,15 +89,25 @@ func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool
 	if len(p.Orgs) == 0 {
 		return r.With == ""
 	}
-	if len(p.Models) > 0 && len(r.Scope.Models) > 0 && !slices.ContainsFunc(r.Scope.Models, func(name string) bool {
-		m := s.Plan.Model(name)
-		return slices.Contains(p.Models, name) || m != nil && slices.Contains(p.Models, m.Name)
+	if (known || r.Hit != nil) && slices.ContainsFunc(p.Orgs, func(org string) bool {
+		return (known || r.Hit(org)) && (r.Reaches(org) || r.Links != nil && r.Links(org))
 	}) {
+		return true // whichever models the plan lists for it
+	}
+	if s.ofOtherModels(r, p.Models) {
 		return false
 	}
 	user := len(p.Models) > 0 || inThread // the plan or an earlier message says that it uses the model
 	return slices.ContainsFunc(p.Orgs, func(org string) bool {
-		return r.Reaches(org) && (known || r.names() || user && !r.Partial() || r.Seen != nil && r.Seen(org))
+		return r.Reaches(org) && (r.names() || user && !r.Partial() || r.Seen != nil && r.Seen(org))
+	})
+}
+
+// ofOtherModels reports whether a restriction is of none of the models that the plan lists for a dependant.
+func (s *Situation) ofOtherModels(r *Restriction, models []string) bool {
+	return len(models) > 0 && len(r.Scope.Models) > 0 && !slices.ContainsFunc(r.Scope.Models, func(name string) bool {
+		m := s.Plan.Model(name)
+		return slices.Contains(models, name) || m != nil && slices.Contains(models, m.Name)
 	})
 }
 

@@ -67,13 +67,18 @@ func what(r *Restriction) string {
 	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
 	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
 		models += ", for " + whose(r)
+	} else if r.Links != nil {
+		models += ", for some or all calls"
 	}
 	if back := r.BackTo(); back >= correction.BackCapped && !r.Ended {
 		return fmt.Sprintf("%s: %s (stage %d). The restriction (%s) is not lifted yet, and can apply again", models, Restored(back), len(r.Returned), Does(&r.Correction))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
+	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
+		return text + ". Access was given back for a time, and withdrawn again"
+	}
 	if r.Withdrawn && !r.Ended {
-		text += "; for a time, access was given back to some or all callers, and it was withdrawn again"
+		return text + returning(r) + ". An earlier return of access was withdrawn"
 	}
 	return text + returning(r)
 }
@@ -120,7 +125,7 @@ func returning(r *Restriction) string {
 		return ""
 	}
 	if r.BackTo() == correction.BackToNone { // the open stages are for other orgs
-		return fmt.Sprintf("; this is being lifted in stages, and still applies in full (stage %d)", len(r.Returned))
+		return fmt.Sprintf(". This is being lifted in stages, and still applies in full (stage %d)", len(r.Returned))
 	}
 	last, whom := &r.Returned[len(r.Returned)-1], "all callers"
 	switch {
@@ -132,7 +137,7 @@ func returning(r *Restriction) string {
 	if last.Cap != nil {
 		whom += ", with a rate limit"
 	}
-	return fmt.Sprintf("; this is being lifted in stages, and no longer applies to %s (stage %d)", whom, len(r.Returned))
+	return fmt.Sprintf(". This is being lifted in stages, and no longer applies to %s (stage %d)", whom, len(r.Returned))
 }
 
 // Clock formats a time for a message; "" if it is zero.
