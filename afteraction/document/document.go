@@ -246,6 +246,14 @@ func actions(prefix string, all []api.CorrectiveAction) (lines []api.Sentence) {
 	return lines
 }
 
+// PlanLeft says why a review still lacks what changes in the plan.
+func PlanLeft(p *api.PlanPatch) string {
+	if len(p.ByHand) == 0 || p.YAML != "" && !p.Applied {
+		return p.Says
+	}
+	return "Say in your answer what became of this: " + strings.Join(p.ByHand, " ")
+}
+
 func planLines(v *api.AfterAction) []api.Sentence {
 	p := &v.Plan
 	all := []string{p.Says}

@@ -62,6 +62,9 @@ func (f *Facts) patch(threats []string) api.PlanPatch {
 		p.out.File, p.out.YAML = p.name+".yaml", "# Proposed by the after-action review of "+f.Row.ID+".\n"+p.yaml.String()
 		p.out.Says = "Add " + p.out.File + " to the plan's folder, review it, and apply the plan."
 		p.out.Applied, p.out.Problems = applied(f.Plan, p.out.YAML), p.check()
+		if p.out.Applied {
+			p.out.Says = "The plan in force has the proposed change."
+		}
 	case len(p.out.ByHand) > 0:
 		p.out.Says = "The plan needs no new entry."
 	default:
@@ -119,7 +122,7 @@ func (p *patcher) write() {
 		if rung != nil {
 			p.line("    playbook: %s", p.name)
 		}
-		if p.adds("a trigger for " + signal + ", which applies nothing by itself"); !newThreat {
+		if p.adds("a trigger for " + signal + ", which applies nothing by itself"); !newThreat && !slices.Contains(p.base.Threat(p.threats[0]).Triggers, p.name) {
 			p.out.ByHand = append(p.out.ByHand, "Add "+p.name+" to the triggers of the threat "+p.threats[0]+".")
 		}
 	}

@@ -101,3 +101,25 @@ func TestAPatchNeedsNoExceptionForADependentSystem(t *testing.T) {
 		t.Error(patch)
 	}
 }
+
+func TestAPlanWithThePatchAndItsStepByHandLacksNothing(t *testing.T) {
+	f := late(t, blockAcme)
+	f.Plan = load(t, "company", api.PlanPatch{}).WithoutAddresses()
+	f.Threats, f.Corrections[0].Scope.Users = []string{f.Plan.Threats[0].Name}, nil
+	f.Plan = load(t, "company", Make(f).Plan).WithoutAddresses()
+	if v := Make(f); !v.Plan.Applied || len(v.Plan.ByHand) != 1 || !slices.Contains(v.Missing, "plan") {
+		t.Fatalf("before the step: %v %+v", v.Missing, v.Plan)
+	}
+	f.Plan.Threats[0].Triggers = append(f.Plan.Threats[0].Triggers, PatchName("i-1"))
+	if v := Make(f); slices.Contains(v.Missing, "plan") || strings.Contains(v.Plan.Says, "apply") {
+		t.Errorf("after it: %v %+v", v.Missing, v.Plan)
+	}
+}
+
+func TestARefusedApprovalMayHaveLackedTheRole(t *testing.T) {
+	f := late(t, blockAcme)
+	f.Refusals[0].Code = "not_independent"
+	if text := Make(f).Refused[0].Text; !strings.Contains(text, "role") {
+		t.Error(text)
+	}
+}

@@ -420,7 +420,11 @@ func (f *Facts) refused() (out []api.Sentence) {
 			continue // it changed nothing, so it does not change a completed review
 		}
 		if took[r.By] && (end.IsZero() || !r.At.After(end)) {
-			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + strings.ReplaceAll(r.Code, "_", " ") + "."}
+			why := strings.ReplaceAll(r.Code, "_", " ")
+			if r.Code == "not_independent" { // also the code for an approver without the role
+				why = "it needs another person or another role"
+			}
+			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + why + "."}
 			if len(r.Others) > 0 {
 				s.Text += " It may have been meant for another incident that was open then: " + words.Either(r.Others) + "."
 			}

@@ -188,6 +188,9 @@ func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error
 				titles = append(titles, strings.ToLower(document.Titles[item]))
 			}
 			p := api.NewProblem("out_of_order", "the review of "+x.id+" lacks: "+strings.Join(titles, "; "))
+			if slices.Contains(v.Missing, "plan") {
+				p.Detail += ". " + document.PlanLeft(&v.Plan)
+			}
 			p.Hint = document.Command(x.id, v.Missing[0])
 			return nil, p
 		}
