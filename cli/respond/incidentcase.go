@@ -156,8 +156,8 @@ func (c signalCommand) signalShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show a signal, with its text and data", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/signals/"+url.PathEscape(args[0]), func(v *api.Signal) error {
-				c.Printf("%s  %s  %s  from %s\n%s\nobserved %s, %d times, last %s; sent by %s; case %s; TLP:%s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title,
-					v.ObservedAt.Format(time.RFC3339), v.Count, term.Until(v.LastAt, c.Now()), c.Person(v.By), term.Dash(v.Case), v.TLP)
+				c.Printf("%s  %s  %s  from %s\n%s\nobserved %s, %s, last %s; sent by %s; case %s; TLP:%s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title,
+					v.ObservedAt.Format(time.RFC3339), term.Plural(int64(v.Count), "time"), term.Until(v.LastAt, c.Now()), c.Person(v.By), term.Dash(v.Case), v.TLP)
 				if parts := about(v); parts != nil {
 					c.Printf("about %s\n", strings.Join(parts, "; "))
 				}
@@ -296,7 +296,7 @@ func (c signalCommand) printTriage(v *api.TriageCase) error {
 	c.printCaseFacts(v)
 	counted := 0
 	for _, s := range v.Signals[:min(len(v.Signals), printedSignals)] {
-		c.Printf("  %s  %s  %s from %s, %d times, last %s\n", s.ID, s.Title, s.Type, s.Source, s.Count, term.Until(s.LastAt, c.Now()))
+		c.Printf("  %s  %s  %s from %s, %s, last %s\n", s.ID, s.Title, s.Type, s.Source, term.Plural(int64(s.Count), "time"), term.Until(s.LastAt, c.Now()))
 		counted += s.Count
 	}
 	all := counted >= v.Count+v.Repeats

@@ -182,7 +182,14 @@ func (c restorer) printReadings(title string, all []stage.Reading) {
 		if g.Why != "" {
 			knows = g.Why
 		}
-		rows = append(rows, []string{"  " + string(g.Holds), c.Cut(g.Text, 80), c.Cut(knows, 200)})
+		holds := string(g.Holds)
+		switch g.Holds {
+		case stage.Yes:
+			holds = "met"
+		case stage.No:
+			holds = "not met"
+		}
+		rows = append(rows, []string{"  " + holds, c.Cut(g.Text, 80), c.Cut(knows, 200)})
 	}
 	term.Table(c.Stdout, rows)
 }

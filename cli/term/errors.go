@@ -185,7 +185,7 @@ func (c *Command) Report(err error) {
 			text = f + " " + text // the field is the subject of the sentence
 		}
 		fmt.Fprintf(&said, "andon: %s\n", text)
-		if f != "" && !strings.Contains(text, f) {
+		if f != "" && !strings.Contains(text, f) && !strings.Contains(p.Hint, "--"+strings.ReplaceAll(f, "_", "-")) {
 			fmt.Fprintf(&said, "  where: %s\n", f)
 		}
 		if len(p.Allowed) > 0 {

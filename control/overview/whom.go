@@ -64,7 +64,8 @@ func (m *maker) waitsFor(t *api.WaitingItem, people []string, roles authority.Se
 	for _, r := range m.duty.Rosters {
 		for _, name := range r.OnCall {
 			fits := slices.Contains(people, name) || len(people) == 0 && roles.Has(r.Role)
-			if fits && name != m.me.Name && !slices.Contains(on, name) {
+			unable := slices.ContainsFunc(m.duty.People, func(p api.OnCallPerson) bool { return p.Name == name })
+			if fits && !unable && name != m.me.Name && !slices.Contains(on, name) {
 				on = append(on, name)
 			}
 		}

@@ -88,7 +88,7 @@ func (c *Service) postPlan(cl *core.Call) error {
 	act, written := "", false
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		drafts, id, err := c.DraftAct(s, cl.Op, core.Wanted{Question: authority.Question{Act: authority.ApplyPlan}, Do: "plan", Subject: "plan",
-			Says: fmt.Sprintf("put version %d of the plan in force (%d changes, of which %d loosen%s)", s.Plan.Version()+1, len(changes), loosens, automatic),
+			Says: fmt.Sprintf("put version %d of the plan in force (%s, %d loosening%s)", s.Plan.Version()+1, words.Plural(int64(len(changes)), "change"), loosens, automatic),
 			What: what, Reason: b.Reason, Glass: glass}, now)
 		act, written = id, len(drafts) > 0
 		if err != nil || !written || kept == nil {

@@ -230,7 +230,7 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Tim
 		n.Says = then + " as soon as nothing is missing"
 	case found.Soaked < time.Duration(r.Stage().Soak):
 		n.At = now.Add(time.Duration(r.Stage().Soak) - found.Soaked).Round(time.Second)
-		n.Says = then + " in " + words.Span((time.Duration(r.Stage().Soak) - found.Soaked).Round(time.Second)) + " at the earliest, if all gates hold"
+		n.Says = then + " in " + words.Span(max(time.Second, (time.Duration(r.Stage().Soak)-found.Soaked).Round(time.Second))) + " at the earliest, if all gates hold"
 	default:
 		n.Says = then + " as soon as all gates hold"
 	}
