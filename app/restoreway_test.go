@@ -147,8 +147,11 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 	if err := os.RemoveAll(f.cfg.Data); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.Mkdir(f.cfg.Data+".old", 0o700); err != nil { // as of a control plane without a gateway
+		t.Fatal(err)
+	}
 	// Nothing was ever erased, so the command does not ask about erasures.
-	if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "--gateways") || !strings.Contains(text, "keys revoked after it work again") || strings.Contains(text, "erased") {
+	if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "searched: "+f.cfg.Data+".old") || !strings.Contains(text, "--gateways") || !strings.Contains(text, "keys revoked after it work again") || strings.Contains(text, "erased") {
 		t.Fatal(code, text)
 	}
 	f.startAll()

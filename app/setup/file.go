@@ -55,6 +55,7 @@ func (f *File) String() string {
 	b.WriteString(head)
 	if f.Variables != "" {
 		fmt.Fprintf(&b, "#\n# ${NAME} is a variable. The service reads them from %s.\n", f.Variables)
+		fmt.Fprintf(&b, "# To reload the service: sudo --user=andon andon config reload --data %s\n", f.Data)
 	}
 	for _, n := range f.Notes {
 		b.WriteString("#\n# " + strings.ReplaceAll(n, "\n", "\n# ") + "\n")

@@ -27,6 +27,9 @@ func TestExampleIsFromTheTemplate(t *testing.T) {
 	if err := load(t, Packaged().String()).CheckServe(); err != nil {
 		t.Error(err)
 	}
+	if f := Packaged(); !strings.Contains(f.String(), "config reload --data "+f.Data) {
+		t.Error("the packaged file does not say how to reload the service")
+	}
 }
 
 // load reads a file as the program does, with these variables set.

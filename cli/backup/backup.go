@@ -122,8 +122,12 @@ whose names begin with its name (andon-data.old, …), and folders in them. For 
 				c.Printf("%s belongs to another installation and was skipped; to use its orders, name it with --gateways\n", strings.Join(old.others, ", "))
 			}
 			if len(old.taken) == 0 {
-				c.Printf("no gateway folder on this machine is newer than the backup. Corrections made after %s are missing, and keys revoked after it work again, unless gateways on other machines have these orders.\n"+
-					"If you still have the old data folder, empty %s and run this again with --gateways OLD-FOLDER.\n", at, conf.Data)
+				c.Printf("no gateway folder on this machine is newer than the backup. Corrections made after %s are missing, and keys revoked after it work again, unless gateways on other machines have these orders.\n", at)
+				which := "If you still have the old data folder"
+				if searched := earlier(conf.Data); gateways == "" && len(searched) > 0 {
+					which = "Already searched: " + strings.Join(searched, ", ") + ". If the old data folder is another one"
+				}
+				c.Printf("%s, and a gateway ran with it, empty %s and run this again with --gateways OLD-FOLDER.\n", which, conf.Data)
 			}
 			if os.Geteuid() == 0 {
 				c.Printf("the files belong to root; if Andon runs as another user: chown -R USER: %s\n", conf.Data)
