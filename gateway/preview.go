@@ -39,7 +39,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	if err != nil {
 		return nil, fmt.Errorf("preview: %w", err)
 	}
-	out.Gateway, out.Pseudonyms = g.cfg.Name, g.pseudo.ID()
+	out.Gateway, out.Pseudonyms = g.cfg.Name, g.pseudo.ID()+"+org" // earlier gateways count users without their orgs
 	p, err := record.Alone(c, lists)
 	if err != nil {
 		return nil, fmt.Errorf("preview: %w", err)
@@ -62,7 +62,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 		}
 		out.LiveStreams++
 		for _, u := range q.Users {
-			out.Users.Add(g.pseudo.Number(correction.FoldUser(u)))
+			out.Users.Add(g.pseudo.Number(correction.FoldUser(u)) ^ order.HashName(q.Org))
 		}
 		if q.Org != "" {
 			out.Orgs.Add(order.HashName(q.Org))

@@ -103,7 +103,7 @@ func TestPreviewEqualsEnforcement(t *testing.T) {
 					touched++
 					for _, u := range []string{all[i].user, all[i].claimed} {
 						if u != "" {
-							users[u] = true
+							users[all[i].org+"/"+u] = true
 						}
 					}
 				}

@@ -211,7 +211,7 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 		cov.Notes = append(cov.Notes, fmt.Sprintf("%d of %d live gateways did not answer: what they serve is not counted", cov.Points-cov.Answered, cov.Points))
 	}
 	if len(m.users) > 1 {
-		cov.Notes = append(cov.Notes, "gateways use different pseudonym keys, so a user of several gateways is counted several times (give all of them the same gateway.pseudonym_key)")
+		cov.Notes = append(cov.Notes, "gateways use different pseudonym keys or releases, so a user of several gateways is counted several times (give all of them the same release and gateway.pseudonym_key)")
 	}
 	v.Unknown, v.Unrecorded = append(v.Unknown, m.Unknown...), m.unrecorded
 	v.Others = m.Others

@@ -88,7 +88,10 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 }
 
 // tally counts the calls of one profile.
-type tally struct{ total, touched int64 }
+type tally struct {
+	total, touched int64
+	org            uint64 // hash of the profile's org; 0: not computed yet
+}
 
 type worker struct {
 	p       *plan
@@ -193,7 +196,10 @@ func (w *worker) count(e effect, t *tally, p *profile, x *row) {
 		w.maybe++
 	}
 	for i := range x.written() {
-		w.distinct.Add(x.user(i))
+		if t.org == 0 {
+			t.org = order.HashName(p.req.Org)
+		}
+		w.distinct.Add(x.user(i) ^ t.org) // the same name in another org is another user
 	}
 }
 

@@ -198,7 +198,7 @@ func TestPreviewIsWhatIsEnforced(t *testing.T) {
 			want[e]++
 			if e >= changed {
 				for _, u := range q.Users {
-					users[correction.FoldUser(u)] = true
+					users[q.Org+"/"+correction.FoldUser(u)] = true
 				}
 				orgs[q.Org], keys[q.Key] = true, true
 			}
