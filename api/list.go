@@ -61,7 +61,7 @@ type List struct {
 	Corrections []string    `json:"corrections"`             // corrections in force that name the list
 	Points      []ListPoint `json:"points"`
 	Load        *ListLoad   `json:"load,omitempty"`     // only in the answer to an upload: what was read and changed
-	Warnings    []Warning   `json:"warnings,omitempty"` // only in the answer to a change: what may be a mistake
+	Warnings    []Warning   `json:"warnings,omitempty"` // what may be a mistake in a change, and gateways that cannot use its pseudonyms
 }
 
 // ListPoint is the state of a list at one gateway.

@@ -228,3 +228,20 @@ func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 	in.says(answer, "other_orgs")
 	in.says(in.printed("approvals", "show", "a-1"), a.Call.User, "appeal "+a.ID+", org acme, key "+a.Call.Key, "andon requests", others)
 }
+
+func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
+	in := install(t)
+	var globex struct {
+		Secret string `json:"secret"`
+	}
+	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex"}`, &globex)
+	call := func(key string) string {
+		_, h, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", key,
+			`{"model":"sim-small","user":"dora","tools":[{"type":"function","function":{"name":"post_review"}}],"messages":[{"role":"user","content":"hello"}]}`)
+		return h.Get("Andon-Request-Id")
+	}
+	call(globex.Secret)
+	like := call(in.d.CallerKey)
+	in.recorded("model=sim-small", 2)
+	in.says(in.printed("requests", "--like", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 orgs", "--org")
+}

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,4 +40,47 @@ func TestEntriesThatReachNobodyAreTold(t *testing.T) {
 	if cor := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["4,91712E+11"]},"reason":"r"}`); len(cor.Warnings) == 0 || cor.Warnings[0].Code != "shortened_number" {
 		t.Errorf("%+v", cor.Warnings)
 	}
+}
+
+func TestListMistakesAreNamed(t *testing.T) {
+	w := newWorld(t, nil)
+	has := func(warnings []api.Warning, code, says string) {
+		t.Helper()
+		if !slices.ContainsFunc(warnings, func(x api.Warning) bool { return x.Code == code && strings.Contains(x.Detail, says) }) {
+			t.Errorf("no %s with %q: %+v", code, says, warnings)
+		}
+	}
+	const users = "?dimension=users&reason=r&format=auto"
+	has(w.load(201, "sheet"+users, "user,n\n=\"00417\",1\n'00417,2\n491712345678.0,3\nv1.0,4\n").Warnings, "spreadsheet_row", `3, such as ="00417"`)
+	has(w.load(201, "two"+users, "org,user\nacme,u-1\nglobex,u-2\n").Warnings, "other_orgs", `"org"`)
+	if v := w.load(201, "one"+users, "id,user,org\n7,u-1,acme\n9,u-2,acme\n3,u-3,\n"); len(v.Warnings) > 0 {
+		t.Errorf("one org: %+v", v.Warnings)
+	}
+	if v := w.load(201, "mac"+users, "user,note\ru-1,\"two\nlines\"\ru-2,x\r"); v.Entries != 2 || v.Load.Last != "u-2" {
+		t.Errorf("lines that end in CR: %+v", v.Load)
+	}
+
+	w.load(201, "banned"+users, "alice\n")
+	cor := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]},"reason":"r"}`)
+	for _, text := range []string{"ALICE\n", "alice\n"} {
+		if l := w.load(200, "banned"+users, text).Load; l.Added != 0 || l.Removed != 0 {
+			t.Errorf("%q: %+v", text, l)
+		}
+	}
+	for _, verb := range []string{"remove", "add"} {
+		for entry, plain := range map[string]string{"u-6,u-7": ": u-6 u-7", "user=u-8": ": u-8"} {
+			var v api.List
+			w.ok(200, "POST", "/lists/banned/"+verb, `{"entries":["`+entry+`"],"reason":"r"}`, &v)
+			has(v.Warnings, "unknown_value", plain)
+		}
+	}
+
+	var p api.Problem
+	w.ok(422, "POST", "/corrections/"+cor.ID+"/except", `{"except":{"users":["alice"]},"from_scope":true,"reason":"r"}`, &p)
+	if !strings.Contains(p.Hint, "list remove banned alice") {
+		t.Errorf("%+v", p)
+	}
+	var v api.Correction
+	w.ok(200, "POST", "/corrections/"+cor.ID+"/except", `{"except":{"users":["alice"]},"reason":"r"}`, &v)
+	has(v.Warnings, "claimed_user", "list remove banned alice")
 }

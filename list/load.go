@@ -54,6 +54,7 @@ type Report struct {
 	Above       int      // lines that were skipped up to the header of a table
 	Heading     string   // entry from the first row that may be a column name, if the column was given by number
 	Unclear     string   // why the column that was selected by its name may be the wrong one
+	Orgs        string   // of a table of users: the name of a column that has several orgs
 	Empty       int      // rows without a value in the column
 	Tabular     int      // first line that looks like a row of a table and was read as an entry; 0: none
 	Back        []string // entries that were removed by hand and are in the text again, at most maxBack
@@ -87,7 +88,7 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 		return nil, nil, readError(err, 1)
 	}
 	x := &reading{Options: o, set: s}
-	if bytes.IndexByte(sample, '\r') >= 0 && bytes.IndexByte(sample, '\n') < 0 { // line ends of old spreadsheets on a Mac
+	if endsInCarriage(sample) {
 		in = bufio.NewReaderSize(carriage{in}, bufferBytes)
 		if sample, err = in.Peek(bufferBytes); err != nil && err != io.EOF {
 			return nil, nil, readError(err, 1)
@@ -128,6 +129,27 @@ func (x *reading) count() {
 			}
 		})
 	}
+}
+
+// endsInCarriage reports whether lines end in "\r" alone, as spreadsheets on a Mac write them. Their
+// quoted values can still contain "\n".
+func endsInCarriage(sample []byte) bool {
+	if bytes.IndexByte(sample, '\n') < 0 {
+		return bytes.IndexByte(sample, '\r') >= 0
+	}
+	quoted, alone, feeds := false, 0, 0
+	for i, b := range sample {
+		switch {
+		case b == '"':
+			quoted = !quoted
+		case quoted:
+		case b == '\n':
+			feeds++
+		case b == '\r' && i+1 < len(sample) && sample[i+1] != '\n':
+			alone++
+		}
+	}
+	return alone > feeds
 }
 
 // carriage is a reader that replaces "\r" by "\n".

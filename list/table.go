@@ -354,6 +354,7 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 	text := &source{r: r}
 	in := t.reader(text)
 	in.ReuseRecord = true
+	orgs := orgColumn{at: -1}
 	for n := 0; ; n++ {
 		from := in.InputOffset()
 		row, err := in.Read()
@@ -369,8 +370,13 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 			}
 		}
 		if n < t.skip {
-			x.Above++
+			if x.Above++; n == t.skip-1 && x.set.Dimension() == "users" {
+				orgs = findOrgs(row, t.column)
+			}
 			continue
+		}
+		if orgs.several(row) {
+			x.Orgs = orgs.name
 		}
 		if len(row) == 1 && strings.HasPrefix(row[0], "# ") {
 			x.Comments++
@@ -388,6 +394,33 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 			return err
 		}
 	}
+}
+
+// orgColumn is the column with orgs in a table of users.
+type orgColumn struct {
+	at          int // -1: there is none
+	name, first string
+}
+
+// findOrgs looks for such a column in a header. entries is the column that is read.
+func findOrgs(header []string, entries int) orgColumn {
+	at := heading("orgs", header)
+	if at < 0 || at == entries || plainName(header[at]) == "id" {
+		return orgColumn{at: -1}
+	}
+	return orgColumn{at: at, name: strings.TrimSpace(header[at])}
+}
+
+// several reports whether a row has another org than the first one.
+func (c *orgColumn) several(row []string) bool {
+	if c.at < 0 {
+		return false
+	}
+	org := strings.TrimSpace(cellAt(row, c.at))
+	if c.first == "" {
+		c.first = org
+	}
+	return org != "" && org != c.first
 }
 
 // sound returns an error for a row that was read without one and is still not what its author meant:

@@ -78,7 +78,7 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 		return nil, term.Exits(term.ExitDone, "")
 	}
 	if len(ids) == 0 {
-		return nil, term.Usagef("what is in force is in: andon corrections", "no correction in force matches")
+		return nil, term.Usagef(listHint(ctx, cl, list.Corrections, named.Users)+"what is in force is in: andon corrections", "no correction in force matches")
 	}
 	if c.Output != "json" {
 		term.Table(c.Stdout, rows)
@@ -91,6 +91,31 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 		return nil, term.Exits(term.ExitFailed, "not confirmed")
 	}
 	return ids, nil
+}
+
+// listHint returns the commands that take users off the lists by which corrections restrict them.
+func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users []string) (hint string) {
+	var lists []string
+	for i := range all {
+		if v := &all[i]; len(users) > 0 && v.Params.Mode != "allow_only" {
+			lists = append(lists, v.Scope.Lists...)
+		}
+	}
+	slices.Sort(lists)
+	for _, name := range slices.Compact(lists) {
+		var l api.List
+		var a api.ListAnswer
+		if cl.Do(ctx, http.MethodGet, listPath(name), nil, nil, &l) != nil || l.Dimension != "users" ||
+			cl.Do(ctx, http.MethodPost, listPath(name)+"/has", nil, api.ListAsk{Entries: users}, &a) != nil {
+			continue // it only adds to the answer
+		}
+		for _, e := range a.Entries {
+			if e.Listed {
+				hint += e.Entry + " is on the list " + name + ": " + term.QuoteAll([]string{"list", "remove", name, e.Entry, "--reason", "why"}) + "; "
+			}
+		}
+	}
+	return hint
 }
 
 // names reports whether a scope names at least one of the values in each dimension of want.

@@ -174,6 +174,9 @@ func (c *command) listShowCmd() *cobra.Command {
 				for i := range v.Points {
 					c.Printf("  %s  %s\n", v.Points[i].Name, pointWords(&v.Points[i]))
 				}
+				for _, w := range v.Warnings {
+					c.Printf("warning: %s\n", w.Detail)
+				}
 				return nil
 			})
 		},

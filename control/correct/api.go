@@ -198,6 +198,11 @@ func (c *Service) getCorrection(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
+	if (v.State == "active" || v.State == "scheduled") && v.Params.Mode != core.AllowOnly {
+		for _, name := range v.Scope.Lists {
+			v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
+		}
+	}
 	return cl.Reply(http.StatusOK, v)
 }
 

@@ -166,12 +166,13 @@ func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
 	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
 		c.RLock()
 		cor := c.State.Corrections[id].Correction
+		listed := fromList(c.State, &cor, x.Except.Users)
 		c.RUnlock()
 		warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
 		if x.FromScope {
 			return fromScopeWarnings(&cor, warnings)
 		}
-		fromScopeHint(&cor, &x.Except, warnings)
+		fromScopeHint(&cor, &x.Except, listed, warnings)
 		return warnings
 	})
 }

@@ -2,6 +2,7 @@ package correct
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -53,7 +54,7 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 		same := slices.DeleteFunc(slices.Clone(r.Scope.Users), func(u string) bool { return user(u) != user(given) })
 		if len(same) == 0 {
 			p := api.BadField(fmt.Sprintf("except.users[%d]", i), fmt.Sprintf("the scope of %s does not name %q", r.ID, api.Short(given)))
-			p.Hint = "andon corrections " + r.ID
+			p.Hint = cmp.Or(fromList(c.State, &r.Correction, []string{given}), "andon corrections "+r.ID)
 			return nil, p
 		}
 		out.Users = append(out.Users, same...)
@@ -130,12 +131,29 @@ func fromScopeWarnings(cor *correction.Correction, all []api.Warning) []api.Warn
 	return out
 }
 
+// fromList says how users whom a correction reaches by a list are served; "" if it has no list of
+// users. The caller holds mu.
+func fromList(s *state.State, cor *correction.Correction, users []string) string {
+	var commands []string
+	for _, name := range cor.Scope.Lists {
+		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(users) > 0 && !preview.AllowsOnly(cor) {
+			commands = append(commands, words.Command(slices.Concat([]string{"list", "remove", name}, users, []string{"--reason", "why"})...))
+		}
+	}
+	if commands == nil {
+		return ""
+	}
+	return "to take a user off its list: " + strings.Join(commands, "; ")
+}
+
 // fromScopeHint adds the command that serves users whom an exception does not spare to the warning
-// about them.
-func fromScopeHint(cor *correction.Correction, except *correction.Scope, warnings []api.Warning) {
+// about them. listed is the result of fromList.
+func fromScopeHint(cor *correction.Correction, except *correction.Scope, listed string, warnings []api.Warning) {
 	i := slices.IndexFunc(warnings, func(w api.Warning) bool { return w.Code == "claimed_user" })
 	if i >= 0 && len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && !preview.AllowsOnly(cor) {
 		warnings[i].Detail += "; to serve those, too: " + words.Command("except", cor.ID, "user="+strings.Join(except.Users, ","), "--from-scope")
+	} else if i >= 0 && listed != "" {
+		warnings[i].Detail += "; " + listed
 	}
 }
 

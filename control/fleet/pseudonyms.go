@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/correction"
+	"andon/words"
 )
 
 // A pseudonym means its user only at gateways that have the key with which it was made. Gateways
@@ -120,8 +121,8 @@ func (c pseudonymKeys) ListWarnings(name string) []api.Warning {
 	}
 	out := c.PseudonymWarnings(&correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
 	if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
-		out = append(out, api.Warning{Code: "stand_in", Detail: names + " runs an earlier release of Andon and cannot read the pseudonyms in this list: " +
-			"until it is updated, or the list is loaded without them, corrections that name the list reach every end user there"})
+		out = append(out, api.Warning{Code: "stand_in", Detail: names + " runs an earlier release of Andon and cannot read pseudonyms, which the list " + name + " has or has had: " +
+			"corrections that name the list reach every end user there. Update it, or load the list without pseudonyms: " + words.Command("list", "load", name, "FILE")})
 	}
 	return out
 }

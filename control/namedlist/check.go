@@ -28,12 +28,15 @@ type entryCheck struct {
 	strays int      // entries that look like errors or totals of a spreadsheet
 	stray  []string // the first few of them, each once
 
-	pseudonyms bool // an entry is a pseudonym
+	wrapped int    // entries in a form that spreadsheets give to ids
+	wrap    string // the first of them
+
+	pseudonyms pseudonyms
 }
 
 // checkEntries prepares the check of a list's entries. The caller must not hold mu.
 func (c *Service) checkEntries(cl *core.Call, dimension string) *entryCheck {
-	e := &entryCheck{c: c, cl: cl, dimension: dimension}
+	e := &entryCheck{c: c, cl: cl, dimension: dimension, pseudonyms: pseudonyms{known: true}}
 	switch dimension {
 	case "orgs":
 		e.of = func(k *state.KeyRecord) []string { return []string{k.Org} }
@@ -74,7 +77,12 @@ func (e *entryCheck) entry(entry string) (string, error) {
 			e.first = strings.Clone(entry)
 		}
 	}
-	e.pseudonyms = e.pseudonyms || e.dimension == "users" && correction.IsPseudonym(entry)
+	e.pseudonyms = e.pseudonyms.add(e.dimension, entry)
+	if isWrapped(entry) {
+		if e.wrapped++; e.wrapped == 1 {
+			e.wrap = strings.Clone(entry)
+		}
+	}
 	if isShortened(entry) {
 		if e.shortened++; e.shortened == 1 {
 			e.number = strings.Clone(entry)
@@ -107,6 +115,9 @@ func (e *entryCheck) warnings() (out []api.Warning) {
 	if e.shortened > 0 {
 		out = append(out, api.Warning{Code: "shortened_number", Field: "body", Detail: fmt.Sprintf("numbers that a spreadsheet has shortened: %d, such as %q; their last digits are lost, so they match no caller. Save the column as text", e.shortened, api.Short(e.number))})
 	}
+	if e.wrapped > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`ids to which a spreadsheet seems to have added ="…", ' or .0: %d, such as %s; they were taken as they are, so they do not match the plain id. Save the column as text`, e.wrapped, api.Short(e.wrap))})
+	}
 	if e.strays > 0 {
 		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`entries that look like errors or totals of a spreadsheet: %d, such as "%s"; they were taken like any other. An error may stand for a caller who is missing: correct the sheet, and load it again`, e.strays, strings.Join(e.stray, `", "`))})
 	}
@@ -125,6 +136,39 @@ func isStray(entry string) bool {
 		return formulaError.MatchString(entry)
 	}
 	return slices.ContainsFunc(totals, func(t string) bool { return len(t) == len(entry) && strings.EqualFold(t, entry) })
+}
+
+// wrapped matches ids that were kept as text by a formula or an apostrophe, or written as decimals.
+var wrapped = regexp.MustCompile(`^(?:=".*"|'[0-9]+|[0-9]+[.,]00?)$`)
+
+func isWrapped(id string) bool {
+	return (strings.HasPrefix(id, "=") || strings.HasPrefix(id, "'") || strings.HasSuffix(id, "0") && strings.ContainsAny(id, ".,")) && wrapped.MatchString(id)
+}
+
+// syntax says how to write an entry that is written like a scope, or like several entries; "" if it
+// is not.
+func syntax(l *state.ListRecord, entry string) string {
+	if l.Dimension == "attributes" { // their values are free text
+		return ""
+	}
+	name, plain, scoped := strings.Cut(entry, "=")
+	if scoped = scoped && (name == l.Dimension || name+"s" == l.Dimension); !scoped {
+		plain = entry
+	}
+	if !scoped && !strings.Contains(entry, ",") || plain == "" {
+		return ""
+	}
+	return "give each entry as an argument of its own, without commas and without " + strings.TrimSuffix(l.Dimension, "s") + "=: " + api.Short(strings.ReplaceAll(plain, ",", " "))
+}
+
+// syntaxWarnings warns about the first such entry of those that were added.
+func syntaxWarnings(l *state.ListRecord, entries []string) []api.Warning {
+	for i, e := range entries {
+		if fix := syntax(l, e); fix != "" {
+			return []api.Warning{{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: fmt.Sprintf("%q was taken as one entry; if that is a mistake, remove it, and %s", api.Short(e), fix)}}
+		}
+	}
+	return nil
 }
 
 // shortened matches long numbers as spreadsheets write them.

@@ -1,13 +1,11 @@
 package namedlist
 
 import (
-	"slices"
 	"strings"
 
 	"andon/api"
 	"andon/control/core"
 	"andon/control/entry"
-	"andon/correction"
 	named "andon/list"
 )
 
@@ -59,8 +57,11 @@ func (c *Service) create(cl *core.Call, reason string, lists []Content) (overtur
 			return nil, uploadProblem(err)
 		}
 		b := entry.ListBody{Action: "loaded", Reason: reason, Names: int64(report.Entries), Added: int64(report.Added)}
-		b.List.Pseudonyms = l.Dimension == "users" && slices.ContainsFunc(l.Entries, correction.IsPseudonym)
-		if _, err := c.changeList(cl, l.Name, set, b); err != nil {
+		has := pseudonyms{known: true}
+		for _, e := range l.Entries {
+			has = has.add(l.Dimension, e)
+		}
+		if _, err := c.changeList(cl, l.Name, set, has, b); err != nil {
 			return nil, err
 		}
 		overturned = append(overturned, c.overturnedOn(cl.R.Context(), l.Name, set, nil)...)

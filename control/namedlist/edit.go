@@ -15,7 +15,6 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/state"
-	"andon/correction"
 	named "andon/list"
 	"andon/order"
 )
@@ -124,9 +123,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 		return err
 	}
 	v.Changed, v.Warnings = &changed, slices.Concat(cl.PastedWarnings(), warnings)
-	if action == "added" {
-		v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
-	}
+	v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -147,7 +144,6 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 		return 0, nil, unreadable(name)
 	}
 	b := entry.ListBody{Action: action, Reason: x.Reason, Compared: true, StayOff: x.StayOff}
-	b.List.Pseudonyms = l.Pseudonyms || action == "added" && l.Dimension == "users" && slices.ContainsFunc(x.Entries, correction.IsPseudonym)
 	var changing []string
 	entries, change := x.Entries, set.Add
 	if action == "added" {
@@ -183,19 +179,21 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 	case err != nil:
 		return 0, nil, entryProblem(err)
 	}
+	var added []string
 	if action == "added" {
+		added = entries
 		check := c.checkEntries(cl, l.Dimension)
 		for _, e := range entries {
 			_, _ = check.entry(e) // it was accepted
 		}
-		warnings = append(check.warnings(), overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, next, set))...)
+		warnings = slices.Concat(check.warnings(), syntaxWarnings(l, entries), overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, next, set)))
 	}
 	ended, err := c.overruleByEdit(cl, l, &b, entries)
 	if err != nil {
 		return 0, nil, err
 	}
 	if n > 0 || x.StayOff {
-		_, err = c.changeList(cl, name, next, b, changing...)
+		_, err = c.changeList(cl, name, next, c.Store.pseudonymsAfter(l, next, added), b, changing...)
 	}
 	return b.Changed, append(warnings, ended...), err
 }

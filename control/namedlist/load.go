@@ -113,40 +113,40 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 		return nil, nil, false, uploadProblem(err)
 	}
 	b := entry.ListBody{Action: "loaded", Source: hex.EncodeToString(u.sum.Sum(nil)), Reason: reason, Names: int64(report.Entries), Added: int64(report.Added), Compared: o.Like != nil}
-	b.List.Pseudonyms = check.pseudonyms
+	has := check.pseudonyms.in(set)
+	load = &api.ListLoad{Added: b.Added, Column: report.Column, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
 	if b.Compared {
 		added, removed := set.Since(o.Like)
-		if b.Removed = int64(removed); added+removed > 0 && old.Body.Names > 0 {
-			b.Removed = max(old.Names()-(b.Names-b.Added), int64(min(removed, 1)))
+		if load.Removed = int64(removed); added+removed > 0 && old.Body.Names > 0 {
+			load.Removed = max(old.Names()-(b.Names-b.Added), 0)
 		}
-		if b.Added = max(b.Added, int64(min(added, 1))); added+removed == 0 {
-			b.Removed = 0
-		}
+		// Another spelling of a user is no new entry, but it changes the content, and so may need approvals.
+		b.Added, b.Removed = max(load.Added, int64(min(added, 1))), max(load.Removed, int64(min(removed, 1)))
 	}
-	load = &api.ListLoad{Added: b.Added, Removed: b.Removed, Column: report.Column, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
 	warnings = append(c.loadWarnings(old, o, report), check.warnings()...)
 	warnings = append(warnings, overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, set, o.Like))...)
 	if b.Compared {
-		if err := c.confirmShrink(old, b.Removed, confirmed); err != nil {
+		if err := c.confirmShrink(old, load.Removed, confirmed); err != nil {
 			return nil, nil, false, err
 		}
 		ended, err := c.overruleByLoad(cl, old, set)
 		if err != nil {
 			return nil, nil, false, err
 		}
-		if warnings = append(warnings, ended...); b.Added+b.Removed == 0 {
+		if warnings = append(warnings, ended...); b.Added+b.Removed == 0 && (!old.Pseudonyms || has.possible()) {
+			c.Store.remember(old.Digest, has)
 			return load, warnings, false, nil // unchanged
 		}
 		done := ""
-		if b, done, err = c.loadFirst(cl, old, set, o.Like, b); err != nil {
+		if b, done, err = c.loadFirst(cl, old, set, o.Like, has, b); err != nil {
 			return nil, nil, false, err
 		}
 		if done != "" {
-			_, err = c.changeList(cl, name, set, b)
+			_, err = c.changeList(cl, name, set, has, b)
 			return load, warnings, false, partly(done, warnings, err)
 		}
 	}
-	created, err = c.changeList(cl, name, set, b)
+	created, err = c.changeList(cl, name, set, has, b)
 	return load, warnings, created, err
 }
 
@@ -211,7 +211,7 @@ func (c *Service) confirmShrink(old *state.ListRecord, removed int64, confirmed 
 
 // loadFirst puts the part of a load in force that needs no approval, while the rest waits
 // for approvals. done says what was put in force; "" if nothing was.
-func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *named.Set, b entry.ListBody) (rest entry.ListBody, done string, err error) {
+func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *named.Set, has pseudonyms, b entry.ListBody) (rest entry.ListBody, done string, err error) {
 	name := old.Name
 	c.RLock()
 	s := c.State
@@ -224,13 +224,15 @@ func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *name
 	c.RUnlock()
 	if split {
 		first := entry.ListBody{Action: "added", Changed: b.Added, Names: old.Names() + b.Added, Reason: b.Reason, Compared: true}
-		first.List.Pseudonyms = b.List.Pseudonyms || old.Pseudonyms
 		if grows {
 			first.Action, first.Changed, first.Names = "removed", b.Removed, old.Names()-b.Removed
 		}
 		next, err := set.Both(was, grows)
 		if err == nil {
-			if _, err = c.changeList(cl, name, next, first); err != nil {
+			if has.known {
+				has = c.Store.pseudonymsAfter(old, next, has.all)
+			}
+			if _, err = c.changeList(cl, name, next, has, first); err != nil {
 				return b, "", err
 			}
 			if done = entryCount(first.Changed) + map[bool]string{true: " was ", false: " were "}[first.Changed == 1] + first.Action; grows {
@@ -263,6 +265,9 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	}
 	if r.Unclear != "" {
 		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: r.Unclear + "; choose one with column"})
+	}
+	if r.Orgs != "" {
+		out = append(out, api.Warning{Code: "other_orgs", Field: "body", Detail: fmt.Sprintf("the column %q has several orgs and was not read: an entry matches the user of that name in every org. If orgs can have users of the same name, make a list for each org, and name the org in its block", api.Short(r.Orgs))})
 	}
 	if r.Comments > 0 {
 		out = append(out, api.Warning{Code: "list_comments", Field: "body", Detail: fmt.Sprintf("lines that begin with # were ignored as comments: %d; format=lines (--lines) uses them as entries", r.Comments)})
@@ -309,20 +314,20 @@ func unwaited(ctx context.Context) context.Context {
 // changeList stores a set and writes to the ledger that it is now the list. created reports
 // whether there was no list of this name. The caller has the turn. entries are those that change,
 // if they are known and few.
-func (c *Service) changeList(cl *core.Call, name string, set *named.Set, b entry.ListBody, entries ...string) (created bool, err error) {
+func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pseudonyms, b entry.ListBody, entries ...string) (created bool, err error) {
 	c.RLock()
 	old := c.State.Lists[name]
 	c.RUnlock()
-	pseudonyms := b.List.Pseudonyms
 	if b.List, err = c.Store.Put(set); err != nil {
 		c.Log.Error("a list could not be stored; nothing was changed", "list", name, "error", err)
 		return false, api.NewProblem("unavailable", "the list cannot be written to the disk; nothing was changed. See the control plane's log")
 	}
-	b.List.Name, b.List.Pseudonyms = name, pseudonyms
-	if pseudonyms && old != nil && b.Action != "loaded" {
+	c.Store.remember(b.List.Digest, has)
+	b.List.Name, b.List.Pseudonyms = name, has.possible()
+	if b.List.Pseudonyms && old != nil && b.Action != "loaded" {
 		b.PseudonymKey = old.Body.PseudonymKey
 	}
-	if pseudonyms && b.PseudonymKey == "" {
+	if b.List.Pseudonyms && b.PseudonymKey == "" {
 		b.PseudonymKey = c.fleet.PseudonymKey()
 	}
 	id := ""

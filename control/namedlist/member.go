@@ -155,7 +155,9 @@ func unreadable(list string) error {
 
 // doubt says why a user may be on a list although the entry was not found; "" if there is no doubt.
 func doubt(l *state.ListRecord, entry string, m Member) string {
-	switch {
+	switch fix := syntax(l, entry); {
+	case !m.Listed && fix != "":
+		return "it was taken as one entry; " + fix
 	case m.Spelled:
 		return "the list has the user in another spelling, which still counts; to take it off: " + words.Command("list", "remove", l.Name, entry)
 	case m.Unnamed:

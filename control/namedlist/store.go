@@ -41,6 +41,8 @@ type content struct {
 	manifest named.Manifest
 	offsets  []int64
 	lost     error // why it cannot be read; nil: it can
+
+	pseudonyms pseudonyms // kept only in memory
 }
 
 const (

@@ -111,7 +111,12 @@ func (c *Service) Prepare(id string) error {
 		return api.NewProblem("unavailable", "the list cannot be written to the disk; nothing was changed. See the control plane's log")
 	}
 	// The content has entries of both versions. Gateways look for pseudonyms only in lists that are marked.
-	w.Put.List.Name, w.Put.List.Pseudonyms = b.Put.List.Name, b.Put.List.Pseudonyms || old.Pseudonyms
+	has := pseudonyms{}
+	if b.Put.Action == "removed" || !b.Put.List.Pseudonyms { // it brings none
+		has = c.Store.pseudonymsAfter(old, set, nil)
+	}
+	c.Store.remember(w.Put.List.Digest, has)
+	w.Put.List.Name, w.Put.List.Pseudonyms = b.Put.List.Name, has.possible()
 	w.Put.PseudonymKey = cmp.Or(old.Body.PseudonymKey, b.Put.PseudonymKey)
 	added, removed := changeOf(&b.Put)
 	w.Put.Names = max(old.Names()+added-removed, 1)
@@ -134,7 +139,7 @@ func (c *Service) listNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 	switch {
 	case old == nil:
 		return nil, "the list " + b.Put.List.Name + " was removed"
-	case old.Digest == b.Put.List.Digest:
+	case old.Digest == b.Put.List.Digest && (b.Was != old.Digest || old.Pseudonyms == b.Put.List.Pseudonyms):
 		return nil, "it is done already"
 	}
 	if w, ok := c.prepared.get(p.ID); ok && w.Was == old.Digest {

@@ -47,6 +47,9 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 	}
 	if len(orgs) <= mostOrgs && !orgs[""] {
 		v.Orgs = slices.Sorted(maps.Keys(orgs))
+		if len(orgs) > 1 && len(users) > 0 {
+			w.note("a block of %s for these %d orgs reaches a listed name in each of them, also where it is another user's; to avoid that, make a list for each org with --org", x.Name, len(orgs))
+		}
 	} else if len(users) > 0 {
 		w.note("a block of %s also reaches users of the same name in other organisations", x.Name)
 	}
