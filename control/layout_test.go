@@ -18,7 +18,7 @@ import (
 // layers lists the packages of the control plane, the lowest first. Each may only import
 // those before it.
 var layers = []string{
-	"entry", "open", "permit", "past", "certs", "signing", "concern", "disclosure", "state", "core", "operators", "audit", "fleet", "signallog", "traffic", "namedlist", "probes", "related", "trust", "sessions", "monitors", "preview", "callers", "correct", "readiness", "casework", "intake", "reports", "appeals", "legalorders", "statuspages", "measures", "drills", "evaluations",
+	"entry", "open", "permit", "past", "certs", "signing", "concern", "disclosure", "mention", "state", "core", "operators", "audit", "fleet", "signallog", "traffic", "namedlist", "probes", "related", "trust", "sessions", "monitors", "preview", "callers", "correct", "readiness", "casework", "intake", "reports", "appeals", "legalorders", "statuspages", "measures", "drills", "evaluations",
 	"runs", "triggers", "decide", "sealing", "evidence", "retention", "reconcile", "afteractions", "approvals", "restorations", "alerts", "notices", "paging", "overview",
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/appeal"
+	"andon/control/mention"
 	"andon/control/state"
 )
 
@@ -16,7 +17,8 @@ var opening = []string{"incident.opened", "trigger.fired"}
 // with those that explain them, the oldest first: the decisions and runs behind corrections, the
 // corrections that decisions applied, their approvals and lists, the opening of the incident, and
 // the signals of its cases; of an appeal, what was done for its caller; of a key, the corrections
-// that name it. It returns none if no entry names the id.
+// that name it; of a review, what it reviews; of a case or signal, the case with its signals and the
+// opening of its incident. It returns none if no entry names the id.
 func (h *History) About(id string) []api.LogEntry {
 	ids, incidents := map[string]bool{id: true}, map[string]bool{}
 	for _, r := range h.state.List {
@@ -24,8 +26,9 @@ func (h *History) About(id string) []api.LogEntry {
 			ids[r.ID] = true
 		}
 	}
+	own := h.around(id, ids, incidents)
 	concerns := func(l *line) bool {
-		return slices.Contains(l.Incidents, id) || slices.ContainsFunc(l.ids, func(x string) bool { return ids[x] })
+		return own[l.Seq] || slices.Contains(l.Incidents, id) || slices.ContainsFunc(l.ids, func(x string) bool { return ids[x] })
 	}
 	// Two rounds lead from an approval to its decision, and on to what that applied.
 	for range 2 {
@@ -58,6 +61,32 @@ func (h *History) About(id string) []api.LogEntry {
 	})
 }
 
+// around adds what a review, case or signal leads to, and returns further entries that explain it.
+func (h *History) around(id string, ids, incidents map[string]bool) map[uint64]bool {
+	own, book := map[uint64]bool{}, h.state.Book()
+	if v := h.state.Authority.Reviews[id]; v != nil {
+		own[v.Entry] = true
+		for _, x := range distinct([]string{v.Subject}, h.state.Mentions.Of(v.Entry)) {
+			ids[x] = true
+		}
+	}
+	if x := book.Signal(id); x != nil {
+		id = x.Case
+	}
+	if k := book.Case(id); k != nil {
+		for _, x := range append([]string{k.ID}, k.Signals...) {
+			ids[x] = true
+		}
+		for _, seq := range k.Entries {
+			own[seq] = true
+		}
+		if k.Incident != "" {
+			incidents[k.Incident] = true
+		}
+	}
+	return own
+}
+
 // remedyOf returns a test for the entries that may have served the caller of an overturned appeal:
 // those whose reason names the appeal, and later removals from the lists of its corrections or
 // loosenings of them whose reason names no other appeal. The ledger does not say whom a removal is
@@ -71,7 +100,7 @@ func (h *History) remedyOf(id string) func(*line) bool {
 	for _, c := range a.Corrections() {
 		if r := h.state.Corrections[c]; r != nil {
 			for _, name := range r.Scope.Lists {
-				subjects = append(subjects, listID(name))
+				subjects = append(subjects, mention.List(name))
 			}
 		}
 	}
@@ -97,7 +126,7 @@ func (h *History) sources(ids, incidents map[string]bool) (out []string) {
 	for id := range ids {
 		if r := h.state.Corrections[id]; r != nil {
 			for _, name := range state.ListNames(&r.Correction) {
-				out = append(out, listID(name))
+				out = append(out, mention.List(name))
 			}
 		}
 	}

@@ -39,7 +39,7 @@ type line struct {
 	loosens bool // it removes entries from a list, or lifts a correction or excepts callers from it
 	api.LogEntry
 	about state.Subject
-	ids   []string // of everything that it is about; a list as in listID
+	ids   []string // of everything that it is about; a list as in mention.List
 }
 
 // Read verifies an export of a ledger or of an incident, and reads it. The error is a *ledger.Fault
@@ -59,7 +59,19 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier) (*History, e
 	if _, err := ledger.VerifyExport(ctx, file, v, ledger.VerifyOptions{Each: h.add}); err != nil {
 		return nil, err
 	}
+	h.addMentions()
 	return h, nil
+}
+
+// addMentions completes the lines at the end, since later entries say what earlier ones were about.
+func (h *History) addMentions() {
+	s := h.state
+	for i := range h.lines {
+		l := &h.lines[i]
+		if ids := s.Mentions.Of(l.Seq); len(ids) > 0 {
+			l.ids, l.Incidents = distinct(l.ids, ids), distinct(l.Incidents, s.TimelinesOf(ids...))
+		}
+	}
 }
 
 func readExtract(ctx context.Context, in io.Reader, v note.Verifier) (*History, error) {
@@ -75,9 +87,6 @@ func readExtract(ctx context.Context, in io.Reader, v note.Verifier) (*History, 
 	}
 	return h, nil
 }
-
-// listID returns how requests for approval name a list.
-func listID(name string) string { return "list " + name }
 
 // credentials are the types of entries about sessions and API tokens, whose ids look like those of
 // signals and cases.
@@ -105,7 +114,7 @@ func (h *History) add(e ledger.Entry) error {
 	}
 	if e.Type == entry.TypeListPut {
 		if b, err := api.Read[entry.ListBody](e.Body); err == nil {
-			ids, l.loosens = append(ids, listID(b.List.Name)), b.Action == "removed" || b.Removed > 0
+			l.loosens = b.Action == "removed" || b.Removed > 0
 		}
 	}
 	l.loosens = l.loosens || e.Type == entry.TypeLifted || e.Type == entry.TypeExcepted

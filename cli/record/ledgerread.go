@@ -49,7 +49,7 @@ the opening of the incident, the decision, who asked and who approved, and the c
 			}
 			entries := h.About(about)
 			if len(entries) == 0 {
-				return fmt.Errorf("there is no entry about %q in %s, which ends at %s; give the id of a decision, correction, approval, run, incident, case, signal, appeal or key",
+				return fmt.Errorf("there is no entry about %q in %s, which ends at %s; give the id of a decision, correction, approval, run, incident, case, signal, review, appeal or key",
 					about, args[0], h.Last.UTC().Format(time.RFC3339))
 			}
 			return c.printHistory(entries, h)

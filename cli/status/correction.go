@@ -117,7 +117,8 @@ func (p correctionPage) times() {
 	p.row("lifted", at(v.LiftedAt))
 }
 
-// justified prints the open reviews of the decision to apply the correction. Their dates are not its review date.
+// justified prints the open reviews of the decision to apply the correction, and of uses of
+// break-glass on it. Their dates are not its review date.
 func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 	var open api.ReviewList
 	if cl.Do(ctx, http.MethodGet, "/reviews?state=open", nil, nil, &open) != nil {
@@ -125,7 +126,11 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 	}
 	for _, r := range open.Reviews {
 		if r.Subject == p.v.ID && r.Finding == "" {
-			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews the decision to apply it, even after a lift ("+r.ID+"): andon pulls")
+			what := "the decision to apply it, even after a lift"
+			if r.Of == "break-glass" {
+				what = "the use of break-glass to " + r.Says
+			}
+			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+" ("+r.ID+"): andon pulls")
 		}
 	}
 }

@@ -118,7 +118,7 @@ func incidentsOf(s *state.State, op *state.Operator, e ledger.Entry) (ids []stri
 	if err != nil {
 		return nil
 	}
-	for _, id := range append(s.Timelines(about), about.Inside...) {
+	for _, id := range slices.Concat(s.Timelines(about), about.Inside, s.TimelinesOf(s.Mentions.Of(e.Seq)...)) {
 		if id != "" && !slices.Contains(ids, id) {
 			if _, err := correct.Seen(s, op, id); err == nil {
 				ids = append(ids, id)

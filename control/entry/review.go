@@ -5,7 +5,7 @@ import (
 )
 
 const (
-	TypeGlass     = "authority.glass_broken" // the command's entries follow in the same transaction
+	TypeGlass     = "authority.glass_broken" // in the same transaction as the command's entries
 	TypeReviewed  = "review.concluded"
 	TypeReviewDue = "review.overdue"
 )

@@ -61,7 +61,7 @@ func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (f
 		names := b.Names()
 		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
 			if r := s.Corrections[id]; r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
-				s.Book().Happened(names.Incidents[0], r.entries())
+				s.Book().Happened(names.Incidents[0], append(r.entries(), s.Mentions.Entries(id)...))
 			}
 		}
 	}, nil
@@ -90,6 +90,21 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 		s.Book().Concern(id, metaOf(e)) // no effect if it is there already or the incident does not exist
 		s.Triage().Concerned(s.Book(), metaOf(e), id)
 	}
+}
+
+// mentioned adds an entry to the timeline of the incident of a correction or decision.
+func (s *State) mentioned(id string, seq uint64) {
+	for _, in := range s.TimelinesOf(id) {
+		s.Book().Happened(in, []uint64{seq})
+	}
+}
+
+// TimelinesOf returns the incidents of corrections and decisions; "" for other ids.
+func (s *State) TimelinesOf(ids ...string) (incidents []string) {
+	for _, id := range ids {
+		incidents = append(incidents, s.Timelines(Subject{Corrections: []string{id}, Decision: id})...)
+	}
+	return incidents
 }
 
 // Timelines returns the incidents on whose timelines an entry belongs.

@@ -45,29 +45,14 @@ func openReview(s *State, v api.Review) {
 }
 
 // CorrectionWords describes a correction briefly: "stop L3 of sim-large".
-func CorrectionWords(c *correction.Correction) string { return c.Act() + " " + scopeWords(&c.Scope) }
+func CorrectionWords(c *correction.Correction) string {
+	return c.Act() + " " + entry.ScopeWords(&c.Scope)
+}
 
 // CorrectionFully describes a correction in full for those who decide on it, with its scope
 // and exceptions: "stop L3 of model sim-large, except org globex". It names customers, so
 // it must not be sent outside of the company.
 func CorrectionFully(c *correction.Correction) string { return c.Does() + " of " + c.Reaches() }
-
-// scopeWords describes a scope briefly.
-func scopeWords(sc *correction.Scope) string {
-	whom := ""
-	if len(sc.Orgs)+len(sc.Users)+len(sc.Keys)+len(sc.Tiers)+len(sc.IPs)+len(sc.Countries)+len(sc.Attributes)+len(sc.Sessions)+len(sc.Lists) > 0 {
-		whom = " for some callers"
-	}
-	switch {
-	case sc.All:
-		return "of everything"
-	case len(sc.Models) == 1:
-		return "of " + sc.Models[0] + whom
-	case len(sc.Models) > 1:
-		return fmt.Sprintf("of %s and %d more", sc.Models[0], len(sc.Models)-1) + whom
-	}
-	return "of " + sc.Counted()
-}
 
 func foldReviewed(s *State, e ledger.Entry, b entry.ReviewedBody, _ *order.Order) (func(), error) {
 	v := s.Authority.Reviews[b.ID]

@@ -26,6 +26,7 @@ import (
 	"andon/control/concern"
 	"andon/control/disclosure"
 	"andon/control/entry"
+	"andon/control/mention"
 	"andon/control/past"
 	"andon/control/signing"
 	"andon/custody"
@@ -117,6 +118,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 	apply()
 	s.Authority.executed(e, o)
 	s.follow(e, about)
+	s.Mentions.See(e, about.Corrections, o, s.Authority.Reviews, s.mentioned)
 	s.Restored.see(e)
 	s.remember(e, o)
 	s.Size, s.Last = e.Seq+1, e.At
@@ -205,6 +207,7 @@ type parts struct {
 	AfterActions afteraction.Book
 
 	Disclosures  disclosure.Log
+	Mentions     mention.Index
 	Evaluations  evaluation.Book
 	Appeals      appeal.Book
 	LegalOrders  legalorder.Book
