@@ -140,6 +140,7 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"stop", "x", "--reason", "r", "--nope"}, "unknown flag: --nope\n  try: andon stop --help"},
 		{[]string{"limit", "--all", "--tokens", "9/1m", "--reason", "r"}, "unknown flag: --tokens\n  try: --input-tokens, or --output-tokens, or --total-tokens"},
 		{[]string{"stop", "x", "--reson", "r"}, "try: --reason"},
+		{[]string{"extend", "c-1", "--review", "8h"}, "try: --preview, or --review-in\n"},
 		{[]string{"lift", "--reason", "r"}, "id of the correction"},
 		{[]string{"extend", "c-1", "--reason", "r"}, "--for 2h"},
 		{[]string{"stop", "x", "--reason", "r", "--start", "yesterday"}, "is in the past"},

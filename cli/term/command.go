@@ -245,7 +245,9 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: strings.Split(f.Name, "-"), Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
 		})
 		for _, f := range all.SuggestionsFor(name) {
-			like = append(like, "--"+f)
+			if !slices.Contains(like, "--"+f) { // cobra repeats one that matches in two ways
+				like = append(like, "--"+f)
+			}
 		}
 		if like != nil {
 			break

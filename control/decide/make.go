@@ -195,7 +195,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 		w.Made.Missing = opened.Missing
 	}
 	if len(ask.Criteria) > 0 && !o.Tightens() {
-		return api.BadField("criteria", "only allowed for options that apply a correction")
+		return api.BadField("criteria", fmt.Sprintf("only allowed for options that apply a correction; option %d of %s is %q", ask.Option, id, o.Title))
 	}
 	var then *past.State
 	for i := range o.Apply { // slow checks come before the command, which holds a lock
