@@ -268,7 +268,7 @@ func TestAnAuditorVerifiesFromElsewhere(t *testing.T) {
 		return runWith(t, term.Env{Args: append([]string{"ledger", "verify", "--public-key", "ledger.key.pub", "--export"}, args...)})
 	}
 	offline("all.jsonl").want(t, 0, "sound: ")
-	offline("i-1.jsonl").want(t, 0, "sound: ", " entries about i-1, each in the ledger of ")
+	offline("i-1.jsonl").want(t, 0, "sound: ", " entries, each in the ledger of ", `about "i-1"`, "not checked")
 	offline("i-1.jsonl", "-o", "json").want(t, 0, `"about":"i-1"`, `"sound":true`)
 	offline("i-1.jsonl", "--checkpoint", "all.jsonl").want(t, 2, "a part of a ledger")
 	data, err := os.ReadFile("i-1.jsonl")

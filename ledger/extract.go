@@ -86,6 +86,9 @@ func VerifyExtract(ctx context.Context, r io.Reader, v note.Verifier) (Extracted
 			return out, fmt.Errorf("verify extract: %w", err)
 		}
 		entry, err := readLine(in)
+		if errors.Is(err, io.EOF) && out.Entries == 0 {
+			return out, fault(FaultTruncated, -1, "the file ends after its first line: it has no entry, and nothing that is signed")
+		}
 		if errors.Is(err, io.EOF) {
 			return out, nil
 		}

@@ -253,18 +253,22 @@ andon-verify verifies such a file with only the public key. On a machine without
 folder, the export comes from the control plane. "andon incident export" has one incident, and
 "andon ledger read" prints an export in words.
 
-Personal values are stored separately from the ledger entries. They are exported only with
---with-personal, on the control plane's machine; Andon cannot erase them from exported files.`,
+Personal values (personal notes, the texts and contacts of appeals, reports and concerns, the wording
+of legal orders, and the addresses of a plan's contacts) are stored beside the entries. They are
+exported only with --with-personal, on the control plane's machine; Andon cannot erase them from
+exported files.
+
+` + term.ClearTextHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !personal && c.elsewhere(data) {
-				return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), "/ledger/export", w) })
+				return term.SaveEntries(c.Command, file, func(w io.Writer) error { return c.Copy(cmd.Context(), "/ledger/export", w) })
 			}
 			dir, err := c.DataDir(data)
 			if err != nil {
 				return err
 			}
 			path := config.LayoutOf(dir).Ledger()
-			return c.Save(file, func(w io.Writer) error {
+			return term.SaveEntries(c.Command, file, func(w io.Writer) error {
 				return ledger.Export(cmd.Context(), path, w, ledger.ExportOptions{Personal: personal})
 			})
 		},

@@ -75,6 +75,9 @@ func (c *command) keyFromThere(ctx context.Context) (note.Verifier, error) {
 	return v, nil
 }
 
+// proofHead begins the files of andon ledger prove.
+const proofHead = "c2sp.org/tlog-proof@"
+
 // verifyExport verifies an export of the whole ledger, or of an incident.
 func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier, a *assurance) error {
 	o, err := a.options()
@@ -84,6 +87,10 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 	in := bufio.NewReader(r)
 	if how := converted(in); how != "" && c.Output != "json" {
 		defer c.Printf("  %s has %s, which no export has: an editor, a shell or a transfer has converted it. Use the file as it was written, byte for byte\n", a.export, how)
+	}
+	if head, _ := in.Peek(len(proofHead)); string(head) == proofHead {
+		return term.Usagef("a verifier of the C2SP format tlog-proof, or write a file that this command reads: andon ledger export -f ledger.jsonl",
+			"%s is the proof of one entry, not an export; it was not checked", a.export)
 	}
 	if ledger.IsExtract(in) {
 		if o.Trusted != nil || len(o.Witnesses) > 0 {
@@ -136,7 +143,7 @@ func (c *command) verifyExtract(ctx context.Context, r io.Reader, v note.Verifie
 		return err
 	}
 	if c.Output == "json" {
-		out := map[string]any{"sound": bad == nil, "about": x.About, "entries": x.Entries, "size": x.Size}
+		out := map[string]any{"sound": bad == nil, "about": x.About, "about_checked": false, "entries": x.Entries, "size": x.Size}
 		if bad != nil {
 			out["fault"], out["detail"] = string(bad.Kind), bad.Detail
 		}
@@ -151,7 +158,8 @@ func (c *command) verifyExtract(ctx context.Context, r io.Reader, v note.Verifie
 		return term.Exits(term.ExitFailed, bad.Error())
 	}
 	if c.Output != "json" {
-		c.Printf("sound: %s about %s, each in the ledger of %s, signed by %s\n", term.Entries(uint64(x.Entries)), x.About, term.Entries(x.Size), v.Name())
+		c.Printf("sound: %s, each in the ledger of %s, signed by %s\n", term.Entries(uint64(x.Entries)), term.Entries(x.Size), v.Name())
+		c.Printf("note: the first line says that they are about %q; it is not signed, and was not checked\n", x.About)
 		c.Printf("note: only the whole ledger shows whether an entry was left out\n")
 	}
 	return nil

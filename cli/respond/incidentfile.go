@@ -279,11 +279,13 @@ func (c *command) incidentExportCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export ID", Short: "Export the ledger entries of an incident, each with its proof", Args: term.Exactly(1),
 		Long: `Export the ledger entries of an incident as JSON lines, each with the proof that it is in the
-ledger. Files and personal texts are left out. To check the export on any machine:
-  andon ledger verify --export FILE --public-key ledger.key.pub`,
+ledger. Files and the texts of personal notes are left out. To check the export on any machine:
+  andon ledger verify --export FILE --public-key ledger.key.pub
+
+` + term.ClearTextHelp,
 		Example: "  andon incident export i-7 -f i-7.jsonl",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.Save(file, func(w io.Writer) error {
+			return term.SaveEntries(c.Command, file, func(w io.Writer) error {
 				return c.Copy(cmd.Context(), "/incidents/"+url.PathEscape(args[0])+"/export", w)
 			})
 		},

@@ -384,6 +384,10 @@ func (v *verifier) read(r io.Reader) error {
 		line := in.Bytes()
 		var err error
 		switch {
+		case v.size == 0 && bytes.HasPrefix(line, []byte(`{"extract":`)):
+			err = errors.New("this is the export of an incident, not of a whole ledger; it was not checked: use andon ledger verify --export FILE --public-key FILE")
+		case v.size == 0 && bytes.HasPrefix(line, []byte("c2sp.org/tlog-proof@")):
+			err = errors.New("this is the proof of one entry, not an export; it was not checked: use a verifier of the C2SP format tlog-proof")
 		case bytes.HasPrefix(line, []byte(`{"commitment":`)):
 			err = v.value(line)
 		case bytes.HasPrefix(line, []byte(`{"cosigned":`)):

@@ -325,3 +325,12 @@ func TestFollowsTheKey(t *testing.T) {
 		}
 	}
 }
+
+func TestOtherKindsOfFilesAreNamed(t *testing.T) {
+	m := makeLedger(t)
+	for head, want := range map[string]string{`{"extract":"i-1"}`: "andon ledger verify", "c2sp.org/tlog-proof@v1": "proof of one entry"} {
+		if code, said := m.check(t, []byte(head+"\n")); code != 2 || !strings.Contains(said, want) {
+			t.Errorf("%s: %d: %s", head, code, said)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package app
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/plan"
+)
+
+// readExport returns what andon ledger read prints of an export.
+func (in *installation) readExport(t *testing.T, text string, more ...string) (code int, printed string) {
+	return offline(t, append([]string{"ledger", "read", writeTemp(t, "export.jsonl", text), "--public-key", in.a.cfg.Layout().LedgerKey() + ".pub"}, more...)...)
+}
+
+// fetch returns the answer to a GET of the first operator.
+func (in *installation) fetch(path string) string {
+	_, _, answer := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1"+path, in.a.OperatorToken, "")
+	return answer
+}
+
+func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
+	in := install(t)
+	admin := in.a.OperatorToken
+	in.command(admin, http.MethodPost, "/signals", `{"type":"safety.alert","source":"abuse-watch","title":"paid reviews"}`, nil)
+	in.command(admin, http.MethodPost, "/incidents", `{"title":"misuse","cases":["t-1"],"severity":"SEV-3"}`, nil)
+	in.printed("incident", "open", "another", "--severity", "SEV-4")
+	in.printed("block", "org=acme", "--incident", "i-2", "--reason", "r")
+	in.printed("block", "org=globex", "--incident", "i-1", "--reason", "r")
+	in.printed("block", "org=initech", "--reason", "joins i-1 later")
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
+	in.printed("stop", "sim-large", "--level", "L3", "--incident", "i-1", "--reason", "r")                               // c-4, v-1
+	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-3/lift?break_glass=true", `{"reason":"alone"}`, nil) // v-2
+	in.says(in.printed("corrections", "c-3"), "reviews the use of break-glass to lift c-3")
+	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-1/lift?break_glass=true", `{"reason":"elsewhere"}`, nil) // v-3
+	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-2/lift?break_glass=true", `{"reason":"urgent"}`, nil)    // v-4
+	for _, id := range []string{"v-1", "v-2", "v-3", "v-4"} {
+		in.command(tokens["lead-2"], http.MethodPost, "/reviews/"+id, `{"finding":"justified","statement":"finding of `+id+`"}`, nil)
+	}
+	in.printed("incident", "describe", "i-1", "--correction", "c-3")
+
+	whole := in.fetch("/ledger/export")
+	about := func(id string) string {
+		_, out := in.readExport(t, whole, "--about", id)
+		return out
+	}
+	for what, text := range map[string]string{"about": about("i-1"), "export": in.fetch("/incidents/i-1/export"), "timeline": in.fetch("/incidents/i-1/timeline")} {
+		in.says(text, "finding of v-1", "finding of v-2", "finding of v-4")
+		if n := strings.Count(text, "authority.glass_broken"); what != "about" && n != 2 || strings.Contains(text, "elsewhere") || strings.Contains(text, "v-3") {
+			t.Errorf("%s has %d uses of break-glass, or those of another incident: %s", what, n, text)
+		}
+	}
+	for id, want := range map[string][]string{
+		"c-2": {"authority.glass_broken", "correction.lifted", "review.concluded"},
+		"i-1": {"authority.glass_broken"},
+		"c-4": {"review.concluded"},
+		"v-1": {"correction.created", "review.concluded"},
+		"v-4": {"correction.created", "authority.glass_broken", "correction.lifted", "review.concluded"},
+		"t-1": {"signal.received", "incident.opened"},
+		"s-1": {"signal.received", "incident.opened"},
+	} {
+		var log api.Log
+		_, out := in.readExport(t, whole, "--about", id, "-o", "json")
+		if err := json.Unmarshal([]byte(out), &log); err != nil || strings.Contains(out, "elsewhere") {
+			t.Fatalf("%s: %v: %s", id, err, out)
+		}
+		for _, kind := range want {
+			if !slices.ContainsFunc(log.Entries, func(e api.LogEntry) bool { return e.Type == kind }) {
+				t.Errorf("--about %s has no %s: %s", id, kind, out)
+			}
+		}
+	}
+}
+
+func TestBreakGlassForSeveralCorrectionsIsInTheRecordOfEach(t *testing.T) {
+	in := install(t)
+	for _, id := range []string{"i-1", "i-2"} {
+		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+		in.printed("block", "org=acme-"+id, "--incident", id, "--reason", "r")
+	}
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
+	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-1/lift?break_glass=true", `{"reason":"r","also":["c-2"]}`, nil)
+	in.says(in.fetch("/incidents/i-2/export"), "authority.glass_broken")
+}
+
+func TestAnExportSaysThatItNamesEndUsers(t *testing.T) {
+	in := install(t)
+	const note, user = "end users in clear text", "jane.doe@acme.example"
+	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+	// The advice of the help: a pseudonym, a list and a personal note keep the id out.
+	in.printed("block", "user="+in.pseudonymOf(user), "--incident", "i-1", "--reason", "r")
+	in.loadUsers("campaign", user)
+	in.printed("list", "add", "campaign", "john.doe@acme.example", "--reason", "r")
+	in.printed("block", "--list", "campaign", "--incident", "i-1", "--reason", "r")
+	in.printed("incident", "note", "i-1", "it is "+user, "--personal")
+	exports := [][]string{{"incident", "export", "i-1"}, {"ledger", "export", "--data", in.a.cfg.Data}}
+	for _, args := range exports {
+		if out := in.printed(args...); strings.Contains(out, note) || strings.Contains(out, "doe@") {
+			t.Errorf("%q: %s", args, out)
+		}
+	}
+	in.printed("block", "user="+user, "--incident", "i-1", "--reason", "r")
+	for _, args := range exports {
+		in.says(in.printed(args...), note, user)
+	}
+}
+
+func TestFilesThatProveNothingAreNotSound(t *testing.T) {
+	in := install(t)
+	if code, out := in.readExport(t, `{"extract":"i-1"}`+"\n"); code != 1 || !strings.Contains(out, "NOT SOUND") {
+		t.Errorf("only a first line: %d: %s", code, out)
+	}
+	if code, out := in.readExport(t, in.fetch("/ledger/entries/0.tlog-proof")); code != 2 || strings.Contains(out, "NOT SOUND") || !strings.Contains(out, "proof of one entry") {
+		t.Errorf("a proof: %d: %s", code, out)
+	}
+}
