@@ -40,6 +40,9 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	p.justified(ctx, cl)
 	p.hits()
 	p.effect()
+	for _, w := range v.Warnings {
+		p.row("warning", w.Detail)
+	}
 	p.probes()
 	p.history()
 	return nil
