@@ -121,7 +121,7 @@ type Standing struct {
 	Share     float64   `json:"share"`               // part of the subjects in scope; 1 is all of them
 	ExpiresAt time.Time `json:"expires_at,omitzero"` // missing: it stays until it is lifted
 	ReviewBy  time.Time `json:"review_by,omitzero"`
-	Reach     *Preview  `json:"reach,omitempty"` // requests that it reaches; already counts those that other corrections refuse, too
+	Reach     *Preview  `json:"reach,omitempty"` // requests that it reaches; already counts those that other corrections refuse or send to a fallback, too
 }
 
 // PointEffect says when one gateway enforced a revision. A time is zero if it was not observed:

@@ -19,7 +19,7 @@ type Preview struct {
 	Changed        *int64          `json:"changed,omitempty"`          // of requests: served, but not as asked
 	Substituted    *int64          `json:"substituted,omitempty"`      // of requests: another model answers them
 	Undecided      *int64          `json:"undecided,omitempty"`        // of reached: requests for which the recorded data does not suffice to decide
-	Already        *int64          `json:"already,omitempty"`          // of requests: already refused, limited or cut by another correction
+	Already        *int64          `json:"already,omitempty"`          // of requests: already refused, limited or cut by another correction; for a correction in force also those that another one sends to a fallback
 	Maybe          *int64          `json:"maybe,omitempty"`            // of requests, for a correction in force: not in already, but under limits, filters or clamps on sessions of other corrections, which may refuse them
 	ShareOfTraffic *float64        `json:"share_of_traffic,omitempty"` // requests as a part of all recorded ones
 	Users          *int64          `json:"users,omitempty"`            // end users of these requests and of running ones that it would end

@@ -287,7 +287,7 @@ func TestARestorationSaysWhomItsStagesMiss(t *testing.T) {
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
 	in.post("/corrections", strings.Replace(stopOfLarge, `"scope":{`, `"scope":{"orgs":["globex"],`, 1))
-	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "also refused by c-3, which", "no stage is for all callers")
+	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "c-3 (stop L3 of model sim-large, org globex)", "no stage is for all callers")
 	if v := in.post("/restorations", `{"corrections":["c-1","c-3"],"reason":"fixed",`+slowStages+`}`); len(v.Warnings) > 0 {
 		t.Errorf("%q", v.Warnings)
 	}

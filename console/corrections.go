@@ -147,7 +147,7 @@ type liftData struct {
 	Wrong      string // what is wrong with the form
 }
 
-// Remaining returns how many of the recorded requests that it reaches other corrections refuse, too.
+// Remaining returns how many of the recorded requests that it reaches other corrections refuse or send to a fallback.
 func (d *liftData) Remaining() int64 {
 	if d.Now.Reach == nil {
 		return 0

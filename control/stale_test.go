@@ -68,11 +68,12 @@ func TestWhoIsServedAgain(t *testing.T) {
 	lift := w.asked(tok["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`)
 	for _, tc := range []struct{ beside, then string }{
 		{"", "served again: model sim-large"},
-		{stopL2, "not served yet: c-2 refuses the same callers"},
+		{strings.Replace(stopL2, `"reason"`, `"fallback":"none","reason"`, 1), "not served yet: c-2 refuses the same callers"},
 		{`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-3"},
 		{`{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-4"},
 		{`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`, "served again: model sim-large"},
 		{`{"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m"},"scope":{"all":true},"reason":"r"}`, "served again: model sim-large"},
+		{stopL2, "not served as asked yet...fallback...c-7 to sim-small)"},
 	} {
 		id := ""
 		if tc.beside != "" {
@@ -81,7 +82,7 @@ func TestWhoIsServedAgain(t *testing.T) {
 		if c := w.act(lift.ID).Changes; len(c) != 1 || !wordstest.Match(c[0].Then, tc.then) {
 			t.Errorf("beside %s: %+v, want %s", tc.beside, c, tc.then)
 		}
-		if id != "" {
+		if id != "" && tc.beside != stopL2 { // the last one stays: break-glass has a limit
 			w.ok(200, "POST", "/corrections/"+id+"/lift?break_glass=true", `{"reason":"r"}`, nil)
 		}
 	}

@@ -147,7 +147,7 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 		s.line("%s", s.bold("of the recorded requests"))
 		row("it reaches", r.Requests, "")
 		if r.Requests != nil {
-			row("  refused by others, too", r.Already, "")
+			row("  under others, too", r.Already, s.dim("which refuse them or send them to a fallback"))
 			switch {
 			case r.Already == nil:
 			case r.Maybe == nil:

@@ -209,6 +209,26 @@ func back(lists listReader, cor *correction.Correction, after []*correction.Corr
 		o = after[slices.IndexFunc(after, func(a *correction.Correction) bool { return a.ID == o.ID })] // with its lists
 		still = append(still, o.ID+" ("+state.CorrectionFully(o)+")")
 	}
+	var refusing []*correction.Correction
+	var diverted []string
+	callers, whole := preview.CallersReached(lists.names, cor), false
+	for _, o := range resolved {
+		by := callers.Fallbacks(o, resolved)
+		if by == nil {
+			refusing = append(refusing, o)
+			continue
+		}
+		whole, diverted = whole || callers.RefusedBy(o) == preview.All, append(diverted, o.ID+" to "+strings.Join(by, " or "))
+	}
+	if diverted != nil {
+		if rest = preview.Remain(lists.names, cor, refusing); rest.All == nil {
+			sent := "some or all of these calls are still sent"
+			if then += "; "; whole {
+				then, sent = "not served as asked yet: ", "these calls are still sent"
+			}
+			then += sent + " to a fallback, as far as it can take them (by " + entry.Few(diverted) + ")"
+		}
+	}
 	switch {
 	case len(rest.All) == 1:
 		then = "not served yet: " + rest.All[0] + " refuses the same callers"

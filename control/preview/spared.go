@@ -165,7 +165,11 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 			if r.ID == id || r.With == id && id != "" || r.StateAt(now) != "active" || callers.RefusedBy(&r.Correction) == Nobody || !refusesWhere(names, r, spared, parts) {
 				continue
 			}
-			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("%s still refuses %s: %s", r.ID, one.Spared(), state.CorrectionFully(&r.Correction)) + spareToo(r, &one)})
+			does := "refuses"
+			if callers.Fallbacks(&r.Correction, nil) != nil {
+				does = "refuses, or sends to a fallback,"
+			}
+			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("%s still %s %s: %s", r.ID, does, one.Spared(), state.CorrectionFully(&r.Correction)) + spareToo(r, &one)})
 			if len(out) == mostStill {
 				return out
 			}

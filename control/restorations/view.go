@@ -264,7 +264,10 @@ func again(s *state.State, r *recovery.Record, now time.Time) string {
 // warnings names what will not work as the stages say. The caller holds the core's lock.
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	if ids := c.otherRefusals(s, r); len(ids) > 0 {
-		out = append(out, "also refused by "+few(ids)+", which this restoration does not end: the callers whom that reaches stay refused, and the gates get no served calls from them")
+		for i, id := range ids {
+			ids[i] += " (" + state.CorrectionFully(&s.Corrections[id].Correction) + ")"
+		}
+		out = append(out, "this restoration does not end "+few(ids)+": those callers stay refused or on a fallback, and the gates get no served calls from them")
 	}
 	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
 		out = append(out, "no stage is for all callers: once the last one has passed, any others get access at once, and no gate watches them")
