@@ -77,5 +77,5 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 	in.printed("stop", "sim-large", "--incident", "i-1", "--reason", "internal reason") // with the model's own fallback
 	send(`{"to":["acme-apps"],"incident":"i-1","text":"about the stop"}`)
 	in.command(token, http.MethodGet, "/status-pages/i-1?org=acme", "", &pages)
-	shows(pages.Links[0].URL, "<dt>Served instead</dt><dd>sim-small</dd>")
+	lacks(shows(pages.Links[0].URL, "The model is stopped"), "Served instead") // acme is blocked
 }

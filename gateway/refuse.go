@@ -158,9 +158,9 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	}
 	switch {
 	case why.refused[0].IsCap():
-		p.Detail += " It applies while access is being restored in stages, and may end sooner."
+		p.Detail += " It applies while a restriction is being lifted in stages, and may end sooner."
 	case len(top.Returned) > 0:
-		p.Detail += " Access is being restored in stages, which do not include this call yet."
+		p.Detail += " This restriction is being lifted in stages, which do not include this call yet."
 	case len(why.refused) == 1 && top.ExpiresAt.After(now): // else the call may be refused after that time, too
 		p.EndsAt = top.ExpiresAt
 	}

@@ -71,8 +71,8 @@ type Restriction struct {
 	Scope     string // without the names of other callers
 	Reason    string // the public one
 	Instead   string // the model that answers instead
-	Restored  string // how far a restoration has given access back to the org
-	Suspended bool   // it has given it back for all of its calls
+	Restored  string // how far a restoration has suspended it for the org
+	Suspended bool   // it is suspended for all calls of the org
 	From      time.Time
 	ReviewBy  time.Time
 	Until     time.Time // when it has ended or will end

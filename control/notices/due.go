@@ -158,7 +158,9 @@ func signOf(s *state.State, root string, records int) sign {
 	}
 	for _, id := range corrections {
 		if r := s.Corrections[id]; r != nil {
-			x.revision = max(x.revision, r.Revision)
+			if x.revision = max(x.revision, r.Revision); r.Gone == "" && r.Fallback != correction.NoFallback && (r.Fallback != "" || r.Kind == correction.Stop) {
+				x.revision = s.Revision // any other correction can withhold its fallback
+			}
 		}
 	}
 	if in := s.Book().Incident(root); in != nil {

@@ -150,6 +150,12 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 		audience = notice.Stricter(audience, p.Audience)
 	}
 	about := t.Concerning(all)
+	for i := range all {
+		if p := &all[i]; len(p.Orgs) == 0 && (p.Audience == notice.Customers || p.Audience == notice.Dependants) {
+			p.Orgs = t.dir.orgs[p.Contact]
+		}
+	}
+	about = t.Offered(about, all...)
 	if t.Thread != "" && t.Closed && !slices.ContainsFunc(about, func(r *thread.Restriction) bool { return !r.Ended }) {
 		kind = notice.Last // nothing can follow
 	}

@@ -97,6 +97,9 @@ func (c *writer) topic(root string) (*topic, error) {
 				}
 			}
 		}
+		if len(r.Instead) > 0 && t.Withholds == nil {
+			t.Withholds = c.preview.Refusing().Withholds
+		}
 		c.records.inform(r)
 	}
 	return t, c.hear(t)

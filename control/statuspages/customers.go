@@ -29,7 +29,8 @@ func expired(ns []*notice.Notice, now time.Time) bool {
 // customers returns the page of each org that got a message. It holds the lock for one page at a time.
 func (c *Service) customers(threads []*history, key statuspage.Key, base string, now time.Time) iter.Seq2[*statuspage.Customer, error] {
 	return func(yield func(*statuspage.Customer, error) bool) {
-		instead := map[string]string{} // by correction; many pages share one
+		refusing := c.preview.Refusing()
+		instead := map[string][]string{} // by correction; many pages share one
 		for _, t := range threads {
 			for org, ns := range t.byOrg() {
 				select {
@@ -48,7 +49,7 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 						instead[cor.ID] = c.instead(&cor)
 					}
 					if x := &page.Restrictions[i]; x.State != "ended" && !x.Suspended {
-						x.Instead = instead[cor.ID]
+						x.Instead = strings.Join(slices.DeleteFunc(slices.Clone(instead[cor.ID]), func(model string) bool { return refusing.Withholds(&cor, org, model) }), ", ")
 					}
 				}
 				if !yield(page, nil) {
@@ -60,14 +61,13 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 }
 
 // instead returns the models that answer the calls which a correction refuses. The caller must not hold mu.
-func (c *Service) instead(cor *correction.Correction) string {
-	var models []string
+func (c *Service) instead(cor *correction.Correction) (models []string) {
 	for _, x := range c.preview.Instead(cor) {
 		if x.By != "" && !slices.Contains(models, x.By) {
 			models = append(models, x.By)
 		}
 	}
-	return strings.Join(models, ", ")
+	return models
 }
 
 // addRestrictions adds the org's restrictions to its page, and returns their corrections in the same order.
@@ -140,7 +140,7 @@ func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) 
 	switch x.State {
 	case "active":
 		back := r.BackTo(org)
-		if x.Restored, x.Suspended = words.Capital(thread.Restored(back)), back == correction.BackToAll; x.Suspended {
+		if x.Restored, x.Suspended = thread.Restored("This restriction", back), back == correction.BackToAll; x.Suspended {
 			x.Instead = ""
 		}
 	case "lifted":

@@ -48,7 +48,7 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 		return nil
 	}
 	for _, r := range s.Restrictions {
-		if !slices.Contains(before.Corrections, r.ID) || slices.ContainsFunc(about, func(x *Restriction) bool { return x == r || x.With == r.ID && !r.Ended }) {
+		if !slices.Contains(before.Corrections, r.ID) || slices.ContainsFunc(about, func(x *Restriction) bool { return x.ID == r.ID || x.With == r.ID && !r.Ended }) {
 			continue
 		}
 		over := *r

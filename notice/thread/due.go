@@ -111,7 +111,7 @@ func Due(s *Situation, told Told) []Message {
 			continue
 		}
 		if hits, over := s.hits(&p, nil), latest[p.Contact]; len(hits) > 0 && (over == nil || changedSince(hits, over)) {
-			d.add(notice.First, p, hits, nil)
+			d.add(notice.First, p, s.Offered(hits, p), nil)
 		}
 	}
 	out := make([]Message, 0, len(d.byText))
@@ -129,7 +129,7 @@ func changedSince(all []*Restriction, h *Heard) bool {
 type drafts struct {
 	*Situation
 	byText  map[string]*Message
-	digests map[string]string     // by the ids of restrictions
+	digests map[string]string     // by the ids and fallbacks of restrictions
 	news    map[comparison]string // what an update says has changed
 }
 
@@ -147,7 +147,7 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		p, known = *planned, nil
 		p.Thread = h.Thread
 	}
-	hits := d.hits(&p, known)
+	hits := d.Offered(d.hits(&p, known), p)
 	switch {
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
 		d.add(notice.Last, p, slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) }), nil)
@@ -164,6 +164,9 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 // digest identifies what a message says about restrictions. It is never "".
 func (d *drafts) digest(all []*Restriction) string {
 	ids := strings.Join(IDs(all), " ")
+	for _, r := range all {
+		ids += "\n" + strings.Join(r.Instead, " ")
+	}
 	if d.digests[ids] == "" {
 		h := sha256.New()
 		for _, r := range all {
@@ -205,6 +208,30 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 	if p.Contact != "" {
 		m.Parties = append(m.Parties, p)
 	}
+}
+
+// Offered returns restrictions without the fallbacks that other corrections withhold from all of the parties.
+func (s *Situation) Offered(all []*Restriction, parties ...Party) []*Restriction {
+	if s.Withholds == nil {
+		return all
+	}
+	var orgs []string
+	for _, p := range parties {
+		if orgs = append(orgs, p.Orgs...); len(p.Orgs) == 0 {
+			orgs = append(orgs, "")
+		}
+	}
+	out := slices.Clone(all)
+	for i, r := range all {
+		left := slices.DeleteFunc(slices.Clone(r.Instead), func(model string) bool {
+			return !slices.ContainsFunc(orgs, func(org string) bool { return !s.Withholds(&r.Correction, org, model) })
+		})
+		if len(left) < len(r.Instead) {
+			out[i] = new(*r)
+			out[i].Instead = left
+		}
+	}
+	return out
 }
 
 // IDs returns the ids of restrictions.

@@ -200,7 +200,8 @@ These restrictions apply to your calls:
 From: 15 Jan 2027, 08:01 UTC
 Until: further notice
 Reason: maintenance
-Served instead: small. Shorter answers.`
+Served instead: small. Shorter answers.
+Calls that another restriction refuses are not served.`
 	if subject != "Notice: restriction of large" || text != want {
 		t.Errorf("%s\n%s", subject, text)
 	}

@@ -17,6 +17,9 @@ type Situation struct {
 	Plan         *plan.Plan // nil: none is in force
 	Staff        []string   // contacts of those who are on call, command or own a model
 
+	// Withholds reports whether another correction keeps a fallback from an org, or with "" from all. It may be nil.
+	Withholds func(cor *correction.Correction, org, fallback string) bool
+
 	Exercise     bool
 	Closed       bool
 	Confidential bool // no message leaves the organisation without an operator, except the last

@@ -71,7 +71,7 @@ func what(r *Restriction) string {
 		models += ", for some or all calls"
 	}
 	if back := r.BackTo(); back >= correction.BackCapped && !r.Ended {
-		return fmt.Sprintf("%s: %s (stage %d). The restriction (%s) is not lifted yet, and can apply again", models, Restored(back), len(r.Returned), Does(&r.Correction))
+		return fmt.Sprintf("%s: %s (stage %d). It is not lifted yet, and can apply again. Other restrictions may still apply", models, Restored("this restriction ("+Does(&r.Correction)+")", back), len(r.Returned))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
@@ -83,10 +83,11 @@ func what(r *Restriction) string {
 	return text + returning(r)
 }
 
-// Restored says how far access is back, as callers notice it; "" if it is not.
-func Restored(back correction.Back) string {
-	return map[correction.Back]string{correction.BackToSome: "access may be restored for some calls", correction.BackCapped: "access is restored, with a rate limit",
-		correction.BackToAll: "access is fully restored"}[back]
+// Restored says how far a restriction is suspended; "" if it is not. It does not speak of access, which
+// other corrections may withhold.
+func Restored(restriction string, back correction.Back) string {
+	return map[correction.Back]string{correction.BackToSome: restriction + " may be suspended for some calls", correction.BackCapped: restriction + " is suspended, with a rate limit in its place",
+		correction.BackToAll: restriction + " is suspended"}[back]
 }
 
 // whose says which calls a restriction affects, if it does not affect all.
@@ -255,6 +256,7 @@ const (
 {{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}further notice{{end}}
 {{end}}{{with .Reason}}Reason: {{.}}
 {{end}}{{with .Instead}}Served instead: {{.}}. {{$.Differences}}
+Calls that another restriction refuses are not served.
 {{end}}`
 	next   = "{{with .NextUpdate}}Next update: by {{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
 	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
