@@ -384,26 +384,26 @@ func (f *Facts) withdrew(n *notice.Notice) bool {
 // unanswered lists what was missed, and then the notices that are still held, that an operator withdrew, or
 // that a contact has not got or not acknowledged.
 func (f *Facts) unanswered() []api.Sentence {
-	out := f.missed()
+	var out []open
 	for i := range f.Notices {
 		n := &f.Notices[i]
 		switch {
 		case f.withdrew(n):
 		case n.WithdrawnBy != "":
-			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."})
+			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."}})
 		case n.Waits():
-			out = append(out, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released."})
+			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released."}})
 		default:
-			open := undelivered(n)
+			lacks := undelivered(n)
 			if text := f.silence(n); text != "" {
-				open = slices.Insert(open, 0, text)
+				lacks = slices.Insert(lacks, 0, text)
 			}
-			if len(open) > 0 {
-				out = append(out, api.Sentence{At: n.ReleasedAt, Text: "Notice " + n.ID + " to " + n.Whom() + ": " + strings.Join(open, ", and ") + ".", Entries: []uint64{n.Order}})
+			if len(lacks) > 0 {
+				out = append(out, open{n, api.Sentence{At: n.ReleasedAt, Text: "Notice " + n.ID + " to " + n.Whom() + ": " + strings.Join(lacks, ", and ") + ".", Entries: []uint64{n.Order}}})
 			}
 		}
 	}
-	return out
+	return append(f.missed(), f.folded(out)...)
 }
 
 // refused lists the refused commands of the operators who took part, until the response ended.
