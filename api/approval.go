@@ -121,7 +121,7 @@ type AuthorityAnswer struct {
 
 // Ratification says which operators have to ratify a correction, and who has.
 type Ratification struct {
-	State     string           `json:"state" enum:"pending,ratified,overdue"` // pending, ratified or overdue
+	State     string           `json:"state" enum:"pending,ratified,overdue"` // ratified: no ratification is missing. With approvals 0 and an empty by, none was needed and nobody gave one: the rules ask for none at the measured share
 	Rules     []string         `json:"rules"`
 	Approvals int              `json:"approvals"` // how many others have to ratify it
 	Approvers []authority.Role `json:"approvers" enum:"viewer,responder,commander,approver,auditor,administrator"`

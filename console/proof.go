@@ -25,6 +25,7 @@ type refusal struct {
 	Fallback    bool
 	ID, Gateway string
 	Status      int
+	Named       string // the correction that the refusal named, if that is another one
 	At          time.Time
 	After       time.Duration // since the correction was saved; 0: not comparable
 }
@@ -67,6 +68,9 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	}
 	r := &list.Requests[0]
 	p.First = &refusal{Fallback: fallback, ID: r.ID, Gateway: r.Gateway, Status: r.Status, At: r.At}
+	if !fallback && len(r.Corrections) > 0 && r.Corrections[0] != c.ID {
+		p.First.Named = r.Corrections[0]
+	}
 	if after := r.At.Sub(since); after > 0 && after < time.Minute {
 		p.First.After = after
 	}

@@ -26,6 +26,7 @@ func (s *site) functions() template.FuncMap {
 		"title":    title,
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,
+		"needless": words.NoRatification,
 		"hundred":  func(share float64) float64 { return 100 * share },
 		"spans":    func() []string { return []string{"30m", "2h", "8h"} },
 		"either":   func(all []authority.Role) string { return words.Either(authority.SetOf(all...).Names()) },

@@ -115,3 +115,15 @@ func Acknowledged(id, who string) (says, do string) {
 	}
 	return id + " waits for " + who + " again, who acknowledged after the backup", do
 }
+
+// NoRatification says why a correction needs no ratification, once its share of traffic is measured.
+func NoRatification(share *float64, rules []string) string {
+	text := "not needed: the rules ask for none"
+	if share != nil {
+		text += fmt.Sprintf(" at its measured share of traffic (at most %.3g %%)", 100**share)
+	}
+	if len(rules) > 0 {
+		text += "; rules that apply: " + strings.Join(rules, ", ")
+	}
+	return text
+}

@@ -105,7 +105,7 @@ func (c *command) ratifyCmd() *cobra.Command {
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/ratify", map[string]string{"reason": reason}, func(v *api.Correction) error {
 				c.Printf("%s  %s  %s\n", v.ID, v.State, term.Words(&v.Correction))
-				if left := term.ToRatify(v.Ratification, v.ID, c.Now()); left != "" {
+				if left := term.ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 {
 					c.Printf("%s\n", left)
 				} else if v.Ratification != nil && len(v.Ratification.By) > 0 {
 					c.Printf("ratified by %s\n", strings.Join(c.People(v.Ratification.By), ", "))

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/authority"
+	"andon/words"
 )
 
 // Act is an approval request, with the fields that commands print.
@@ -19,8 +20,11 @@ type Act struct {
 	Effect   *api.Effect       `json:"effect,omitempty"`
 }
 
-// ToRatify describes the ratifications that are still missing; "" if there are none.
+// ToRatify describes the ratifications that are still missing, or why none was needed after all; else "".
 func ToRatify(r *api.Ratification, id string, now time.Time) string {
+	if r != nil && r.Approvals == 0 && len(r.By) == 0 {
+		return words.NoRatification(r.Share, r.Rules)
+	}
 	if r == nil || r.State == "ratified" {
 		return ""
 	}

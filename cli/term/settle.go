@@ -153,7 +153,7 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 	default:
 		c.Printf("%s\n", c.took(v, ""))
 	}
-	if left := ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.LiftedAt.IsZero() {
+	if left := ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 && v.LiftedAt.IsZero() {
 		c.Printf("%s\n", left)
 	}
 	if o.Undo != "" {

@@ -1,9 +1,11 @@
 package entry
 
 import (
+	"strings"
 	"time"
 
 	"andon/authority"
+	"andon/words"
 )
 
 const (
@@ -25,6 +27,15 @@ type Ratification struct {
 type RuledBody struct {
 	ID           string       `json:"id"`
 	Ratification Ratification `json:"ruling"`
+}
+
+// Text says what the rules require at the measured share.
+func (b RuledBody) Text() string {
+	r := &b.Ratification
+	if r.Approvals == 0 {
+		return "ratification of " + b.ID + " is " + words.NoRatification(r.Share, r.Rules)
+	}
+	return b.ID + " needs " + words.Plural(int64(r.Approvals), "ratification") + ", by the rules: " + strings.Join(r.Rules, ", ")
 }
 
 type OverdueBody struct {
