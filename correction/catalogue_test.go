@@ -89,7 +89,7 @@ func TestACustomerReadsWhatAScopeMeansForIt(t *testing.T) {
 		}
 	}
 	c := Correction{Scope: Scope{Models: []string{"large"}, Orgs: []string{"acme", "globex"}, Users: []string{"eve"}}}
-	if got := c.ScopeForOrg(); got != "model large, your organisation, selected end users" {
+	if got := c.ScopeForOrg(); got != "model large, selected end users" {
 		t.Error(got)
 	}
 	if got := c.Scope.Public(); got != "model large, certain orgs, certain users" {
@@ -113,6 +113,7 @@ func TestScopeString(t *testing.T) {
 	}{
 		{Scope{All: true}, "everything", "everything"},
 		{Scope{Models: []string{"sim-large"}, Orgs: []string{"acme"}}, "model sim-large, org acme", "model sim-large, your organisation"},
+		{Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}, "org acme, key k-1", "this API key"},
 		{Scope{Users: []string{"a", "b"}}, "user a or b", "this end user"},
 		{Scope{Models: []string{"a", "b", "c", "d"}}, "model a or b or c or d", "model a or b or c or d"},
 		{Scope{Users: []string{"a", "b", "c", "d", "e"}}, "user a or b or c or 2 more", "this end user"},

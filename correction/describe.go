@@ -68,11 +68,15 @@ func (c *Correction) ScopeForOrg() string {
 }
 
 func (c *Correction) publicScope(callers func(dimension string) string) string {
+	rest := c.Scope
 	if !c.allowOnly() {
-		return c.Scope.public(callers)
+		// Next to "this API key", "your organisation" would read as if all of it were restricted.
+		if rest.Orgs = nil; !rest.hasSubject() {
+			rest.Orgs = c.Scope.Orgs
+		}
+		return rest.public(callers)
 	}
-	rest := c.Scope // its subjects are those whom it does not refuse
-	for i, l := range rest.lists() {
+	for i, l := range rest.lists() { // its subjects are those whom it does not refuse
 		if dimensions[i].subject {
 			*l = nil
 		}
