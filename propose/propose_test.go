@@ -241,6 +241,7 @@ func TestWhatIsKnownDecidesWhatIsProposed(t *testing.T) {
 	}{
 		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Models: []string{"large"}}}, "Block them where it happens", []string{"Block them everywhere", "Stop the model"}, []string{"Block their keys", "Prohibit the use"}},
 		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Keys: []string{"k-1"}}}, "Block them where it happens", []string{"Block their keys"}, []string{"Block them everywhere"}},
+		{Case{Threat: "account_misuse", Scope: correction.Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}}, "Block them where it happens", []string{"Block their orgs"}, []string{"Block their keys"}},
 		{Case{Threat: "misuse_campaign", Scope: all, Patterns: []string{"x"}, Trusted: []string{"acme"}}, "Refuse the requests that show it", []string{"Allow only trusted orgs"}, []string{"Block them where it happens"}},
 		{Case{Threat: "tool_misuse", Scope: correction.Scope{Tools: []string{"shell"}}}, "Take away the dangerous tools", []string{"Take away all tools"}, nil},
 		{Case{Threat: "data_exfiltration", Scope: all, Patterns: []string{"x"}}, "Redact the data in answers", []string{"Cut the answers that show it"}, nil},

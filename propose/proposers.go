@@ -180,6 +180,12 @@ func blockKeys(b *builder) {
 	if len(b.Scope.Keys) == 0 {
 		return
 	}
+	ofOrg := correction.Scope{Orgs: b.Scope.Orgs, Keys: b.Scope.Keys} // a key has one org, so this reaches the same calls
+	if len(ofOrg.Orgs) == 1 && slices.ContainsFunc(b.out, func(p Proposal) bool {
+		return p.Correction.Params.Mode == "block" && sameScope(&p.Correction.Scope, &ofOrg)
+	}) {
+		return
+	}
 	b.block(offer{title: "Block their keys", why: "Their keys are refused, whatever user a request names.",
 		open: "Other keys of the same org."}, correction.Scope{Keys: b.Scope.Keys})
 }
