@@ -50,14 +50,14 @@ func TestAnAlarmIsLoggedCountedAndSent(t *testing.T) {
 	r := newReceived(t, "night")
 	w := alerted(t, r)
 	for i := range 3 {
-		w.c.Alarm("a list is damaged", "list", "banned", "error", fmt.Errorf("try %d", i))
+		w.c.Alarm("a list is damaged", "digest", "a1", "error", fmt.Errorf("try %d", i))
 	}
-	w.c.Alarm("a list is damaged", "list", "partners", "error", errors.New("no such file"))
+	w.c.Alarm("a list is damaged", "digest", "b2", "error", errors.New("no such file"))
 	if n := w.alarms(); n != 4 {
 		t.Errorf("%d are counted", n)
 	}
 	got := strings.Join(r.wait(t, 2), "\n")
-	if len(r.Taken()) != 2 || !strings.Contains(got, "a list is damaged, list banned: try 2") || !strings.Contains(got, "list partners: no such file") {
+	if len(r.Taken()) != 2 || !strings.Contains(got, "a list is damaged, digest a1") || !strings.Contains(got, "digest b2") || strings.Contains(got, "no such file") {
 		t.Error(got)
 	}
 	if !strings.Contains(w.logs.String(), "ALARM: a list is damaged") {

@@ -544,12 +544,12 @@ func TestWhatAlertsAreAbout(t *testing.T) {
 		"lapsed":         {entry.TypeLifted, core.System, entry.ChangedBody{ID: "c-1", Reason: "not ratified in time: 0 of 1, by rule r"}, "overdue c-1 lapsed: not ratified in time: 0 of 1, by rule r c-1"},
 		"lifted":         {entry.TypeLifted, "op-1", entry.ChangedBody{ID: "c-1", Reason: "not ratified in time, says ann"}, ""},
 		"overdue":        {entry.TypeOverdue, core.System, entry.OverdueBody{ID: "c-1"}, "overdue c-1...not ratified...stays in force c-1"},
-		"glass":          {entry.TypeGlass, "op-1", entry.BreakGlassBody{Says: "lift c-1"}, "glass ann used break-glass: lift c-1 "},
+		"glass":          {entry.TypeGlass, "op-1", entry.BreakGlassBody{Do: "lift", Subject: "c-1", Says: "lift c-1 (block of org acme) and c-2 (block of org globex)"}, "glass ann used break-glass: lift c-1, c-2 "},
 		"split view":     {entry.TypeWitnessAlarmed, core.System, entry.AlarmedBody{Gateway: "gw-1", Detail: "another root", Shown: ""}, "split_view gw-1...contradicts...: another root "},
-		"token":          {entry.TypeAPIRevoked, "op-1", entry.APIRevokedBody{ID: "t-1", Reason: "lost"}, "revoked ann revoked the token t-1: lost "},
-		"credential":     {entry.TypeCredRevoked, "op-1", entry.CredRevokedBody{ID: "cr-1", Gateway: "gw-1", Reason: "stolen"}, "revoked ann revoked the credential cr-1 of gw-1: stolen "},
-		"signing key":    {entry.TypeKeyRevoked, "op-1", entry.DistrustedBody{Key: "ok-1", Reason: "stolen"}, "revoked ann revoked the signing key ok-1: stolen "},
-		"gateways":       {entry.TypeGatewayAlarmed, core.System, entry.GatewayBody{About: entry.TroubleRefused, Gateways: []string{"a", "b", "c", "d", "e"}, Detail: "no"}, "gateway a, b, c and 2 more: an order was refused: no "},
+		"token":          {entry.TypeAPIRevoked, "op-1", entry.APIRevokedBody{ID: "t-1", Reason: "lost"}, "revoked ann revoked the token t-1 "},
+		"credential":     {entry.TypeCredRevoked, "op-1", entry.CredRevokedBody{ID: "cr-1", Gateway: "gw-1", Reason: "stolen"}, "revoked ann revoked the credential cr-1 of gw-1 "},
+		"signing key":    {entry.TypeKeyRevoked, "op-1", entry.DistrustedBody{Key: "ok-1", Reason: "stolen"}, "revoked ann revoked the signing key ok-1 "},
+		"gateways":       {entry.TypeGatewayAlarmed, core.System, entry.GatewayBody{About: entry.TroubleRefused, Gateways: []string{"a", "b", "c", "d", "e"}, Detail: "no"}, "gateway a, b, c and 2 more: an order was refused "},
 		"damaged":        {entry.TypeCreated, "op-1", map[string]string{"x": "y"}, ""},
 		"nothing of all": {entry.TypeJoined, core.System, entry.PointBody{Name: "gw-1"}, ""},
 	} {
@@ -568,4 +568,11 @@ func alertOf(s *state.State, e ledger.Entry) state.Alert {
 		}
 	}
 	return state.Alert{}
+}
+
+func TestAnAlertOfBreakGlassLeadsToTheReviews(t *testing.T) {
+	w := newWorld(t, func(c *core.Config) { c.Pages = func(api http.Handler) (http.Handler, error) { return api, nil } })
+	if link := w.c.alerts.LinkTo(&state.Alert{Event: state.AlertGlass}, 1); !strings.HasSuffix(link, "/reviews") {
+		t.Error(link)
+	}
 }

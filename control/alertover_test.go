@@ -18,7 +18,7 @@ func TestTheEndIsToldUnderTheKeyOfTheBeginning(t *testing.T) {
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"drilled"}`, nil)
 	w.ok(200, "POST", "/corrections/c-2/lift", `{"reason":"repaired"}`, nil)
 	got := pulls.wait(t, 2)
-	if len(got) != 2 || !strings.HasPrefix(got[1], "alert.pull.over ") || !strings.Contains(got[1], "c-2") || !strings.Contains(got[1], "repaired") {
+	if len(got) != 2 || !strings.HasPrefix(got[1], "alert.pull.over ") || !strings.Contains(got[1], "c-2") || strings.Contains(got[1], "repaired") {
 		t.Fatalf("%q", got)
 	}
 	begun, ended := payload(t, pulls.Taken()[0]).Data, payload(t, pulls.Taken()[1]).Data

@@ -233,7 +233,7 @@ func TestGatewaysInTrouble(t *testing.T) {
 	}
 	g.send(order.Ack{Revision: 1, Phase: order.PhaseRefused, Error: "no such detector"})
 	soon(t, "it is seen", func() bool { return len(said(entry.TypeGatewayAlarmed)) == 1 })
-	if got := r.wait(t, 1); got[0] != "alert.gateway gw-1: an order was refused: no such detector" {
+	if got := r.wait(t, 1); got[0] != "alert.gateway gw-1: an order was refused" {
 		t.Errorf("%q", got)
 	}
 	w.c.Lock()

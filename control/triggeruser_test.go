@@ -58,7 +58,7 @@ func TestATriggerOverAnUnknownTypeIsRefused(t *testing.T) {
 
 // TestAlertsOfATriggerNameItsContainment, and end only what was sent.
 func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
-	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case.over", "alert.case"}} {
+	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case"}} {
 		all, pager := newReceived(t, "all", "incident", "case"), newReceived(t, "pager", "page")
 		w := triggerWorld(t, func(t *plan.Trigger) { t.Severity = severity }, func(c *core.Config) {
 			c.Alerts, c.AlertFile = []core.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}, filepath.Join(c.Signals, "alerts.json")
@@ -75,6 +75,31 @@ func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
 		if severity == 2 {
 			w.clock.advance(time.Hour) // nobody has looked
 			soon(t, "a page names the containment", func() bool { return strings.Contains(fmt.Sprint(pager.told(t)), "c-1 is in force") })
+			continue
 		}
+		w.ok(200, "POST", "/corrections/c-1/extend", `{"for":"2h","reason":"looked"}`, nil)
+		if told = all.wait(t, 3); !strings.HasPrefix(told[2], "alert.case.over ") || !strings.Contains(told[2], "t-1") {
+			t.Errorf("after an operator has acted: %q", told)
+		}
+	}
+}
+
+func TestTheWrongIDGetsAHint(t *testing.T) {
+	w := triggerWorld(t, nil)
+	key := w.key(`{"org":"globex"}`)
+	w.key(`{"org":"acme"}`)
+	w.hits(key, 5)
+	w.fires(1)
+	const block = `{"kind":"access","params":{"mode":"block"},"reason":"r",`
+	if p := w.bad(422, "invalid_field", "POST", "/corrections", block+`"scope":{"orgs":["acme"]},"incident":"t-1"}`); !strings.Contains(p.Hint, "i-1") {
+		t.Errorf("a case as the incident: %+v", p)
+	}
+	if p := w.bad(422, "unknown_model", "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"reason":"r","scope":{"models":["k-1"]}}`); !strings.Contains(p.Hint, "block key=k-1") {
+		t.Errorf("a key as the model: %+v", p)
+	}
+	var made any
+	w.ok(201, "POST", "/corrections", block+`"scope":{"orgs":["acme"],"keys":["k-1"]}}`, &made)
+	if text := jsonText(made); !strings.Contains(text, "k-1 belongs to org") {
+		t.Errorf("a key of another org: %s", text)
 	}
 }

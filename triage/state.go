@@ -19,6 +19,7 @@ type State struct {
 	first map[name]time.Time
 	muted map[uint64]bool     // entries about signals whose alerts a mute hides
 	ends  map[uint64][]string // keys of the pages that an entry ends
+	seen  map[uint64][]string // unseen cases whose alerts an entry ends
 
 	wakings, held []nightPage
 	records       map[Kind]*record
@@ -64,6 +65,7 @@ type watch struct {
 	breach   *Deadline
 	messages int
 
+	unseen     bool     // see opensUnseen
 	pages      []string // keys of the pages that are not over
 	paged      int      // pages so far
 	lastPage   Page
@@ -79,11 +81,19 @@ func (s *State) init() {
 	if s.cases == nil {
 		s.cases, s.open, s.first, s.muted = map[string]*watch{}, map[string]*watch{}, map[name]time.Time{}, map[uint64]bool{}
 		s.ends, s.records, s.poor = map[uint64][]string{}, map[Kind]*record{}, map[Kind]*record{}
+		s.seen = map[uint64][]string{}
 	}
 }
 
 // Saw follows an event about a signal or a case, which the book has applied.
 func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
+	if x, ok := e.(*incident.Opened); ok && opensUnseen(m, x) {
+		for _, id := range x.Cases {
+			if w := s.cases[id]; w != nil {
+				w.unseen = true
+			}
+		}
+	}
 	n := e.Names()
 	signal := b.Signal(n.Signal)
 	if signal != nil {
@@ -100,6 +110,7 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 		w = &watch{id: k.ID}
 		s.cases[k.ID] = w
 	}
+	w.unseen = w.unseen && !looksAt(e) // which ends its alert
 	switch e := e.(type) {
 	case *incident.SignalReceived:
 		s.heard(k, w, signal, signal.Weight, opened, m)
@@ -136,6 +147,10 @@ func (s *State) Concerned(b *incident.Book, m incident.Meta, incidentID string) 
 		for _, id := range in.Cases {
 			if w := s.cases[id]; w != nil {
 				if m.ByOperator() || root.Status == incident.StatusClosed {
+					if w.unseen {
+						s.seen[m.Seq] = append(s.seen[m.Seq], id)
+					}
+					w.unseen = false
 					s.answer(w, m)
 				}
 				s.settle(b, b.Case(id), w)

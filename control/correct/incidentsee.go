@@ -33,6 +33,13 @@ func CheckIncident(s *state.State, op *state.Operator, cor *correction.Correctio
 		return p
 	}
 	in, err := Seen(s, op, cor.Incident)
+	if k := s.Book().Case(cor.Incident); err != nil && k != nil && s.Book().SeesCase(fleet.ReaderOf(s, op), k) {
+		hint := "open an incident for it first (andon incident open), or leave it out: a correction needs none"
+		if of, err := Seen(s, op, k.Incident); err == nil {
+			hint = "it is part of " + s.Book().Root(of.ID).ID + ": name that incident"
+		}
+		return wrong("invalid_field", k.ID+" is a triage case, not an incident", hint)
+	}
 	if err != nil {
 		return wrong("invalid_field", "there is no incident "+strconv.Quote(api.Short(cor.Incident)), "open it first (andon incident open), or leave it out: a correction needs none")
 	}

@@ -2,6 +2,7 @@ package entry
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 )
 
@@ -30,15 +31,15 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 	case "acknowledge":
 		return "write down that a caller has acknowledged " + correction(about)
 	case "list":
-		return "change the list " + strings.TrimPrefix(b.Subject, "list ")
+		return "change a list"
 	case "app":
-		return "change what the " + b.Subject + " is for"
+		return "change what an application is for"
 	case "roles":
 		return "change the roles of " + operator(b.Subject)
 	case "plan":
 		return "put another version of the plan in force"
 	case "waive":
-		return "waive this finding about the plan: " + b.Subject
+		return "waive a finding about the plan"
 	case "restore":
 		return "restore the corrections of an earlier time"
 	case "reinstate":
@@ -47,6 +48,14 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		return "release legal hold " + b.Subject
 	case "erase":
 		return "erase personal data"
+	case "erase_user":
+		return "erase the name and traits of a user"
+	case "unmask":
+		return "see the name of a user"
+	case "create":
+		return "apply " + correction(b.Subject)
+	case "decide", "restoration":
+		return b.Do + " " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject)
 	case "withdraw":
 		return "withdraw custody case " + b.Subject + " and lift its stop"
 	case "rekey":
@@ -56,5 +65,17 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 	case "ca-withdraw":
 		return "withdraw a certificate authority of the gateways"
 	}
-	return b.Do + " " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject) // such as "decide d-1"
+	return b.Do // its subject may be a customer
+}
+
+// lifted matches the corrections in the summary of a lift: "lift c-1 (…) and c-2 (…)".
+var lifted = regexp.MustCompile(`(?:^lift| and) (c-[0-9]+)\b`)
+
+// Asked returns the request that break-glass took the place of, as far as AsksTo needs it.
+func (b *BreakGlassBody) Asked() *AskedBody {
+	asked := &AskedBody{Do: b.Do, Subject: b.Subject}
+	for _, m := range lifted.FindAllStringSubmatch(b.Says, -1) { // Subject is only the first
+		asked.Subjects = append(asked.Subjects, m[1])
+	}
+	return asked
 }

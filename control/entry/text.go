@@ -91,7 +91,7 @@ func (b GatewayBody) Text() string {
 	case TroubleDuplicate:
 		return who + ": two processes use this name, and only one of them is seen"
 	}
-	return who + ": an order was refused: " + b.Detail
+	return strings.TrimSuffix(who+": an order was refused: "+b.Detail, ": ")
 }
 
 // Text describes what the gateway has seen.

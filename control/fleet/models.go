@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -274,8 +275,13 @@ func (n *ModelNames) Unknown(field, name string, also ...string) *api.Problem {
 	if len(n.others) > 0 && !strings.HasPrefix(field, "fallback") {
 		p.Hint = "callers who use this name are served as " + n.others[0] + ": to reach them, name model=" + n.others[0] + " and version=" + api.Short(name)
 	}
+	if keyID.MatchString(name) && strings.HasPrefix(field, "scope") {
+		p.Hint = name + " looks like the id of a key; to refuse its calls: andon block key=" + name
+	}
 	return p
 }
+
+var keyID = regexp.MustCompile(`^k-[0-9]{1,12}$`)
 
 // NameModels replaces the model names in a correction by those that gateways decide by, and
 // returns what it replaced. Unknown names are an error, or a stop with a typing error would

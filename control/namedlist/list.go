@@ -179,7 +179,7 @@ func (c *Service) OpenStore() error {
 	c.openNames()
 	for _, l := range refs {
 		if err := c.Store.Lost(l.Digest); err != nil {
-			c.Alarm("the content of a list is lost; load the list again", "list", l.Name, "error", err)
+			c.Alarm("the content of a list is lost; load the list again", "digest", l.Digest.String(), "error", fmt.Errorf("list %s: %w", l.Name, err))
 		}
 	}
 	return nil

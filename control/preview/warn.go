@@ -152,8 +152,10 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 		}
 	}
 	for i, id := range scope.Keys {
-		if s.Keys[id] == nil {
+		if k := s.Keys[id]; k == nil {
 			out = append(out, warn("unknown_caller", at("keys", i), "there is no key %q (andon keys list)", api.Short(id)))
+		} else if field == "scope" && len(scope.Orgs) > 0 && !slices.Contains(scope.Orgs, k.Org) {
+			out = append(out, warn("unknown_caller", at("keys", i), "key %s belongs to org %q, which the scope does not name, so its calls do not match: leave out the org, or name that one", id, api.Short(k.Org)))
 		}
 	}
 	return out

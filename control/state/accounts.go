@@ -172,7 +172,7 @@ var peopleEvents = []declared{
 	Event[entry.APIRevokedBody]{Type: entry.TypeAPIRevoked, Fold: foldAPIRevoked,
 		Text: func(b entry.APIRevokedBody) string { return "API token " + b.ID + " revoked" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.APIRevokedBody) []Alert {
-			return s.revoked(e, "the token "+b.ID, b.Reason)
+			return s.revoked(e, "the token "+b.ID)
 		}},
 	Event[entry.SessionBody]{Type: entry.TypeSession, Fold: foldSession, Text: func(b entry.SessionBody) string { return "operator " + b.Operator + " logged in (" + b.ID + ")" }},
 	Event[entry.SessionEndedBody]{Type: entry.TypeSessionEnded, Fold: foldSessionEnded, Text: func(b entry.SessionEndedBody) string {

@@ -45,7 +45,7 @@ type alertState struct {
 var alertEvents = []declared{
 	Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
-			return []Alert{{Event: AlertGateway, Text: b.Text(), Key: b.About}}
+			return []Alert{{Event: AlertGateway, Text: entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text(), Key: b.About}}
 		}},
 	Event[entry.GatewayBody]{Type: entry.TypeGatewaySettled, Fold: foldGatewaySettled,
 		Text: func(b entry.GatewayBody) string {
@@ -62,7 +62,7 @@ var alertEvents = []declared{
 		}},
 	Event[entry.RaisedBody]{Type: entry.TypeAlarmRaised, Fold: foldAlarmRaised, Text: raisedText,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RaisedBody) []Alert {
-			return []Alert{{Event: AlertAlarm, Text: raisedText(b)}}
+			return []Alert{{Event: AlertAlarm, Text: b.Text}}
 		}},
 	Event[entry.RosterGapBody]{Type: entry.TypeRosterGap, Fold: foldRosterGap, Text: entry.RosterGapBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RosterGapBody) []Alert {

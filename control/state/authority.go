@@ -45,7 +45,7 @@ var authorityEvents = []declared{
 	}),
 	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass, Text: func(b entry.BreakGlassBody) string { return "break-glass used: " + b.Says + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
-			return []Alert{{Event: AlertGlass, Text: s.NameOf(e.Actor) + " used break-glass: " + b.Says, Alarm: true}}
+			return []Alert{{Event: AlertGlass, Text: s.NameOf(e.Actor) + " used break-glass: " + s.AsksTo(b.Asked()), Detail: b.Says, Alarm: true}}
 		}},
 	Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed, Text: func(b entry.ReviewedBody) string {
 		return "review " + b.ID + " concluded as " + b.Finding + because(b.Statement)
@@ -56,7 +56,11 @@ var authorityEvents = []declared{
 			if v == nil {
 				return nil
 			}
-			return []Alert{{Event: AlertOverdue, Text: "the review " + b.ID + " is overdue: " + v.Says, About: b.ID, Alarm: true}}
+			what := v.Says // of a hard stop: CorrectionWords
+			if v.Of != "pull" {
+				what = s.NameOf(v.By) + " used break-glass"
+			}
+			return []Alert{{Event: AlertOverdue, Text: "the review " + b.ID + " is overdue: " + what, About: b.ID, Alarm: true}}
 		}},
 }
 

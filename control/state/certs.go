@@ -25,7 +25,7 @@ var joinEvents = []declared{
 			return "credential " + b.ID + " of gateway " + b.Gateway + " revoked" + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.CredRevokedBody) []Alert {
-			return s.revoked(e, "the credential "+b.ID+" of "+b.Gateway, b.Reason)
+			return s.revoked(e, "the credential "+b.ID+" of "+b.Gateway)
 		}},
 }
 
@@ -38,7 +38,7 @@ var caEvents = []declared{
 			return "certificate authority " + entry.ShortPrint(b.Authority) + " withdrawn" + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.CAWithdrawn) []Alert {
-			return s.revoked(e, "the certificate authority "+entry.ShortPrint(b.Authority), b.Reason)
+			return s.revoked(e, "the certificate authority "+entry.ShortPrint(b.Authority))
 		}},
 	Event[entry.CAMoved]{Type: entry.TypeCAMoved, Fold: into(gateways, (*certs.Gateways).Move), Text: func(b entry.CAMoved) string {
 		return "gateway " + b.Gateway + " has a certificate of the authority " + entry.ShortPrint(b.Authority)

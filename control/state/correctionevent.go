@@ -37,7 +37,7 @@ var correctionEvents = []declared{
 			if b.With == "" && e.Actor == System && strings.HasPrefix(b.Reason, Unratified) { // by the control plane itself, which loosens
 				out = append(out, Alert{Event: AlertOverdue, Text: b.ID + " lapsed: " + b.Reason, Correction: b.ID, Key: b.ID + " lapsed"})
 			}
-			return append(out, s.over(b.ID, "was lifted by "+s.NameOf(e.Actor)+": "+b.Reason)...)
+			return append(out, s.over(b.ID, "was lifted by "+s.doneBy(e))...)
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeExtended, Fold: foldChanged, About: aboutChanged,
 		Text: entry.ChangedBody.Extended,
@@ -96,7 +96,7 @@ var correctionEvents = []declared{
 		Alert: func(s *State, e ledger.Entry, b entry.RestoredBody) []Alert {
 			out := hardStops(s.NameOf(e.Actor)+" used a hard stop by restoring an earlier state: ", b.Reinstate...)
 			for _, id := range b.Lift {
-				out = append(out, s.over(id, "was lifted by "+s.NameOf(e.Actor)+", who restored an earlier state")...)
+				out = append(out, s.over(id, "was lifted by "+s.doneBy(e)+", who restored an earlier state")...)
 			}
 			return out
 		}},
@@ -115,7 +115,7 @@ var keyEvents = []declared{
 	Event[entry.RevokedBody]{Type: entry.TypeRevoked, Fold: foldRevoked,
 		Text: func(b entry.RevokedBody) string { return "key " + b.ID + " revoked" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.RevokedBody) []Alert {
-			return s.revoked(e, "the key "+b.ID, b.Reason)
+			return s.revoked(e, "the key "+b.ID)
 		}},
 	Event[entry.ReinstatedBody]{Type: entry.TypeReinstated, Fold: foldReinstated,
 		Text: func(b entry.ReinstatedBody) string { return "key " + b.ID + " counts again" + because(b.Reason) }},
@@ -196,8 +196,8 @@ func (s *State) over(id, how string) (out []Alert) {
 }
 
 // revoked returns the alert about a revocation.
-func (s *State) revoked(e ledger.Entry, what, reason string) []Alert {
-	return []Alert{{Event: AlertRevoked, Text: s.NameOf(e.Actor) + " revoked " + what + because(reason)}}
+func (s *State) revoked(e ledger.Entry, what string) []Alert {
+	return []Alert{{Event: AlertRevoked, Text: s.NameOf(e.Actor) + " revoked " + what}}
 }
 
 // alertRatified alerts if the operator who ratifies had created the account of the

@@ -58,7 +58,7 @@ type Subject struct {
 // Alert is what recipients of alerts learn about an entry.
 type Alert struct {
 	Event      string // one of AlertEvents
-	Text       string
+	Text       string // it may leave the company: no customers, titles, reasons or texts of errors
 	Over       bool   // it ends the earlier alert with the same Event and Key
 	Correction string // id, if it is about one
 	Key        string // identifies the problem until it is over; default: Correction, or else the entry
@@ -204,9 +204,8 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 		return incident.Told{Text: e.Type}
 	}
 	told := d.tell(s, e)
-	all := s.Authority.carried // the actor of their entries is the last approver
-	if i := sort.Search(len(all), func(i int) bool { return all[i].until >= e.Seq }); i < len(all) && all[i].from <= e.Seq {
-		told.Text += " (asked for by " + all[i].act.By + " in " + all[i].act.ID + ")"
+	if p := s.carriedOut(e); p != nil {
+		told.Text += " (asked for by " + p.By + " in " + p.ID + ")"
 	}
 	told.Text = operatorID.ReplaceAllStringFunc(told.Text, func(id string) string {
 		name := s.NameOf(id)
@@ -216,6 +215,23 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 		return name
 	})
 	return told
+}
+
+// carriedOut returns the approved request that an entry carries out, or nil. The actor of such an entry is the last approver.
+func (s *State) carriedOut(e ledger.Entry) *PendingAct {
+	all := s.Authority.carried
+	if i := sort.Search(len(all), func(i int) bool { return all[i].until >= e.Seq }); i < len(all) && all[i].from <= e.Seq {
+		return all[i].act
+	}
+	return nil
+}
+
+// doneBy names the operator who gave the command of an entry.
+func (s *State) doneBy(e ledger.Entry) string {
+	if p := s.carriedOut(e); p != nil {
+		return s.NameOf(p.By) + " (approved in " + p.ID + ")"
+	}
+	return s.NameOf(e.Actor)
 }
 
 var operatorID = regexp.MustCompile(`\bop-[0-9]+\b`)

@@ -16,7 +16,9 @@ var restorationEvents = func() (out []declared) {
 				if !b.Alarms() && !b.Settles {
 					return nil
 				}
-				return []Alert{{Event: AlertRestoration, Text: b.Says(), Key: b.ID, Over: b.Settles, Alarm: b.Alarms()}}
+				bare := *b
+				bare.Reason, bare.Whom = "", "its callers"
+				return []Alert{{Event: AlertRestoration, Text: bare.Says(), Detail: b.Reason, Key: b.ID, Over: b.Settles, Alarm: b.Alarms()}}
 			}})
 	}
 	return out

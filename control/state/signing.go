@@ -17,7 +17,7 @@ var signingEvents = []declared{
 	Event[entry.DistrustedBody]{Type: entry.TypeKeyRevoked, Fold: into(signingKeys, (*signing.Keys).Revoke),
 		Text: func(b entry.DistrustedBody) string { return "signing key " + b.Key + " revoked" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.DistrustedBody) []Alert {
-			return s.revoked(e, "the signing key "+b.Key, b.Reason)
+			return s.revoked(e, "the signing key "+b.Key)
 		}},
 	Event[ledger.RekeyedBody]{Type: entry.TypeRekeyed, Fold: into(signingKeys, (*signing.Keys).Rekey), Text: func(ledger.RekeyedBody) string { return "the ledger's checkpoints are now signed by another key" }},
 }

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"strings"
+
 	"andon/ledger"
 	"andon/probe/verdict"
 )
@@ -10,7 +12,7 @@ var verdictEvents = []declared{
 		About: func(b verdict.Change) Subject { return Subject{Corrections: b.Corrections()} },
 		Alert: func(_ *State, _ ledger.Entry, b verdict.Change) []Alert {
 			if failed := verdict.Failed(b.State); failed || verdict.Failed(b.Was) {
-				return []Alert{{Event: AlertProbe, Text: b.Text(), Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
+				return []Alert{{Event: AlertProbe, Text: strings.TrimSuffix(b.Text(), ": "+b.Why), Detail: b.Why, Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
 			}
 			return nil
 		}},

@@ -8,7 +8,6 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/triage"
-	"andon/trigger"
 )
 
 // Alerts about what waits for operators. They leave the company, so they have no titles and no
@@ -16,57 +15,13 @@ import (
 
 // alertIncident alerts about severe incidents and new triage cases, and ends these alerts.
 func alertIncident(s *State, e ledger.Entry, b incident.Event) []Alert {
-	out := caseAlerts(s, e, b)
-	if x, ok := b.(*incident.Opened); ok {
-		for _, id := range x.Cases {
-			if !triage.NeverAlerts(s.Book(), s.Book().Case(id)) {
-				out = append(out, Alert{Event: AlertCase, Key: id, Text: id + " became part of " + x.Incident, Over: true})
-			}
-		}
-	}
+	out := alertsOf(s.Triage().CaseMessages(s.Book(), metaOf(e), b, s.NameOf(e.Actor)))
 	for _, id := range b.Names().Incidents {
 		if in := s.Book().Incident(id); in != nil && in.Kind != incident.Exercise {
 			out = append(out, incidentAlerts(s, e, in)...)
 		}
 	}
 	return out
-}
-
-// caseAlerts is the part of alertIncident for the triage case that an entry is about.
-func caseAlerts(s *State, e ledger.Entry, b incident.Event) []Alert {
-	id, said, opensSevere := b.Names().Case, incident.Severity(""), false
-	switch x := b.(type) {
-	case *incident.SignalReceived:
-		// A trigger's case becomes an incident at once, which has its own alert if it is severe.
-		id, said, opensSevere = x.Case, x.Severity, x.SignalSpec.Type == trigger.SignalFired && !incident.Sev2.Worse(x.Severity)
-	case *incident.SignalRepeated:
-		id, said = s.Book().Signal(x.Signal).Case, x.Severity
-	}
-	k := s.Book().Case(id)
-	if k == nil || k.Exercise || s.Triage().Muted(e.Seq) {
-		return nil
-	}
-	switch e.Type {
-	case "triage.assessed", "triage.closed", "triage.joined":
-		if triage.NeverAlerts(s.Book(), k) {
-			return nil
-		}
-		return []Alert{{Event: AlertCase, Key: k.ID, Text: k.ID + " was looked at by " + s.NameOf(e.Actor), Over: true}}
-	case "signal.received", "signal.repeated", "triage.opened", "triage.reopened":
-		switch in, worse := s.Book().Root(k.Incident), slices.Contains(k.Worse, e.Seq); {
-		case worse && in != nil && said.Worse(in.Severity):
-			return []Alert{{Event: AlertIncident, Key: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has a report of " + string(said) + " and has to be looked at"}}
-		case worse && in == nil && !opensSevere:
-			return []Alert{{Event: AlertCase, Key: k.ID, Text: "triage case " + k.ID + " has a worse report and has to be looked at, " + string(said)}}
-		case !worse && !opensSevere && (k.Entries[0] == e.Seq || e.Type == "triage.reopened"):
-			text := "triage case " + k.ID + " has to be looked at"
-			if k.Severity != "" {
-				text += ", " + string(k.Severity) + " by its report"
-			}
-			return []Alert{{Event: AlertCase, Key: k.ID, Text: triage.WithCause(s.Book(), k.ID, text)}}
-		}
-	}
-	return nil
 }
 
 // incidentAlerts is the part of alertIncident for one incident that an entry names.
