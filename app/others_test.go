@@ -29,6 +29,7 @@ func TestNobodyHasRatifiedWhatNeedsNoRatification(t *testing.T) {
 	})
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	v.opens("/corrections/c-1").reads("ratification not needed", "share of traffic").misses("ratified")
+	v.opens("/ledger").reads("ratification of c-1 is not needed")
 	in.says(in.printed("corrections", "show", "c-1"), "not needed", "share of traffic")
 }
 

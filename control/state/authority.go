@@ -11,7 +11,6 @@ import (
 	"andon/incident"
 	"andon/ledger"
 	"andon/order"
-	"andon/words"
 )
 
 type authorityState struct {
@@ -25,9 +24,7 @@ type authorityState struct {
 }
 
 var authorityEvents = []declared{
-	Event[entry.RuledBody]{Type: entry.TypeRuled, Fold: foldRuled, Text: func(b entry.RuledBody) string {
-		return b.ID + " needs " + words.Plural(int64(b.Ratification.Approvals), "ratification") + ", by the rules: " + strings.Join(b.Ratification.Rules, ", ")
-	}},
+	Event[entry.RuledBody]{Type: entry.TypeRuled, Fold: foldRuled, Text: entry.RuledBody.Text},
 	Event[entry.OverdueBody]{Type: entry.TypeOverdue, Fold: foldOverdue, Text: entry.OverdueBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.OverdueBody) []Alert {
 			return []Alert{{Event: AlertOverdue, Text: b.Text(), Correction: b.ID, Alarm: true}}
