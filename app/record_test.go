@@ -118,3 +118,21 @@ func TestFilesThatProveNothingAreNotSound(t *testing.T) {
 		t.Errorf("a proof: %d: %s", code, out)
 	}
 }
+
+func TestAnExportLeadsFromRunsAndRestorationsToTheirCorrections(t *testing.T) {
+	in := install(t)
+	in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+	in.command(in.a.OperatorToken, http.MethodPost, "/playbooks/misused-account/stop-gap", `{"vars":{"key":"k-1"},"reason":"first report"}`, nil) // r-1, c-1
+	in.printed("stop", "sim-large", "--fallback", "none", "--reason", "unrelated")                                                                // c-2, and c-3 for globex
+	in.command(in.a.OperatorToken, http.MethodPost, "/restorations", `{"corrections":["c-1"],"reason":"cleared"}`, nil)
+	whole := in.fetch("/ledger/export")
+	for id, want := range map[string][]string{
+		"r-1": {"c-1 in force"}, "c-1": {"first report"}, "rs-1": {"c-1 in force", "cleared"}, "c-2": {"c-3 in force"}, "c-3": {"c-2 in force", "fallback none"},
+	} {
+		_, out := in.readExport(t, whole, "--about", id)
+		in.says(out, want...)
+		if strings.Contains(out, "unrelated") && strings.Contains(out, "first report") {
+			t.Errorf("--about %s has both histories: %s", id, out)
+		}
+	}
+}

@@ -13,7 +13,7 @@ import (
 // opening are the types of entries that say why there is an incident.
 var opening = []string{"incident.opened", "trigger.fired"}
 
-// About returns the entries about a decision, correction, approval, run, incident, case or signal,
+// About returns the entries about a decision, correction, approval, run, restoration, incident, case or signal,
 // with those that explain them, the oldest first: the decisions and runs behind corrections, the
 // corrections that decisions applied, their approvals and lists, the opening of the incident, and
 // the signals of its cases; of an appeal, what was done for its caller; of a key, the corrections
@@ -46,7 +46,7 @@ func (h *History) About(id string) []api.LogEntry {
 				incidents[in] = true
 			}
 		}
-		for _, x := range distinct(more) {
+		for _, x := range distinct(more, h.together(id, ids)) {
 			if h.state.Book().Incident(x) == nil { // else its whole timeline would follow
 				ids[x] = true
 			}
@@ -59,6 +59,27 @@ func (h *History) About(id string) []api.LogEntry {
 	return h.entries(func(l *line) bool {
 		return concerns(l) || remedy(l) || slices.Contains(opening, l.Type) && slices.ContainsFunc(l.Incidents, func(in string) bool { return incidents[in] })
 	})
+}
+
+// together returns what the entries of corrections do not name: the runs that applied those among ids,
+// the stops of dependent systems that came with them, and the corrections of the run or restoration id.
+func (h *History) together(id string, ids map[string]bool) (out []string) {
+	for _, r := range h.state.Playbook.Runs {
+		if applied := r.Corrections(); r.ID == id {
+			out = append(out, applied...)
+		} else if slices.ContainsFunc(applied, func(c string) bool { return ids[c] }) {
+			out = append(out, r.ID)
+		}
+	}
+	if r := h.state.Restorations.Get(id); r != nil {
+		out = append(out, r.Corrections...)
+	}
+	for x := range ids {
+		if r := h.state.Corrections[x]; r != nil {
+			out = append(append(out, r.With), r.Held...)
+		}
+	}
+	return out
 }
 
 // around adds what a review, case or signal leads to, and returns further entries that explain it.

@@ -93,7 +93,7 @@ func (c *command) printHistory(entries []api.LogEntry, h *history.History) error
 	if h.Extract {
 		c.Printf("note: only the whole ledger has the names of operators, and shows whether an entry was left out\n")
 	} else {
-		c.Printf("note: %s\n", endsAt(h.Last))
+		c.Printf("note: %s\n", endsAt(h.Last, false))
 	}
 	return nil
 }

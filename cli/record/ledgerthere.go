@@ -104,8 +104,8 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 	o.Each = func(e ledger.Entry) error { last = e.At; return nil }
 	report, err := ledger.VerifyExport(ctx, in, v, o)
 	done()
-	if err == nil && a.export != "" && o.Trusted == nil {
-		report.Notes = append(report.Notes, endsAt(last))
+	if err == nil && a.export != "" {
+		report.Notes = append(report.Notes, endsAt(last, o.Trusted != nil))
 	}
 	var bad *ledger.Fault
 	if err != nil && !errors.As(err, &bad) {
@@ -119,9 +119,12 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 }
 
 // endsAt says what an export whose last entry is of that time does not prove.
-func endsAt(last time.Time) string {
-	return "nothing is missing up to the last entry, of " + last.UTC().Format(time.RFC3339) + ". The ledger may have later ones: " +
-		"only a recent checkpoint from another source shows that (andon ledger verify --checkpoint)"
+func endsAt(last time.Time, withCheckpoint bool) string {
+	text := "nothing is missing up to the last entry, of " + last.UTC().Format(time.RFC3339) + ". The ledger may have later ones: "
+	if withCheckpoint {
+		return text + "the checkpoint rules that out only until the time when it was taken"
+	}
+	return text + "only a recent checkpoint from another source shows that (andon ledger verify --checkpoint)"
 }
 
 // converted says what shows that a file was saved again as text; "" if nothing does.

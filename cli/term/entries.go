@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"strings"
 
 	"andon/correction"
 )
@@ -49,7 +50,7 @@ func (f *userFinder) Write(p []byte) (int, error) {
 func namesUser(line []byte) bool {
 	for _, member := range userMember.FindAllSubmatch(line, -1) {
 		for _, value := range jsonString.FindAllSubmatch(member[1], -1) {
-			if user := string(value[1]); user != "" && !correction.IsPseudonym(user) {
+			if user := string(value[1]); user != "" && !correction.IsPseudonym(user) && !strings.HasSuffix(user, "__:value") { // the last is a variable of a playbook
 				return true
 			}
 		}

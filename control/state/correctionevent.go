@@ -152,7 +152,11 @@ func tellCreated(_ *State, b entry.CreatedBody) incident.Told {
 	if c.Mode == correction.Shadow {
 		how, c.Mode = " in shadow", "" // mentioned only once
 	}
-	text := c.ID + how + until(c.ExpiresAt) + ": " + CorrectionFully(&c) + ": " + c.Reason
+	what := CorrectionFully(&c)
+	if c.Fallback != "" {
+		what += ", fallback " + c.Fallback
+	}
+	text := c.ID + how + until(c.ExpiresAt) + ": " + what + ": " + c.Reason
 	if c.Ticket != "" {
 		text += " (" + c.Ticket + ")"
 	}
