@@ -110,6 +110,31 @@ func TestARefusalNamesTheModelAskedFor(t *testing.T) {
 	}
 }
 
+// A caller whose other calls the fallback serves is not told that the model is withdrawn.
+func TestARefusalAtTheFallbackNamesTheFilterOrLimit(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	stop := p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test"}`)
+	for _, tc := range []struct {
+		does   string
+		status int
+	}{
+		{`"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["maple"],"action":"cut"}},"scope":{"models":["sim-large"]}`, 403},
+		{`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["maple"],"action":"cut"}},"scope":{"models":["sim-large"]}`, 403},
+		{`"kind":"rate","params":{"metric":"requests","limit":1,"window":"1h"},"scope":{"models":["sim-small"]}`, 429},
+	} {
+		id := p.apply(1, `{"reason":"test",`+tc.does+`}`)
+		if a := send(t, g, "/v1/chat/completions", chat("sim-large", "sim: text=oak")); a.status != 200 {
+			t.Fatalf("%s: %d %s", tc.does, a.status, a.body)
+		}
+		a := send(t, g, "/v1/chat/completions", chat("sim-large", "sim: text=maple"))
+		if a.status != tc.status || !strings.Contains(a.body, `"correction_id":"`+id+`"`) || a.header.Get("Andon-Corrections") != id+", "+stop {
+			t.Errorf("%s: %d, corrections %q: %s", tc.does, a.status, a.header.Get("Andon-Corrections"), a.body)
+		}
+		p.lift(1, id)
+	}
+}
+
 // `andon explain` names the model that the caller asked for, the corrections that refused it,
 // and those that have changed the call since.
 func TestAFallbackIsExplained(t *testing.T) {

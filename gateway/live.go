@@ -98,6 +98,11 @@ func (r *reason) and(instead *reason) *reason {
 	return &all
 }
 
+// onlyThisCall reports whether a filter or a limit refuses, so that other calls to the model are served.
+func (r *reason) onlyThisCall() bool {
+	return len(r.refused) > 0 && (r.refused[0].Filter() != nil || r.refused[0].Correction.Kind == correction.Rate)
+}
+
 // An ender writes the last bytes of an answer without blocking. more means that further bytes
 // have to follow.
 type ender interface {

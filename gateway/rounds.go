@@ -184,11 +184,16 @@ func (r *rounds) fallBack(next *model, why *reason) bool {
 	return true
 }
 
-// refuse tells the caller why the model that it asked for does not serve it.
+// refuse tells the caller why the model that it asked for does not serve it, or which filter or limit
+// keeps a working fallback from it.
 func (r *rounds) refuse(why *reason) {
 	x, c := r.x, r.c
 	if x.place.refused != nil {
-		why = x.place.refused.and(why)
+		if why.onlyThisCall() {
+			why = why.and(x.place.refused)
+		} else {
+			why = x.place.refused.and(why)
+		}
 		c.model = r.asked
 		r.asked.describe(&c.req)
 	}
