@@ -34,6 +34,7 @@ const (
 	unboundedAsks = 1024 // output tokens reserved for a call that sets no maximum
 	longestQueue  = 30 * time.Second
 	longestShare  = 400 * time.Millisecond
+	longestDue    = time.Second // a step of a window of a minute, the longest that clients wait for
 	firstLook     = 5 * time.Millisecond
 	nextLook      = 100 * time.Millisecond // for what running calls have reserved
 )
@@ -51,7 +52,8 @@ const counting = "\x00counting tokens"
 //
 // If several gateways share a limit and this one has used its part of the current round, a
 // call that would fit waits for the next round: some milliseconds, and at most longestShare,
-// whatever happens on the bus.
+// whatever happens on the bus. A caller that returns when it was told to also waits, if its
+// count expires a little later.
 func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	if why, fallback := x.agents().enter(c, rl); why != nil {
 		return why, fallback
@@ -61,7 +63,7 @@ func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		return nil, ""
 	}
 	var share int64
-	last := false
+	last, waited := false, false
 	for {
 		mono := x.g.clock.Mono()
 		rule, no := x.reserve(c, mono, last)
@@ -77,6 +79,8 @@ func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 				share = mono + int64(longestShare)
 			}
 			last = mono+int64(wait) >= share
+		case no.Due && wait <= longestDue && !waited:
+			waited = true
 		case !queues:
 			return x.limited(c, rl, rule, no)
 		default:

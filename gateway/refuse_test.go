@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -223,6 +224,26 @@ func TestAShortLimitIsWaitedFor(t *testing.T) {
 	if n, err := strconv.Atoi(a.header.Get("Retry-After")); a.status != 429 || err != nil || n < 20 || n > 60 || a.header.Get("X-Should-Retry") != "true" {
 		t.Errorf("%d %v %s", a.status, a.header, a.body)
 	}
+}
+
+func TestACallerThatWaitsAsToldIsServed(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"2s","per":"user"},"scope":{"models":["sim-large"]},"reason":"test"}`)
+	var callers sync.WaitGroup
+	for i := range 8 {
+		time.Sleep(7 * time.Millisecond) // at different moments of a step
+		callers.Go(func() {
+			body := `{"model":"sim-large","user":"u-` + strconv.Itoa(i) + `","messages":[{"role":"user","content":"x"}]}`
+			send(t, g, "/v1/chat/completions", body)
+			n, _ := strconv.Atoi(send(t, g, "/v1/chat/completions", body).header.Get("Retry-After"))
+			time.Sleep(time.Duration(n) * time.Second)
+			if a := send(t, g, "/v1/chat/completions", body); n > 0 && a.status != 200 {
+				t.Errorf("after %d s: %d %s", n, a.status, a.body)
+			}
+		})
+	}
+	callers.Wait()
 }
 
 // A completely blocked caller is told that first, whatever else is wrong with the request. A

@@ -173,6 +173,7 @@ type bucket struct {
 	held     int           // number of estimates that are not settled yet
 	reserved int64         // the sum of these estimates
 	last     int64         // the last reservation
+	promised int64         // when a caller was told to return, which is before its step ends; 0: never
 	gone     bool          // deleted from the maps: get another one
 	set      *set          // distinct values; nil: none are counted
 	kept     *kept         // nil: it was not restored from an earlier process

@@ -217,4 +217,9 @@ func TestNobodyIsToldToWaitForLongerThanTheWindow(t *testing.T) {
 	if s, _ := l.Look(k, spec, now, 1); s.Reset != time.Minute {
 		t.Errorf("all is free after %v", s.Reset)
 	}
+	for after, due := range map[time.Duration]bool{time.Minute - 1: false, time.Minute: true} {
+		if _, no, _ := l.Take(k, spec, now+int64(after), Ask{N: 1}); no.Due != due || no.Wait > time.Second {
+			t.Errorf("after %v: %+v", after, no)
+		}
+	}
 }

@@ -8,6 +8,7 @@ type Denial struct {
 	Share bool          // enough is left, but other gateways may take it first: try again after Wait
 	Most  time.Duration // the window, since counts can expire up to 1/63 of it late; 0: none
 	Held  bool          // the call would fit without reservations of running calls, which they might not use
+	Due   bool          // an earlier call was told that it would fit by now; Wait is the rest of a step
 }
 
 // RetryAfter is the waiting time that callers are told: at most the window.
@@ -21,7 +22,7 @@ func (d Denial) RetryAfter() time.Duration {
 // And combines the denials of two buckets: when both would admit the call.
 func (d Denial) And(other Denial) Denial {
 	if other.Wait > d.Wait {
-		d.Wait, d.Most, d.Held = other.Wait, other.Most, other.Held
+		d.Wait, d.Most, d.Held, d.Due = other.Wait, other.Most, other.Held, other.Due
 	}
 	return d
 }
@@ -43,7 +44,11 @@ func (b *bucket) waitLocked(now, n int64) Denial {
 	if wait > retrySoon && need <= b.reservedLocked() {
 		return Denial{Wait: retrySoon, Held: true}
 	}
-	return Denial{Wait: wait, Most: b.spec.Window}
+	if wait > b.spec.Window && now >= b.promised {
+		b.promised = now + int64(b.spec.Window)
+	}
+	due := b.promised != 0 && now >= b.promised && now+int64(wait) <= b.promised+b.width()+steps // the width is rounded up
+	return Denial{Wait: wait, Most: b.spec.Window, Due: due}
 }
 
 // reservedLocked returns what running calls have reserved, here and on other gateways.
