@@ -110,6 +110,19 @@ func TestARefusalNamesTheModelAskedFor(t *testing.T) {
 	}
 }
 
+// A second stop is the usual way to end the fallback that the first has left.
+func TestARefusalNamesTheStopThatPermitsNoFallback(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	const stop = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test",`
+	p.apply(1, stop+`"public_reason":"a smaller model answers"}`)
+	second := p.apply(1, stop+`"public_reason":"nothing answers","fallback":"none"}`)
+	a := send(t, g, "/v1/chat/completions", chat("sim-large", "hello"))
+	if a.status != 503 || !strings.Contains(a.body, `"correction_id":"`+second+`"`) || strings.Contains(a.body, "smaller model") {
+		t.Errorf("%d %s", a.status, a.body)
+	}
+}
+
 // A caller whose other calls the fallback serves is not told that the model is withdrawn.
 func TestARefusalAtTheFallbackNamesTheFilterOrLimit(t *testing.T) {
 	p := newPlane(t)

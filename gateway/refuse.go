@@ -115,7 +115,8 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		}
 		return p
 	}
-	top := why.refused[0].Correction
+	named := why.named(c)
+	top := named.Correction
 	now := time.Now()
 	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), title(top)
 	p.Status = top.Status()
@@ -157,7 +158,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.Detail = detail(top)
 	}
 	switch {
-	case why.refused[0].IsCap():
+	case named.IsCap():
 		p.Detail += " It applies while a restriction is being lifted in stages, and may end sooner."
 	case len(top.Returned) > 0:
 		p.Detail += " This restriction is being lifted in stages, which do not include this call yet."
@@ -165,6 +166,22 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.EndsAt = top.ExpiresAt
 	}
 	return p
+}
+
+// named returns the rule that a refusal describes: the most severe, unless that alone would let a
+// fallback answer, and another with the same status does not.
+func (r *reason) named(c *call) *correction.Rule {
+	first := r.refused[0]
+	if len(r.refused) == 1 || r.alone || r.detail != "" || r.clamp != "" || c.model == nil {
+		return first
+	}
+	for i, rule := range r.refused {
+		one := correction.Verdict{Refused: r.refused[i : i+1]}
+		if rule.Correction.Status() == first.Correction.Status() && one.Fallback(c.model.Fallback) == "" {
+			return rule
+		}
+	}
+	return first
 }
 
 var titles = map[correction.Kind]string{
