@@ -165,6 +165,17 @@ type Review struct {
 type ReviewList struct {
 	GoodFaith string   `json:"good_faith"`
 	Reviews   []Review `json:"reviews"`
+
+	Lost      string          `json:"lost,omitempty"`      // after a restore from a backup, in words: what this list lacks
+	Recovered []RecoveredStop `json:"recovered,omitempty"` // hard stops that have no review, newest first, whatever state was asked for
+}
+
+// RecoveredStop is a hard stop that was recovered from a gateway after a restore. Its review was
+// lost, and gateways do not know who gave it.
+type RecoveredStop struct {
+	Correction string    `json:"correction"` // c-7; it may have ended since
+	Says       string    `json:"says"`
+	At         time.Time `json:"at"` // when it was recovered
 }
 
 // Conclusion is the result of a review.

@@ -21,6 +21,8 @@ type Recovered struct {
 
 	Beside string `json:"beside,omitempty"` // id of the backup's form of this correction, which is in force, too, until it is lifted
 
+	Approval string `json:"approval,omitempty"` // id of an open request that ends or changes it already; while that is open, it cannot be dropped
+
 	StartsAt time.Time `json:"starts_at,omitzero"` // when the correction begins, if it has not begun yet
 
 	Name string        `json:"-"` // name of the list or application

@@ -94,9 +94,12 @@ func notReloaded(runs string, err error) error {
 }
 
 func (c *command) printReloaded(runs string, r running.Reloaded) {
-	if len(r.Changed) == 0 {
+	switch {
+	case len(r.Changed)+len(r.Restart) == 0:
 		c.Printf("%s: no setting has changed; certificates and authorities were read again\n", runs)
-	} else {
+	case len(r.Changed) == 0:
+		c.Printf("%s: no change is in effect yet; certificates and authorities were read again\n", runs)
+	default:
 		c.Printf("%s: in effect for new calls: %s\n", runs, strings.Join(r.Changed, ", "))
 	}
 	if len(r.Restart) > 0 {

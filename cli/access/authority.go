@@ -145,11 +145,7 @@ func (c *command) reviewsCmd() *cobra.Command {
 		Use: "pulls", Aliases: []string{"reviews"}, Short: "List hard stops and uses of break-glass, with their reviews", Args: term.NoneBelow,
 		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon extend.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			type answer struct {
-				GoodFaith string       `json:"good_faith"`
-				Reviews   []api.Review `json:"reviews"`
-			}
-			return term.Show(c.Command, cmd, "/reviews", func(got *answer) error {
+			return term.Show(c.Command, cmd, "/reviews", func(got *api.ReviewList) error {
 				rows := [][]string{{"ID", "WHEN", "BY", "WHAT", "REASON", "JUSTIFIED?"}}
 				for _, v := range got.Reviews {
 					state := "due " + term.Until(v.Due, c.Now())
@@ -165,10 +161,16 @@ func (c *command) reviewsCmd() *cobra.Command {
 					}
 					rows = append(rows, []string{v.ID, term.Until(v.At, c.Now()), c.Person(v.By), c.Cut(what, 44), c.Cut(v.Reason, 30), state})
 				}
-				if len(rows) == 1 {
-					c.Printf("no hard stop and no break-glass was used\n")
-				} else {
+				if len(rows) > 1 {
 					term.Table(c.Stdout, rows)
+				} else if got.Lost == "" {
+					c.Printf("no hard stop and no break-glass was used\n")
+				}
+				for _, r := range got.Recovered {
+					c.Printf("%s is a hard stop without a review, recovered from a gateway %s: %s\n", r.Correction, term.Until(r.At, c.Now()), r.Says)
+				}
+				if got.Lost != "" {
+					c.Printf("%s\n", got.Lost)
 				}
 				c.Printf("%s\n", got.GoodFaith)
 				return nil

@@ -50,6 +50,8 @@ func readBackupHead(file string) (m backupInfo, err error) {
 	switch {
 	case n == 0:
 		return m, term.Incomplete(file, "it is empty", "copy it again from its source, or take another backup")
+	case bytes.HasPrefix(begins, []byte("\x1f\x8b")):
+		return m, fmt.Errorf("%s is compressed with gzip, and a backup is a plain tar file: unpack it first, with gunzip", file)
 	case errors.Is(err, errCutShort), term.EndsEarly(err) && bytes.Contains(begins[:n], []byte(backupHead)):
 		return m, term.Incomplete(file, "it is cut off", "copy it again from its source, or take another backup")
 	case term.EndsEarly(err), errors.Is(err, tar.ErrHeader):

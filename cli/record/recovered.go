@@ -152,7 +152,7 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 	for _, next := range nextSteps {
 		args := []string{next.verb}
 		for _, r := range l.Recovered {
-			if next.fits(r) {
+			if next.fits(r) && (next.verb != "drop" || r.Approval == "") {
 				args = append(args, r.ID)
 			}
 		}
@@ -161,6 +161,9 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		}
 	}
 	for _, r := range l.Recovered {
+		if r.Approval != "" {
+			c.Printf("a request to end %s waits for approval: andon approvals show %s\n", r.ID, r.Approval)
+		}
 		c.printBeside(r)
 	}
 	for _, u := range l.Undone {

@@ -57,6 +57,8 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 				}
 			}
 			switch {
+			case len(args) == 1 && (strings.Contains(args[0], ".tar") || strings.HasSuffix(args[0], ".tgz")):
+				return term.Usagef(term.QuoteAll([]string{"restore-backup", args[0]}), "andon restore gives access back and takes ids; %s looks like a backup", args[0])
 			case len(args) > 0 && given > 0:
 				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "ids give access back in stages; --before, --revision and --at return to an earlier state. Give one of the two")
 			case len(args) > 0:

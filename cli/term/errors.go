@@ -134,6 +134,9 @@ var quoted = regexp.MustCompile(`"([^"]+)"`)
 // meantOf returns the allowed value that was probably meant by the one that a problem quotes; "" if
 // none is alike, or the problem names it.
 func meantOf(p *Problem) string {
+	if p.Code == "not_recovered" { // a similar id is another restriction, which may need the opposite command
+		return "andon adopt, without an id, lists what is left"
+	}
 	value := quoted.FindStringSubmatch(p.Detail)
 	if value == nil {
 		return ""
@@ -192,6 +195,8 @@ func (c *Command) Report(err error) {
 			what := "allowed"
 			if p.Code == "run_state" { // Allowed lists the open steps and criteria of the run
 				what = "open"
+			} else if p.Code == "not_recovered" {
+				what = "left to review"
 			}
 			fmt.Fprintf(&said, "  %s: %s\n", what, WrapWords(p.Allowed))
 		}

@@ -1,10 +1,12 @@
 package approvals
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -44,8 +46,27 @@ func (c *Service) getReviews(cl *core.Call) error {
 			break
 		}
 	}
+	if at := c.State.Restored.Reserved; !at.IsZero() {
+		out.Lost = "the ledger was restored from a backup or a copy (noticed on " + at.Format(time.DateOnly) + "): reviews, findings and uses of break-glass between that and the restore are lost, and so are hard stops that no gateway held any more"
+		out.Recovered = recoveredStops(c.State)
+	}
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, out)
+}
+
+// recoveredStops returns the hard stops that the ledger knows only from gateways, newest first.
+// They get no review: their author is unknown, and could conclude it.
+func recoveredStops(s *state.State) (out []api.RecoveredStop) {
+	for key := range s.Restored.AsOf {
+		id, ok := strings.CutPrefix(key, state.RecoveredCorrection+" ")
+		if r := s.Corrections[id]; ok && r != nil && r.History[0].Action == "recovered" && state.HardStop(&r.Correction) {
+			out = append(out, api.RecoveredStop{Correction: id, Says: state.CorrectionWords(&r.Correction), At: r.Created()})
+		}
+	}
+	slices.SortFunc(out, func(a, b api.RecoveredStop) int {
+		return cmp.Or(b.At.Compare(a.At), len(b.Correction)-len(a.Correction), strings.Compare(b.Correction, a.Correction))
+	})
+	return out[:min(len(out), maxShown)]
 }
 
 // maxShown is how many requests or reviews an answer has, newest first.

@@ -169,6 +169,10 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if r.Ended {
 			t.Says = r.ID + " had ended after the backup, as gateway " + r.Gateway + " knows, and " + now + " again: " + r.Says
 		}
+		if r.Approval != "" {
+			t.Says += "; a request to end it waits for approval as " + r.Approval
+			t.Or, t.OrRoute = "andon approvals show "+r.Approval, "GET /api/v1/approvals/"+r.Approval
+		}
 		out = append(out, t)
 		if r.Beside != "" {
 			says, do := words.Beside(r.ID, r.Beside)

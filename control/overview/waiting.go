@@ -266,6 +266,9 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 			t.Says, t.Late = p.Name+" is in trouble: "+p.Error, true
 			if p.Error == p.SplitView {
 				t.Do, t.Route = "andon ledger witnesses", "GET /api/v1/ledger/witnesses"
+				if restored {
+					t.Says = p.Name + " has an alarm that the restore from a backup can explain, if it had cosigned later entries: " + p.Error
+				}
 			}
 		case p.State == "refused":
 			t.Says, t.Late = p.Name+" does not follow orders", true

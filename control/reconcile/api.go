@@ -25,7 +25,7 @@ func (c *Service) getRecovered(cl *core.Call) error {
 	v := api.RecoveredList{Recovered: []*api.Recovered{}, Kept: []api.KeptAtGateway{}}
 	for _, i := range c.State.Unseen() {
 		item := *i
-		item.Beside = beside(c.State, i)
+		item.Beside, item.Approval = beside(c.State, i), askedToDrop(c.State, i)
 		item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
 		if i.Kind == state.RecoveredCorrection {                                                                                                     // as it is now: its share may have changed
 			cor := &c.State.Corrections[i.ID].Correction
@@ -54,6 +54,17 @@ func (c *Service) getRecovered(cl *core.Call) error {
 	c.RUnlock()
 	slices.SortFunc(v.Kept, func(a, b api.KeptAtGateway) int { return strings.Compare(a.Gateway, b.Gateway) })
 	return cl.Reply(http.StatusOK, v)
+}
+
+// askedToDrop returns the id of the open request for approval with which a drop would conflict.
+func askedToDrop(s *state.State, i *api.Recovered) string {
+	do := map[string]string{state.RecoveredCorrection: "lift", state.RecoveredRevocation: "reinstate", state.RecoveredList: "list"}[i.Kind]
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		if p := s.Authority.Acts[id]; p.Do == do && p.Concerns(i.ID) {
+			return id
+		}
+	}
+	return ""
 }
 
 // beside returns the id of the backup's form of a recovered correction, if that is in force.
