@@ -1,6 +1,8 @@
 package api
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"andon/correction"
@@ -45,6 +47,31 @@ type Preview struct {
 	Others     bool                `json:"-"` // it is in force, and Already counts what other corrections refuse now
 	Unrecorded bool                `json:"-"` // a gateway records nothing, so it is unknown what it served
 	Tools      []order.ToolOffered `json:"-"` // tools that the correction names; nil if a gateway does not report them
+}
+
+// Partial reports whether the counts of recorded requests and their callers are only lower bounds:
+// the records cannot show all that the correction reaches, or a gateway's records are missing.
+func (p *Preview) Partial() bool {
+	unrecorded := func(text string) bool { // gateways of every release say these only in words
+		return strings.HasPrefix(text, "past requests of these sessions") || strings.HasPrefix(text, "past traffic")
+	}
+	return p.Undecided != nil && *p.Undecided > 0 || p.Coverage.Answered < p.Coverage.Points || slices.ContainsFunc(p.Unknown, unrecorded)
+}
+
+// Known reports whether n, a count of recorded requests or their callers, may be shown. A lower bound
+// of 0 may not: it would be read as "nobody".
+func (p *Preview) Known(n *int64) bool { return n != nil && (*n > 0 || !p.Partial()) }
+
+// Qualify returns text, which states the count n, as far as it is true: as it is, as a lower bound,
+// or "not known".
+func (p *Preview) Qualify(n *int64, text string) string {
+	switch {
+	case !p.Known(n):
+		return "not known"
+	case p.Partial():
+		return "at least " + text
+	}
+	return text
 }
 
 // Coverage says what the figures of a preview are based on.

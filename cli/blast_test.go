@@ -23,8 +23,8 @@ func TestPreviewAppliesNothing(t *testing.T) {
 	r.want(t, 0, "nothing is applied", "coverage\n  recorded traffic and running requests, reported by 2 of 2 connected gateways",
 		"1,204,331 requests recorded since 2026-11-19 12:00 UTC (24 h 0 min), until 30 s ago",
 		"for 63.0 % of traffic the value of countries is unknown: not reached",
-		"  requests         120,433  10.0 % of traffic  ██··················\n", "    refused        120,433\n", "  not decided          520  cannot be determined from the traffic records\n",
-		"  users              2,210  about\n", "  running now            3  would be cut\n",
+		"  requests         120,433  or more  10.0 % of traffic  ██··················\n", "    refused        120,433\n", "  not decided          520  cannot be determined from the traffic records\n",
+		"  users              2,210  or more  about\n", "  running now            3  would be cut\n",
 		"  sim-large      120,000 of 240,000  50.0 %  ██████████··········\n", "<0.1 %  █·", "  acme         120,433 of 120,433   100 %  ████████████████████\n", "(not known)        0 of       5     0 %  ····················\n",
 		"  k-9  acme        9   100 % of its traffic  criticality high\n", "not known\n  requests that name a user\n", "nothing was applied")
 	if strings.Contains(r.out, "\x1b") {

@@ -153,7 +153,7 @@ func TestProposalsAreShownNarrowestFirst(t *testing.T) {
 	f := newFake(t).on("POST /proposals", 200, body)
 	r := f.run(t, "propose", "tool_misuse", "user=u-1")
 	r.want(t, 0, "Misuse of tools  Tools are used to do harm.", "coverage\n  recorded traffic and running requests",
-		"1  Rung 1  shutdown\n   120,433 of 1,204,331 recorded requests (10.0 %) ██··················, 520 more cannot be told, 2210 users, 3 orgs, 7 keys, 3 running would be cut\n",
+		"1  Rung 1  shutdown\n   at least 120,433 of 1,204,331 recorded requests (10.0 %) ██··················, 520 more cannot be told, at least 2210 users, at least 3 orgs, at least 7 keys, 3 running would be cut\n",
 		"   leaves open: O.\n", "   andon block --user u-1 --reason r\n",
 		"2  Rung 2  shutdown  reaches further than was asked for\n   requests: not known\n", "   andon stop --level L3 --model sim-large --reason r\n", "nothing was applied")
 	if strings.Contains(r.out, "\x1b") {

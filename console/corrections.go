@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/playbook"
 )
 
 // arrival is when one gateway enforced a correction, as a picture.
@@ -29,6 +30,24 @@ type correctionData struct {
 	now      time.Time
 	Asked    []api.PendingAct // changes of it that wait for approval
 	Apart    []api.Correction // the stops of dependent systems that were made with it
+	Contains *api.Run         // the run whose temporary containment it belongs to, if that stays without a decision
+}
+
+// LaterEnd says why a temporary containment ends later than its time.
+func (d *correctionData) LaterEnd() string { return laterEnd }
+
+// undecidedRun returns the run that keeps a correction in force until somebody decides, or nil.
+func undecidedRun(v *visit, c *api.Correction) *api.Run {
+	if c.State != "active" || c.ExpiresAt.IsZero() {
+		return nil
+	}
+	list, _ := get[api.RunList](v, "/runs?state=live&limit=500") // the page does not depend on it
+	for _, r := range list.Runs {
+		if g := r.StopGap; g != nil && g.Choice == "" && g.Then != playbook.Lapse && slices.Contains(g.Corrections, c.ID) {
+			return &r
+		}
+	}
+	return nil
 }
 
 // changed reports whether a correction's effect is that of a later change than the one that applied it.
@@ -117,7 +136,7 @@ func (v *visit) correction() error {
 	for _, p := range points {
 		d.Arrivals = append(d.Arrivals, arrival{p, 197 * p.AfterMS / slowest})
 	}
-	d.Took = took
+	d.Took, d.Contains = took, undecidedRun(v, &c)
 	if d.Gets, err = callersGet(v, &c.Correction); err != nil {
 		return err
 	}

@@ -61,9 +61,9 @@ func newProposalRow(p api.Proposal) proposalRow {
 			break
 		}
 	}
-	r.Figures = []figure{reached(v), {count(v.LiveStreams), "running, cut now"}, counted(v.Keys, "key")}
+	r.Figures = []figure{reached(v), {count(v.LiveStreams), "running, cut now"}, counted(v, v.Keys, "key")}
 	if v.Users != nil && *v.Users > 0 {
-		r.Figures[2] = counted(v.Users, "user")
+		r.Figures[2] = counted(v, v.Users, "user")
 	}
 	most := int64(1)
 	for _, o := range v.ByOrg {
@@ -81,8 +81,10 @@ func reached(v *api.Preview) figure {
 	if v.Requests == nil || v.Refused == nil || *v.Refused != *v.Requests {
 		says = "refused or changed"
 	}
-	if v.Requests == nil {
-		return figure{"?", says}
+	if !v.Known(v.Requests) {
+		return figure{"?", "refused or changed"}
+	} else if v.Partial() {
+		says = "or more " + says
 	}
 	if span := v.Coverage.Until.Sub(v.Coverage.Since); span > 2*time.Minute {
 		if n := float64(*v.Requests) / span.Minutes(); n >= 1 || n == 0 {
@@ -93,7 +95,10 @@ func reached(v *api.Preview) figure {
 }
 
 // counted is a figure for how many of something there are.
-func counted(n *int64, one string) figure {
+func counted(v *api.Preview, n *int64, one string) figure {
+	if !v.Known(n) {
+		n = nil
+	}
 	if n == nil || *n != 1 {
 		one += "s"
 	}

@@ -38,17 +38,19 @@ func (v *visit) refused(p *client.Problem) error {
 		d.Takes = oneOf(roles)
 		out.Title = "This takes " + d.Takes
 		if o != nil {
-			d.OnCall = onCall(o, p.Allowed)
+			duty, _ := get[api.OnCall](v, "/on-call") // the page does not depend on it
+			d.OnCall = onCall(o, duty.People, p.Allowed)
 		}
 	}
 	return v.write(p.Status, "problem", out)
 }
 
-// onCall returns who is on call now in one of these roles.
-func onCall(o *api.Overview, roles []string) (out []string) {
+// onCall returns who is on call now in one of these roles, and could act.
+func onCall(o *api.Overview, troubled []api.OnCallPerson, roles []string) (out []string) {
 	for _, r := range o.Rosters {
 		for _, name := range r.OnCall {
-			if slices.Contains(roles, string(r.Role)) && !slices.Contains(out, name) {
+			unable := slices.ContainsFunc(troubled, func(p api.OnCallPerson) bool { return p.Name == name && p.Roster == r.Name })
+			if slices.Contains(roles, string(r.Role)) && !unable && !slices.Contains(out, name) {
 				out = append(out, name)
 			}
 		}

@@ -15,8 +15,9 @@ import (
 // restorationData is a restoration, or the question before one starts.
 type restorationData struct {
 	api.Restoration
-	Correction *api.Correction // only in the question: what is to be restored
-	Takes      []string        // the roles that may loosen its corrections, if the reader has none of them
+	Correction *api.Correction  // only in the question: what is to be restored
+	Takes      []string         // the roles that may loosen its corrections, if the reader has none of them
+	Others     []api.Correction // in force on its models, and not restored by it
 	Reason     string
 	Wrong      string
 }
@@ -49,6 +50,8 @@ func (d *restorationData) Stairs() (out []stair) {
 func (d *restorationData) Headline() string {
 	what := cmp.Or(strings.Join(d.Models, ", "), "Access")
 	switch {
+	case d.State == "done" && len(d.Others) > 0:
+		return d.ID + " is done, but other corrections are still in force"
 	case d.State == "done":
 		return what + " is restored"
 	case d.Step == 0:
@@ -104,7 +107,26 @@ func showRestoration(v *visit, reason, wrong string) error {
 		}
 		d.Takes = c.LiftedBy
 	}
+	if r.Live() || r.State == "done" {
+		list, err := read[api.CorrectionList](v, "/corrections")
+		if err != nil {
+			return err
+		}
+		d.Others = slices.DeleteFunc(list.Corrections, func(c api.Correction) bool { return !staysBeside(&r, &c) })
+	}
 	return v.show("restoration", "corrections", "Restoration "+r.ID, d)
+}
+
+// staysBeside reports whether a correction restricts what a restoration gives back. Of those that name only
+// callers, it counts those of the same incident.
+func staysBeside(r *api.Restoration, c *api.Correction) bool {
+	switch {
+	case c.State != "active" || c.Mode == correction.Shadow || slices.Contains(r.Corrections, c.ID) || slices.Contains(r.Corrections, c.With):
+		return false
+	case len(c.Scope.Models) > 0:
+		return len(r.Models) == 0 || slices.ContainsFunc(c.Scope.Models, func(m string) bool { return slices.Contains(r.Models, m) })
+	}
+	return everybody(&c.Correction) || r.Incident != "" && c.Incident == r.Incident
 }
 
 // postRestoration acts on a restoration. What restricts needs no reason, so that it takes one click.

@@ -232,6 +232,9 @@ func askStop(v *visit, d stopData) error {
 		q := api.AuthorityQuestion{Act: "tighten", Kind: string(p.Correction.Kind), Level: p.Correction.Params.Level}
 		if p.Preview != nil {
 			d.Coverage, q.Share = &p.Preview.Coverage, p.Preview.ShareOfTraffic
+			if n := whole(p.Preview.Undecided); n > 0 && q.Share != nil { // rules count these as reached
+				q.Share = new(min(1, *q.Share+float64(n)/float64(max(1, d.Coverage.Recorded))))
+			}
 		}
 		if r.Takes, err = post[api.AuthorityAnswer](v, "/authority/ask", q); err != nil {
 			return err

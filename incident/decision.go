@@ -109,6 +109,20 @@ type Reach struct {
 	Unknown    []string `json:"unknown,omitempty"` // what was not measured
 }
 
+// Known reports whether Share says anything. It is an upper bound, but 0 for what records cannot show at all.
+func (r Reach) Known() bool { return r.Share != nil && (*r.Share > 0 || len(r.Unknown) == 0) }
+
+// Qualify returns text, which states Share, as far as it is true: as it is, as an upper bound, or "not known".
+func (r Reach) Qualify(text string) string {
+	switch {
+	case !r.Known():
+		return "not known"
+	case len(r.Unknown) > 0:
+		return "at most " + text
+	}
+	return text
+}
+
 // Effect describes one correction of an option: the effect of applying it, or of lifting it.
 type Effect struct {
 	Says       string   `json:"says"`

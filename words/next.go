@@ -119,7 +119,9 @@ func Acknowledged(id, who string) (says, do string) {
 // NoRatification says why a correction needs no ratification, once its share of traffic is measured.
 func NoRatification(share *float64, rules []string) string {
 	text := "not needed: the rules ask for none"
-	if share != nil {
+	if share != nil && *share == 0 { // not "0 %": records cannot show what a correction on sessions reaches
+		text += " at its measured share of traffic (no recorded request is known to match)"
+	} else if share != nil {
 		text += fmt.Sprintf(" at its measured share of traffic (at most %.3g %%)", 100**share)
 	}
 	if len(rules) > 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 
 	"andon/api"
 	"andon/words"
@@ -45,12 +46,18 @@ func reach(e *api.SimulatedCorrection) string {
 	if p == nil || p.Requests == nil || p.ShareOfTraffic == nil {
 		return "reach not measured"
 	}
-	text := fmt.Sprintf("reaches %s, %.1f %% of traffic", words.Plural(*p.Requests, "recorded request"), 100**p.ShareOfTraffic)
+	text := "reach not known"
+	if p.Known(p.Requests) {
+		text = fmt.Sprintf("reaches %s, %.1f %% of traffic", p.Qualify(p.Requests, words.Plural(*p.Requests, "recorded request")), 100**p.ShareOfTraffic)
+	}
 	if p.Users != nil && *p.Users > 0 {
 		text += ", " + words.Plural(*p.Users, "user")
 	}
 	if p.LiveStreams != nil && *p.LiveStreams > 0 {
 		text += ", " + words.Plural(*p.LiveStreams, "running stream")
+	}
+	if p.Partial() && len(p.Unknown) > 0 {
+		text += "; not known: " + strings.Join(p.Unknown, "; ")
 	}
 	return text
 }

@@ -307,7 +307,14 @@ func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 	if len(o.Lift) > 0 && len(o.Apply) == 0 || o.Restore != nil {
 		narrowness, served, speed = "gives back", "-", "-"
 	}
-	return []string{mark, title, narrowness, ifKnown(b.Reach.Share, term.Percent), ifKnown(b.Reach.Users, term.Number), ifKnown(b.Reach.Streams, term.Number), served, speed, takesWords(&s.Takes)}
+	users := b.Reach.Users
+	if users != nil && *users == 0 && len(b.Reach.Unknown) > 0 { // only those that records show were counted
+		users = nil
+	}
+	if b.Reach.Share != nil && !b.Reach.Known() && served != "-" {
+		served = "not known"
+	}
+	return []string{mark, title, narrowness, b.Reach.Qualify(ifKnown(b.Reach.Share, term.Percent)), ifKnown(users, term.Number), ifKnown(b.Reach.Streams, term.Number), served, speed, takesWords(&s.Takes)}
 }
 
 // ifKnown formats a figure that may be missing.

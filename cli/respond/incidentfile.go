@@ -140,7 +140,7 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 	var body incident.Closed
 	var owners []string
 	cmd := &cobra.Command{
-		Use: "close ID REASON", Short: "Close an incident, with a reason: " + strings.Join(incident.Closings, ", "), Args: term.Exactly(2),
+		Use: "close ID REASON", Short: "Close an incident and abort its runs, with a reason: " + strings.Join(incident.Closings, ", "), Args: term.Exactly(2),
 		Example: "  andon incident close i-7 resolved --text \"model replaced\" --owner c-5=lead-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Reason = args[1]
@@ -154,7 +154,18 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 				}
 				body.Owners[cor] = who
 			}
-			return c.incidentAct(cmd, http.MethodPost, "/incidents/"+url.PathEscape(args[0])+"/close", body, func(v *api.Incident) string { return "andon incident reopen " + v.ID })
+			var live api.RunList
+			if cl, err := c.Client(); err == nil && c.Output != "json" {
+				_ = cl.Do(cmd.Context(), http.MethodGet, "/runs?state=live&incident="+url.QueryEscape(args[0]), nil, nil, &live) // closing does not depend on it
+			}
+			return term.Send(c.Command, cmd, http.MethodPost, "/incidents/"+url.PathEscape(args[0])+"/close", body, func(v *api.Incident) error {
+				for _, r := range live.Runs {
+					if r.StopGap == nil && v.Status == incident.StatusClosed { // a temporary containment still has to be decided
+						c.Printf("warning: closing it aborted the run %s of %s; left open: %s\n", r.ID, r.Playbook, term.Dash(strings.Join(r.Open, "; ")))
+					}
+				}
+				return c.printIncidentAct(v, func(v *api.Incident) string { return "andon incident reopen " + v.ID })
+			})
 		},
 	}
 	f := cmd.Flags()

@@ -214,7 +214,7 @@ func (c *command) printSimulation(v *api.Simulation) error {
 		case e.Preview == nil || e.Preview.ShareOfTraffic == nil:
 			return "not measured"
 		}
-		out := fmt.Sprintf("%.1f %% of traffic", 100**e.Preview.ShareOfTraffic)
+		out := e.Preview.Qualify(e.Preview.Requests, fmt.Sprintf("%.1f %% of traffic", 100**e.Preview.ShareOfTraffic))
 		if n := e.Preview.LiveStreams; n != nil && *n > 0 {
 			out += ", " + term.Plural(*n, "stream")
 		}

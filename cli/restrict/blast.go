@@ -103,11 +103,19 @@ func (s *sheet) blast(p *api.Preview, now time.Time) {
 		}
 		s.line("  %-16s %s  %s", label, value, also)
 	}
+	recorded := func(label string, n *int64, also string) {
+		if !p.Known(n) {
+			n, also = nil, ""
+		} else if p.Partial() {
+			also = strings.TrimSpace("or more  " + also)
+		}
+		row(label, n, also)
+	}
 	var share string
 	if p.ShareOfTraffic != nil {
 		share = term.Percent(*p.ShareOfTraffic) + " of traffic  " + s.bar(*p.ShareOfTraffic)
 	}
-	row("requests", p.Requests, share)
+	recorded("requests", p.Requests, share)
 	for _, r := range []struct {
 		label string
 		n     *int64
@@ -126,9 +134,9 @@ func (s *sheet) blast(p *api.Preview, now time.Time) {
 		}
 		return ""
 	}
-	row("users", p.Users, about("users"))
-	row("orgs", p.Orgs, about("orgs"))
-	row("keys", p.Keys, about("keys"))
+	recorded("users", p.Users, about("users"))
+	recorded("orgs", p.Orgs, about("orgs"))
+	recorded("keys", p.Keys, about("keys"))
 	row("running now", p.LiveStreams, s.dim("would be cut"))
 	if text := term.Sessions(p.Sessions, p.MoreSessions); text != "" {
 		s.line("  %-16s %s", "sessions", text)

@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/cli/term"
+	"andon/correction"
 )
 
 // same is the command that was previewed, as a sentence names it.
@@ -111,6 +112,9 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 		}
 		s.line("nothing is applied")
 		s.change(&p, do, c.Now())
+		if h := v.Hits; h != nil && p.Now.Reach != nil && p.Now.Reach.Partial() && v.Mode != correction.Shadow {
+			s.line("so far it has refused or changed %s", term.Plural(h.Calls, "call"))
+		}
 		if err := s.flush(); err != nil {
 			return err
 		}
@@ -138,7 +142,7 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 	row := func(label string, n *int64, also string) {
 		value := "not known"
 		if n != nil {
-			value = term.Number(*n)
+			value = r.Qualify(n, term.Number(*n))
 		}
 		s.line("  %-24s %s  %s", label, value, also)
 	}
@@ -146,7 +150,7 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 	case p.Next == nil:
 		s.line("%s", s.bold("of the recorded requests"))
 		row("it reaches", r.Requests, "")
-		if r.Requests != nil {
+		if r.Known(r.Requests) {
 			row("  under others, too", r.Already, s.dim("which refuse them or send them to a fallback"))
 			switch {
 			case r.Already == nil:
@@ -154,7 +158,11 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 				row("  served again", new(*r.Requests-*r.Already), "")
 			default:
 				row("  limited or filtered", r.Maybe, s.dim("by others, which may refuse them"))
-				row("  served again, at least", new(*r.Requests-*r.Already-*r.Maybe), "")
+				label := "  served again, at least"
+				if r.Partial() { // the value says so
+					label = "  served again"
+				}
+				row(label, new(*r.Requests-*r.Already-*r.Maybe), "")
 			}
 		}
 		s.counts(r, row)
@@ -182,6 +190,11 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 			s.difference(r, n, p.Next.Share > p.Now.Share, row)
 		}
 	}
+	if r.Partial() {
+		for _, text := range r.Unknown {
+			s.line("not known: %s", term.Tidy(text))
+		}
+	}
 	s.line("")
 }
 
@@ -203,7 +216,7 @@ func (s *sheet) difference(was, then *api.Preview, more bool, row func(label str
 		label string
 		a, b  *int64
 	}{{"requests", from.Requests, to.Requests}, {"users", from.Users, to.Users}, {"running now", from.LiveStreams, to.LiveStreams}} {
-		if x.a == nil || x.b == nil {
+		if x.a == nil || x.b == nil || was.Partial() || then.Partial() { // the difference of two lower bounds is no bound
 			row(x.label, nil, "")
 			continue
 		}

@@ -195,8 +195,8 @@ func (s *sheet) proposal(p *proposal) {
 // would says a preview in one line.
 func (s *sheet) would(v *api.Preview) string {
 	var parts []string
-	if v.Requests != nil && v.ShareOfTraffic != nil {
-		parts = append(parts, term.Number(*v.Requests)+" of "+term.Number(v.Coverage.Recorded)+" recorded requests ("+term.Percent(*v.ShareOfTraffic)+") "+s.bar(*v.ShareOfTraffic))
+	if v.Known(v.Requests) && v.ShareOfTraffic != nil {
+		parts = append(parts, v.Qualify(v.Requests, term.Number(*v.Requests))+" of "+term.Number(v.Coverage.Recorded)+" recorded requests ("+term.Percent(*v.ShareOfTraffic)+") "+s.bar(*v.ShareOfTraffic))
 	} else {
 		parts = append(parts, "requests: not known")
 	}
@@ -207,8 +207,8 @@ func (s *sheet) would(v *api.Preview) string {
 		n   *int64
 		one string
 	}{{v.Users, "user"}, {v.Orgs, "org"}, {v.Keys, "key"}} {
-		if n.n != nil {
-			parts = append(parts, term.Plural(*n.n, n.one))
+		if v.Known(n.n) {
+			parts = append(parts, v.Qualify(n.n, term.Plural(*n.n, n.one)))
 		}
 	}
 	if v.LiveStreams != nil {

@@ -1,0 +1,60 @@
+package console
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/incident"
+	"andon/playbook"
+)
+
+func TestAContainmentSaysWhatHappensWithoutADecision(t *testing.T) {
+	for then, want := range map[string]string{"": "If nobody decides, it stays", playbook.Lapse: "If nobody decides, it ends"} {
+		c := silentFleet().Corrections[0]
+		c.ExpiresAt = night.Add(26 * time.Hour)
+		gap := &api.RunStopGap{Gap: playbook.Gap{Corrections: []string{c.ID}, Then: then, DecideBy: night.Add(2 * time.Hour)}}
+		a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/approvals": api.ApprovalList{}, "/requests": "{}", "/runs": api.RunList{Runs: []api.Run{{ID: "r-1", StopGap: gap}}},
+			"/playbooks/leak": api.PlaybookView{Playbook: playbook.Playbook{Name: "leak", StopGap: &playbook.StopGap{Then: then}}}}
+		says(t, a.page(t, "/playbooks/leak?do=stop-gap"), want)
+		if page := a.page(t, "/corrections/c-38"); then == "" {
+			says(t, page, want, "r-1", "decide by 05:14", laterEnd)
+		} else {
+			says(t, page, "Ends at")
+		}
+	}
+}
+
+func TestARestorationNamesWhatStaysInForce(t *testing.T) {
+	on := func(id, model string) api.Correction {
+		return api.Correction{Correction: correction.Correction{ID: id, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Models: []string{model}}}, State: "active"}
+	}
+	a := answers{"/overview": silentFleet(), "/restorations/rs-1": api.Restoration{ID: "rs-1", State: "done", Corrections: []string{"c-1"}, Models: []string{"sim-large"}},
+		"/corrections": api.CorrectionList{Corrections: []api.Correction{on("c-3", "sim-small")}}}
+	says(t, a.page(t, "/restorations/rs-1"), "sim-large is restored")
+	a["/corrections"] = api.CorrectionList{Corrections: []api.Correction{on("c-2", "sim-large"), on("c-3", "sim-small")}}
+	page := a.page(t, "/restorations/rs-1")
+	if says(t, page, "Still in force: c-2"); strings.Contains(page, "is restored") || strings.Contains(page, "c-3") {
+		t.Error(page)
+	}
+}
+
+func TestClosingAnIncidentWarnsOfItsRuns(t *testing.T) {
+	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night}
+	runs := api.RunList{Runs: []api.Run{{ID: "r-1", Playbook: "leak", State: playbook.Running, Open: []string{"criterion 1"}}}}
+	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
+		"/evidence": api.EvidenceList{}, "/runs": runs, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{}, "/operators": api.OperatorList{}}
+	says(t, a.page(t, "/incidents/i-7"), "aborts the run r-1", "Still open: criterion 1")
+}
+
+func TestNobodyIsSentToAPersonWhoCannotAct(t *testing.T) {
+	refused := api.NewProblem("not_authorised", "this needs the role commander")
+	refused.Allowed = []string{"commander"}
+	o := silentFleet()
+	o.Rosters = []api.OnCallRoster{{Name: "leads", Role: authority.Commander, OnCall: []string{"lead-1", "lead-2"}}}
+	a := answers{"/overview": o, "/restore": refused, "/on-call": api.OnCall{People: []api.OnCallPerson{{Name: "lead-2", Roster: "leads", Trouble: "has no account"}}}}
+	says(t, a.page(t, "/restore?before=c-40"), "lead-1 is on call")
+}
