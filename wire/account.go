@@ -124,9 +124,7 @@ func (r *account) member(name []byte) {
 		}
 	case "n":
 		if media {
-			if v, _, ok := s.Count(); ok {
-				e.Choices = max(e.Choices, v)
-			}
+			e.ReadChoices(s)
 			return
 		}
 	case "input_reference": // the picture that a video starts from

@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"mime"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -17,7 +18,7 @@ func IsForm(contentType string) bool {
 }
 
 // ReadForm reads the fields that decisions need from a multipart form (RFC 7578): model,
-// purpose, stream, a realtime session, and the position of the first file. It resets e first,
+// purpose, stream, n, a realtime session, and the position of the first file. It resets e first,
 // which then aliases body; the error is a *Problem.
 //
 // It accepts only forms that all parsers read in the same way. There is one boundary
@@ -75,9 +76,10 @@ const (
 	fieldSession
 	fieldUser
 	fieldSafety
+	fieldChoices
 )
 
-var fields = [...]string{fieldModel: "model", fieldPurpose: "purpose", fieldStream: "stream", fieldFile: "file", fieldSession: "session", fieldUser: "user", fieldSafety: "safety_identifier"}
+var fields = [...]string{fieldModel: "model", fieldPurpose: "purpose", fieldStream: "stream", fieldFile: "file", fieldSession: "session", fieldUser: "user", fieldSafety: "safety_identifier", fieldChoices: "n"}
 
 // mediumOf says which medium the files of a form are, by the route's operation.
 var mediumOf = map[Op]Medium{OpTranscribe: Sound, OpImage: Picture}
@@ -201,6 +203,9 @@ func (f *form) field(name, kind string, file bool, at Region) *Problem {
 	if f.rt.Op == OpImage && (file || strings.EqualFold(base, "input_reference")) {
 		f.e.Use(correction.ImageInput)
 	}
+	if f.rt.Op == OpTranscribe && strings.EqualFold(base, "include") && bytes.Contains(f.body[at.Start:at.End], []byte("logprobs")) {
+		f.e.Use(correction.Logprobs)
+	}
 	if file || which == fieldFile {
 		f.e.BringFile(mediumOf[f.rt.Op], f.body[at.Start:at.End], &OpenAIRates)
 	}
@@ -244,6 +249,15 @@ func (f *form) field(name, kind string, file bool, at Region) *Problem {
 			return f.bad(name, "must be true or false")
 		}
 		f.e.Stream = f.e.Stream || v == "true" && f.rt.SSE
+	case fieldChoices:
+		if f.rt.Op != OpImage || v == "" {
+			break
+		}
+		n, err := strconv.ParseUint(v, 10, 31)
+		if err != nil {
+			return f.bad(name, "must be a whole number, such as 1")
+		}
+		f.e.Choices, f.e.ChoicesAt = max(int64(n), 1), append(f.e.ChoicesAt, at)
 	case fieldUser, fieldSafety:
 		if v != "" && f.rt.ModelIn != ModelNowhere {
 			f.e.Users = append(f.e.Users, v)

@@ -15,7 +15,8 @@ func (rt Route) HasParts() bool {
 		rt.Op == OpStored && rt.Features&(correction.StoredConversations|correction.AudioOutput) != 0
 }
 
-// ReadParts reads a body and records the media of its parts, at any depth, by their member "type".
+// ReadParts reads a body and records, at any depth, the media and tools of its parts by their member
+// "type", and system messages by their "role".
 // own, if not nil, reads the members by which a provider gives media in another way. A body that
 // cannot be read may have any media.
 func (e *Envelope) ReadParts(s *scan.Scanner, own func(name []byte) bool) {
@@ -36,7 +37,11 @@ func (e *Envelope) readParts(s *scan.Scanner, own func(name []byte) bool) {
 			s.Skip()
 		case bytes.EqualFold(name, []byte("type")) && s.Kind() == '"':
 			typ, _, _ := s.Text()
-			e.Use(partMedia(typ))
+			e.Use(partFeatures(typ))
+		case bytes.EqualFold(name, []byte("role")) && s.Kind() == '"':
+			if role := s.Word(); role == "system" || role == "developer" {
+				e.Use(correction.SystemPrompt)
+			}
 		default:
 			e.readParts(s, own)
 		}
@@ -52,8 +57,8 @@ func callersOwn(name []byte) bool {
 	return false
 }
 
-// partMedia returns the feature of a type of part; 0 if it is no medium.
-func partMedia(typ string) correction.Features {
+// partFeatures returns the features of a type of part.
+func partFeatures(typ string) correction.Features {
 	switch typ {
 	case "image", "image_url", "image_file", "input_image", "computer_screenshot", "image_generation_call", "video", "video_url", "input_video":
 		return correction.ImageInput
@@ -61,6 +66,8 @@ func partMedia(typ string) correction.Features {
 		return correction.AudioInput
 	case "file", "file_url", "input_file", "document", "document_url":
 		return correction.FileInput
+	case "additional_tools", "tool_search_output": // later turns of the conversation are offered these tools
+		return correction.Tools | UnknownTool
 	}
 	return 0
 }

@@ -146,7 +146,8 @@ func given(raw, param string) (is bool) {
 
 // The members that decisions need in bodies that are not generation bodies.
 var (
-	accountNames = scan.NewNames(true, "model", "baseModel", "batch", "stream", "instances")
+	accountNames = scan.NewNames(true, "model", "baseModel", "batch", "stream", "instances", "input", "parameters")
+	sampleNames  = scan.NewNames(true, "sampleCount")
 	modelNames   = scan.NewNames(true, "model")
 )
 
@@ -248,6 +249,14 @@ func (r *reader) account() (named bool) {
 			}
 		case "batch":
 			r.inside(name)
+		case "input":
+			if r.rt.API == Decisions {
+				interactions.ReadInput(s, e)
+			} else {
+				r.inside(name)
+			}
+		case "parameters":
+			s.Members(r.parameter)
 		case "instances":
 			if r.rt.Op != wire.OpImage {
 				r.inside(name)
@@ -262,6 +271,18 @@ func (r *reader) account() (named bool) {
 		}
 	}
 	return named
+}
+
+// parameter reads a parameter of a request for pictures or videos.
+func (r *reader) parameter(name []byte) {
+	switch n := string(name); {
+	case r.rt.Op != wire.OpImage:
+		r.s.Skip()
+	case n == "sampleCount" || n == "sample_count":
+		r.e.ReadChoices(r.s)
+	default:
+		r.s.Other(name, sampleNames)
+	}
 }
 
 // instance reads one request for a picture or a video. Its texts and numbers are plain values:

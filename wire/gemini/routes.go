@@ -149,7 +149,7 @@ var table = route.NewTable(
 		POST:json             /webhooks/{webhook}:ping
 		POST:json             /webhooks/{webhook}:rotateSigningSecret
 	`),
-	route.On(wire.Route{API: "gemini.auth_tokens", Op: wire.OpRealtime, Features: correction.Realtime | wire.Media}, `
+	route.On(wire.Route{API: "gemini.auth_tokens", Op: wire.OpRealtime, Features: correction.Realtime | wire.StoredPrompt}, `
 		POST:json /auth_tokens
 		POST:json /interactions/{interaction}/auth_tokens
 	`),

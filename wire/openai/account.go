@@ -131,6 +131,8 @@ func (a api) Read(rt wire.Route, body []byte, e *wire.Envelope) error {
 		}
 	case InputTokens, Compact:
 		return a.read(rt, body, e) // they have the same body as responses
+	case Decisions:
+		return a.read(rt, body, e)
 	}
 	return wire.ReadAccount(rt, body, e)
 }

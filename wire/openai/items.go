@@ -79,7 +79,7 @@ func (r *reader) part() (f correction.Features) {
 		}
 	}
 	switch typ {
-	case "text", "input_text", "output_text", "refusal", "summary_text", "reasoning_text", "thinking":
+	case "text", "input_text", "input_json", "output_text", "refusal", "summary_text", "reasoning_text", "thinking":
 	case "image_url", "input_image", "image", "image_file", "computer_screenshot":
 		f |= correction.ImageInput
 		r.e.Bring(wire.Picture, &given, &wire.OpenAIRates)
@@ -96,6 +96,15 @@ func (r *reader) part() (f correction.Features) {
 		f |= wire.Media
 	}
 	return f
+}
+
+// input reads a text, which is one turn, or items.
+func (r *reader) input() {
+	if r.s.Kind() == '"' {
+		r.e.First, r.e.Messages = r.raw(r.s.Skip()), 1
+	} else {
+		r.items()
+	}
 }
 
 // items reads the input items of a response: messages, earlier output of a model, references

@@ -27,6 +27,7 @@ const (
 	Models          = "openai.models"
 	InputTokens     = "openai.responses.input_tokens"
 	Compact         = "openai.responses.compact"
+	Decisions       = "openai.decisions"
 )
 
 type api struct{}

@@ -19,6 +19,7 @@ var (
 	completionNames = scan.NewNames(false, "model", "stream", "stream_options", "prompt", "max_tokens", "n", "best_of", "safety_identifier", "user", "models",
 		"logprobs", "temperature")
 	embeddingNames = scan.NewNames(false, "model", "input", "safety_identifier", "user", "models")
+	decisionNames  = scan.NewNames(false, "model", "input", "questions", "safety_identifier", "user", "models")
 	toolNames      = scan.NewNames(false, "type", "name", "function", "custom", "server_label", "tools", "model", "container", "environment", "allowed_callers", "defer_loading",
 		"execution")
 	functionNames    = scan.NewNames(false, "name")
@@ -75,6 +76,8 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 			r.responses()
 		case Completions:
 			r.completions()
+		case Decisions:
+			r.decisions()
 		case Embeddings:
 			r.embeddings()
 		default:
@@ -270,11 +273,7 @@ func (r *reader) responses() {
 		e.Into.Count++
 		switch string(name) {
 		case "input":
-			if s.Kind() == '"' {
-				e.First, e.Messages = r.raw(s.Skip()), 1
-			} else {
-				r.items()
-			}
+			r.input()
 		case "tools":
 			n := e.AddList(s.NameAt(), -1, index, wire.ListTools)
 			r.tools(n, 0)
@@ -307,6 +306,26 @@ func (r *reader) responses() {
 		default:
 			if !r.shared(name, index) && !r.common(name) {
 				s.Other(name, responseNames)
+			}
+		}
+	}
+}
+
+// decisions reads questions about an input. Their instructions are no system prompt.
+func (r *reader) decisions() {
+	s := r.s
+	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		r.e.Into.Count++
+		switch string(name) {
+		case "input":
+			r.input()
+		case "questions":
+			r.e.ReadParts(s, nil)
+		case "stream", "temperature":
+			s.Skip() // decisions do not stream, and have no temperature
+		default:
+			if !r.common(name) {
+				s.Other(name, decisionNames)
 			}
 		}
 	}

@@ -160,6 +160,12 @@ func (r *clientEvent) object(in string) {
 			} else {
 				r.value(name)
 			}
+		case "include":
+			s.Elements(func() {
+				if s.Word() == "item.input_audio_transcription.logprobs" {
+					e.Use(correction.Logprobs)
+				}
+			})
 		case "image_url":
 			var given wire.Given
 			given.Read(name, s)

@@ -26,6 +26,7 @@ func TestClientEvents(t *testing.T) {
 		{`{"type":"session.update","session":{"tools":[],"modalities":["text","audio"],"instructions":"Be brief."}}`, correction.SystemPrompt, nil, Spoken, false},
 		{`{"type":"session.update","session":{"prompt":{"id":"pmpt_1"}}}`, wire.StoredPrompt, nil, Unsaid, false},
 		{`{"type":"session.update","session":{"audio":{"input":{"transcription":{"model":"w","prompt":"hint"},"turn_detection":{"type":"server_vad"}}}}}`, 0, nil, Unsaid, false},
+		{`{"type":"session.update","session":{"include":["item.input_audio_transcription.logprobs"]}}`, correction.Logprobs, nil, Unsaid, false},
 		{`{"type":"input_audio_buffer.append","audio":"AAAA"}`, correction.AudioInput, nil, Unsaid, false},
 		{`{"type":"conversation.item.create","item":{"type":"message","role":"user","content":[{"type":"input_image","image_url":"data:,"},{"type":"input_audio","audio":"AA=="}]}}`,
 			correction.AudioInput | correction.ImageInput, nil, Unsaid, false},

@@ -43,7 +43,7 @@ var table = route.NewTable(
 	route.On(kept(Models, 0), `DELETE /models/{model}`),
 	route.On(as(asksModel, InputTokens, wire.OpCountTokens, 0), `POST:json /responses/input_tokens`),
 	route.On(as(needsModel, Compact, wire.OpGenerate, 0), `POST:json /responses/compact`),
-	route.On(as(needsModel, "openai.decisions", wire.OpGenerate, 0), `POST:json /decisions`),
+	route.On(as(needsModel, Decisions, wire.OpGenerate, 0), `POST:json /decisions`),
 
 	route.On(as(streams, "openai.audio.transcriptions", wire.OpTranscribe, correction.AudioInput), `POST:form /audio/transcriptions`),
 	route.On(as(needsModel, "openai.audio.translations", wire.OpTranscribe, correction.AudioInput), `POST:form /audio/translations`),
@@ -87,16 +87,19 @@ var table = route.NewTable(
 		GET /live/sessions/{session}/attach
 		GET /live/sessions/{session}/fork
 	`),
-	// These sessions bypass the gateway, so they count as using all media that they can take.
-	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime | wire.Media}, `
+	// These sessions bypass the gateway, and their clients can change their settings, so they count
+	// as using all features that they can have.
+	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime | wire.StoredPrompt | correction.Logprobs}, `
 		POST:form /realtime/calls
 		POST:json /realtime/client_secrets
 	`),
-	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime | correction.AudioInput}, `
+	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime | correction.AudioInput | correction.Logprobs}, `
 		POST:json /realtime/transcription_sessions
+	`),
+	route.On(wire.Route{API: "openai.realtime.sessions", Op: wire.OpRealtime, Features: correction.Realtime | correction.AudioInput | correction.AudioOutput}, `
 		POST:json /realtime/translations/client_secrets
 	`),
-	route.On(as(asksModel, "openai.realtime.sessions", wire.OpRealtime, correction.Realtime|wire.Media), `
+	route.On(as(asksModel, "openai.realtime.sessions", wire.OpRealtime, correction.Realtime|wire.StoredPrompt|correction.Logprobs), `
 		POST:json /realtime/calls/{call}/accept
 		POST:json /realtime/sessions
 		POST:json /live/sessions

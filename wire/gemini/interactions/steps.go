@@ -11,6 +11,12 @@ var (
 	partNames = scan.NewNames(true, "type")
 )
 
+// ReadInput reads the input of another API that has the same contents.
+func ReadInput(s *scan.Scanner, e *wire.Envelope) {
+	r := reader{s: s, e: e}
+	r.input()
+}
+
 // input reads the input: a text, one content, a list of contents that are one message, or the
 // steps of a conversation.
 func (r *reader) input() {
