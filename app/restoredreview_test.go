@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"andon/api"
 	"andon/authority"
 	"andon/plan"
 )
@@ -68,4 +69,32 @@ func TestNoDropIsAdvisedWhileTheLiftWaits(t *testing.T) {
 			t.Errorf("%s: %s", verb, text)
 		}
 	}
+}
+
+func TestWhatWasRatifiedAfterTheBackupDoesNotLapse(t *testing.T) {
+	f := newFleet(t, "gw-1")
+	in := &installation{t: t, a: f.control}
+	tokens := in.team(func(p *plan.Plan) {
+		p.Authority = []authority.Rule{{Name: "two", Acts: []authority.Act{authority.Tighten}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Then: authority.Lapse}}
+	}, map[string]string{"bea": "approver"})
+	block := func(org string) string {
+		return f.correct(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["` + org + `"]},"reason":"r"}`)
+	}
+	unratified := func(id, want string) {
+		t.Helper()
+		var v api.Correction
+		if f.do("GET", "/corrections/"+id, "", &v); v.Ratification == nil || v.Ratification.State != "pending" || v.Ratification.Then != want {
+			t.Errorf("%s: %+v, want %s", id, v.Ratification, want)
+		}
+	}
+	before := block("globex")
+	unratified(before, authority.Lapse)
+	f.settled()
+	copied := f.backup()
+	(&installation{t: t, a: f.control}).command(tokens["bea"], "POST", "/corrections/"+before+"/ratify", `{"reason":"r"}`, nil)
+	f.stopControl()
+	f.restore(copied)
+	f.startControl()
+	unratified(before, authority.Stay)
+	unratified(block("initech"), authority.Lapse)
 }
