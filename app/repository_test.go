@@ -124,7 +124,7 @@ var may = map[string][]string{
 	"plan":       {"recovery", "notice", "field", "authority", "correction", "playbook", "propose", "schema", "textfile", "yamlfile", "signaltype", "trigger"},
 	"playbook":   {"recovery", "field", "correction", "openc2", "textfile"},
 	"incident":   {"field", "authority", "correction", "words"},
-	"triage":     {"authority", "correction", "incident", "plan", "signaltype", "words"},
+	"triage":     {"authority", "correction", "incident", "plan", "signaltype", "trigger", "words"},
 	"notice":     {"correction", "field", "incident", "words", "plan"}, // plan: only notice/thread
 	"delivery":   {"durable", "notice", "words"},
 	"openc2":     {"correction"},
