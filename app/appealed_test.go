@@ -245,3 +245,21 @@ func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
 	in.recorded("model=sim-small", 2)
 	in.says(in.printed("requests", "--like", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 orgs", "--org")
 }
+
+func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
+	in := install(t)
+	in.loadUsers("found", "dora", "emil")
+	in.loadUsers("other", "emil", "fritz")
+	in.printed("block", "user=dora,emil", "--reason", "r")
+	_, a := in.overturned("dora")
+	in.printed("lift", "c-1", "--reason", "r")
+	for scope, want := range map[string]bool{`"lists":["found"],"orgs":["acme"]`: true, `"users":["Dora"]`: true, `"keys":["` + a.Call.Key + `"]`: true,
+		`"lists":["found"],"orgs":["globex"]`: false, `"lists":["other"]`: false, `"users":["emil"]`: false, `"orgs":["acme"]`: false} {
+		status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/preview", in.a.OperatorToken, `{"kind":"access","params":{"mode":"block"},"scope":{`+scope+`},"reason":"r"}`)
+		if status != 200 || strings.Contains(answer, "appeal_overturned") != want {
+			t.Errorf("%s: %d %s", scope, status, answer)
+		}
+	}
+	in.says(in.printed("block", "--list", "found", "org=acme", "--reason", "r"), a.ID, "andon list remove found")
+	in.says(in.printed("block", "user=dora,fritz", "--reason", "r"), a.ID, "andon except c-3")
+}

@@ -150,6 +150,8 @@ func TestWhoMayExceptAnEvaluation(t *testing.T) {
 	in.runCase(lead, "second", 202) // 10 calls are left
 	in.command(other, "POST", "/approvals/a-2/approve", `{}`, nil)
 	in.evaluated("second", 1, evaluation.Passed, "0 of 10")
+	_, _, review := in.do("GET", in.a.ControlURL()+"/api/v1/after-actions/i-1", lead, "")
+	in.says(review, "exception from c-1 for the evaluation of ev-2 (a-2); lead-2 approved")
 
 	in.command(lead, "POST", "/incidents/i-1/marking", `{"marking":{"tlp":"RED","need_to_know":{"operators":["lead-1"]}},"reason":"prompts"}`, nil)
 	for _, path := range []string{"/evaluations", "/evaluations/ev-1", "/approvals/a-2", "/log"} {

@@ -86,7 +86,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.preview)
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
-	c.reviews.Silent = c.notices.Silent
+	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
+	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
 	c.paging = paging.New(k, c.casework.Inbox.Counts)
 	return c, nil
 }

@@ -257,7 +257,9 @@ func PlanLeft(p *api.PlanPatch) string {
 func planLines(v *api.AfterAction) []api.Sentence {
 	p := &v.Plan
 	all := []string{p.Says}
-	if p.Applied {
+	if p.Applied && len(p.ByHand) > 0 {
+		all[0] = "The plan in force has " + p.File + ". That file does not include the changes below that have to be made by hand."
+	} else if p.Applied {
 		all[0] = "The plan in force has the proposed change."
 	}
 	for _, c := range p.Changes {

@@ -62,7 +62,9 @@ func (f *Facts) patch(threats []string) api.PlanPatch {
 		p.out.File, p.out.YAML = p.name+".yaml", "# Proposed by the after-action review of "+f.Row.ID+".\n"+p.yaml.String()
 		p.out.Says = "Add " + p.out.File + " to the plan's folder, review it, and apply the plan."
 		p.out.Applied, p.out.Problems = applied(f.Plan, p.out.YAML), p.check()
-		if p.out.Applied {
+		if p.out.Applied && len(p.out.ByHand) > 0 {
+			p.out.Says = "The plan in force has " + p.out.File + ", but not the changes that have to be made by hand."
+		} else if p.out.Applied {
 			p.out.Says = "The plan in force has the proposed change."
 		}
 	case len(p.out.ByHand) > 0:

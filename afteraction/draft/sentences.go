@@ -84,7 +84,8 @@ func carries(e, next *Entry) bool {
 
 // decisions returns the decisions, approvals, ratifications and verdicts, and the verdicts that are missing.
 func (f *Facts) decisions() []api.Sentence {
-	out := f.sentences(isDecision)
+	out := append(f.sentences(isDecision), f.Exceptions...)
+	slices.SortStableFunc(out, func(a, b api.Sentence) int { return a.At.Compare(b.At) })
 	for _, v := range f.Unreviewed {
 		out = append(out, api.Sentence{Text: "No operator has said yet whether " + Reviewed(&v) + " was justified (" + v.ID + ")."})
 	}
@@ -403,7 +404,18 @@ func (f *Facts) unanswered() []api.Sentence {
 			}
 		}
 	}
-	return append(f.missed(), f.folded(out)...)
+	return slices.Concat(f.untold(), f.missed(), f.folded(out))
+}
+
+// untold names the affected orgs that have no contact, unless a notice was written for them when they had one.
+func (f *Facts) untold() []api.Sentence {
+	orgs := slices.DeleteFunc(slices.Clone(f.NoContact), func(org string) bool {
+		return slices.ContainsFunc(f.Notices, func(n notice.Notice) bool { return slices.Contains(n.Orgs, org) })
+	})
+	if len(orgs) == 0 {
+		return nil
+	}
+	return []api.Sentence{{Text: "No notice was addressed to " + words.Plural(int64(len(orgs)), "affected org") + " without a contact in the plan: " + some(orgs) + "."}}
 }
 
 // refused lists the refused commands of the operators who took part, until the response ended.

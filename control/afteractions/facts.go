@@ -20,6 +20,7 @@ import (
 	"andon/control/measures"
 	"andon/control/state"
 	"andon/correction"
+	"andon/evaluation"
 	"andon/incident"
 	"andon/ledger"
 	"andon/measure"
@@ -76,6 +77,13 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 		if n := &f.Notices[i]; n.Released() && c.Silent != nil {
 			f.Silent[n.ID] = c.Silent(n)
 		}
+	}
+	if c.NoContact != nil {
+		var applied []*correction.Correction
+		for i := range f.Corrections {
+			applied = append(applied, &f.Corrections[i].Correction)
+		}
+		f.NoContact = c.NoContact(applied)
 	}
 	return f, nil
 }
@@ -361,6 +369,11 @@ func (g *gatherer) addWaits() {
 		}
 	}
 	g.addVerdicts(about)
+	for _, k := range g.s.Evaluations.All() {
+		if slices.Contains(g.parts, k.Incident) {
+			about = append(about, k.ID)
+		}
+	}
 	g.Threats = slices.DeleteFunc(g.Threats, func(name string) bool { return name == "" })
 	for _, id := range g.s.Authority.ActList {
 		p := g.s.Authority.Acts[id]
@@ -372,10 +385,26 @@ func (g *gatherer) addWaits() {
 			who = g.s.NameOf(p.Answers[n-1].By)
 		}
 		g.Waits = append(g.Waits, draft.Wait{From: p.At, Until: p.Ended, For: who + ", to answer the request for approval " + p.ID, Approval: p.ID, Late: p.Overdue})
-		if g.incident == nil {
+		if p.Do == evaluation.Act {
+			g.Exceptions = append(g.Exceptions, g.exception(p))
+		} else if g.incident == nil {
 			g.entries = append(g.entries, p.Entry)
 		}
 	}
+}
+
+// exception describes a request to let an evaluation pass corrections, which is on no timeline.
+func (g *gatherer) exception(p *state.PendingAct) api.Sentence {
+	asked, _ := api.Read[evaluation.Asked](p.What) // Andon has written it
+	text := g.s.NameOf(p.By) + " asked for an exception from " + strings.Join(asked.Except, " and ") + " for the evaluation of " + p.Subject + " (" + p.ID + ")"
+	for _, a := range p.Answers {
+		verb := "declined"
+		if a.Yes {
+			verb = "approved"
+		}
+		text += "; " + g.s.NameOf(a.By) + " " + verb + " it"
+	}
+	return api.Sentence{At: p.At, Text: text + ". State of the request: " + p.State + ".", Entries: []uint64{p.Entry}}
 }
 
 // addVerdicts adds whether the hard stops and the uses of break-glass that are about some ids were justified.

@@ -11,6 +11,7 @@ import (
 	"andon/api/openapi"
 	"andon/control/casework"
 	"andon/control/core"
+	"andon/correction"
 	"andon/notice"
 )
 
@@ -23,6 +24,8 @@ type Service struct {
 
 	// Silent returns the contacts that got a notice and have not answered it. It is called without locks.
 	Silent func(*notice.Notice) []string
+	// NoContact returns the orgs that corrections affect and that have no contact. It is called without locks.
+	NoContact func([]*correction.Correction) []string
 }
 
 // New returns the service.

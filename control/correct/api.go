@@ -64,6 +64,7 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 	c.RUnlock()
 	v.Warnings = append(v.Warnings, c.preview.BesideOthers(&cor, id)...)
 	v.Warnings = append(v.Warnings, c.preview.RecordedWarnings(cl.R.Context(), cor)...)
+	v.Warnings = append(v.Warnings, c.RestrictedAgain(cl.R.Context(), cl.Op, &cor, id)...)
 	if made.Already != nil {
 		v.Warnings = append([]api.Warning{*made.Already}, v.Warnings...)
 	}

@@ -61,6 +61,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 	v.Warnings = append(v.Warnings, preview.ReachesNobody(&cor, &v)...)
 	v.Warnings = append(v.Warnings, preview.UnofferedTools(&cor, &v)...)
 	v.Warnings = append(v.Warnings, c.preview.UnofferedInScope(cl.R.Context(), &cor)...)
+	v.Warnings = append(v.Warnings, c.RestrictedAgain(cl.R.Context(), cl.Op, &cor, "")...)
 	v.Command = c.Try(cl.R.Context(), cl.Op, func(ctx context.Context) error {
 		if err := cmp.Or(cl.Op.May("correction.create"), noGlass); err != nil {
 			return err

@@ -3,6 +3,8 @@
 package correct
 
 import (
+	"context"
+
 	"andon/api"
 	"andon/api/openapi"
 	"andon/bus"
@@ -13,6 +15,7 @@ import (
 	"andon/control/namedlist"
 	"andon/control/preview"
 	"andon/control/state"
+	"andon/correction"
 	"andon/openc2"
 	"andon/order"
 )
@@ -25,6 +28,10 @@ type Service struct {
 	lists   *namedlist.Service
 	preview *preview.Service
 	lapsed  core.Derived[[]*state.Record]
+
+	// RestrictedAgain warns of the callers of overturned appeals whom a new correction restricts. id is ""
+	// for a preview. It is called without locks.
+	RestrictedAgain func(ctx context.Context, op *state.Operator, cor *correction.Correction, id string) []api.Warning
 }
 
 // New returns the service.

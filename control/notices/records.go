@@ -25,8 +25,9 @@ const (
 // records has what gateways have reported about the corrections in force.
 type records struct {
 	mu      sync.Mutex
-	of      map[string]*record // by correction
-	version int                // rises when an audience may have changed
+	of      map[string]*record            // by correction
+	ended   map[string]map[string]float64 // Orgs.Shares of the corrections that have ended, for reviews
+	version int                           // rises when an audience may have changed
 }
 
 type record struct {
@@ -53,7 +54,7 @@ func (all *records) want(r *thread.Restriction) *record {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if all.of == nil {
-		all.of = map[string]*record{}
+		all.of, all.ended = map[string]*record{}, map[string]map[string]float64{}
 	}
 	x := all.of[r.ID]
 	if x == nil {
@@ -92,7 +93,9 @@ func (c *writer) runRecords() {
 		for id, x := range c.records.of {
 			c.RLock()
 			if c.State.Corrections[id].Gone != "" {
-				delete(c.records.of, id)
+				if delete(c.records.of, id); x.orgs != nil {
+					c.records.ended[id] = x.orgs.Shares
+				}
 			} else if time.Now().After(x.next) {
 				due = append(due, x)
 			}
@@ -167,13 +170,7 @@ func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs
 		}
 	}
 	all.mu.Unlock()
-	delete(shares, order.EvalOrg) // its calls are Andon's own
-	for _, orgs := range dir.orgs {
-		for _, org := range orgs {
-			delete(shares, org)
-		}
-	}
-	if len(shares) == 0 {
+	if dir.dropKnown(shares); len(shares) == 0 {
 		return nil
 	}
 	names := slices.SortedFunc(maps.Keys(shares), func(a, b string) int { return cmp.Or(cmp.Compare(shares[b], shares[a]), cmp.Compare(a, b)) })
@@ -182,4 +179,41 @@ func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs
 		v.Share += shares[name]
 	}
 	return v
+}
+
+// NoContact returns the orgs without a contact in the plan that corrections name, or whose calls
+// gateways have reported as affected since the control plane started. The caller holds no lock.
+func (c *writer) NoContact(corrections []*correction.Correction) []string {
+	if c.outbox == nil {
+		return nil
+	}
+	dir, err := c.directory()
+	if err != nil {
+		return nil // who has a contact is not known
+	}
+	affected := map[string]float64{}
+	c.records.mu.Lock()
+	for _, cor := range corrections {
+		if maps.Copy(affected, c.records.ended[cor.ID]); c.records.of[cor.ID] != nil && c.records.of[cor.ID].orgs != nil {
+			maps.Copy(affected, c.records.of[cor.ID].orgs.Shares)
+		}
+		if cor.Mode != correction.Shadow && !preview.AllowsOnly(cor) {
+			for _, org := range cor.Scope.Orgs {
+				affected[org] = 0
+			}
+		}
+	}
+	c.records.mu.Unlock()
+	dir.dropKnown(affected)
+	return slices.Sorted(maps.Keys(affected))
+}
+
+// dropKnown deletes the orgs that have a contact, or need none.
+func (dir *directory) dropKnown(shares map[string]float64) {
+	delete(shares, order.EvalOrg) // its calls are Andon's own
+	for _, orgs := range dir.orgs {
+		for _, org := range orgs {
+			delete(shares, org)
+		}
+	}
 }
