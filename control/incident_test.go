@@ -471,3 +471,25 @@ func TestFilesThatWereRemoved(t *testing.T) {
 		t.Error("a start does not make up for it")
 	}
 }
+
+func TestGoingBackRemovesTheTimeOfAStatus(t *testing.T) {
+	w := filed(t)
+	w.open(`{"title":"odd answers","severity":"SEV-3"}`)
+	w.create(strings.Replace(stopLarge, `"reason"`, `"incident":"i-1","reason"`, 1))
+	for _, tc := range [][2]string{{"resolved", "contained_at resolved_at"}, {"investigating", ""}, {"contained", "contained_at"}, {"resolved", "contained_at resolved_at"}} {
+		var got []string
+		v := w.step("i-1/status", `{"to":"`+tc[0]+`","reason":"r"}`)
+		for _, x := range v.Times {
+			if x.Name == "contained_at" || x.Name == "resolved_at" {
+				got = append(got, x.Name)
+			}
+		}
+		if strings.Join(got, " ") != tc[1] {
+			t.Errorf("%s has %v, want %q", tc[0], got, tc[1])
+		}
+	}
+	w.step("i-1/times", `{"name":"contained_at","value":"2020","reason":"r"}`)
+	if v := w.step("i-1/status", `{"to":"investigating","reason":"r"}`); !strings.Contains(jsonText(v.Times), "contained_at") {
+		t.Error("an entered time is gone:", v.Times)
+	}
+}

@@ -56,13 +56,22 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	}
 	for _, id := range s.Open[state.OpenApproval].IDs() {
 		if p := s.Authority.Acts[id]; slices.ContainsFunc(IncidentsOf(s, p), func(id string) bool { return of[id] }) {
-			f.Waiting = append(f.Waiting, incident.Waiting{ID: id, Says: p.Says})
+			f.Waiting = append(f.Waiting, incident.Waiting{ID: id, Says: waitingFor(p)})
 		}
 	}
 	if in.Status != incident.StatusClosed {
 		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
 	}
 	return f
+}
+
+// waitingFor names a request for approval in the line of a next step, which has no room for a long title.
+func waitingFor(p *state.PendingAct) string {
+	const most = 100
+	if len(p.Says) > most {
+		return p.ID + " waits for approval"
+	}
+	return p.Says
 }
 
 // proposed returns the command that applies the playbook of the last trigger that fired for one of

@@ -52,7 +52,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 		}
 		return out
 	}
-	v := api.Incident{IncidentRow: rowOf(s, op, in, early), Harm: in.Harm, Roles: slices.Clone(in.Roles), Warnings: in.TimeWarnings(c.Cfg.Now()), Hypotheses: slices.Clone(in.Hypotheses),
+	v := api.Incident{IncidentRow: rowOf(s, op, in, early), Harm: in.Harm, Roles: slices.Clone(in.Roles), Hypotheses: slices.Clone(in.Hypotheses),
 		Tasks: slices.Clone(in.Tasks), Decisions: in.Decisions, Merged: seen(in.Merged), Splits: seen(in.Splits), Next: incident.Next[in.Status]}
 	if in.Marking != nil {
 		v.Need = in.Marking.Need
@@ -70,8 +70,11 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 		v.DuplicateOf = in.DuplicateOf
 	}
 	for _, t := range in.Times {
-		v.Times = append(v.Times, incident.TimeHeld{Name: t.Name, History: slices.Clone(t.History)})
+		if !takenBack(in.Status, &t) {
+			v.Times = append(v.Times, incident.TimeHeld{Name: t.Name, History: slices.Clone(t.History)})
+		}
 	}
+	v.Warnings = (&incident.Incident{Times: v.Times}).TimeWarnings(c.Cfg.Now())
 	slices.SortFunc(v.Times, func(a, b incident.TimeHeld) int {
 		return slices.Index(incident.TimeNames, a.Name) - slices.Index(incident.TimeNames, b.Name)
 	})
@@ -169,4 +172,16 @@ func viewSignal(s *state.State, r incident.Reader, x *incident.Signal) api.Signa
 func Sees(s *state.State, op *state.Operator, r *playbook.Run) bool {
 	in := s.Book().Incident(r.Incident)
 	return in == nil || s.Book().Sees(fleet.ReaderOf(s, op), in)
+}
+
+// takenBack reports whether a time was set by a status that the incident has gone back from. The
+// timeline still has that change. A time that an operator has entered is kept.
+func takenBack(status incident.Status, t *incident.TimeHeld) bool {
+	switch status {
+	case incident.StatusResolved, incident.StatusClosed:
+		return false
+	case incident.StatusContained, incident.StatusRecovering:
+		return t.Last().Auto && t.Name == "resolved_at"
+	}
+	return t.Last().Auto && (t.Name == "resolved_at" || t.Name == "contained_at")
 }
