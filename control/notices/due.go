@@ -235,6 +235,7 @@ func (c *Service) draftDue(t *topic, m *thread.Message, releaseAt time.Time) (*d
 	if d.Situation, d.Needs, d.Public = m.Situation, m.Needs, m.Audience == notice.Public; m.Timed {
 		d.ReleaseAt = releaseAt
 	}
+	d.unlisted = m.Unlisted
 	c.render(t, d, m.Restrictions, m.Before, "", nil)
 	d.label(t)
 	return d, nil

@@ -287,3 +287,25 @@ func TestAQueuedNoticeSaysThatItWasNotDelivered(t *testing.T) {
 		t.Errorf("%+v", l)
 	}
 }
+
+func TestAReviewNamesAnOrgWithoutAContact(t *testing.T) {
+	w := newWorld(t)
+	w.do(201, "POST /corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["large"],"orgs":["acme","initech"]},"reason":"r"}`, nil)
+	w.lift("c-1")
+	w.says("/after-actions/c-1", "without a contact in the plan: acme.")
+}
+
+func TestWhoGotOnlyAnOwnTextGetsNoListOfRestrictions(t *testing.T) {
+	w := newWorld(t)
+	w.pull("")
+	w.send(`{"to":["press"],"incident":"c-1","text":"We are on it."}`)
+	w.hears("press", "first")
+	w.hears("globex-desk", "first")
+	w.lift("c-1")
+	if m := w.hears("press", "first", "last"); strings.Contains(m.Subject+m.Text, "large") || strings.Contains(m.Text, "maintenance") || !strings.Contains(m.Text, "no longer apply") {
+		t.Error(m.Subject, m.Text)
+	}
+	if m := w.hears("globex-desk", "first", "last"); !strings.Contains(m.Text, "- large") {
+		t.Error(m.Text)
+	}
+}

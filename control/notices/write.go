@@ -42,7 +42,8 @@ func (c *writer) write(ctx context.Context, actor string, events ...notice.Event
 // draft is a notice that is not written yet.
 type draft struct {
 	notice.Written
-	to []thread.Recipient
+	to       []thread.Recipient
+	unlisted bool // see thread.Message
 }
 
 // publish stores the recipients of drafts, writes them after the other events, and queues what is
@@ -122,6 +123,9 @@ func route(now []thread.Channel, before *delivery.Status, exercise bool) []threa
 // render gives a draft the text of its template.
 func (c *writer) render(t *topic, d *draft, about []*thread.Restriction, before *notice.Notice, nextUpdate string, redact []string) {
 	f := t.Fields(d.Audience, d.Kind, about, before)
+	if d.unlisted {
+		f = t.Unlisted(about)
+	}
 	if f.NextUpdate = nextUpdate; !d.Public && len(d.to) > 0 && c.page(&d.Written, &d.to[0].Party) != "" {
 		f.Page = notice.PageMark
 	}

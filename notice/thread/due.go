@@ -25,6 +25,15 @@ type Heard struct {
 	Corrections []string       // that it has heard of since its first message
 	situation   string         // of the latest message that Andon wrote; "": an operator's was later
 	described   *notice.Notice // the latest that Andon wrote, which an update is compared with; nil: none
+	texts       []string       // of the messages that operators and playbooks wrote
+}
+
+// gotList reports whether a message has described one of the restrictions to the contact.
+func (h *Heard) gotList(all []*Restriction) bool {
+	return h.described != nil || slices.ContainsFunc(all, func(r *Restriction) bool {
+		does := Does(&r.Correction)
+		return slices.ContainsFunc(h.texts, func(text string) bool { return strings.Contains(text, does) })
+	})
 }
 
 // Over reports whether the contact has got the last message.
@@ -41,12 +50,14 @@ func (t Told) Add(n *notice.Notice, recipients []Party) {
 	}
 	for i, p := range recipients {
 		key := [2]string{p.Contact, p.Thread}
-		h := &Heard{p, n, i, n.Corrections, n.Situation, nil}
+		h := &Heard{p, n, i, n.Corrections, n.Situation, nil, nil}
 		if n.Situation != "" {
 			h.described = n
+		} else {
+			h.texts = []string{n.Text}
 		}
 		if was := t[key]; was != nil && !was.Over() {
-			h.described = cmp.Or(h.described, was.described)
+			h.described, h.texts = cmp.Or(h.described, was.described), append(h.texts, was.texts...)
 			if was.Follows && !p.Follows {
 				h.Party, h.Corrections = was.Party, nil
 			}
@@ -82,6 +93,7 @@ type Message struct {
 	Before         *notice.Notice // what an update is compared with; nil: nothing
 	Situation      string         // digest of what it says about them
 	Needs          int            // operators who have to release it
+	Unlisted       bool           // a last message that does not list the restrictions, since no earlier one did
 	Timed          bool           // it is released after AutoReleaseAfter without them
 }
 
@@ -111,7 +123,7 @@ func Due(s *Situation, told Told) []Message {
 			continue
 		}
 		if hits, over := s.hits(&p, nil), latest[p.Contact]; len(hits) > 0 && (over == nil || changedSince(hits, over)) {
-			d.add(notice.First, p, s.Offered(hits, p), nil)
+			d.add(notice.First, p, s.Offered(hits, p), nil, false)
 		}
 	}
 	out := make([]Message, 0, len(d.byText))
@@ -150,13 +162,14 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	hits := d.Offered(d.hits(&p, known), p)
 	switch {
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
-		d.add(notice.Last, p, slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) }), nil)
+		about := slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) })
+		d.add(notice.Last, p, about, nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && !h.gotList(about))
 	case len(hits) == 0 || !p.Follows || d.digest(hits) == h.situation:
 		return false
 	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
 		return false
 	default:
-		d.add(notice.Update, p, hits, h.described)
+		d.add(notice.Update, p, hits, h.described, false)
 	}
 	return true
 }
@@ -180,9 +193,9 @@ func (d *drafts) digest(all []*Restriction) string {
 	return d.digests[ids]
 }
 
-func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.Notice) {
+func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.Notice, unlisted bool) {
 	digest := d.digest(about)
-	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest)
+	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest, unlisted)
 	if c := (comparison{before, key}); before != nil {
 		if d.news[c] == "" {
 			f := d.Fields(p.Audience, kind, about, before)
@@ -192,7 +205,7 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 	}
 	m := d.byText[key]
 	if m == nil {
-		m = &Message{Audience: p.Audience, Kind: kind, Restrictions: about, Before: before, Situation: digest}
+		m = &Message{Audience: p.Audience, Kind: kind, Restrictions: about, Before: before, Situation: digest, Unlisted: unlisted}
 		switch d.byText[key] = m; {
 		case p.Audience == notice.Authorities:
 			m.Needs = 2

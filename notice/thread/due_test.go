@@ -227,3 +227,17 @@ func TestLaterMessagesGoToTheOldAddressAndTheNew(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestALastMessageGivesEachRestrictionItsOwnTimes(t *testing.T) {
+	s := newStory(t)
+	large, small := s.stop("large"), s.stop("small")
+	s.lift(small)
+	s.lift(large)
+	f := s.Fields(notice.Customers, notice.Last, s.Restrictions, nil)
+	_, text := Write(s.Plan, notice.Customers, notice.Last, &f)
+	for i, r := range s.Restrictions {
+		if since, until := Clock(r.AppliedAt), Clock(r.Changed); !strings.Contains(f.What[i], since+" until "+until) || strings.Count(text, since) != 1 || strings.Count(text, until) != 1 {
+			t.Errorf("%s: %s", r.ID, text)
+		}
+	}
+}

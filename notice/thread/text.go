@@ -198,6 +198,53 @@ func atMost(all []string) []string {
 	return all
 }
 
+// span says from when until when restrictions applied, taken together. until is "" if one goes on.
+func span(all ...*Restriction) (since, until string) {
+	var begins, ends []time.Time
+	for _, r := range all {
+		if begins = append(begins, cmp.Or(r.StartsAt, r.AppliedAt)); r.Ended {
+			ends = append(ends, r.Changed)
+		}
+	}
+	if len(ends) == len(all) {
+		until = Clock(slices.MaxFunc(ends, time.Time.Compare))
+	}
+	return Clock(slices.MinFunc(begins, time.Time.Compare)), until
+}
+
+func spanText(all ...*Restriction) string {
+	since, until := span(all...)
+	return strings.TrimSuffix("from "+since+" until "+until, " until ")
+}
+
+// spans returns the different times during which restrictions applied.
+func spans(all []*Restriction) (out []string) {
+	seen := map[string]bool{}
+	for _, r := range all {
+		if text := spanText(r); !seen[text] {
+			seen[text], out = true, append(out, text)
+		}
+	}
+	return out
+}
+
+// when says when the restrictions of a line applied.
+func (x *item) when() string {
+	const most = 3
+	if all := spans(x.of); len(all) <= most {
+		return strings.Join(all, "; ")
+	}
+	return "at different times " + spanText(x.of...)
+}
+
+// Unlisted returns the fields of a last message that does not say which restrictions have ended.
+// about is not empty.
+func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
+	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
+	f.Since, f.Until = span(about...)
+	return f
+}
+
 // Fields returns the fields of a template that describe restrictions of the situation. before is the
 // message that an update is compared with, or nil.
 func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
@@ -237,8 +284,16 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		}
 	}
 	f.Reason, f.Differences = strings.TrimPrefix(strings.Join(union(reasons), "; "), "; "), strings.Join(union(differences), " ")
+	apart := kind == notice.Last && len(spans(listed)) > 1
 	for _, x := range items(audience, listed) {
-		f.What = append(f.What, x.text+x.mark(before))
+		text := x.text + x.mark(before)
+		if apart {
+			text += " (" + x.when() + ")"
+		}
+		f.What = append(f.What, text)
+	}
+	if apart && s.Plan.Template(audience, kind) == nil { // a template of the plan may rely on them
+		f.Since, f.Until = "", ""
 	}
 	f.What, f.Changes = atMost(f.What), atMost(s.changes(audience, listed, &f, before))
 	return f
@@ -261,7 +316,8 @@ Calls that another restriction refuses are not served.
 	next   = "{{with .NextUpdate}}Next update: by {{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
 	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
 	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
-- {{.}}{{end}}{{else}}The incident is over, and its restrictions have ended.{{end}}
+- {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}}, since {{.}}{{end}}.
+This ends no other restriction.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
 
 {{if .What}}{{with .Since}}They had applied from: {{.}}
 {{end}}{{with .Reason}}Their reason was: {{.}}
