@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/authority"
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/operators"
@@ -492,4 +493,27 @@ func TestAStopGapIsAllOrNothing(t *testing.T) {
 		}
 	}
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"r"}`, nil)
+}
+
+func TestARefusedLapseSaysWhatToRun(t *testing.T) {
+	w := newWorld(t, nil)
+	w.stop()
+	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
+	w.start()
+	com, approver := w.member("com", "commander"), w.member("ap1", "approver")
+	strict := w.plan(book)
+	strict.Authority = []authority.Rule{house[0], house[2], house[4]}
+	w.applyPlan(strict, 0)
+	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"seen"}`, nil)
+	const lapse = `{"choice":"lapse","reason":"r"}`
+	_, p, _ := w.by(com, "POST", "/runs/r-1/decide", lapse)
+	if p == nil || p.Code != "approval_needed" || !strings.Contains(p.Detail, "1 other ") || !strings.Contains(p.Hint, "andon lift c-1 c-2 --reason") {
+		t.Fatalf("%+v", p)
+	}
+	a := w.asked(com, "/corrections/c-1/lift", `{"reason":"r","also":["c-2"]}`)
+	w.by(approver, "POST", "/approvals/"+a.ID+"/approve", `{}`)
+	w.c.recordOnce(t.Context())
+	if v := w.run("r-1"); v.State != "ended" {
+		t.Error("after the lift the run is", v.State)
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"andon/control/state"
 	"andon/incident"
 	"andon/ledger"
+	"andon/words"
 )
 
 // MaxGlass is how many unreviewed uses of break-glass an operator may have within a day.
@@ -26,7 +27,7 @@ func breakGlassAllows(act authority.Act) bool {
 // never works for irreversible acts, or for those that concern accounts and personal data.
 func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answer, now time.Time) ([]Draft, error) {
 	if !breakGlassAllows(w.Question.Act) {
-		return nil, api.NewProblem("not_authorised", fmt.Sprintf("break-glass does not work to %s: it needs the approval of %d others", actWords(w.Question), max(1, a.Approvals)))
+		return nil, api.NewProblem("not_authorised", fmt.Sprintf("break-glass does not work to %s: it needs the approval of %s", actWords(w.Question), words.Plural(int64(max(1, a.Approvals)), "other")))
 	}
 	if !op.Roles.Meets(permit.Actors | authority.SetOf(authority.Administrator)) {
 		p := api.NewProblem("not_authorised", "break-glass needs the role responder, commander or administrator; you have "+op.Roles.String())

@@ -198,7 +198,7 @@ func (c *Service) DraftLift(s *state.State, op *state.Operator, id, reason strin
 		return nil, err
 	}
 	if a.Approvals > 0 {
-		p := api.NewProblem("approval_needed", fmt.Sprintf("to lift %s needs the approval of %d others (rule %s)", id, a.Approvals, strings.Join(a.Rules, ", ")))
+		p := api.NewProblem("approval_needed", fmt.Sprintf("to lift %s needs the approval of %s (rule %s)", id, words.Plural(int64(a.Approvals), "other"), strings.Join(a.Rules, ", ")))
 		p.Hint = "request it: andon lift " + id
 		return nil, p
 	}

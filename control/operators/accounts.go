@@ -21,6 +21,7 @@ import (
 	"andon/control/entry"
 	"andon/control/state"
 	"andon/custody"
+	"andon/words"
 )
 
 // postEnrol gives the caller a new token. Only this answer contains it.
@@ -310,7 +311,7 @@ func staffs(s *state.State, op *state.Operator, had, roles authority.Set) error 
 	if err != nil || a.Approvals == 0 {
 		return err
 	}
-	p := api.NewProblem("approval_needed", fmt.Sprintf("to give an operator a role beyond viewer needs the approval of %d others (rule %s)", a.Approvals, strings.Join(a.Rules, ", ")))
+	p := api.NewProblem("approval_needed", fmt.Sprintf("to give an operator a role beyond viewer needs the approval of %s (rule %s)", words.Plural(int64(a.Approvals), "other"), strings.Join(a.Rules, ", ")))
 	p.Hint = "create the operator as a viewer, then change the role, which requests approval: andon operators roles --help"
 	return p
 }

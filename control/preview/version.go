@@ -14,6 +14,7 @@ import (
 	"andon/control/fleet"
 	"andon/control/state"
 	"andon/correction"
+	"andon/words"
 )
 
 // CheckVersion returns an error for a pin to a version of a model that no gateway has, if
@@ -57,7 +58,7 @@ func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correct
 			return nil, err
 		}
 		if a.Approvals > 0 {
-			p := api.NewProblem("approval_needed", fmt.Sprintf("%s already pins it to %s, and replacing that needs the approval of %d others", r.ID, r.Params.Pin, a.Approvals))
+			p := api.NewProblem("approval_needed", fmt.Sprintf("%s already pins it to %s, and replacing that needs the approval of %s", r.ID, r.Params.Pin, words.Plural(int64(a.Approvals), "other")))
 			p.Hint = "request it: andon lift " + r.ID
 			return nil, p
 		}

@@ -1,8 +1,10 @@
 package runs
 
 import (
+	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/playbook"
+	"andon/words"
 )
 
 // DecideGap records what follows a temporary containment. Extending it, or replacing it by
@@ -139,11 +142,14 @@ func (c *Service) mayLetGo(s *state.State, r *playbook.Run, d *gapDecision) erro
 	if r.Gap.Then == playbook.Lapse {
 		return nil
 	}
-	for _, id := range r.Gap.Corrections {
-		if s.Corrections[id].Gone != "" {
-			continue
+	inForce := slices.DeleteFunc(slices.Clone(r.Gap.Corrections), func(id string) bool { return s.Corrections[id].Gone != "" })
+	for _, id := range inForce {
+		_, err := c.correct.DraftLift(s, d.op, id, d.Reason)
+		if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == "approval_needed" {
+			p.Hint = "no request was opened. Request the lift, which ends " + d.run + " once it is approved: " +
+				words.Command(slices.Concat([]string{"lift"}, inForce, []string{"--reason", d.Reason})...)
 		}
-		if _, err := c.correct.DraftLift(s, d.op, id, d.Reason); err != nil {
+		if err != nil {
 			return err
 		}
 	}
