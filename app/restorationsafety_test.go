@@ -137,12 +137,12 @@ func TestCallersAndOperatorsAreToldWhomAStageLeavesOut(t *testing.T) {
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"misuse"}`)
 	v := in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"who":{"orgs":["acme"]},"soak":"1h","cap":{"metric":"requests","limit":1,"window":"1h"}},{"share":1}]}`)
-	in.says(strings.Join(v.Warnings, "\n"), "refused by c-2")
+	in.says(strings.Join(v.Warnings, "\n"), "c-2 (block of org initech)")
 	_, waiting := in.expect("a caller of a later stage", 503, in.key(`{"org":"globex"}`), "sim-large")
 	in.expect("within the cap", 200, in.d.CallerKey, "sim-large")
 	_, capped := in.expect("beyond the cap", 429, in.d.CallerKey, "sim-large")
-	in.says(waiting, "restored in stages")
-	in.says(capped, "restored in stages")
+	in.says(waiting, "in stages")
+	in.says(capped, "in stages")
 }
 
 func TestAnErrorInStagesNamesItsFlagOrFile(t *testing.T) {

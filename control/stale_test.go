@@ -19,7 +19,7 @@ func TestRequestsFollowTheirSubject(t *testing.T) {
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)                                               // c-3
 	restore := w.asked(tok["com"], "/restore", `{"before":"c-1","reason":"fixed"}`)
 	lift := w.asked(tok["com"], "/corrections/c-3/lift", `{"reason":"fixed"}`)
-	if len(restore.Changes) != 3 || len(lift.Changes) != 1 || lift.Changes[0].Subject != "c-3" || !wordstest.Match(lift.Changes[0].Then, "served again: org acme; some...fallback...c-1 to sim-small") {
+	if len(restore.Changes) != 3 || len(lift.Changes) != 1 || lift.Changes[0].Subject != "c-3" || !wordstest.Match(lift.Changes[0].Then, "served again: org acme; some...fallback...c-1 to sim-small)") {
 		t.Errorf("%s\n%s", jsonText(restore.Changes), jsonText(lift.Changes))
 	}
 	w.clock.advance(11 * time.Minute)
