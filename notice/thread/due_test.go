@@ -228,6 +228,18 @@ func TestLaterMessagesGoToTheOldAddressAndTheNew(t *testing.T) {
 	}
 }
 
+func TestAReasonIsNotGivenForRestrictionsThatHaveNone(t *testing.T) {
+	s := newStory(t)
+	s.stop("large")
+	s.stop("small")
+	for other, want := range map[string]string{"": "maintenance (for some of them)", "maintenance": "maintenance"} {
+		s.Restrictions[0].PublicReason, s.Restrictions[1].PublicReason = "maintenance", other
+		if f := s.Fields(notice.Customers, notice.First, s.Restrictions, nil); f.Reason != want {
+			t.Errorf("%q, want %q", f.Reason, want)
+		}
+	}
+}
+
 func TestALastMessageGivesEachRestrictionItsOwnTimes(t *testing.T) {
 	s := newStory(t)
 	large, small := s.stop("large"), s.stop("small")

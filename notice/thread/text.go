@@ -284,6 +284,9 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		}
 	}
 	f.Reason, f.Differences = strings.TrimPrefix(strings.Join(union(reasons), "; "), "; "), strings.Join(union(differences), " ")
+	if f.Reason != "" && slices.Contains(reasons, "") {
+		f.Reason += " (for some of them)"
+	}
 	apart := kind == notice.Last && len(spans(listed)) > 1
 	for _, x := range items(audience, listed) {
 		text := x.text + x.mark(before)
