@@ -56,3 +56,30 @@ func TestEveryCommandFindsTheSameDataFolder(t *testing.T) {
 	}
 	run("", "ledger", "verify").want(t, 2, "${BASE}/data", "--data FOLDER")
 }
+
+func TestTheLedgerOfANamedServerIsNotTakenFromAFolderHere(t *testing.T) {
+	r, other := newReal(t), installed(t)
+	t.Chdir(t.TempDir())
+	if err := os.Rename(other, "andon-data"); err != nil {
+		t.Fatal(err)
+	}
+	address := "http://" + r.c.Addr()
+	run := func(env string, args ...string) result {
+		return runWith(t, term.Env{Args: append([]string{"ledger"}, args...), Lookup: func(name string) (string, bool) {
+			if name == "ANDON_SERVER" && env != "" {
+				return env, true
+			}
+			return "", false
+		}})
+	}
+	for _, verb := range []string{"verify", "export"} {
+		here, there := run("", verb), run("", verb, "--server", address, "--token", r.tokens["ann"])
+		if here.code != 0 || there.code != 0 || here.out == there.out {
+			t.Errorf("%s: here %+v, with --server %+v", verb, here, there)
+		}
+		if got := run(address, verb); got.out != here.out || !strings.Contains(got.err, "--server "+address) {
+			t.Errorf("%s with ANDON_SERVER: %+v", verb, got)
+		}
+	}
+	run("", "export", "--with-personal", "--server", address).want(t, term.ExitUsage, "--data FOLDER")
+}

@@ -61,7 +61,7 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 		t.Fatal(err)
 	}
 	file, checkpoint := keep("keys", strings.Join(keys, "\n")+"\n"), keep("checkpoint", both)
-	run("verify", "--data", dir, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "personal values: 1 match their commitments", "cosigned up to entry 3 by andon/gateway/gw-1, andon/gateway/gw-2", "the last 1 have only the ledger's own signature")
+	run("verify", "--data", dir, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "personal values: 1 match their commitments", "3 entries cosigned by andon/gateway/gw-1, andon/gateway/gw-2", "the last 1 have only the ledger's own signature")
 	run("verify", "--data", dir, "--witness", keys[1], "-o", "json").want(t, 0, `"cosigned_entries":3`)
 	run("verify", "--data", dir, "--checkpoint", checkpoint).want(t, 0, "sound: 4 entries")
 	run("verify", "--data", dir, "--trusted", checkpoint).want(t, 0, "sound: 4 entries")

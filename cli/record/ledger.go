@@ -29,7 +29,7 @@ func (c *command) ledgerVerifyCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "verify [EXPORT]", Short: "Verify the whole ledger; reports the first bad entry", Args: cobra.MaximumNArgs(1),
 		Long: `Verify the whole ledger; the first bad entry is reported. On the control plane's machine it
-reads the data folder. On another machine, where there is none, it reads the ledger from the
+reads the data folder. With --server, or where there is none, it reads the ledger from the
 control plane and checks it here; give the public key that you keep with --public-key.
 
 The ledger alone cannot show that it was replaced by an older copy, or rewritten by
@@ -156,7 +156,7 @@ func (c *command) verified(r *ledger.Report, bad *ledger.Fault) error {
 			c.Printf("personal values: %d match their commitments, %d were erased\n", r.Personal, r.Erased)
 		}
 		if len(r.CosignedBy) > 0 {
-			c.Printf("cosigned up to entry %d by %s\n", r.Cosigned, strings.Join(r.CosignedBy, ", "))
+			c.Printf("%s cosigned by %s\n", term.Entries(r.Cosigned), strings.Join(r.CosignedBy, ", "))
 		}
 		for _, n := range r.Notes {
 			c.Printf("note: %s\n", n)
@@ -249,7 +249,7 @@ func (c *command) ledgerExportCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export", Short: "Export the ledger as JSON lines, with its checkpoint at the end", Args: cobra.NoArgs,
 		Long: `Export the ledger as JSON lines, with its checkpoint at the end. The separate program
-andon-verify verifies such a file with only the public key. On a machine without the data
+andon-verify verifies such a file with only the public key. With --server, or without a data
 folder, the export comes from the control plane. "andon incident export" has one incident, and
 "andon ledger read" prints an export in words.
 
@@ -260,7 +260,10 @@ exported files.
 
 ` + term.ClearTextHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !personal && c.elsewhere(data) {
+			if c.elsewhere(data) {
+				if personal {
+					return term.Usagef("--data FOLDER, on the control plane's machine", "--with-personal needs the data folder; the control plane does not send personal values")
+				}
 				return term.SaveEntries(c.Command, file, func(w io.Writer) error { return c.Copy(cmd.Context(), "/ledger/export", w) })
 			}
 			dir, err := c.DataDir(data)

@@ -22,16 +22,23 @@ import (
 )
 
 // elsewhere reports whether the ledger has to be read from the control plane: no data folder is
-// given, and this machine has none with a ledger.
+// given, and --server names another one or this machine has none with a ledger. With only
+// ANDON_SERVER set, a ledger here can still be read while its control plane is down; a note says so.
 func (c *command) elsewhere(data string) bool {
 	if data != "" {
 		return false
+	}
+	other, flag := term.OtherServer(c.Command)
+	if flag {
+		return true
 	}
 	dir, err := c.DataDir("")
 	if err != nil {
 		return false
 	}
-	_, err = os.Stat(config.LayoutOf(dir).Ledger())
+	if _, err = os.Stat(config.LayoutOf(dir).Ledger()); err == nil && other != "" {
+		fmt.Fprintf(c.Stderr, "note: this reads the ledger in %s; for that of ANDON_SERVER, add --server %s\n", dir, other)
+	}
 	return errors.Is(err, fs.ErrNotExist)
 }
 

@@ -119,6 +119,18 @@ func (c *Command) Reach() (*Client, error) {
 	return cl, nil
 }
 
+// OtherServer returns the address that --server, or else ANDON_SERVER, names, unless the Andon of the
+// data folder here runs at it; "" if there is none. flag reports whether it is from --server.
+func OtherServer(c *Command) (address string, flag bool) {
+	if address = c.server; address == "" && c.dev == "" {
+		address = c.Getenv("ANDON_SERVER")
+	}
+	if here, _ := c.Here(); address == "" || sameOrigin(address, here.Control) {
+		return "", false
+	}
+	return address, c.server != ""
+}
+
 func sameOrigin(a, b string) bool {
 	trim := func(s string) string {
 		return strings.TrimRight(strings.TrimPrefix(s, "http://"), "/")
