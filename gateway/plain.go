@@ -180,7 +180,7 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 				detail: "the provider refused the request or failed, and the filters in force cannot read its error message"}
 		}
 	}
-	if a.metered {
+	if x.limits().tallies(a.c, a.metered) && answered(a.resp) {
 		a.count()
 	}
 	return nil, why, fallback

@@ -204,6 +204,27 @@ func TestARecordHoldsOutcomesAndLastsButNoNames(t *testing.T) {
 	}
 }
 
+func TestThePreviewOfALimitCountsCallsWhoseAnswerAFilterRefused(t *testing.T) {
+	for direction, want := range map[string]int64{"output": 4, "input": 0} { // a refused prompt does not count under a limit
+		for _, stream := range []string{"true", "false"} {
+			p := newPlane(t)
+			g := p.start(startSim(t), nil)
+			p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"`+direction+`","detector":"patterns","patterns":["maple"],"action":"cut"}},"scope":{"all":true},"reason":"r"}`)
+			for range 6 {
+				send(t, g, "/v1/chat/completions", `{"model":"sim-large","stream":`+stream+`,"messages":[{"role":"user","content":"sim: text=maple"}]}`)
+			}
+			var got *order.Preview
+			p.await("the record of the calls", func() bool {
+				got = must(g.preview([]byte(`{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h"},"scope":{"all":true},"reason":"r"}`)))
+				return got.Recorded == 6
+			})
+			if got.Requests != want {
+				t.Errorf("filter on the %s, stream %s: the limit would refuse %d calls, want %d", direction, stream, got.Requests, want)
+			}
+		}
+	}
+}
+
 func TestPreviewCountsRunningStreams(t *testing.T) {
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)

@@ -157,7 +157,8 @@ func (w *worker) segment(at int, s *segment) {
 			e = undecided // the answer called tools, and their names were not recorded
 		}
 		if e == limited {
-			if x.outcome == Refused || x.flags&flagUnused != 0 || w.free(p) { // it was refused before the limit, or does not count under it
+			answered := x.usedIn > 0 || x.usedOut > 0                                      // then a filter has refused it after the limit
+			if x.outcome == Refused && !answered || x.flags&flagUnused != 0 || w.free(p) { // it was refused before the limit, or does not count under it
 				e = reached
 			} else {
 				w.arrive(at, i, p, x)
