@@ -64,6 +64,7 @@ func TestListErrors(t *testing.T) {
 	f.run(t, "list", "load", "banned", t.TempDir(), "--reason", "r").want(t, 2, "is not a file")
 	f.run(t, "list", "rm", "banned", "--reason", "r").want(t, 1, "lift them first")
 	f.run(t, "list", "add", "banned", "--reason", "r").want(t, 2, "entries to add")
+	f.run(t, "list", "remove", "banned", "-x9Qk", "--reason", "r").want(t, 2, "-x9Qk", "then --")
 	f.run(t, "list", "lod").want(t, 2, "andon list load")
 	if got := f.sent("PUT /lists/banned"); len(got) != 1 {
 		t.Errorf("sent %d", len(got))

@@ -84,3 +84,36 @@ func TestListMistakesAreNamed(t *testing.T) {
 	w.ok(200, "POST", "/corrections/"+cor.ID+"/except", `{"except":{"users":["alice"]},"reason":"r"}`, &v)
 	has(v.Warnings, "claimed_user", "list remove banned alice")
 }
+
+func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
+	w := newWorld(t, nil)
+	const stray = "u-1\tx\n\nu-2\t\"best\nu-3\tx\nu-4\tsize 5\"\nu-5\tx\n"
+	for i, c := range []struct{ query, text, code, says string }{
+		{"format=auto", "user_id\tnote\n" + stray, "list_table", "(5, 6)"},
+		{"column=1", stray, "list_table", "(4, 5)"},
+		{"format=auto", "user_id,n,note\r\nu-1,1,\"a\r\nu-2,2,b\"\r\n", "list_table", "line 3 "},
+		{"format=auto", "user_id,n,note\nu-1,1,\"spam, twice\nand again, today\nsee ticket\"\nu-2,2,b\n", "", ""},
+		{"format=auto", "user_id,n\n'00417,1\n'+4915112345678,2\n'-x9Qk,3\n't Hooft,4\n", "spreadsheet_row", "3, such as"},
+		{"format=lines", "u-1\n\"Müller, Anna\"\n", "list_table", "line 2 "},
+		{"format=auto", "user_id,n\nu-1,1\n,2\n,\n ,3\n", "spreadsheet_row", "(3, 5)"},
+	} {
+		got := w.load(201, "l"+string(rune('a'+i))+"?dimension=users&reason=r&"+c.query, c.text).Warnings
+		if c.code == "" && len(got) > 0 || c.code != "" && (len(got) != 1 || got[0].Code != c.code || !strings.Contains(got[0].Detail, c.says)) {
+			t.Errorf("%q: %s", c.text, jsonText(got))
+		}
+	}
+
+	text := numbered(1, 30) + "\"Müller, Anna\"\n"
+	if p := w.bad(422, "invalid_field", "PUT", "/lists/one?dimension=users&reason=r&format=auto", text); !strings.Contains(p.Hint, "--column 1") || strings.Contains(p.Hint, "--lines") {
+		t.Errorf("%+v", p)
+	}
+	if v := w.load(201, "one?dimension=users&reason=r&format=auto&column=1", text); v.Load.Last != "Müller, Anna" || len(v.Warnings) > 0 {
+		t.Error(jsonText(v))
+	}
+	w.ok(200, "POST", "/lists/one/remove", `{"entries":["u-2","u-4"],"reason":"r","stay_off":true}`, nil)
+	for text, lines := range map[string]string{numbered(1, 5): "(2, 4)", "user_id\n" + numbered(1, 5): "(3, 5)"} {
+		if got := w.load(200, "one?reason=r&format=auto", text).Warnings; len(got) != 1 || got[0].Code != "list_back" || !strings.Contains(got[0].Detail, lines) {
+			t.Errorf("%q: %s", text, jsonText(got))
+		}
+	}
+}

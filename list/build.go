@@ -15,6 +15,7 @@ type LineError struct {
 	Line   int // from 1
 	Detail string
 	Table  bool // it may be a row of a table; set Format to say how to read it
+	Quoted bool // it is one value in quotation marks, which Column "1" reads without them
 }
 
 func (e *LineError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Detail) }

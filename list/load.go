@@ -55,20 +55,38 @@ type Report struct {
 	Heading     string   // entry from the first row that may be a column name, if the column was given by number
 	Unclear     string   // why the column that was selected by its name may be the wrong one
 	Orgs        string   // of a table of users: the name of a column that has several orgs
-	Empty       int      // rows without a value in the column
+	Empty       Rows     // rows that have values, but none in the column
+	Joined      Rows     // lines that look like rows of the table, and were read as a part of a quoted value
+	Quoted      Rows     // lines in quotation marks that were read whole, because of Format.Lines
 	Tabular     int      // first line that looks like a row of a table and was read as an entry; 0: none
 	Back        []string // entries that were removed by hand and are in the text again, at most maxBack
 	BackCount   int
-	StayOff     int // entries that were left out because they must stay off the list
+	StayOff     Rows // entries that were left out because they must stay off the list
 }
 
-const maxBack = 20
+// Rows counts rows of one kind, and has the line numbers of the first maxLines.
+type Rows struct {
+	Count int
+	Lines []int
+}
+
+func (r *Rows) add(line int) {
+	if r.Count++; len(r.Lines) < maxLines {
+		r.Lines = append(r.Lines, line)
+	}
+}
+
+const (
+	maxBack  = 20
+	maxLines = 10
+)
 
 // reading is the state of one call of Load.
 type reading struct {
 	Options
 	Report
 	set     *Set
+	line    int      // where the row that is being read begins
 	spelled []uint64 // hashes of users as they were written, if that differs from the canonical form, which is in set
 }
 
@@ -207,7 +225,13 @@ func (x *reading) lines(in *bufio.Reader, tabular func(string) bool) error {
 			case entry[0] == '#' && !x.Lines:
 				x.Comments++
 			default:
+				if x.line = n; x.Lines && quotedValue(entry) {
+					x.Quoted.add(n)
+				}
 				if tabular != nil && tabular(entry) {
+					if x.Strict && quotedValue(entry) {
+						return &LineError{Line: n, Detail: fmt.Sprintf("%.60q is in quotation marks, like a value of a CSV file, but the lines before it are not; name the column, so that it is read without them", entry[1:len(entry)-1]), Table: true, Quoted: true}
+					}
 					if x.Strict {
 						return &LineError{Line: n, Detail: fmt.Sprintf("%.60q looks like a row of a table, but the lines before it do not; name the column that holds the %s, or say that each line is one entry", entry, x.set.Dimension()), Table: true}
 					}
@@ -228,6 +252,11 @@ func (x *reading) lines(in *bufio.Reader, tabular func(string) bool) error {
 			return nil
 		}
 	}
+}
+
+// quotedValue reports whether a line is one value of a CSV file in quotation marks.
+func quotedValue(line string) bool {
+	return len(line) > 1 && line[0] == '"' && line[len(line)-1] == '"' && !strings.Contains(strings.ReplaceAll(line[1:len(line)-1], `""`, ""), `"`)
 }
 
 // wholeLines returns all complete lines in the buffer. If there is none, it reads the next
@@ -271,7 +300,7 @@ func (x *reading) take(entry string) error {
 		hashes[1] = sum(s.key, f)
 	}
 	if x.Cleared[hashes[0]] || x.Cleared[hashes[1]] {
-		x.StayOff++
+		x.StayOff.add(x.line)
 		return nil
 	}
 	_, asWritten := x.Cleared[hashes[0]]

@@ -355,6 +355,7 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 	in := t.reader(text)
 	in.ReuseRecord = true
 	orgs := orgColumn{at: -1}
+	width := t.width // without a header: of the first row that has several values
 	for n := 0; ; n++ {
 		from := in.InputOffset()
 		row, err := in.Read()
@@ -364,10 +365,17 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 		if err != nil {
 			return csvError(err)
 		}
+		written := text.cut(from, in.InputOffset())
 		if x.Strict {
-			if err := t.sound(row, in, text.cut(from, in.InputOffset())); err != nil {
+			if err := t.sound(row, in, written); err != nil {
 				return err
 			}
+		}
+		if x.line, _ = in.FieldPos(0); width < 2 {
+			width = len(row)
+		}
+		for _, below := range t.joined(row, written, width) {
+			x.Joined.add(x.line + below)
 		}
 		if n < t.skip {
 			if x.Above++; n == t.skip-1 && x.set.Dimension() == "users" {
@@ -384,13 +392,16 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 		}
 		if t.column < 0 {
 			for _, cell := range row {
-				if err := x.cell(in, cell); err != nil {
+				if err := x.cell(cell); err != nil {
 					return err
 				}
 			}
 			continue
 		}
-		if err := x.cell(in, cellAt(row, t.column)); err != nil {
+		if strings.TrimSpace(cellAt(row, t.column)) == "" && strings.TrimSpace(strings.Join(row, "")) != "" && !strings.HasPrefix(row[0], "# ") {
+			x.Empty.add(x.line)
+		}
+		if err := x.cell(cellAt(row, t.column)); err != nil {
 			return err
 		}
 	}
@@ -423,52 +434,12 @@ func (c *orgColumn) several(row []string) bool {
 	return org != "" && org != c.first
 }
 
-// sound returns an error for a row that was read without one and is still not what its author meant:
-// a value that a stray quotation mark has extended over the next lines, or more values than the
-// header has, which shifts them. text is the row as it stands in the file.
-func (t *table) sound(row []string, in *csv.Reader, text []byte) error {
-	line, _ := in.FieldPos(0)
-	if slices.ContainsFunc(row, func(cell string) bool { return strings.Contains(cell, "\n") }) {
-		again := t.reader(bytes.NewReader(text))
-		again.LazyQuotes = false
-		if _, err := again.Read(); err != nil {
-			return &LineError{Line: line, Detail: fmt.Sprintf("a quotation mark is not closed, so that %d lines would be one row: remove it, or write it twice", bytes.Count(text, []byte("\n")))}
-		}
-	}
-	if t.width > 0 && len(row) > t.width && strings.TrimSpace(strings.Join(row[t.width:], "")) != "" {
-		return &LineError{Line: line, Detail: fmt.Sprintf("%.60q has %d values, and the header has %d: put a value that contains %q between quotation marks", strings.Join(row, string(t.comma)), len(row), t.width, string(t.comma))}
-	}
-	return nil
-}
-
-// source is the text of a table. It keeps what was read and not cut off yet.
-type source struct {
-	r    io.Reader
-	kept []byte
-	at   int64 // offset of kept
-}
-
-func (s *source) Read(p []byte) (int, error) {
-	n, err := s.r.Read(p)
-	s.kept = append(s.kept, p[:n]...)
-	return n, err
-}
-
-// cut returns the text between two offsets, which is valid until the next Read, and forgets it.
-func (s *source) cut(from, to int64) []byte {
-	text := s.kept[from-s.at : to-s.at]
-	s.kept, s.at = s.kept[to-s.at:], to
-	return text
-}
-
-func (x *reading) cell(in *csv.Reader, cell string) error {
+func (x *reading) cell(cell string) error {
 	if cell = strings.TrimSpace(cell); cell == "" {
-		x.Empty++
 		return nil
 	}
 	if err := x.take(strings.Clone(cell)); err != nil {
-		line, _ := in.FieldPos(0)
-		return lineError(line, err)
+		return lineError(x.line, err)
 	}
 	return nil
 }

@@ -177,6 +177,9 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 			hint = strings.Join(like, ", or ")
 		}
 	}
+	if strings.HasPrefix(err.Error(), "unknown shorthand flag") && strings.Contains(cmd.Use, " ") { // the command takes arguments
+		return Usagef(hint, "%v; for an argument that begins with -, give the flags first, then --, then the argument", err)
+	}
 	return Usagef(hint, "%v", err)
 }
 

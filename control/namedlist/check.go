@@ -139,7 +139,8 @@ func isStray(entry string) bool {
 }
 
 // wrapped matches ids that were kept as text by a formula or an apostrophe, or written as decimals.
-var wrapped = regexp.MustCompile(`^(?:=".*"|'[0-9]+|[0-9]+[.,]00?)$`)
+// Exports put an apostrophe before whatever begins like a formula.
+var wrapped = regexp.MustCompile(`^(?:=".*"|'[0-9]+|'[-+=@].+|[0-9]+[.,]00?)$`)
 
 func isWrapped(id string) bool {
 	return (strings.HasPrefix(id, "=") || strings.HasPrefix(id, "'") || strings.HasSuffix(id, "0") && strings.ContainsAny(id, ".,")) && wrapped.MatchString(id)

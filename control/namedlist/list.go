@@ -139,6 +139,9 @@ func uploadProblem(err error) error {
 	if errors.As(err, &line) && line.Table {
 		p := api.BadField("body", err.Error())
 		p.Hint = "add --column NAME, --column 1, --column all or --lines (API: column=NAME or format=lines)"
+		if line.Quoted {
+			p.Hint = "add --column 1 (API: column=1)"
+		}
 		return p
 	}
 	if errors.Is(err, named.ErrEmpty) {

@@ -255,6 +255,21 @@ func someNames(ids []string) string {
 	return out
 }
 
+// someLines says how many rows there are, and where: "2 lines of the file (4, 9)".
+func someLines(r named.Rows) string {
+	var numbers []string
+	for _, n := range r.Lines {
+		numbers = append(numbers, strconv.Itoa(n))
+	}
+	if r.Count > len(numbers) {
+		numbers = append(numbers, "…")
+	}
+	if r.Count == 1 {
+		return "line " + numbers[0] + " of the file"
+	}
+	return fmt.Sprintf("%d lines of the file (%s)", r.Count, strings.Join(numbers, ", "))
+}
+
 // loadWarnings describes what may be a mistake in an accepted text.
 func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.Report) (out []api.Warning) {
 	if r.Tabular > 0 {
@@ -272,8 +287,17 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	if r.Comments > 0 {
 		out = append(out, api.Warning{Code: "list_comments", Field: "body", Detail: fmt.Sprintf("lines that begin with # were ignored as comments: %d; format=lines (--lines) uses them as entries", r.Comments)})
 	}
-	if r.StayOff > 0 {
-		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("left out, since they were removed permanently: %s of the text. Add them by hand if they belong on the list", words.Plural(int64(r.StayOff), "row"))})
+	if r.Joined.Count > 0 {
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("not read as rows, since they are inside a value in quotation marks: %s. If they are rows, their entries are missing: remove the quotation marks around them, and load the file again", someLines(r.Joined))})
+	}
+	if r.Quoted.Count > 0 {
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("entries that were taken with their quotation marks, so they do not match the plain id: %s. For a CSV file, use column=1 (--column 1) instead of format=lines (--lines)", someLines(r.Quoted))})
+	}
+	if r.Empty.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("skipped, since the column %q is empty there: %s", api.Short(r.Column), someLines(r.Empty))})
+	}
+	if r.StayOff.Count > 0 {
+		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("left out, since they were removed permanently: %s. Add them by hand if they belong on the list", someLines(r.StayOff))})
 	}
 	if old != nil && o.Like == nil && slices.Contains(slices.Collect(maps.Values(old.ClearedHashes())), true) {
 		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: "the former content cannot be read, so entries that were removed permanently may be back on the list: remove them again"})
@@ -302,7 +326,7 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	if n := r.BackCount - len(names); n > 0 {
 		names = append(names, fmt.Sprintf("%d more", n))
 	}
-	return append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("removed by hand earlier, and in the text: %s. They %s", strings.Join(names, ", "), said)})
+	return append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("removed by hand earlier, and in the file: %s. They %s", strings.Join(names, ", "), said)})
 }
 
 // unwaited returns a context whose command does not wait for gateways. Callers that hold
