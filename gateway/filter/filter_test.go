@@ -171,6 +171,7 @@ func TestWhereverItStands(t *testing.T) {
 		{"/v1/messages", `{"type":"message","content":[{"data":"","type":"redacted_thinking","text":"X"}]}`},
 		{"/v1/messages", `{"type":"message","content":[{"type":"document","source":{"data":"","type":"base64","title":"X"}}]}`},
 		{"/v1/messages", `{"type":"message_delta","delta":{"stop_reason":"refusal","stop_details":{"explanation":"X"}}}`},
+		{"/v1/responses", `{"output":[{"type":"message","content":[{"type":"output_text","text":"for"},{"type":"output_text","text":"bidden"}]}]}`},
 		{"/v1beta/models/m:generateContent", `{"candidates":[{"content":{"parts":[{"text":"for"},{"text":"bidden"}]}}]}`},
 		{"/v1beta/models/m:generateContent", `{"candidates":[{"content":{"parts":[{"text":"X","thought":true}]}}]}`},
 		{"/v1beta/models/m:generateContent", `{"candidates":[{"content":{"parts":[{"functionCall":{"name":"f","args":{"type":"X"}}}]}}]}`},

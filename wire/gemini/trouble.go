@@ -10,10 +10,10 @@ import (
 
 // Troubled looks for a finishReason or blockReason other than the usual two, and for errors.
 func (api) Troubled(data []byte) bool {
-	return wire.Unusual(data, `Reason"`, `"STOP"`, `"MAX_TOKENS"`) || wire.Unusual(data, `"error`)
+	return wire.Unusual(data, `Reason"`, `"STOP"`, `"MAX_TOKENS"`) || wire.Unusual(data, `"error`) || wire.Unusual(data, `k_reason"`, "null")
 }
 
-// Trouble reads an answer, a chunk, an interaction or one of its events, or an error.
+// Trouble reads an answer, a chunk, a decision, an interaction or one of its events, or an error.
 func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
 	s := scan.New(data)
 	defer s.Free()
@@ -40,9 +40,9 @@ func (r *trouble) member(name []byte) {
 	switch string(name) {
 	case "candidates", "steps":
 		s.Elements(func() { s.Members(r.member) })
-	case "promptFeedback", "interaction", "step":
+	case "promptFeedback", "prompt_feedback", "interaction", "step":
 		s.Members(r.member)
-	case "blockReason":
+	case "blockReason", "block_reason":
 		r.reason = s.Word()
 	case "finishReason":
 		if v := s.Word(); withholds(v) {

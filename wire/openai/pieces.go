@@ -19,8 +19,8 @@ type pieces struct{ wire.PieceReader }
 
 // AppendPieces reads chat chunks and completions, the events and objects of the responses API,
 // and all other answers of this API: unknown data is treated as text. The texts of one choice,
-// and of one content part in an output item, are running texts. Events that repeat a text give
-// a complete piece.
+// of one streamed content part, and of all parts of a complete message are running texts. Events
+// that repeat a text give a complete piece.
 func (a api) AppendPieces(dst []wire.Piece, rt wire.Route, data []byte, scratch *[]byte) []wire.Piece {
 	if rt.API == Realtime {
 		return a.appendRealtime(dst, data, scratch)
@@ -97,7 +97,7 @@ func (r *pieces) object(level level) {
 				r.objects(item)
 			}
 		case "part", "content":
-			r.objects(part)
+			r.parts()
 		case "summary":
 			r.Walk(wire.PieceReasoning, wire.Channel{Group: wire.Name(name)}, 0)
 		case "logprobs":
@@ -140,6 +140,9 @@ func (r *pieces) object(level level) {
 				r.Walk(0, wire.Channel{Group: wire.Name(name)}, 0)
 			}
 		}
+	}
+	if deltaTo == deltaFrom && strings.HasPrefix(typ, "response.") {
+		r.separate(from)
 	}
 	r.typed(typ, from, level)
 	r.continued(typ, from, deltaFrom, deltaTo, wire.Channel{Group: group, Text: sub})

@@ -12,8 +12,8 @@ func (api) Troubled(data []byte) bool {
 	return wire.Unusual(data, `fusal"`, "null", `""`) || wire.Unusual(data, `_filter"`) || wire.Unusual(data, `rror"`, "null")
 }
 
-// Trouble reads an answer or an event of chat, completions, responses or a realtime session, or
-// an error of any route.
+// Trouble reads an answer or an event of chat, completions, responses, decisions, a run or a
+// session, or an error of any route.
 func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
 	s := scan.New(data)
 	defer s.Free()
@@ -47,9 +47,9 @@ type trouble struct {
 func (r *trouble) member(name []byte) {
 	s := r.s
 	switch string(name) {
-	case "choices", "output", "content":
+	case "choices", "output", "content", "answers":
 		s.Elements(func() { s.Members(r.member) })
-	case "response", "delta", "item", "part", "error", "innererror", "incomplete_details", "status_details":
+	case "response", "delta", "item", "part", "turn", "error", "last_error", "innererror", "incomplete_details", "status_details":
 		s.Members(r.member)
 	case "message":
 		if s.Kind() == '{' {
@@ -80,7 +80,7 @@ func (r *trouble) code(code string) {
 		r.invalid = true
 	case "refusal":
 		r.refuses = true
-	case "server_error", "server_is_overloaded", "slow_down", "rate_limit_exceeded":
+	case "server_error", "server_is_overloaded", "server_overloaded", "slow_down", "rate_limit_exceeded":
 		r.failed = true
 	}
 }

@@ -15,8 +15,9 @@ const (
 )
 
 // conversing has, for each API that generates, a request with three turns and a system prompt,
-// or the reason why it cannot have them.
-var conversing = map[string]struct{ example, reason string }{
+// or the reason why it cannot have them. An API with turns but no system prompt has an example
+// without one, and says why in noSystem.
+var conversing = map[string]struct{ example, reason, noSystem string }{
 	"openai.chat":                  {example: `{"model":"m","messages":` + threeItems + `}`},
 	"openai.responses":             {example: `{"model":"m","input":` + threeItems + `}`},
 	"openai.responses.compact":     {example: `{"model":"m","input":` + threeItems + `}`},
@@ -39,14 +40,14 @@ func TestEveryGenerationShowsItsTurns(t *testing.T) {
 		}
 		c := conversing[rt.API]
 		if met[rt.API] = true; (c.example == "") == (c.reason == "") {
-			t.Errorf("%s %s generates: list it in conversing, with an example or with the reason why it has no turns and no system prompt", rt.API, row)
+			t.Errorf("%s %s generates: list it in conversing, with an example (and noSystem if it has no system prompt) or with the reason why it has no turns", rt.API, row)
 		}
 		if c.example == "" {
 			return
 		}
 		var e wire.Envelope
-		if err := w.Read(rt, []byte(c.example), &e); err != nil || e.Messages != 3 || e.Features&correction.SystemPrompt == 0 {
-			t.Errorf("%s: its reader finds %d turns and the features %v in %s (error: %v): want 3 and system_prompt", rt.API, e.Messages, e.Features.Names(), c.example, err)
+		if err := w.Read(rt, []byte(c.example), &e); err != nil || e.Messages != 3 || (e.Features&correction.SystemPrompt == 0) != (c.noSystem != "") {
+			t.Errorf("%s: its reader finds %d turns and the features %v in %s (error: %v): want 3, and system_prompt unless noSystem is set", rt.API, e.Messages, e.Features.Names(), c.example, err)
 		}
 	})
 	for api := range conversing {
