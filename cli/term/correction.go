@@ -34,8 +34,8 @@ func Untouched(err error, action string, rest []string) error {
 	return &out
 }
 
-// Corrections returns a page of all corrections, or of those in force. It starts after the
-// correction with the id after; "" starts at the beginning.
+// Corrections returns all corrections, or those in force, however many pages they take. It starts
+// after the correction with the id after; "" starts at the beginning.
 func (cl *Client) Corrections(ctx context.Context, all bool, after string) (api.CorrectionList, error) {
 	return cl.CorrectionsLike(ctx, all, after, "", "")
 }
