@@ -104,8 +104,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 	}
 	data := body.Bytes()
 	if resp.StatusCode == http.StatusAccepted {
-		w := &Waiting{}
-		if json.Unmarshal(data, &w.Waiting) == nil && w.Approval.ID != "" {
+		if w := readWaiting(data); w != nil {
 			return w
 		}
 	}
@@ -229,6 +228,21 @@ func (c *Client) Healthy() bool {
 
 // Waiting is the error of a command that was accepted but waits until others have approved it.
 type Waiting struct{ api.Waiting }
+
+// readWaiting reads an answer with the status 202; nil if it names no request for approval.
+func readWaiting(data []byte) *Waiting {
+	w := &Waiting{}
+	warning := json.UnmarshalFunc(func(b []byte, x *api.Warning) error {
+		if jsontext.Value(b).Kind() == '"' { // those of a restoration are texts
+			return json.Unmarshal(b, &x.Detail)
+		}
+		return json.Unmarshal(b, x)
+	})
+	if json.Unmarshal(data, &w.Waiting, json.WithUnmarshalers(warning)) != nil || w.Approval.ID == "" {
+		return nil
+	}
+	return w
+}
 
 func (w *Waiting) Error() string {
 	return "not done yet: others have to agree (" + w.Approval.ID + ")"

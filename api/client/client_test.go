@@ -35,7 +35,7 @@ func TestCall(t *testing.T) {
 			io.WriteString(w, `{"entries":7,"of_a_newer_release":{"a":1}}`)
 		case string(body) == `{"reason":"r"}`:
 			w.WriteHeader(http.StatusAccepted)
-			io.WriteString(w, `{"approval":{"id":"a-1","counted":1}}`)
+			io.WriteString(w, `{"approval":{"id":"a-1","counted":1},"warnings":["a text",{"code":"clock","detail":"an object"}]}`)
 		default:
 			w.WriteHeader(http.StatusUnprocessableEntity)
 			io.WriteString(w, `{"detail":"is in the past","param":"expires_at","code":"invalid_field"}`)
@@ -46,7 +46,8 @@ func TestCall(t *testing.T) {
 		t.Errorf("a member that is not known: %v, %v", l, err)
 	}
 	_, err = Call[api.Correction](t.Context(), c, http.MethodPost, "/corrections/c-1/lift", api.Lift{Reason: "r"})
-	if w := (*Waiting)(nil); !errors.As(err, &w) || w.Approval.ID != "a-1" || w.Approval.Counted != 1 {
+	if w := (*Waiting)(nil); !errors.As(err, &w) || w.Approval.ID != "a-1" || w.Approval.Counted != 1 ||
+		!slices.Equal(w.Warnings, []api.Warning{{Detail: "a text"}, {Code: "clock", Detail: "an object"}}) {
 		t.Errorf("what waits for others: %v", err)
 	}
 	_, err = Call[api.Correction](t.Context(), c, http.MethodPost, "/corrections", nil)
