@@ -171,3 +171,42 @@ func TestAnErrorInStagesNamesItsFlagOrFile(t *testing.T) {
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
 	check("restorations", "resume", "rs-1", "--reason", "fixed")
 }
+
+func TestARestorationThatWaitsSaysWhatTheApprovalOpens(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	lead := in.team(func(*plan.Plan) {}, map[string]string{})["lead-1"]
+	in.post("/corrections?hold_down=override", stopOfLarge)
+	in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"misuse"}`)
+	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": in.a.OperatorToken}
+	waits := func(want string, args ...string) (v api.Restoration) { // with a warning about the block
+		t.Helper()
+		var out bytes.Buffer
+		code := cli.Main(bounded(t), cli.Env{Args: append(args, "--reason", "fixed"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
+			Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
+		if code != 3 || !strings.Contains(out.String(), "does not end c-2") || !strings.Contains(out.String(), want) {
+			t.Errorf("%q: exit code %d, want 3, a warning and %q in: %s", args, code, want, &out)
+		}
+		in.command(lead, "GET", "/restorations/rs-1", "", &v)
+		return v
+	}
+	approve := func(v api.Restoration, share string) {
+		t.Helper()
+		if !strings.Contains(v.Next.Says, "stage 1 opens for "+share) {
+			t.Errorf("stage 1 will open for %s: %+v", share, v.Next)
+		}
+		in.command(lead, "POST", "/approvals/"+v.Approval.ID+"/approve", because, nil)
+		if v = in.restorationWhen("rs-1", inState("running", 1)); !strings.HasPrefix(v.Steps[0].Whom, share) {
+			t.Errorf("it is open for %s, want %s", v.Steps[0].Whom, share)
+		}
+	}
+	approve(waits("can approve", "restore", "c-1", "--stages", "10%,100%", "--soak", "1h"), "10 %")
+	waits(`"approval"`, "restorations", "advance", "rs-1", "-o", "json")
+	in.post("/restorations/rs-1/tighten", because)
+	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.Approval == nil })
+	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "20%,100%", "--soak", "1h"), "20 %")
+	// Other stages also replace the one that is open, whether it runs or is paused.
+	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "30%,100%", "--soak", "1h"), "30 %")
+	in.post("/restorations/rs-1/pause", because)
+	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "100%", "--soak", "1h"), "all callers")
+}

@@ -218,8 +218,14 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Tim
 	if step := r.Step(); step < len(r.Stages.Steps) {
 		n.Step, then = step+1, fmt.Sprintf("stage %d opens for %s", step+1, r.Stages.Steps[step].Whom())
 	}
-	act := approvable(s, r)
+	act, others := approvable(s, r)
+	replaces := ""
+	if others != nil { // they also replace a stage that is open
+		replaces = fmt.Sprintf("stage %d opens for %s once %s is approved, whose stages replace those that have not passed", r.Proven+1, others.Steps[r.Proven].Whom(), act)
+	}
 	switch {
+	case others != nil && (!r.Agreed || r.Held()):
+		n.Step, n.Says, n.Command = r.Proven+1, replaces, "andon approve "+act
 	case act != "" && (!r.Agreed || r.Held()):
 		n.Says, n.Command = then+" once "+act+" is approved", "andon approve "+act
 	case r.State == recovery.Tightened || r.Held():
@@ -235,21 +241,25 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Tim
 		n.Says = then + " as soon as all gates hold"
 	}
 	if act != "" && r.Agreed && !r.Held() { // it goes on without that approval
-		n.Says, n.Command = n.Says+"; "+act+" waits for approval", "andon approve "+act
+		n.Says, n.Command = n.Says+"; "+cmp.Or(replaces, act+" waits for approval"), "andon approve "+act
 	}
 	return n
 }
 
 // approvable is like asked, but leaves out a request that is about to fail since the restoration has changed.
-func approvable(s *state.State, r *recovery.Record) string {
-	act := asked(s, r.ID)
-	if act == "" {
-		return ""
+// others are the stages of the request, if they differ from those of the restoration.
+func approvable(s *state.State, r *recovery.Record) (act string, others *stage.Stages) {
+	if act = asked(s, r.ID); act == "" {
+		return "", nil
 	}
-	if a, err := api.Read[agreement](s.Authority.Acts[act].What); err == nil && a.Version != r.Version {
-		return ""
+	switch a, err := api.Read[agreement](s.Authority.Acts[act].What); {
+	case err != nil:
+	case a.Version != r.Version:
+		return "", nil
+	case a.Stages != nil && r.Proven < len(a.Stages.Steps) && a.Stages.Digest(r.Corrections) != r.Digest:
+		others = a.Stages
 	}
-	return act
+	return act, others
 }
 
 // again returns the command that restores those of the corrections that have not ended; "" if all have.
