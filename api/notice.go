@@ -73,7 +73,7 @@ type Notice struct {
 
 	Recipients int              `json:"recipients"` // number of contacts
 	Totals     notice.Totals    `json:"totals"`
-	Untold     *UntoldOrgs      `json:"untold,omitempty"` // while it is held: affected orgs that have no contact
+	Untold     *UntoldOrgs      `json:"untold,omitempty"` // unless it was withdrawn: affected orgs that have no contact
 	Deliveries []NoticeDelivery `json:"deliveries"`       // in a list of notices, the first 20
 }
 

@@ -140,12 +140,12 @@ func (c *Service) view(n *notice.Notice, most int) (v api.Notice, err error) {
 		v.Totals.Failed = n.Count
 	}
 	v.Subject, v.Text = c.shown(&n.Written, first)
+	if n.Audience == notice.Customers && (n.Waits() || n.Released()) {
+		v.Untold = c.records.untold(dir, n.Corrections)
+	}
 	switch v.State = v.Totals.State(); {
 	case n.Waits():
 		v.State, v.Needs, v.ReleaseAt, v.Questions = notice.Held, n.Needs-len(n.ReleasedBy), n.ReleaseAt, questions(&n.Written)
-		if n.Audience == notice.Customers {
-			v.Untold = c.records.untold(dir, n.Corrections)
-		}
 	case !n.Released():
 		v.State, v.Totals = notice.Withdrawn, notice.Totals{}
 		return v, nil
