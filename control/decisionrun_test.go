@@ -214,3 +214,22 @@ func TestTwoDecidersOfARun(t *testing.T) {
 		}
 	}
 }
+
+// TestAResponderAnswersAPlaybookAndTheReviewHasIt checks that the rules for decide, which leave
+// out responders, do not keep one from going on with a playbook.
+func TestAResponderAnswersAPlaybookAndTheReviewHasIt(t *testing.T) {
+	w := playWorld(t, book)
+	w.ok(201, "POST", "/incidents", `{"title":"t","entry":"under_way","severity":"SEV-2","subject":{"models":["sim-large"]}}`, nil)
+	w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"seen","incident":"i-1"}`, nil)
+	w.ok(200, "POST", "/runs/r-1/done", `{"step":"look","note":"looked at it"}`, nil)
+	w.ok(200, "POST", "/runs/r-1/skip", `{"step":"wait","reason":"no time"}`, nil)
+	admin := w.token
+	w.token = w.joins("rob", "responder")
+	w.ok(200, "POST", "/runs/r-1/decide", `{"step":"ask","choice":"no","reason":"still going"}`, nil)
+	w.token = admin
+	if got := jsonText(w.afterAction("i-1").Decisions); !strings.Contains(got, "still going") || !strings.Contains(got, "rob") || strings.Contains(got, "looked at it") {
+		t.Errorf("the decisions of the review: %s", got)
+	} else {
+		t.Log(got)
+	}
+}

@@ -248,3 +248,13 @@ func TestAFallbackFailsOnlyWhileItsCorrectionLasts(t *testing.T) {
 		}
 	}
 }
+
+func TestWhoWasToldIsInTimeOrder(t *testing.T) {
+	f := late(t, stopLarge)
+	earlier := f.Notices[0]
+	earlier.ID, earlier.ReleasedAt = "n-2", minute(130)
+	f.Notices = append(f.Notices, earlier)
+	if told := Make(f).Told; len(told) != 2 || !told[0].At.Before(told[1].At) {
+		t.Errorf("%+v", told)
+	}
+}

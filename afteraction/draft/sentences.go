@@ -109,7 +109,7 @@ func hasPrefix(e *Entry, prefixes ...string) bool {
 
 func isSignal(e *Entry) bool { return hasPrefix(e, "signal.") }
 func isDecision(e *Entry) bool {
-	return hasPrefix(e, "decision.", "approval.", "authority.", "review.", "correction.ratified")
+	return e.Chosen || hasPrefix(e, "run.gap_decided", "decision.", "approval.", "authority.", "review.", "correction.ratified")
 }
 func isRestoration(e *Entry) bool { return hasPrefix(e, "restoration.", "evaluation.") }
 
@@ -273,6 +273,7 @@ func (f *Facts) told() (out []api.Sentence) {
 			out = append(out, api.Sentence{At: n.ReleasedAt, Text: text + ".", Entries: []uint64{n.Order}})
 		}
 	}
+	slices.SortStableFunc(out, func(a, b api.Sentence) int { return a.At.Compare(b.At) })
 	return out
 }
 

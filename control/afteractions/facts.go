@@ -91,7 +91,7 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 // readBody adds to an entry what a review needs beside its text.
 func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 	kind, _, _ := strings.Cut(x.Type, ".")
-	if !slices.Contains([]string{verdict.Type, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted}, x.Type) && kind != "restoration" {
+	if !slices.Contains([]string{verdict.Type, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone}, x.Type) && kind != "restoration" {
 		return nil
 	}
 	return c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
@@ -103,6 +103,10 @@ func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 		case entry.TypeCreated:
 			b, err := api.Read[entry.CreatedBody](e.Body)
 			x.Applied = &b.Correction
+			return err
+		case playbook.StepDone:
+			b, err := api.Read[playbook.Event](e.Body)
+			x.Chosen = b.Choice != ""
 			return err
 		case entry.TypeMeasured:
 			b, err := api.Read[entry.MeasuredBody](e.Body)
