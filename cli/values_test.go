@@ -147,3 +147,15 @@ func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
 	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "2").want(t, 0, `warning: ...first row..."b"`, `--column "b"`)
 	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "b").want(t, 0, "column b: first u-1")
 }
+
+func TestAskingWhoDecidesNamesWhatTheRulesLeaveOut(t *testing.T) {
+	f := newFake(t).on("POST /authority/ask", 200, `{"takes":{"rules":["the-commander-decides"],"roles":["commander"]},"people":["cem"]}`)
+	f.run(t, "authority", "ask", "decide").want(t, 0, "you may not", "playbook...runs decide...responder")
+}
+
+func TestWhatKeepsAnIncidentOpenIsNotCalledAllowed(t *testing.T) {
+	f := newFake(t).on("POST /incidents/i-7/close", 409, `{"status":409,"code":"out_of_order","detail":"i-7 cannot be closed yet","allowed":["lift c-4, or name an owner for it"]}`)
+	if r := f.run(t, "incident", "close", "i-7", "resolved", "--text", "done"); !strings.Contains(r.err, "first: lift c-4") {
+		t.Errorf("%+v", r)
+	}
+}

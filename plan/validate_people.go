@@ -218,7 +218,7 @@ func (c *checker) staffed(i int, r *authority.Rule) {
 		most = max(most, n)
 	}
 	if most < r.Approvals {
-		c.wrong(at("authority", i, "approvals"), fmt.Sprintf("takes %d others with the role %s, but there are only %d: people cannot approve their own acts", r.Approvals, roleNames(approvers), most))
+		c.wrong(at("authority", i, "approvals"), fmt.Sprintf("takes %s with the role %s, but there are only %d: people cannot approve their own acts", many(r.Approvals, "other"), roleNames(approvers), most))
 	}
 }
 

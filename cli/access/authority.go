@@ -323,6 +323,9 @@ func (c *command) authorityAskCmd() *cobra.Command {
 					c.Printf("approvals needed first: %d, within %s (%s: %s)\n", got.Takes.Approvals, got.Takes.Within, term.Either(authority.SetOf(got.Takes.Approvers...).Names()), strings.Join(got.Others, ", "))
 				}
 				c.Printf("rule %s\n", strings.Join(got.Takes.Rules, ", "))
+				if args[0] == string(authority.Decide) {
+					c.Printf("not covered: a playbook's question (andon runs decide), which any responder, commander, approver or administrator can answer alone\n")
+				}
 				c.undoAlone(got.UndoAlone)
 				return nil
 			})

@@ -197,6 +197,8 @@ func (c *Command) Report(err error) {
 				what = "open"
 			} else if p.Code == "not_recovered" {
 				what = "left to review"
+			} else if p.Code == "out_of_order" && (p.Where() == "reason" || strings.HasSuffix(p.Detail, "cannot be closed yet")) {
+				what = "first" // Allowed lists what is left to do before an incident is closed
 			}
 			fmt.Fprintf(&said, "  %s: %s\n", what, WrapWords(p.Allowed))
 		}

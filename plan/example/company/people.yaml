@@ -75,7 +75,7 @@ authority:
     within: 7d
     then: lapse
   - name: the-commander-decides
-    acts: [decide]
+    acts: [decide]  # not the questions of playbooks: a responder can answer those, too
     roles: [commander]
     approvals: 0
   - name: plans-and-people
