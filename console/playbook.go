@@ -70,6 +70,10 @@ type playbookAct struct {
 	Follows []consequence
 	Unknown bool // the plan lacks the playbook of the run, so what follows cannot be told
 
+	Run      string   // id of the run that waits for it, if any
+	NotAlone []string // corrections that it would end, and that the reader cannot lift alone
+
+	lifts bool                      // it needs what a lift needs
 	picks func(*playbook.Step) bool // the steps that follow; nil: none
 	gap   bool                      // the temporary containment is applied
 	args  []string                  // of the command

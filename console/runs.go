@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/playbook"
@@ -123,7 +124,7 @@ func (d *runData) pending(q url.Values) *playbookAct {
 		return nil
 	}
 	p := &d.Pending[at]
-	a := &playbookAct{Says: p.What, Action: "/runs/" + d.ID, Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"runs", p.Do, d.ID}}
+	a := &playbookAct{Run: d.ID, Says: p.What, Action: "/runs/" + d.ID, Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"runs", p.Do, d.ID}}
 	offered := func(s api.RunStepState) bool { return s.Name == step && slices.Contains(s.Options, choice) }
 	switch {
 	case p.Do == "confirm":
@@ -145,7 +146,11 @@ func (d *runData) pending(q url.Values) *playbookAct {
 		case playbook.Replace:
 			a.Says, a.picks = a.Says+"is extended once more, and the steps begin in your name.", everyStep
 		default:
-			a.Says += "ends at " + d.StopGap.ExpiresAt.UTC().Format("15:04 UTC on 2 January") + ". Nothing takes its place."
+			when := "at " + d.StopGap.EndIfLetGo(time.Time{}).UTC().Format("15:04 UTC on 2 January")
+			if a.lifts = d.StopGap.Then != playbook.Lapse; a.lifts && d.StopGap.Overdue {
+				when = "at once, since its deadline has passed"
+			}
+			a.Says += "ends " + when + ". Nothing takes its place."
 		}
 	default:
 		return nil
@@ -164,6 +169,16 @@ func (d *runData) place() string {
 // showRunAct shows what a confirmation or a choice puts in force.
 func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 	switch {
+	case a.lifts:
+		for _, c := range d.Corrections {
+			if c.State != "active" && c.State != "scheduled" {
+				continue
+			}
+			p, _ := post[api.ChangePreview](v, "/corrections/"+url.PathEscape(c.ID)+"/preview", api.ChangeAsk{Do: "lift"}) // the decision checks it again
+			if t := p.Command; t != nil && (t.Outcome == "waits" || t.Outcome == "refused") {
+				a.NotAlone = append(a.NotAlone, c.ID)
+			}
+		}
 	case a.picks == nil:
 	case d.Changed || d.Plan == 0:
 		a.Unknown = true

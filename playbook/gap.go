@@ -61,6 +61,18 @@ func (g *StopGap) Times(now time.Time, d correction.Duration) (decideBy, expires
 	return end, end.Add(Grace)
 }
 
+// EndIfLetGo returns when the corrections end if the choice at the time now is LetGo: at the deadline, or
+// now if that has passed. If it is set to lapse, its end stays.
+func (g *Gap) EndIfLetGo(now time.Time) time.Time {
+	switch {
+	case g.Then == Lapse:
+		return g.ExpiresAt
+	case g.DecideBy.After(now):
+		return g.DecideBy
+	}
+	return now
+}
+
 // Overdue reports whether the deadline has passed without a decision.
 func (g *Gap) Overdue() bool { return slices.Contains(g.Alarms, AlarmOverdue) }
 
@@ -123,6 +135,9 @@ func (r *Run) takeGap(kind string, e Event, at time.Time, by string) error {
 	case Replace:
 		g.ExpiresAt, g.Next = e.Expires, e.Next
 	case LetGo:
+		if !e.Expires.IsZero() {
+			g.ExpiresAt = e.Expires
+		}
 	default:
 		return disorder("%s is not a choice for a temporary containment", strconv.Quote(short(e.Choice)))
 	}

@@ -1,6 +1,7 @@
 package playbook
 
 import (
+	"strconv"
 	"strings"
 
 	"andon/correction"
@@ -27,6 +28,24 @@ func (s *Step) Words() string {
 		return "wait " + s.Wait.String()
 	}
 	return ""
+}
+
+// Words names an event of this kind, with its step and choice.
+func (e *Event) Words(kind string) string {
+	if kind == GapDecided && e.Choice == LetGo {
+		return "decided to let the temporary containment end"
+	}
+	_, text, _ := strings.Cut(strings.ReplaceAll(kind, "_", " "), ".")
+	if kind == GapDecided {
+		text = "decided about the temporary containment"
+	}
+	if e.Step != "" {
+		text += " " + strconv.Quote(e.Step)
+	}
+	if e.Choice != "" {
+		text += ": " + e.Choice
+	}
+	return text
 }
 
 // CorrectionWords describes a correction in one line.

@@ -56,6 +56,9 @@ func because(reason string) string {
 
 // Extended describes an extension.
 func (b ChangedBody) Extended() string {
+	if why, ok := strings.CutPrefix(b.Reason, EndsEarlier); ok && !b.ExpiresAt.IsZero() {
+		return b.ID + " now ends at " + b.ExpiresAt.UTC().Format(time.RFC3339) + ": " + why
+	}
 	text := b.ID + " extended"
 	if !b.ExpiresAt.IsZero() {
 		text += " until " + b.ExpiresAt.UTC().Format(time.RFC3339)
@@ -108,3 +111,6 @@ func (b OverdueBody) Text() string {
 func (b ReachedBody) Text() string {
 	return words.Plural(int64(len(b.Sessions)), "more session") + map[bool]string{true: "; others are beyond its bounds"}[b.More]
 }
+
+// EndsEarlier begins the reason of a TypeExtended entry that sets an earlier end.
+const EndsEarlier = "to an earlier end: "

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/control/core"
+	"andon/control/entry"
 	"andon/control/state"
 	"andon/correction"
 	"andon/playbook"
@@ -116,7 +117,8 @@ func (c *Service) draftGapDecision(s *state.State, d *gapDecision, now time.Time
 	}
 	e := playbook.Event{Run: d.run, Choice: d.Choice, Note: d.Reason, Expires: r.Gap.ExpiresAt}
 	if d.Choice == playbook.LetGo {
-		err = c.mayLetGo(s, r, d)
+		e.Expires = r.Gap.EndIfLetGo(now)
+		drafts, err = c.letGo(s, r, d, e.Expires, now)
 	} else {
 		drafts, err = keepInForce(s, r, d, &e, now)
 	}
@@ -137,23 +139,36 @@ func (c *Service) draftGapDecision(s *state.State, d *gapDecision, now time.Time
 	return append(drafts, started...), nil
 }
 
-// mayLetGo checks that the operator may lift what would stay in force without the decision.
-func (c *Service) mayLetGo(s *state.State, r *playbook.Run, d *gapDecision) error {
+// letGo returns the entries that end, at the time end, what would stay in force without the decision.
+// The operator needs what a lift needs.
+func (c *Service) letGo(s *state.State, r *playbook.Run, d *gapDecision, end, now time.Time) (drafts []core.Draft, _ error) {
 	if r.Gap.Then == playbook.Lapse {
-		return nil
+		return nil, nil
 	}
+	reason, seen := "stop-gap "+d.run+" ("+d.Choice+"): "+d.Reason, map[string]bool{}
 	inForce := slices.DeleteFunc(slices.Clone(r.Gap.Corrections), func(id string) bool { return s.Corrections[id].Gone != "" })
 	for _, id := range inForce {
-		_, err := c.correct.DraftLift(s, d.op, id, d.Reason)
+		lifts, err := c.correct.DraftLift(s, d.op, id, reason)
 		if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == "approval_needed" {
 			p.Hint = "no request was opened. Request the lift, which ends " + d.run + " once it is approved: " +
 				words.Command(slices.Concat([]string{"lift"}, inForce, []string{"--reason", d.Reason})...)
 		}
 		if err != nil {
-			return err
+			return nil, err
+		}
+		for _, lift := range lifts { // also of the corrections that were applied with it
+			b, _ := lift.Body.(entry.ChangedBody)
+			switch {
+			case seen[b.ID]:
+			case !end.After(now):
+				drafts = append(drafts, lift)
+			case s.Corrections[b.ID].ExpiresAt.After(end):
+				drafts = append(drafts, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: b.ID, Reason: entry.EndsEarlier + reason, ExpiresAt: end}})
+			}
+			seen[b.ID] = true
 		}
 	}
-	return nil
+	return drafts, nil
 }
 
 // keepInForce returns the entries that extend the corrections of r, and sets the new times in e.

@@ -3,8 +3,6 @@ package state
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"andon/api"
 	"andon/incident"
@@ -44,12 +42,8 @@ var runEvents = func() []declared {
 }()
 
 func tellRun(kind string, b playbook.Event) incident.Told {
-	_, what, _ := strings.Cut(kind, ".")
-	t := incident.Told{Text: b.Run + ": " + strings.ReplaceAll(what, "_", " "), Refs: []string{b.Run}}
-	if b.Step != "" {
-		t.Text += " " + strconv.Quote(b.Step)
-	}
-	for _, more := range []string{b.Choice, b.Correction, b.Evidence, b.Note} {
+	t := incident.Told{Text: b.Run + ": " + b.Words(kind), Refs: []string{b.Run}}
+	for _, more := range []string{b.Correction, b.Evidence, b.Note} {
 		t.Text += because(more)
 	}
 	for _, id := range append([]string{b.Correction, b.Evidence}, b.Others...) {
