@@ -2,11 +2,13 @@ package appeal
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"andon/api"
 	"andon/ledger"
+	"andon/order"
 	"andon/report"
 )
 
@@ -21,7 +23,7 @@ const (
 const (
 	Pending    = "pending"    // they have not all answered yet
 	Restricted = "restricted" // a correction refused or changed it
-	Served     = "served"     // no correction affected it
+	Served     = "served"     // no correction affected it; see NotServed
 	Unknown    = "unknown"    // none of them remembers it
 )
 
@@ -105,6 +107,13 @@ func (a *Appeal) Lookup() string {
 		return Served
 	}
 	return Restricted
+}
+
+// NotServed reports whether the request of an appeal was refused, cut or failed although no correction
+// affected it. Its look-up is Served all the same.
+func NotServed(v *api.Appeal) bool {
+	return v.Lookup == Served && v.Call != nil &&
+		slices.Contains([]string{order.ActionRefused, order.ActionLimited, order.ActionCut, order.OutcomeFailed}, v.Call.Action)
 }
 
 // Call returns the request as its gateway has recorded it, or nil.

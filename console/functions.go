@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/appeal"
 	"andon/incident"
 	"andon/words"
 )
@@ -55,6 +56,7 @@ func (s *site) more() template.FuncMap {
 		},
 		"synced":   func(all []api.Point) int { return coverOf(all).Count["synced"] },
 		"served":   served,
+		"unserved": func(v api.Appeal) bool { return appeal.NotServed(&v) },
 		"newestOf": newestOf,
 		"names": func(all []api.Point) []string {
 			out := make([]string, len(all))

@@ -353,7 +353,7 @@ func why(r *order.RecordedRequest, known []api.Correction) string {
 // causes are the codes of the gateway's own errors, in words.
 var causes = map[string]string{
 	"upstream_unreachable": "The provider was not reached", "upstream_broke_off": "The provider broke off", "upstream_timeout": "The provider did not answer in time",
-	"upstream_redirect": "The provider named another address", "andon_stale": "The gateway had lost the control plane", "invalid_api_key": "Its key was revoked",
+	"upstream_redirect": "The provider named another address", "andon_stale": "The gateway had lost the control plane", "invalid_api_key": "Its key was revoked, or had expired",
 	"internal_error": "The gateway failed on it",
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/order"
+	"andon/wire"
 )
 
 // decisions stores the last 16,384 decisions in which a correction affected a call, for `andon
@@ -35,11 +36,11 @@ func (d *decisions) find(id string) *order.Decision {
 // record stores what was done to a call. If a fallback answers, the decision also names the
 // model that the caller asked for and the corrections that refused it.
 func (g observer) record(x *exchange, c *call, action string, status int, ids []string) {
-	g.recordWhy(x, c, action, status, ids, "")
+	g.recordWhy(x, c, action, status, ids, nil)
 }
 
-// recordWhy is record with the reason that the caller was given.
-func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids []string, why string) {
+// recordWhy is record with the error that the caller was given, if any.
+func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids []string, why *wire.Problem) {
 	d := &order.Decision{RequestID: x.id, Gateway: g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
 		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
 		Action: action, Status: status, Corrections: ids}
@@ -60,8 +61,15 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 			}
 		}
 	}
-	if len(ids) > 0 { // other reasons may quote the caller
-		d.Detail = why
+	switch {
+	case why == nil:
+	case len(ids) > 0:
+		d.Detail = why.Detail
+	case why.Code != "": // its detail may quote the caller
+		d.Detail = ownCause(why.Code)
+		if action == order.ActionCut {
+			x.told.code = why.Code
+		}
 	}
 	if action == order.ActionClamped {
 		d.Corrections = merged(slices.Clone(x.told.by), d.Corrections) // an answer can be redacted after its request was changed
@@ -83,4 +91,15 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 		g.decisions.add(d)
 	}
 	x.told.decided(d, x.rt.Upgrade)
+}
+
+// ownCause describes an error of the gateway that no correction has caused.
+func ownCause(code string) string {
+	switch code {
+	case keyGone.code:
+		return "error " + code + ": " + keyGone.detail
+	case "andon_stale":
+		return "error " + code + ": the gateway had lost contact with its control plane; see on_stale"
+	}
+	return "error " + code
 }

@@ -257,7 +257,7 @@ func (a *plainAnswer) broken() {
 	switch c.state.Load() {
 	case cut:
 		p := x.g.problem(c, c.why.Load())
-		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
+		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
 		x.g.metrics.outcome(x, "cut")
 	case gone:
 		x.g.metrics.outcome(x, "client_gone")

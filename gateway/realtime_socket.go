@@ -322,7 +322,7 @@ func (s *socket) end(err error) {
 		s.lastEvents(p)
 		x.g.metrics.outcome(x, "cut")
 		s.mu.Lock() // the client's side may still refuse events
-		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
+		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
 		s.mu.Unlock()
 	}
 }

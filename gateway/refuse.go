@@ -36,7 +36,7 @@ func (x *exchange) refuse(c *call, why *reason) {
 	delete(h, "Andon-Fallback-From")
 	delete(h, "Andon-Model")
 	c.refusedAs = action(p)
-	x.g.observer().recordWhy(x, c, c.refusedAs, p.Status, p.Corrections, p.Detail)
+	x.g.observer().recordWhy(x, c, c.refusedAs, p.Status, p.Corrections, p)
 	x.g.metrics.refused(p.Kind)
 	x.linkRefused(c, why)
 	x.fail(p)

@@ -54,7 +54,7 @@ func (g observer) recalled(id string) *order.Decision {
 	case r.Outcome == order.OutcomeServed && len(r.Shadows) > 0:
 		d.Action, d.Corrections = order.ActionShadow, r.Shadows
 	case r.Code != "":
-		d.Detail = "error " + r.Code
+		d.Detail = ownCause(r.Code)
 	}
 	return d
 }

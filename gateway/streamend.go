@@ -126,7 +126,7 @@ func (r *relay) cut() bool {
 		x.w.Write(x.head) // sent together with the end when the handler returns
 	}
 	x.g.metrics.outcome(x, "cut")
-	x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p.Detail)
+	x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
 	if x.rt.Breaks {
 		r.flusher.Flush()    // what a sweep could not write without blocking
 		time.Sleep(afterEnd) // some clients drop what they have not read when a stream breaks off

@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/appeal"
 	"andon/cli/term"
+	"andon/order"
 )
 
 func (c *command) appealsCmd() *cobra.Command {
@@ -36,7 +37,7 @@ func (c *command) appealListCmd() *cobra.Command {
 				}
 			}
 			return term.List(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "no appeals", []string{"ID", "RECEIVED", "STATUS", "ABOUT", "CALLER"}, func(v *api.Appeal) []string {
-				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), v.Status, cmp.Or(strings.Join(v.Corrections, ", "), "request "+v.Lookup), term.Dash(caller(v.Call))}
+				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), v.Status, cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
 			})
 		},
 	}
@@ -46,6 +47,33 @@ func (c *command) appealListCmd() *cobra.Command {
 	f.String("after", "", "continue after this appeal")
 	f.String("limit", "", "at most this many (default 50)")
 	return cmd
+}
+
+// outcome says what became of the request of an appeal that is about no correction.
+func outcome(v *api.Appeal) string {
+	if v.Lookup != appeal.Served || v.Call == nil || v.Call.Action == order.ActionShadow {
+		return v.Lookup
+	}
+	text := strings.ReplaceAll(term.Action(v.Call.Action), "_", " ")
+	if appeal.NotServed(v) {
+		text += ", not by a correction"
+	}
+	return text
+}
+
+// cause says why the request of an appeal was not served, as far as its gateway still knows.
+func (c *command) cause(cmd *cobra.Command, call *api.AppealedCall) string {
+	var r api.Request
+	if c.Fetch(cmd, "/requests/"+url.PathEscape(call.Request), &r) != nil || len(r.Decisions) == 0 {
+		return "not known now; ask its gateway with andon explain " + call.Request
+	}
+	switch d := &r.Decisions[0]; {
+	case d.Detail != "":
+		return c.Cut(d.Detail, 600)
+	case d.Action == order.OutcomeFailed:
+		return "the provider failed, or broke off"
+	}
+	return "not recorded"
 }
 
 // caller names who made a request.
@@ -68,7 +96,7 @@ func (c *command) appealShowCmd() *cobra.Command {
 		Example: "  andon appeals show ap-482019375561",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/appeals/"+url.PathEscape(args[0]), func(v *api.Appeal) error {
-				c.printAppeal(v)
+				c.printAppeal(cmd, v)
 				return nil
 			})
 		},
@@ -79,7 +107,7 @@ var lookups = map[string]string{
 	appeal.Pending: "its gateway has not answered yet", appeal.Unknown: "no gateway remembers it", appeal.Served: "no correction affected it",
 }
 
-func (c *command) printAppeal(v *api.Appeal) {
+func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
 	c.Printf("%s  %s  received %s (%s)\n", v.ID, v.Status, v.ReceivedAt.Format(time.RFC3339), term.Until(v.ReceivedAt, c.Now()))
 	if call := v.Call; call != nil {
 		c.row("request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+term.Until(call.At, c.Now()))
@@ -88,6 +116,12 @@ func (c *command) printAppeal(v *api.Appeal) {
 		c.row("request", v.Request)
 	}
 	c.row("look-up", lookups[v.Lookup])
+	if appeal.NotServed(v) {
+		c.row("cause", c.cause(cmd, v.Call))
+		if v.Call.Key != "" && v.Call.Action != order.OutcomeFailed {
+			c.row("its key", "if "+v.Call.Key+" was revoked or has expired, the caller needs a new one: andon keys create --help")
+		}
+	}
 	c.row("about", strings.Join(v.Corrections, ", "))
 	if d := v.Decision; d != nil {
 		c.row("decided", "by "+c.Person(d.By)+" "+term.Until(d.At, c.Now())+": "+d.Reason)
