@@ -105,7 +105,7 @@ func TestWhoMay(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"scraping"}`, nil)
 	watcher.opens("/").reads("Blocked: org initech")
 	watcher.opens("/incidents").reads("This takes a responder, a commander, an approver or an auditor", "You are a viewer", "lead-1").misses("Nothing was changed").misses("lead-2") // who has no account
-	responder.opens("/corrections/c-1/lift").reads("commander")                                                                                                                      // and has no button
+	responder.opens("/corrections/c-1/lift").reads("commander", "lead-1")                                                                                                            // and has no button
 	responder.send(http.MethodPost, "/corrections/c-1/lift", "application/x-www-form-urlencoded", strings.NewReader("reason=please"))
 	responder.reads("This takes a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
 

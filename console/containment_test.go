@@ -58,3 +58,30 @@ func TestNobodyIsSentToAPersonWhoCannotAct(t *testing.T) {
 	a := answers{"/overview": o, "/restore": refused, "/on-call": api.OnCall{People: []api.OnCallPerson{{Name: "lead-2", Roster: "leads", Trouble: "has no account"}}}}
 	says(t, a.page(t, "/restore?before=c-40"), "lead-1 is on call")
 }
+
+func TestLettingAContainmentEndSaysWhenAndWhatItNeeds(t *testing.T) {
+	gap := &api.RunStopGap{Gap: playbook.Gap{Corrections: []string{"c-38"}, DecideBy: night.Add(2 * time.Hour), ExpiresAt: night.Add(26 * time.Hour)}, Options: playbook.GapChoices}
+	a := answers{"/overview": silentFleet(), "/corrections/c-38/preview": `{"command":{"outcome":"applied"}}`,
+		"/runs/r-1": api.Run{ID: "r-1", State: playbook.Running, StopGap: gap, Pending: []api.RunPending{{Do: "decide"}}, Corrections: []api.RunCorrection{{ID: "c-38", State: "active"}}}}
+	says(t, a.page(t, "/runs/r-1?choice=lapse"), gap.DecideBy.Format("15:04 UTC on 2 January"))
+	a["/corrections/c-38/preview"] = `{"command":{"outcome":"waits"}}`
+	says(t, a.page(t, "/runs/r-1?choice=lapse"), "Lift c-38")
+}
+
+func TestALiftThatTheReaderMayNotDoNamesWhoIsOnCall(t *testing.T) {
+	o := silentFleet()
+	o.Rosters = []api.OnCallRoster{{Name: "leads", Role: authority.Commander, OnCall: []string{"lead-1"}}}
+	a := answers{"/overview": o, "/corrections/c-38": o.Corrections[0], "/on-call": api.OnCall{},
+		"/corrections/c-38/preview": `{"command":{"outcome":"refused","problem":{"status":403,"allowed":["commander"]}}}`}
+	page := a.page(t, "/corrections/c-38/lift")
+	if says(t, page, "lead-1"); strings.Contains(page, "Reason, for the record") {
+		t.Error(page)
+	}
+}
+
+func TestWhatHasEndedWaitsForNoRatification(t *testing.T) {
+	c := silentFleet().Corrections[0]
+	c.State, c.Ratification = "lifted", &api.Ratification{State: "pending", Approvals: 1}
+	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/approvals": api.ApprovalList{}, "/requests": "{}"}
+	says(t, a.page(t, "/corrections/c-38"), "not ratified before it ended")
+}

@@ -163,7 +163,9 @@ type liftData struct {
 	api.ChangePreview
 	Correction api.Correction
 	Reason     string
-	Wrong      string // what is wrong with the form
+	Wrong      string   // what is wrong with the form
+	Lacks      bool     // the reader lacks the role
+	OnCall     []string // people on call who have it
 }
 
 // Remaining returns how many of the recorded requests that it reaches other corrections refuse or send to a fallback.
@@ -198,7 +200,15 @@ func askLift(v *visit, reason, wrong string) error {
 	if err != nil {
 		return err
 	}
-	return v.show("lift", "corrections", "Undo "+c.ID, &liftData{p, c, reason, wrong})
+	d := &liftData{ChangePreview: p, Correction: c, Reason: reason, Wrong: wrong}
+	if t := p.Command; t != nil && t.Problem != nil && t.Problem.Status == http.StatusForbidden && len(t.Problem.Allowed) > 0 {
+		d.Lacks = true
+		if o, err := v.summary(); err == nil { // the page does not depend on it
+			duty, _ := get[api.OnCall](v, "/on-call")
+			d.OnCall = onCall(o, duty.People, t.Problem.Allowed)
+		}
+	}
+	return v.show("lift", "corrections", "Undo "+c.ID, d)
 }
 
 func postLift(v *visit) error {

@@ -2,6 +2,7 @@ package correct
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"andon/control/past"
 	"andon/control/state"
 	"andon/correction"
+	"andon/incident"
 )
 
 // InForce returns the active and scheduled corrections as operators set them, without what
@@ -187,6 +189,20 @@ func seenOf(s *state.State, op *state.Operator, b *entry.RestoredBody) []string 
 	return slices.DeleteFunc(s.IncidentsWith(b.Corrections()...), func(id string) bool { return !fleet.Knows(s, op, id) })
 }
 
+// nameOtherIncidents marks the corrections that belong to an open incident, unless that is the one of before.
+func nameOtherIncidents(s *state.State, before string, v *api.Restored) {
+	book := s.Book()
+	own := book.Root(cmp.Or(book.IncidentOf(before), before))
+	for _, lines := range [][]api.RestoreLine{v.Lift, v.Reinstate, v.Change} {
+		for i := range lines {
+			id := book.IncidentOf(lines[i].ID)
+			if in := book.Root(id); in != nil && in != own && in.Status != incident.StatusClosed && slices.Contains(v.Incidents, id) {
+				lines[i].Says += " (belongs to the open incident " + id + ")"
+			}
+		}
+	}
+}
+
 func restoreLines(s *state.State, ids []string, cs []correction.Correction) []api.RestoreLine {
 	out := []api.RestoreLine{}
 	for _, id := range ids {
@@ -254,6 +270,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		b.Reason = ask.Reason
 		v = api.Restored{ToRevision: b.Revision, ToEntry: b.Entry, Lift: restoreLines(s, b.Lift, nil), Reinstate: restoreLines(s, nil, b.Reinstate), Change: restoreLines(s, nil, b.Change),
 			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}
+		nameOtherIncidents(s, ask.Before, &v)
 		return b
 	}
 	c.RLock()
