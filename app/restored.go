@@ -23,7 +23,7 @@ func (a *App) restored(l config.Layout) (why string, done func() error, err erro
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", nil, fmt.Errorf("read the ledger's last place: %w", err)
 	}
-	if was := strings.TrimSpace(string(last)); was != "" && was != place {
+	if isCopy(strings.TrimSpace(string(last)), place) {
 		why = "the data folder is a copy of the one that Andon last used"
 	}
 	mark, err := os.ReadFile(l.Restored())
@@ -46,12 +46,25 @@ func (a *App) restored(l config.Layout) (why string, done func() error, err erro
 	}, nil
 }
 
-// placeOf identifies a file by its inode, which a copy does not share, or returns "" on a system
-// without inodes.
+// born stands between the inode of a file and the time of its creation.
+const born = ", born "
+
+// isCopy compares two results of placeOf, as far as both know. was is "" before the first start.
+func isCopy(was, is string) bool {
+	inodeWas, bornWas, _ := strings.Cut(was, born)
+	inodeIs, bornIs, _ := strings.Cut(is, born)
+	return was != "" && (inodeWas != inodeIs || bornWas != "" && bornIs != "" && bornWas != bornIs)
+}
+
+// placeOf identifies a file by its inode, or returns "" on a system without inodes. A copy can get the
+// inode of a deleted original, so the time of creation is added where it is known.
 func placeOf(name string) (string, error) {
 	info, err := os.Stat(name)
 	if err != nil {
 		return "", err
+	}
+	if at := birth(name); at != "" {
+		return inode(info) + born + at, nil
 	}
 	return inode(info), nil
 }

@@ -82,7 +82,7 @@ func (l Layout) People() string { return l.join("people.json") }
 // Alerts records which alerts each endpoint has received, mode 0600.
 func (l Layout) Alerts() string { return l.join("alerts.json") }
 
-// Place records the ledger file's inode when Andon last ran. A copy has another one.
+// Place records the ledger file's inode and time of creation when Andon last ran. A copy differs in them.
 func (l Layout) Place() string { return l.join("place") }
 
 // Restored marks a folder that andon restore-backup has made, until the first start.
