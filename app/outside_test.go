@@ -141,3 +141,15 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 	in.expect("closing lifts nothing", 451, globex, "sim-large")
 	in.says(in.printed("status"), "no longer applies, but c-2 still restricts callers")
 }
+
+func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T) {
+	for _, weaker := range [][]string{{"--for", "1h"}, {"--fallback", "sim-small"}} {
+		in := install(t)
+		in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
+			"--model", "sim-large", "--org", "acme", "--text", "Not for acme.")
+		in.printed(append([]string{"block", "model=sim-large", "org=acme", "--legal-order", "Example Court", "--reason", "r"}, weaker...)...)
+		in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
+		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2")
+		in.expect("under the order", 451, in.d.CallerKey, "sim-large")
+	}
+}

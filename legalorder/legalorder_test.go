@@ -99,6 +99,7 @@ func TestEveryShortfallIsListed(t *testing.T) {
 		"other exceptions than the order": func(_ *Statement, m *Measure) { m.Except = &correction.Scope{Orgs: []string{"acme"}} },
 		"another restriction":             func(_ *Statement, m *Measure) { m.Params.Mode = "allow_only" },
 		"reaches only 10 %":               func(_ *Statement, m *Measure) { m.Share = 0.1 },
+		"c-1 is set to end at":            func(_ *Statement, m *Measure) { m.Until = hour(6) },
 		"a gap":                           func(s *Statement, _ *Measure) { s.Feasibility.Gaps = []string{"a gap"} },
 	} {
 		o := recorded(t)

@@ -14,6 +14,7 @@ func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // shortfalls lists everything in a statement that falls short of full compliance.
 func (s *Statement) shortfalls() []string {
 	out := append([]string{}, s.uncovered()...)
+	out = append(out, s.endsEarly()...)
 	for i := range s.Measures {
 		m := &s.Measures[i]
 		if m.State == "active" || m.State == "scheduled" {
@@ -53,6 +54,24 @@ func (s *Statement) uncovered() (out []string) {
 		}
 	}
 	return out
+}
+
+// endsEarly says so if all corrections that stand are set to end before the order does.
+func (s *Statement) endsEarly() []string {
+	var last *Measure
+	for i := range s.Measures {
+		switch m := &s.Measures[i]; {
+		case m.State != "active" && m.State != "scheduled":
+		case m.Until.IsZero(), !s.Order.Until.IsZero() && !m.Until.Before(s.Order.Until):
+			return nil
+		case last == nil || m.Until.After(last.Until):
+			last = m
+		}
+	}
+	if last == nil {
+		return nil
+	}
+	return []string{last.ID + " is set to end at " + stamp(last.Until) + ", before the order does"}
 }
 
 // unproven lists what is missing to show that a correction takes effect.

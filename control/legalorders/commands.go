@@ -123,13 +123,16 @@ func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x ap
 	return made, err
 }
 
-// covers reports whether a standing correction does what another would, and begins no later.
+// covers reports whether a standing correction does what another would, begins no later, ends no
+// earlier, and lets no other model answer unless that would.
 func covers(r *state.Record, cor *correction.Correction, now time.Time) bool {
 	does := func(c *correction.Correction) string {
 		return string(core.Body([]any{c.Kind, c.Params, c.Scope, c.Share}))
 	}
 	sparesAlike := len(r.Held) > 0 || string(core.Body(r.Except)) == string(core.Body(cor.Except))
-	return does(&r.Correction) == does(cor) && sparesAlike && (!r.StartsAt.After(now) || !r.StartsAt.After(cor.StartsAt))
+	lasts := r.ExpiresAt.IsZero() || !cor.ExpiresAt.IsZero() && !r.ExpiresAt.Before(cor.ExpiresAt)
+	refuses := r.Fallback == cor.Fallback || r.Fallback == correction.NoFallback
+	return does(&r.Correction) == does(cor) && sparesAlike && lasts && refuses && (!r.StartsAt.After(now) || !r.StartsAt.After(cor.StartsAt))
 }
 
 // link records that a correction which exists already carries out an order.
