@@ -120,7 +120,7 @@ func Acknowledged(id, who string) (says, do string) {
 func NoRatification(share *float64, rules []string) string {
 	text := "not needed: the rules ask for none"
 	if share != nil && *share == 0 { // not "0 %": records cannot show what a correction on sessions reaches
-		text += " at its measured share of traffic (no recorded request is known to match)"
+		text += " at its measured share of traffic (it is not known to refuse or change any recorded request)"
 	} else if share != nil {
 		text += fmt.Sprintf(" at its measured share of traffic (at most %.3g %%)", 100**share)
 	}

@@ -20,7 +20,7 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	r.Returned, r.Withdrawn = nil, true
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) != 1 || !strings.Contains(f.What[0], "withdrawn again") || !strings.Contains(f.What[0], "was given back") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) != 1 || !strings.Contains(f.What[0], "taken back") || strings.Contains(strings.ToLower(f.What[0]), "access") { // globex never had it back
 		t.Errorf("%+v", f)
 	}
 }

@@ -232,7 +232,7 @@ func TestAReasonIsNotGivenForRestrictionsThatHaveNone(t *testing.T) {
 	s := newStory(t)
 	s.stop("large")
 	s.stop("small")
-	for other, want := range map[string]string{"": "maintenance (for some of them)", "maintenance": "maintenance"} {
+	for other, want := range map[string]string{"": "maintenance (this is the reason for only some of the restrictions)", "maintenance": "maintenance"} {
 		s.Restrictions[0].PublicReason, s.Restrictions[1].PublicReason = "maintenance", other
 		if f := s.Fields(notice.Customers, notice.First, s.Restrictions, nil); f.Reason != want {
 			t.Errorf("%q, want %q", f.Reason, want)

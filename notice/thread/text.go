@@ -75,10 +75,10 @@ func what(r *Restriction) string {
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
-		return text + ". Access was given back for a time, and withdrawn again"
+		return text + ". Its lifting in stages was taken back; it applies in full" // true also for those whom no stage had reached
 	}
 	if r.Withdrawn && !r.Ended {
-		return text + returning(r) + ". An earlier return of access was withdrawn"
+		return text + returning(r) + ". A later stage was taken back"
 	}
 	return text + returning(r)
 }
@@ -285,7 +285,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	}
 	f.Reason, f.Differences = strings.TrimPrefix(strings.Join(union(reasons), "; "), "; "), strings.Join(union(differences), " ")
 	if f.Reason != "" && slices.Contains(reasons, "") {
-		f.Reason += " (for some of them)"
+		f.Reason += " (this is the reason for only some of the restrictions)"
 	}
 	apart := kind == notice.Last && len(spans(listed)) > 1
 	for _, x := range items(audience, listed) {
