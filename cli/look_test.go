@@ -256,3 +256,10 @@ func TestACorrectionShowsItsPatterns(t *testing.T) {
 		t.Error("all are shown")
 	}
 }
+
+func TestUsersOfSeveralGatewaysAreAnUpperBound(t *testing.T) {
+	for gateways, want := range map[string]string{"1": "of about 20 end users", "2": "of up to about 20 end users"} {
+		newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"access","state":"active","hits":{"calls":20,"users":20},"effect":{"desired":`+gateways+`}}`).
+			run(t, "corrections", "c-1").want(t, 0, want)
+	}
+}

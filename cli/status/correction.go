@@ -148,8 +148,10 @@ func (p correctionPage) hits() {
 	if h.Calls > 0 {
 		text = term.Plural(h.Calls, "call") + ", the last " + term.Until(h.Last, p.now)
 	}
-	if h.Users > 0 {
+	if h.Users > 0 && p.v.Effect.Desired == 1 {
 		text += ", of about " + term.Plural(h.Users, "end user")
+	} else if h.Users > 0 {
+		text += ", of up to about " + term.Plural(h.Users, "end user") + " (each gateway counts them anew)"
 	}
 	p.row("hits", text+"; counted since "+h.Since.Format(time.RFC3339))
 	if h.LastMinute != nil && h.Calls > 0 {
