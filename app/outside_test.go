@@ -153,3 +153,25 @@ func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T
 		in.expect("under the order", 451, in.d.CallerKey, "sim-large")
 	}
 }
+
+func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
+	in := install(t)
+	in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
+		"--model", "sim-small", "--text", "Not to be offered.")
+	in.printed("legal-orders", "comply", "lo-1")
+	in.printed("restore", "c-1", "--stages", "100%", "--soak", "1h", "--reason", "r")
+	in.eventually("the stage is open", func() bool {
+		var v api.Correction
+		in.command(in.a.OperatorToken, http.MethodGet, "/corrections/c-1", "", &v)
+		return len(v.Returned) > 0
+	})
+	in.says(in.printed("status"), "lo-1 of Example Court, 1 X 23/26 is not carried out")
+	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "has suspended c-1")
+
+	options := writeTemp(t, "options.json", `[{"title":"block again","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-small"]},"reason":"r"}]}]`)
+	if text := in.printed("decide", "open", "block again?", "--options", options); strings.Contains(text, "already") || !strings.Contains(text, "suspended") {
+		t.Error(text)
+	}
+	in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2")
+	in.expect("under the order", 451, in.d.CallerKey, "sim-small")
+}

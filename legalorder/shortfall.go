@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/correction"
@@ -107,6 +108,12 @@ func (m *Measure) differences(o *Recorded) (out []string) {
 	}
 	if m.Except != nil && !reflect.DeepEqual(m.Except, o.Except) {
 		out = append(out, m.ID+" has other exceptions than the order: "+m.Except.Spared())
+	}
+	for _, change := range m.Changes {
+		if when, staged := strings.CutPrefix(change, "staged at "); staged {
+			out = append(out, "a restoration has suspended "+m.ID+" for some or all callers, first at "+when)
+			break
+		}
 	}
 	if m.Share > 0 && m.Share < 1 {
 		out = append(out, fmt.Sprintf("%s reaches only %.4g %% of the callers in its scope", m.ID, 100*m.Share))

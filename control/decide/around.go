@@ -71,7 +71,11 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 		}
 	}
 	for _, r := range now[:min(maxAround, len(now))] {
-		v.Now = append(v.Now, api.DecidedCorrection{ID: r.ID, Says: saidBriefly(playbook.CorrectionWords(&r.Correction)), State: "active"})
+		says := saidBriefly(playbook.CorrectionWords(&r.Correction))
+		if len(r.Returned) > 0 {
+			says += " (suspended for some or all callers by a restoration)"
+		}
+		v.Now = append(v.Now, api.DecidedCorrection{ID: r.ID, Says: says, State: "active"})
 	}
 	other := func(id, question string) {
 		if id != v.ID && len(v.Others) < maxAround {
@@ -132,13 +136,13 @@ func sameEffect(models map[string]api.Model, r *state.Record, cor *correction.Co
 	if len(r.Held) > 0 { // it excepts those that were stopped with it
 		is.Except = cor.Except
 	}
-	return effect(is) == effect(*cor)
+	return len(r.Returned) == 0 && effect(is) == effect(*cor)
 }
 
 // stopsWhole reports whether a correction in force stops the models that another one only
 // restricts, so that this one has no effect.
 func stopsWhole(r *state.Record, cor *correction.Correction) bool {
 	whole := correction.Scope{All: r.Scope.All, Models: r.Scope.Models}
-	return r.Level() >= 2 && r.Level() > cor.Level() && r.Share == 0 && (r.Except == nil || len(r.Held) > 0) && string(core.Body(whole)) == string(core.Body(r.Scope)) &&
+	return r.Level() >= 2 && r.Level() > cor.Level() && r.Share == 0 && len(r.Returned) == 0 && (r.Except == nil || len(r.Held) > 0) && string(core.Body(whole)) == string(core.Body(r.Scope)) &&
 		(r.Scope.All || len(cor.Scope.Models) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return !slices.Contains(r.Scope.Models, m) }))
 }

@@ -132,7 +132,7 @@ func covers(r *state.Record, cor *correction.Correction, now time.Time) bool {
 	sparesAlike := len(r.Held) > 0 || string(core.Body(r.Except)) == string(core.Body(cor.Except))
 	lasts := r.ExpiresAt.IsZero() || !cor.ExpiresAt.IsZero() && !r.ExpiresAt.Before(cor.ExpiresAt)
 	refuses := r.Fallback == cor.Fallback || r.Fallback == correction.NoFallback
-	return does(&r.Correction) == does(cor) && sparesAlike && lasts && refuses && (!r.StartsAt.After(now) || !r.StartsAt.After(cor.StartsAt))
+	return does(&r.Correction) == does(cor) && sparesAlike && len(r.Returned) == 0 && lasts && refuses && (!r.StartsAt.After(now) || !r.StartsAt.After(cor.StartsAt))
 }
 
 // link records that a correction which exists already carries out an order.
@@ -147,6 +147,8 @@ func (c *Service) link(ctx context.Context, op *state.Operator, id, correctionID
 			return nil, err
 		case r.Mode == correction.Shadow:
 			return nil, api.BadField("correction", r.ID+" is in shadow mode, and restricts no caller")
+		case len(r.Returned) > 0:
+			return nil, api.BadField("correction", r.ID+" is suspended for some callers by a restoration; name no correction to apply a new one")
 		case r.LegalOrder == "":
 			return nil, api.BadField("correction", r.ID+" names no legal order to callers; apply one with --legal-order "+field.Quote(s.LegalOrders.Get(id).Cite))
 		}

@@ -34,9 +34,11 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 	v := api.LegalOrder{ID: o.ID, LegalOrderTerms: o.LegalOrderTerms, State: open, RecordedAt: o.At, RecordedBy: o.By, Entry: o.Entry,
 		Corrections: append([]string{}, o.Corrections...), Standing: []string{}, Proofs: slices.Clone(o.Proofs), ClosedAt: o.ClosedAt, Closing: o.Closing}
 	for _, id := range o.Corrections {
-		switch s.Corrections[id].StateAt(now) {
+		switch r := s.Corrections[id]; r.StateAt(now) {
 		case "active":
-			v.State, v.Standing = inForce, append(v.Standing, id)
+			if v.Standing = append(v.Standing, id); len(r.Returned) == 0 { // else a restoration has suspended it
+				v.State = inForce
+			}
 		case "scheduled":
 			if v.Standing = append(v.Standing, id); v.State == open {
 				v.State = scheduled
