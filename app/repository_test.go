@@ -130,7 +130,7 @@ var may = map[string][]string{
 	"openc2":     {"correction"},
 	"api":        {"recovery", "notice", "field", "authority", "correction", "credential", "incident", "ledger", "order", "plan", "playbook", "propose", "schema", "signaltype", "words"},
 	"report":     {"ledger"},
-	"appeal":     {"api", "ledger", "report"},
+	"appeal":     {"api", "ledger", "order", "report"},
 	"legalorder": {"api", "correction", "field", "incident", "ledger", "words"},
 	"statuspage": {"durable"},
 
