@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/control/core"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/notice"
@@ -158,7 +159,7 @@ func signOf(s *state.State, root string, records int) sign {
 	}
 	for _, id := range corrections {
 		if r := s.Corrections[id]; r != nil {
-			if x.revision = max(x.revision, r.Revision); r.Gone == "" && r.Fallback != correction.NoFallback && (r.Fallback != "" || r.Kind == correction.Stop) {
+			if x.revision = max(x.revision, r.Revision); r.Gone == "" && preview.OffersFallback(&r.Correction) {
 				x.revision = s.Revision // any other correction can withhold its fallback
 			}
 		}

@@ -11,7 +11,7 @@ import (
 // Fallbacks returns the models to which another correction sends the calls that it keeps from these
 // callers. It leaves out those that one of the corrections in force refuses to all of them.
 func (c *Callers) Fallbacks(other *correction.Correction, inForce []*correction.Correction) (out []string) {
-	if !offersFallback(other) || c.RefusedBy(other) == Nobody {
+	if !OffersFallback(other) || c.RefusedBy(other) == Nobody {
 		return nil
 	}
 	if other.Fallback != "" {
@@ -39,8 +39,8 @@ func (c *Callers) Fallbacks(other *correction.Correction, inForce []*correction.
 	return out
 }
 
-// offersFallback reports whether a fallback may answer the calls that a correction refuses.
-func offersFallback(cor *correction.Correction) bool {
+// OffersFallback reports whether a fallback may answer the calls that a correction refuses.
+func OffersFallback(cor *correction.Correction) bool {
 	return cor.Fallback != correction.NoFallback && (cor.Fallback != "" || cor.Kind == correction.Stop)
 }
 
@@ -87,6 +87,6 @@ func (x *Refusing) Withholds(cor *correction.Correction, org, fallback string) b
 	asked := CallersReached(x.names, callsOf(correction.Scope{Orgs: orgs, Models: cor.Scope.Models, Versions: cor.Scope.Versions}))
 	instead := CallersReached(x.names, callsOf(correction.Scope{Orgs: orgs, Models: []string{fallback}}))
 	return slices.ContainsFunc(others, func(o *correction.Correction) bool {
-		return o.ID != cor.ID && o.BackTo(orgs...) == correction.BackToNone && (instead.RefusedBy(o) == All || !offersFallback(o) && asked.RefusedBy(o) == All)
+		return o.ID != cor.ID && o.BackTo(orgs...) == correction.BackToNone && (instead.RefusedBy(o) == All || !OffersFallback(o) && asked.RefusedBy(o) == All)
 	})
 }
