@@ -309,3 +309,22 @@ func TestWhoGotOnlyAnOwnTextGetsNoListOfRestrictions(t *testing.T) {
 		t.Error(m.Text)
 	}
 }
+
+func TestTheStatusPageGetsAnUpdateWhileAnotherCorrectionStands(t *testing.T) {
+	w := newWorld(t)
+	w.do(201, "POST /incidents", `{"title":"doses","severity":"SEV-3"}`, nil)
+	w.pull(`,"incident":"i-1"`)
+	w.do(201, "POST /corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"internal","incident":"i-1"}`, nil)
+	const toPublic, over = `{"to":["public"],"incident":"i-1"}`, "No longer applies: large: the model is stopped"
+	w.send(toPublic)
+	w.lift("c-1")
+	held := w.held("public")
+	if held.Kind != "update" || !strings.Contains(held.Text, over) || !strings.Contains(held.Text, "access is blocked") {
+		t.Errorf("%+v", held)
+	}
+	w.says("/overview", held.ID+" to the status page waits")
+	if own := w.send(toPublic); !strings.Contains(own.Text, over) {
+		t.Error(own.Text)
+	}
+	w.says("/notices/"+held.ID, "was sent instead")
+}

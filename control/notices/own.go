@@ -171,7 +171,11 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 		next = nextMark
 	}
 	if b.Text == "" {
-		c.render(t, d, about, nil, next, b.Redact)
+		var before *notice.Notice
+		if d.Kind == notice.Update && len(b.Redact) == 0 { // the changes would repeat what is left out
+			before = t.Before(t.told, all, about)
+		}
+		c.render(t, d, about, before, next, b.Redact)
 	} else {
 		d.Subject, d.Text = thread.Subject(b.Text), strings.TrimSpace(b.Text)
 	}

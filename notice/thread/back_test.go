@@ -24,3 +24,29 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 }
+
+func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
+	s := newStory(t)
+	r := s.stop("large")
+	r.Instead = []string{"small"}
+	s.texts()
+	open := func(scope correction.Scope) map[string]string {
+		r.Returned, r.Changed = append(r.Returned, correction.Clause{Scope: scope}), s.now()
+		return s.texts()
+	}
+	all := open(correction.Scope{Orgs: []string{"acme"}})
+	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "selected": 0, "Served instead": 0, `said: "large: the model is stopped"`: 1})
+	s.counts(all["initech-desk"], map[string]int{"still applies in full": 1, "selected": 0, "Served instead": 1})
+	s.counts(all["ann"], map[string]int{"selected callers (stage 1)": 1})
+
+	if all = open(correction.Scope{Orgs: []string{"initech"}}); len(all) != 2 { // and ann; nothing changes for the others
+		t.Errorf("%q", all)
+	}
+	s.counts(all["initech-desk"], map[string]int{"is suspended": 1, markChanged: 1})
+
+	r.Returned, r.Withdrawn, r.Changed = r.Returned[:1], true, s.now()
+	if all = s.texts(); all["acme-desk"] != "" {
+		t.Error(all["acme-desk"])
+	}
+	s.counts(all["initech-desk"], map[string]int{"still applies in full": 1, "taken back": 1})
+}

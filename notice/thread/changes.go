@@ -41,6 +41,47 @@ func (x *item) mark(before *notice.Notice) string {
 	return ""
 }
 
+// was quotes the line that a changed one replaces; nothing if the earlier message has none or several that fit.
+func (x *item) was(before *notice.Notice) (out []string) {
+	models, _, _ := strings.Cut(x.text, ": ")
+	for line := range strings.SplitSeq(unmark.Replace(before.Text), "\n") {
+		if strings.HasPrefix(line, "- "+models+": ") && strings.Contains(line, Does(&x.of[0].Correction)) {
+			out = append(out, `Our earlier message said: "`+line[len("- "):]+`"`)
+		}
+	}
+	if len(out) > 1 || slices.ContainsFunc(x.of, func(r *Restriction) bool { return fewer(r) != "" }) { // that line says what has changed
+		return nil
+	}
+	return out
+}
+
+// Before returns the message that an operator's update is compared with: the latest that has described the
+// restrictions, if it is the same for all parties. Else it returns nil.
+func (s *Situation) Before(told Told, parties []Party, about []*Restriction) (before *notice.Notice) {
+	for i, p := range parties {
+		h := told[[2]string{p.Contact, p.Thread}]
+		if h == nil || h.Over() {
+			return nil
+		}
+		n := h.listing(s.Restrictions)
+		if n == nil || i > 0 && n != before {
+			return nil
+		}
+		before = n
+	}
+	if before == nil || s.omits(before, about) {
+		return nil
+	}
+	return before
+}
+
+// omits reports whether a restriction of an earlier message is in force, and not among those of the next one.
+func (s *Situation) omits(before *notice.Notice, about []*Restriction) bool {
+	return slices.ContainsFunc(s.Restrictions, func(r *Restriction) bool {
+		return !r.Ended && slices.Contains(before.Corrections, r.ID) && !slices.Contains(IDs(about), r.ID)
+	})
+}
+
 // changes lists what has changed since an earlier message and has no line to mark: restrictions that no
 // longer apply, the end and the fallback. The last two are compared only if that message shows them.
 func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fields, before *notice.Notice) (out []string) {

@@ -67,3 +67,45 @@ func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
 	s.lift(first)
 	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies": 1, "but another restriction": 1, markChanged: 0})
 }
+
+// says releases an operator's message about the restrictions in force: a text, or with "" the template.
+func (s *story) says(text string, p Party) {
+	p.Thread = s.Thread
+	about := s.Concerning([]Party{p})
+	if f := s.Fields(p.Audience, notice.First, about, nil); text == "" {
+		_, text = Write(s.Plan, p.Audience, notice.First, &f)
+	}
+	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Thread: s.Thread, Kind: notice.First, Text: text, Corrections: IDs(about)}}, []Party{p})
+}
+
+func TestAnUpdateIsDueWhenTheStatusPageIsOutdated(t *testing.T) {
+	for _, text := range []string{"", "Some calls fail."} {
+		s := newStory(t)
+		s.Plan, s.Staff = nil, nil
+		large, small := s.stop("large"), s.stop("small")
+		s.says(text, Party{Audience: notice.Public})
+		large.Changed = s.now() // ratified
+		s.due()
+		s.lift(small)
+		s.due("update public [c-1] needs 1")
+		s.due()
+
+		s.says(text, Party{Audience: notice.Public})
+		if s.stop("other"); text == "" {
+			s.due("update public [c-1 c-3] needs 1")
+		}
+		s.due()
+		large.Returned, large.Changed = []correction.Clause{{Scope: correction.Scope{All: true}}}, s.now()
+		s.due("update public [c-1 c-3] needs 1")
+	}
+}
+
+func TestAnUpdateIsComparedWithAnOperatorsMessage(t *testing.T) {
+	s := newStory(t)
+	acme := Party{Contact: "acme-desk", Audience: notice.Customers, Orgs: []string{"acme"}, Follows: true}
+	s.stop("large")
+	small := s.stop("small")
+	s.says("", acme)
+	s.lift(small)
+	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies: small": 1})
+}

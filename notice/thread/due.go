@@ -20,20 +20,21 @@ const AutoReleaseAfter = 2 * time.Minute
 // Heard is where a contact stands in a thread.
 type Heard struct {
 	Party
-	Notice      *notice.Notice // the latest that it got
-	Index       int            // among that notice's recipients
-	Corrections []string       // that it has heard of since its first message
-	situation   string         // of the latest message that Andon wrote; "": an operator's was later
-	described   *notice.Notice // the latest that Andon wrote, which an update is compared with; nil: none
-	texts       []string       // of the messages that operators and playbooks wrote
+	Notice      *notice.Notice   // the latest that it got
+	Index       int              // among that notice's recipients
+	Corrections []string         // that it has heard of since its first message
+	situation   string           // of the latest message that Andon wrote; "": an operator's was later
+	got         []*notice.Notice // the newest first, back to the latest that Andon wrote
 }
 
-// gotList reports whether a message has described one of the restrictions to the contact.
-func (h *Heard) gotList(all []*Restriction) bool {
-	return h.described != nil || slices.ContainsFunc(all, func(r *Restriction) bool {
-		does := Does(&r.Correction)
-		return slices.ContainsFunc(h.texts, func(text string) bool { return strings.Contains(text, does) })
-	})
+// listing returns the latest message that has described any of the restrictions to the contact, or nil.
+func (h *Heard) listing(all []*Restriction) *notice.Notice {
+	for _, n := range h.got {
+		if n.Situation != "" || slices.ContainsFunc(all, func(r *Restriction) bool { return strings.Contains(n.Text, Does(&r.Correction)) }) {
+			return n
+		}
+	}
+	return nil
 }
 
 // Over reports whether the contact has got the last message.
@@ -50,14 +51,11 @@ func (t Told) Add(n *notice.Notice, recipients []Party) {
 	}
 	for i, p := range recipients {
 		key := [2]string{p.Contact, p.Thread}
-		h := &Heard{p, n, i, n.Corrections, n.Situation, nil, nil}
-		if n.Situation != "" {
-			h.described = n
-		} else {
-			h.texts = []string{n.Text}
-		}
+		h := &Heard{p, n, i, n.Corrections, n.Situation, []*notice.Notice{n}}
 		if was := t[key]; was != nil && !was.Over() {
-			h.described, h.texts = cmp.Or(h.described, was.described), append(h.texts, was.texts...)
+			if n.Situation == "" {
+				h.got = append(h.got, was.got...)
+			}
 			if was.Follows && !p.Follows {
 				h.Party, h.Corrections = was.Party, nil
 			}
@@ -163,22 +161,47 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	switch {
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
 		about := slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) })
-		d.add(notice.Last, p, about, nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && !h.gotList(about))
+		d.add(notice.Last, p, about, nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && h.listing(about) == nil)
+	case len(hits) > 0 && p.Audience == notice.Public:
+		if !d.outdated(h, hits) {
+			return false
+		}
+		d.add(notice.Update, p, hits, cmp.Or(h.listing(d.Restrictions), h.Notice), false)
 	case len(hits) == 0 || !p.Follows || d.digest(hits) == h.situation:
 		return false
 	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
 		return false
 	default:
-		d.add(notice.Update, p, hits, h.described, false)
+		before := h.listing(d.Restrictions)
+		if before != nil && before.Situation == "" && d.omits(before, hits) { // an operator wrote to several orgs at once
+			before = nil
+		}
+		d.add(notice.Update, p, hits, before, false)
 	}
 	return true
+}
+
+// outdated reports whether the restrictions in force differ from what the status page says. An operator's own
+// words are outdated only when one of their restrictions has ended, or is being lifted in stages.
+func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
+	last := page.Notice
+	switch {
+	case last.Situation != "":
+		return last.Situation != d.digest(hits)
+	case page.listing(d.Restrictions) == last:
+		f := d.Fields(notice.Public, notice.Update, hits, last)
+		return changedSince(d.Restrictions, page) && (len(f.Changes) > 0 || slices.ContainsFunc(f.What, func(line string) bool { return unmark.Replace(line) != line }))
+	}
+	return slices.ContainsFunc(d.Restrictions, func(r *Restriction) bool {
+		return slices.Contains(last.Corrections, r.ID) && r.Changed.After(last.WrittenAt) && (r.Ended || r.Withdrawn || len(r.Returned) > 0)
+	})
 }
 
 // digest identifies what a message says about restrictions. It is never "".
 func (d *drafts) digest(all []*Restriction) string {
 	ids := strings.Join(IDs(all), " ")
 	for _, r := range all {
-		ids += "\n" + strings.Join(r.Instead, " ")
+		ids += "\n" + fmt.Sprint(r.Instead, r.back(), len(r.orgs) > 0)
 	}
 	if d.digests[ids] == "" {
 		h := sha256.New()
@@ -223,11 +246,9 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 	}
 }
 
-// Offered returns restrictions without the fallbacks that other corrections withhold from all of the parties.
+// Offered returns restrictions as the parties meet them: without the fallbacks that other corrections withhold
+// from all of them, and with the stages of a restoration judged for their orgs.
 func (s *Situation) Offered(all []*Restriction, parties ...Party) []*Restriction {
-	if s.Withholds == nil {
-		return all
-	}
 	var orgs []string
 	for _, p := range parties {
 		if orgs = append(orgs, p.Orgs...); len(p.Orgs) == 0 {
@@ -237,11 +258,15 @@ func (s *Situation) Offered(all []*Restriction, parties ...Party) []*Restriction
 	out := slices.Clone(all)
 	for i, r := range all {
 		left := slices.DeleteFunc(slices.Clone(r.Instead), func(model string) bool {
-			return !slices.ContainsFunc(orgs, func(org string) bool { return !s.Withholds(&r.Correction, org, model) })
+			return s.Withholds != nil && !slices.ContainsFunc(orgs, func(org string) bool { return !s.Withholds(&r.Correction, org, model) })
 		})
-		if len(left) < len(r.Instead) {
+		var reached []string
+		if len(r.Returned) > 0 && !slices.Contains(orgs, "") {
+			reached = slices.DeleteFunc(slices.Clone(orgs), func(org string) bool { return !r.Reaches(org) })
+		}
+		if len(left) < len(r.Instead) || len(reached) > 0 {
 			out[i] = new(*r)
-			out[i].Instead = left
+			out[i].Instead, out[i].orgs = left, reached
 		}
 	}
 	return out

@@ -45,7 +45,12 @@ type Restriction struct {
 	Seen    func(org string) bool // whether it affects recorded or running calls of the org; nil: not known yet
 	Hit     func(org string) bool // whether it has refused, ended or changed a call of the org; nil: not known yet
 	Links   func(org string) bool // whether a link can lead it to an org outside its scope; nil: never
+
+	orgs []string // of the readers of a message, while it is lifted in stages; none: it is described for all callers
 }
+
+// back says how far access has been given back to the readers of a message.
+func (r *Restriction) back() correction.Back { return r.BackTo(r.orgs...) }
 
 // Partial reports whether the restriction affects only some calls of the orgs that it reaches.
 func (r *Restriction) Partial() bool {

@@ -70,8 +70,8 @@ func what(r *Restriction) string {
 	} else if r.Links != nil {
 		models += ", for some or all calls"
 	}
-	if back := r.BackTo(); back >= correction.BackCapped && !r.Ended {
-		return fmt.Sprintf("%s: %s (stage %d). It is not lifted yet, and can apply again. Other restrictions may still apply", models, Restored("this restriction ("+Does(&r.Correction)+")", back), len(r.Returned))
+	if back := r.back(); back >= correction.BackCapped && !r.Ended {
+		return fmt.Sprintf("%s: %s%s. It is not lifted yet, and can apply again. Other restrictions may still apply", models, Restored("this restriction ("+Does(&r.Correction)+")", back), stage(r))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
@@ -88,6 +88,15 @@ func what(r *Restriction) string {
 func Restored(restriction string, back correction.Back) string {
 	return map[correction.Back]string{correction.BackToSome: restriction + " may be suspended for some calls", correction.BackCapped: restriction + " is suspended, with a rate limit in its place",
 		correction.BackToAll: restriction + " is suspended"}[back]
+}
+
+// stage names the widest open stage, unless a text is for certain orgs: they get no update for a stage that
+// changes nothing for them.
+func stage(r *Restriction) string {
+	if len(r.orgs) > 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (stage %d)", len(r.Returned))
 }
 
 // whose says which calls a restriction affects, if it does not affect all.
@@ -125,8 +134,8 @@ func returning(r *Restriction) string {
 	if len(r.Returned) == 0 || r.Ended {
 		return ""
 	}
-	if r.BackTo() == correction.BackToNone { // the open stages are for other orgs
-		return fmt.Sprintf(". This is being lifted in stages, and still applies in full (stage %d)", len(r.Returned))
+	if r.back() == correction.BackToNone { // the open stages are for other orgs
+		return ". This is being lifted in stages, and still applies in full" + stage(r)
 	}
 	last, whom := &r.Returned[len(r.Returned)-1], "all callers"
 	switch {
@@ -263,7 +272,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 			ends = r.Changed
 		} else if kind == notice.Last { // it goes on, but no longer for these recipients
 			ends = time.Time{}
-		} else if r.BackTo() != correction.BackToAll {
+		} else if r.back() != correction.BackToAll {
 			f.Instead = union(f.Instead, r.Instead)
 		}
 		if since.IsZero() || begins.Before(since) {
@@ -289,7 +298,11 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	}
 	apart := kind == notice.Last && len(spans(listed)) > 1
 	for _, x := range items(audience, listed) {
-		text := x.text + x.mark(before)
+		mark := x.mark(before)
+		if mark == markChanged {
+			f.Changes = append(f.Changes, x.was(before)...)
+		}
+		text := x.text + mark
 		if apart {
 			text += " (" + x.when() + ")"
 		}
@@ -298,7 +311,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	if apart && s.Plan.Template(audience, kind) == nil { // a template of the plan may rely on them
 		f.Since, f.Until = "", ""
 	}
-	f.What, f.Changes = atMost(f.What), atMost(s.changes(audience, listed, &f, before))
+	f.What, f.Changes = atMost(f.What), atMost(append(f.Changes, s.changes(audience, listed, &f, before)...))
 	return f
 }
 
