@@ -49,7 +49,7 @@ func TestEveryWayFromAnAlertBlocksTheKeyOnAllModels(t *testing.T) {
 	in.misusedKey()
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"rate","params":{"metric":"requests","limit":20,"window":"1m","per":"key"},"scope":{"keys":["k-2"]},"incident":"i-1","reason":"for now"}`, nil)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	for _, way := range [][2]string{{"/triage/t-1", "Restrict…"}, {"/incidents/i-1", "Add"}} {
+	for _, way := range [][2]string{{"/triage/t-1", "Restrict…"}, {"/incidents/i-1", "Restrict…"}} {
 		v.opens(way[0]).reads("c-1").follows(way[1]).reads("c-1", "--incident i-1")
 		if got := v.preselected(); got != block {
 			t.Errorf("from %s, %q is chosen", way[0], got)

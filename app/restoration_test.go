@@ -195,7 +195,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	}
 	if !testing.Short() { // an update waits for five seconds after the message before it, and so does the baseline
 		in.eventually("the baseline is in the ledger", func() bool { return strings.Contains(in.printed("log"), "latency before c-1 were recorded") })
-		desk.gets(in, "no longer applies to selected callers (stage 1)")
+		desk.gets(in, "still applies in full") // the stage is for acme
 	}
 
 	// What an approver has seen no longer counts after a tightening.
@@ -302,7 +302,7 @@ func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	v := in.colleague("lead-1", "commander").opens("/corrections/c-1").follows("Restore in stages").reads("10 %", "can do this alone")
 	v.presses("Open stage 1", "reason", "fixed").reads("sim-large is back for 10 % of all callers", "0 of 20 calls so far", "finds >= 5").runs(in)
 	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50 %", "was advanced without its gates")
-	v.presses("Restrict again: back to stage 1", "reason", "new complaints").reads("back for 10 %", "Tightened", "new complaints")
+	v.presses("Restrict again: back to stage 1, open for 10 % of all callers", "reason", "new complaints").reads("back for 10 %", "Tightened", "new complaints")
 	v.opens("/").reads("rs-1 is tightened", "Returning in stages").opens("/restorations/rs-1")
 	v.presses("Resume", "reason", "a false alarm").reads("back for 50 %").presses("Abort").reads("sim-large is still restricted")
 }

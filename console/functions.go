@@ -43,6 +43,7 @@ func (s *site) more() template.FuncMap {
 		"harms":      func() []incident.Harm { return incident.Harms },
 		"hypotheses": func() []string { return []string{"open", "confirmed", "refuted", "set_aside"} },
 		"stopFor":    stopFor,
+		"nextOf":     nextOf,
 		"standsOut":  suggestions,
 		"entries":    func(p *page, all []api.TimelineEntry) entries { return entries{p, all} },
 		"cover":      coverOf,

@@ -4,7 +4,6 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -139,41 +138,6 @@ func (d *incidentData) Holders() []incident.RoleHeld {
 // Stands reports whether a correction of the incident is in force or scheduled.
 func (d *incidentData) Stands() bool {
 	return slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.State == "active" || c.State == "scheduled" })
-}
-
-// NextFor returns what the next step is for, or who can take it: its line without the command.
-func (d *incidentData) NextFor() string {
-	return strings.TrimSuffix(strings.TrimSuffix(d.NextStep, d.NextCommand), ": ")
-}
-
-// nextButton leads to the page on which the next step is taken.
-type nextButton struct {
-	Says string
-	Path string // "": the page that restricts what the incident is about
-}
-
-// NextButtons returns the pages for the next step; none if the incident's own page has its form, or the reader
-// cannot take it.
-func (d *incidentData) NextButtons() []nextButton {
-	args := strings.Fields(d.NextCommand)
-	if len(args) < 3 {
-		return nil
-	}
-	first, last := url.PathEscape(args[2]), url.PathEscape(args[len(args)-1])
-	stages := nextButton{"Restore " + args[2] + " in stages…", "/corrections/" + first + "/restore"}
-	switch args[1] {
-	case "stop", "block":
-		return []nextButton{{Says: "Restrict…"}}
-	case "approve":
-		return []nextButton{{"Answer " + args[2] + "…", "/approvals/" + first}}
-	case "restore":
-		return []nextButton{stages}
-	case "lift":
-		return []nextButton{stages, {"Lift it at once…", "/corrections/" + first + "/lift"}}
-	case "restorations":
-		return []nextButton{{"Follow the restoration", "/restorations/" + last}}
-	}
-	return nil
 }
 
 // What the forms offer.

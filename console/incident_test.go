@@ -12,10 +12,16 @@ import (
 func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
 	for command, want := range map[string]string{
 		"andon stop sim-large --incident i-7 --reason doses": `b go" href="/stop?incident=i-7&amp;model=sim-large&amp;reason=Wrong`,
-		"andon approve a-3":                    `href="/approvals/a-3"`,
-		"andon lift c-1 c-2 --reason resolved": `href="/corrections/c-1/lift"`,
-		"andon restore c-1 --reason resolved":  `href="/corrections/c-1/restore"`,
-		"andon restorations show rs-2":         `href="/restorations/rs-2"`,
+		"andon approve a-3":                            `href="/approvals/a-3"`,
+		"andon lift c-1 c-2 --reason resolved":         `href="/corrections/c-1/lift"`,
+		"andon restore c-1 --reason resolved":          `href="/corrections/c-1/restore"`,
+		"andon restorations show rs-2":                 `href="/restorations/rs-2"`,
+		"andon models":                                 `b go" href="/stop?incident=i-7`,
+		"andon decide show d-1":                        `href="/decisions/d-1"`,
+		"andon playbook stop-gap pull --incident i-7":  `href="/playbooks/pull?do=stop-gap&amp;incident=i-7"`,
+		"andon incident severity i-7 SEV-1":            ` open id="do-severity"`,
+		"andon incident describe i-7 --correction c-1": ` open id="do-title"`,
+		"andon incident close i-7 resolved":            ` open id="do-close"`,
 	} {
 		row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night,
 			Subject: incident.Subject{Models: []string{"sim-large"}}, NextStep: "once it is fixed: " + command, NextCommand: command}
@@ -25,11 +31,43 @@ func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
 			"/decisions": api.DecisionList{}, "/evidence": api.EvidenceList{}, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/operators": api.OperatorList{},
 			"/cases/t-4": api.TriageCase{ID: "t-4", Signals: []api.Signal{report}}, "/notices": api.NoticeList{Notices: []api.Notice{{ID: "n-3", State: "held"}}}}
 		page := a.markup(t, "/incidents/i-7")
-		for _, part := range []string{want, "once it is fixed", `href="/notices/n-3"`, `href="/reports?case=t-4"`} {
+		for _, part := range []string{want, "once it is fixed", `class="b" href="/stop?incident=i-7`, `href="/notices/n-3"`, `href="/reports?case=t-4"`} {
 			if !strings.Contains(page, part) {
 				t.Errorf("before %q the page lacks %s", command, part)
 			}
 		}
+	}
+}
+
+func TestANextStepHasACommandOnlyIfNoPageDoesTheSame(t *testing.T) {
+	for line, want := range map[string]string{
+		"contain it: andon stop m --incident i-7 --reason 'a: b'":                                           "contain it",
+		"contain it: stop one of these models, with --incident i-7: andon models":                           "contain it",
+		"andon incident status i-7 contained":                                                               "set the status to contained",
+		"a commander: give access back in stages (andon restore c-1 --preview), or at once: andon lift c-1": "a commander: give access back in stages, or at once: lift c-1",
+		"c-1 is ineffective: andon block key=k-1":                                                           "c-1 is ineffective: andon block key=k-1",
+		"c-1 is ineffective: andon gateways":                                                                "c-1 is ineffective: andon gateways",
+	} {
+		row := item{WaitingItem: api.WaitingItem{Kind: "incident", Says: "i-7", Effect: "i-7; next: " + line}}
+		if got := nextOf(api.IncidentRow{NextStep: line}).Line(); got != want || row.More() != "next: "+want {
+			t.Errorf("%q and %q, want %q", got, row.More(), want)
+		}
+	}
+}
+
+func TestNoticesCountTheAnswersThatNoLongerWait(t *testing.T) {
+	last := api.Notice{ID: "n-2", Kind: "last", State: "sent", Recipients: 3}
+	last.Totals.Sent = 2
+	a := answers{"/overview": silentFleet(), "/notices/unanswered": api.UnansweredList{}, "/notices": api.NoticeList{Notices: []api.Notice{last}}}
+	if page := a.markup(t, "/notices"); !strings.Contains(page, "2 did not answer") || strings.Contains(page, "Not answered") {
+		t.Error(page)
+	}
+}
+
+func TestRestrictingAgainSaysWhoKeepsAccess(t *testing.T) {
+	d := restorationData{Restoration: api.Restoration{Steps: []api.RestorationStage{{Whom: "org acme"}}}}
+	if got := d.Leaves(1); !strings.Contains(got, "org acme") {
+		t.Error(got)
 	}
 }
 

@@ -101,6 +101,9 @@ func (t item) More() string {
 		return then
 	}
 	says := strings.TrimPrefix(t.Says, "EXERCISE: ")
+	if _, line, ok := strings.Cut(t.Effect, says+"; next: "); ok && t.Kind == "incident" {
+		return "next: " + nextOf(api.IncidentRow{NextStep: line}).Line()
+	}
 	_, subject, _ := strings.Cut(says, ": ") // after "d-1 needs a decision"
 	more, ok := strings.CutPrefix(t.Effect, says)
 	if !ok {

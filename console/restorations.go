@@ -68,7 +68,7 @@ func (d *restorationData) Leaves(n int) string {
 	if n == 0 {
 		return "close every stage"
 	}
-	return "back to stage " + strconv.Itoa(n) + ", " + stages.Percent(*d.Steps[n-1].Share)
+	return "back to stage " + strconv.Itoa(n) + ", open for " + short(d.Steps[n-1].Whom)
 }
 
 // Coming returns the first stage that has not passed; nil if all have.

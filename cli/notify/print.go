@@ -151,7 +151,7 @@ func (c *command) printUnanswered(l *api.UnansweredList) error {
 		c.Printf("no notice is sent: %s\n", l.Paused)
 	}
 	if len(l.Contacts) == 0 {
-		c.Printf("no notice waits for an answer\n")
+		c.Printf("no notice waits for an answer; earlier and last messages may lack one: andon notices ls\n")
 		return nil
 	}
 	rows := [][]string{{"CONTACT", "PHONE", "NOTICE", "RELEASED", "STATE", "NOTE"}}
