@@ -156,6 +156,8 @@ type Review struct {
 	Entry   uint64    `json:"entry"` // number of the ledger entry
 	Overdue bool      `json:"overdue,omitempty"`
 
+	NoReviewer bool `json:"no_reviewer,omitempty"` // it stays open: no other operator of that time has an account
+
 	Finding    string    `json:"finding,omitempty" enum:"justified,not_justified"` // missing: not reviewed yet
 	Statement  string    `json:"statement,omitempty"`
 	ReviewedBy string    `json:"reviewed_by,omitempty"`

@@ -152,6 +152,8 @@ func (c *command) reviewsCmd() *cobra.Command {
 					switch {
 					case v.Finding != "":
 						state = strings.ReplaceAll(v.Finding, "_", " ") + ", " + c.Person(v.ReviewedBy)
+					case v.NoReviewer:
+						state = "no other operator can review it"
 					case v.Overdue:
 						state = "OVERDUE"
 					}

@@ -133,6 +133,10 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 			if r.Of == "break-glass" {
 				what = "the use of break-glass to " + r.Says
 			}
+			if r.NoReviewer {
+				p.row("justified?", "no other operator can review "+strings.TrimSuffix(what, ", even after a lift")+" ("+r.ID+")")
+				continue
+			}
 			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+" ("+r.ID+"): andon pulls")
 		}
 	}

@@ -114,14 +114,17 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 	err = m.read("/reviews?state=open", &got)
 	out = slices.Grow(out, len(got.Reviews))
 	for _, v := range got.Reviews {
-		if v.Finding != "" {
+		if v.Finding != "" || v.NoReviewer && m.now.After(v.Due) { // waiting for it is of no use
 			continue
 		}
 		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID && m.may("review.conclude"),
 			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Effect: m.fully(v.Says, v.Subject), Do: "andon pulls", Route: "GET /api/v1/reviews"}
-		if !t.Yours {
+		switch {
+		case v.NoReviewer:
+			t.Says, t.Due, t.Yours = v.ID+" stays without a review, since no other operator can review it: "+v.Says, time.Time{}, false
+		case !t.Yours:
 			t.For = "another operator"
-		} else {
+		default:
 			t.Do, t.Or, t.Route = "andon review "+v.ID+" justified", "andon review "+v.ID+" not-justified", "POST /api/v1/reviews/"+v.ID
 		}
 		out = append(out, t)
