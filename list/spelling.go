@@ -3,10 +3,38 @@ package list
 import (
 	"math/bits"
 	"slices"
+	"strings"
 	"unicode"
 
 	"andon/correction"
 )
+
+// Similar returns the entries that differ from a value by one typing mistake: a character that is
+// missing, extra or wrong, two that are swapped, or the case of all. Like Spellings, it tries them.
+func (s *Set) Similar(value string) (out []string) {
+	if s.dimension == ips {
+		return nil
+	}
+	try := func(text string) {
+		if on, _ := s.Lists(text); on && text != value && !slices.Contains(out, text) { // an invalid text is on no list
+			out = append(out, text)
+		}
+	}
+	try(strings.ToLower(value))
+	chars := []rune(value)
+	for i := range len(chars) + 1 {
+		before, from, after := string(chars[:i]), string(chars[i:]), string(chars[min(i+1, len(chars)):])
+		try(before + after)
+		for _, r := range "abcdefghijklmnopqrstuvwxyz0123456789-_.@~" {
+			try(before + string(r) + from)
+			try(before + string(r) + after)
+		}
+		if i+1 < len(chars) {
+			try(before + string(chars[i+1]) + string(chars[i]) + string(chars[i+2:]))
+		}
+	}
+	return out
+}
 
 // Spellings returns the entries of a list of users that differ from a user only in case. A set has
 // only hashes, so they are found by trying, about tries times: every mix of cases if the name is

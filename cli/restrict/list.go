@@ -209,7 +209,17 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 			if err := cl.Do(cmd.Context(), http.MethodPost, listPath(args[0])+"/"+verb, nil, in, &v); err != nil {
 				return err
 			}
-			return c.listSettle(cmd.Context(), cl, &v, d)
+			err = c.listSettle(cmd.Context(), cl, &v, d)
+			if verb != "remove" || v.Changed == nil || *v.Changed > 0 {
+				return err
+			}
+			if !stayOff {
+				return fmt.Errorf("nothing was removed from %s; check the spelling", v.Name)
+			}
+			if c.Output != "json" {
+				c.Printf("NOTHING WAS REMOVED from %s; what you gave only stays off later files\n", v.Name)
+			}
+			return err
 		},
 	}
 	if verb == "remove" {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -29,6 +30,9 @@ const (
 	MaxAsked = 100
 	// nameWait is how long a gateway has to answer. One that does not is not waited for again.
 	nameWait = time.Second
+
+	// maxSimilar is how many similar entries are named. More of them, as among serial numbers, do not help.
+	maxSimilar = 3
 
 	// How many spellings are tried for the entries of a request, and for one of them.
 	triesInAll, triesEach = 1 << 20, 1 << 14
@@ -210,6 +214,9 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 			detail := fmt.Sprintf("%s was not removed, since %s has no such entry", api.Short(e), l.Name)
 			if why != "" {
 				detail += "; " + why
+			}
+			if like := set.Similar(e); len(like) > 0 && len(like) <= maxSimilar {
+				detail += "; similar on the list: " + strings.Join(like, ", ")
 			}
 			r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: detail})
 		}
