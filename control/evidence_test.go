@@ -138,7 +138,7 @@ func TestEvidenceBeforeAnAlteration(t *testing.T) {
 	// Lifting changes the model as well. Evidence that is taken by hand shows the current
 	// state.
 	w.ok(200, "POST", "/corrections/c-2/lift", `{"reason":"done"}`, nil)
-	if v = w.sealed("e-2"); v.Before != 3 || v.Corrections[0] != "c-2" {
+	if v = w.sealed("e-2"); v.Before != 3 || v.Corrections[0] != "c-2" || v.Reason != "before the lift of c-2" {
 		t.Errorf("%s", jsonText(v))
 	}
 	if d, _ = w.content("e-2"); len(d.Corrections) != 2 {

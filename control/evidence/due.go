@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"sync"
 	"syscall"
@@ -66,7 +67,7 @@ func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []cor
 	w := core.EvidenceOptions(ctx)
 	b := entry.EvidenceBody{Before: s.Revision + 1, From: s.Size}
 	var models modelSet
-	altering, fresh := false, 0
+	altering, fresh, act := false, 0, "" // act is what happens to corrections that exist
 	take := func(cor *correction.Correction) {
 		if !alters(cor) && w.Take == "" {
 			return
@@ -104,8 +105,12 @@ func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []cor
 		case entry.ChangedBody:
 			if d.Kind == entry.TypeLifted || d.Kind == custody.TypeRaised || d.Kind == entry.TypeShared || d.Kind == entry.TypeExcepted {
 				known(x.ID)
+				if act = "the change of "; d.Kind == entry.TypeLifted {
+					act = "the lift of "
+				}
 			}
 		case entry.RestoredBody:
+			act = "the restore that affects "
 			for _, id := range x.Lift {
 				known(id)
 			}
@@ -125,7 +130,10 @@ func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []cor
 		b.Reason = w.Reason
 		return append(drafts, core.Draft{Kind: entry.TypeEvidenceSkipped, Body: b})
 	}
-	b.Reason, b.By = "before "+alteration(&b), ""
+	if act != "" && slices.ContainsFunc(b.Corrections, func(id string) bool { return s.Corrections[id] == nil }) {
+		act = "the change that affects " // some are new
+	}
+	b.Reason, b.By = "before "+act+alteration(&b), ""
 	return append(drafts, core.Draft{Kind: entry.TypeEvidenceDue, Body: b})
 }
 
