@@ -293,8 +293,11 @@ func exportedLeaf(line []byte, n uint64) (entry Entry, leaf []byte, err error) {
 	if entry, err = Decode(line); err != nil {
 		return entry, nil, fault(FaultAltered, int64(n), "%v", err)
 	}
-	if entry.Seq != n {
-		return entry, nil, fault(FaultMoved, int64(n), "in its place is an entry that says it is entry %d", entry.Seq)
+	if entry.Seq > n {
+		return entry, nil, fault(FaultMoved, int64(n), "its line was deleted from the file, or moved further down; entry %d is in its place", entry.Seq)
+	}
+	if entry.Seq < n {
+		return entry, nil, fault(FaultMoved, int64(n), "in its place is a second entry %d", entry.Seq)
 	}
 	if leaf, _, err = entry.Leaf(); err != nil {
 		return entry, nil, fault(FaultAltered, int64(n), "%v", err)

@@ -86,6 +86,8 @@ func TestVerifyExportTampered(t *testing.T) {
 		var f *ledger.Fault
 		if !errors.As(err, &f) || r.Fault != f || f.Kind != c.kind || f.Entry != c.entry {
 			t.Errorf("%s: %v", name, err)
+		} else if strings.Contains(f.Detail, "deleted") != (name == "a line removed" || name == "lines swapped") {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 	// A change of any single byte is detected.
