@@ -53,7 +53,7 @@ var callerWords = map[string]struct{ call, org string }{
 	"countries":  {"calls from this country", "calls from selected countries"},
 	"attributes": {"accounts such as this one", "selected kinds of accounts"},
 	"sessions":   {"this session", "selected sessions"},
-	"lists":      {"this caller (listed by the provider)", "those of your callers that the provider has listed"},
+	"lists":      {"this caller (on a list of restricted callers)", "those of your callers who are on a list of restricted callers"},
 }
 
 // PublicScope describes the scope for a caller whom the correction has refused: "model sim-large, your
