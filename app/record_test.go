@@ -48,6 +48,9 @@ func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
 		_, out := in.readExport(t, whole, "--about", id)
 		return out
 	}
+	if about("I-1") != about("i-1") {
+		t.Error("the case of an id matters")
+	}
 	for what, text := range map[string]string{"about": about("i-1"), "export": in.fetch("/incidents/i-1/export"), "timeline": in.fetch("/incidents/i-1/timeline")} {
 		in.says(text, "finding of v-1", "finding of v-2", "finding of v-4")
 		if n := strings.Count(text, "authority.glass_broken"); what != "about" && n != 2 || strings.Contains(text, "elsewhere") || strings.Contains(text, "v-3") {

@@ -49,7 +49,7 @@ it. The file contains private keys and only you can read it: protect it like a p
 			if c.Output == "json" {
 				return c.JSON(m)
 			}
-			c.Printf("%s: %s of %s, %s, verified\n", args[0], term.Plural(int64(m.Files), "file"), conf.Data, megabytes(m.Bytes))
+			c.Printf("%s: %s of %s, %s, verified\n", args[0], term.Plural(int64(m.Files), "file"), conf.Data, term.Size(m.Bytes))
 			c.Printf("it contains private keys: keep it where only you can read it\n")
 			return nil
 		},
@@ -170,9 +170,7 @@ func (c *command) sign(what string) func(done int64, name string) {
 	return func(done int64, name string) {
 		if now := time.Now(); now.After(next) && c.Output != "json" {
 			next = now.Add(2 * time.Second)
-			fmt.Fprintf(c.Stderr, "%s: %s, %s\n", what, megabytes(done), c.Cut(name, 60))
+			fmt.Fprintf(c.Stderr, "%s: %s, %s\n", what, term.Size(done), c.Cut(name, 60))
 		}
 	}
 }
-
-func megabytes(n int64) string { return fmt.Sprintf("%.1f MB", float64(n)/1e6) }

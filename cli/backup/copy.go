@@ -10,7 +10,7 @@ import (
 // Backup writes a backup of a data folder to a new file, as andon backup does, and describes it.
 func Backup(ctx context.Context, t *term.Command, data, file string) (string, error) {
 	m, err := (&backupWriter{dir: data, progress: (&command{t}).sign("backup")}).write(ctx, file, false)
-	return term.Plural(int64(m.Files), "file") + ", " + megabytes(m.Bytes), err
+	return term.Plural(int64(m.Files), "file") + ", " + term.Size(m.Bytes), err
 }
 
 // Unpack verifies a backup and restores it into an empty folder, as andon restore-backup does, but without

@@ -182,13 +182,14 @@ than before are marked LOOSENS; "acts" is the combined effect of the authority r
 				return err
 			}
 			changes, replaces := compared(old, p)
+			proposesOnly := old != nil && old.ProposesOnly
 			if c.Output == "json" {
 				if changes == nil {
 					changes = []plan.Change{}
 				}
-				return c.JSON(map[string]any{"replaces": replaces, "changes": changes, "automatic": p.Automatic()})
+				return c.JSON(map[string]any{"replaces": replaces, "changes": changes, "automatic": p.Automatic(), "proposes_only": proposesOnly})
 			}
-			c.printChanges(changes, replaces)
+			c.printChanges(changes, replaces, proposesOnly)
 			if c.printAutomatic(old, p) || len(changes) > 0 {
 				c.Printf("\nput it in force: andon plan apply %s --replaces %d\n", dir, replaces)
 			}
@@ -197,10 +198,16 @@ than before are marked LOOSENS; "acts" is the combined effect of the authority r
 	}
 }
 
-func (c *command) printChanges(changes []plan.Change, replaces int) {
-	if replaces == 0 {
+// printChanges prints the changes to the version in force; see api.PlanVersion for proposesOnly.
+func (c *command) printChanges(changes []plan.Change, replaces int, proposesOnly bool) {
+	switch {
+	case replaces == 0:
 		c.Printf("no plan is in force; all of it is new:\n")
-	} else if len(changes) == 0 {
+	case len(changes) > 0:
+	case proposesOnly:
+		c.Printf("version %d has the same content, but an earlier release applied it, so its triggers only propose; applying it again lets them act\n", replaces)
+		return
+	default:
 		c.Printf("no changes: version %d is the same\n", replaces)
 		return
 	}
@@ -290,7 +297,7 @@ applied since, nothing is done. --version puts an earlier version in force again
 				replaces = seen
 			}
 			if c.Output != "json" {
-				c.printChanges(changes, seen)
+				c.printChanges(changes, seen, old != nil && old.ProposesOnly)
 				differs := c.printAutomatic(old, p) || len(changes) > 0
 				if c.Interactive && !yes && differs && !c.Confirm("put it in force?") {
 					c.Printf("nothing was done\n")

@@ -57,7 +57,7 @@ func (c *command) printProposal(v *api.PlanProposal) error {
 	if v.Outdated {
 		c.Printf("  OUTDATED: another version has been applied since; this one cannot be applied any more\n")
 	}
-	c.printChanges(v.Changes, v.Replaces)
+	c.printChanges(v.Changes, v.Replaces, false)
 	if !v.Outdated {
 		c.Printf("answer: andon approve %s, or andon decline %s\n", v.Approval, v.Approval)
 	}

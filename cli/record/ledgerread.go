@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -48,6 +49,9 @@ the opening of the incident, the decision, who asked and who approved, and the c
 				return term.Usagef("leave out --about", "%s has only one incident; --about needs the file of andon ledger export", args[0])
 			}
 			entries := h.About(about)
+			if len(entries) == 0 {
+				entries = h.About(strings.ToLower(about))
+			}
 			if len(entries) == 0 {
 				return fmt.Errorf("there is no entry about %q in %s, which ends at %s; give the id of a decision, correction, approval, run, incident, case, signal, review, appeal or key",
 					about, args[0], h.Last.UTC().Format(time.RFC3339))

@@ -20,9 +20,9 @@ type counting struct {
 func (r *counting) Read(p []byte) (int, error) {
 	n, err := r.r.Read(p)
 	r.n += int64(n)
-	text := fmt.Sprintf("%.1f MB sent", float64(r.n)/1e6)
+	text := term.Size(r.n) + " sent"
 	if r.size > 0 {
-		text = fmt.Sprintf("%d %% of %.1f MB sent", r.n*100/r.size, float64(r.size)/1e6)
+		text = fmt.Sprintf("%d %% of %s sent", r.n*100/r.size, term.Size(r.size))
 	}
 	r.tick(text)
 	return n, err

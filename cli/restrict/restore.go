@@ -69,7 +69,7 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 			case given > 1:
 				return term.Usagef("andon restore --before c-12 --preview", "--before, --revision and --at each say which state; give one of them")
 			case before != "":
-				ask["before"] = before
+				ask["before"] = strings.ToLower(before)
 			case f.Changed("revision"):
 				ask["revision"] = revision
 			case at != "":

@@ -14,6 +14,7 @@ import (
 type Client struct {
 	apiclient.Client
 	Authority      string // the certificates in PEM that the control plane's has to come from, if they were given
+	instead        string // the hint if the control plane does not answer
 	otherAuthority string // hint if the control plane's certificate comes from an unknown authority
 }
 
@@ -95,9 +96,15 @@ func (c *Command) Reach() (*Client, error) {
 		return nil, Usagef("http://127.0.0.1:7070", "%s is not the address of a control plane", from)
 	}
 	found.From = from
-	cl := &Client{Client: *found, Authority: authority, otherAuthority: "--ca andon-data/ca.crt, or ANDON_CA: the CA certificate, copied from the control plane's machine"}
+	cl := &Client{Client: *found, Authority: authority, otherAuthority: "--ca FILE, or ANDON_CA: " + whereCA}
 	if authority != "" {
-		cl.otherAuthority = "the file of --ca or ANDON_CA, or that of the last login, does not have the CA of this control plane. If the CA was replaced (andon ca rotate), copy ca.crt again from the data folder on the control plane's machine. If not, another server answers at this address"
+		cl.otherAuthority = "the file of --ca or ANDON_CA, or that of the last login, does not have the CA of this control plane. If the CA was replaced (andon ca rotate), use " + whereCA + ". If not, another server answers at this address"
+	}
+	cl.instead = "gateways keep enforcing their last order; to tighten without the control plane: andon emergency sign --help, then andon emergency send"
+	late := "to act without the control plane: andon emergency sign --help"
+	if c.verb() == "ledger" { // its user is not about to stop a model
+		late = "check the address, and that the control plane runs; a data folder or an export can be verified without it: andon ledger verify --help"
+		cl.instead = late
 	}
 	cl.Explain = cl.explain
 	if c.token == "" && c.Getenv("ANDON_TOKEN") == "" && kept.Token != "" && kept.Server == cl.Base {
@@ -105,7 +112,7 @@ func (c *Command) Reach() (*Client, error) {
 	}
 	if c.Output != "json" {
 		cl.Late = func(answered <-chan struct{}) {
-			text := fmt.Sprintf("no answer yet from %s (from %s); to act without the control plane: andon emergency sign --help\n", cl.Base, cl.From)
+			text := fmt.Sprintf("no answer yet from %s (from %s); %s\n", cl.Base, cl.From, late)
 			if cl.Healthy() {
 				text = "the control plane is up, and has not answered this command yet\n" // the cause is not known here
 			}
@@ -156,7 +163,7 @@ func (cl *Client) explain(err error) error {
 	case unknownAuthority(err):
 		return WithHint(err, cl.otherAuthority)
 	case errors.As(err, &away):
-		hint := "gateways keep enforcing their last order; to tighten without the control plane: andon emergency sign --help, then andon emergency send"
+		hint := cl.instead
 		if away.Unsure {
 			hint = "it is unknown whether this was applied: check once it answers (andon corrections). " + hint
 		}

@@ -8,6 +8,7 @@ package term
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -172,7 +173,7 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	hint := cmd.CommandPath() + " --help"
 	if name, unknown := strings.CutPrefix(err.Error(), "unknown flag: --"); unknown {
 		if IsDimension(name) && strings.Contains(cmd.Long+cmd.Example, " "+name+"=") { // the command takes it as an argument
-			hint = name + "=" + valueOf(c.Args, "--"+name)
+			hint = name + "=" + cmp.Or(valueOf(c.Args, "--"+name), "VALUE")
 		} else if like := likeFlags(cmd, name); len(like) > 0 {
 			hint = strings.Join(like, ", or ")
 		}
@@ -183,7 +184,7 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	return Usagef(hint, "%v", err)
 }
 
-// valueOf returns the value that was typed for a flag, or a placeholder.
+// valueOf returns the value that was typed for a flag; "" if there is none.
 func valueOf(args []string, flag string) string {
 	for i, arg := range args {
 		if value, ok := strings.CutPrefix(arg, flag+"="); ok {
@@ -193,7 +194,7 @@ func valueOf(args []string, flag string) string {
 			return args[i+1]
 		}
 	}
-	return "VALUE"
+	return ""
 }
 
 // Exactly requires n arguments; its error shows the usage line.

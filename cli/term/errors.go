@@ -214,7 +214,9 @@ func (c *Command) Report(err error) {
 		}
 	default:
 		fmt.Fprintf(&said, "andon: %v\n", err)
-		if errors.As(err, &h) {
+		if hint := denied(c, err); hint != "" {
+			fmt.Fprintf(&said, "  try: %s\n", hint)
+		} else if errors.As(err, &h) {
 			fmt.Fprintf(&said, "  try: %s\n", h.hint)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"andon/app/config"
@@ -29,6 +30,33 @@ func IfMissing(err error, from string) error {
 		return WithHint(err, "another path; "+from)
 	}
 	return err
+}
+
+// denied returns a hint if err says that this user may not use a file of the data folder; else "".
+func denied(c *Command, err error) string {
+	var file *fs.PathError
+	if !errors.Is(err, fs.ErrPermission) || !errors.As(err, &file) {
+		return ""
+	}
+	conf, err := c.Installation(valueOf(c.Args, "--config"), valueOf(c.Args, "--data"))
+	if err != nil {
+		return ""
+	}
+	dir, path := filepath.Clean(conf.Data), filepath.Clean(file.Path)
+	if strings.HasPrefix(path, dir+".") { // such as data.erasures
+		dir = path
+	} else if path != dir && !strings.HasPrefix(path, dir+string(filepath.Separator)) {
+		return ""
+	}
+	return "run it as the user that Andon runs as. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R USER: " + dir
+}
+
+// Size returns a number of bytes in kB or MB.
+func Size(n int64) string {
+	if n < 1e6 {
+		return fmt.Sprintf("%d kB", (n+999)/1000)
+	}
+	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
 }
 
 // WhereKey says how to get the ledger's public key, for IfMissing.

@@ -21,6 +21,9 @@ var idPrefixes = map[string]string{
 // from that of the command.
 var argumentPrefixes = map[string]string{"INCIDENT": "i-", "SIGNAL": "s-", "COPY": "m-", "TRANSFER": "t-"}
 
+// flagPrefixes maps flags that take an id to its prefix.
+var flagPrefixes = map[string]string{"incident": "i-", "correction": "c-", "proposed": "a-"}
+
 // noID marks an argument that is not an id.
 const noID = "-"
 

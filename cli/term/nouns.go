@@ -107,14 +107,13 @@ func (n *noun) args(cmd *cobra.Command, args []string) error {
 	return n.valid(cmd, rest)
 }
 
-// listed lists what a group of commands is about. Who may not, or has not said where, gets its help.
+// listed lists what a group of commands is about. Who has not said where gets its help.
 func (n *noun) listed(cmd *cobra.Command, _ []string) error {
 	n.list.SetContext(cmd.Context())
 	err := n.list.RunE(n.list, nil)
-	var p *Problem
 	var u *UsageError
 	switch {
-	case errors.As(err, &u), errors.As(err, &p) && p.Status == http.StatusForbidden:
+	case errors.As(err, &u):
 		return cmd.Help()
 	case err == nil && n.Interactive && n.Output != "json":
 		n.Printf("more commands: %s --help\n", cmd.CommandPath())

@@ -12,6 +12,9 @@ import (
 	"andon/credential"
 )
 
+// whereCA says how to get the file for --ca.
+const whereCA = "a copy of ca.crt from the control plane's data folder (andon-data/ca.crt; with a package, /var/lib/andon/data/ca.crt)"
+
 // Authorities returns the CAs of --ca or ANDON_CA; nil means those of the system.
 func (c *Command) Authorities() (*x509.CertPool, error) {
 	file := cmp.Or(c.ca, c.Getenv("ANDON_CA"))
@@ -20,7 +23,7 @@ func (c *Command) Authorities() (*x509.CertPool, error) {
 	}
 	pool, err := credential.ReadPool(file)
 	if err != nil {
-		return nil, Usagef("--ca andon-data/ca.crt, from the control plane's machine", "%v", err)
+		return nil, Usagef("--ca FILE: "+whereCA, "%v", err)
 	}
 	return pool, nil
 }

@@ -70,8 +70,8 @@ func (v *textValue) Set(text string) error {
 			return err
 		}
 	}
-	if v.flag.Name == "incident" {
-		text = readID("i-", text)
+	if prefix, ok := flagPrefixes[v.flag.Name]; ok && !strings.HasPrefix(v.flag.Usage, "file ") {
+		text = readID(prefix, text)
 	}
 	if strings.TrimSpace(text) != "" || text != "" && v.Type() == "stringArray" { // a pattern may be a space
 		return v.Value.Set(text)
