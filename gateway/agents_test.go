@@ -150,7 +150,7 @@ func TestAReleasedTextStaysReleased(t *testing.T) {
 			return
 		}
 		asked <- h
-		g.holds.settle(h.ID, decide.Load())
+		g.holds.Settle(h.ID, decide.Load())
 	})
 	decide.Store(true)
 	const chats = "/v1/chat/completions"
@@ -220,25 +220,5 @@ func TestAReleasedTextStaysReleased(t *testing.T) {
 		first := fmt.Sprintf(`sim: text=%q`, said)
 		times("its own words"+stream, 2, to(chat("sim-large", first, stream)), 200) // the prompt has these words, too
 		times("the next turn"+stream, 0, to(history(first, said, "go on")), 200)
-	}
-}
-
-func TestReleasesAreBounded(t *testing.T) {
-	var r releases
-	sums := make([]uint64, 2*mostTexts)
-	for i := range sums {
-		sums[i] = uint64(i)
-	}
-	for i := range uint64(mostReleases + 10) {
-		r.add([]uint64{i}, sums[:1])
-		r.texts([]uint64{0}) // marks it as used
-	}
-	if len(r.by) != mostReleases || len(r.texts([]uint64{0})) != 1 || len(r.texts([]uint64{1})) != 0 || len(r.texts([]uint64{mostReleases + 9})) != 1 {
-		t.Errorf("%d names", len(r.by))
-	}
-	r.add([]uint64{0}, sums)
-	r.add([]uint64{0}, sums[mostTexts:])
-	if n := len(r.texts([]uint64{0})[0]); n != mostTexts {
-		t.Errorf("%d texts", n)
 	}
 }

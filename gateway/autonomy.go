@@ -1,83 +1,29 @@
 package gateway
 
 import (
-	"hash/maphash"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"andon/correction"
+	"andon/gateway/autonomy"
 	"andon/wire"
 )
 
-// autonomy holds the counts of sessions whose autonomy is limited by the clamps session_steps,
-// session_tool_calls, session_seconds, session_spend and session_parallel. A step is a call;
-// tool calls are those that begin in answers; seconds run from the session's first call; spend
-// is tokens at the configured prices.
-//
-// A session is identified by the ids that the provider has given out: of a response, a
-// conversation or a container that the call continues. The ids in an answer belong to the
-// session of its call, so a chain of responses is one session. A call without such an id
-// continues the conversation of the same caller and model that began with the same first
-// message, if it has earlier turns; otherwise it begins a session.
-//
-// Session ids that the caller sends also connect calls, so that one whose history was
-// shortened keeps its counts. They never reset a count: a call counts in every session that
-// one of its ids leads to, and an id without a session is added to one of these.
-//
-// Counts begin when a correction that limits sessions first reaches the call on this gateway.
-// They end when the session was idle for 24 hours, or the gateway restarts. The clamp on
-// parallel calls is meant for many agents at once, and callers must not evade it by hiding
-// that agents belong together: so calls without an id from the provider count together for
-// their caller (org, key and user).
-//
-// What this does not detect: a caller that changes its first message and its ids with every
-// call begins a session each time. Rate corrections by key or user still apply.
-//
-// At most 2^18 ids are stored. If there are more, ids of sessions that have reached no limit
-// and have no running call are deleted: those with the fewest steps first, so that many new
-// ids do not displace long-running sessions. If none can be deleted, no further session
-// begins.
-type autonomy struct {
-	seed   maphash.Seed
-	timed  atomic.Int64 // running calls with an ending
-	shards [autonomyShards]autonomyShard
-}
-
-type autonomyShard struct {
-	mu    sync.Mutex
-	names map[uint64]*sessionUsage
-	_     [48]byte
-}
-
 const (
-	autonomyShards = 64
-	autonomyNames  = 1 << 18 / autonomyShards
-	autonomyIdle   = int64(24 * time.Hour)
-	watchEvery     = 100 * time.Millisecond
-	mostSessions   = 4 // sessions that one call can count in
+	watchEvery   = 100 * time.Millisecond
+	mostSessions = 4 // sessions that one call can count in
 )
 
-// sessionUsage is what one session has used.
-type sessionUsage struct {
-	mu        sync.Mutex
-	began     int64 // monotonic
-	last      int64
-	steps     int64
-	toolCalls int64
-	parallel  int64
-	spend     float64 // USD, including estimates for running calls
-	full      bool    // it has reached a limit, and is not deleted early
-}
+// deadlines counts the running calls that have an ending.
+type deadlines struct{ atomic.Int64 }
 
 // work is the part of one call in one session.
 type work struct {
-	of       *sessionUsage
+	of       *autonomy.Session
 	parallel bool // only parallel calls are counted: it stands for the caller, not for a session
-	expected float64
+	expected autonomy.Use
 }
 
 // ending is when a running call has to be ended, and why.
@@ -85,25 +31,6 @@ type ending struct {
 	at   int64
 	rule *correction.Rule
 	why  *reason
-}
-
-// The clamps on sessions.
-const (
-	sessionSteps     = "session_steps"
-	sessionToolCalls = "session_tool_calls"
-	sessionSeconds   = "session_seconds"
-	sessionSpend     = "session_spend"
-	sessionParallel  = "session_parallel"
-)
-
-// onlySession reports whether a rule clamps sessions only.
-func onlySession(r *correction.Rule) bool {
-	for name := range r.Correction.Params.Clamp {
-		if !strings.HasPrefix(name, "session_") {
-			return false
-		}
-	}
-	return len(r.Correction.Params.Clamp) > 0
 }
 
 // enter counts the call in its sessions. It returns why the call is refused, and the name of
@@ -115,7 +42,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	rules := x.verdict.Sessions
 	var shadows []*correction.Rule
 	for _, r := range x.verdict.Shadow {
-		if onlySession(r) {
+		if autonomy.OnlySessions(r) {
 			shadows = append(shadows, r)
 		}
 	}
@@ -142,117 +69,49 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		expected = price.of(in, total-in)
 		x.acct.input = in
 	}
-	var end *ending
 	var would []string
 	for _, w := range jobs {
-		a := w.of
-		a.mu.Lock()
+		as := autonomy.Call{At: mono, Priced: price != nil, Caller: w.parallel}
 		for _, r := range shadows {
-			if name := a.over(r, w.parallel, mono, price != nil); name != "" {
+			if w.of.Exceeds(r, as) {
 				would = append(would, r.Correction.ID)
 			}
 		}
-		for _, r := range rules {
-			name := a.over(r, w.parallel, mono, price != nil)
-			if name == "" {
-				if n, ok := r.Correction.Params.Clamp[sessionSeconds]; ok && !w.parallel {
-					if at := a.began + int64(n*1e9); end == nil || at < end.at {
-						end = &ending{at, r, &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: sessionSeconds}}
-					}
-				}
-				continue
-			}
-			a.full = name != sessionParallel
-			a.mu.Unlock()
-			x.leave(false)
-			if name == sessionSpend && price == nil {
-				return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_no_price",
-					detail: "the correction " + r.Correction.ID + " limits what a session spends, and this gateway's configuration has no price for the model " + strconv.Quote(c.model.Name)}, fallbackOf(r)
-			}
-			return &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: name}, fallbackOf(r)
-		}
-		a.last = mono
-		a.parallel++
 		if !w.parallel {
-			a.steps++
-			a.spend += expected
-			w.expected = expected
+			w.expected = autonomy.Use{Steps: 1, Spend: expected}
 		}
-		a.mu.Unlock()
+		if by, clamp := w.of.Enter(rules, as, w.expected); by != nil {
+			x.leave(false)
+			return beyondSession(c, rl, by, clamp), fallbackOf(by)
+		}
 		x.acct.work = append(x.acct.work, w)
 	}
+	end := firstEnding(jobs, rules, rl)
 	x.acct.price = price
 	x.limits().shadowed(c, would)
-	g.autonomy.timed.Add(present(end) - present(c.end.Swap(end)))
+	g.deadlines.Add(present(end) - present(c.end.Swap(end)))
 	return nil, ""
 }
 
-// over returns the name of the clamp that one more call of the session would exceed, or "".
-// caller says that a stands for a caller: then only parallel calls are limited.
-func (a *sessionUsage) over(r *correction.Rule, caller bool, mono int64, priced bool) string {
-	clamp := r.Correction.Params.Clamp
-	if n, ok := clamp[sessionParallel]; ok && float64(a.parallel) >= n {
-		return sessionParallel
+// beyondSession is why a call is refused that exceeds a clamp on its session.
+func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string) *reason {
+	if clamp == autonomy.Spend && c.model.price == nil {
+		return &reason{ruleset: rl, refused: []*correction.Rule{by}, code: "andon_no_price",
+			detail: "the correction " + by.Correction.ID + " limits what a session spends, and this gateway's configuration has no price for the model " + strconv.Quote(c.model.Name)}
 	}
-	if caller {
-		return ""
-	}
-	if n, ok := clamp[sessionSteps]; ok && float64(a.steps) >= n {
-		return sessionSteps
-	}
-	if n, ok := clamp[sessionToolCalls]; ok && float64(a.toolCalls) >= n {
-		return sessionToolCalls
-	}
-	if n, ok := clamp[sessionSeconds]; ok && float64(mono-a.began) >= n*1e9 {
-		return sessionSeconds
-	}
-	if n, ok := clamp[sessionSpend]; ok && (!priced || a.spend >= n) {
-		return sessionSpend
-	}
-	return ""
+	return &reason{ruleset: rl, refused: []*correction.Rule{by}, clamp: clamp}
 }
 
-// evictLocked deletes one session that has no running call, and has reached no limit or was idle
-// for a day: the one with the fewest steps, and among equals the one that was idle longest. It
-// looks at 64 sessions, and at more only if it cannot delete any of them. It reports whether it
-// deleted one.
-func (s *autonomyShard) evictLocked(mono int64) bool {
-	var least uint64
-	var steps, since int64
-	seen, found := 0, false
-	for name, a := range s.names {
-		a.mu.Lock()
-		spare := a.parallel == 0 && (!a.full || mono-a.last > autonomyIdle)
-		n, last := a.steps, a.last
-		a.mu.Unlock()
-		if spare && (!found || n < steps || n == steps && last < since) {
-			least, steps, since, found = name, n, last, true
-		}
-		if seen++; seen >= 64 && found {
-			break
-		}
-	}
-	if found {
-		delete(s.names, least)
-	}
-	return found
-}
-
-// sweep deletes sessions that were idle for a day.
-func (t *autonomy) sweep(mono int64) {
-	for i := range t.shards {
-		s := &t.shards[i]
-		s.mu.Lock()
-		for name, a := range s.names {
-			a.mu.Lock()
-			idle := a.parallel == 0 && mono-a.last > autonomyIdle
-			a.mu.Unlock()
-			if idle {
-				delete(s.names, name)
+// firstEnding returns when the first of a call's sessions has run for too long; nil if none can.
+func firstEnding(sessions []work, rules []*correction.Rule, rl *ruleset) (end *ending) {
+	for _, w := range sessions {
+		for _, r := range rules {
+			if at, ok := w.of.Deadline(r); ok && !w.parallel && (end == nil || at < end.at) {
+				end = &ending{at, r, &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: autonomy.Seconds}}
 			}
 		}
-		s.mu.Unlock()
 	}
+	return end
 }
 
 // follow reads from an answer, or from the data of one event, what its session counts. It adds
@@ -266,8 +125,7 @@ func (x sessionStage) follow(data []byte) {
 	for i, id := range [...]struct{ kind, id string }{{"response:", o.ID}, {"conversation:", o.Conversation}, {"container:", o.Container}} {
 		if id.id != "" && x.acct.tied[i] != id.id {
 			x.acct.tied[i] = id.id
-			t := &x.g.autonomy
-			t.put(t.name(x.acct.call, id.kind+id.id), x.acct.work[0].of, x.g.clock.Mono())
+			x.g.autonomy.Put(x.issued(x.acct.call, id.kind+id.id), x.acct.work[0].of, x.g.clock.Mono())
 		}
 	}
 }
@@ -276,7 +134,7 @@ func (x sessionStage) follow(data []byte) {
 // provider, and its step and its spend are taken back.
 func (x sessionStage) leave(counted bool) {
 	if c := x.acct.call; c != nil {
-		x.g.autonomy.timed.Add(-present(c.end.Swap(nil)))
+		x.g.deadlines.Add(-present(c.end.Swap(nil)))
 	}
 	if len(x.acct.work) == 0 {
 		return
@@ -288,20 +146,15 @@ func (x sessionStage) leave(counted bool) {
 		spent = p.of(in, out)
 	}
 	for _, w := range x.acct.work {
-		a := w.of
-		a.mu.Lock()
-		a.parallel--
-		a.last = mono
+		var more autonomy.Use
 		switch {
 		case w.parallel:
 		case counted:
-			a.spend += spent - w.expected
-			a.toolCalls += x.acct.outcome.ToolCalls
+			more = autonomy.Use{ToolCalls: x.acct.outcome.ToolCalls, Spend: spent - w.expected.Spend}
 		default:
-			a.steps--
-			a.spend -= w.expected
+			more = autonomy.Use{Steps: -1, Spend: -w.expected.Spend}
 		}
-		a.mu.Unlock()
+		w.of.Leave(mono, more)
 	}
 	x.acct.work = x.acct.work[:0]
 }
@@ -317,8 +170,8 @@ func (x sessionStage) used() (input, output int64) {
 
 // watch ends the calls whose sessions have run for too long. As after a sweep, their
 // goroutines write the end of the streams.
-func (t *autonomy) watch(g *Gateway) {
-	if t.timed.Load() <= 0 {
+func (t *deadlines) watch(g *Gateway) {
+	if t.Load() <= 0 {
 		return
 	}
 	mono := g.clock.Mono()
@@ -339,27 +192,27 @@ func (t *autonomy) watch(g *Gateway) {
 
 // bound sets when a running call has to end under a new policy. If the correction did not
 // apply to the call before, its seconds run from now.
-func (t *autonomy) bound(c *call, v *correction.Verdict, rl *ruleset, mono int64) {
+func (t *deadlines) bound(c *call, v *correction.Verdict, rl *ruleset, mono int64) {
 	old := c.end.Load()
 	if old == nil && len(v.Sessions) == 0 {
 		return
 	}
 	var next *ending
 	for _, r := range v.Sessions {
-		n, ok := r.Correction.Params.Clamp[sessionSeconds]
+		n, ok := r.Correction.Params.Clamp[autonomy.Seconds]
 		if !ok {
 			continue
 		}
 		e := old
 		if old == nil || old.rule.Correction.ID != r.Correction.ID {
-			e = &ending{mono + int64(n*1e9), r, &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: sessionSeconds}}
+			e = &ending{mono + int64(n*1e9), r, &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: autonomy.Seconds}}
 		}
 		if next == nil || e.at < next.at {
 			next = e
 		}
 	}
 	if next != old && c.end.CompareAndSwap(old, next) {
-		t.timed.Add(present(next) - present(old))
+		t.Add(present(next) - present(old))
 	}
 }
 

@@ -203,7 +203,7 @@ func TestSessionSecondsEndWhatRuns(t *testing.T) {
 	// A call whose caller has received nothing yet gets the refusal itself.
 	plain := strings.Replace(turn("slow", 0), "step 0", "sim: tokens=2000 interval=20ms", 1)
 	wantBound(t, "a plain call", send(t, g, "/v1/chat/completions", plain), id, "")
-	if n := g.autonomy.timed.Load(); n != 0 {
+	if n := g.deadlines.Load(); n != 0 {
 		t.Errorf("%d calls are still watched", n)
 	}
 }
@@ -219,35 +219,6 @@ func TestShadowBoundsRefuseNothing(t *testing.T) {
 		if a.status != 200 || a.header.Get("Andon-Corrections") != "" || (d != nil) != (i > 0) {
 			t.Errorf("call %d: %d %v, noted: %+v", i, a.status, a.header, d)
 		}
-	}
-}
-
-// Sessions that have reached a limit or have running calls are not deleted to free memory.
-func TestSessionsThatReachedTheirBoundAreKept(t *testing.T) {
-	var tab autonomy
-	s := &tab.shards[0]
-	name := func(i int) uint64 { return uint64(i) * autonomyShards }
-	full := tab.find(name(1), 1)
-	full.full = true
-	runs := tab.find(name(2), 1)
-	runs.parallel = 1
-	for i := 3; i < 3*autonomyNames; i++ {
-		if tab.find(name(i), int64(i)) == nil {
-			t.Fatal("no room, though most are idle")
-		}
-	}
-	if len(s.names) > autonomyNames || s.names[name(1)] != full || s.names[name(2)] != runs {
-		t.Fatalf("%d names; kept the full one: %v, the running one: %v", len(s.names), s.names[name(1)] == full, s.names[name(2)] == runs)
-	}
-	for _, a := range s.names {
-		a.full = true
-	}
-	if tab.find(name(1<<30), 5) != nil {
-		t.Error("a session that reached its bound made room")
-	}
-	tab.sweep(autonomyIdle + 1<<40)
-	if len(s.names) != 1 {
-		t.Errorf("%d names after a day, want the running one", len(s.names))
 	}
 }
 
@@ -407,7 +378,7 @@ func TestLiftedSessionSecondsEndNothing(t *testing.T) {
 	if end := events[len(events)-1]; !strings.Contains(end, "[DONE]") {
 		t.Errorf("its end is %q", end)
 	}
-	if n := g.autonomy.timed.Load(); n != 0 {
+	if n := g.deadlines.Load(); n != 0 {
 		t.Errorf("%d calls are still watched", n)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/gateway/encoded"
 	"andon/wire"
 	"andon/wire/wires"
 )
@@ -22,14 +23,14 @@ func (x *exchange) read() *wire.Problem {
 	if n > limit {
 		return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes")
 	}
-	packed, p := x.provider().encoding()
+	packed, p := encoded.Open(x.r, x.w)
 	if p != nil {
 		return p
 	}
 	from := io.Reader(x.r.Body)
 	if packed != nil {
-		defer packed.done()
-		from, n = packed.out, -1
+		defer packed.Close()
+		from, n = packed, -1
 	}
 	if n >= 0 && (n <= keepBytes || n <= int64(cap(x.body))) {
 		if int64(cap(x.body)) < n {
@@ -52,14 +53,14 @@ func (x *exchange) read() *wire.Problem {
 		if int64(len(x.body)) > limit {
 			return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes")
 		}
-		if packed != nil && !packed.bounded(len(x.body)) {
-			return tooLarge("decompresses to more than " + strconv.Itoa(mostRatio) + " times its size: send it without Content-Encoding")
+		if packed != nil && !packed.Bounded(len(x.body)) {
+			return tooLarge("decompresses to more than " + strconv.Itoa(encoded.MostRatio) + " times its size: send it without Content-Encoding")
 		}
 		if err == io.EOF {
 			return nil
 		}
 		if err != nil && packed != nil {
-			return packed.broken()
+			return packed.Broken()
 		}
 		if err != nil {
 			return brokenBody()

@@ -79,8 +79,8 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 		hits = d.Corrections
 	}
 	for _, id := range hits {
-		if g.hits.add(id, d.User, d.At) {
-			g.hits.reportSoon(g.agent.Announce)
+		if g.hits.Add(id, d.User, d.At) {
+			g.hits.ReportSoon(g.agent.Announce)
 		}
 		g.observe(x, d, id)
 	}

@@ -97,7 +97,9 @@ func (e enforcer) NextChange(after time.Time) time.Time {
 func (e enforcer) Describe(b *order.Beat) {
 	g, k := e.g, e.g.catalog()
 	b.Version, b.Live, b.Notice = Version, int64(g.live.len()), g.notice()
-	b.Hits, b.Shadows = g.hits.report(g.current.Load())
+	if rl := g.current.Load(); rl != nil {
+		b.Hits, b.Shadows = g.hits.Report(rl.policy)
+	}
 	b.Started, b.Probing = g.started, g.probes.announced
 	for _, m := range k.monitors {
 		b.Monitors = append(b.Monitors, m.Status())

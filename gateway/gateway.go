@@ -28,7 +28,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"log/slog"
 	"net"
 	"net/http"
@@ -39,9 +38,12 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/autonomy"
 	"andon/gateway/follow"
 	"andon/gateway/front"
 	"andon/gateway/geo"
+	"andon/gateway/hits"
+	"andon/gateway/hold"
 	"andon/gateway/job"
 	"andon/gateway/limit"
 	"andon/gateway/lineage"
@@ -78,14 +80,15 @@ type Gateway struct {
 	patience      time.Duration // see the constant
 	limits        *limit.Limiter
 	counted       usage
-	autonomy      autonomy
+	autonomy      autonomy.Table
+	deadlines     deadlines
 	sessions      *sessions
 	lineage       *lineage.Table
 	monitors      *monitor.Pool
 	jobs          *job.Store
 	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
-	holds         holds
-	releases      releases
+	holds         hold.Calls
+	releases      hold.Releases
 	decisions     *decisions // nil in the sandbox of a probe
 	pseudo        *record.Pseudonyms
 	recorder      *record.Recorder // nil: nothing is recorded
@@ -94,7 +97,7 @@ type Gateway struct {
 	agent         *follow.Agent // follows the control plane
 	acknowledging turns
 	linked        linkedSeen
-	hits          hits
+	hits          hits.Counts
 	observed      *observe.Collector // nil: there is no control plane
 	probes        *probes            // nil in the sandbox of a probe
 	started       time.Time
@@ -130,7 +133,6 @@ func create(cfg Config) (*Gateway, error) {
 	g := &Gateway{cfg: cfg, started: time.Now().UTC(), log: cfg.Logger.With("gateway", cfg.Name), boot: "r-" + hex.EncodeToString(id[:]) + "-",
 		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience,
 		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(decisions)}
-	g.releases.seed = maphash.MakeSeed()
 	rand.Read(g.uploads[:])
 	g.guard = guard.New(g.log, nil)
 	if cfg.Bus != nil {

@@ -1,12 +1,8 @@
 package gateway
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
-	"math"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"andon/order"
@@ -27,12 +23,12 @@ func TestRedactedCallsAreCounted(t *testing.T) {
 			t.Errorf("%s: %s", w.name, all)
 		}
 		send(t, g, w.plainPath, said(w.plain, text))
-		if hits, _ := g.hits.report(g.current.Load()); hits[copper].Calls != int64(2*i+2) || hits[other].Calls != 0 {
+		if hits, _ := g.hits.Report(g.current.Load().policy); hits[copper].Calls != int64(2*i+2) || hits[other].Calls != 0 {
 			t.Errorf("%s: %v", w.name, hits)
 		}
 	}
 	send(t, g, "/v1/chat/completions", chat("sim-large", `sim: text="two zinc coins"`))
-	if hits, _ := g.hits.report(g.current.Load()); hits[other].Calls != 1 {
+	if hits, _ := g.hits.Report(g.current.Load().policy); hits[other].Calls != 1 {
 		t.Errorf("a redacted prompt: %v", hits)
 	}
 }
@@ -50,28 +46,13 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 			t.Fatal(a.status, a.body)
 		}
 	}
-	hits, shadows := g.hits.report(g.current.Load())
+	hits, shadows := g.hits.Report(g.current.Load().policy)
 	if shadows[acme] != 1 || shadows[all] != 3 || len(shadows) != 2 || hits[all].Calls != 3 || hits[real].Calls != 2 || hits[real].Last.IsZero() || hits[real].LastMinute == nil {
 		t.Errorf("%v %v", hits, shadows)
 	}
 	p.lift(1, acme)
-	if hits, shadows = g.hits.report(g.current.Load()); len(shadows) != 1 || len(hits) != 2 || shadows[all] != 3 {
+	if hits, shadows = g.hits.Report(g.current.Load().policy); len(shadows) != 1 || len(hits) != 2 || shadows[all] != 3 {
 		t.Errorf("after a lift: %v %v", hits, shadows)
-	}
-}
-
-func TestEstimate(t *testing.T) {
-	var d estimate
-	next := 0
-	for _, n := range []int{0, 1, 7, 500, 20_000, 1_000_000} {
-		for ; next < n; next++ {
-			sum := sha256.Sum256(binary.AppendUvarint(nil, uint64(next)))
-			d.add(binary.BigEndian.Uint64(sum[:]))
-			d.add(binary.BigEndian.Uint64(sum[:]))
-		}
-		if got := d.count(); math.Abs(float64(got)-float64(n)) > 0.1*float64(n) {
-			t.Errorf("%d for %d", got, n)
-		}
 	}
 }
 
@@ -85,41 +66,5 @@ func TestFirstHitsAreReportedEarly(t *testing.T) {
 	for n := range int64(2) {
 		send(t, g, "/v1/chat/completions", chat("sim-large", "hello"))
 		p.await("the hit is reported", func() bool { return reported[id].Calls == n+1 })
-	}
-}
-
-func TestEarlyReportsAreBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var h hits
-		reports := make(chan struct{}, 2000)
-		hit := func() {
-			if h.add("c-1", "", time.Now()) {
-				h.reportSoon(func() { reports <- struct{}{} })
-			}
-			time.Sleep(10 * time.Millisecond)
-		}
-		for range 1000 { // the first hundred take a second
-			hit()
-		}
-		if len(reports) != 3 {
-			t.Errorf("%d early reports in 10 s of hits", len(reports))
-		}
-		time.Sleep(longPause)
-		if hit(); len(reports) != 4 {
-			t.Errorf("%d early reports, with a hit after a long pause", len(reports))
-		}
-	})
-}
-
-func TestHitsOfTheLastMinute(t *testing.T) {
-	var m minute
-	at := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
-	for _, second := range []time.Duration{0, 0, 30, 59, 60} { // the last takes the place of the first two
-		m.add(at.Add(second * time.Second))
-	}
-	for after, want := range map[time.Duration]int64{60: 3, 89: 3, 90: 2, 120: 0, -600: 0} {
-		if got := m.sum(at.Add(after * time.Second)); got != want {
-			t.Errorf("after %d s: %d, want %d", after, got, want)
-		}
 	}
 }

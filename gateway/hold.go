@@ -2,34 +2,18 @@ package gateway
 
 import (
 	"slices"
-	"strconv"
-	"sync"
 	"time"
 
 	"andon/bus"
 	"andon/correction"
+	"andon/gateway/hold"
 	"andon/order"
 )
 
 const (
 	holdFor   = 2 * time.Minute // how long a call waits for a decision; then it is refused
 	holdAgain = 2 * time.Second // how often a waiting call is announced
-	mostHolds = 1000            // calls that wait at once; further ones are refused
-	mostShown = 1000            // bytes of an excerpt
 )
-
-// holds are the calls that wait until a person lets them pass or refuses them.
-type holds struct {
-	mu      sync.Mutex
-	n       uint64
-	waiting map[string]*waiter
-}
-
-// waiter is one waiting call.
-type waiter struct {
-	decided chan bool     // receives the one decision
-	changed chan struct{} // the active policy has changed since the call last checked
-}
 
 // verdictOnHold is how a call's wait for a person ends.
 type verdictOnHold int
@@ -50,53 +34,10 @@ func (g *Gateway) listenHolds(b Bus) error {
 			return
 		}
 		if r.Gateway == g.cfg.Name {
-			g.holds.settle(r.Hold, r.Let)
+			g.holds.Settle(r.Hold, r.Let)
 		}
 	})
 	return err
-}
-
-func (h *holds) settle(id string, let bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if w := h.waiting[id]; w != nil {
-		delete(h.waiting, id)
-		w.decided <- let
-	}
-}
-
-// recheck tells every waiting call to check whether the correction that holds it is still in
-// force. It does not wait for them.
-func (h *holds) recheck() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, w := range h.waiting {
-		select {
-		case w.changed <- struct{}{}:
-		default: // it has been told already
-		}
-	}
-}
-
-func (h *holds) enter(prefix string) (id string, w *waiter, ok bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if len(h.waiting) >= mostHolds {
-		return "", nil, false
-	}
-	if h.waiting == nil {
-		h.waiting = map[string]*waiter{}
-	}
-	h.n++
-	id, w = "h-"+prefix+"-"+strconv.FormatUint(h.n, 36), &waiter{make(chan bool, 1), make(chan struct{}, 1)}
-	h.waiting[id] = w
-	return id, w, true
-}
-
-func (h *holds) leave(id string) {
-	h.mu.Lock()
-	delete(h.waiting, id)
-	h.mu.Unlock()
 }
 
 // holding reports whether a filter is still in force: not lifted and not expired.
@@ -135,16 +76,16 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, exc
 	if g.cfg.Bus == nil {
 		return holdRefused
 	}
-	id, w, ok := g.holds.enter(x.id)
-	if !ok {
+	w := g.holds.Enter(x.id)
+	if w == nil {
 		return holdRefused
 	}
-	defer g.holds.leave(id)
+	defer g.holds.Leave(w)
 	now := time.Now()
-	hold := order.Hold{ID: id, Gateway: g.cfg.Name, RequestID: x.id, Correction: rule.Correction.ID, Direction: direction,
+	held := order.Hold{ID: w.ID, Gateway: g.cfg.Name, RequestID: x.id, Correction: rule.Correction.ID, Direction: direction,
 		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.observer().userOf(c),
-		Excerpt: printableText(excerpt, mostShown)}
-	data, err := encode(hold)
+		Excerpt: hold.Excerpt(excerpt)}
+	data, err := encode(held)
 	if err != nil {
 		return holdRefused
 	}
@@ -153,8 +94,8 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, exc
 		if decided {
 			return // the control plane knows already
 		}
-		hold.Until, hold.Excerpt = hold.Since, ""
-		if data, err := encode(hold); err == nil {
+		held.Until, held.Excerpt = held.Since, ""
+		if data, err := encode(held); err == nil {
 			g.cfg.Bus.Publish(order.SubjectHold, data)
 		}
 	}()
@@ -173,12 +114,12 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, exc
 			return holdLapsed
 		}
 		select {
-		case let := <-w.decided:
+		case let := <-w.Decided:
 			if decided = true; let && c.state.Load() == running {
 				return holdReleased
 			}
 			return holdRefused
-		case <-w.changed:
+		case <-w.Changed:
 		case <-again.C:
 			g.cfg.Bus.Publish(order.SubjectHold, data)
 		case <-end.C:
@@ -190,20 +131,4 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, exc
 			return holdRefused
 		}
 	}
-}
-
-// printableText prepares text from a model or a caller for a terminal: at most the given
-// number of bytes, without control characters.
-func printableText(b []byte, most int) string {
-	if len(b) > most {
-		b = b[:most]
-	}
-	out := make([]rune, 0, len(b))
-	for _, r := range string(b) {
-		if r < ' ' && r != '\n' || r >= 0x7f && r < 0xa0 || r == 0xfffd || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
-			r = '?'
-		}
-		out = append(out, r)
-	}
-	return string(out)
 }

@@ -121,7 +121,7 @@ func TestAHeldCallGoesOnOnceItsFilterLeavesItOut(t *testing.T) {
 		return done
 	}
 	large, small := ask("sim-large"), ask("sim-small")
-	p.await("two held calls", func() bool { g.holds.mu.Lock(); defer g.holds.mu.Unlock(); return len(g.holds.waiting) == 2 })
+	p.await("two held calls", func() bool { n, _ := g.holds.Count(); return n == 2 })
 	put(id, `{"models":["sim-small"]}`)
 	select {
 	case a := <-large:

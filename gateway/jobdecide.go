@@ -11,6 +11,7 @@ import (
 	"andon/gateway/filter"
 	"andon/gateway/job"
 	"andon/gateway/limit"
+	"andon/gateway/refusal"
 	"andon/gateway/settings"
 	"andon/wire"
 )
@@ -100,7 +101,7 @@ func (why *reason) at(n int) *reason {
 	r := *why
 	switch {
 	case r.detail == "" && len(r.refused) > 0:
-		r.detail = detail(r.refused[0].Correction)
+		r.detail = refusal.Detail(r.refused[0].Correction)
 	}
 	r.detail = lineOf(n) + r.detail
 	return &r
@@ -113,7 +114,7 @@ func (x jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *corre
 	case !v.Allowed():
 		why := &reason{ruleset: rl, refused: append([]*correction.Rule(nil), v.Refused...)}
 		if top := v.Refused[0].Correction; len(top.Params.Clamp) > 0 {
-			why.detail = beyondClamps(top, top.Exceeded(q, false))
+			why.detail = refusal.BeyondClamps(top, top.Exceeded(q, false))
 		}
 		return why
 	case rolledBack(v, m) != nil:
@@ -124,7 +125,7 @@ func (x jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *corre
 		for _, r := range v.Clamps {
 			if names := r.Correction.Exceeded(q, true); names != nil {
 				why := one(r)
-				why.detail = beyondClamps(r.Correction, names)
+				why.detail = refusal.BeyondClamps(r.Correction, names)
 				return why
 			}
 		}

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/autonomy"
 	"andon/gateway/limit"
+	"andon/gateway/refusal"
 	"andon/wire"
 )
 
@@ -160,9 +162,9 @@ func held(rule *correction.Rule, no limit.Denial) string {
 	p := &rule.Correction.Params
 	switch {
 	case no.Share:
-		return "What is left of the " + limitOf(p) + " is reserved for other gateways at the moment. Ask again in a second."
+		return "What is left of the " + refusal.Limit(p) + " is reserved for other gateways at the moment. Ask again in a second."
 	case no.Held && p.Window > 0:
-		return "What is left of the " + limitOf(p) + " is reserved for calls that are running. Ask again when one of them has ended."
+		return "What is left of the " + refusal.Limit(p) + " is reserved for calls that are running. Ask again when one of them has ended."
 	}
 	return ""
 }
@@ -333,7 +335,7 @@ func (x limitStage) shadow(c *call, rl *ruleset) {
 	now := x.g.limits.Now(x.g.clock.Mono())
 	var ids []string
 	for _, r := range x.verdict.Shadow {
-		if onlySession(r) {
+		if autonomy.OnlySessions(r) {
 			continue // see enter
 		}
 		if r.Correction.Kind == correction.Rate {

@@ -74,7 +74,6 @@ func (p *probes) newSandbox() *Gateway {
 		s.live, s.sessions, s.lineage = new(registry), newSessions(), lineage.New()
 		s.metrics = newMetrics(s)
 	}
-	s.autonomy.seed, s.releases.seed = s.sessions.seed, s.sessions.seed
 	return s
 }
 
@@ -211,13 +210,9 @@ func (x probeStage) found(ids ...string) {
 
 // spend sets what the call's sessions have used.
 func (x probeStage) spend(sessions []work, mono int64) {
-	used := x.probe.Session
-	for _, w := range sessions {
-		if a := w.of; used != nil {
-			a.mu.Lock()
-			a.steps, a.toolCalls, a.parallel, a.spend = int64(used[sessionSteps]), int64(used[sessionToolCalls]), int64(used[sessionParallel]), used[sessionSpend]
-			a.began = mono - int64(min(used[sessionSeconds], 1<<32)*1e9)
-			a.mu.Unlock()
+	if used := x.probe.Session; used != nil {
+		for _, w := range sessions {
+			w.of.Set(used, mono)
 		}
 	}
 }

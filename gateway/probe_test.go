@@ -148,15 +148,13 @@ func traces(t *testing.T, g *Gateway) map[string]string {
 	enforcer{g}.Describe(&b)
 	all["heartbeat"] = string(must(json.Marshal(b, json.Deterministic(true))))
 	all["requests"], all["decisions"] = fmt.Sprint(g.requests.Load()), fmt.Sprint(g.decisions.next.Load())
-	all["jobs"], all["holds"], all["prompts"] = fmt.Sprint(g.jobs.Answer(&order.WorksAsk{}).Total), fmt.Sprint(g.holds.n), fmt.Sprint(g.promptRoom.Load())
+	all["jobs"], all["holds"], all["prompts"] = fmt.Sprint(g.jobs.Answer(&order.WorksAsk{}).Total), fmt.Sprint(g.holds.Count()), fmt.Sprint(g.promptRoom.Load())
 	for i := range g.sessions.slots {
 		if h := g.sessions.slots[i].Load(); h != 0 {
 			all[fmt.Sprint("session ", i)] = fmt.Sprint(h)
 		}
 	}
-	for i := range g.autonomy.shards {
-		all[fmt.Sprint("autonomy ", i)] = fmt.Sprint(len(g.autonomy.shards[i].names))
-	}
+	all["autonomy"] = fmt.Sprint(g.autonomy.Len())
 	recorded := must(g.preview([]byte(`{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r"}`)))
 	all["recorded"] = fmt.Sprint(recorded.Requests, recorded.LiveStreams)
 	return all

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/autonomy"
 	"andon/gateway/limit"
 	"andon/wire"
 	"andon/wire/openai"
@@ -105,38 +106,25 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 // none; nil if the step is allowed.
 func (s *socket) step(v *correction.Verdict) *correction.Rule {
 	x := s.x
-	mono := x.g.clock.Mono()
+	as := autonomy.Call{At: x.g.clock.Mono(), Priced: x.acct.price != nil}
 	for _, w := range x.acct.work {
 		if w.parallel {
 			continue
 		}
-		a := w.of
-		a.mu.Lock()
-		a.parallel-- // its own running session does not count against it
-		for _, r := range v.Sessions {
-			if name := a.over(r, false, mono, x.acct.price != nil); name != "" {
-				a.full = name != sessionParallel
-				a.parallel++
-				a.mu.Unlock()
-				return r
-			}
+		if by := w.of.Step(v.Sessions, as); by != nil {
+			return by
 		}
-		a.parallel++
-		a.steps++
-		a.last = mono
-		a.mu.Unlock()
 	}
 	return nil
 }
 
-func (s *socket) unstep() { s.sessionUsages(func(a *sessionUsage) { a.steps-- }) }
+func (s *socket) unstep() { s.addUse(autonomy.Use{Steps: -1}) }
 
-func (s *socket) sessionUsages(fn func(*sessionUsage)) {
+// addUse adds to the counts of the sessions that the connection belongs to.
+func (s *socket) addUse(u autonomy.Use) {
 	for _, w := range s.x.acct.work {
 		if !w.parallel {
-			w.of.mu.Lock()
-			fn(w.of)
-			w.of.mu.Unlock()
+			w.of.Add(u)
 		}
 	}
 }
@@ -273,10 +261,7 @@ func (s *socket) use(u wire.Usage, calls int64) {
 		cost = p.of(u.Input, u.Output)
 	}
 	s.spent += cost
-	s.sessionUsages(func(a *sessionUsage) {
-		a.spend += cost
-		a.toolCalls += calls
-	})
+	s.addUse(autonomy.Use{ToolCalls: calls, Spend: cost})
 }
 
 // keep releases the tokens that were reserved when the session opened: each response reserves
@@ -311,8 +296,5 @@ func (s *socket) account() {
 	}
 	x.usage, x.acct.input = s.total, 0
 	x.acct.outcome.ToolCalls = s.calls
-	s.sessionUsages(func(a *sessionUsage) {
-		a.toolCalls -= s.calls
-		a.spend -= s.spent
-	})
+	s.addUse(autonomy.Use{ToolCalls: -s.calls, Spend: -s.spent})
 }

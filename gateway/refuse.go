@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/gateway/refusal"
 	"andon/gateway/settings"
 	"andon/wire"
 	"andon/wire/wires"
@@ -118,7 +118,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	named := why.named(c)
 	top := named.Correction
 	now := time.Now()
-	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), title(top)
+	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), refusal.Title(top)
 	p.Status = top.Status()
 	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.PublicScope(), top.PublicReason
 	p.Command = top.Command()
@@ -148,14 +148,14 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	switch p.Detail = why.detail; {
 	case p.Detail != "":
 	case why.clamp != "":
-		p.Detail = beyondClamps(top, []string{why.clamp})
+		p.Detail = refusal.BeyondClamps(top, []string{why.clamp})
 	case len(top.Params.Clamp) > 0:
 		names := top.Exceeded(&c.req, false)
-		if p.Detail = beyondClamps(top, names); slices.Contains(names, "context_tokens") {
+		if p.Detail = refusal.BeyondClamps(top, names); slices.Contains(names, "context_tokens") {
 			p.Detail += " This request has about " + strconv.FormatInt(c.req.InputTokens, 10) + " tokens, of which a new conversation keeps its instructions and tools."
 		}
 	default:
-		p.Detail = detail(top)
+		p.Detail = refusal.Detail(top)
 	}
 	switch {
 	case named.IsCap():
@@ -182,119 +182,4 @@ func (r *reason) named(c *call) *correction.Rule {
 		}
 	}
 	return first
-}
-
-var titles = map[correction.Kind]string{
-	correction.Stop:       "Model withdrawn",
-	correction.Access:     "Access restricted",
-	correction.Use:        "Use prohibited",
-	correction.Capability: "Feature switched off",
-	correction.Rate:       "Rate limited",
-}
-
-// stopsSessions reports whether a correction ends sessions of agents, while their model is still served.
-func stopsSessions(c *correction.Correction) bool {
-	return c.Kind == correction.Stop && c.Level() > 0 && len(c.Scope.Sessions) > 0
-}
-
-// title is the title of a problem; it depends on the sort of correction only.
-func title(top *correction.Correction) string {
-	switch p := &top.Params; {
-	case stopsSessions(top):
-		return "Session stopped"
-	case p.Filter != nil:
-		return "Content filtered"
-	case len(p.Clamp) > 0:
-		return "Request parameters limited"
-	case p.Pin != "":
-		return "Version pinned"
-	}
-	return titles[top.Kind]
-}
-
-// detail says what the correction takes away. The API's error adds which correction it is,
-// why, and until when.
-func detail(top *correction.Correction) string {
-	switch top.Kind {
-	case correction.Stop:
-		if top.Level() == 0 {
-			return "Changes to this model are frozen for now. It is still served."
-		}
-		if stopsSessions(top) {
-			return "This session, or one that started it, was stopped."
-		}
-		if top.Level() == 1 {
-			return "This model takes no new sessions for now. Those that have begun go on."
-		}
-		if top.Level() >= 5 {
-			return "This model has been withdrawn for good."
-		}
-		return "This model has been withdrawn for now."
-	case correction.Access:
-		return "Access to this model is restricted."
-	case correction.Use:
-		if top.Params.Action == "acknowledge" {
-			return "This use must be acknowledged first: " + top.Params.UseCase + ". To acknowledge it, send POST /andon/acknowledgements with this API key."
-		}
-		return "This use is prohibited for now: " + top.Params.UseCase + "."
-	case correction.Capability:
-		return capability(&top.Params)
-	}
-	return "The " + limitOf(&top.Params) + " is reached."
-}
-
-// limitOf names the limit of a rate correction, such as "limit of 10 requests in 1m".
-func limitOf(p *correction.Params) string {
-	limit := "limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
-	if p.Metric == "concurrent" {
-		limit += " requests"
-	}
-	if *p.Limit == 1 {
-		limit = strings.TrimSuffix(limit, "s")
-	}
-	if p.Window > 0 {
-		limit += " in " + p.Window.String()
-	}
-	return limit
-}
-
-// capability says which part of a model is switched off.
-func capability(p *correction.Params) string {
-	switch {
-	case len(p.Disable) > 0:
-		return "Switched off for now: " + strings.Join(p.Disable, ", ") + "."
-	case p.Pin != "":
-		return "This model is held at version " + p.Pin + " for now, which cannot serve this request."
-	case p.Filter != nil && p.Filter.Direction == "output":
-		return "A content filter that is in force for now matched this text."
-	case p.Filter != nil: // an agent sends the whole conversation with each prompt
-		return "A content filter that is in force for now matched this text. If an earlier message has the text, start a new conversation."
-	}
-	return "Requests to this model are limited for now: " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
-}
-
-// beyondClamps says which clamps of a correction a call exceeds. names may be empty if the
-// call is refused for another reason; then all clamps are listed.
-func beyondClamps(c *correction.Correction, names []string) string {
-	if len(names) == 0 {
-		return capability(&c.Params)
-	}
-	text := "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
-	switch {
-	case slices.Contains(names, "context_tokens"): // an agent's instructions and tools alone can be too long
-		text += " A shorter or a new conversation may fit."
-	case slices.Contains(names, "messages"):
-		text += " Shorten the conversation, or start a new one."
-	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
-		text += " A new session has a count of its own."
-	}
-	return text
-}
-
-func bounds(p *correction.Params, names []string) string {
-	var all []string
-	for _, name := range names {
-		all = append(all, strings.ReplaceAll(name, "_", " ")+" at most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
-	}
-	return strings.Join(all, ", ")
 }

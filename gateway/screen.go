@@ -10,6 +10,8 @@ import (
 	"andon/correction"
 	"andon/detect"
 	"andon/gateway/filter"
+	"andon/gateway/hold"
+	"andon/gateway/refusal"
 	"andon/wire"
 )
 
@@ -298,7 +300,7 @@ func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) 
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
 	case filter.Tool:
-		why.detail = detail(rule.Correction) + " The model called it in its answer."
+		why.detail = refusal.Detail(rule.Correction) + " The model called it in its answer."
 	case filter.Unreadable, filter.TooMuch:
 		why.detail = "A content filter that is in force for now cannot check this text."
 	case filter.Failed:
@@ -310,7 +312,7 @@ func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) 
 	return why
 }
 
-// excerpt returns the text around the match, for the person who decides: at most mostShown
+// excerpt returns the text around the match, for the person who decides: at most hold.MostShown
 // bytes.
 func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) []byte {
 	texts, ok := x.wr.(wire.Texts)
@@ -340,8 +342,8 @@ func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, in
 			at = int(m.Start)
 		}
 	}
-	from := max(0, min(at, len(all))-mostShown/2)
-	return all[from:min(len(all), from+mostShown)]
+	from := max(0, min(at, len(all))-hold.MostShown/2)
+	return all[from:min(len(all), from+hold.MostShown)]
 }
 
 // screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,
@@ -373,7 +375,7 @@ func (x filterStage) screenPlain(c *call, body []byte) (out []byte, why *reason,
 			return nil, x.found(rl, rule, hit), ""
 		case holdReleased:
 			if waits = false; looksBack(v, x.rt) {
-				said := filter.NewTexts(x.g.releases.seed, x.wr, x.rt)
+				said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 				said.Answer(body)
 				x.letPass(c, rule.Correction, said)
 			}

@@ -41,7 +41,7 @@ func (x filterStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correct
 	first := a.under == nil
 	a.under, a.verdict = rl, v
 	if first && p.hold != nil && looksBack(v, x.rt) {
-		a.said = filter.NewTexts(x.g.releases.seed, x.wr, x.rt)
+		a.said = filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 	}
 	for _, one := range [...]struct {
 		s **filter.Stream

@@ -87,7 +87,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	}
 	g.probes.sweep(rl)
 	g.captures.swept(start, workers)
-	g.holds.recheck()
+	g.holds.Recheck()
 	return n
 }
 
@@ -270,7 +270,7 @@ func (s *sweeper) forbids(c *call) *reason {
 				return &reason{ruleset: s.rl, refused: refused, swept: true}
 			}
 		}
-		s.g.autonomy.bound(c, v, s.rl, s.mono)
+		s.g.deadlines.bound(c, v, s.rl, s.mono)
 		if pin := rolledBack(v, c.model); pin != nil {
 			return &reason{ruleset: s.rl, refused: []*correction.Rule{pin}, swept: true}
 		}

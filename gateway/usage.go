@@ -61,7 +61,6 @@ const (
 func (g accounts) openUsage() {
 	u := &g.counted
 	u.path, u.every = g.cfg.Data, keepEvery
-	g.autonomy.seed = g.sessions.seed
 	for _, name := range []string{usageFile, usageBefore} {
 		path := filepath.Join(u.path, name)
 		data, err := os.ReadFile(path)
@@ -147,7 +146,7 @@ func (g accounts) account(ctx context.Context) {
 			return
 		case <-t.C:
 		}
-		g.autonomy.watch(g.Gateway)
+		g.deadlines.watch(g.Gateway)
 		now := time.Now()
 		if now.After(next) {
 			g.keepUsage()
@@ -156,7 +155,7 @@ func (g accounts) account(ctx context.Context) {
 		}
 		if now.Sub(swept) > time.Minute {
 			swept = now
-			g.autonomy.sweep(g.clock.Mono())
+			g.autonomy.Sweep(g.clock.Mono())
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/gateway/refusal"
 	"andon/wire"
 )
 
@@ -40,7 +41,7 @@ func needed(e *wire.Envelope, rules []*correction.Rule) string {
 	}
 	ch := without(&v)
 	_, _, err := e.Without(&ch)
-	switch off := detail(rules[0].Correction); {
+	switch off := refusal.Detail(rules[0].Correction); {
 	case errors.Is(err, wire.ErrOnlyTool):
 		return off + " This request offers no other tool, and without one the model would invent an answer."
 	case errors.Is(err, wire.ErrChosen):

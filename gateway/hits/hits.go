@@ -1,4 +1,8 @@
-package gateway
+// Package hits counts the calls that each correction has reached on one gateway, for its heartbeats.
+//
+// The memory for a correction is fixed, and calls share a lock only with others that the same
+// correction has reached.
+package hits
 
 import (
 	"math"
@@ -12,9 +16,10 @@ import (
 	"andon/order"
 )
 
-// hits counts, for each correction, the calls that it has refused, limited or changed since the
-// gateway started. For one in shadow mode it counts those that it would have.
-type hits struct {
+// Counts holds, for each correction, the calls that it has refused, limited or changed since the
+// gateway started. For one in shadow mode it counts those that it would have. The zero value is
+// ready, and safe for concurrent use.
+type Counts struct {
 	of   sync.Map                  // id → *hit
 	due  atomic.Bool               // an early report is scheduled
 	last atomic.Pointer[time.Time] // when the last one was made
@@ -36,9 +41,9 @@ type hit struct {
 	recent minute
 }
 
-// add counts a call. user is the pseudonym of its end user; "" if it is not known. news
+// Add counts a call. user is the pseudonym of its end user; "" if it is not known. news
 // reports whether the count is worth an early report.
-func (h *hits) add(id, user string, at time.Time) (news bool) {
+func (h *Counts) Add(id, user string, at time.Time) (news bool) {
 	v, ok := h.of.Load(id)
 	if !ok {
 		v, _ = h.of.LoadOrStore(id, new(hit))
@@ -55,9 +60,9 @@ func (h *hits) add(id, user string, at time.Time) (news bool) {
 	return news
 }
 
-// reportSoon calls announce in the background: at once, or when reportPause has passed since the
+// ReportSoon calls announce in the background: at once, or when reportPause has passed since the
 // last time. Calls in the meantime are covered by that one.
-func (h *hits) reportSoon(announce func()) {
+func (h *Counts) ReportSoon(announce func()) {
 	if !h.due.CompareAndSwap(false, true) {
 		return
 	}
@@ -73,14 +78,11 @@ func (h *hits) reportSoon(announce func()) {
 	})
 }
 
-// report returns the counts of the corrections in force, and deletes the others. shadows has
+// Report returns the counts of the corrections of a policy, and deletes the others. shadows has
 // those in shadow mode, which earlier control planes read.
-func (h *hits) report(rl *ruleset) (all map[string]order.Hits, shadows map[string]int64) {
-	if rl == nil {
-		return nil, nil
-	}
+func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, shadows map[string]int64) {
 	mode := map[string]correction.Mode{}
-	rl.policy.Each(func(r *correction.Rule) bool {
+	policy.Each(func(r *correction.Rule) bool {
 		mode[r.Correction.ID] = r.Correction.Mode
 		return true
 	})

@@ -1,0 +1,162 @@
+package autonomy
+
+import (
+	"strings"
+	"sync"
+
+	"andon/correction"
+)
+
+// The clamps on sessions.
+const (
+	Steps     = "session_steps"
+	ToolCalls = "session_tool_calls"
+	Seconds   = "session_seconds"
+	Spend     = "session_spend"
+	Parallel  = "session_parallel"
+)
+
+// OnlySessions reports whether a rule clamps sessions only.
+func OnlySessions(r *correction.Rule) bool {
+	for name := range r.Correction.Params.Clamp {
+		if !strings.HasPrefix(name, "session_") {
+			return false
+		}
+	}
+	return len(r.Correction.Params.Clamp) > 0
+}
+
+// Session is what one session has used. It is safe for concurrent use.
+type Session struct {
+	mu        sync.Mutex
+	began     int64 // monotonic
+	last      int64
+	steps     int64
+	toolCalls int64
+	parallel  int64
+	spend     float64 // USD, including estimates for running calls
+	full      bool    // it has reached a limit, and is not deleted early
+}
+
+// Begin returns a session that begins now.
+func Begin(mono int64) *Session { return &Session{began: mono, last: mono} }
+
+// Call describes a call to its session.
+type Call struct {
+	At     int64 // monotonic
+	Priced bool  // its model has a price; otherwise every clamp on spend refuses it
+	Caller bool  // the session stands for its caller, so only parallel calls are limited
+}
+
+// Use is an amount that is added to a session's counts. Negative values take it back.
+type Use struct {
+	Steps, ToolCalls int64
+	Spend            float64 // USD
+}
+
+// Enter counts a call as running, with what it is expected to use; it has to Leave later. If a rule
+// allows no such call, Enter counts nothing, and returns the rule and the name of its clamp.
+func (a *Session) Enter(rules []*correction.Rule, c Call, expected Use) (by *correction.Rule, clamp string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if by, clamp = a.refusalLocked(rules, c, a.parallel); by == nil {
+		a.parallel++
+		a.last = c.At
+		a.addLocked(expected)
+	}
+	return by, clamp
+}
+
+// Step counts a further step of a call that has entered, such as a response in a realtime session.
+// If a rule allows none, Step counts nothing and returns the rule.
+func (a *Session) Step(rules []*correction.Rule, c Call) *correction.Rule {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	by, _ := a.refusalLocked(rules, c, a.parallel-1) // the call does not count against itself
+	if by == nil {
+		a.steps++
+		a.last = c.At
+	}
+	return by
+}
+
+// Leave ends a call. more is what it has used beyond what was expected.
+func (a *Session) Leave(mono int64, more Use) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.parallel--
+	a.last = mono
+	a.addLocked(more)
+}
+
+// Add changes the counts, whatever the clamps allow.
+func (a *Session) Add(u Use) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.addLocked(u)
+}
+
+func (a *Session) addLocked(u Use) {
+	a.steps, a.toolCalls, a.spend = a.steps+u.Steps, a.toolCalls+u.ToolCalls, a.spend+u.Spend
+}
+
+// Set replaces the counts by these, which are named like the clamps. Probes use it.
+func (a *Session) Set(used map[string]float64, mono int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.steps, a.toolCalls, a.parallel, a.spend = int64(used[Steps]), int64(used[ToolCalls]), int64(used[Parallel]), used[Spend]
+	a.began = mono - int64(min(used[Seconds], 1<<32)*1e9)
+}
+
+// Deadline returns when a rule's clamp on seconds ends the session; false if it has none.
+func (a *Session) Deadline(r *correction.Rule) (mono int64, ok bool) {
+	n, ok := r.Correction.Params.Clamp[Seconds]
+	if !ok {
+		return 0, false
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.began + int64(n*1e9), true
+}
+
+// Exceeds reports whether a rule would refuse a call. It changes nothing.
+func (a *Session) Exceeds(r *correction.Rule, c Call) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.overLocked(r, c, a.parallel) != ""
+}
+
+// refusalLocked returns the first rule that refuses a call while others run, and its clamp.
+func (a *Session) refusalLocked(rules []*correction.Rule, c Call, others int64) (*correction.Rule, string) {
+	for _, r := range rules {
+		if name := a.overLocked(r, c, others); name != "" {
+			a.full = name != Parallel
+			return r, name
+		}
+	}
+	return nil, ""
+}
+
+// overLocked returns the name of the clamp that a call would exceed while others run, or "".
+func (a *Session) overLocked(r *correction.Rule, c Call, others int64) string {
+	clamp := r.Correction.Params.Clamp
+	if n, ok := clamp[Parallel]; ok && float64(others) >= n {
+		return Parallel
+	}
+	if c.Caller {
+		return ""
+	}
+	if n, ok := clamp[Steps]; ok && float64(a.steps) >= n {
+		return Steps
+	}
+	if n, ok := clamp[ToolCalls]; ok && float64(a.toolCalls) >= n {
+		return ToolCalls
+	}
+	if n, ok := clamp[Seconds]; ok && float64(c.At-a.began) >= n*1e9 {
+		return Seconds
+	}
+	if n, ok := clamp[Spend]; ok && (!c.Priced || a.spend >= n) {
+		return Spend
+	}
+	return ""
+}

@@ -1,0 +1,97 @@
+// Package hold keeps the calls that a filter holds until a person decides on them, and the texts
+// that a person has let pass.
+//
+// Both are in memory and bounded. Beyond a bound, a call is refused or a person is asked again:
+// nothing passes without a decision.
+package hold
+
+import (
+	"strconv"
+	"sync"
+)
+
+// MostShown is the length of the longest excerpt, in bytes.
+const MostShown = 1000
+
+const mostCalls = 1000 // that wait at once
+
+// Calls are the calls that wait for a person. The zero value is ready, and safe for concurrent use.
+type Calls struct {
+	mu      sync.Mutex
+	n       uint64
+	waiting map[string]*Call
+}
+
+// Call is one waiting call.
+type Call struct {
+	ID      string
+	Decided chan bool     // receives the one decision: whether the call may pass
+	Changed chan struct{} // the active policy has changed since the call last checked
+}
+
+// Enter adds a call, which has to Leave later. It returns nil if 1,000 calls wait already.
+func (h *Calls) Enter(requestID string) *Call {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.waiting) >= mostCalls {
+		return nil
+	}
+	if h.waiting == nil {
+		h.waiting = map[string]*Call{}
+	}
+	h.n++
+	c := &Call{"h-" + requestID + "-" + strconv.FormatUint(h.n, 36), make(chan bool, 1), make(chan struct{}, 1)}
+	h.waiting[c.ID] = c
+	return c
+}
+
+// Leave removes a call, whether or not it was decided.
+func (h *Calls) Leave(c *Call) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	delete(h.waiting, c.ID)
+}
+
+// Settle passes a person's decision to the call with this id. Only the first decision counts.
+func (h *Calls) Settle(id string, let bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if c := h.waiting[id]; c != nil {
+		delete(h.waiting, id)
+		c.Decided <- let
+	}
+}
+
+// Recheck tells every waiting call to check whether the correction that holds it is still in
+// force. It does not wait for them.
+func (h *Calls) Recheck() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, c := range h.waiting {
+		select {
+		case c.Changed <- struct{}{}:
+		default: // it has been told already
+		}
+	}
+}
+
+// Count returns how many calls wait now, and how many have ever entered.
+func (h *Calls) Count() (waiting int, ever uint64) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return len(h.waiting), h.n
+}
+
+// Excerpt prepares text from a model or a caller for a terminal: at most MostShown bytes,
+// without control characters.
+func Excerpt(b []byte) string {
+	b = b[:min(len(b), MostShown)]
+	out := make([]rune, 0, len(b))
+	for _, r := range string(b) {
+		if r < ' ' && r != '\n' || r >= 0x7f && r < 0xa0 || r == 0xfffd || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
+			r = '?'
+		}
+		out = append(out, r)
+	}
+	return string(out)
+}

@@ -1,0 +1,128 @@
+// Package refusal has the sentences that tell a caller what a correction takes away.
+//
+// They name no subject of the correction, and quote nothing of the call.
+package refusal
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/correction"
+)
+
+var titles = map[correction.Kind]string{
+	correction.Stop:       "Model withdrawn",
+	correction.Access:     "Access restricted",
+	correction.Use:        "Use prohibited",
+	correction.Capability: "Feature switched off",
+	correction.Rate:       "Rate limited",
+}
+
+// stopsSessions reports whether a correction ends sessions of agents, while their model is still served.
+func stopsSessions(c *correction.Correction) bool {
+	return c.Kind == correction.Stop && c.Level() > 0 && len(c.Scope.Sessions) > 0
+}
+
+// Title is the title of a problem; it depends on the sort of correction only.
+func Title(top *correction.Correction) string {
+	switch p := &top.Params; {
+	case stopsSessions(top):
+		return "Session stopped"
+	case p.Filter != nil:
+		return "Content filtered"
+	case len(p.Clamp) > 0:
+		return "Request parameters limited"
+	case p.Pin != "":
+		return "Version pinned"
+	}
+	return titles[top.Kind]
+}
+
+// Detail says what the correction takes away. The API's error adds which correction it is,
+// why, and until when.
+func Detail(top *correction.Correction) string {
+	switch top.Kind {
+	case correction.Stop:
+		if top.Level() == 0 {
+			return "Changes to this model are frozen for now. It is still served."
+		}
+		if stopsSessions(top) {
+			return "This session, or one that started it, was stopped."
+		}
+		if top.Level() == 1 {
+			return "This model takes no new sessions for now. Those that have begun go on."
+		}
+		if top.Level() >= 5 {
+			return "This model has been withdrawn for good."
+		}
+		return "This model has been withdrawn for now."
+	case correction.Access:
+		return "Access to this model is restricted."
+	case correction.Use:
+		if top.Params.Action == "acknowledge" {
+			return "This use must be acknowledged first: " + top.Params.UseCase + ". To acknowledge it, send POST /andon/acknowledgements with this API key."
+		}
+		return "This use is prohibited for now: " + top.Params.UseCase + "."
+	case correction.Capability:
+		return capability(&top.Params)
+	}
+	return "The " + Limit(&top.Params) + " is reached."
+}
+
+// Limit names the limit of a rate correction, such as "limit of 10 requests in 1m".
+func Limit(p *correction.Params) string {
+	limit := "limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+	if p.Metric == "concurrent" {
+		limit += " requests"
+	}
+	if *p.Limit == 1 {
+		limit = strings.TrimSuffix(limit, "s")
+	}
+	if p.Window > 0 {
+		limit += " in " + p.Window.String()
+	}
+	return limit
+}
+
+// capability says which part of a model is switched off.
+func capability(p *correction.Params) string {
+	switch {
+	case len(p.Disable) > 0:
+		return "Switched off for now: " + strings.Join(p.Disable, ", ") + "."
+	case p.Pin != "":
+		return "This model is held at version " + p.Pin + " for now, which cannot serve this request."
+	case p.Filter != nil && p.Filter.Direction == "output":
+		return "A content filter that is in force for now matched this text."
+	case p.Filter != nil: // an agent sends the whole conversation with each prompt
+		return "A content filter that is in force for now matched this text. If an earlier message has the text, start a new conversation."
+	}
+	return "Requests to this model are limited for now: " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
+}
+
+// BeyondClamps says which clamps of a correction a call exceeds. names may be empty if the
+// call is refused for another reason; then all clamps are listed.
+func BeyondClamps(c *correction.Correction, names []string) string {
+	if len(names) == 0 {
+		return capability(&c.Params)
+	}
+	text := "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
+	switch {
+	case slices.Contains(names, "context_tokens"): // an agent's instructions and tools alone can be too long
+		text += " A shorter or a new conversation may fit."
+	case slices.Contains(names, "messages"):
+		text += " Shorten the conversation, or start a new one."
+	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
+		text += " A new session has a count of its own."
+	}
+	return text
+}
+
+func bounds(p *correction.Params, names []string) string {
+	var all []string
+	for _, name := range names {
+		all = append(all, strings.ReplaceAll(name, "_", " ")+" at most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+	}
+	return strings.Join(all, ", ")
+}
