@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -155,7 +156,14 @@ type Change struct {
 	Action string    `json:"action" enum:"created,adopted,extended,ratified,raised,shared,excepted,staged,linked,unlinked,acknowledged,lifted,expired"` // what was done
 	Reason string    `json:"reason,omitempty"`
 	Entry  uint64    `json:"entry"` // number of the ledger entry
+
+	// Did says more exactly what was done, in the answers about a correction. For extended: shortened. For
+	// staged: suspended (a stage was opened), tightened (stages were closed) or kept suspended (one has passed).
+	Did string `json:"did,omitempty"`
 }
+
+// Verb returns what was done, for people.
+func (h Change) Verb() string { return cmp.Or(h.Did, h.Action) }
 
 var ErrInconsistent = errors.New("contradicts the entries before it")
 

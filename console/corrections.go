@@ -81,7 +81,7 @@ func (d *correctionData) LastChange() string {
 	if !changed(&d.Correction) || d.TimeToEffect == nil || len(d.History) == 0 {
 		return ""
 	}
-	return d.History[len(d.History)-1].Action
+	return d.History[len(d.History)-1].Verb()
 }
 
 // CutLast returns how many running requests the last change ended.

@@ -225,7 +225,7 @@ func (p correctionPage) probes() {
 
 func (p correctionPage) history() {
 	for _, h := range p.v.History {
-		text := h.At.Format(time.RFC3339) + " " + h.Action + " by " + p.Person(h.By)
+		text := h.At.Format(time.RFC3339) + " " + h.Verb() + " by " + p.Person(h.By)
 		if h.Reason != "" {
 			text += ": " + h.Reason
 		}

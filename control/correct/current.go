@@ -3,6 +3,7 @@ package correct
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -35,6 +36,10 @@ func changeWords(s *state.State, id string, h *api.Change) string {
 	switch {
 	case h.Action == "expired":
 		return id + " has ended: its time was over"
+	case h.Action == "extended" && strings.HasPrefix(h.Reason, entry.EndsEarlier):
+		return id + " was shortened by " + s.NameOf(h.By)
+	case h.Action == "staged":
+		return id + " was changed by a restoration: " + h.Reason
 	case h.By == state.System:
 		return id + " was " + h.Action + ": " + h.Reason
 	}

@@ -7,20 +7,23 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
 	"andon/authority"
 	"andon/control/core"
+	"andon/control/entry"
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
+	"andon/recovery"
 )
 
 // view returns a correction as the API shows it. The caller holds mu for writing, since
 // computing the effect may complete its measurement.
 func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
-	v := api.Correction{Correction: r.Correction, State: r.StateAt(c.EarliestNow()), Revision: r.Revision, CreatedBy: r.CreatedBy, History: r.History}
+	v := api.Correction{Correction: r.Correction, State: r.StateAt(c.EarliestNow()), Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r)}
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
 	if v.State == "lifted" || v.State == "expired" {                 // its stages have ended with it
 		v.Returned = nil
@@ -51,6 +54,49 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	}
 	v.Recovered = r.Gone == "" && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
 	return v
+}
+
+// history returns the changes of a correction, with api.Change.Did where the action leaves open whether
+// it restricts more or less afterwards.
+func history(s *state.State, r *state.Record) []api.Change {
+	if !slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "extended" || h.Action == "staged" }) {
+		return r.History
+	}
+	out := slices.Clone(r.History)
+	for i := range out {
+		switch h := &out[i]; h.Action {
+		case "extended":
+			if why, earlier := strings.CutPrefix(h.Reason, entry.EndsEarlier); earlier {
+				h.Did, h.Reason = "shortened", why
+			}
+		case "staged":
+			h.Did = stagedBy(s, r.ID, h.Entry)
+		}
+	}
+	return out
+}
+
+// stagedBy says what an entry of a restoration did to one of its corrections.
+func stagedBy(s *state.State, id string, seq uint64) string {
+	for _, name := range slices.Backward(s.Restorations.IDs()) {
+		r := s.Restorations.Get(name)
+		if !slices.Contains(r.Corrections, id) {
+			continue
+		}
+		at, found := slices.BinarySearchFunc(r.History, seq, func(h recovery.Change, seq uint64) int { return cmp.Compare(h.Entry, seq) })
+		if !found {
+			continue
+		}
+		switch r.History[at].Type {
+		case recovery.TypeOpened:
+			return "suspended"
+		case recovery.TypePassed:
+			return "kept suspended"
+		case recovery.TypeClosed, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeAborted:
+			return "tightened"
+		}
+	}
+	return ""
 }
 
 // minuteCurrent is how long after a heartbeat its counts of the last minute are shown.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/control/entry"
 	"andon/correction"
@@ -42,7 +43,9 @@ var correctionEvents = []declared{
 	Event[entry.ChangedBody]{Type: entry.TypeExtended, Fold: foldChanged, About: aboutChanged,
 		Text: entry.ChangedBody.Extended,
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
-			if r := s.Corrections[b.ID]; r != nil && r.With == "" {
+			if r := s.Corrections[b.ID]; r != nil && r.With == "" && strings.HasPrefix(b.Reason, entry.EndsEarlier) {
+				return s.settled(r, "was shortened by "+s.NameOf(e.Actor), false)
+			} else if r != nil && r.With == "" {
 				return s.settled(r, "was extended by "+s.NameOf(e.Actor), false)
 			}
 			return nil
@@ -151,6 +154,9 @@ func tellCreated(_ *State, b entry.CreatedBody) incident.Told {
 	how := " in force"
 	if c.Mode == correction.Shadow {
 		how, c.Mode = " in shadow", "" // mentioned only once
+	}
+	if c.StartsAt.After(c.AppliedAt) {
+		how = strings.Replace(how, " in force", " scheduled", 1) + " from " + c.StartsAt.UTC().Format(time.RFC3339)
 	}
 	what := CorrectionFully(&c)
 	if c.Fallback != "" {
