@@ -41,6 +41,7 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 	b.reads("Decide what follows")
 	b.clicks("Start the playbook")
 	b.reads("An operator has to confirm it first")
+	b.reads("2h and one more day")
 	confirms("there are more reports", "Start the playbook")
 
 	b.reads("without a decision: refuse new sessions")

@@ -107,7 +107,7 @@ func showRun(v *visit, q url.Values, form incidentForm) error {
 	}
 	d := &runData{Run: r, Alone: true, Form: form}
 	if q.Has("step") || q.Has("choice") {
-		if act := d.pending(q); act != nil {
+		if act := d.pending(q, v.Now()); act != nil {
 			act.Form = form
 			return showRunAct(v, d, act, q)
 		}
@@ -117,7 +117,7 @@ func showRun(v *visit, q url.Values, form incidentForm) error {
 }
 
 // pending returns the confirmation or the choice that q asks for; nil unless the run waits for it.
-func (d *runData) pending(q url.Values) *playbookAct {
+func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 	step, choice := q.Get("step"), q.Get("choice")
 	at := slices.IndexFunc(d.Pending, func(p api.RunPending) bool { return p.Step == step })
 	if at < 0 {
@@ -144,7 +144,11 @@ func (d *runData) pending(q url.Values) *playbookAct {
 		case playbook.Extend:
 			a.Says, a.For = a.Says+"stays in force, and this decision comes again.", d.StopGap.For.String()
 		case playbook.Replace:
-			a.Says, a.picks = a.Says+"is extended once more, and the steps begin in your name.", everyStep
+			if a.Says += "stays in force for at least " + d.StopGap.For.String(); d.StopGap.Then != playbook.Lapse {
+				a.Says += " and one more day"
+			}
+			end := d.StopGap.EndIfKept(now, d.StopGap.For).UTC().Format("15:04 UTC on 2 January")
+			a.Says, a.picks = a.Says+": it ends at "+end+" unless it is lifted before. The steps begin in your name.", everyStep
 		default:
 			when := "at " + d.StopGap.EndIfLetGo(time.Time{}).UTC().Format("15:04 UTC on 2 January")
 			if a.lifts = d.StopGap.Then != playbook.Lapse; a.lifts && d.StopGap.Overdue {

@@ -11,7 +11,7 @@ import (
 // The choices about a temporary containment.
 const (
 	Extend  = "extend"  // it is prolonged, and has to be decided on again later
-	Replace = "replace" // the steps of the playbook begin; the containment stays for its time once more
+	Replace = "replace" // the steps of the playbook begin; the containment is extended once more, see Gap.EndIfKept
 	LetGo   = "lapse"   // it ends at its deadline
 )
 
@@ -59,6 +59,15 @@ func (g *StopGap) Times(now time.Time, d correction.Duration) (decideBy, expires
 		return end.Add(-min(LastCall, time.Duration(d)/4)), end
 	}
 	return end, end.Add(Grace)
+}
+
+// EndIfKept returns when the corrections end if they are kept for d at the time now, by Extend or
+// Replace. Unless the containment is set to lapse, that includes Grace. The end never becomes earlier.
+func (g *Gap) EndIfKept(now time.Time, d correction.Duration) time.Time {
+	if _, end := (&StopGap{Then: g.Then}).Times(now, d); end.After(g.ExpiresAt) {
+		return end
+	}
+	return g.ExpiresAt
 }
 
 // EndIfLetGo returns when the corrections end if the choice at the time now is LetGo: at the deadline, or

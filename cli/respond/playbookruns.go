@@ -95,7 +95,8 @@ func (c *command) runsDecideCmd() *cobra.Command {
   andon runs decide r-2 extend --for 2h --reason "the fix is being tested"`,
 		Long: `Choose an option in a decision of a run. You can omit STEP if only one decision is open. For a
 temporary containment (stop-gap), choose what follows: extend (keep it longer), replace (start
-the full playbook) or lapse (let it end at its deadline; at once if that has passed).`,
+the full playbook) or lapse (let it end at its deadline; at once if that has passed). After
+replace, the containment stays for its time once more, and a day longer unless it is set to lapse.`,
 		Args: cobra.RangeArgs(2, 3),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "why this one"); err != nil {

@@ -173,13 +173,10 @@ func (c *Service) letGo(s *state.State, r *playbook.Run, d *gapDecision, end, no
 
 // keepInForce returns the entries that extend the corrections of r, and sets the new times in e.
 func keepInForce(s *state.State, r *playbook.Run, d *gapDecision, e *playbook.Event, now time.Time) ([]core.Draft, error) {
-	by, expires := r.Playbook.StopGap.Times(now, extendBy(d.extend, r.Gap.For))
-	if expires.Before(r.Gap.ExpiresAt) {
-		expires = r.Gap.ExpiresAt
-	}
-	e.Expires = expires
+	length := extendBy(d.extend, r.Gap.For)
+	e.Expires = r.Gap.EndIfKept(now, length)
 	if d.Choice == playbook.Extend {
-		e.Until = by
+		e.Until, _ = r.Playbook.StopGap.Times(now, length)
 	}
 	for _, id := range r.Gap.Corrections {
 		if k := s.Corrections[id]; k.Gone == "" {
@@ -188,7 +185,7 @@ func keepInForce(s *state.State, r *playbook.Run, d *gapDecision, e *playbook.Ev
 			}
 		}
 	}
-	return extendGap(s, r.Gap.Corrections, expires, "stop-gap "+d.run+" ("+d.Choice+"): "+d.Reason), nil
+	return extendGap(s, r.Gap.Corrections, e.Expires, "stop-gap "+d.run+" ("+d.Choice+"): "+d.Reason), nil
 }
 
 // extendBy returns the duration of an extension: the given one, or the containment's own.
