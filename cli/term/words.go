@@ -145,7 +145,13 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 			continue
 		}
 		if more++; more <= most {
-			c.Printf("still in force there: %s  %s\n", v.ID, Words(&v.Correction))
+			how := "still in force"
+			if v.State == "scheduled" {
+				how = "not yet in force"
+			} else if v.BackTo() >= correction.BackCapped {
+				how = "suspended"
+			}
+			c.Printf("%s there: %s  %s\n", how, v.ID, Words(&v.Correction))
 		}
 	}
 	if more > most {

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/control/core"
+	"andon/control/state"
 	"andon/correction"
 	"andon/words"
 )
@@ -82,29 +84,39 @@ func (c *Service) getAgent(cl *core.Call) error {
 		p.Hint = "andon agents ls"
 		return p
 	}
-	reaching := map[correction.Session][]string{} // without an org: named in any
 	c.RLock()
-	for _, r := range c.State.List {
-		if r.Gone != "" || r.Scope.Sessions == nil || r.Mode == correction.Shadow {
-			continue
-		}
-		for _, s := range r.Reached {
-			reaching[s] = append(reaching[s], r.ID)
-		}
-		for _, s := range v.Sessions {
-			one := correction.Session{Org: s.Org, ID: s.ID}
-			if slices.Contains(r.Scope.Sessions, s.ID) && core.Reaches(c.State, &correction.Correction{Scope: r.Scope}, s.Org) && !slices.Contains(reaching[one], r.ID) {
-				reaching[one] = append(reaching[one], r.ID)
-			}
-		}
-	}
+	by := reaching(c.State, v.Sessions, c.EarliestNow())
 	c.RUnlock()
 	for i := range v.Sessions {
 		s := &v.Sessions[i]
-		s.Corrections = reaching[correction.Session{Org: s.Org, ID: s.ID}]
+		s.Corrections = by[correction.Session{Org: s.Org, ID: s.ID}]
 	}
 	v.Unknown = c.unknown(lost)
 	return cl.Reply(http.StatusOK, v)
+}
+
+// reaching returns the ids of the corrections in force that reach sessions by their ids.
+func reaching(s *state.State, shown []api.Agent, now time.Time) map[correction.Session][]string {
+	by := map[correction.Session][]string{}
+	for _, r := range s.Unended {
+		if r.Scope.Sessions == nil || r.Mode == correction.Shadow || r.StateAt(now) != "active" {
+			continue
+		}
+		add := func(one correction.Session) {
+			if core.Reaches(s, &correction.Correction{Except: r.Except}, one.Org) && r.BackTo(one.Org) != correction.BackToAll && !slices.Contains(by[one], r.ID) {
+				by[one] = append(by[one], r.ID)
+			}
+		}
+		for _, one := range r.Reached {
+			add(one)
+		}
+		for _, one := range shown {
+			if slices.Contains(r.Scope.Sessions, one.ID) && core.Reaches(s, &correction.Correction{Scope: r.Scope}, one.Org) {
+				add(correction.Session{Org: one.Org, ID: one.ID})
+			}
+		}
+	}
+	return by
 }
 
 // tree lists sessions with their descendants, each below its parent. Responses are only counted.

@@ -3,7 +3,9 @@ package sessions
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"andon/control/state"
 	"andon/correction"
 )
 
@@ -22,6 +24,23 @@ func TestASessionWithoutAnOrgIsWarnedAbout(t *testing.T) {
 		}
 		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestOnlyACorrectionInForceReachesASession(t *testing.T) {
+	now := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	for name, c := range map[string]correction.Correction{
+		"in force":  {},
+		"scheduled": {StartsAt: now.Add(time.Hour)},
+		"expired":   {ExpiresAt: now},
+		"excepted":  {Except: &correction.Scope{Orgs: []string{"acme"}}},
+		"suspended": {Returned: []correction.Clause{{Scope: correction.Scope{All: true}}}},
+	} {
+		c.ID, c.Scope.Sessions, c.Reached = "c-1", []string{"run-17"}, []correction.Session{{Org: "acme", ID: "run-17"}}
+		s := &state.State{Unended: []*state.Record{{Correction: c}}}
+		if got := reaching(s, nil, now)[c.Reached[0]]; (len(got) == 1) != (name == "in force") {
+			t.Errorf("%s: %v", name, got)
 		}
 	}
 }
