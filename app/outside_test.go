@@ -149,6 +149,10 @@ func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T
 			"--model", "sim-large", "--org", "acme", "--text", "Not for acme.")
 		in.printed(append([]string{"block", "model=sim-large", "org=acme", "--legal-order", "Example Court", "--reason", "r"}, weaker...)...)
 		in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
+		proof := in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json"))
+		if strings.Contains(proof, "c-1 lets sim-small answer") != (weaker[0] == "--fallback") {
+			t.Errorf("with %s: %s", weaker, proof)
+		}
 		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2")
 		in.expect("under the order", 451, in.d.CallerKey, "sim-large")
 	}
@@ -174,4 +178,27 @@ func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
 	}
 	in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2")
 	in.expect("under the order", 451, in.d.CallerKey, "sim-small")
+}
+
+func TestASuspendedCorrectionRefusesNobody(t *testing.T) {
+	in := install(t)
+	in.printed("block", "model=sim-small", "--reason", "r")
+	in.printed("block", "model=sim-small", "org=acme", "--reason", "r")
+	in.printed("restore", "c-1", "--stages", "100%", "--soak", "1h", "--reason", "r")
+	in.restorationWhen("rs-1", inState("running", 1))
+	in.says(in.printed("corrections", "c-1"), " suspended by ")
+	for _, args := range [][]string{
+		{"lift", "c-2", "--preview"},
+		{"restore", "c-2", "--stages", "100%", "--soak", "1h", "--preview"},
+		{"block", "model=sim-small", "--except", "org=globex", "--preview"},
+	} {
+		text := in.printed(args...)
+		for _, wrong := range []string{"not served yet", "does not end c-1", "c-1 still refuses", "still in force there: c-1"} {
+			if strings.Contains(text, wrong) {
+				t.Errorf("%s: %s", args, text)
+			}
+		}
+	}
+	in.printed("restorations", "abort", "rs-1", "--reason", "r")
+	in.says(in.printed("corrections", "c-1"), " tightened by ")
 }

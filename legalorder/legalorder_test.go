@@ -90,6 +90,15 @@ func TestEveryShortfallIsListed(t *testing.T) {
 			m.State, m.Until, second.From = "lifted", hour(1), hour(2)
 			s.Measures = append(s.Measures, second)
 		},
+		"no correction was in force from 2027-01-15T15:00:00Z to 2027-01-15T16:00:00Z": func(_ *Statement, m *Measure) {
+			m.Changes = []string{"lifted at 2027-01-15T15:00:00Z, entry 5", "restored at 2027-01-15T16:00:00Z, entry 6"}
+		},
+		"the share of c-1 was changed": func(_ *Statement, m *Measure) {
+			m.Share, m.Changes = 1, []string{"shared at 2027-01-15T15:00:00Z, entry 5"}
+		},
+		"spared callers for a time": func(_ *Statement, m *Measure) {
+			m.Changes = []string{"excepted at 2027-01-15T15:00:00Z, entry 5", "set back at 2027-01-15T16:00:00Z, entry 6"}
+		},
 		"no correction is in force yet":   func(s *Statement, m *Measure) { s.At, m.State, m.From = hour(-1), "scheduled", deadline },
 		"gateway gw-1 has not confirmed":  func(_ *Statement, m *Measure) { m.Effect.Points[0].State = "stale" },
 		"no gateway is known":             func(_ *Statement, m *Measure) { m.Effect = api.Effect{} },

@@ -48,6 +48,8 @@ type Measure struct {
 	Effect   api.Effect        `json:"effect"`
 	Calls    int64             `json:"calls"`              // that it has refused or changed, as far as gateways have counted
 	Verified jsontext.Value    `json:"verified,omitempty"` // the verdicts of probes, as the API has them
+
+	Fallbacks []string `json:"fallbacks,omitempty"` // models that may answer the calls which it refuses
 }
 
 // MeasureOf returns what a proof says about a correction. Operators' reasons, its incident and its
@@ -65,7 +67,11 @@ func MeasureOf(v *api.Correction) (Measure, error) {
 		m.Calls = v.Hits.Calls
 	}
 	for _, h := range v.History {
-		m.Changes = append(m.Changes, fmt.Sprintf("%s at %s, entry %d", h.Action, h.At.UTC().Format(time.RFC3339), h.Entry))
+		change := fmt.Sprintf("%s at %s, entry %d", h.Action, stamp(h.At), h.Entry) // readers of all releases parse this
+		if h.Did != "" {
+			change += " (" + h.Did + ")"
+		}
+		m.Changes = append(m.Changes, change)
 	}
 	if v.Verified == nil {
 		return m, nil

@@ -35,8 +35,12 @@ func (s *Statement) uncovered() (out []string) {
 	if !from.Before(end) && !slices.ContainsFunc(s.Measures, func(m Measure) bool { return m.State == "active" }) {
 		return []string{"no correction is in force yet; the deadline is " + stamp(from)}
 	}
-	byStart := slices.SortedFunc(slices.Values(s.Measures), func(a, b Measure) int { return a.From.Compare(b.From) })
-	for _, m := range append(byStart, Measure{From: end}) {
+	var all []period
+	for i := range s.Measures {
+		all = append(all, s.Measures[i].periods()...)
+	}
+	slices.SortFunc(all, func(a, b period) int { return a.From.Compare(b.From) })
+	for _, m := range append(all, period{From: end}) {
 		if !m.Until.IsZero() && !m.Until.After(m.From) { // lifted before it began
 			continue
 		}
@@ -55,6 +59,38 @@ func (s *Statement) uncovered() (out []string) {
 		}
 	}
 	return out
+}
+
+// period is a time in which a correction was in force. Until is zero if it has no end.
+type period struct{ From, Until time.Time }
+
+// periods returns when a correction was in force: more than once if an earlier state was restored
+// after it had ended.
+func (m *Measure) periods() (out []period) {
+	from, ended := m.From, time.Time{}
+	for _, change := range m.Changes {
+		action, rest, _ := strings.Cut(change, " at ")
+		when, _, _ := strings.Cut(rest, ",")
+		switch at, err := time.Parse(time.RFC3339, when); {
+		case err != nil:
+		case action == "lifted", action == "expired":
+			ended = at
+		case action == "restored" && !ended.IsZero() && at.After(from):
+			out, from = append(out, period{from, ended}), at
+		}
+	}
+	return append(out, period{from, m.Until})
+}
+
+// first returns the time and entry of the first change with this action; "" if there is none.
+func (m *Measure) first(action string) string {
+	for _, change := range m.Changes {
+		if when, ok := strings.CutPrefix(change, action+" at "); ok {
+			when, _, _ = strings.Cut(when, " (")
+			return when
+		}
+	}
+	return ""
 }
 
 // endsEarly says so if all corrections that stand are set to end before the order does.
@@ -108,15 +144,19 @@ func (m *Measure) differences(o *Recorded) (out []string) {
 	}
 	if m.Except != nil && !reflect.DeepEqual(m.Except, o.Except) {
 		out = append(out, m.ID+" has other exceptions than the order: "+m.Except.Spared())
+	} else if when := m.first("excepted"); when != "" && m.first("set back")+m.first("restored") != "" {
+		out = append(out, m.ID+" has spared callers for a time, first at "+when)
 	}
-	for _, change := range m.Changes {
-		if when, staged := strings.CutPrefix(change, "staged at "); staged {
-			out = append(out, "a restoration has suspended "+m.ID+" for some or all callers, first at "+when)
-			break
-		}
+	if when := m.first("staged"); when != "" {
+		out = append(out, "a restoration has suspended "+m.ID+" for some or all callers, first at "+when)
 	}
 	if m.Share > 0 && m.Share < 1 {
 		out = append(out, fmt.Sprintf("%s reaches only %.4g %% of the callers in its scope", m.ID, 100*m.Share))
+	} else if when := m.first("shared"); when != "" {
+		out = append(out, "the share of "+m.ID+" was changed, first at "+when+": for a time it reached only some of the callers in its scope")
+	}
+	if len(m.Fallbacks) > 0 {
+		out = append(out, m.ID+" lets "+strings.Join(m.Fallbacks, " or ")+" answer the calls that it refuses")
 	}
 	return out
 }

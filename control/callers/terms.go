@@ -146,7 +146,7 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 					touches = true
 				}
 			}
-			if orgs := slices.DeleteFunc(slices.Clone(d.Orgs), func(org string) bool { return !touches || !core.Reaches(s, &r.Correction, org) }); len(orgs) > 0 {
+			if orgs := slices.DeleteFunc(slices.Clone(d.Orgs), func(org string) bool { return !touches || !reaches(s, &r.Correction, org) }); len(orgs) > 0 {
 				addReaching(&v, &r.Correction, r.BackTo(orgs...))
 			}
 		}
@@ -158,20 +158,40 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 	return out
 }
 
-// addOnFallback adds the corrections that refuse a dependent system's calls to its fallback. If one
-// refuses them all, the system is not on its fallback.
+// reaches reports whether a correction reaches callers of an org: by its scope, or because the org or
+// one of its keys is linked to the subjects of a block.
+func reaches(s *state.State, cor *correction.Correction, org string) bool {
+	if core.Reaches(s, cor, org) {
+		return true
+	}
+	if len(cor.Links) == 0 || !core.ReachesByLink(cor, org) {
+		return false
+	}
+	linked := func(link string) bool { return slices.Contains(cor.Links, link) }
+	for _, k := range s.KeyList {
+		if k.Org == org && k.RevokedAt.IsZero() && slices.ContainsFunc(k.Attributes, linked) {
+			return true
+		}
+	}
+	return linked("org=" + org)
+}
+
+// addOnFallback adds the corrections that refuse a dependent system's calls to its fallback. The system
+// is not on its fallback if one refuses them all, or refuses all calls to its models without a fallback.
 func addOnFallback(v *api.PlannedDependant, names *fleet.ModelNames, s *state.State, now time.Time) {
-	calls := preview.CallersReached(names, &correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Orgs: v.Orgs, Models: []string{v.Fallback}}})
-	for _, r := range s.List {
-		back := r.BackTo(v.Orgs...)
-		if r.StateAt(now) != "active" || r.Kind == correction.Stop && r.Level() < 2 || back == correction.BackToAll {
+	callsTo := func(models ...string) *preview.Callers {
+		return preview.CallersReached(names, &correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Orgs: v.Orgs, Models: models}})
+	}
+	asked, instead := callsTo(v.Models...), callsTo(v.Fallback)
+	for _, r := range s.Unended {
+		if r.StateAt(now) != "active" || r.Kind == correction.Stop && r.Level() < 2 {
 			continue
 		}
-		refused := calls.RefusedBy(&r.Correction)
+		refused := instead.RefusedBy(&r.Correction)
 		if refused != preview.Nobody && !slices.Contains(v.Corrections, r.ID) && len(v.Corrections) < maxCorrectionsShown {
 			v.Corrections = append(v.Corrections, r.ID)
 		}
-		if refused == preview.All && back != correction.BackToSome && back != correction.BackCapped {
+		if refused == preview.All || !preview.OffersFallback(&r.Correction) && asked.RefusedBy(&r.Correction) == preview.All {
 			v.OnFallback = false
 		}
 	}

@@ -1,15 +1,15 @@
 package correct
 
 import (
-	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"sort"
 	"time"
 
 	"andon/api"
+	"andon/authority"
 	"andon/control/core"
+	"andon/control/fleet"
 	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
@@ -21,7 +21,7 @@ const atOnce = time.Minute
 // doneAlready returns a correction that another operator has just made, and that does everything
 // that a new one would; nil if there is none. One that reaches others, lasts longer or belongs to
 // another incident is never the same; nor is a narrower one, which has to stay if the other is lifted.
-func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction.Correction, now time.Time) *state.Record {
+func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) *state.Record {
 	var recent []*state.Record
 	first := sort.Search(len(s.List), func(i int) bool { return now.Sub(s.List[i].Created()) <= atOnce })
 	for _, r := range slices.Backward(s.List[first:]) {
@@ -36,13 +36,14 @@ func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction
 	if err != nil || CheckIncident(s, op, &cor) != nil {
 		return nil // the command will return the error
 	}
-	names := c.fleet.ModelNames()
+	models := c.fleet.Models()
+	rule := core.Ask(s, core.Question(s, authority.Tighten, &cor, how.Share))
 	for _, r := range recent {
-		if !core.UndoAlone(s, s.Operators[r.CreatedBy], r).IsZero() { // the other operator could end it without asking this one
-			continue
-		}
-		is := asAsked(s, r)
-		if sameIncident(s, r, cor.Incident) && saysAsMuch(is, cor, now) && preview.CallersReached(names, &cor).AllReachedBy(&is) && preview.CallersReached(names, &is).AllReachedBy(&cor) {
+		switch is := preview.WithDependants(s, r, now); {
+		case !core.UndoAlone(s, s.Operators[r.CreatedBy], r).IsZero(): // the other operator could end it without asking this one
+		case r.Ratification.Pending() && fleet.Lapses(s, r) && (rule.Approvals == 0 || rule.Then != authority.Lapse): // the new one would stay
+		case how.unheld && len(r.Held) > 0: // dependent systems have their fallbacks
+		case sameIncident(s, r, cor.Incident) && saysAsMuch(&is, &cor) && doesAsMuch(models, is, cor, now):
 			return r
 		}
 	}
@@ -55,28 +56,28 @@ func sameIncident(s *state.State, r *state.Record, id string) bool {
 	return id == "" || in != nil && s.Book().Root(s.Book().IncidentOf(r.ID)) == in
 }
 
-// saysAsMuch reports whether a correction in force does as much to the callers whom it reaches as a
-// new one, lasts as long, is reviewed as soon, and tells them the same. Every field that is not named
-// here has to be equal.
-func saysAsMuch(is, cor correction.Correction, now time.Time) bool {
-	if !is.ExpiresAt.IsZero() && (cor.ExpiresAt.IsZero() || cor.ExpiresAt.After(is.ExpiresAt.Add(atOnce))) ||
-		!cor.ReviewBy.IsZero() && (is.ReviewBy.IsZero() || cor.ReviewBy.Before(is.ReviewBy.Add(-atOnce))) || cor.StartsAt.After(now) {
-		return false
+// saysAsMuch reports whether a correction in force is reviewed as soon as a new one, and has the texts
+// that the new one has for callers and other systems.
+func saysAsMuch(is, cor *correction.Correction) bool {
+	has := func(is, text string) bool { return text == "" || text == is }
+	return (cor.ReviewBy.IsZero() || !is.ReviewBy.IsZero() && !cor.ReviewBy.Before(is.ReviewBy.Add(-atOnce))) &&
+		has(is.PublicReason, cor.PublicReason) && has(is.LegalOrder, cor.LegalOrder) && has(is.Ticket, cor.Ticket)
+}
+
+// doesAsMuch is preview.DoesAlready for two commands that were given at about the same time. The first
+// may end a little earlier, be a harder stop, and allow no fallback where the second names none.
+func doesAsMuch(models map[string]api.Model, is, cor correction.Correction, now time.Time) bool {
+	if !is.ExpiresAt.IsZero() {
+		is.ExpiresAt = is.ExpiresAt.Add(atOnce)
 	}
-	cor.PublicReason, cor.LegalOrder, cor.Ticket = cmp.Or(cor.PublicReason, is.PublicReason), cmp.Or(cor.LegalOrder, is.LegalOrder), cmp.Or(cor.Ticket, is.Ticket)
-	if is.Fallback == correction.NoFallback && cor.Fallback == "" { // the strictest
+	if is.Fallback == correction.NoFallback && cor.Fallback == "" {
 		cor.Fallback = is.Fallback
 	}
 	if cor.Level() >= 2 && is.Level() >= 3 && is.Level() >= cor.Level() {
 		cor.Params = is.Params
 	}
-	for _, c := range []*correction.Correction{&is, &cor} {
-		c.Scope, c.Except, c.Share, c.Incident = correction.Scope{}, nil, 0, "" // the caller compares these
-		c.StartsAt, c.ReviewBy, c.ExpiresAt, c.AppliedAt = time.Time{}, time.Time{}, time.Time{}, time.Time{}
-		c.ID, c.Reason, c.Mode = "", "", cmp.Or(c.Mode, correction.Enforce)
-		c.Links, c.Reached, c.ReachedMore, c.Needs, c.PseudonymKey = nil, nil, false, nil, "" // follow from the others
-	}
-	return reflect.DeepEqual(is, cor)
+	// A model's own fallback can change, so it is not the same as a named one.
+	return is.Fallback == cor.Fallback && !cor.StartsAt.After(now) && preview.DoesAlready(models, is, cor, now)
 }
 
 // alreadyWarning says that a correction does what a new one would, which was not made.

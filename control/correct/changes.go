@@ -207,7 +207,7 @@ func back(lists listReader, cor *correction.Correction, after []*correction.Corr
 	rest := preview.Remain(lists.names, cor, resolved)
 	for _, o := range rest.Restrict {
 		o = after[slices.IndexFunc(after, func(a *correction.Correction) bool { return a.ID == o.ID })] // with its lists
-		still = append(still, o.ID+" ("+state.CorrectionFully(o)+")")
+		still = append(still, o.ID+" ("+state.CorrectionFully(o)+untilWords(o)+")")
 	}
 	var refusing []*correction.Correction
 	var diverted []string

@@ -71,7 +71,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 				return nil, nil
 			}
 		}
-		if r := c.doneAlready(s, op, cor, now); r != nil {
+		if r := c.doneAlready(s, op, cor, how, now); r != nil {
 			w := alreadyWarning(s, r, now)
 			made = Made{ID: r.ID, Already: &w}
 			return nil, nil

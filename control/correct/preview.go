@@ -67,11 +67,12 @@ func (c *Service) postPreview(cl *core.Call) error {
 			return err
 		}
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			if r := c.doneAlready(s, cl.Op, raw, now); r != nil {
+			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true}
+			if r := c.doneAlready(s, cl.Op, raw, how, now); r != nil {
 				v.Warnings = append(v.Warnings, alreadyWarning(s, r, now))
 				return nil, nil
 			}
-			_, drafts, err = c.DraftRuled(s, cl.Op, raw, Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true}, now)
+			_, drafts, err = c.DraftRuled(s, cl.Op, raw, how, now)
 			return drafts, err
 		})
 		return err

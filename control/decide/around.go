@@ -2,11 +2,13 @@ package decide
 
 import (
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/control/casework"
-	"andon/control/core"
 	"andon/control/correct"
+	"andon/control/fleet"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
@@ -72,7 +74,7 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 	}
 	for _, r := range now[:min(maxAround, len(now))] {
 		says := saidBriefly(playbook.CorrectionWords(&r.Correction))
-		if len(r.Returned) > 0 {
+		if r.BackTo() != correction.BackToNone {
 			says += " (suspended for some or all callers by a restoration)"
 		}
 		v.Now = append(v.Now, api.DecidedCorrection{ID: r.ID, Says: says, State: "active"})
@@ -97,20 +99,28 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 
 // outcomes says for each option what it adds to what is in force and what it ends, and once
 // decided, for the chosen one, which stops still restrict more.
-func outcomes(models map[string]api.Model, d *incident.Decision, now []*state.Record) (out []api.DecisionOutcome) {
+func outcomes(s *state.State, models map[string]api.Model, d *incident.Decision, inForce []*state.Record, now time.Time) (out []api.DecisionOutcome) {
 	for i := range d.Options {
 		o, v := &d.Options[i], api.DecisionOutcome{N: i + 1}
-		for j := range o.Apply {
-			cor := &o.Apply[j]
-			if same := slices.IndexFunc(now, func(r *state.Record) bool { return sameEffect(models, r, cor) }); same >= 0 {
-				v.Already = append(v.Already, now[same].ID)
-			} else {
-				v.Adds = append(v.Adds, saidBriefly(playbook.CorrectionWords(cor)))
+		stay := slices.DeleteFunc(slices.Clone(inForce), func(r *state.Record) bool { return slices.Contains(o.Lift, r.ID) })
+		for _, cor := range o.Apply {
+			if o.For > 0 {
+				cor.ExpiresAt = now.Add(time.Duration(o.For))
 			}
-			for _, r := range now {
-				if !slices.Contains(o.Lift, r.ID) && !slices.Contains(v.Under, r.ID) && stopsWhole(r, cor) {
+			same := ""
+			for _, r := range stay {
+				is := preview.WithDependants(s, r, now)
+				if lapses := r.Ratification.Pending() && fleet.Lapses(s, r); same == "" && !lapses && preview.DoesAlready(models, is, cor, now) {
+					same = r.ID
+				}
+				if !slices.Contains(v.Under, r.ID) && preview.Hides(models, &is, &cor, heldOrgs(s, r)) {
 					v.Under = append(v.Under, r.ID)
 				}
+			}
+			if same != "" {
+				v.Already = append(v.Already, same)
+			} else {
+				v.Adds = append(v.Adds, saidBriefly(playbook.CorrectionWords(&cor)))
 			}
 		}
 		v.Ends = o.Lift
@@ -124,25 +134,12 @@ func outcomes(models map[string]api.Model, d *incident.Decision, now []*state.Re
 	return out
 }
 
-// sameEffect reports whether a correction in force does what another one would.
-func sameEffect(models map[string]api.Model, r *state.Record, cor *correction.Correction) bool {
-	effect := func(c correction.Correction) string {
-		if c.Kind == correction.Stop && c.Fallback == "" && len(c.Scope.Models) == 1 {
-			c.Fallback = models[c.Scope.Models[0]].Fallback
+// heldOrgs returns the orgs of the dependent systems that got stops of their own with a stop.
+func heldOrgs(s *state.State, r *state.Record) (orgs []string) {
+	for _, id := range r.Held {
+		if one := s.Corrections[id]; one != nil {
+			orgs = append(orgs, one.Scope.Orgs...)
 		}
-		return string(core.Body(correction.Correction{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except, Mode: c.Mode, Share: c.Share, Fallback: c.Fallback}))
 	}
-	is := r.Correction
-	if len(r.Held) > 0 { // it excepts those that were stopped with it
-		is.Except = cor.Except
-	}
-	return len(r.Returned) == 0 && effect(is) == effect(*cor)
-}
-
-// stopsWhole reports whether a correction in force stops the models that another one only
-// restricts, so that this one has no effect.
-func stopsWhole(r *state.Record, cor *correction.Correction) bool {
-	whole := correction.Scope{All: r.Scope.All, Models: r.Scope.Models}
-	return r.Level() >= 2 && r.Level() > cor.Level() && r.Share == 0 && len(r.Returned) == 0 && (r.Except == nil || len(r.Held) > 0) && string(core.Body(whole)) == string(core.Body(r.Scope)) &&
-		(r.Scope.All || len(cor.Scope.Models) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return !slices.Contains(r.Scope.Models, m) }))
+	return orgs
 }

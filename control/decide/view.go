@@ -77,7 +77,7 @@ func (c *Service) showDecision(cl *core.Call, status int, id string) error {
 	var v api.DecisionRecord
 	if err == nil {
 		v = c.viewDecision(d)
-		v.Outcomes = outcomes(models, d, c.around(cl.Op, &v, matterOf(c.State, d)))
+		v.Outcomes = outcomes(c.State, models, d, c.around(cl.Op, &v, matterOf(c.State, d)), c.EarliestNow())
 	}
 	c.RUnlock()
 	if err != nil {

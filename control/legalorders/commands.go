@@ -9,6 +9,7 @@ import (
 	"andon/control/callers"
 	"andon/control/core"
 	"andon/control/correct"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/field"
@@ -100,14 +101,14 @@ func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x ap
 		return "", err
 	}
 	cor := o.Correction(x, c.Cfg.Now().UTC().Round(0))
-	how := correct.Created{Share: c.correct.ShareFirst(ctx, op, &cor, false)}
+	how, models := correct.Created{Share: c.correct.ShareFirst(ctx, op, &cor, false)}, c.fleet.Models()
 	entries, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		v, err := c.applying(s, id)
 		if err != nil {
 			return nil, err
 		}
 		for _, made = range v.Standing {
-			if covers(s.Corrections[made], &cor, now) {
+			if preview.DoesAlready(models, preview.WithDependants(s, s.Corrections[made], now), cor, now) {
 				return nil, nil
 			}
 		}
@@ -121,18 +122,6 @@ func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x ap
 		c.correct.MeasureShare(made)
 	}
 	return made, err
-}
-
-// covers reports whether a standing correction does what another would, begins no later, ends no
-// earlier, and lets no other model answer unless that would.
-func covers(r *state.Record, cor *correction.Correction, now time.Time) bool {
-	does := func(c *correction.Correction) string {
-		return string(core.Body([]any{c.Kind, c.Params, c.Scope, c.Share}))
-	}
-	sparesAlike := len(r.Held) > 0 || string(core.Body(r.Except)) == string(core.Body(cor.Except))
-	lasts := r.ExpiresAt.IsZero() || !cor.ExpiresAt.IsZero() && !r.ExpiresAt.Before(cor.ExpiresAt)
-	refuses := r.Fallback == cor.Fallback || r.Fallback == correction.NoFallback
-	return does(&r.Correction) == does(cor) && sparesAlike && len(r.Returned) == 0 && lasts && refuses && (!r.StartsAt.After(now) || !r.StartsAt.After(cor.StartsAt))
 }
 
 // link records that a correction which exists already carries out an order.

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/control/core"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/ledger"
 	"andon/legalorder"
@@ -60,6 +61,7 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 		if err != nil {
 			return b, err
 		}
+		m.Fallbacks = preview.FallbacksOf(c.fleet.Models(), &v.Correction)
 		if b.Measures = append(b.Measures, m); v.Reason == own && v.History[0].Action == "created" {
 			b.Entries = append(b.Entries, v.History[0].Entry)
 		}

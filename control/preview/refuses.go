@@ -159,13 +159,25 @@ func sparesAll(except, scope *correction.Scope) bool {
 	return false
 }
 
-// RefusedBy returns how many of these calls another correction refuses.
+// RefusedBy returns how many of these calls another correction refuses while it is in force. It
+// considers the stages of a restoration, and the orgs that are linked to the subjects of a block.
 func (c *Callers) RefusedBy(other *correction.Correction) Extent {
+	if linked := linkedOrgs(other); linked != nil {
+		return max(c.refusedInScope(other), c.refusedInScope(linked))
+	}
+	return c.refusedInScope(other)
+}
+
+func (c *Callers) refusedInScope(other *correction.Correction) Extent {
 	most := refuses(other, c.cor)
 	if most == Nobody || !c.Meet(other) {
 		return Nobody
 	}
-	if most == All && c.AllReachedBy(other) {
+	back := other.BackTo(c.scope.Orgs...)
+	if back == correction.BackToAll {
+		return Nobody
+	}
+	if most == All && back == correction.BackToNone && c.AllReachedBy(other) {
 		return All
 	}
 	return Some
@@ -190,10 +202,11 @@ func refuses(other, cor *correction.Correction) Extent {
 	return Nobody
 }
 
-// AllReachedBy reports whether another correction reaches all of these calls.
+// AllReachedBy reports whether the scope, share and exceptions of another correction let it reach all
+// of these calls.
 func (c *Callers) AllReachedBy(other *correction.Correction) bool {
 	scope := reachOf(other)
-	if other.Share > 0 && other.Share < 1 || scope.When != "" && scope.When != c.scope.When ||
+	if partial(other) || scope.When != "" && scope.When != c.scope.When ||
 		c.scope.Unknown == "include" && scope.Unknown != "include" && !onlyModels(scope) ||
 		len(scope.Lists) > 0 && (len(c.scope.Lists) == 0 || slices.ContainsFunc(c.scope.Lists, func(l string) bool { return !slices.Contains(scope.Lists, l) })) {
 		return false
@@ -265,7 +278,7 @@ func Remain(n *fleet.ModelNames, ends *correction.Correction, others []*correcti
 	var some []*correction.Correction
 	for _, o := range others {
 		extent := callers.RefusedBy(o)
-		if extent == Nobody && (len(v.Restrict) == 5 || o.Mode == correction.Shadow || !callers.Meet(o)) {
+		if extent == Nobody && (len(v.Restrict) == 5 || o.Mode == correction.Shadow || !callers.Meet(o) || o.BackTo(callers.scope.Orgs...) == correction.BackToAll) {
 			continue
 		}
 		if len(v.Restrict) < 5 {

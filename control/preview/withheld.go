@@ -29,9 +29,7 @@ func (c *Callers) Fallbacks(other *correction.Correction, inForce []*correction.
 		scope := *c.scope
 		scope.All, scope.Models, scope.Versions = false, []string{model}, nil
 		calls := CallersReached(c.names, callsOf(scope))
-		return slices.ContainsFunc(inForce, func(o *correction.Correction) bool {
-			return o.BackTo(scope.Orgs...) == correction.BackToNone && calls.RefusedBy(o) == All
-		})
+		return slices.ContainsFunc(inForce, func(o *correction.Correction) bool { return calls.RefusedBy(o) == All })
 	})
 	if len(out) == 0 {
 		return nil
@@ -61,8 +59,16 @@ func (c *Service) Refusing() *Refusing {
 	c.RLock()
 	defer c.RUnlock()
 	for _, r := range c.Unended() {
+		if r.StateAt(now) != "active" {
+			continue
+		}
+		if linked := linkedOrgs(&r.Correction); linked != nil {
+			for _, org := range linked.Scope.Orgs {
+				x.byOrg[org] = append(x.byOrg[org], linked)
+			}
+		}
 		s := reachOf(&r.Correction)
-		if r.StateAt(now) != "active" || refuses(&r.Correction, callsOf(*s)) != All || len(s.Users)+len(s.Keys)+len(s.IPs)+len(s.Sessions)+len(s.Lists) > 0 {
+		if refuses(&r.Correction, callsOf(*s)) != All || len(s.Users)+len(s.Keys)+len(s.IPs)+len(s.Sessions)+len(s.Lists) > 0 {
 			continue
 		}
 		cor := new(r.Correction)
@@ -87,6 +93,6 @@ func (x *Refusing) Withholds(cor *correction.Correction, org, fallback string) b
 	asked := CallersReached(x.names, callsOf(correction.Scope{Orgs: orgs, Models: cor.Scope.Models, Versions: cor.Scope.Versions}))
 	instead := CallersReached(x.names, callsOf(correction.Scope{Orgs: orgs, Models: []string{fallback}}))
 	return slices.ContainsFunc(others, func(o *correction.Correction) bool {
-		return o.ID != cor.ID && o.BackTo(orgs...) == correction.BackToNone && (instead.RefusedBy(o) == All || !OffersFallback(o) && asked.RefusedBy(o) == All)
+		return o.ID != cor.ID && (instead.RefusedBy(o) == All || !OffersFallback(o) && asked.RefusedBy(o) == All)
 	})
 }

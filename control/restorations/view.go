@@ -318,7 +318,8 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []string) {
 	models, now := modelsOf(s, r.Corrections), c.EarliestNow()
 	for _, k := range c.Unended() {
-		if refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access; refuses && !slices.Contains(r.Corrections, k.ID) && k.StateAt(now) == "active" && restrictsToo(s, r, models, k) {
+		if refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access; refuses && !slices.Contains(r.Corrections, k.ID) && k.StateAt(now) == "active" &&
+			k.BackTo() < correction.BackCapped && restrictsToo(s, r, models, k) {
 			ids = append(ids, k.ID)
 		}
 	}
