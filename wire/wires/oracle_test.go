@@ -95,6 +95,15 @@ func decode[T any](v jsontext.Value) (out T, err error) {
 	return out, err
 }
 
+// repeated decodes a list as Google's APIs do, which take a single value for a list of one.
+func repeated[T any](v jsontext.Value) ([]T, error) {
+	if isNull(v) || v.Kind() == '[' {
+		return decode[[]T](v)
+	}
+	one, err := decode[T](v)
+	return []T{one}, err
+}
+
 func isNull(v jsontext.Value) bool { return len(v) == 0 || v.Kind() == 'n' }
 
 func (s *said) max(v *int64) {
@@ -303,7 +312,7 @@ func oracleGemini(rt wire.Route, body []byte) (s said, err error) {
 		return s, nil
 	}
 	if rt.API == "gemini.batchEmbedContents" {
-		list, err := decode[[]map[string]jsontext.Value](in["requests"])
+		list, err := repeated[map[string]jsontext.Value](in["requests"])
 		for _, r := range list {
 			if err := same(r["model"]); err != nil {
 				return s, err
@@ -328,14 +337,14 @@ func oracleGemini(rt wire.Route, body []byte) (s said, err error) {
 		return s, err
 	}
 	s.max(bound)
-	contents, err := decode[[]*item](in["contents"])
+	contents, err := repeated[*item](in["contents"])
 	if err != nil {
 		return s, err
 	}
 	for _, c := range contents {
 		s.Prior = s.Prior || c != nil && c.Role == "model"
 	}
-	tools, err := decode[[]map[string]jsontext.Value](in["tools"])
+	tools, err := repeated[map[string]jsontext.Value](in["tools"])
 	for _, t := range tools {
 		s.HasTools = true
 		for kind, v := range t {
@@ -344,7 +353,7 @@ func oracleGemini(rt wire.Route, body []byte) (s said, err error) {
 			}
 			switch kind {
 			case "functionDeclarations", "function_declarations", "mcpServers", "mcp_servers":
-				list, err := decode[[]*named](v)
+				list, err := repeated[*named](v)
 				if err != nil {
 					return s, err
 				}

@@ -281,6 +281,7 @@ func FuzzRead(f *testing.F) {
 			routes = append(routes, c.target)
 		}
 		f.Add(uint8(k), []byte(c.body))
+		f.Add(uint8(k), []byte(`{"contents":{"role":"model"},"tools":{"functionDeclarations":{"name":"f"}}}`)) // lists of one, for Gemini
 	}
 	f.Fuzz(func(t *testing.T, k uint8, body []byte) {
 		w, rt := target(t, routes[int(k)%len(routes)])
