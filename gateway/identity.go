@@ -67,10 +67,10 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 	}
 	c := rl.keys[sha256.Sum256([]byte(secret))]
 	if c == nil {
-		return nil, badKey("this API key is not known, or was revoked")
+		return nil, badKey("this API key is not known, or was revoked: check it, or ask whoever issued it for a new one")
 	}
 	if c.expired(now) {
-		return nil, badKey("this API key has expired")
+		return nil, badKey("this API key has expired: ask whoever issued it for a new one")
 	}
 	*key = secret
 	return c, nil

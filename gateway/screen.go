@@ -326,24 +326,7 @@ func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, in
 	} else {
 		pieces = texts.AppendPieces(nil, x.rt, data, &scratch)
 	}
-	var all []byte
-	for i := range pieces {
-		all = append(all, pieces[i].Text...)
-		if len(pieces[i].Text) > 0 && pieces[i].Whole() {
-			all = append(all, '\n')
-		}
-	}
-	at := 0
-	if set := rl.screens.rules[rule.Correction].rule.Set; set != nil {
-		sc := set.Scanner()
-		if m, ok := sc.Write(all); ok {
-			at = int(m.Start)
-		} else if m, ok = sc.End(); ok {
-			at = int(m.Start)
-		}
-	}
-	from := max(0, min(at, len(all))-hold.MostShown/2)
-	return all[from:min(len(all), from+hold.MostShown)]
+	return hold.Around(pieces, rl.screens.rules[rule.Correction].rule.Set)
 }
 
 // screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,

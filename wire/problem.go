@@ -90,7 +90,7 @@ func (p *Problem) Message() string {
 	case p.RetryAfter > 0:
 		say("Retry after ", strconv.FormatInt(seconds(p.RetryAfter), 10), " s.")
 	case p.CorrectionID != "" && !p.Retry:
-		say("Retrying will not help.")
+		say("Retrying now will not help.")
 	case p.CorrectionID != "":
 		say("The same call can be made again now.")
 	}

@@ -10,9 +10,6 @@ import (
 	"sync"
 )
 
-// MostShown is the length of the longest excerpt, in bytes.
-const MostShown = 1000
-
 const mostCalls = 1000 // that wait at once
 
 // Calls are the calls that wait for a person. The zero value is ready, and safe for concurrent use.
@@ -80,18 +77,4 @@ func (h *Calls) Count() (waiting int, ever uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return len(h.waiting), h.n
-}
-
-// Excerpt prepares text from a model or a caller for a terminal: at most MostShown bytes,
-// without control characters.
-func Excerpt(b []byte) string {
-	b = b[:min(len(b), MostShown)]
-	out := make([]rune, 0, len(b))
-	for _, r := range string(b) {
-		if r < ' ' && r != '\n' || r >= 0x7f && r < 0xa0 || r == 0xfffd || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
-			r = '?'
-		}
-		out = append(out, r)
-	}
-	return string(out)
 }

@@ -59,6 +59,9 @@ func Detail(top *correction.Correction) string {
 		}
 		return "This model has been withdrawn for now."
 	case correction.Access:
+		if len(top.Scope.Models)+len(top.Scope.Versions) == 0 { // another model would not help
+			return "Access is restricted."
+		}
 		return "Access to this model is restricted."
 	case correction.Use:
 		if top.Params.Action == "acknowledge" {
@@ -94,7 +97,7 @@ func capability(p *correction.Params) string {
 	case p.Pin != "":
 		return "This model is held at version " + p.Pin + " for now, which cannot serve this request."
 	case p.Filter != nil && p.Filter.Direction == "output":
-		return "A content filter that is in force for now matched this text."
+		return "A content filter that is in force for now matched the model's answer."
 	case p.Filter != nil: // an agent sends the whole conversation with each prompt
 		return "A content filter that is in force for now matched this text. If an earlier message has the text, start a new conversation."
 	}
