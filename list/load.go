@@ -220,31 +220,8 @@ func (x *reading) lines(in *bufio.Reader, tabular func(string) bool) error {
 		}
 		for line := range strings.Lines(text) {
 			n++
-			switch entry := strings.TrimSpace(line); {
-			case entry == "":
-			case entry[0] == '#' && !x.Lines:
-				x.Comments++
-			default:
-				if x.line = n; x.Lines && quotedValue(entry) {
-					x.Quoted.add(n)
-				}
-				if tabular != nil && tabular(entry) {
-					if x.Strict && quotedValue(entry) {
-						return &LineError{Line: n, Detail: fmt.Sprintf("%.60q is in quotation marks, like a value of a CSV file, but the lines before it are not; name the column, so that it is read without them", entry[1:len(entry)-1]), Table: true, Quoted: true}
-					}
-					if x.Strict {
-						return &LineError{Line: n, Detail: fmt.Sprintf("%.60q looks like a row of a table, but the lines before it do not; name the column that holds the %s, or say that each line is one entry", entry, x.set.Dimension()), Table: true}
-					}
-					if x.Tabular == 0 {
-						x.Tabular = n
-					}
-				}
-				if x.Strict && entry[0] == '"' && strings.Count(entry, `"`)%2 == 1 && x.set.Dimension() != "attributes" {
-					return &LineError{Line: n, Detail: fmt.Sprintf("%.60q begins with a quotation mark that is not closed", entry)}
-				}
-				if err := x.take(entry); err != nil {
-					return lineError(n, err)
-				}
+			if err := x.takeLine(n, strings.TrimSpace(line), tabular); err != nil {
+				return err
 			}
 		}
 		if err == io.EOF {
@@ -252,6 +229,44 @@ func (x *reading) lines(in *bufio.Reader, tabular func(string) bool) error {
 			return nil
 		}
 	}
+}
+
+// takeLine adds the entry in line n, unless the line is empty or a comment.
+func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error {
+	if entry == "" {
+		return nil
+	}
+	if entry[0] == '#' && !x.Lines {
+		x.Comments++
+		return nil
+	}
+	x.line = n
+	if x.Lines && quotedValue(entry) {
+		x.Quoted.add(n)
+	}
+	if tabular != nil && tabular(entry) {
+		if x.Strict {
+			return x.tabularError(entry)
+		}
+		if x.Tabular == 0 {
+			x.Tabular = n
+		}
+	}
+	if x.Strict && entry[0] == '"' && strings.Count(entry, `"`)%2 == 1 && x.set.Dimension() != "attributes" {
+		return &LineError{Line: n, Detail: fmt.Sprintf("%.60q begins with a quotation mark that is not closed", entry)}
+	}
+	if err := x.take(entry); err != nil {
+		return lineError(n, err)
+	}
+	return nil
+}
+
+// tabularError refuses a line that looks like a row of a table, in a text that is read as lines.
+func (x *reading) tabularError(entry string) error {
+	if quotedValue(entry) {
+		return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q is in quotation marks, like a value of a CSV file, but the lines before it are not; name the column, so that it is read without them", entry[1:len(entry)-1]), Table: true, Quoted: true}
+	}
+	return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q looks like a row of a table, but the lines before it do not; name the column that holds the %s, or say that each line is one entry", entry, x.set.Dimension()), Table: true}
 }
 
 // quotedValue reports whether a line is one value of a CSV file in quotation marks.

@@ -377,34 +377,42 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 		for _, below := range t.joined(row, written, width) {
 			x.Joined.add(x.line + below)
 		}
+		if n == t.skip-1 && x.set.Dimension() == "users" { // the header
+			orgs = findOrgs(row, t.column)
+		}
 		if n < t.skip {
-			if x.Above++; n == t.skip-1 && x.set.Dimension() == "users" {
-				orgs = findOrgs(row, t.column)
-			}
+			x.Above++
 			continue
 		}
 		if orgs.several(row) {
 			x.Orgs = orgs.name
 		}
-		if len(row) == 1 && strings.HasPrefix(row[0], "# ") {
-			x.Comments++
-			continue
-		}
-		if t.column < 0 {
-			for _, cell := range row {
-				if err := x.cell(cell); err != nil {
-					return err
-				}
-			}
-			continue
-		}
-		if strings.TrimSpace(cellAt(row, t.column)) == "" && strings.TrimSpace(strings.Join(row, "")) != "" && !strings.HasPrefix(row[0], "# ") {
-			x.Empty.add(x.line)
-		}
-		if err := x.cell(cellAt(row, t.column)); err != nil {
+		if err := x.takeRow(row, t.column); err != nil {
 			return err
 		}
 	}
+}
+
+// takeRow adds the entry in one column of a row, or in each column if column is negative.
+func (x *reading) takeRow(row []string, column int) error {
+	comment := strings.HasPrefix(row[0], "# ")
+	if comment && len(row) == 1 {
+		x.Comments++
+		return nil
+	}
+	if column < 0 {
+		for _, cell := range row {
+			if err := x.cell(cell); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	cell := cellAt(row, column)
+	if strings.TrimSpace(cell) == "" && strings.TrimSpace(strings.Join(row, "")) != "" && !comment {
+		x.Empty.add(x.line)
+	}
+	return x.cell(cell)
 }
 
 // orgColumn is the column with orgs in a table of users.
