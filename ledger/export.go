@@ -183,86 +183,120 @@ func VerifyExport(ctx context.Context, r io.Reader, v note.Verifier, o VerifyOpt
 	return report, fmt.Errorf("verify export: %w", err)
 }
 
+// exportScan is the state of one call of VerifyExport: what the lines so far have shown.
+type exportScan struct {
+	v       note.Verifier
+	o       *VerifyOptions
+	trusted *watch // nil: there is no trusted checkpoint
+
+	tree      edge
+	rewritten *Fault   // how the tree differs from the trusted checkpoint
+	last      []string // commitments of the last entry whose values may follow
+	personal  tally
+	keys      keyHistory
+	cosigned  [][]byte
+	split     divergence
+}
+
 func verifyExport(ctx context.Context, r io.Reader, v note.Verifier, o *VerifyOptions, trusted *watch, report *Report) (err error) {
+	x := exportScan{v: v, o: o, trusted: trusted, personal: newTally()}
+	defer func() { err = x.split.explain(err, &x.keys, v, x.tree.size) }()
 	in := bufio.NewReaderSize(r, 1<<16)
-	var e edge
-	var rewritten *Fault
-	var last []string // commitments of the last entry whose values may follow
-	personal := newTally()
-	var keys keyHistory
-	var cosigned [][]byte
-	var split divergence
-	defer func() { err = split.explain(err, &keys, v, e.size) }()
-	for {
-		if trusted != nil && rewritten == nil {
-			rewritten = trusted.check(&e)
-		}
-		line, err := readLine(in)
-		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return fault(FaultTruncated, int64(e.size), "the file ends before its checkpoint")
-		}
-		if errors.Is(err, bufio.ErrTooLong) {
-			return fault(FaultAltered, int64(e.size), "the line is longer than any entry")
-		}
-		if err != nil {
-			return err
-		}
-		if bytes.HasPrefix(line, []byte(checkpointHead)) {
-			if err := finishExport(in, line, keys.from(v), o, cosigned, &e, report); err != nil {
-				return err
-			}
-			break
-		}
-		if bytes.HasPrefix(line, []byte(valueHead)) {
-			if last, err = exportedValue(line, int64(e.size)-1, last); err != nil {
-				return err
-			}
-			personal.held++
-			continue
-		}
-		if bytes.HasPrefix(line, []byte(cosignedHead)) {
-			signed, err := exportedCosigned(line, v.Name(), &e)
-			if err = split.note(signed, e.size, err); err != nil {
-				return err
-			}
-			if last = nil; signed != nil {
-				cosigned = append(cosigned, signed)
-			}
-			continue
-		}
-		entry, leaf, err := exportedLeaf(line, e.size)
-		if err == nil {
-			err = errors.Join(personal.take(&entry), keys.take(&entry))
-		}
-		if err == nil && o.Each != nil {
-			err = o.Each(entry)
-		}
-		if err != nil {
-			return err
-		}
-		last, _ = entry.names()
-		e.add(LeafHash(leaf), nil)
-		if e.size%chunk == 0 {
-			o.progress(e.size, 0)
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-		}
+	checkpoint, err := x.readToCheckpoint(ctx, in)
+	if err != nil {
+		return err
 	}
-	o.progress(e.size, e.size)
-	if rewritten != nil {
-		return rewritten
+	if err := finishExport(in, checkpoint, x.keys.from(v), o, x.cosigned, &x.tree, report); err != nil {
+		return err
+	}
+	o.progress(x.tree.size, x.tree.size)
+	if x.rewritten != nil {
+		return x.rewritten
 	}
 	if trusted != nil {
-		if f := trusted.beyond(e.size); f != nil {
+		if f := trusted.beyond(x.tree.size); f != nil {
 			return f
 		}
 	}
-	report.Personal, report.Erased = personal.held, len(personal.erased)
-	if n := len(personal.named) - len(personal.erased) - personal.held; n > 0 {
+	report.Personal, report.Erased = x.personal.held, len(x.personal.erased)
+	if n := len(x.personal.named) - len(x.personal.erased) - x.personal.held; n > 0 {
 		report.Notes = append(report.Notes, fmt.Sprintf("personal values that this export has only as commitments: %d", n))
 	}
-	return o.cosignedSize(report, cosigned, keys.named)
+	return o.cosignedSize(report, x.cosigned, x.keys.named)
+}
+
+// readToCheckpoint checks the lines before the checkpoint, and returns the line of the checkpoint.
+func (x *exportScan) readToCheckpoint(ctx context.Context, in *bufio.Reader) ([]byte, error) {
+	for {
+		if x.trusted != nil && x.rewritten == nil {
+			x.rewritten = x.trusted.check(&x.tree)
+		}
+		line, err := readLine(in)
+		switch {
+		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
+			return nil, fault(FaultTruncated, int64(x.tree.size), "the file ends before its checkpoint")
+		case errors.Is(err, bufio.ErrTooLong):
+			return nil, fault(FaultAltered, int64(x.tree.size), "the line is longer than any entry")
+		case err != nil:
+			return nil, err
+		case bytes.HasPrefix(line, []byte(checkpointHead)):
+			return line, nil
+		case bytes.HasPrefix(line, []byte(valueHead)):
+			err = x.takeValue(line)
+		case bytes.HasPrefix(line, []byte(cosignedHead)):
+			err = x.takeCosigned(line)
+		default:
+			err = x.takeEntry(ctx, line)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// takeValue checks and counts a personal value of the last entry.
+func (x *exportScan) takeValue(line []byte) (err error) {
+	if x.last, err = exportedValue(line, int64(x.tree.size)-1, x.last); err != nil {
+		return err
+	}
+	x.personal.held++
+	return nil
+}
+
+// takeCosigned checks an earlier checkpoint, and keeps it for the check of its signatures.
+func (x *exportScan) takeCosigned(line []byte) error {
+	signed, err := exportedCosigned(line, x.v.Name(), &x.tree)
+	if err = x.split.note(signed, x.tree.size, err); err != nil {
+		return err
+	}
+	x.last = nil
+	if signed != nil {
+		x.cosigned = append(x.cosigned, signed)
+	}
+	return nil
+}
+
+// takeEntry checks the next entry and adds it to the tree.
+func (x *exportScan) takeEntry(ctx context.Context, line []byte) error {
+	entry, leaf, err := exportedLeaf(line, x.tree.size)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(x.personal.take(&entry), x.keys.take(&entry)); err != nil {
+		return err
+	}
+	if x.o.Each != nil {
+		if err := x.o.Each(entry); err != nil {
+			return err
+		}
+	}
+	x.last, _ = entry.names()
+	x.tree.add(LeafHash(leaf), nil)
+	if x.tree.size%chunk != 0 {
+		return nil
+	}
+	x.o.progress(x.tree.size, 0)
+	return ctx.Err()
 }
 
 // exportedCosigned checks a line with an earlier checkpoint against the tree of the entries

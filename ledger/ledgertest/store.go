@@ -148,66 +148,92 @@ func notShared(t *testing.T, p Place) {
 func wholeBatches(t *testing.T, p Place) {
 	s := must(p.Open())(t)
 	defer s.Close()
-	ctx := t.Context()
-	name := func(text string) [sha256.Size]byte { return sha256.Sum256([]byte(text)) }
-	holds := func(what, checkpoint string, size uint64) {
-		t.Helper()
-		signed, n, err := s.Head(ctx)
-		if err != nil || string(signed) != checkpoint || n != size {
-			t.Errorf("%s: checkpoint %q of %d entries, %v", what, signed, n, err)
-		}
-		leaves, hashes, err := s.Count(ctx)
-		if err != nil || leaves != size || hashes != tlog.StoredHashCount(int64(size)) {
-			t.Errorf("%s: %d leaves, %d hashes, %v", what, leaves, hashes, err)
-		}
+	appendFirstBatches(t, s)
+	refuseBatches(t, s)
+	if err := s.Append(t.Context(), batchAt(2, "Bea")); err != nil {
+		t.Fatal(err)
 	}
-	holds("a new store", "", 0)
+	holds(t, s, "at last", "three", 3)
+	readBatches(t, s)
+	eraseFromBatches(t, s)
+	holds(t, s, "in the end", "three", 3)
+}
+
+func sumOf(text string) [sha256.Size]byte { return sha256.Sum256([]byte(text)) }
+
+// holds checks the checkpoint of a store, and its numbers of leaves and hashes.
+func holds(t *testing.T, s ledger.Store, what, checkpoint string, size uint64) {
+	t.Helper()
+	ctx := t.Context()
+	signed, n, err := s.Head(ctx)
+	if err != nil || string(signed) != checkpoint || n != size {
+		t.Errorf("%s: checkpoint %q of %d entries, %v", what, signed, n, err)
+	}
+	leaves, hashes, err := s.Count(ctx)
+	if err != nil || leaves != size || hashes != tlog.StoredHashCount(int64(size)) {
+		t.Errorf("%s: %d leaves, %d hashes, %v", what, leaves, hashes, err)
+	}
+}
+
+// batchAt returns a batch of one entry with these personal values, for a store of size at.
+func batchAt(at uint64, names ...string) *ledger.Batch {
+	b := &ledger.Batch{At: at, Size: at + 1, Checkpoint: []byte("three"), Leaves: [][]byte{[]byte("c")}, FirstHash: tlog.StoredHashCount(int64(at)), Hashes: []tlog.Hash{{4}},
+		Bodies: []ledger.Body{{Sum: sumOf("y"), Data: []byte("y")}}}
+	for _, n := range names {
+		b.Personal = append(b.Personal, ledger.Personal{Name: sumOf(n), Seq: at, Sealed: []byte(n)})
+	}
+	return b
+}
+
+// appendFirstBatches brings a new store to two entries. The checkpoint of the empty tree has to
+// come first.
+func appendFirstBatches(t *testing.T, s ledger.Store) {
+	ctx := t.Context()
+	holds(t, s, "a new store", "", 0)
 	first := &ledger.Batch{At: 0, Size: 2, Checkpoint: []byte("two"), Leaves: [][]byte{[]byte("a"), []byte("b")}, Hashes: []tlog.Hash{{1}, {2}, {3}},
-		Bodies:   []ledger.Body{{Sum: name("x"), Data: []byte("x")}, {Sum: name("x"), Data: []byte("x")}},
-		Personal: []ledger.Personal{{Name: name("Ada"), Seq: 1, Sealed: []byte("Ada")}}}
+		Bodies:   []ledger.Body{{Sum: sumOf("x"), Data: []byte("x")}, {Sum: sumOf("x"), Data: []byte("x")}},
+		Personal: []ledger.Personal{{Name: sumOf("Ada"), Seq: 1, Sealed: []byte("Ada")}}}
 	if err := s.Append(ctx, first); !errors.Is(err, ledger.ErrConflict) {
 		t.Errorf("entries before the checkpoint of the empty tree: %v", err)
 	}
-	holds("after a refusal", "", 0)
+	holds(t, s, "after a refusal", "", 0)
 	for _, b := range []*ledger.Batch{{Checkpoint: []byte("none")}, first} {
 		if err := s.Append(ctx, b); err != nil {
 			t.Fatal(err)
 		}
-		holds("after an append", string(b.Checkpoint), b.Size)
+		holds(t, s, "after an append", string(b.Checkpoint), b.Size)
 	}
-	next := func(at uint64, names ...string) *ledger.Batch {
-		b := &ledger.Batch{At: at, Size: at + 1, Checkpoint: []byte("three"), Leaves: [][]byte{[]byte("c")}, FirstHash: tlog.StoredHashCount(int64(at)), Hashes: []tlog.Hash{{4}},
-			Bodies: []ledger.Body{{Sum: name("y"), Data: []byte("y")}}}
-		for _, n := range names {
-			b.Personal = append(b.Personal, ledger.Personal{Name: name(n), Seq: at, Sealed: []byte(n)})
-		}
-		return b
-	}
+}
+
+// refuseBatches checks that a refused batch leaves nothing in the store of two entries.
+func refuseBatches(t *testing.T, s ledger.Store) {
+	ctx := t.Context()
 	for what, c := range map[string]struct {
 		batch *ledger.Batch
 		want  error
 	}{
-		"an older size":                {next(1, "Bea"), ledger.ErrConflict},
-		"a size to come":               {next(4, "Bea"), ledger.ErrConflict},
+		"an older size":                {batchAt(1, "Bea"), ledger.ErrConflict},
+		"a size to come":               {batchAt(4, "Bea"), ledger.ErrConflict},
 		"the empty tree once more":     {&ledger.Batch{Checkpoint: []byte("none")}, ledger.ErrConflict},
-		"a personal value once more":   {next(2, "Bea", "Ada"), ledger.ErrInvalid},
-		"a personal value given twice": {next(2, "Bea", "Bea"), ledger.ErrInvalid},
+		"a personal value once more":   {batchAt(2, "Bea", "Ada"), ledger.ErrInvalid},
+		"a personal value given twice": {batchAt(2, "Bea", "Bea"), ledger.ErrInvalid},
 	} {
 		if err := s.Append(ctx, c.batch); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", what, err)
 		}
-		holds(what, "two", 2)
-		if _, err := s.Body(ctx, name("y")); !errors.Is(err, ledger.ErrNotFound) {
+		holds(t, s, what, "two", 2)
+		if _, err := s.Body(ctx, sumOf("y")); !errors.Is(err, ledger.ErrNotFound) {
 			t.Errorf("%s: its body: %v", what, err)
 		}
-		if _, err := s.Personal(ctx, name("Bea")); !errors.Is(err, ledger.ErrNotFound) {
+		if _, err := s.Personal(ctx, sumOf("Bea")); !errors.Is(err, ledger.ErrNotFound) {
 			t.Errorf("%s: its personal value: %v", what, err)
 		}
 	}
-	if err := s.Append(ctx, next(2, "Bea")); err != nil {
-		t.Fatal(err)
-	}
-	holds("at last", "three", 3)
+}
+
+// readBatches reads back the leaves, hashes, bodies and personal values of the three entries.
+func readBatches(t *testing.T, s ledger.Store) {
+	ctx := t.Context()
 	for _, c := range []struct {
 		from, to uint64
 		want     string
@@ -227,27 +253,32 @@ func wholeBatches(t *testing.T, p Place) {
 		t.Error("a hash that is not there was read")
 	}
 	for _, text := range []string{"x", "y"} {
-		if got := must(s.Body(ctx, name(text)))(t); string(got) != text {
+		if got := must(s.Body(ctx, sumOf(text)))(t); string(got) != text {
 			t.Errorf("body %q", got)
 		}
 	}
 	for _, n := range []string{"Ada", "Bea"} {
-		if got := must(s.Personal(ctx, name(n)))(t); string(got) != n {
+		if got := must(s.Personal(ctx, sumOf(n)))(t); string(got) != n {
 			t.Errorf("personal value %q", got)
 		}
 	}
-	if done, err := s.Erase(ctx, [][sha256.Size]byte{name("Ada"), name("Cem")}); !done || err != nil {
+}
+
+// eraseFromBatches checks that an erasure removes only the named value, and that it cannot be
+// put back.
+func eraseFromBatches(t *testing.T, s ledger.Store) {
+	ctx := t.Context()
+	if done, err := s.Erase(ctx, [][sha256.Size]byte{sumOf("Ada"), sumOf("Cem")}); !done || err != nil {
 		t.Errorf("erased: %v, %v", done, err)
 	}
 	for n, want := range map[string]error{"Ada": ledger.ErrErased, "Bea": nil, "Cem": ledger.ErrNotFound} {
-		if _, err := s.Personal(ctx, name(n)); !errors.Is(err, want) {
+		if _, err := s.Personal(ctx, sumOf(n)); !errors.Is(err, want) {
 			t.Errorf("after the erasure, %s: %v", n, err)
 		}
 	}
-	if err := s.Append(ctx, next(3, "Ada")); !errors.Is(err, ledger.ErrInvalid) {
+	if err := s.Append(ctx, batchAt(3, "Ada")); !errors.Is(err, ledger.ErrInvalid) {
 		t.Errorf("an erased value put back: %v", err)
 	}
-	holds("in the end", "three", 3)
 }
 
 // powerLoss checks that after a power loss, an Append that had returned is there, and one that
