@@ -175,31 +175,8 @@ func (b *batch) messages() error {
 				s.Other(name, batchNames)
 				continue
 			}
-			if !s.Array() {
-				continue
-			}
-			for s.Element() {
-				b.n++
-				var id string
-				var params Region
-				if s.Object() {
-					for name, ok := s.Member(); ok; name, ok = s.Member() {
-						switch string(name) {
-						case "custom_id":
-							id, _, _ = s.Text()
-						case "params":
-							params = s.Skip()
-						default:
-							s.Other(name, requestNames)
-						}
-					}
-				}
-				if s.Err() != nil {
-					return b.fail(BadBody(s.Err()))
-				}
-				if err := b.line(id, rt, b.data[params.Start:params.End], params.Start); err != nil {
-					return err
-				}
+			if err := b.messageRequests(s, rt); err != nil {
+				return err
 			}
 		}
 	}
@@ -207,6 +184,41 @@ func (b *batch) messages() error {
 		return BadBody(err)
 	}
 	return nil
+}
+
+// messageRequests reads the array of requests in an Anthropic batch.
+func (b *batch) messageRequests(s *scan.Scanner, rt Route) error {
+	if !s.Array() {
+		return nil
+	}
+	for s.Element() {
+		b.n++
+		id, params := messageRequest(s)
+		if s.Err() != nil {
+			return b.fail(BadBody(s.Err()))
+		}
+		if err := b.line(id, rt, b.data[params.Start:params.End], params.Start); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// messageRequest reads an object with a custom_id and params.
+func messageRequest(s *scan.Scanner) (id string, params Region) {
+	if s.Object() {
+		for name, ok := s.Member(); ok; name, ok = s.Member() {
+			switch string(name) {
+			case "custom_id":
+				id, _, _ = s.Text()
+			case "params":
+				params = s.Skip()
+			default:
+				s.Other(name, requestNames)
+			}
+		}
+	}
+	return id, params
 }
 
 // asked returns the route of one request in a Gemini batch.

@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"mime"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -186,17 +187,37 @@ func (f *form) field(name, kind string, file bool, at Region) *Problem {
 	if strings.EqualFold(name, "_charset_") {
 		return f.bad(name, "a form that declares its own charset is not supported; send UTF-8")
 	}
-	which := -1
-	base, _, indexed := strings.Cut(name, "[")
-	for i, known := range fields {
-		if !strings.EqualFold(base, known) {
-			continue
-		}
-		if name != known && (indexed || base != known) {
-			return f.bad(known, "a field's name differs from this one only in case or by an index; write it exactly")
-		}
-		which = i
+	base, _, _ := strings.Cut(name, "[")
+	which := slices.IndexFunc(fields[:], func(known string) bool { return strings.EqualFold(base, known) })
+	if which >= 0 && name != fields[which] {
+		return f.bad(fields[which], "a field's name differs from this one only in case or by an index; write it exactly")
 	}
+	f.noteContent(which, base, file, at)
+	if which < 0 {
+		return nil
+	}
+	if f.seen[which] {
+		return f.bad(name, "this field is given twice; give it once")
+	}
+	f.seen[which] = true
+	switch {
+	case which == fieldFile:
+		return nil
+	case file:
+		return f.bad(name, "this field must not be a file")
+	case which == fieldSession:
+		return f.session(at)
+	}
+	text := f.body[at.Start:at.End]
+	if p := f.checkText(name, kind, text); p != nil {
+		return p
+	}
+	return f.set(which, string(text), at)
+}
+
+// noteContent records the file that a part brings and the features that it uses. which is -1
+// for a part that is not among fields; base is its name without an index.
+func (f *form) noteContent(which int, base string, file bool, at Region) {
 	if which == fieldFile && !f.seen[which] || file && f.e.FileAt.End == 0 {
 		f.e.FileAt = at
 	}
@@ -209,30 +230,23 @@ func (f *form) field(name, kind string, file bool, at Region) *Problem {
 	if file || which == fieldFile {
 		f.e.BringFile(mediumOf[f.rt.Op], f.body[at.Start:at.End], &OpenAIRates)
 	}
-	if which < 0 {
-		return nil
-	}
-	if f.seen[which] {
-		return f.bad(name, "this field is given twice; give it once")
-	}
-	f.seen[which] = true
-	if which == fieldFile {
-		return nil
-	}
-	if file {
-		return f.bad(name, "this field must not be a file")
-	}
-	if which == fieldSession {
-		return f.session(at)
-	}
-	text := f.body[at.Start:at.End]
+}
+
+// checkText refuses a value that is not short plain text. kind is its content type.
+func (f *form) checkText(name, kind string, text []byte) *Problem {
 	if kind = strings.ToLower(strings.ReplaceAll(kind, " ", "")); kind != "" && kind != "text/plain" && kind != "text/plain;charset=utf-8" {
 		return f.bad(name, "this field must be plain text in UTF-8")
 	}
 	if len(text) > 512 || !utf8.Valid(text) || bytes.IndexFunc(text, func(r rune) bool { return r < ' ' || r == 0x7f }) >= 0 {
 		return f.bad(name, "this field must be at most 512 bytes of UTF-8 without control characters")
 	}
-	switch v := string(text); which {
+	return nil
+}
+
+// set checks the value of a text field and puts it in the envelope.
+func (f *form) set(which int, v string, at Region) *Problem {
+	name := fields[which]
+	switch which {
 	case fieldModel:
 		switch {
 		case f.rt.Deployed: // the deployment counts, not this name

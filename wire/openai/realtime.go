@@ -89,7 +89,7 @@ func ReadClientEvent(data []byte, e *ClientEvent) error {
 // object reads an object. in is the name of the member that contains it, "" for the event
 // itself.
 func (r *clientEvent) object(in string) {
-	s, e := r.s, r.e
+	s := r.s
 	if !s.Object() {
 		return
 	}
@@ -103,88 +103,104 @@ func (r *clientEvent) object(in string) {
 			} else {
 				s.Fail(scan.CodeType, s.Offset(), `"type" must be a string`)
 			}
-		case "event_id":
-			if in == "" && kind == '"' {
-				e.ID, _, _ = s.Text()
-			} else {
-				s.Skip()
-			}
 		case "role":
 			if kind == '"' {
 				role, _, _ = s.Text()
 			} else {
 				s.Skip()
 			}
-		case "model":
-			r.model(in)
-		case "tools":
-			r.tools()
-		case "tool_choice":
-			r.choice()
-		case "output_modalities", "modalities":
-			r.modalities()
-		case "max_output_tokens", "max_response_output_tokens":
-			r.bound()
-		case "temperature":
-			if e.TempAt.End > 0 {
-				s.Fail(scan.CodeValue, s.Offset(), "the temperature is given twice")
-			}
-			e.ReadTemperature(s)
-		case "instructions":
-			if at := s.Skip(); at.End-at.Start > 2 && kind != 'n' {
-				e.Use(correction.SystemPrompt)
-				e.Instructed(at)
-			}
-		case "prompt":
-			switch {
-			case kind == 'n':
-				s.Skip()
-			case kind == '{' && (in == "session" || in == "response" || in == ""):
-				e.Stored = true
-				e.Use(wire.StoredPrompt)
-				s.Skip()
-			default:
-				r.value(name) // a hint for a transcription
-			}
-		case "reasoning":
-			if kind != 'n' {
-				e.Use(correction.ReasoningEffort)
-				e.Effort = true
-			}
-			s.Skip()
-		case "audio":
-			if kind == '"' { // for the input buffer, or of a part
-				e.Audio = true
-				e.Use(correction.AudioInput)
-				s.Skip()
-			} else {
-				r.value(name)
-			}
-		case "include":
-			s.Elements(func() {
-				if s.Word() == "item.input_audio_transcription.logprobs" {
-					e.Use(correction.Logprobs)
-				}
-			})
-		case "image_url":
-			var given wire.Given
-			given.Read(name, s)
-			e.Bring(wire.Picture, &given, &wire.OpenAIRates)
-		case "parallel_tool_calls":
-			if kind == 't' {
-				e.Use(correction.ParallelToolCalls)
-			}
-			s.Skip()
-		case "metadata", "parameters", "arguments", "headers", "variables", "logit_bias", "authorization":
-			s.Skip() // the caller's own data
-		case "session", "response", "item", "content", "input", "name", "server_label", "transcription", "input_audio_transcription":
-			r.value(name)
 		default:
-			s.Distinct(name, realtimeNames)
-			r.value(name)
+			r.member(in, name, kind)
 		}
 	}
 	r.typed(in, typ, role)
+}
+
+// member reads a member whose meaning does not depend on the type or the role of its object.
+// kind is the kind of its value.
+func (r *clientEvent) member(in string, name []byte, kind byte) {
+	s, e := r.s, r.e
+	switch string(name) {
+	case "event_id":
+		if in == "" && kind == '"' {
+			e.ID, _, _ = s.Text()
+		} else {
+			s.Skip()
+		}
+	case "model":
+		r.model(in)
+	case "tools":
+		r.tools()
+	case "tool_choice":
+		r.choice()
+	case "output_modalities", "modalities":
+		r.modalities()
+	case "max_output_tokens", "max_response_output_tokens":
+		r.bound()
+	case "temperature":
+		if e.TempAt.End > 0 {
+			s.Fail(scan.CodeValue, s.Offset(), "the temperature is given twice")
+		}
+		e.ReadTemperature(s)
+	case "instructions":
+		if at := s.Skip(); at.End-at.Start > 2 && kind != 'n' {
+			e.Use(correction.SystemPrompt)
+			e.Instructed(at)
+		}
+	case "prompt":
+		r.prompt(in, name, kind)
+	case "reasoning":
+		if kind != 'n' {
+			e.Use(correction.ReasoningEffort)
+			e.Effort = true
+		}
+		s.Skip()
+	case "audio":
+		if kind == '"' { // for the input buffer, or of a part
+			e.Audio = true
+			e.Use(correction.AudioInput)
+			s.Skip()
+		} else {
+			r.value(name)
+		}
+	case "include":
+		s.Elements(func() {
+			if s.Word() == "item.input_audio_transcription.logprobs" {
+				e.Use(correction.Logprobs)
+			}
+		})
+	case "image_url":
+		var given wire.Given
+		given.Read(name, s)
+		e.Bring(wire.Picture, &given, &wire.OpenAIRates)
+	case "parallel_tool_calls":
+		if kind == 't' {
+			e.Use(correction.ParallelToolCalls)
+		}
+		s.Skip()
+	case "metadata", "parameters", "arguments", "headers", "variables", "logit_bias", "authorization":
+		s.Skip() // the caller's own data
+	case "session", "response", "item", "content", "input", "name", "server_label", "transcription", "input_audio_transcription":
+		r.value(name)
+	default:
+		s.Distinct(name, realtimeNames)
+		r.value(name)
+	}
+}
+
+// prompt reads a member "prompt", which names a stored prompt or is a hint for a transcription.
+func (r *clientEvent) prompt(in string, name []byte, kind byte) {
+	s, e := r.s, r.e
+	switch {
+	case kind == 'n':
+		s.Skip()
+	case kind == '{' && (in == "session" || in == "response" || in == ""):
+		e.Stored = true
+		e.Use(wire.StoredPrompt)
+		s.Skip()
+	default:
+		r.value(name)
+	}
 }
 
 // typed records the features of an object with this type.

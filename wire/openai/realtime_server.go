@@ -28,19 +28,7 @@ func ReadServerEvent(data []byte, e *ServerEvent) bool {
 	if s.Kind() != '{' {
 		return false
 	}
-	sound := false
-	content := func() {
-		s.Elements(func() {
-			s.Members(func(name []byte) {
-				if string(name) == "audio" {
-					sound = s.Word() != "" || sound
-				} else {
-					s.Skip()
-				}
-			})
-		})
-	}
-	kind, role := "", ""
+	r := serverEvent{ServerEvent: e}
 	s.Members(func(name []byte) {
 		switch string(name) {
 		case "type":
@@ -52,46 +40,9 @@ func ReadServerEvent(data []byte, e *ServerEvent) bool {
 		case "usage":
 			e.usage(s)
 		case "item":
-			s.Members(func(name []byte) {
-				switch string(name) {
-				case "id":
-					e.Item = s.Word()
-				case "type":
-					kind = s.Word()
-				case "role":
-					role = s.Word()
-				case "content":
-					content()
-				default:
-					s.Skip()
-				}
-			})
+			r.item(s)
 		case "response":
-			s.Members(func(name []byte) {
-				switch string(name) {
-				case "id":
-					e.Response = s.Word()
-				case "usage":
-					e.usage(s)
-				case "output":
-					s.Elements(func() {
-						s.Members(func(name []byte) {
-							switch string(name) {
-							case "type":
-								if strings.HasSuffix(s.Word(), "_call") {
-									e.Calls++
-								}
-							case "content":
-								content()
-							default:
-								s.Skip()
-							}
-						})
-					})
-				default:
-					s.Skip()
-				}
-			})
+			r.response(s)
 		default:
 			s.Skip()
 		}
@@ -99,21 +50,97 @@ func ReadServerEvent(data []byte, e *ServerEvent) bool {
 	if s.End() != nil {
 		return false
 	}
-	switch e.Type {
+	r.classify()
+	return true
+}
+
+// serverEvent is the state for reading one event. The scanner is not a part of it, since that
+// would move the caller's ServerEvent to the heap.
+type serverEvent struct {
+	*ServerEvent
+	kind, role string // of the event's item
+	audio      bool   // the content of an item has audio
+}
+
+// item reads the item that the event is about.
+func (r *serverEvent) item(s *scan.Scanner) {
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "id":
+			r.Item = s.Word()
+		case "type":
+			r.kind = s.Word()
+		case "role":
+			r.role = s.Word()
+		case "content":
+			r.content(s)
+		default:
+			s.Skip()
+		}
+	})
+}
+
+// response reads the response that the event is about.
+func (r *serverEvent) response(s *scan.Scanner) {
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "id":
+			r.Response = s.Word()
+		case "usage":
+			r.usage(s)
+		case "output":
+			s.Elements(func() { r.output(s) })
+		default:
+			s.Skip()
+		}
+	})
+}
+
+// output reads one item of a response's output.
+func (r *serverEvent) output(s *scan.Scanner) {
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "type":
+			if strings.HasSuffix(s.Word(), "_call") {
+				r.Calls++
+			}
+		case "content":
+			r.content(s)
+		default:
+			s.Skip()
+		}
+	})
+}
+
+// content looks for audio in the parts of an item.
+func (r *serverEvent) content(s *scan.Scanner) {
+	s.Elements(func() {
+		s.Members(func(name []byte) {
+			if string(name) == "audio" {
+				r.audio = s.Word() != "" || r.audio
+			} else {
+				s.Skip()
+			}
+		})
+	})
+}
+
+// classify sets Sound and Input when the whole event has been read.
+func (r *serverEvent) classify() {
+	switch r.Type {
 	case "response.output_audio.delta", "response.audio.delta", "session.output_audio.delta":
-		e.Sound = true
+		r.Sound = true
 	case "session.created", "session.updated", "transcription_session.created", "transcription_session.updated":
-		e.Input = true
+		r.Input = true
 	case "conversation.item.created", "conversation.item.added", "conversation.item.done", "conversation.item.retrieved":
-		switch kind {
+		switch r.kind {
 		case "message":
-			e.Input = role == "user" || role == "system" || role == "developer"
+			r.Input = r.role == "user" || r.role == "system" || r.role == "developer"
 		case "function_call_output", "mcp_approval_response":
-			e.Input = true
+			r.Input = true
 		}
 	}
-	e.Sound = e.Sound || sound && !e.Input
-	return true
+	r.Sound = r.Sound || r.audio && !r.Input
 }
 
 func (e *ServerEvent) usage(s *scan.Scanner) {
