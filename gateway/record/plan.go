@@ -161,68 +161,113 @@ func whole(s *correction.Scope) {
 // the scope selects the calls that are restricted, and not exceptions; then a user also
 // matches in its normalized form.
 func (r *Recorder) mask(s *correction.Scope, lists correction.Lists, p *plan, reaches bool) (masked, left correction.Scope) {
-	m := *s
-	var within []string // users inside longer user ids that clients send; rows only have pseudonyms of the whole ids
-	if s.Users != nil {
-		m.Users = make([]string, 0, len(s.Users))
-		for _, u := range s.Users {
-			if reaches && correction.IsPseudonym(u) {
-				m.Users = append(m.Users, correction.FoldUser(u)[1:]) // as rows have it
-				continue
-			}
-			m.Users = append(m.Users, r.names.User(u))
-			if f := correction.FoldUser(u); reaches && f != u && f != "" {
-				m.Users = append(m.Users, r.names.User(f))
-			}
-			if in, _ := correction.EndUser(u); reaches && in != u {
-				within = append(within, r.names.User(in))
-			}
-		}
-	}
-	if s.IPs != nil {
-		m.IPs = make([]string, len(s.IPs))
-		for i, text := range s.IPs {
-			m.IPs[i] = text
-			if x, err := parsePrefix(text); err == nil { // else Compile says what is wrong with it
-				m.IPs[i] = r.names.Prefix(x).String()
-			}
-		}
-	}
-	if left = m; within != nil {
-		p.users, left.Users = true, slices.Concat(m.Users, within)
+	masked = *s
+	var wider []string
+	masked.Users, wider = r.maskUsers(s.Users, reaches)
+	masked.IPs = r.maskIPs(s.IPs)
+	left = masked
+	if wider != nil {
+		p.users, left.Users = true, wider
 		p.unknown = append(p.unknown, "requests of the same user in other sessions: name only the user to include them")
 	}
-	for _, name := range s.Lists {
+	if !p.noteLists(s.Lists, lists) {
+		left.Lists = nil
+	}
+	if s.When != "" && !p.noteExpression(s.When) {
+		left.When = ""
+	}
+	p.noteDimensions(s)
+	return masked, left
+}
+
+// maskUsers returns the pseudonyms of users; reaches is as for mask. wider also has those of
+// users inside longer user ids that clients send, and is nil if there are none; rows only have
+// pseudonyms of the whole ids.
+func (r *Recorder) maskUsers(users []string, reaches bool) (masked, wider []string) {
+	if users == nil {
+		return nil, nil
+	}
+	masked = make([]string, 0, len(users))
+	var within []string
+	for _, u := range users {
+		if reaches && correction.IsPseudonym(u) {
+			masked = append(masked, correction.FoldUser(u)[1:]) // as rows have it
+			continue
+		}
+		masked = append(masked, r.names.User(u))
+		if f := correction.FoldUser(u); reaches && f != u && f != "" {
+			masked = append(masked, r.names.User(f))
+		}
+		if in, _ := correction.EndUser(u); reaches && in != u {
+			within = append(within, r.names.User(in))
+		}
+	}
+	if within == nil {
+		return masked, nil
+	}
+	return masked, slices.Concat(masked, within)
+}
+
+// maskIPs returns the pseudonyms of addresses and prefixes.
+func (r *Recorder) maskIPs(ips []string) []string {
+	if ips == nil {
+		return nil
+	}
+	masked := make([]string, len(ips))
+	for i, text := range ips {
+		masked[i] = text
+		if x, err := parsePrefix(text); err == nil { // else Compile says what is wrong with it
+			masked[i] = r.names.Prefix(x).String()
+		}
+	}
+	return masked
+}
+
+// noteLists records what the named lists depend on, and reports whether they can decide all
+// recorded calls.
+func (p *plan) noteLists(names []string, lists correction.Lists) (decidable bool) {
+	decidable = true
+	for _, name := range names {
 		l := lists[name]
 		if l == nil {
-			p.absent, left.Lists = true, nil
+			p.absent, decidable = true, false
 			p.unknown = append(p.unknown, fmt.Sprintf("who is on the list %q: a gateway is still loading it; try again in a moment", name))
 			continue
 		}
 		switch l.Dimension() {
 		case "users":
-			p.byList, p.cutUsers, left.Lists = true, true, nil
+			p.byList, p.cutUsers, decidable = true, true, false
 		case "ips":
 			p.byList = true
 		}
 		p.dims = add(p.dims, l.Dimension(), "")
 	}
-	if s.When != "" {
-		says := mentions(s.When)
-		if says("user") || says("users") {
-			p.users, left.When = true, ""
-			p.unknown = append(p.unknown, "requests with a user: recorded calls have pseudonyms, but the expression needs names")
-		}
-		if says("ip") {
-			p.addr, left.When = true, ""
-			p.unknown = append(p.unknown, "requests with an address: recorded calls have pseudonyms, but the expression needs addresses")
-		}
-		for v, dim := range map[string]string{"user": "users", "users": "users", "ip": "ips", "country": "countries", "org": "orgs", "key": "keys", "tier": "tiers", "version": "versions"} {
-			if says(v) {
-				p.dims = add(p.dims, dim, "")
-			}
+	return decidable
+}
+
+// noteExpression records what an expression depends on, and reports whether it can decide all
+// recorded calls.
+func (p *plan) noteExpression(when string) (decidable bool) {
+	decidable = true
+	says := mentions(when)
+	if says("user") || says("users") {
+		p.users, decidable = true, false
+		p.unknown = append(p.unknown, "requests with a user: recorded calls have pseudonyms, but the expression needs names")
+	}
+	if says("ip") {
+		p.addr, decidable = true, false
+		p.unknown = append(p.unknown, "requests with an address: recorded calls have pseudonyms, but the expression needs addresses")
+	}
+	for v, dim := range map[string]string{"user": "users", "users": "users", "ip": "ips", "country": "countries", "org": "orgs", "key": "keys", "tier": "tiers", "version": "versions"} {
+		if says(v) {
+			p.dims = add(p.dims, dim, "")
 		}
 	}
+	return decidable
+}
+
+// noteDimensions records the dimensions in which a scope names values.
+func (p *plan) noteDimensions(s *correction.Scope) {
 	for name, l := range map[string][]string{"versions": s.Versions, "orgs": s.Orgs, "users": s.Users, "keys": s.Keys, "tiers": s.Tiers, "ips": s.IPs, "countries": s.Countries, "use_cases": s.UseCases} {
 		if len(l) > 0 {
 			p.dims = add(p.dims, name, "")
@@ -232,7 +277,6 @@ func (r *Recorder) mask(s *correction.Scope, lists correction.Lists, p *plan, re
 		name, _, _ := strings.Cut(a, "=")
 		p.dims = add(p.dims, "attributes", name)
 	}
-	return m, left
 }
 
 // parsePrefix parses an address or a prefix in the same way as package correction.
