@@ -103,43 +103,61 @@ type level struct {
 	keys int
 }
 
+// levels are the open lists and maps, the innermost last.
+type levels []level
+
+// follow opens and closes levels as a token does.
+func (l *levels) follow(t *token.Token) {
+	flow := len(*l) > 0 && l.top().col == 0
+	switch t.Type {
+	case token.SequenceStartType, token.MappingStartType:
+		*l = append(*l, level{})
+	case token.SequenceEndType, token.MappingEndType:
+		if flow {
+			l.pop()
+		}
+	case token.SequenceEntryType, token.MappingKeyType:
+		if !flow {
+			l.block(t.Position.Column)
+		}
+	case token.MappingValueType:
+		if !flow && t.Prev != nil {
+			l.block(t.Prev.Position.Column)
+		}
+	}
+}
+
+// block closes the blocks that are indented further than col, and opens one at col if there is
+// none.
+func (l *levels) block(col int) {
+	for len(*l) > 0 && l.top().col > col {
+		l.pop()
+	}
+	if len(*l) == 0 || l.top().col < col {
+		*l = append(*l, level{col: col})
+	}
+}
+
+func (l *levels) top() *level { return &(*l)[len(*l)-1] }
+
+func (l *levels) pop() { *l = (*l)[:len(*l)-1] }
+
 // bounds refuses what the parser would take too long over, or too deep.
 func (d *decoder) bounds(tokens token.Tokens) *Fault {
-	var open []level
+	var open levels
 	anchors, aliases := 0, 0
 	for i, t := range tokens {
 		fault := func(format string, args ...any) *Fault {
 			return &Fault{Position: d.at(t), Detail: fmt.Sprintf(format, args...)}
 		}
-		flow := len(open) > 0 && open[len(open)-1].col == 0
-		block := func(col int) {
-			for len(open) > 0 && open[len(open)-1].col > col {
-				open = open[:len(open)-1]
-			}
-			if len(open) == 0 || open[len(open)-1].col < col {
-				open = append(open, level{col: col})
-			}
-		}
+		open.follow(t)
 		switch t.Type {
-		case token.SequenceStartType, token.MappingStartType:
-			open = append(open, level{})
-		case token.SequenceEndType, token.MappingEndType:
-			if flow {
-				open = open[:len(open)-1]
-			}
-		case token.SequenceEntryType, token.MappingKeyType:
-			if !flow {
-				block(t.Position.Column)
-			}
 		case token.MappingValueType:
-			if !flow && t.Prev != nil {
-				block(t.Prev.Position.Column)
+			if len(open) == 0 {
+				break
 			}
-			if len(open) > 0 {
-				top := &open[len(open)-1]
-				if top.keys++; top.keys > maxKeys {
-					return fault("a map with more than %d names", maxKeys)
-				}
+			if open.top().keys++; open.top().keys > maxKeys {
+				return fault("a map with more than %d names", maxKeys)
 			}
 		case token.AnchorType:
 			if anchors++; anchors > maxAnchors {
