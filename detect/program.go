@@ -246,21 +246,7 @@ func (b *programBuilder) done() *program {
 	p.skipper.clear()
 	same := map[string][]uint32{} // equal lists are stored once
 	for before := edge; before < kinds; before++ {
-		var lists [unicode.MaxASCII + 2][]uint32
-		for after := newline; after < kinds; after++ {
-			for _, pc := range b.reach(holds(before, after)) {
-				c := &p.classes[p.insts[pc].arg]
-				for r := rune(0); r <= unicode.MaxASCII; r++ {
-					if kindOf(r) == after && c.has(r) {
-						lists[r] = append(lists[r], pc)
-					}
-				}
-				if after == other && len(c.wide) > 0 {
-					lists[unicode.MaxASCII+1] = append(lists[unicode.MaxASCII+1], pc)
-				}
-			}
-		}
-		for r, list := range lists {
+		for r, list := range b.seedsAfter(before) {
 			if len(list) == 0 {
 				continue
 			}
@@ -272,19 +258,46 @@ func (b *programBuilder) done() *program {
 		}
 	}
 	for c := range p.starts {
-		r := rune(c)
-		if r > unicode.MaxASCII && p.fold != nil {
-			p.starts[c] = true // it may be the first byte of a form of any character
-			continue
-		}
-		if r <= unicode.MaxASCII && p.fold != nil {
-			r = p.fold.rune(r)
-		}
-		for before := range kinds {
-			p.starts[c] = p.starts[c] || len(p.seed(before, r)) > 0
-		}
+		p.starts[c] = p.mayStart(byte(c))
 	}
 	return p
+}
+
+// seedsAfter returns the seeds of occurrences that follow a character of this kind, by their
+// first character. The last list is for all characters beyond ASCII.
+func (b *programBuilder) seedsAfter(before kind) (lists [unicode.MaxASCII + 2][]uint32) {
+	p := b.p
+	for after := newline; after < kinds; after++ {
+		for _, pc := range b.reach(holds(before, after)) {
+			c := &p.classes[p.insts[pc].arg]
+			for r := rune(0); r <= unicode.MaxASCII; r++ {
+				if kindOf(r) == after && c.has(r) {
+					lists[r] = append(lists[r], pc)
+				}
+			}
+			if after == other && len(c.wide) > 0 {
+				lists[unicode.MaxASCII+1] = append(lists[unicode.MaxASCII+1], pc)
+			}
+		}
+	}
+	return lists
+}
+
+// mayStart reports whether an occurrence may begin at this byte, after any kind of character.
+func (p *program) mayStart(c byte) bool {
+	r := rune(c)
+	if p.fold != nil {
+		if r > unicode.MaxASCII {
+			return true // it may be the first byte of a form of any character
+		}
+		r = p.fold.rune(r)
+	}
+	for before := range kinds {
+		if len(p.seed(before, r)) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // reach returns the instructions that read the first character of an occurrence if these
