@@ -1,6 +1,7 @@
 package access
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/url"
@@ -161,63 +162,82 @@ own token stays valid.`,
 				return err
 			}
 			if remove != "" {
-				if err := cl.Do(cmd.Context(), http.MethodDelete, "/operators/"+url.PathEscape(remove)+"/password?reason="+url.QueryEscape(reason), nil, nil, nil); err != nil {
-					return err
-				}
-				if c.Output == "json" {
-					return c.JSON(map[string]string{"id": remove, "state": "no_password"})
-				}
-				c.Printf("%s has no password now; its sessions ended\n", remove)
-				return nil
+				return c.removePassword(cmd.Context(), cl, remove, reason)
 			}
-			var me api.Operator
-			if err := cl.Do(cmd.Context(), http.MethodGet, "/whoami", nil, nil, &me); err != nil {
-				return err
-			}
-			ask := []string{"new password: "}
-			if len(me.Factors) > 0 && me.SteppedUpTill.IsZero() {
-				ask = append(ask, "current password: ")
-			}
-			secrets, err := c.Secrets(ask...)
-			if err != nil {
-				return err
-			}
-			if c.Interactive {
-				again, err := c.Secrets("new password again: ")
-				if err != nil {
-					return err
-				}
-				if again[0] != secrets[0] {
-					return term.Usagef("", "the passwords differ; nothing was changed")
-				}
-			}
-			if len(secrets) == 1 && len(me.Factors) > 0 && !c.Interactive { // if a second line were ignored, swapped lines would set the old password
-				if second := term.FurtherSecret(c.Command); second != "" && second != secrets[0] {
-					secrets = append(secrets, second)
-				}
-			}
-			body := map[string]string{"password": secrets[0]}
-			if len(secrets) > 1 {
-				body["current"] = secrets[1]
-			}
-			var set struct {
-				ID    string    `json:"id"`
-				SetAt time.Time `json:"set_at"`
-			}
-			if err := cl.Do(cmd.Context(), http.MethodPut, "/password", nil, body, &set); err != nil {
-				if p := (*term.Problem)(nil); errors.As(err, &p) && p.Code == "login_failed" && !c.Interactive {
-					p.Hint = "nothing was changed; write the new password on the first line of stdin, and the current one on the second"
-				}
-				return err
-			}
-			if c.Output == "json" {
-				return c.JSON(set)
-			}
-			c.Printf("the password of %s (%s) is set\nnext: %s\n", me.Name, set.ID, term.QuoteAll([]string{"login", me.Name}))
-			return nil
+			return c.setPassword(cmd.Context(), cl)
 		},
 	}
 	cmd.Flags().StringVar(&remove, "remove", "", "remove the password of operator `ID`")
 	term.AddReason(cmd, &reason)
 	return cmd
+}
+
+func (c *command) removePassword(ctx context.Context, cl *term.Client, id, reason string) error {
+	if err := cl.Do(ctx, http.MethodDelete, "/operators/"+url.PathEscape(id)+"/password?reason="+url.QueryEscape(reason), nil, nil, nil); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]string{"id": id, "state": "no_password"})
+	}
+	c.Printf("%s has no password now; its sessions ended\n", id)
+	return nil
+}
+
+// setPassword sets the password of the operator who runs the command.
+func (c *command) setPassword(ctx context.Context, cl *term.Client) error {
+	var me api.Operator
+	if err := cl.Do(ctx, http.MethodGet, "/whoami", nil, nil, &me); err != nil {
+		return err
+	}
+	secrets, err := c.readPasswords(&me)
+	if err != nil {
+		return err
+	}
+	body := map[string]string{"password": secrets[0]}
+	if len(secrets) > 1 {
+		body["current"] = secrets[1]
+	}
+	var set struct {
+		ID    string    `json:"id"`
+		SetAt time.Time `json:"set_at"`
+	}
+	if err := cl.Do(ctx, http.MethodPut, "/password", nil, body, &set); err != nil {
+		if p := (*term.Problem)(nil); errors.As(err, &p) && p.Code == "login_failed" && !c.Interactive {
+			p.Hint = "nothing was changed; write the new password on the first line of stdin, and the current one on the second"
+		}
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(set)
+	}
+	c.Printf("the password of %s (%s) is set\nnext: %s\n", me.Name, set.ID, term.QuoteAll([]string{"login", me.Name}))
+	return nil
+}
+
+// readPasswords returns the new password, followed by the current one if that is needed or given.
+func (c *command) readPasswords(me *api.Operator) ([]string, error) {
+	ask := []string{"new password: "}
+	if len(me.Factors) > 0 && me.SteppedUpTill.IsZero() {
+		ask = append(ask, "current password: ")
+	}
+	secrets, err := c.Secrets(ask...)
+	if err != nil {
+		return nil, err
+	}
+	if c.Interactive {
+		again, err := c.Secrets("new password again: ")
+		if err != nil {
+			return nil, err
+		}
+		if again[0] != secrets[0] {
+			return nil, term.Usagef("", "the passwords differ; nothing was changed")
+		}
+		return secrets, nil
+	}
+	if len(secrets) == 1 && len(me.Factors) > 0 { // if a second line were ignored, swapped lines would set the old password
+		if second := term.FurtherSecret(c.Command); second != "" && second != secrets[0] {
+			secrets = append(secrets, second)
+		}
+	}
+	return secrets, nil
 }

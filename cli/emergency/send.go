@@ -103,9 +103,55 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 			done <- i
 		}()
 	}
-	failed, untrusted, adopted := 0, 0, 0
 	for range to {
-		r := results[<-done]
+		if i := <-done; c.Output != "json" {
+			c.printSendResult(&results[i])
+		}
+	}
+	if c.Output == "json" {
+		if err := c.JSON(results); err != nil {
+			return err
+		}
+	} else if i := slices.IndexFunc(results, func(r sendResult) bool { return len(r.Corrections) > 0 }); i >= 0 {
+		c.Printf("to undo it, once it is in the ledger: andon lift %s\n", strings.Join(results[i].Corrections, " "))
+	}
+	if err := c.reportNotAccepted(results); err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(results, func(r sendResult) bool { return len(r.Unknown) == 0 }) {
+		return term.Exits(term.ExitFailed, "no gateway serves a model of that name: nothing was stopped")
+	}
+	return nil
+}
+
+func (c *command) printSendResult(r *sendResult) {
+	switch {
+	case r.Error != "" && r.status == 0:
+		c.Printf("%s  NOT REACHED  %s\n", r.Gateway, r.Error)
+	case r.Error != "":
+		c.Printf("%s  refused  %s\n", r.Gateway, r.Error)
+	default:
+		c.Printf("%s  enforcing  %s  cut %d  after %s\n", r.Gateway, r.ID, r.Cut, term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
+		if len(r.Unknown) > 0 {
+			c.Printf("  NO EFFECT for the name %s: this gateway has no model, version or alias of that name\n", strings.Join(r.Unknown, ", "))
+		}
+		for _, i := range r.Instead {
+			c.Printf("  callers of %s get %s instead; an order signed with --fallback none refuses them\n", i.Model, i.By)
+		}
+		for _, w := range r.Warnings {
+			c.Printf("  warning: %s\n", w)
+		}
+		if !r.Kept {
+			c.Printf("  NOT saved on its disk: it is lost at a restart; send it again\n")
+		}
+	}
+}
+
+// reportNotAccepted says what to do about gateways that did not accept the order, and returns the
+// command's error; nil if all accepted it.
+func (c *command) reportNotAccepted(results []sendResult) error {
+	failed, untrusted, adopted := 0, 0, 0
+	for _, r := range results {
 		if r.Error != "" {
 			failed++
 		}
@@ -115,59 +161,25 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 		if r.Code == "adopted" {
 			adopted++
 		}
-		if c.Output == "json" {
-			continue
-		}
-		switch {
-		case r.Error != "" && r.status == 0:
-			c.Printf("%s  NOT REACHED  %s\n", r.Gateway, r.Error)
-		case r.Error != "":
-			c.Printf("%s  refused  %s\n", r.Gateway, r.Error)
-		default:
-			c.Printf("%s  enforcing  %s  cut %d  after %s\n", r.Gateway, r.ID, r.Cut, term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
-			if len(r.Unknown) > 0 {
-				c.Printf("  NO EFFECT for the name %s: this gateway has no model, version or alias of that name\n", strings.Join(r.Unknown, ", "))
-			}
-			for _, i := range r.Instead {
-				c.Printf("  callers of %s get %s instead; an order signed with --fallback none refuses them\n", i.Model, i.By)
-			}
-			for _, w := range r.Warnings {
-				c.Printf("  warning: %s\n", w)
-			}
-			if !r.Kept {
-				c.Printf("  NOT saved on its disk: it is lost at a restart; send it again\n")
-			}
-		}
 	}
-	if c.Output == "json" {
-		if err := c.JSON(results); err != nil {
-			return err
+	if failed == 0 {
+		return nil
+	}
+	if c.Output != "json" {
+		next := "send it again, or copy it there as DATA/gateway/NAME/drop/stop.json"
+		switch failed {
+		case adopted:
+			next = "the order is already in the ledger and is managed there: andon status. To apply it again after a lift, sign a new order"
+		case untrusted:
+			next = "sign it with a key that is in their gateway.emergency_trust"
 		}
+		c.Printf("%d of %d gateways did NOT accept the order; %s\n", failed, len(results), next)
 	}
-	if i := slices.IndexFunc(results, func(r sendResult) bool { return len(r.Corrections) > 0 }); i >= 0 && c.Output != "json" {
-		c.Printf("to undo it, once it is in the ledger: andon lift %s\n", strings.Join(results[i].Corrections, " "))
+	code := term.ExitFailed
+	if untrusted == failed {
+		code = term.ExitRefused // they do not trust the key
 	}
-	if failed > 0 {
-		if c.Output != "json" {
-			next := "send it again, or copy it there as DATA/gateway/NAME/drop/stop.json"
-			switch failed {
-			case adopted:
-				next = "the order is already in the ledger and is managed there: andon status. To apply it again after a lift, sign a new order"
-			case untrusted:
-				next = "sign it with a key that is in their gateway.emergency_trust"
-			}
-			c.Printf("%d of %d gateways did NOT accept the order; %s\n", failed, len(to), next)
-		}
-		code := term.ExitFailed
-		if untrusted == failed {
-			code = term.ExitRefused // they do not trust the key
-		}
-		return term.Exits(code, fmt.Sprintf("%d of %d gateways did not accept the order", failed, len(to)))
-	}
-	if !slices.ContainsFunc(results, func(r sendResult) bool { return len(r.Unknown) == 0 }) {
-		return term.Exits(term.ExitFailed, "no gateway serves a model of that name: nothing was stopped")
-	}
-	return nil
+	return term.Exits(code, fmt.Sprintf("%d of %d gateways did not accept the order", failed, len(results)))
 }
 
 func post(ctx context.Context, h *http.Client, data []byte, addr string) sendResult {
