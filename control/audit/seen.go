@@ -214,67 +214,84 @@ func (c *Service) keepWitnesses() {
 // KeepSeen stores what witnesses have reported. It writes a witness's key to the ledger
 // before its signatures, so that everything stored can be verified with the ledger alone.
 func (c *Service) KeepSeen(ctx context.Context) {
-	c.Seen.Mu.Lock()
-	pending := c.Seen.pending
-	c.Seen.pending = nil
-	said := make(map[string]witnessReport, len(c.Seen.seen))
-	for name, s := range c.Seen.seen {
-		said[name] = *s
-	}
-	forks := maps.Clone(c.Seen.forks)
-	outside := map[string]string{}
-	for name, w := range c.Seen.outside {
-		if !w.at.IsZero() { // it has cosigned
-			outside[name] = w.said.Key
+	r, pending := c.Seen.takeReports()
+	if err := c.recordReports(ctx, r); err != nil {
+		if c.Complaints.First("witness " + err.Error()) {
+			c.Log.Warn("witness reports were not recorded; will try again", "error", err)
 		}
-	}
-	c.Seen.Mu.Unlock()
-	news := func(s *state.State) []core.Draft {
-		var out []core.Draft
-		for _, name := range slices.Sorted(maps.Keys(said)) {
-			w := said[name]
-			// A key is only recorded once one of its signatures was verified.
-			if !w.at.IsZero() && s.Witness.Keys[name] != w.said.Key {
-				if s.Witness.Keys[name] != "" {
-					c.Sound("a gateway cosigns with another key than before: its stored data was lost, or another process uses its name", "gateway", name)
-				}
-				out = append(out, core.Draft{Kind: entry.TypeWitnessKnown, Body: entry.KnownBody{Gateway: name, Key: w.said.Key}})
-			}
-			if text := w.alarm(); text != "" && s.Witness.Alarms[name] != text {
-				out = append(out, core.Draft{Kind: entry.TypeWitnessAlarmed, Body: entry.AlarmedBody{Gateway: name, Detail: text, Shown: w.said.Shown}})
-			}
-		}
-		for _, name := range slices.Sorted(maps.Keys(outside)) {
-			if s.Witness.Outside[name] != outside[name] {
-				out = append(out, core.Draft{Kind: entry.TypeWitnessKnown, Body: entry.KnownBody{Outside: name, Key: outside[name]}})
-			}
-		}
-		return append(out, forkDrafts(s, forks)...)
-	}
-	c.RLock()
-	nothing := len(forkDrafts(c.State, forks)) == 0
-	for name, w := range said {
-		text := w.alarm()
-		nothing = nothing && (w.at.IsZero() || c.State.Witness.Keys[name] == w.said.Key) && (text == "" || c.State.Witness.Alarms[name] == text)
-	}
-	for name, key := range outside {
-		nothing = nothing && c.State.Witness.Outside[name] == key
-	}
-	c.RUnlock()
-	if !nothing {
-		_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return news(s), nil })
-		if err != nil {
-			if c.Complaints.First("witness " + err.Error()) {
-				c.Log.Warn("witness reports were not recorded; will try again", "error", err)
-			}
-			return // witnesses continue to cosign, so nothing is missed
-		}
+		return // witnesses continue to cosign, so nothing is missed
 	}
 	for _, size := range slices.Sorted(maps.Keys(pending)) {
 		if err := c.Cfg.Log.Cosigned(ctx, []byte(pending[size])); err != nil && c.Complaints.First(err.Error()) {
 			c.Log.Warn("a cosigned checkpoint could not be stored", "size", size, "error", err)
 		}
 	}
+}
+
+// reports is a copy of what witnesses report.
+type reports struct {
+	gateways map[string]witnessReport
+	outside  map[string]string // keys of the external witnesses that have cosigned
+	forks    map[string][]entry.ForkedBody
+}
+
+// takeReports returns a copy of the reports, and hands over the notes that wait to be stored.
+func (w *witnesses) takeReports() (r reports, pending map[uint64]string) {
+	w.Mu.Lock()
+	defer w.Mu.Unlock()
+	pending, w.pending = w.pending, nil
+	r = reports{gateways: make(map[string]witnessReport, len(w.seen)), outside: map[string]string{}, forks: maps.Clone(w.forks)}
+	for name, s := range w.seen {
+		r.gateways[name] = *s
+	}
+	for name, s := range w.outside {
+		if !s.at.IsZero() {
+			r.outside[name] = s.said.Key
+		}
+	}
+	return r, pending
+}
+
+// recordReports writes to the ledger what is new in the reports. It runs no command if nothing is.
+func (c *Service) recordReports(ctx context.Context, r reports) error {
+	c.RLock()
+	news, _ := r.drafts(c.State)
+	c.RUnlock()
+	if len(news) == 0 {
+		return nil
+	}
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		drafts, rekeyed := r.drafts(s)
+		for _, name := range rekeyed {
+			c.Sound("a gateway cosigns with another key than before: its stored data was lost, or another process uses its name", "gateway", name)
+		}
+		return drafts, nil
+	})
+	return err
+}
+
+// drafts returns entries for the keys, alarms and forks that the state lacks, and the gateways whose
+// key replaces an earlier one.
+func (r reports) drafts(s *state.State) (out []core.Draft, rekeyed []string) {
+	for _, name := range slices.Sorted(maps.Keys(r.gateways)) {
+		w := r.gateways[name]
+		// A key is only recorded once one of its signatures was verified.
+		if !w.at.IsZero() && s.Witness.Keys[name] != w.said.Key {
+			if s.Witness.Keys[name] != "" {
+				rekeyed = append(rekeyed, name)
+			}
+			out = append(out, core.Draft{Kind: entry.TypeWitnessKnown, Body: entry.KnownBody{Gateway: name, Key: w.said.Key}})
+		}
+		if text := w.alarm(); text != "" && s.Witness.Alarms[name] != text {
+			out = append(out, core.Draft{Kind: entry.TypeWitnessAlarmed, Body: entry.AlarmedBody{Gateway: name, Detail: text, Shown: w.said.Shown}})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.outside)) {
+		if key := r.outside[name]; s.Witness.Outside[name] != key {
+			out = append(out, core.Draft{Kind: entry.TypeWitnessKnown, Body: entry.KnownBody{Outside: name, Key: key}})
+		}
+	}
+	return append(out, forkDrafts(s, r.forks)...), rekeyed
 }
 
 // attested is the checkpoint that was last shown to others. Its size never decreases, since

@@ -30,41 +30,8 @@ type sought struct {
 // words in their header or in a single entry.
 func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []string, p core.Page, fits func(*incident.Incident) bool) (api.IncidentList, error) {
 	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}, Searched: new(int), Found: []api.IncidentFound{}}
-	var todo []sought
-	work := 0
 	c.RLock()
-	s := c.State
-	r, all := fleet.ReaderOf(s, op), s.Book().Incidents()
-	for i := p.Below - 1; i >= 0; i-- {
-		in := all[i]
-		if !fits(in) || !s.Book().Sees(r, in) {
-			continue
-		}
-		if work >= searchWork {
-			list.After = todo[len(todo)-1].in.ID
-			break
-		}
-		x := sought{in: in}
-		if !in.Matches(words) {
-			one := 0
-			for j := len(in.Entries) - 1; j >= 0; j-- {
-				if seq := in.Entries[j]; s.Book().Tells(r, in, seq) {
-					if one >= searchOfOne {
-						list.Cut = append(list.Cut, in.ID)
-						break
-					}
-					if one++; len(x.want) == 0 || x.want[len(x.want)-1].seq != seq+1 {
-						one += searchApart
-					}
-					x.want = append(x.want, seek{seq: seq, incident: in.ID, marking: in.MarkingOf(seq)})
-				}
-			}
-			slices.Reverse(x.want)
-			*list.Searched += len(x.want)
-			work += one
-		}
-		todo = append(todo, x)
-	}
+	todo := planSearch(c.State.Book(), fleet.ReaderOf(c.State, op), words, p.Below, fits, &list)
 	c.RUnlock()
 	var hits []*incident.Incident
 	for i, x := range todo {
@@ -100,6 +67,55 @@ func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []s
 		list.Incidents = append(list.Incidents, c.shownRow(op, in))
 	}
 	return list, nil
+}
+
+// planSearch returns the incidents before the position below that one page searches, newest first.
+// It notes in list how many entries that is, and where the bounds end the search.
+func planSearch(book *incident.Book, r incident.Reader, words []string, below int, fits func(*incident.Incident) bool, list *api.IncidentList) (todo []sought) {
+	all, work := book.Incidents(), 0
+	for i := below - 1; i >= 0; i-- {
+		in := all[i]
+		if !fits(in) || !book.Sees(r, in) {
+			continue
+		}
+		if work >= searchWork {
+			list.After = todo[len(todo)-1].in.ID
+			break
+		}
+		if in.Matches(words) {
+			todo = append(todo, sought{in: in})
+			continue
+		}
+		want, cost, cut := entriesToSearch(book, r, in)
+		if cut {
+			list.Cut = append(list.Cut, in.ID)
+		}
+		*list.Searched += len(want)
+		work += cost
+		todo = append(todo, sought{in, want})
+	}
+	return todo
+}
+
+// entriesToSearch returns the latest entries of an incident that a reader may see, oldest first, and
+// the cost of reading them. cut is true if searchOfOne leaves older ones out.
+func entriesToSearch(book *incident.Book, r incident.Reader, in *incident.Incident) (want []seek, cost int, cut bool) {
+	for _, seq := range slices.Backward(in.Entries) {
+		if !book.Tells(r, in, seq) {
+			continue
+		}
+		if cost >= searchOfOne {
+			cut = true
+			break
+		}
+		cost++
+		if len(want) == 0 || want[len(want)-1].seq != seq+1 {
+			cost += searchApart
+		}
+		want = append(want, seek{seq: seq, incident: in.ID, marking: in.MarkingOf(seq)})
+	}
+	slices.Reverse(want)
+	return want, cost, cut
 }
 
 // standIn reports whether a text contains all words, which are in lower case.

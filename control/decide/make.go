@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -150,15 +151,11 @@ func (c *Service) postDecide(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	switch {
-	case ask.ReviewIn < 0:
-		return api.BadField("review_in", "is not a time span above zero")
-	case ask.ReviewIn > 0 && !ask.ReviewBy.IsZero():
-		return api.BadField("review_in", "is another way to write review_by; give one of the two")
-	case ask.ReviewIn > 0:
-		ask.ReviewBy = c.preview.SpanStart().Add(time.Duration(ask.ReviewIn))
+	if err := c.resolveReviewIn(&ask); err != nil {
+		return err
 	}
-	if id := cl.R.PathValue("id"); strings.HasPrefix(id, "r-") {
+	id := cl.R.PathValue("id")
+	if strings.HasPrefix(id, "r-") {
 		return c.decideRunChoice(cl, id, &ask)
 	}
 	glass, err := cl.BreakGlass()
@@ -169,31 +166,12 @@ func (c *Service) postDecide(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	id := cl.R.PathValue("id")
-	c.RLock()
-	d, err := seenDecision(c.State, cl.Op, id)
-	var o incident.Option
-	var opened incident.DecisionOpened
-	if err == nil {
-		opened = d.DecisionOpened
-		if p := d.Option(ask.Option); p != nil {
-			o = *p
-		} else {
-			err = api.BadField("option", fmt.Sprintf("%d is not an option of %s; give 1 to %d", ask.Option, id, len(d.Options)))
-		}
-	}
-	c.RUnlock()
+	opened, o, err := c.chosenOption(cl.Op, id, ask.Option)
 	if err != nil {
 		return err
 	}
 	w := choice{Roles: cl.Op.Roles.Names(), Made: incident.DecisionMadeBody{About: opened.About, Option: ask.Option, By: cl.Op.ID, Rationale: ask.Rationale, NotNarrower: ask.NotNarrower, NotBroader: ask.NotBroader,
-		Known: ask.Known, Missing: ask.Missing, Criteria: ask.Criteria, ReviewBy: core.UTC(ask.ReviewBy), Glass: glass}}
-	if w.Made.Known == "" {
-		w.Made.Known = opened.Known
-	}
-	if w.Made.Missing == "" {
-		w.Made.Missing = opened.Missing
-	}
+		Known: cmp.Or(ask.Known, opened.Known), Missing: cmp.Or(ask.Missing, opened.Missing), Criteria: ask.Criteria, ReviewBy: core.UTC(ask.ReviewBy), Glass: glass}}
 	if len(ask.Criteria) > 0 && !o.Tightens() {
 		return api.BadField("criteria", fmt.Sprintf("only allowed for options that apply a correction; option %d of %s is %q", ask.Option, id, o.Title))
 	}
@@ -212,29 +190,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 			return underField(err, fmt.Sprintf("options[%d].restore.", ask.Option-1))
 		}
 	}
-	err = c.Act(ctx, cl.Op, func(s *state.State) (core.Wanted, error) {
-		d, err := seenDecision(s, cl.Op, id)
-		if err != nil {
-			return core.Wanted{}, err
-		}
-		w := w
-		if then != nil {
-			back, _ := correct.DiffTo(s, then, c.EarliestNow())
-			if len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
-				return core.Wanted{}, api.NewProblem("nothing_to_restore", "no correction has changed since then")
-			}
-			if back.Reason = id; !restricted(s, d) {
-				back.Reason = correct.Curtailed(id+": "+ask.Rationale, "")
-			}
-			w.Back = &back
-		}
-		says, reason := "decide "+id+": "+o.Title, ask.Rationale
-		if restricted(s, d) { // more operators can see approvals than this decision
-			says, reason = "decide "+id, "see "+id
-		}
-		return core.Wanted{Questions: choiceQuestions(s, &d.DecisionOpened, &o, w.Back), Do: casework.DoesDecide, Subject: id, Says: says, What: w, Reason: reason,
-			Glass: glass, Tightens: o.Tightens() && !o.Loosens()}, nil
-	})
+	err = c.Act(ctx, cl.Op, func(s *state.State) (core.Wanted, error) { return c.wantedChoice(s, cl.Op, id, &o, w, then) })
 	if err != nil {
 		return err
 	}
@@ -245,6 +201,60 @@ func (c *Service) postDecide(cl *core.Call) error {
 		c.correct.MeasureShare(applied)
 	}
 	return c.showDecision(cl, http.StatusOK, id)
+}
+
+// resolveReviewIn sets review_by from review_in, if that is given.
+func (c *Service) resolveReviewIn(ask *api.DecisionChoice) error {
+	switch {
+	case ask.ReviewIn < 0:
+		return api.BadField("review_in", "is not a time span above zero")
+	case ask.ReviewIn > 0 && !ask.ReviewBy.IsZero():
+		return api.BadField("review_in", "is another way to write review_by; give one of the two")
+	case ask.ReviewIn > 0:
+		ask.ReviewBy = c.preview.SpanStart().Add(time.Duration(ask.ReviewIn))
+	}
+	return nil
+}
+
+// chosenOption returns copies of a decision as it was opened and of its option n. The caller must
+// not hold mu.
+func (c *Service) chosenOption(op *state.Operator, id string, n int) (incident.DecisionOpened, incident.Option, error) {
+	c.RLock()
+	defer c.RUnlock()
+	d, err := seenDecision(c.State, op, id)
+	if err != nil {
+		return incident.DecisionOpened{}, incident.Option{}, err
+	}
+	o := d.Option(n)
+	if o == nil {
+		return incident.DecisionOpened{}, incident.Option{}, api.BadField("option", fmt.Sprintf("%d is not an option of %s; give 1 to %d", n, id, len(d.Options)))
+	}
+	return d.DecisionOpened, *o, nil
+}
+
+// wantedChoice returns the act that carries out the choice of option o. then is the state that the
+// option restores, or nil.
+func (c *Service) wantedChoice(s *state.State, op *state.Operator, id string, o *incident.Option, w choice, then *past.State) (core.Wanted, error) {
+	d, err := seenDecision(s, op, id)
+	if err != nil {
+		return core.Wanted{}, err
+	}
+	if then != nil {
+		back, _ := correct.DiffTo(s, then, c.EarliestNow())
+		if len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
+			return core.Wanted{}, api.NewProblem("nothing_to_restore", "no correction has changed since then")
+		}
+		if back.Reason = id; !restricted(s, d) {
+			back.Reason = correct.Curtailed(id+": "+w.Made.Rationale, "")
+		}
+		w.Back = &back
+	}
+	says, reason := "decide "+id+": "+o.Title, w.Made.Rationale
+	if restricted(s, d) { // more operators can see approvals than this decision
+		says, reason = "decide "+id, "see "+id
+	}
+	return core.Wanted{Questions: choiceQuestions(s, &d.DecisionOpened, o, w.Back), Do: casework.DoesDecide, Subject: id, Says: says, What: w, Reason: reason,
+		Glass: w.Made.Glass, Tightens: o.Tightens() && !o.Loosens()}, nil
 }
 
 // TakeDefaults carries out the defaults of decisions that were not made in time. If the

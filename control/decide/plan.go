@@ -55,29 +55,10 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 			return nil, nil, err
 		}
 		add := func(step string, rs []runs.Prepared) {
-			o := incident.Option{Title: cmp.Or(step, "temporary containment") + ", playbook " + b.Name, Why: "from the plan: the temporary containment of playbook " + b.Name,
-				Playbook: &incident.FromPlaybook{Name: b.Name, Step: step, Vars: given}}
-			if step != "" {
-				o.Why = "from the plan: step " + strconv.Quote(step) + " of playbook " + b.Name
-			}
-			for i := range rs {
-				if names := playbook.Unfilled(&rs[i].Correction); len(names) > 0 {
-					lacks = append(lacks, fmt.Sprintf("%q is left out: give %s, which has no default", o.Title, words.Either(names)))
-					return
-				}
-				err := c.preview.Validate(&rs[i].Correction)
-				if err == nil {
-					_, err = c.preview.Check(rs[i].Correction, now)
-				}
-				if err != nil {
-					lacks = append(lacks, fmt.Sprintf("%q is left out: %s", o.Title, api.AsProblem(err)))
-					return
-				}
-				o.Apply = append(o.Apply, rs[i].Correction)
-			}
-			if n := len(rs); n > incident.MaxInOption {
-				lacks = append(lacks, fmt.Sprintf("%q is left out: it applies %d corrections", o.Title, n))
-			} else if n > 0 {
+			o := playbookOption(b.Name, step, given, rs)
+			if why := c.whyLeftOut(o.Apply, now); why != "" {
+				lacks = append(lacks, fmt.Sprintf("%q is left out: %s", o.Title, why))
+			} else if len(o.Apply) > 0 {
 				options = append(options, o)
 			}
 		}
@@ -95,6 +76,40 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 	}
 	slices.SortStableFunc(options, func(a, b incident.Option) int { return narrownessOf(a.Apply) - narrownessOf(b.Apply) })
 	return options, lacks, nil
+}
+
+// playbookOption returns the option that applies the corrections of a playbook's step, or of its
+// temporary containment if step is "".
+func playbookOption(book, step string, vars map[string]string, rs []runs.Prepared) incident.Option {
+	o := incident.Option{Title: cmp.Or(step, "temporary containment") + ", playbook " + book, Why: "from the plan: the temporary containment of playbook " + book,
+		Playbook: &incident.FromPlaybook{Name: book, Step: step, Vars: vars}}
+	if step != "" {
+		o.Why = "from the plan: step " + strconv.Quote(step) + " of playbook " + book
+	}
+	for i := range rs {
+		o.Apply = append(o.Apply, rs[i].Correction)
+	}
+	return o
+}
+
+// whyLeftOut returns why an option with these corrections cannot be offered; "" if it can.
+func (c *Service) whyLeftOut(cors []correction.Correction, now time.Time) string {
+	for i := range cors {
+		if names := playbook.Unfilled(&cors[i]); len(names) > 0 {
+			return "give " + words.Either(names) + ", which has no default"
+		}
+		err := c.preview.Validate(&cors[i])
+		if err == nil {
+			_, err = c.preview.Check(cors[i], now)
+		}
+		if err != nil {
+			return api.AsProblem(err).Error()
+		}
+	}
+	if len(cors) > incident.MaxInOption {
+		return fmt.Sprintf("it applies %d corrections", len(cors))
+	}
+	return ""
 }
 
 // narrownessOf returns how much an option's corrections take away.

@@ -64,77 +64,93 @@ func alters(cor *correction.Correction) bool {
 // if these change how models work. By default evidence is taken if an incident is named. It
 // runs while the command is decided, and does not wait.
 func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []core.Draft) []core.Draft {
-	w := core.EvidenceOptions(ctx)
-	b := entry.EvidenceBody{Before: s.Revision + 1, From: s.Size}
-	var models modelSet
-	altering, fresh, act := false, 0, "" // act is what happens to corrections that exist
-	take := func(cor *correction.Correction) {
-		if !alters(cor) && w.Take == "" {
-			return
-		}
-		altering = true
-		b.Incident = cmp.Or(b.Incident, cor.Incident)
-		if len(b.Corrections) < maxEvidenceModels {
-			b.Corrections = append(b.Corrections, cor.ID)
-		}
-		models.add(cor.Scope.Models)
-	}
-	known := func(id string) {
-		if r := s.Corrections[id]; r != nil {
-			take(&r.Correction)
-		}
-	}
+	ch := changes{state: s, wish: core.EvidenceOptions(ctx), body: entry.EvidenceBody{Before: s.Revision + 1, From: s.Size}}
 	for _, d := range drafts {
-		switch x := d.Body.(type) {
-		case entry.EvidenceBody:
-			if s.Evidence.Find(x.ID) == nil {
-				fresh++
-			}
-		case entry.EvidenceSealedBody:
+		if _, sealed := d.Body.(entry.EvidenceSealedBody); sealed {
 			return drafts
-		case entry.EndedBody: // options from the original request
-			if p := s.Authority.Acts[x.ID]; d.Kind == entry.TypeCarried && p != nil && p.Evidence != nil {
-				w, b.By = *p.Evidence, p.By
-			}
-		case entry.CreatedBody:
-			take(&x.Correction)
-		case entry.AdoptedBody:
-			for i := range x.Corrections {
-				take(&x.Corrections[i])
-			}
-		case entry.ChangedBody:
-			if d.Kind == entry.TypeLifted || d.Kind == custody.TypeRaised || d.Kind == entry.TypeShared || d.Kind == entry.TypeExcepted {
-				known(x.ID)
-				if act = "the change of "; d.Kind == entry.TypeLifted {
-					act = "the lift of "
-				}
-			}
-		case entry.RestoredBody:
-			act = "the restore that affects "
-			for _, id := range x.Lift {
-				known(id)
-			}
-			for i := range x.Reinstate {
-				take(&x.Reinstate[i])
-			}
-			for i := range x.Change {
-				take(&x.Change[i])
-			}
 		}
+		ch.addDraft(d)
 	}
-	if !altering || w.Take == "" && (b.Incident == "" || c.Evidence.Store == nil) {
+	b := ch.body
+	if len(b.Corrections) == 0 || ch.wish.Take == "" && (b.Incident == "" || c.Evidence.Store == nil) {
 		return drafts
 	}
-	b.ID, b.Models = s.Evidence.Nth(fresh), models.list()
-	if w.Take == "skip" {
-		b.Reason = w.Reason
+	b.ID, b.Models = s.Evidence.Nth(ch.fresh), ch.models.list()
+	if ch.wish.Take == "skip" {
+		b.Reason = ch.wish.Reason
 		return append(drafts, core.Draft{Kind: entry.TypeEvidenceSkipped, Body: b})
 	}
+	act := ch.act
 	if act != "" && slices.ContainsFunc(b.Corrections, func(id string) bool { return s.Corrections[id] == nil }) {
 		act = "the change that affects " // some are new
 	}
 	b.Reason, b.By = "before "+act+alteration(&b), ""
 	return append(drafts, core.Draft{Kind: entry.TypeEvidenceDue, Body: b})
+}
+
+// changes collects what a command's drafts change, as far as it matters for evidence.
+type changes struct {
+	state  *state.State
+	wish   api.EvidenceWish
+	body   entry.EvidenceBody // has the corrections that call for evidence, and their incident
+	models modelSet           // of these corrections
+	act    string             // what happens to corrections that exist
+	fresh  int                // ids of evidence that the drafts use up
+}
+
+func (ch *changes) addDraft(d core.Draft) {
+	switch x := d.Body.(type) {
+	case entry.EvidenceBody:
+		if ch.state.Evidence.Find(x.ID) == nil {
+			ch.fresh++
+		}
+	case entry.EndedBody: // options from the original request
+		if p := ch.state.Authority.Acts[x.ID]; d.Kind == entry.TypeCarried && p != nil && p.Evidence != nil {
+			ch.wish, ch.body.By = *p.Evidence, p.By
+		}
+	case entry.CreatedBody:
+		ch.add(x.Correction)
+	case entry.AdoptedBody:
+		ch.add(x.Corrections...)
+	case entry.ChangedBody:
+		switch d.Kind {
+		case entry.TypeLifted:
+			ch.act = "the lift of "
+			ch.addExisting(x.ID)
+		case custody.TypeRaised, entry.TypeShared, entry.TypeExcepted:
+			ch.act = "the change of "
+			ch.addExisting(x.ID)
+		}
+	case entry.RestoredBody:
+		ch.act = "the restore that affects "
+		ch.addExisting(x.Lift...)
+		ch.add(x.Reinstate...)
+		ch.add(x.Change...)
+	}
+}
+
+// add notes the corrections that alter how models work; all of them if the operator has said
+// whether to take evidence.
+func (ch *changes) add(cors ...correction.Correction) {
+	for i := range cors {
+		cor := &cors[i]
+		if !alters(cor) && ch.wish.Take == "" {
+			continue
+		}
+		ch.body.Incident = cmp.Or(ch.body.Incident, cor.Incident)
+		if len(ch.body.Corrections) < maxEvidenceModels {
+			ch.body.Corrections = append(ch.body.Corrections, cor.ID)
+		}
+		ch.models.add(cor.Scope.Models)
+	}
+}
+
+func (ch *changes) addExisting(ids ...string) {
+	for _, id := range ids {
+		if r := ch.state.Corrections[id]; r != nil {
+			ch.add(r.Correction)
+		}
+	}
 }
 
 func alteration(b *entry.EvidenceBody) string {

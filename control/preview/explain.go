@@ -125,27 +125,16 @@ func (c *Service) getExplanation(cl *core.Call) error {
 
 // complete adds what all valid keys that fit the caller have in common.
 func (w *explained) complete(s *state.State, now time.Time) error {
-	if k := s.Keys[w.Key]; w.Key != "" && k == nil {
+	k := s.Keys[w.Key]
+	if w.Key != "" && k == nil {
 		return api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(w.Key)))
-	} else if k != nil && (!k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt)) {
+	}
+	if k != nil && keyEnded(k, now) {
 		w.notes = append(w.notes, k.ID+" was revoked or has expired: gateways refuse every request with it (401)")
 	}
-	var fit []*state.KeyRecord
-	named := w.User != ""
-	find := func(user bool) {
-		for _, k := range s.KeyList {
-			ends := !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt)
-			same := func(asked, has string) bool { return asked == "" || asked == has }
-			if (w.Key == k.ID || w.Key == "" && !ends) && same(w.Org, k.Org) && same(w.Tier, k.Tier) && same(w.Surface, k.Surface) &&
-				(w.User == "" || user && correction.FoldUser(w.User) == correction.FoldUser(k.User) || !user && k.User == "") &&
-				!slices.ContainsFunc(w.Attributes, func(a string) bool { return !slices.Contains(k.Attributes, a) }) {
-				fit = append(fit, k)
-			}
-		}
-	}
-	if find(named); len(fit) == 0 && named { // requests can name users themselves, with a key that belongs to none
-		named = false
-		find(false)
+	fit, verified := w.fittingKeys(s, now), w.User != ""
+	if verified {
+		fit, verified = keysOfUser(fit, w.User)
 	}
 	if len(fit) == 0 {
 		if len(s.KeyList) > 0 && (w.Org != "" || w.User != "" || len(w.Attributes) > 0) {
@@ -153,7 +142,48 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 		}
 		return nil
 	}
-	w.verified, w.may = named, map[string][]string{}
+	w.verified = verified
+	w.takeFromKeys(s, fit)
+	return nil
+}
+
+func keyEnded(k *state.KeyRecord, now time.Time) bool {
+	return !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt)
+}
+
+// fittingKeys returns the keys that fit the caller in all but the user. A key that has ended only
+// fits if it is the one that was given.
+func (w *explained) fittingKeys(s *state.State, now time.Time) (fit []*state.KeyRecord) {
+	same := func(asked, has string) bool { return asked == "" || asked == has }
+	for _, k := range s.KeyList {
+		if (w.Key == k.ID || w.Key == "" && !keyEnded(k, now)) && same(w.Org, k.Org) && same(w.Tier, k.Tier) && same(w.Surface, k.Surface) &&
+			!slices.ContainsFunc(w.Attributes, func(a string) bool { return !slices.Contains(k.Attributes, a) }) {
+			fit = append(fit, k)
+		}
+	}
+	return fit
+}
+
+// keysOfUser returns a user's own keys. If there are none, it returns those that belong to no user,
+// since requests with such a key can name users themselves.
+func keysOfUser(keys []*state.KeyRecord, user string) (fit []*state.KeyRecord, own bool) {
+	var shared []*state.KeyRecord
+	for _, k := range keys {
+		if correction.FoldUser(user) == correction.FoldUser(k.User) {
+			fit = append(fit, k)
+		} else if k.User == "" {
+			shared = append(shared, k)
+		}
+	}
+	if len(fit) == 0 {
+		return shared, false
+	}
+	return fit, true
+}
+
+// takeFromKeys notes which values the keys have, and takes those that all have as the caller's.
+func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
+	w.may = map[string][]string{}
 	for _, k := range fit {
 		for name, value := range map[string]string{"orgs": k.Org, "keys": k.ID, "tiers": k.Tier} {
 			w.may[name] = append(w.may[name], value)
@@ -190,7 +220,6 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 	}
 	w.Attributes = common(w.Attributes, first.Attributes, func(k *state.KeyRecord) []string { return k.Attributes })
 	w.UseCases = common(w.UseCases, first.UseCases, func(k *state.KeyRecord) []string { return s.KeyForOrder(k.Key).UseCases })
-	return nil
 }
 
 // surfaceOf takes the surface from the gateways, if all have the same.

@@ -117,19 +117,10 @@ const (
 // considering the stops that are in force for everyone. It is empty if the correction
 // refuses no model. The caller must not hold mu.
 func (c *Service) Instead(cor *correction.Correction) []api.Instead {
-	if cor.Mode == correction.Shadow || cor.Kind != correction.Stop && (cor.Fallback == "" || cor.Fallback == correction.NoFallback) {
+	if !c.hasInstead(cor) {
 		return nil
 	}
-	if (cor.Kind == correction.Capability || cor.Kind == correction.Rate) && !c.unserved(cor) {
-		return nil // it changes or limits calls, and does not refuse the model
-	}
-	// For the callers that it affects, it works like a stop of these models.
-	probe := correction.Correction{ID: "probe", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Fallback: cor.Fallback, Reason: cor.Reason,
-		Scope: correction.Scope{Models: cor.Scope.Models, Versions: cor.Scope.Versions}}
-	if cor.Kind == correction.Stop {
-		probe.Params.Level = cor.Params.Level
-	}
-	probe.Scope.All = len(probe.Scope.Models)+len(probe.Scope.Versions) == 0
+	probe := probeStop(cor)
 	c.RLock()
 	stops := append(stopsForAll(c.State, c.EarliestNow()), probe)
 	c.RUnlock()
@@ -156,22 +147,13 @@ func (c *Service) Instead(cor *correction.Correction) []api.Instead {
 		if m.Base == "" {
 			view.Versions = cor.Scope.Versions
 		}
-		own, on := m, core.ModelApis(&m)
-		for range mostHops {
-			next, known := models[v.Fallback(m.Fallback)]
-			var ok bool
-			if on, ok = common(on, core.ModelApis(&next)); !known || !ok {
-				break
+		if by, apis, ok := followFallbacks(policy, models, m, &v, now); ok {
+			view.By = by
+			if len(apis) < len(core.ModelApis(&m)) {
+				view.APIs = apis
 			}
-			m, q = next, core.ModelCalled(&next)
-			if policy.Decide(&q, now, &v); v.Allowed() {
-				if view.By = m.Name; len(on) < len(core.ModelApis(&own)) {
-					view.APIs = on
-				}
-				if base := models[own.Base]; cor.Fallback == "" && base.Fallback == m.Name && !probe.Scope.All && !slices.Contains(cor.Scope.Models, own.Base) {
-					view.FallbackOf = own.Base // reported, since the base model itself is not refused
-				}
-				break
+			if cor.Fallback == "" && models[m.Base].Fallback == by && !probe.Scope.All && !slices.Contains(cor.Scope.Models, m.Base) {
+				view.FallbackOf = m.Base // reported, since the base model itself is not refused
 			}
 		}
 		if out = append(out, view); len(out) == mostInstead {
@@ -179,6 +161,48 @@ func (c *Service) Instead(cor *correction.Correction) []api.Instead {
 		}
 	}
 	return out
+}
+
+// hasInstead reports whether a correction refuses models in a way that a fallback may answer. The
+// caller must not hold mu.
+func (c *Service) hasInstead(cor *correction.Correction) bool {
+	if cor.Mode == correction.Shadow || cor.Kind != correction.Stop && (cor.Fallback == "" || cor.Fallback == correction.NoFallback) {
+		return false
+	}
+	if cor.Kind == correction.Capability || cor.Kind == correction.Rate {
+		return c.unserved(cor) // else it changes or limits calls, and does not refuse the model
+	}
+	return true
+}
+
+// probeStop returns the stop, for everyone, that a correction works like for the callers that it
+// affects.
+func probeStop(cor *correction.Correction) correction.Correction {
+	probe := correction.Correction{ID: "probe", Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Fallback: cor.Fallback, Reason: cor.Reason,
+		Scope: correction.Scope{Models: cor.Scope.Models, Versions: cor.Scope.Versions}}
+	if cor.Kind == correction.Stop {
+		probe.Params.Level = cor.Params.Level
+	}
+	probe.Scope.All = len(probe.Scope.Models)+len(probe.Scope.Versions) == 0
+	return probe
+}
+
+// followFallbacks returns the model that answers instead of m, and on which APIs; ok is false if none
+// does. v is the verdict that refuses m, and is overwritten.
+func followFallbacks(policy *correction.Policy, models map[string]api.Model, m api.Model, v *correction.Verdict, now correction.Span) (by string, apis []string, ok bool) {
+	apis = core.ModelApis(&m)
+	for range mostHops {
+		next, known := models[v.Fallback(m.Fallback)]
+		if apis, ok = common(apis, core.ModelApis(&next)); !known || !ok {
+			break
+		}
+		q := core.ModelCalled(&next)
+		if policy.Decide(&q, now, v); v.Allowed() {
+			return next.Name, apis, true
+		}
+		m = next
+	}
+	return "", nil, false
 }
 
 // stopsForAll returns the stops in force that apply to all callers of a model.

@@ -150,65 +150,91 @@ const lookBack = time.Hour
 
 // inLedger adds whom a signal, case or incident of the ledger names, and returns which signals of
 // the log belong to it.
-func (c *Service) inLedger(op *state.Operator, id string, n *named) (more []signallog.Filter, err error) {
+func (c *Service) inLedger(op *state.Operator, id string, n *named) ([]signallog.Filter, error) {
 	c.RLock()
 	defer c.RUnlock()
-	book, reader := c.State.Book(), fleet.ReaderOf(c.State, op)
-	addSignal := func(s *incident.Signal) bool {
-		seen := s != nil && book.SeesSignal(reader, s)
-		if seen {
-			n.add(&s.Subject, s.Source, s.Request)
-		}
-		return seen
-	}
-	addCase := func(k *incident.Case) bool {
-		if k == nil || !book.SeesCase(reader, k) {
-			return false
-		}
-		for _, signal := range slices.Backward(k.Signals) {
-			addSignal(book.Signal(signal))
-		}
-		more = append(more, signallog.Filter{Case: k.ID, Since: k.OpenedAt})
-		return true
-	}
+	l := lookup{book: c.State.Book(), corrections: c.State.Corrections, reader: fleet.ReaderOf(c.State, op), named: n}
+	what, add := "incident", l.addIncident
 	switch id[0] {
 	case 's':
-		if !addSignal(book.Signal(id)) {
-			return nil, unknown("signal", id)
-		}
+		what, add = "signal", l.addSignal
 	case 't':
-		if !addCase(book.Case(id)) {
-			return nil, unknown("case", id)
+		what, add = "case", l.addCase
+	}
+	if !add(id) {
+		return nil, unknown(what, id)
+	}
+	return l.filters[:min(len(l.filters), mostFilters)], nil
+}
+
+// lookup collects whom the ledger names, as far as a reader may see it. Its methods that return a
+// bool report whether the id exists and the reader may see it.
+type lookup struct {
+	book        *incident.Book
+	corrections map[string]*state.Record
+	reader      incident.Reader
+
+	named   *named
+	filters []signallog.Filter // the signals of the log that belong to what was added
+}
+
+func (l *lookup) addSignal(id string) bool {
+	s := l.book.Signal(id)
+	if s == nil || !l.book.SeesSignal(l.reader, s) {
+		return false
+	}
+	l.named.add(&s.Subject, s.Source, s.Request)
+	return true
+}
+
+func (l *lookup) addCase(id string) bool {
+	k := l.book.Case(id)
+	if k == nil || !l.book.SeesCase(l.reader, k) {
+		return false
+	}
+	for _, signal := range slices.Backward(k.Signals) {
+		l.addSignal(signal)
+	}
+	l.filters = append(l.filters, signallog.Filter{Case: k.ID, Since: k.OpenedAt})
+	return true
+}
+
+// addIncident adds all incidents of an incident's family, with their cases and corrections.
+func (l *lookup) addIncident(id string) bool {
+	root := l.book.Root(id)
+	if root == nil || !l.book.Sees(l.reader, root) || !l.book.Sees(l.reader, l.book.Incident(id)) {
+		return false
+	}
+	for _, in := range l.book.Family(root.ID) {
+		if !l.book.Sees(l.reader, in) {
+			continue
 		}
-	default:
-		root := book.Root(id)
-		if root == nil || !book.Sees(reader, root) || !book.Sees(reader, book.Incident(id)) {
-			return nil, unknown("incident", id)
+		l.named.add(&in.Subject, "", "")
+		for _, k := range in.Cases {
+			l.addCase(k)
 		}
-		for _, in := range book.Family(root.ID) {
-			if !book.Sees(reader, in) {
-				continue
-			}
-			n.add(&in.Subject, "", "")
-			for _, k := range in.Cases {
-				addCase(book.Case(k))
-			}
-			for _, l := range in.Corrections {
-				if r := c.State.Corrections[l.ID]; r != nil && r.Params.Filter != nil {
-					n.add(&incident.Subject{}, "filter:"+r.ID, "")
-				} else if r != nil && r.Params.Mode != core.AllowOnly {
-					n.add(&incident.Subject{Orgs: r.Scope.Orgs, Users: r.Scope.Users, Keys: r.Scope.Keys}, "", "")
-				}
-			}
-		}
-		if len(n.callers) == 0 { // as for a trigger that counts by model
-			for _, model := range root.Subject.Models {
-				more = append(more, signallog.Filter{Types: []string{signaltype.FilterMatched, signaltype.ProviderRefused}, Model: model, Org: only(root.Subject.Orgs),
-					Since: root.OpenedAt.Add(-lookBack), Until: root.ClosedAt})
-			}
+		for _, link := range in.Corrections {
+			l.addCorrection(link.ID)
 		}
 	}
-	return more[:min(len(more), mostFilters)], nil
+	if len(l.named.callers) == 0 { // as for a trigger that counts by model
+		for _, model := range root.Subject.Models {
+			l.filters = append(l.filters, signallog.Filter{Types: []string{signaltype.FilterMatched, signaltype.ProviderRefused}, Model: model, Org: only(root.Subject.Orgs),
+				Since: root.OpenedAt.Add(-lookBack), Until: root.ClosedAt})
+		}
+	}
+	return true
+}
+
+// addCorrection adds a correction's filter, or else the callers that it restricts by name.
+func (l *lookup) addCorrection(id string) {
+	switch r := l.corrections[id]; {
+	case r == nil:
+	case r.Params.Filter != nil:
+		l.named.add(&incident.Subject{}, "filter:"+r.ID, "")
+	case r.Params.Mode != core.AllowOnly:
+		l.named.add(&incident.Subject{Orgs: r.Scope.Orgs, Users: r.Scope.Users, Keys: r.Scope.Keys}, "", "")
+	}
 }
 
 // mostFilters bounds how often the signal log is read for one question.
