@@ -112,15 +112,9 @@ const (
 )
 
 func (x HypothesisChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
-	h, at := Hypothesis{ID: fmt.Sprintf("h-%d", len(in.Hypotheses)+1), Confidence: .5, Status: "open", By: m.Actor, At: m.At}, len(in.Hypotheses)
-	if x.ID != "" {
-		at = slices.IndexFunc(in.Hypotheses, func(h Hypothesis) bool { return h.ID == x.ID })
-		if at < 0 {
-			return nil, &Error{Code: CodeNotFound, Field: "id", Detail: in.ID + " has no hypothesis " + quote(x.ID)}
-		}
-		h = in.Hypotheses[at]
-	} else if at >= maxHypotheses {
-		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("%s has %d hypotheses; that is the most", in.ID, maxHypotheses)}
+	h, at, err := x.target(in, m)
+	if err != nil {
+		return nil, err
 	}
 	if x.Text != "" || x.ID == "" {
 		if err := line("text", x.Text, maxClaim); err != nil {
@@ -146,28 +140,11 @@ func (x HypothesisChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 			return nil, err
 		}
 	}
-	for _, l := range []struct {
-		name string
-		more []Evidence
-		to   *[]Evidence
-	}{{"for", x.For, &h.For}, {"against", x.Against, &h.Against}} {
-		for i, e := range l.more {
-			f := fmt.Sprintf("%s[%d].", l.name, i)
-			if e.By != "" || !e.At.IsZero() {
-				return nil, wrong(f+"by", "is set by the control plane, as is at; leave them out")
-			}
-			if err := line(f+"text", e.Text, maxClaim); err != nil {
-				return nil, err
-			}
-			if err := optional(f+"ref", e.Ref, 2000); err != nil {
-				return nil, err
-			}
-			e.By, e.At = m.Actor, m.At
-			*l.to = append(slices.Clip(*l.to), e)
-		}
-		if len(*l.to) > maxEvidence {
-			return nil, &Error{Code: CodeFull, Field: l.name, Detail: fmt.Sprintf("%s has %d pieces of evidence; that is the most", h.ID, maxEvidence)}
-		}
+	if h.For, err = withEvidence(h.ID, "for", h.For, x.For, m); err != nil {
+		return nil, err
+	}
+	if h.Against, err = withEvidence(h.ID, "against", h.Against, x.Against, m); err != nil {
+		return nil, err
 	}
 	h.Words, h.ChangedAt = Words(h.Confidence), m.At
 	return func() {
@@ -178,6 +155,44 @@ func (x HypothesisChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 			in.Hypotheses[at] = h
 		}
 	}, nil
+}
+
+// target returns a copy of the hypothesis to change, or a new one, and its position in the incident.
+func (x HypothesisChange) target(in *Incident, m Meta) (Hypothesis, int, error) {
+	if x.ID != "" {
+		at := slices.IndexFunc(in.Hypotheses, func(h Hypothesis) bool { return h.ID == x.ID })
+		if at < 0 {
+			return Hypothesis{}, 0, &Error{Code: CodeNotFound, Field: "id", Detail: in.ID + " has no hypothesis " + quote(x.ID)}
+		}
+		return in.Hypotheses[at], at, nil
+	}
+	at := len(in.Hypotheses)
+	if at >= maxHypotheses {
+		return Hypothesis{}, 0, &Error{Code: CodeFull, Detail: fmt.Sprintf("%s has %d hypotheses; that is the most", in.ID, maxHypotheses)}
+	}
+	return Hypothesis{ID: fmt.Sprintf("h-%d", at+1), Confidence: .5, Status: "open", By: m.Actor, At: m.At}, at, nil
+}
+
+// withEvidence returns one side of the hypothesis id with more evidence. It does not write to list.
+func withEvidence(id, side string, list, more []Evidence, m Meta) ([]Evidence, error) {
+	for i, e := range more {
+		f := fmt.Sprintf("%s[%d].", side, i)
+		if e.By != "" || !e.At.IsZero() {
+			return nil, wrong(f+"by", "is set by the control plane, as is at; leave them out")
+		}
+		if err := line(f+"text", e.Text, maxClaim); err != nil {
+			return nil, err
+		}
+		if err := optional(f+"ref", e.Ref, 2000); err != nil {
+			return nil, err
+		}
+		e.By, e.At = m.Actor, m.At
+		list = append(slices.Clip(list), e)
+	}
+	if len(list) > maxEvidence {
+		return nil, &Error{Code: CodeFull, Field: side, Detail: fmt.Sprintf("%s has %d pieces of evidence; that is the most", id, maxEvidence)}
+	}
+	return list, nil
 }
 
 // The states of a task.
