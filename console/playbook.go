@@ -146,21 +146,7 @@ func varsOf(q url.Values) map[string]string {
 // foresee adds what follows an act, with the reach of each correction, or the variables that are
 // missing for that. r is the run that has begun, or nil: its variables are fixed.
 func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, given map[string]string) error {
-	vars := map[string]string{}
-	if r != nil {
-		maps.Copy(vars, r.Vars)
-	}
-	for _, x := range book.Vars {
-		if _, ok := vars[x.Name]; ok || r != nil && x.Default != "" {
-			continue
-		}
-		uses := func(c correction.Correction) bool { return slices.Contains(playbook.Unfilled(&c), x.Name) }
-		value, needed := cmp.Or(given[x.Name], x.Default), !a.gap || slices.ContainsFunc(book.StopGap.Corrections, uses)
-		if a.Vars = append(a.Vars, variable{x, value, needed}); value != "" {
-			vars[x.Name] = value
-		}
-		a.Asks = a.Asks || needed && value == "" || v.r.URL.Query().Has("change")
-	}
+	vars := a.addVars(book, r, given, v.r.URL.Query().Has("change"))
 	if a.Asks {
 		return nil
 	}
@@ -169,25 +155,9 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 		a.Asks, a.Form.Wrong = true, faults[0].Field+": "+faults[0].Detail
 		return nil
 	}
-	add := func(what, when string, c *correction.Correction) error {
-		x := consequence{What: what, When: when}
-		if c != nil {
-			p, err := post[api.Preview](v, "/corrections/preview", api.NewCorrection{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except,
-				Mode: c.Mode, Share: c.Share, Fallback: c.Fallback, Reason: cmp.Or(c.Reason, "preview")})
-			if wrong := correctable(err); wrong != nil {
-				x.When = "It cannot be applied: " + explained(wrong)
-			} else if err != nil {
-				return err
-			} else {
-				x.Preview = &p
-			}
-		}
-		a.Follows = append(a.Follows, x)
-		return nil
-	}
 	for i := 0; a.gap && i < len(filled.StopGap.Corrections); i++ {
 		c := &filled.StopGap.Corrections[i]
-		if err := add(playbook.CorrectionWords(c), "", c); err != nil {
+		if err := a.addConsequence(v, playbook.CorrectionWords(c), "", c); err != nil {
 			return err
 		}
 	}
@@ -203,10 +173,50 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 		if s.Confirm && a.Do != "confirm" {
 			c, when = nil, when+"An operator has to confirm it first."
 		}
-		if err := add(s.Words(), when, c); err != nil {
+		if err := a.addConsequence(v, s.Words(), when, c); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// addVars adds the variables that the run r has not fixed, and returns the values of all. The act asks
+// for them if a needed one has no value, or if the reader wants to change them.
+func (a *playbookAct) addVars(book *playbook.Playbook, r *api.Run, given map[string]string, change bool) map[string]string {
+	vars := map[string]string{}
+	if r != nil {
+		maps.Copy(vars, r.Vars)
+	}
+	for _, x := range book.Vars {
+		if _, ok := vars[x.Name]; ok || r != nil && x.Default != "" {
+			continue
+		}
+		uses := func(c correction.Correction) bool { return slices.Contains(playbook.Unfilled(&c), x.Name) }
+		value, needed := cmp.Or(given[x.Name], x.Default), !a.gap || slices.ContainsFunc(book.StopGap.Corrections, uses)
+		if a.Vars = append(a.Vars, variable{x, value, needed}); value != "" {
+			vars[x.Name] = value
+		}
+		a.Asks = a.Asks || needed && value == "" || change
+	}
+	return vars
+}
+
+// addConsequence adds something that follows, with the preview of its correction c unless that is nil.
+func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.Correction) error {
+	x := consequence{What: what, When: when}
+	if c != nil {
+		p, err := post[api.Preview](v, "/corrections/preview", api.NewCorrection{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except,
+			Mode: c.Mode, Share: c.Share, Fallback: c.Fallback, Reason: cmp.Or(c.Reason, "preview")})
+		switch wrong := correctable(err); {
+		case wrong != nil:
+			x.When = "It cannot be applied: " + explained(wrong)
+		case err != nil:
+			return err
+		default:
+			x.Preview = &p
+		}
+	}
+	a.Follows = append(a.Follows, x)
 	return nil
 }
 
