@@ -249,13 +249,16 @@ func renamed(c *correction.Correction, names map[string]string) *correction.Corr
 
 // covers reports whether a certainly refuses everything that b refuses: they are equal except
 // for texts for operators, a does not end earlier, reaches at least the same users and linked accounts,
-// and has no further acknowledgements or clauses.
+// and has no further acknowledgements or clauses, and lacks no cap.
 func covers(a, b *correction.Correction) bool {
 	if !a.ExpiresAt.IsZero() && (b.ExpiresAt.IsZero() || b.ExpiresAt.After(a.ExpiresAt)) || !within(b.Links, a.Links) || !within(a.Acknowledged, b.Acknowledged) {
 		return false
 	}
 	if len(a.Returned) > len(b.Returned) || len(a.Returned) > 0 && !reflect.DeepEqual(a.Returned, b.Returned[:len(a.Returned)]) {
 		return false
+	}
+	if len(a.Returned) > 0 && slices.ContainsFunc(b.Returned[len(a.Returned):], func(cl correction.Clause) bool { return cl.Cap != nil }) {
+		return false // the newest clause sets the cap, also for callers whom a gives back
 	}
 	if a.UsersTakenOut(b) != nil && within(b.Needs, a.Needs) {
 		wider := *b

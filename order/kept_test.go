@@ -157,6 +157,19 @@ func TestCovers(t *testing.T) {
 	}
 }
 
+func TestACorrectionDoesNotCoverALaterStageWithACap(t *testing.T) {
+	closed, open, capped := stop("c-1"), stop("c-1"), stop("c-1")
+	all := correction.Scope{All: true}
+	open.Returned = []correction.Clause{{Stage: "s1", Scope: all}}
+	capped.Returned = []correction.Clause{open.Returned[0], {Stage: "s2", Scope: all, Cap: &correction.Cap{Metric: "concurrent", Limit: 1}}}
+	if covers(&open, &capped) {
+		t.Error("a restored backup takes the cap away")
+	}
+	if !covers(&closed, &capped) {
+		t.Error("a correction without stages refuses all that a cap refuses")
+	}
+}
+
 func TestACorrectionCoversItselfWithFewerUsers(t *testing.T) {
 	all, fewer := stop("c-1"), stop("c-1")
 	all.Scope.Users, all.Needs, fewer.Scope.Users = []string{"ann", "~0000000000000001"}, []string{correction.NeedsPseudonyms}, []string{"ann"}
