@@ -7,6 +7,7 @@ import (
 	"andon/authority"
 	"andon/control/core"
 	"andon/control/state"
+	"andon/correction"
 	"andon/triage"
 )
 
@@ -53,10 +54,21 @@ func (c *Service) containment(caseID string) string {
 	}
 	for _, f := range slices.Backward(s.Triggers.All()) {
 		if r := s.Corrections[f.Correction]; f.Incident == k.Incident && r != nil && r.StateAt(now) == "active" {
-			return "; its temporary containment " + r.ID + " is in force"
+			return "; its temporary containment " + r.ID + " " + standing(&r.Correction)
 		}
 	}
 	return ""
+}
+
+// standing tells whoever is paged whether a correction that has not ended still restricts its callers.
+func standing(c *correction.Correction) string {
+	switch c.BackTo() {
+	case correction.BackToNone:
+		return "is in force"
+	case correction.BackToAll:
+		return "is suspended by a restoration"
+	}
+	return "is suspended for some callers by a restoration"
 }
 
 // call returns the end of a page's text.

@@ -145,7 +145,7 @@ func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) s
 		case !r.Live() && r.EndedBy != core.System, slices.ContainsFunc(r.Gap.Corrections, lifted):
 			return "an operator has decided about its containment " + r.ID
 		case inForce(s, r, now):
-			return "its containment " + r.ID + " is in force"
+			return "its containment " + r.ID + " has not ended" // not "in force": a restoration may have suspended it
 		}
 	}
 	return ""
