@@ -133,6 +133,7 @@ func TestRealtimeClampsModelsAndHostileEvents(t *testing.T) {
 		{`{"type":"session.update","session":{"model":"sim-large","Model":"sim-small"}}`, "case_variant"},
 		{`{"type":"session.update","session":{"model":"sim-large","mod\u0065l":"sim-small"}}`, "duplicate"},
 		{`{"type":"session.update","Session":{"model":"sim-small"}}`, "case_variant"},
+		{`{"type":"session.update","session":{"Include":["item.input_audio_transcription.logprobs"]}}`, "case_variant"},
 		{`{"type":"session.update","type":"response.create"}`, "duplicate"},
 		{`{"type":"session.update","session":{"audio":{"input":{"transcription":{"model":"unknown-model"}}}}}`, "model_not_found"},
 		{`{"type":"session.update","session":{"max_output_tokens":"many"}}`, `"error"`},

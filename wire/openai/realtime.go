@@ -54,7 +54,7 @@ func (e *ClientEvent) Creates() bool {
 // realtimeNames are the members that decisions need, at any level of an event.
 var realtimeNames = scan.NewNames(false, "type", "event_id", "session", "response", "item", "model", "tools", "output_modalities", "modalities",
 	"max_output_tokens", "max_response_output_tokens", "instructions", "prompt", "reasoning", "temperature", "content", "input", "role",
-	"audio", "name", "server_label", "transcription", "input_audio_transcription", "parallel_tool_calls", "tool_choice")
+	"audio", "name", "server_label", "transcription", "input_audio_transcription", "parallel_tool_calls", "tool_choice", "include", "image_url")
 
 var realtimeTool = scan.NewNames(false, "type", "name", "server_label", "function")
 
