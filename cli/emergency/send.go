@@ -118,10 +118,21 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 	if err := c.reportNotAccepted(results); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(results, func(r sendResult) bool { return len(r.Unknown) == 0 }) {
-		return term.Exits(term.ExitFailed, "no gateway serves a model of that name: nothing was stopped")
+	if names := unknownToAll(results); len(names) > 0 {
+		return term.Exits(term.ExitFailed, "no gateway serves a model named "+term.Either(names)+", so the order has no effect for that name. For any other name it is in force")
 	}
 	return nil
+}
+
+// unknownToAll returns the models of an order that none of the gateways serves.
+func unknownToAll(results []sendResult) (names []string) {
+	for i, r := range results {
+		if i == 0 {
+			names = slices.Clone(r.Unknown)
+		}
+		names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(r.Unknown, name) })
+	}
+	return names
 }
 
 func (c *command) printSendResult(r *sendResult) {
