@@ -185,15 +185,33 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 	in.printed("block", "user=dora,emil", "--reason", "r")
 	_, a := in.overturned("dora")
 	in.printed("lift", "c-1", "--reason", "r")
+	key := in.d.CallerKey
 	call := func(user string) string {
-		_, h, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", in.d.CallerKey,
+		_, h, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", key,
 			`{"model":"sim-small","user":"`+user+`","tools":[{"type":"function","function":{"name":"post_review"}}],"messages":[{"role":"user","content":"hello"}]}`)
 		return h.Get("Andon-Request-Id")
 	}
 	call("dora")
 	like := []string{"requests", "--like", call("fritz"), "--by", "tools", "--common"}
 	in.recorded("model=sim-small", 3)
-	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "andon list remove again")
+	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "org acme", "andon list remove again")
+
+	// The user of that name in another org has not appealed.
+	var globex struct {
+		Secret string `json:"secret"`
+	}
+	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex"}`, &globex)
+	key = globex.Secret
+	call("dora")
+	in.recorded("model=sim-small", 4)
+	made := in.printed(append(like, "--org", "globex", "--make-list", "theirs", "--reason", "r")...)
+	in.loadUsers("loaded", "fritz")
+	in.printed("block", "--list", "loaded", "org=globex", "--reason", "r")
+	for _, out := range []string{made, in.printed("list", "add", "loaded", "dora", "--reason", "r", "-o", "json")} {
+		if strings.Contains(out, a.ID) {
+			t.Errorf("a list for globex warns of an appeal in acme: %s", out)
+		}
+	}
 }
 
 // An entry of a list matches its name in every org, and an appeal is about one.

@@ -13,6 +13,7 @@ import (
 type Content struct {
 	Name, Dimension string
 	Entries         []string
+	Orgs            []string // of its users; nil if they are not known
 }
 
 // Free returns an error unless a new list can have this name.
@@ -64,7 +65,7 @@ func (c *Service) create(cl *core.Call, reason string, lists []Content) (overtur
 		if _, err := c.changeList(cl, l.Name, set, has, b); err != nil {
 			return nil, err
 		}
-		overturned = append(overturned, c.overturnedOn(cl.R.Context(), l.Name, set, nil)...)
+		overturned = append(overturned, c.overturnedOn(cl.R.Context(), l.Name, set, nil, l.Orgs...)...)
 	}
 	return overturned, nil
 }

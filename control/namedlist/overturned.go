@@ -22,6 +22,7 @@ const maxOverturned = 3 * MaxAsked
 type Overturned struct {
 	Appeal, List string
 	Entry        string // the pseudonym, org or key that the gateway has recorded
+	Org          string // of a user, if known
 }
 
 // ValueOf returns by what a list of a dimension may have the caller of a call; "" if the record of
@@ -31,38 +32,57 @@ func ValueOf(dimension string, call *api.AppealedCall) string {
 }
 
 // overturnedOn returns the callers of overturned appeals whom a version of a list has, and the one
-// before had not. was may be nil. The caller must not hold mu.
-func (c *Service) overturnedOn(ctx context.Context, name string, set, was *named.Set) (out []Overturned) {
+// before had not. was may be nil. orgs, if any, are those that a new list of users is made for. The
+// caller must not hold mu.
+func (c *Service) overturnedOn(ctx context.Context, name string, set, was *named.Set, orgs ...string) (out []Overturned) {
 	l := &state.ListRecord{ListRef: order.ListRef{Name: name, Dimension: set.Dimension()}}
-	var values []string
-	latest := map[string]*appeal.Appeal{}
 	c.RLock()
-	onlySpares := len(ListLoosens(c.State, name, "added")) > 0 && len(ListLoosens(c.State, name, "removed")) == 0
-	for _, a := range slices.Backward(c.State.Appeals.All()) {
-		if a.Call() == nil || a.Status() == appeal.Waiting {
-			continue
-		}
-		if v := ValueOf(l.Dimension, a.Call()); v != "" && latest[v] == nil && len(values) < maxOverturned {
-			if latest[v] = a; a.Status() == appeal.Overturned {
-				values = append(values, v)
-			}
-		}
-	}
+	all := overturnedUnder(c.State, l, orgs)
 	c.RUnlock()
-	if onlySpares {
-		return nil
-	}
-	for some := range slices.Chunk(values, MaxAsked) {
-		names := c.namesOf(ctx, l, some)
-		now, _ := members(set, l, some, names) // on error there is none
+	for some := range slices.Chunk(all, MaxAsked) {
+		values := make([]string, len(some))
+		for i := range some {
+			values[i] = some[i].Entry
+		}
+		names := c.namesOf(ctx, l, values)
+		now, _ := members(set, l, values, names) // on error there is none
 		var before []Member
 		if was != nil {
-			before, _ = members(was, l, some, names)
+			before, _ = members(was, l, values, names)
 		}
 		for i, m := range now {
 			if m.Listed && (before == nil || !before[i].Listed) {
-				out = append(out, Overturned{latest[some[i]].ID, name, some[i]})
+				out = append(out, some[i])
 			}
+		}
+	}
+	return out
+}
+
+// overturnedUnder returns the callers whose latest decided appeal was overturned, and whom an entry of
+// the list would restrict, or may once a correction names the list.
+func overturnedUnder(s *state.State, l *state.ListRecord, orgs []string) (out []Overturned) {
+	restricting := ListLoosens(s, l.Name, "removed")
+	if len(restricting) == 0 && len(ListLoosens(s, l.Name, "added")) > 0 {
+		return nil // the list only spares
+	}
+	decided := map[Overturned]bool{}
+	for _, a := range slices.Backward(s.Appeals.All()) {
+		if a.Call() == nil || a.Status() == appeal.Waiting || len(out) == maxOverturned {
+			continue
+		}
+		o := Overturned{List: l.Name, Entry: ValueOf(l.Dimension, a.Call())}
+		if l.Dimension == "users" {
+			o.Org = a.Call().Org
+		}
+		if o.Entry == "" || decided[o] {
+			continue
+		}
+		decided[o] = true
+		among := func(orgs []string) bool { return o.Org == "" || len(orgs) == 0 || slices.Contains(orgs, o.Org) }
+		reached := len(restricting) == 0 || slices.ContainsFunc(restricting, func(r *state.Record) bool { return among(r.Scope.Orgs) })
+		if o.Appeal = a.ID; a.Status() == appeal.Overturned && among(orgs) && reached {
+			out = append(out, o)
 		}
 	}
 	return out
@@ -81,8 +101,12 @@ func overturnedWarnings(list string, all []Overturned) (out []api.Warning) {
 
 // Says describes it, with the command that takes the caller off the list.
 func (o Overturned) Says() string {
-	return fmt.Sprintf("this puts %s on %s, although that caller's appeal %s was overturned; to take the caller off: %s", o.Entry, o.List, o.Appeal,
-		words.Command("list", "remove", o.List, o.Entry, "--stay-off", "--reason", "appeal "+o.Appeal+" was overturned"))
+	remove := words.Command("list", "remove", o.List, o.Entry, "--stay-off", "--reason", "appeal "+o.Appeal+" was overturned")
+	if o.Org != "" { // the entry may have been meant for another org's user of the same name
+		return fmt.Sprintf("this puts %s on %s, which matches a user of org %s whose appeal %s was overturned; if the list is for that org, take the name off, which does so for every org: %s",
+			o.Entry, o.List, o.Org, o.Appeal, remove)
+	}
+	return fmt.Sprintf("this puts %s on %s, although that caller's appeal %s was overturned; to take the caller off: %s", o.Entry, o.List, o.Appeal, remove)
 }
 
 // appealOf returns the latest overturned appeal of the caller whom an entry of a list stands for;

@@ -58,7 +58,7 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 	}
 	var lists []namedlist.Content
 	if len(users) > 0 {
-		lists = append(lists, namedlist.Content{Name: x.Name, Dimension: "users", Entries: slices.Collect(maps.Keys(users))})
+		lists = append(lists, namedlist.Content{Name: x.Name, Dimension: "users", Entries: slices.Collect(maps.Keys(users)), Orgs: v.Orgs})
 		v.Lists = append(v.Lists, api.LikeList{Name: x.Name, Dimension: "users", Entries: int64(len(users))})
 	}
 	if len(keys) > 0 {
