@@ -175,8 +175,8 @@ func fallbackOf(rule *correction.Rule) string {
 	return v.Fallback("")
 }
 
-// reserve reserves under all limits or under none. It returns a rule whose limit the call
-// exceeds, and when all of the limits would have capacity; a nil rule means success.
+// reserve reserves under all limits or under none. Of the limits that the call exceeds, it
+// returns the one that has capacity last, and when; a nil rule means success.
 func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, limit.Denial) {
 	now := x.g.limits.Now(mono)
 	for i, r := range x.verdict.Limits {
@@ -191,23 +191,32 @@ func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, l
 				x.grants[i].Free(now)
 			}
 			x.grants = x.grants[:0]
-			if !no.Share {
-				for _, other := range x.verdict.Limits[i+1:] {
-					buckets, spec, ask, _ := x.ask(other, &c.req)
-					if ask.Each || x.spares(other) {
-						continue
-					}
-					for _, b := range buckets {
-						_, more := x.g.limits.Look(b.key, spec, now, min(ask.N, 1))
-						no = no.And(x.g.accounts().within(more, other))
-					}
-				}
+			if no.Share {
+				return r, no
 			}
-			return r, no
+			return x.longest(c, now, r, no, x.verdict.Limits[i+1:])
 		}
 		x.grants = grants
 	}
 	return nil, limit.Denial{}
+}
+
+// longest returns the limit that the call has to wait for the longest: first, which has denied it, or
+// one of the others.
+func (x limitStage) longest(c *call, now int64, first *correction.Rule, no limit.Denial, others []*correction.Rule) (*correction.Rule, limit.Denial) {
+	for _, r := range others {
+		buckets, spec, ask, _ := x.ask(r, &c.req)
+		if ask.Each || x.spares(r) {
+			continue
+		}
+		for _, b := range buckets {
+			_, more := x.g.limits.Look(b.key, spec, now, min(ask.N, 1))
+			if more = x.g.accounts().within(more, r); more.Wait > no.Wait {
+				first, no = r, no.And(more)
+			}
+		}
+	}
+	return first, no
 }
 
 // spares reports whether a call uses nothing of what a rate rule counts, such as one that

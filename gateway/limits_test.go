@@ -61,13 +61,17 @@ func TestALimitThatEndsIsNotWaitedForLonger(t *testing.T) {
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	ends := time.Now().Add(10 * time.Minute).UTC().Format(time.RFC3339)
-	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"24h"},"scope":{"all":true},"expires_at":"`+ends+`","reason":"t"}`)
-	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"1h"},"scope":{"models":["sim-large"]},"reason":"t"}`)
+	by := map[int]string{} // the refusal names the limit that the wait is for
+	by[600] = p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"24h"},"scope":{"all":true},"expires_at":"`+ends+`","reason":"t"}`)
+	by[3600] = p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"1h"},"scope":{"models":["sim-large"]},"reason":"t"}`)
 	send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
 	for model, want := range map[string]int{"sim-small": 600, "sim-large": 3600} {
 		a := send(t, g, "/v1/chat/completions", chat(model, "x"))
 		if got, _ := strconv.Atoi(a.header.Get("Retry-After")); a.status != 429 || got < want-120 || got > want+5 {
 			t.Errorf("%s: status %d, Retry-After %d, want about %d", model, a.status, got, want)
+		}
+		if got := a.header.Get("Andon-Corrections"); got != by[want] {
+			t.Errorf("%s: refused by %s, want %s", model, got, by[want])
 		}
 	}
 }
