@@ -1,6 +1,11 @@
 package gateway
 
-import "sync/atomic"
+import (
+	"slices"
+	"sync/atomic"
+
+	"andon/correction"
+)
 
 // slots limits how many calls a model serves as a fallback, so that the traffic of a stopped
 // model does not overload it.
@@ -25,4 +30,36 @@ func (s *slots) free() {
 	if s != nil {
 		s.taken.Add(-1)
 	}
+}
+
+// refusedAsAsked returns the rules that end a call which a fallback serves, since they refuse the
+// model that it asked for and permit no fallback; nil if there are none. A correction that lets
+// running calls go on does so here, too.
+func (c *call) refusedAsAsked(policy *correction.Policy, now correction.Span, t *trial) []*correction.Rule {
+	if c.asked == nil || c.model.same(c.asked) || !c.lacksFallback(policy, now, false, t) || !c.lacksFallback(policy, now, true, t) {
+		return nil
+	}
+	return slices.Clone(t.verdict.Refused)
+}
+
+// lacksFallback reports whether a model on the way from the one that the call asked for to the one
+// that serves it is refused without a fallback. t then has that verdict.
+func (c *call) lacksFallback(policy *correction.Policy, now correction.Span, live bool, t *trial) bool {
+	q, v, m := &t.req, &t.verdict, c.asked
+	*q = c.req
+	q.Live = live
+	for range maxHops {
+		m.describe(q)
+		if policy.Decide(q, now, v); v.Allowed() {
+			return false
+		}
+		next := v.Fallback(m.Fallback)
+		if next == "" {
+			return true
+		}
+		if m = c.asked.catalog.models[next]; m == nil || m.same(c.model) {
+			return false
+		}
+	}
+	return false
 }

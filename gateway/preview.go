@@ -53,11 +53,12 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 		return true
 	})
 	var v correction.Verdict
+	var t trial
 	g.live.all(func(c *call) {
 		q := *c.asSent()
 		q.Live = true
 		p.Decide(&q, now, &v)
-		if c.spare(alone, &q, &v); v.Allowed() && rolledBack(&v, c.model) == nil && c.decideOthers(alone, now, true, nil) == nil {
+		if c.spare(alone, &q, &v); v.Allowed() && rolledBack(&v, c.model) == nil && c.decideOthers(alone, now, true, nil) == nil && c.refusedAsAsked(p, now, &t) == nil {
 			return
 		}
 		out.LiveStreams++

@@ -27,11 +27,12 @@ type rounds struct {
 	x     *exchange
 	c     *call
 	asked *model
-	model *model // of the next round
-	from  string // the name of asked while a fallback serves; else ""
-	slot  *slots // of that fallback
-	hops  int    // fallbacks, and attempts that were ended; at most maxHops
-	pins  int    // versions that pins have required; at most maxHops
+	model *model   // of the next round
+	from  string   // the name of asked while a fallback serves; else ""
+	slot  *slots   // of that fallback
+	under *ruleset // under which asked was decided
+	hops  int      // fallbacks, and attempts that were ended; at most maxHops
+	pins  int      // versions that pins have required; at most maxHops
 }
 
 // next runs one round, and reports whether another has to follow.
@@ -39,6 +40,10 @@ func (r *rounds) next() bool {
 	x, c, g := r.x, r.c, r.x.g
 	r.register()
 	rl := g.current.Load()
+	if why := r.overtaken(rl); why != nil {
+		g.live.remove(c)
+		return r.unserved(why, "")
+	}
 	why, fallback := x.decide(c, rl)
 	if x.pinned != nil {
 		g.live.remove(c)
@@ -65,6 +70,22 @@ func (r *rounds) next() bool {
 	}
 	g.live.remove(c)
 	return r.unserved(why, fallback)
+}
+
+// overtaken returns why a call may not go on to its fallback: an order has come into force since the
+// model that it asked for was decided, and the sweep may have run between two rounds.
+func (r *rounds) overtaken(rl *ruleset) *reason {
+	if r.from == "" {
+		r.under = rl
+	}
+	if r.under == rl {
+		return nil
+	}
+	now, _ := r.x.g.clock.Span()
+	if refused := r.c.refusedAsAsked(rl.policy, now, new(trial)); refused != nil {
+		return &reason{ruleset: rl, refused: refused}
+	}
+	return nil
 }
 
 // register forgets the last round, and makes the call known to sweeps.

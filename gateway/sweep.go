@@ -274,6 +274,9 @@ func (s *sweeper) forbids(c *call) *reason {
 		if pin := rolledBack(v, c.model); pin != nil {
 			return &reason{ruleset: s.rl, refused: []*correction.Rule{pin}, swept: true}
 		}
+		if refused := c.refusedAsAsked(s.rl.policy, s.now, &s.trial); refused != nil {
+			return &reason{ruleset: s.rl, refused: refused, swept: true}
+		}
 		return nil
 	case 1:
 		top := v.Refused[0]
