@@ -195,7 +195,7 @@ func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
 
 func unknownModel(name string) *wire.Problem {
 	return &wire.Problem{Status: http.StatusNotFound, Code: "model_not_found", Title: "Unknown model", Param: "model",
-		Detail: "the model " + strconv.Quote(printable(name)) + " is not served here on this API; its list of models has those that are"}
+		Detail: "the model " + strconv.Quote(printable(name)) + " is not served here on this API. Ask for the list of models, such as with GET /v1/models"}
 }
 
 // list answers a model listing with the models that this gateway serves the caller on this API.

@@ -86,6 +86,9 @@ func Limit(p *correction.Params) string {
 	if p.Window > 0 {
 		limit += " in " + p.Window.String()
 	}
+	if p.Per == "user" || p.Per == "key" { // the scope may name the caller's whole org
+		limit += " for each " + p.Per
+	}
 	return limit
 }
 
