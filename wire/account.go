@@ -8,9 +8,11 @@ import (
 // Names of the members that decisions need, for JSON bodies that are not generation bodies.
 var (
 	accountNames = scan.NewNames(false, "model", "stream", "stream_format", "purpose", "input_file_id", "training_file", "endpoint", "session",
-		"n", "user", "safety_identifier", "previous_response_id", "conversation", "max_tokens_to_sample", "input_reference")
-	modelNames = scan.NewNames(false, "model")
-	idNames    = scan.NewNames(false, "id")
+		"n", "user", "safety_identifier", "previous_response_id", "conversation", "max_tokens_to_sample", "input_reference", "complexity", "svg")
+	svgNames    = scan.NewNames(false, "model", "reasoning")
+	effortNames = scan.NewNames(false, "effort")
+	modelNames  = scan.NewNames(false, "model")
+	idNames     = scan.NewNames(false, "id")
 )
 
 // account is the state of ReadAccount for one body.
@@ -131,6 +133,16 @@ func (r *account) member(name []byte) {
 		if r.rt.Op == OpImage && s.Kind() != 'n' {
 			e.Use(correction.ImageInput)
 		}
+	case "complexity":
+		if r.rt.Op == OpImage {
+			ReadEffort(s, e)
+			return
+		}
+	case "svg":
+		if r.rt.Op == OpImage {
+			ReadSVG(s, e)
+			return
+		}
 	case "max_tokens_to_sample":
 		if r.rt.Op == OpGenerate {
 			if v, at, ok := s.Count(); ok {
@@ -152,6 +164,38 @@ func (r *account) member(name []byte) {
 		s.Distinct(name, accountNames)
 	}
 	r.inside(name)
+}
+
+// ReadEffort reads how much reasoning is requested, as a word.
+func ReadEffort(s *scan.Scanner, e *Envelope) {
+	v, _, ok := s.Text()
+	if !ok || v == "none" {
+		return
+	}
+	e.Use(correction.ReasoningEffort)
+	e.Effort = e.Effort || v != "minimal"
+}
+
+// ReadSVG reads which further model writes a picture as SVG, and with how much reasoning.
+func ReadSVG(s *scan.Scanner, e *Envelope) {
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "model":
+			if v, _, _ := s.Text(); v != "" {
+				e.Others = append(e.Others, v)
+			}
+		case "reasoning":
+			s.Members(func(name []byte) {
+				if string(name) == "effort" {
+					ReadEffort(s, e)
+				} else {
+					s.Other(name, effortNames)
+				}
+			})
+		default:
+			s.Other(name, svgNames)
+		}
+	})
 }
 
 // named reads the model: a string, or an object with the model as its "id".

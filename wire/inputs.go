@@ -122,7 +122,8 @@ func (r *PieceReader) body(depth int) {
 			r.input(ch, false)
 		case "chat_template_kwargs", "documents", "extra_body":
 			r.Walk(PieceOther, Channel{}, Fixed|Every)
-		case "model", "user", "safety_identifier", "prompt_cache_key", "previous_response_id", "previous_interaction_id", "continuation_token", "cachedContent", "cached_content", "service_tier":
+		case "model", "user", "safety_identifier", "prompt_cache_key", "previous_response_id", "previous_interaction_id", "user_profile_id", "fallback_credit_token",
+			"continuationToken", "continuation_token", "cachedContent", "cached_content", "serviceTier", "service_tier":
 			s.Skip()
 		case "tools", "functions", "response_format", "text", "output_format", "output_config", "generationConfig", "generation_config", "mcp_servers":
 			r.Walk(PieceOther, Channel{}, Fixed|Every|Schema)

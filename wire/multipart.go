@@ -224,6 +224,10 @@ func (f *form) noteContent(which int, base string, file bool, at Region) {
 	if f.rt.Op == OpImage && (file || strings.EqualFold(base, "input_reference")) {
 		f.e.Use(correction.ImageInput)
 	}
+	if f.rt.Op == OpImage && strings.EqualFold(base, "complexity") && at.End > at.Start {
+		f.e.Use(correction.ReasoningEffort)
+		f.e.Effort = true
+	}
 	if f.rt.Op == OpTranscribe && strings.EqualFold(base, "include") && bytes.Contains(f.body[at.Start:at.End], []byte("logprobs")) {
 		f.e.Use(correction.Logprobs)
 	}

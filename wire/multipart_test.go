@@ -52,6 +52,13 @@ func TestForm(t *testing.T) {
 	}
 }
 
+func TestFormAsksForReasoningOnAPicture(t *testing.T) {
+	var e Envelope
+	if err := ReadForm(Route{Op: OpImage, Body: BodyForm}, formType, []byte(field(`name="complexity"`, "high")+formEnd), &e); err != nil || !e.Effort {
+		t.Errorf("%v %+v", err, e)
+	}
+}
+
 func TestFormSession(t *testing.T) {
 	rt := Route{Op: OpRealtime, Body: BodyForm}
 	body := field(`name="sdp"`, "v=0\r\n", "Content-Type: application/sdp") +

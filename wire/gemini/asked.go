@@ -10,7 +10,7 @@ import (
 )
 
 // configs is the number of members in a generation's configuration that have two spellings.
-const configs = 11
+const configs = 13
 
 // setting reads one member of a generation's configuration.
 func (r *reader) setting(name []byte, seen *[configs]bool) {
@@ -67,9 +67,87 @@ func (r *reader) setting(name []byte, seen *[configs]bool) {
 	case "imageConfig", "image_config":
 		r.once(&seen[10])
 		r.asked(correction.ImageOutput)
+	case "responseFormat", "response_format":
+		r.once(&seen[11])
+		if s.Kind() == '[' {
+			s.Elements(r.format)
+		} else {
+			r.format()
+		}
+	case "routingConfig", "routing_config":
+		r.once(&seen[12])
+		r.routing()
 	default:
 		s.Other(name, configNames)
 	}
+}
+
+// format reads one format of the answer, which has a member for each kind of output. An unknown
+// kind may be any.
+func (r *reader) format() {
+	s := r.s
+	if !s.Object() {
+		return
+	}
+	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		switch string(name) {
+		case "text":
+			r.textFormat()
+		case "image", "video":
+			r.asked(correction.ImageOutput)
+		case "audio":
+			r.asked(correction.AudioOutput)
+		default:
+			r.asked(correction.StructuredOutput | correction.ImageOutput | correction.AudioOutput)
+		}
+	}
+}
+
+// textFormat reads the format of a text. Its type is an enumeration value; one that is given as a
+// number is not decoded here.
+func (r *reader) textFormat() {
+	s := r.s
+	if !s.Object() {
+		return
+	}
+	seen := false
+	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		switch string(name) {
+		case "mimeType", "mime_type":
+			r.once(&seen)
+			if s.Kind() != '"' {
+				r.asked(correction.StructuredOutput)
+				continue
+			}
+			switch strings.ToUpper(s.Word()) {
+			case "", "TEXT_PLAIN", "TEXT/PLAIN", "MIME_TYPE_UNSPECIFIED":
+			default:
+				r.e.Use(correction.StructuredOutput)
+			}
+		case "schema":
+			r.asked(correction.StructuredOutput)
+		default:
+			s.Other(name, textNames)
+		}
+	}
+}
+
+// routing reads the model to which Vertex AI is to send the request instead.
+func (r *reader) routing() {
+	s := r.s
+	s.Members(func(name []byte) {
+		if n := string(name); n != "manualMode" && n != "manual_mode" {
+			s.Other(name, routingNames)
+			return
+		}
+		s.Members(func(name []byte) {
+			if n := string(name); n != "modelName" && n != "model_name" {
+				s.Other(name, manualNames)
+			} else if v, _, _ := s.Text(); v != "" {
+				r.e.Others = append(r.e.Others, strings.TrimPrefix(v, "models/"))
+			}
+		})
+	})
 }
 
 // asked records features that a member requests, unless its value is null.

@@ -104,6 +104,11 @@ func (r *pieces) candidate(n uint32) {
 			over = kind == '"'
 			s.Skip()
 			continue
+		case "continuationToken", "continuation_token":
+			if kind == '"' {
+				s.Skip()
+				continue
+			}
 		case "groundingMetadata", "grounding_metadata":
 			r.grounding()
 			continue

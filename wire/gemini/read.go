@@ -17,7 +17,10 @@ var (
 	embedNames  = scan.NewNames(true, "model", "content")
 	batchNames  = scan.NewNames(true, "model", "requests")
 	configNames = scan.NewNames(true, "maxOutputTokens", "candidateCount", "temperature", "thinkingConfig", "responseMimeType", "responseSchema",
-		"responseJsonSchema", "responseModalities", "responseLogprobs", "logprobs", "speechConfig", "imageConfig")
+		"responseJsonSchema", "responseModalities", "responseLogprobs", "logprobs", "speechConfig", "imageConfig", "responseFormat", "routingConfig")
+	textNames     = scan.NewNames(true, "mimeType", "schema")
+	routingNames  = scan.NewNames(true, "manualMode")
+	manualNames   = scan.NewNames(true, "modelName")
 	thinkingNames = scan.NewNames(true, "thinkingBudget", "thinkingLevel")
 	contentNames  = scan.NewNames(true, "role", "parts")
 	partNames     = scan.NewNames(true, "inlineData", "fileData", "functionCall", "functionResponse", "executableCode", "codeExecutionResult", "toolCall", "toolResponse")

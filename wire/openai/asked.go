@@ -137,16 +137,6 @@ func (r *reader) modalities() {
 	}
 }
 
-// effort reads how much reasoning is requested, as a word.
-func (r *reader) effort() {
-	v, _, ok := r.s.Text()
-	if !ok || v == "none" {
-		return
-	}
-	r.e.Use(correction.ReasoningEffort)
-	r.e.Effort = r.e.Effort || v != "minimal"
-}
-
 // reasoning reads the object that requests reasoning. Some compatible routers accept a number
 // in it.
 func (r *reader) reasoning() {

@@ -79,7 +79,7 @@ func (r *reader) part() (f correction.Features) {
 		}
 	}
 	switch typ {
-	case "text", "input_text", "input_json", "output_text", "refusal", "summary_text", "reasoning_text", "thinking":
+	case "text", "input_text", "input_json", "output_text", "refusal", "summary_text", "reasoning_text", "thinking", "encrypted_content":
 	case "image_url", "input_image", "image", "image_file", "computer_screenshot":
 		f |= correction.ImageInput
 		r.e.Bring(wire.Picture, &given, &wire.OpenAIRates)
@@ -153,6 +153,15 @@ func (r *reader) item() bool {
 			r.tools(tools, 0)
 		case "result":
 			made.Read(name, s)
+		case "reasoning", "text": // a configuration_update has these objects; in other items they are texts
+			switch {
+			case s.Kind() != '{':
+				s.Skip()
+			case string(name) == "text":
+				r.text()
+			default:
+				r.reasoning()
+			}
 		default:
 			s.Other(name, itemNames)
 		}
@@ -201,14 +210,15 @@ func (r *reader) withdraw(o *offered) {
 // of its output, if that consists of parts.
 func brings(typ string, output correction.Features) correction.Features {
 	switch typ {
-	case "function_call_output", "custom_tool_call_output":
+	case "function_call_output", "custom_tool_call_output", "multi_agent_call_output":
 		return output
 	case "computer_call_output", "image_generation_call":
 		return correction.ImageInput
 	case "", "message", "item_reference", "reasoning", "function_call", "custom_tool_call", "web_search_call", "file_search_call",
 		"computer_call", "code_interpreter_call", "local_shell_call", "local_shell_call_output", "shell_call", "shell_call_output",
 		"apply_patch_call", "apply_patch_call_output", "mcp_list_tools", "mcp_approval_request", "mcp_approval_response", "mcp_call",
-		"tool_search_call", "tool_search_output", "additional_tools", "compaction", "compaction_trigger", "program", "program_output":
+		"tool_search_call", "tool_search_output", "additional_tools", "compaction", "compaction_trigger", "program", "program_output",
+		"configuration_update", "agent_message", "multi_agent_call":
 		return 0
 	}
 	return wire.Media

@@ -105,10 +105,16 @@ func (r *reader) tool(n, depth int) (t wire.Tool) {
 				v, _, _ := s.Text()
 				r.within(v)
 			} else {
-				s.Skip()
+				s.Members(r.sandbox)
 			}
 		case "environment":
 			r.environment()
+		case "input_image_mask":
+			r.asked(correction.ImageInput)
+		case "complexity":
+			wire.ReadEffort(s, e)
+		case "svg":
+			wire.ReadSVG(s, e)
 		case "allowed_callers":
 			r.callers(n)
 		case "defer_loading":
@@ -170,12 +176,36 @@ func (r *reader) environment() {
 		return
 	}
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) != "container_id" {
-			s.Other(name, environmentNames)
-		} else if v, _, ok := s.Text(); ok {
-			r.within(v)
-		}
+		r.sandbox(name)
 	}
+}
+
+// sandbox reads a member of the container in which a tool runs code.
+func (r *reader) sandbox(name []byte) {
+	s := r.s
+	switch string(name) {
+	case "container_id":
+		v, _, _ := s.Text()
+		r.within(v)
+	case "file_ids":
+		for ok := s.Array(); ok && s.Element(); {
+			r.asked(correction.FileInput)
+		}
+	default:
+		s.Other(name, environmentNames)
+	}
+}
+
+// subagents reads whether the model may start other agents, which it does with tools that the
+// provider adds.
+func (r *reader) subagents() {
+	r.s.Members(func(name []byte) {
+		if string(name) == "enabled" {
+			r.asked(correction.Tools)
+		} else {
+			r.s.Other(name, agentsNames)
+		}
+	})
 }
 
 // named reads an object with the name of a tool.

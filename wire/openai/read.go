@@ -15,19 +15,20 @@ var (
 		"plugins", "search_parameters", "enable_search")
 	responseNames = scan.NewNames(false, "model", "stream", "input", "tools", "max_output_tokens", "safety_identifier", "user",
 		"previous_response_id", "conversation", "prompt", "models", "tool_choice", "parallel_tool_calls", "store", "background", "metadata",
-		"top_logprobs", "include", "reasoning", "text", "instructions", "modalities", "temperature", "plugins", "search_parameters", "enable_search")
+		"top_logprobs", "include", "reasoning", "text", "instructions", "modalities", "temperature", "plugins", "search_parameters", "enable_search", "multi_agent")
 	completionNames = scan.NewNames(false, "model", "stream", "stream_options", "prompt", "max_tokens", "n", "best_of", "safety_identifier", "user", "models",
 		"logprobs", "temperature")
 	embeddingNames = scan.NewNames(false, "model", "input", "safety_identifier", "user", "models")
 	decisionNames  = scan.NewNames(false, "model", "input", "questions", "safety_identifier", "user", "models")
 	toolNames      = scan.NewNames(false, "type", "name", "function", "custom", "server_label", "tools", "model", "container", "environment", "allowed_callers", "defer_loading",
-		"execution")
+		"execution", "input_image_mask", "complexity", "svg")
 	functionNames    = scan.NewNames(false, "name")
-	environmentNames = scan.NewNames(false, "container_id")
+	environmentNames = scan.NewNames(false, "container_id", "file_ids")
+	agentsNames      = scan.NewNames(false, "enabled")
 	choiceNames      = scan.NewNames(false, "type", "mode", "tools", "allowed_tools", "name", "server_label", "function", "custom")
 	entryNames       = scan.NewNames(false, "type", "name", "server_label", "function", "custom")
 	messageNames     = scan.NewNames(false, "role", "content", "audio")
-	itemNames        = scan.NewNames(false, "role", "type", "id", "server_label", "tools", "content", "output")
+	itemNames        = scan.NewNames(false, "role", "type", "id", "server_label", "tools", "content", "output", "reasoning", "text")
 	partNames        = scan.NewNames(false, "type", "content", "output")
 	reasoningNames   = scan.NewNames(false, "effort", "mode", "max_tokens", "enabled")
 	thoughtNames     = scan.NewNames(false, "type", "budget_tokens")
@@ -249,7 +250,7 @@ func (r *reader) chat() {
 		case "logprobs":
 			r.asked(correction.Logprobs)
 		case "reasoning_effort":
-			r.effort()
+			wire.ReadEffort(s, e)
 		case "reasoning":
 			r.reasoning()
 		case "thinking":
@@ -303,6 +304,8 @@ func (r *reader) responses() {
 			r.reasoning()
 		case "text":
 			r.text()
+		case "multi_agent":
+			r.subagents()
 		default:
 			if !r.shared(name, index) && !r.common(name) {
 				s.Other(name, responseNames)

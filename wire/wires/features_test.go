@@ -261,6 +261,21 @@ func TestFeatures(t *testing.T) {
 			"tools web_search mcp", "mcp"},
 		{responses, `"store":false,"parallel_tool_calls":false,"tools":[{"type":"web_search"}],"tool_choice":{"type":"allowed_tools","mode":"auto","tools":[]}`, "tools web_search", ""},
 		{responses, `"store":false,"parallel_tool_calls":false,"tools":[{"type":"web_search"}],"tool_choice":{"type":"allowed_tools","mode":"auto","tools":[{"type":"mcp"}]}`, "tools web_search", ""},
+		{responses, `"store":false,"input":[{"type":"configuration_update","reasoning":{"effort":"high"}}]`, "reasoning_effort", ""},
+		{responses, `"store":false,"input":[{"text":{"format":{"type":"json_schema"}},"type":"configuration_update"}]`, "structured_output", ""},
+		{responses, `"store":false,"input":[{"type":"configuration_update","reasoning":{"effort":"none"},"text":{"format":{"type":"text"}}}]`, "", ""},
+		{responses, `"store":false,"input":[{"role":"assistant","reasoning":"hm","text":"x"}]`, "", ""},
+		{responses, `"store":false,"multi_agent":{"enabled":true}`, "tools", ""},
+		{responses, `"store":false,"multi_agent":{"enabled":false,"max_concurrent_subagents":2}`, "", ""},
+		{responses, `"store":false,"input":[{"type":"multi_agent_call"},{"type":"multi_agent_call_output","output":[{"type":"output_text"}]},{"type":"agent_message","content":[{"type":"encrypted_content"},{"type":"input_image"}]}]`, "image_input", ""},
+		{responses, `"store":false,"parallel_tool_calls":false,"tools":[{"type":"image_generation","input_image_mask":{"file_id":"f"}}]`, "tools image_output image_input", ""},
+		{responses, `"store":false,"parallel_tool_calls":false,"tools":[{"type":"code_interpreter","container":{"type":"auto","file_ids":["f"]}}]`, "tools code_execution file_input", ""},
+		{responses, `"store":false,"parallel_tool_calls":false,"tools":[{"type":"code_interpreter","container":{"type":"auto","file_ids":[]}}]`, "tools code_execution", ""},
+		{responses, `"store":false,"parallel_tool_calls":false,"tools":[{"type":"shell","environment":{"type":"container_auto","file_ids":["f"]}}]`, "tools code_execution file_input", ""},
+		{responses, `"store":false,"parallel_tool_calls":false,"tools":[{"type":"image_generation","complexity":"high"}]`, "tools image_output reasoning_effort", ""},
+		{"/v1/images/generations", `"complexity":"low"`, "reasoning_effort", ""}, // image_output is a feature of the route
+		{"/v1/images/generations", `"svg":{"reasoning":{"effort":"high"}}`, "reasoning_effort", ""},
+		{"/v1/images/generations", `"complexity":null,"svg":{"reasoning":{"effort":"none"}}`, "", ""},
 		{"/v1/completions", `"logprobs":0`, "logprobs", ""},
 		{"/v1/embeddings", `"input":"x"`, "embeddings", ""},
 		{messages, `"tools":[{"name":"f"}]`, "tools function_tools parallel_tool_calls", "parallel_tool_calls"},
@@ -319,6 +334,15 @@ func TestFeatures(t *testing.T) {
 		{gen, `"generationConfig":{"responseModalities":["TEXT","IMAGE"]}`, "image_output", ""},
 		{gen, `"generationConfig":{"responseModalities":[1]}`, "image_output audio_output", ""},
 		{gen, `"generationConfig":{"responseLogprobs":true,"speechConfig":{}}`, "logprobs audio_output", ""},
+		{gen, `"generationConfig":{"responseFormat":{"text":{"mimeType":"APPLICATION_JSON"}}}`, "structured_output", ""},
+		{gen, `"generation_config":{"response_format":[{"text":{"schema":{}}}]}`, "structured_output", ""},
+		{gen, `"generationConfig":{"responseFormat":{"text":{"mime_type":1}}}`, "structured_output", ""},
+		{gen, `"generationConfig":{"responseFormat":[{"text":{"mimeType":"TEXT_PLAIN","schema":null},"image":null},{"text":{}},null]}`, "", ""},
+		{gen, `"generationConfig":{"responseFormat":null}`, "", ""},
+		{gen, `"generationConfig":{"responseFormat":{"image":{"aspectRatio":"1:1"}}}`, "image_output", ""},
+		{gen, `"generationConfig":{"responseFormat":[{"video":{}},{"audio":{}}]}`, "image_output audio_output", ""},
+		{gen, `"generationConfig":{"responseFormat":{"smell":{}}}`, "structured_output image_output audio_output", ""},
+		{"/v1beta/models/m:countTokens", `"generateContentRequest":{"generationConfig":{"responseFormat":{"audio":{}}}}`, "audio_output", ""},
 		{"/v1beta/models/m:embedContent", `"content":{"parts":[{"inlineData":{"mimeType":"image/png"}}]}`, "embeddings image_input", ""},
 		{"/v1beta/tunedModels/t:generateContent", ``, "fine_tune_serve", ""},
 		{"/v1beta/models/m:countTokens", `"generateContentRequest":{"tools":[{"googleSearch":{}}]}`, "tools web_search", "web_search"},
@@ -341,6 +365,48 @@ func TestFeatures(t *testing.T) {
 		}
 		if e.HasTools != (e.Features&correction.Tools != 0) {
 			t.Errorf("%s: has tools: %v, uses %v", body, e.HasTools, e.Features.Names())
+		}
+	}
+}
+
+func TestResponseFormatInABatch(t *testing.T) {
+	w, rt := known("/v1beta/models/m:batchGenerateContent")
+	body := `{"batch":{"inputConfig":{"requests":{"requests":[{"request":{"generationConfig":{"responseFormat":{"image":{}}}}}]}}}}`
+	var got correction.Features
+	err := wire.BatchLines(w, rt, []byte(body), func(_ wire.Line, e *wire.Envelope) error {
+		got |= e.Features
+		return nil
+	})
+	if err != nil || got != correction.ImageOutput {
+		t.Errorf("uses %v, %v", got.Names(), err)
+	}
+}
+
+// Corrections reach the further models that a request names, and an effort that an item sets.
+func TestFurtherModelsAndUpdatedEffort(t *testing.T) {
+	var e wire.Envelope
+	for path, body := range map[string]string{
+		"/v1beta/models/m:generateContent": `{"generationConfig":{"routingConfig":{"manual_mode":{"modelName":"b"}}}}`,
+		"/v1/images/generations":           `{"model":"m","svg":{"model":"b"}}`,
+		"/v1/responses":                    `{"model":"m","tools":[{"type":"image_generation","svg":{"model":"b"}}]}`,
+	} {
+		w, rt := known(path)
+		if err := w.Read(rt, []byte(body), &e); err != nil || !slices.Equal(e.Others, []string{"b"}) {
+			t.Errorf("%s: other models: %v, %v", body, e.Others, err)
+		}
+	}
+	w, rt := known("/v1/responses")
+	if err := w.Read(rt, []byte(`{"model":"m","input":[{"type":"configuration_update","reasoning":{"effort":"high"}}],"reasoning":{"effort":"none"}}`), &e); err != nil || !e.Effort {
+		t.Errorf("asks for reasoning in words: %v, %v", e.Effort, err)
+	}
+}
+
+// The gateway does not see the setup of a Live session that a token opens.
+func TestTokensForLiveSessionsMayUseAnyOutput(t *testing.T) {
+	outputs := featuresOf(t, "structured_output image_output audio_output")
+	for _, path := range []string{"/v1alpha/auth_tokens", "/v1beta/interactions/i/auth_tokens"} {
+		if _, rt := known(path); !OpensUnseen(rt) || rt.Features&outputs != outputs {
+			t.Errorf("%s: bypasses the gateway: %v, uses %v", path, OpensUnseen(rt), rt.Features.Names())
 		}
 	}
 }

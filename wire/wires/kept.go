@@ -49,5 +49,7 @@ func WaitsForCaller(api, status string) bool {
 
 // OpensUnseen reports whether a route opens sessions in which the client and the provider
 // communicate without the gateway: calls over WebRTC and SIP, and secrets that open such
-// calls.
-func OpensUnseen(rt wire.Route) bool { return rt.API == "openai.realtime.sessions" }
+// calls or Gemini's Live sessions.
+func OpensUnseen(rt wire.Route) bool {
+	return rt.API == "openai.realtime.sessions" || rt.API == "gemini.auth_tokens" && rt.Op == wire.OpRealtime
+}

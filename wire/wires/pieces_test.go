@@ -248,6 +248,27 @@ func unsaid(path string) bool {
 	return strings.HasSuffix(name, "_id") || strings.HasSuffix(name, "Id")
 }
 
+// An opaque token is no text: a filter could match it by chance.
+func TestOpaqueTokensAreNoTexts(t *testing.T) {
+	const gen = "/v1beta/models/m:generateContent"
+	var scratch []byte
+	hasText := func(p wire.Piece) bool { return len(p.Text) > 0 }
+	for _, c := range []struct{ where, body string }{
+		{gen, `{"continuationToken":"zz","serviceTier":"flex"}`},
+		{gen, `{"continuation_token":"zz","service_tier":"flex"}`},
+		{"/v1/messages", `{"fallback_credit_token":{"token":"zz"},"user_profile_id":"zz"}`},
+	} {
+		w, rt := target(t, c.where)
+		if got := w.AppendInputs(nil, rt, []byte(c.body), &scratch); slices.ContainsFunc(got, hasText) {
+			t.Errorf("%s has texts: %v", c.body, got)
+		}
+	}
+	w, rt := target(t, gen)
+	if got := w.AppendPieces(nil, rt, []byte(`{"candidates":[{"finishReason":"CONTINUATION","continuationToken":"zz"}]}`), &scratch); slices.ContainsFunc(got, hasText) {
+		t.Errorf("the answer has texts: %v", got)
+	}
+}
+
 func TestInputs(t *testing.T) {
 	for _, c := range []struct {
 		where, body string

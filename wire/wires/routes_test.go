@@ -127,8 +127,8 @@ func (s spec) operations(root string) map[string]operation {
 	return out
 }
 
-// reference adds the operations in the API reference of a Go SDK.
-func reference(t *testing.T, module, root string, into map[string]operation) {
+// moduleDir returns the folder with the source of a module.
+func moduleDir(t *testing.T, module string) string {
 	t.Helper()
 	if out, err := exec.Command("go", "mod", "download", module).CombinedOutput(); err != nil {
 		t.Fatalf("download the module %s: %v: %s", module, err, out)
@@ -137,9 +137,15 @@ func reference(t *testing.T, module, root string, into map[string]operation) {
 	if err != nil {
 		t.Fatalf("find the module %s: %v", module, err)
 	}
+	return strings.TrimSpace(string(dir))
+}
+
+// reference adds the operations in the API reference of a Go SDK.
+func reference(t *testing.T, module, root string, into map[string]operation) {
+	t.Helper()
 	n := 0
 	title := regexp.MustCompile(`<code title="([a-z]+) ([^"?]+)[^"]*"`)
-	err = filepath.WalkDir(strings.TrimSpace(string(dir)), func(name string, d os.DirEntry, err error) error {
+	err := filepath.WalkDir(moduleDir(t, module), func(name string, d os.DirEntry, err error) error {
 		if err != nil || d.Name() != "api.md" {
 			return err
 		}
