@@ -178,7 +178,10 @@ func printDev(a *App, out io.Writer, d *DevFile) {
 	if filepath.Clean(a.cfg.Data) != "andon-data" {
 		self += " --dev " + a.cfg.Data
 	}
-	curl := "curl"
+	curl, model := "curl", "MODEL"
+	if all := a.cfg.Gateway.Models; len(all) > 0 {
+		model = all[0].Name
+	}
 	if strings.HasPrefix(d.Gateway, "https:") && a.cfg.Gateway.TLS.Mode == "auto" {
 		curl += " --cacert " + a.cfg.Layout().CA() + ".crt"
 	}
@@ -203,12 +206,20 @@ func printDev(a *App, out io.Writer, d *DevFile) {
 call the model
   %s %s/v1/chat/completions -H "authorization: Bearer %s" \
     -H "content-type: application/json" \
-    -d '{"model":"sim-large","messages":[{"role":"user","content":"hello"}]}'
+    -d '{"model":"%s","messages":[{"role":"user","content":"hello"}]}'
 stop it
-  %s stop sim-large --fallback none --reason "trying a stop" --public-reason "a short test"
+  %s stop %s --fallback none --reason "trying a stop" --public-reason "a short test"
 see what is in force
   %s status
 
 Ctrl-C ends it.
-`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), statusPage, cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, self, self)
+`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), statusPage, cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, model, self, model, self)
+}
+
+// printTrial warns if `andon dev` has used the data folder, since its secrets stay valid.
+func printTrial(cfg *config.Config, out io.Writer) {
+	if _, err := os.Stat(cfg.Layout().Dev()); err == nil {
+		fmt.Fprintf(out, "WARNING   andon dev (make run) has used this data folder, and the caller key and operator token that it printed stay valid here. "+
+			"Set another data folder, or revoke the key (see andon keys) and delete %s\n", cfg.Layout().Dev())
+	}
 }

@@ -4,7 +4,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"andon/gateway/settings"
 )
 
 func TestTheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
@@ -26,4 +29,28 @@ func TestTheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
 			t.Errorf("after a run on %s: %q", last, got)
 		}
 	}
+}
+
+func TestServeWarnsOfTheFolderOfATrial(t *testing.T) {
+	a := install(t).a
+	file := a.cfg.Layout().Dev()
+	_ = os.Remove(file)
+	for _, trial := range []bool{false, true} {
+		var out strings.Builder
+		if printControl(a, &out); strings.Contains(out.String(), file) != trial {
+			t.Errorf("after a trial: %v: %s", trial, &out)
+		}
+		if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
+	in := install(t)
+	cfg := *in.a.cfg
+	cfg.Gateway.Models = []settings.Model{{Name: "own"}}
+	var out strings.Builder
+	printDev(&App{cfg: &cfg, control: in.a.control}, &out, &DevFile{})
+	in.says(out.String(), `"model":"own"`, "stop own ")
 }

@@ -114,6 +114,7 @@ func printControl(a *App, out io.Writer) {
 		return
 	}
 	fmt.Fprintf(out, "control   %s\n", a.ControlURL())
+	printTrial(a.cfg, out)
 	if a.reports != "" {
 		fmt.Fprintf(out, "reports   %s\n", a.reports)
 	}
