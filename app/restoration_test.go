@@ -112,7 +112,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	}
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["zebra"],"action":"block"}},"scope":{"models":["sim-large"]},"reason":"a leak"}`)
-	in.says(in.printed("restore", "c-1", "c-2", "--preview"), "3 stages, from Andon's defaults", "10 % of all callers", stage.DefaultPass, "nothing was done")
+	in.says(in.printed("restore", "c-1", "c-2", "--preview"), "3 stages, from Andon's defaults", "10 % of the restricted callers", stage.DefaultPass, "nothing was done")
 
 	// The first stage needs one call, and the second more than it gets.
 	v := in.post("/restorations", `{"corrections":["c-1","c-2"],"reason":"fixed","steps":[{"share":0.4,"soak":"1s"},{"share":0.8,"soak":"1h","breach":"finds >= 1"},{"share":1}]}`)
@@ -300,9 +300,9 @@ func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	in := install(t)
 	in.post("/corrections", stopOfLarge)
 	v := in.colleague("lead-1", "commander").opens("/corrections/c-1").follows("Restore in stages").reads("10 %", "can do this alone")
-	v.presses("Open stage 1", "reason", "fixed").reads("sim-large is back for 10 % of all callers", "0 of 20 calls so far", "finds >= 5").runs(in)
+	v.presses("Open stage 1", "reason", "fixed").reads("sim-large is back for 10 % of the restricted callers", "0 of 20 calls so far", "finds >= 5").runs(in)
 	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50 %", "was advanced without its gates")
-	v.presses("Restrict again: back to stage 1, open for 10 % of all callers", "reason", "new complaints").reads("back for 10 %", "Tightened", "new complaints")
+	v.presses("Restrict again: back to stage 1, open for 10 % of the restricted callers", "reason", "new complaints").reads("back for 10 %", "Tightened", "new complaints")
 	v.opens("/").reads("rs-1 is tightened", "Returning in stages").opens("/restorations/rs-1")
 	v.presses("Resume", "reason", "a false alarm").reads("back for 50 %").presses("Abort").reads("sim-large is still restricted")
 }

@@ -2,6 +2,7 @@ package app
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -209,4 +210,31 @@ func TestARestorationThatWaitsSaysWhatTheApprovalOpens(t *testing.T) {
 	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "30%,100%", "--soak", "1h"), "30 %")
 	in.post("/restorations/rs-1/pause", because)
 	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "100%", "--soak", "1h"), "all callers")
+}
+
+func TestAResumeAfterATighteningStillNamesTheBreach(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	lead := in.team(func(*plan.Plan) {}, map[string]string{})["lead-1"]
+	in.post("/corrections?hold_down=override", stopOfLarge)
+	approve := func(v api.Restoration) {
+		in.command(lead, "POST", "/approvals/"+v.Approval.ID+"/approve", because, nil)
+	}
+	approve(in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.01,"soak":"1h"},{"share":1,"soak":"1h","breach":"served >= 1"}]}`))
+	in.restorationWhen("rs-1", inState("running", 1))
+	approve(in.post("/restorations/rs-1/advance", because))
+	key := 0
+	in.restorationWhen("rs-1", func(v *api.Restoration) bool {
+		key++
+		in.chat(in.key(fmt.Sprintf(`{"org":"acme","user":"user-%d"}`, key)), "sim-large")
+		return v.Cause == "breach"
+	})
+	in.post("/restorations/rs-1/tighten", `{"step":0,"reason":"to be safe"}`)
+	v := in.post("/restorations/rs-1/resume", because)
+	in.says(v.Approval.Says, "was breached", "served >= 1", "to be safe")
+	approve(v)
+	in.post("/restorations/rs-1/tighten", because)
+	if says := in.post("/restorations/rs-1/resume", because).Approval.Says; strings.Contains(says, "was breached") {
+		t.Errorf("an approver has seen the breach: %s", says)
+	}
 }

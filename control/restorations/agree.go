@@ -48,7 +48,12 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 		w.Says = fmt.Sprintf("open stage %d of %s for %s without waiting for the gates: %s", next, r.ID, r.Stages.Steps[next-1].Whom(), what)
 	}
 	if r.State == recovery.Tightened {
-		w.Says += " [" + r.Last(recovery.TypeBreached, recovery.TypeTightened).Says() + "]"
+		last := r.Last(recovery.TypeBreached, recovery.TypeTightened)
+		why := last.Says()
+		if b := r.Last(recovery.TypeBreached, recovery.TypeAgreed); b != nil && b != last && b.Type == recovery.TypeBreached { // no approver has seen it
+			why = b.Says() + "; then " + why
+		}
+		w.Says += " [" + why + "]"
 	}
 	return w
 }

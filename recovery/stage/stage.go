@@ -133,6 +133,8 @@ func (x *Stage) Whom() string {
 	text := "all callers"
 	if x.Who != nil && !x.Who.All {
 		text = x.Who.String()
+	} else if *x.Share < 1 {
+		text = "the restricted callers"
 	}
 	if *x.Share < 1 {
 		text = Percent(*x.Share) + " of " + text
