@@ -12,7 +12,7 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 	s := newStory(t)
 	r := s.stop("large", "globex")
 	r.Instead, r.Returned = []string{"small"}, []correction.Clause{{Scope: correction.Scope{Orgs: []string{"globex"}}}}
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) > 0 || !strings.Contains(f.What[0], "restriction (the model is stopped) is suspended") || strings.Contains(f.What[0], "access") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) > 0 || !strings.Contains(f.What[0], "(it was: the model is stopped). It is suspended") || strings.Contains(f.What[0], "access") {
 		t.Errorf("%+v", f)
 	}
 	r.Returned[0].Scope.Orgs = []string{"acme"}
@@ -49,4 +49,15 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 		t.Error(all["acme-desk"])
 	}
 	s.counts(all["initech-desk"], map[string]int{"still applies in full": 1, "taken back": 1})
+}
+
+func TestTheEndOfRestrictionsDoesNotEndTheIncident(t *testing.T) {
+	for _, audience := range []string{notice.Staff, notice.Public, notice.Customers} {
+		for since, want := range map[string]bool{"12:00": true, "": false} {
+			subject, _ := Write(nil, audience, notice.Last, &notice.Fields{Incident: "i-2", Since: since})
+			if strings.Contains(subject, "restrictions") != want || !strings.Contains(subject, "incident") {
+				t.Errorf("%s, since %q: %s", audience, since, subject)
+			}
+		}
+	}
 }

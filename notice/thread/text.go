@@ -71,7 +71,7 @@ func what(r *Restriction) string {
 		models += ", for some or all calls"
 	}
 	if back := r.back(); back >= correction.BackCapped && !r.Ended {
-		return fmt.Sprintf("%s: %s%s. It is not lifted yet, and can apply again. Other restrictions may still apply", models, Restored("this restriction ("+Does(&r.Correction)+")", back), stage(r))
+		return fmt.Sprintf("%s: a restriction is being lifted in stages (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, Does(&r.Correction), Restored("It", back), stage(r))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
@@ -316,7 +316,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 }
 
 const (
-	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}incident {{.Incident}}{{end}}{{end}}`
+	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
 	facts = `{{range .What}}
 - {{.}}{{end}}
 
@@ -333,24 +333,28 @@ Calls that another restriction refuses are not served.
 	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
 	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
 - {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}}, since {{.}}{{end}}.
-This ends no other restriction.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
+Any other restriction stays in force.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
 
 {{if .What}}{{with .Since}}They had applied from: {{.}}
 {{end}}{{with .Reason}}Their reason was: {{.}}
-{{end}}This ends no other restriction.
+{{end}}Any other restriction stays in force.
 {{end}}{{with .Page}}Details: {{.}}{{end}}`
 )
 
 // Builtin returns Andon's own template for an audience and a kind of message.
 func Builtin(audience, kind string) plan.Template {
 	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind]
-	t := plan.Template{Audience: audience, Kind: kind, Subject: prefix + topic}
+	part := "" // restrictions can be over while their incident is open
+	if kind == notice.Last {
+		part = "{{if .Since}}the restrictions of {{end}}"
+	}
+	t := plan.Template{Audience: audience, Kind: kind, Subject: prefix + fmt.Sprintf(topic, part)}
 	greeting, whose, more := "Hello {{.You}},\n\n", "", next
 	switch audience {
 	case notice.Staff:
 		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
 	case notice.Public: // the first subject is the title of a page, and each is the title of an entry in the feed
-		greeting, t.Subject = "", prefix+"{{with .Model}}restriction of {{.}}{{else}}service incident{{end}}"
+		greeting, t.Subject = "", prefix+"{{with .Model}}restriction of {{.}}{{else}}"+strings.Replace(part, " of ", " of the ", 1)+"service incident{{end}}"
 		if kind == notice.First {
 			t.Subject = "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
 		}
