@@ -45,6 +45,28 @@ func TestTwoPeopleStopTheSame(t *testing.T) {
 	}
 }
 
+func TestTheSameCorrectionAgainNamesTheFirst(t *testing.T) {
+	w := clocked(t)
+	w.gate("gw-1", true)
+	block := func(org string) string {
+		w.clock.advance(time.Second)
+		return jsonText(w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["` + org + `"]},"for":"1h","reason":"r"}`).Warnings)
+	}
+	if got := block("acme") + block("globex"); strings.Contains(got, "duplicate") {
+		t.Error(got)
+	}
+	if got := block("acme"); !strings.Contains(got, "duplicate") || !strings.Contains(got, "c-1") {
+		t.Error(got)
+	}
+	w.ok(200, "POST", "/corrections/c-2/lift", `{"reason":"r"}`, nil)
+	if got := block("globex"); strings.Contains(got, "duplicate") {
+		t.Errorf("after a lift: %s", got)
+	}
+	if p := w.bad(422, "invalid_field", "POST", "/corrections/c-1/except", `{"except":{"orgs":["globex"]},"reason":"r"}`); strings.Contains(p.Detail, "--except") {
+		t.Errorf("andon except has no such flag: %s", p.Detail)
+	}
+}
+
 func TestASecondCommandThatDoesMoreIsNotDropped(t *testing.T) {
 	const stop, block = `"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}`, `"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"],"orgs":["acme"]}`
 	for _, tc := range []struct {

@@ -67,6 +67,8 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 	v.Warnings = append(v.Warnings, c.RestrictedAgain(cl.R.Context(), cl.Op, &cor, id)...)
 	if made.Already != nil {
 		v.Warnings = append([]api.Warning{*made.Already}, v.Warnings...)
+	} else {
+		v.Warnings = append(v.Warnings, c.duplicateWarnings(id)...)
 	}
 	cl.W.Header().Set("Location", "/api/v1/corrections/"+id)
 	return cl.Reply(http.StatusCreated, v)

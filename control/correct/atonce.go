@@ -84,3 +84,28 @@ func doesAsMuch(models map[string]api.Model, is, cor correction.Correction, now 
 func alreadyWarning(s *state.State, r *state.Record, now time.Time) api.Warning {
 	return api.Warning{Code: "already", Detail: fmt.Sprintf("%s does this already, made by %s %d s ago; nothing was added", r.ID, s.NameOf(r.CreatedBy), max(1, int(now.Sub(r.Created()).Seconds())))}
 }
+
+// duplicateWarnings names the first other correction in force that does what a new one does. The
+// caller must not hold mu.
+func (c *Service) duplicateWarnings(id string) []api.Warning {
+	models, now := c.fleet.Models(), c.EarliestNow()
+	c.RLock()
+	defer c.RUnlock()
+	made := c.State.Corrections[id]
+	cor := preview.WithDependants(c.State, made, now)
+	cor.ExpiresAt = time.Time{}
+	scope := cor.Scope.String()
+	for _, r := range c.State.List {
+		if r == made {
+			break
+		}
+		if r.Kind != cor.Kind || r.With != "" || r.StateAt(now) != "active" || r.Scope.String() != scope {
+			continue
+		}
+		is := preview.WithDependants(c.State, r, now)
+		if is.ExpiresAt = cor.ExpiresAt; preview.DoesAlready(models, is, cor, now) { // however long each lasts
+			return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("%s, made by %s, does the same; lifting one leaves the other in force", r.ID, c.State.NameOf(r.CreatedBy))}}
+		}
+	}
+	return nil
+}

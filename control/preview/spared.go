@@ -69,7 +69,8 @@ func (c *Service) CheckExcept(cor *correction.Correction, except correction.Scop
 	next.Except = probe.Except
 	for _, w := range ExceptWarnings(c.fleet.ModelNames(), &next) {
 		if w.Code == "spares_nobody" {
-			return nil, api.BadField(w.Field, w.Detail)
+			detail, _, _ := strings.Cut(w.Detail, "; to except ") // that hint is about a flag of new corrections
+			return nil, api.BadField(w.Field, detail)
 		}
 	}
 	return probe.Except, nil
