@@ -105,6 +105,13 @@ func TestAfterABreachAnOperatorIsAwaited(t *testing.T) {
 		has(t, cause, want)
 	}
 	has(t, flow(v.Summary), "breach")
+
+	f.Timeline = []Entry{f.Timeline[0], entryAt(200, "restoration.tightened", "ann", "")}
+	f.Waits, f.Refusals = nil, f.Refusals[:1]
+	f.Refusals[0].Code = "out_of_order"
+	v = Make(f)
+	has(t, v.Delays[0].WaitedFor, "to decide")
+	has(t, flow(v.Refused), "did not allow")
 }
 
 func TestNoticesSayWhoWasToldAndWhoWasNot(t *testing.T) {

@@ -436,6 +436,8 @@ func (f *Facts) refused() (out []api.Sentence) {
 			why := strings.ReplaceAll(r.Code, "_", " ")
 			if r.Code == "not_independent" { // also the code for an approver without the role
 				why = "it needs another person or another role"
+			} else if r.Code == "out_of_order" { // too early or too late
+				why = "the state at that time did not allow it"
 			}
 			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + why + "."}
 			if len(r.Others) > 0 {

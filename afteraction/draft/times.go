@@ -298,6 +298,8 @@ func (f *Facts) waitedFor(before, after *Entry) string {
 	switch running := f.running(before); {
 	case len(ended) > 0:
 		return strings.Join(ended, "; and for ")
+	case len(tightened) > 0 && (after.Type == recovery.TypeTightened || after.Type == recovery.TypeAborted):
+		text = "an operator, to decide what becomes of " + strings.Join(tightened, " and ")
 	case len(tightened) > 0:
 		text = "an operator, to resume " + strings.Join(tightened, " and ")
 	case running != "" && after.By != "":
