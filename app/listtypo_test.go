@@ -3,6 +3,8 @@ package app
 import (
 	"strings"
 	"testing"
+
+	"andon/correction"
 )
 
 func TestARemovalOfNothingFailsAndNamesSimilarEntries(t *testing.T) {
@@ -24,5 +26,30 @@ func TestARemovalOfNothingFailsAndNamesSimilarEntries(t *testing.T) {
 	}
 	if code, out := remove("alice", "bob"); code != 0 || !strings.Contains(out, "bob was not removed") {
 		t.Errorf("one of two: %d: %s", code, out)
+	}
+}
+
+func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
+	in := install(t)
+	in.loadUsers("banned", "alice", "bob", "carol")
+	in.key(`{"org":"globex"}`)
+	in.loadUsers("fraud", "alice", "dave")
+	in.loadUsers("unused", "bob", "dave")
+	in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"lists":["fraud"],"orgs":["acme"]},"reason":"r"}`)
+	in.says(in.printed("explain", "user=alice"), "sim-large  depends on the org")
+	in.says(in.printed("list", "remove", "banned", "alice", "--reason", "r"), "also on the list fraud", "c-1")
+	if out := in.printed("list", "remove", "banned", "bob", "--reason", "r"); strings.Contains(out, "also on") {
+		t.Error(out)
+	}
+	in.printed("except", "c-1", "user=dave", "--reason", "r")
+	in.says(in.printed("log"), "spares user dave (only if")
+}
+
+func TestAPseudonymIsHintedAtInPlaceOfASimilarName(t *testing.T) {
+	in := install(t)
+	in.loadUsers("banned", "u-100", "~"+strings.Repeat("a", correction.PseudonymBytes-1))
+	_, out := offline(t, "--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "list", "remove", "banned", "u-105", "--reason", "r")
+	if !strings.Contains(out, "by pseudonym") || strings.Contains(out, "u-100") || strings.Contains(out, "spelling") {
+		t.Error(out)
 	}
 }

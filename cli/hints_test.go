@@ -74,3 +74,15 @@ func TestPlanDiffSaysThatTriggersOnlyPropose(t *testing.T) {
 		t.Error(r.out)
 	}
 }
+
+func TestSlipsOfNewUsersGetAFittingHint(t *testing.T) {
+	f := newFake(t)
+	f.run(t, "start", "sim-large").want(t, 2, "andon lift")
+	f.run(t, "block", "org=acme", "--reason", "first", "test").want(t, 2, "--reason", "in quotes")
+	if r := f.run(t, "block", "acme", "--reason", "r"); strings.Contains(r.err, "in quotes") {
+		t.Error(r.err)
+	}
+	if r := f.run(t, "propose", "--help"); strings.Contains(r.out, "--except") {
+		t.Error(r.out)
+	}
+}

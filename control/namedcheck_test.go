@@ -94,6 +94,7 @@ func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
 		{"format=auto", "user_id,n,note\r\nu-1,1,\"a\r\nu-2,2,b\"\r\n", "list_table", "line 3 "},
 		{"format=auto", "user_id,n,note\nu-1,1,\"spam, twice\nand again, today\nsee ticket\"\nu-2,2,b\n", "", ""},
 		{"format=auto", "user_id,n\n'00417,1\n'+4915112345678,2\n'-x9Qk,3\n't Hooft,4\n", "spreadsheet_row", "3, such as"},
+		{"format=auto", "org,n,user_id\nacme,1,u-1\nacme,31,u-2\nTotal,32,\n", "spreadsheet_row", "line 4"},
 		{"format=lines", "u-1\n\"Müller, Anna\"\n", "list_table", "line 2 "},
 		{"format=auto", "user_id,n\nu-1,1\n,2\n,\n ,3\n", "spreadsheet_row", "(3, 5)"},
 	} {
@@ -104,7 +105,7 @@ func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
 	}
 
 	text := numbered(1, 30) + "\"Müller, Anna\"\n"
-	if p := w.bad(422, "invalid_field", "PUT", "/lists/one?dimension=users&reason=r&format=auto", text); !strings.Contains(p.Hint, "--column 1") || strings.Contains(p.Hint, "--lines") {
+	if p := w.bad(422, "invalid_field", "PUT", "/lists/one?dimension=users&reason=r&format=auto", text); !strings.Contains(p.Hint, "--column 1") || !strings.Contains(p.Hint, "header") || strings.Contains(p.Hint, "--lines") {
 		t.Errorf("%+v", p)
 	}
 	if v := w.load(201, "one?dimension=users&reason=r&format=auto&column=1", text); v.Load.Last != "Müller, Anna" || len(v.Warnings) > 0 {

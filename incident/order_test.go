@@ -392,3 +392,11 @@ func TestOutcomes(t *testing.T) {
 		t.Errorf("an incident that was none still counts as right: %+v", got)
 	}
 }
+
+func TestClosingARecoveringIncidentNamesTheCommand(t *testing.T) {
+	in := &Incident{ID: "i-1", Status: StatusRecovering}
+	var e *Error
+	if err := (&Closed{Reason: CloseResolved}).fits(nil, in); !errors.As(err, &e) || e.Hint != "andon incident status i-1 resolved" {
+		t.Errorf("%+v", err)
+	}
+}

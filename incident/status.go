@@ -229,7 +229,11 @@ func (x *Closed) fits(b *Book, in *Incident) error {
 	switch x.Reason {
 	case CloseResolved:
 		if in.Status != StatusResolved {
-			return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("%s is %s, not resolved", in.ID, in.Status), Allowed: []string{"set its status to resolved"}, Hint: "the next step is in: andon incident show " + in.ID}
+			hint := "the next step is in: andon incident show " + in.ID
+			if in.Status == StatusRecovering {
+				hint = "andon incident status " + in.ID + " resolved"
+			}
+			return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("%s is %s, not resolved", in.ID, in.Status), Allowed: []string{"set its status to resolved"}, Hint: hint}
 		}
 	case CloseNoAction:
 		if in.Decisions == 0 {

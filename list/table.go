@@ -384,7 +384,7 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 			x.Above++
 			continue
 		}
-		if orgs.several(row) {
+		if (t.column < 0 || strings.TrimSpace(cellAt(row, t.column)) != "") && orgs.several(row) { // a row of totals has no entry
 			x.Orgs = orgs.name
 		}
 		if err := x.takeRow(row, t.column); err != nil {

@@ -214,7 +214,7 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 				return err
 			}
 			if !stayOff {
-				return fmt.Errorf("nothing was removed from %s; check the spelling", v.Name)
+				return fmt.Errorf("nothing was removed from %s; the warning says why", v.Name)
 			}
 			if c.Output != "json" {
 				c.Printf("NOTHING WAS REMOVED from %s; what you gave only stays off later files\n", v.Name)

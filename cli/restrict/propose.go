@@ -74,6 +74,7 @@ away), the narrower the first proposal is.`,
 	}
 	scope.Add(cmd, "key")
 	f := cmd.Flags()
+	_ = f.MarkHidden("except") // it is refused, with a hint
 	f.StringVar(&s.Detector, "detector", "", "a configured classifier that recognises it")
 	f.StringArrayVar(&s.Patterns, "pattern", nil, "a text by which it is recognised")
 	f.StringVar(&s.Version, "good-version", "", "an earlier version that is known to be good")

@@ -62,10 +62,21 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 			if now == "" {
 				now = m.Outcome
 			}
-			if m.Outcome == "served" && slices.ContainsFunc(e.Depends, func(d api.Depending) bool { return slices.Contains(d.Models, m.Model) && inStages(e.Corrections, d.ID) }) {
-				now = "depends on the caller"
+			ids := slices.Concat(m.Refuse, m.Change)
+			if m.Outcome == "served" {
+				var on []string
+				for _, d := range e.Depends {
+					if slices.Contains(d.Models, m.Model) {
+						ids, on = append(ids, d.ID), append(on, d.On...)
+					}
+				}
+				if on = slices.Compact(slices.Sorted(slices.Values(on))); len(on) > 2 || slices.ContainsFunc(ids, func(id string) bool { return inStages(e.Corrections, id) }) {
+					now = "depends on the caller"
+				} else if len(on) > 0 {
+					now = "depends on the " + strings.Join(dimensionWords(on), " and the ")
+				}
 			}
-			rows = append(rows, []string{m.Model, now, term.Dash(strings.Join(append(m.Refuse, m.Change...), " "))})
+			rows = append(rows, []string{m.Model, now, term.Dash(strings.Join(ids, " "))})
 		}
 		term.Table(c.Stdout, rows)
 		for _, d := range e.Depends {

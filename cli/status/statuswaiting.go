@@ -132,7 +132,9 @@ func (c *command) printLook(o *outlook) {
 // whom says whom an item waits for, unless its text does, and how to reach them.
 func whom(t *api.WaitingItem) (text string) {
 	role := strings.TrimPrefix(strings.TrimPrefix(t.For, "a "), "an ")
-	if t.For != "" && !strings.Contains(t.Says, role) {
+	if t.For != "" && t.Kind == "on-call" { // "for" would read as on call for them
+		text = "; " + t.For + " can fix this"
+	} else if t.For != "" && !strings.Contains(t.Says, role) {
 		text = ", for " + t.For
 	}
 	var reach []string

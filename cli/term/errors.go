@@ -188,7 +188,8 @@ func (c *Command) Report(err error) {
 			text = f + " " + text // the field is the subject of the sentence
 		}
 		fmt.Fprintf(&said, "andon: %s\n", text)
-		if f != "" && !strings.Contains(text, f) && !strings.Contains(p.Hint, "--"+strings.ReplaceAll(f, "_", "-")) {
+		closing := p.Code == "out_of_order" && f == "reason" // the state is wrong, not the argument
+		if f != "" && !closing && !strings.Contains(text, f) && !strings.Contains(p.Hint, "--"+strings.ReplaceAll(f, "_", "-")) {
 			fmt.Fprintf(&said, "  where: %s\n", f)
 		}
 		if len(p.Allowed) > 0 {
@@ -197,7 +198,7 @@ func (c *Command) Report(err error) {
 				what = "open"
 			} else if p.Code == "not_recovered" {
 				what = "left to review"
-			} else if p.Code == "out_of_order" && (p.Where() == "reason" || strings.HasSuffix(p.Detail, "cannot be closed yet")) {
+			} else if closing || p.Code == "out_of_order" && strings.HasSuffix(p.Detail, "cannot be closed yet") {
 				what = "first" // Allowed lists what is left to do before an incident is closed
 			}
 			fmt.Fprintf(&said, "  %s: %s\n", what, WrapWords(p.Allowed))
@@ -220,5 +221,5 @@ func (c *Command) Report(err error) {
 			fmt.Fprintf(&said, "  try: %s\n", h.hint)
 		}
 	}
-	fmt.Fprint(w, c.Again(c.lacking(said.String())))
+	fmt.Fprint(w, c.Again(c.lacking(said.String())), unquoted(c.Args, said.String()))
 }

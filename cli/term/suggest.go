@@ -2,6 +2,7 @@ package term
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -15,6 +16,7 @@ var meant = map[string]string{
 	"allow": lifting, "enable": lifting, "resume": lifting, "revert": lifting, "undo": lifting,
 	"unban": lifting, "unblock": lifting, "unclamp": lifting, "undisable": lifting, "unfilter": lifting,
 	"unlimit": lifting, "unlock": lifting, "unpin": lifting, "unprohibit": lifting, "unstop": lifting,
+	"start": lifting + ", or andon serve", "restart": lifting,
 	"audit": "andon log", "history": "andon log", "why": "andon explain",
 	"halt": "andon stop", "kill": "andon stop", "ban": "andon block", "throttle": "andon limit",
 }
@@ -61,3 +63,15 @@ func mistakes(name string) int {
 }
 
 func widens(flag string) bool { return slices.Contains(widening, flag) }
+
+// unquoted returns a line of advice if an error quotes a word that follows the value of a flag for a
+// text, as in --reason first test; otherwise "".
+func unquoted(args []string, said string) string {
+	for i := 2; i < len(args); i++ {
+		flag, word := args[i-2], strconv.Quote(args[i])
+		if slices.Contains([]string{"--reason", "--public-reason", "--text", "--title"}, flag) && !strings.Contains(args[i-1], " ") && args[i] != "" && args[i][0] != '-' && strings.Contains(said, word) {
+			return "  if " + word + " belongs to " + flag + ", put the whole text in quotes\n"
+		}
+	}
+	return ""
+}

@@ -39,7 +39,13 @@ func (b ChangedBody) Excepted() string {
 	if len(b.UsersOut) > 0 {
 		return b.ID + ": " + b.TakenOut()
 	}
-	return b.ID + " spares " + b.Spares.Spared() + because(b.Reason)
+	only := ""
+	for _, s := range b.Spares.Alternatives() {
+		if len(s.Users) > 0 {
+			only = " (only if a key or a trusted proxy confirms the user)"
+		}
+	}
+	return b.ID + " spares " + b.Spares.Spared() + only + because(b.Reason)
 }
 
 // TakenOut says which users have left the scope, and why.

@@ -138,9 +138,9 @@ func uploadProblem(err error) error {
 	var large *http.MaxBytesError
 	if errors.As(err, &line) && line.Table {
 		p := api.BadField("body", err.Error())
-		p.Hint = "add --column NAME, --column 1, --column all or --lines (API: column=NAME or format=lines)"
+		p.Hint = "add --column NAME if there is a header; otherwise --column 1, --column all or --lines (API: column=NAME or format=lines)"
 		if line.Quoted {
-			p.Hint = "add --column 1 (API: column=1)"
+			p.Hint = "if the first line is a header, add --column NAME with its text; otherwise --column 1 (API: column)"
 		}
 		return p
 	}

@@ -180,9 +180,45 @@ type removal struct {
 	warnings []api.Warning
 }
 
+// otherListsWarnings names the other lists by which a correction goes on restricting the first
+// entries that are removed. The caller must not hold mu.
+func (c *Service) otherListsWarnings(l *state.ListRecord, entries []string, names map[string][]string) (out []api.Warning) {
+	if entries = entries[:min(len(entries), maxNamed)]; len(entries) == 0 {
+		return nil
+	}
+	ids, now := map[*state.ListRecord][]string{}, c.EarliestNow()
+	c.RLock()
+	for name, other := range c.State.Lists {
+		if name == l.Name || other.Dimension != l.Dimension {
+			continue
+		}
+		for _, r := range ListLoosens(c.State, name, "removed") {
+			if r.Mode != correction.Shadow && r.StateAt(now) == "active" {
+				ids[other] = append(ids[other], r.ID)
+			}
+		}
+	}
+	c.RUnlock()
+	for other, by := range ids {
+		set, err := c.Store.set(other.Digest)
+		if err != nil { // a lost list has its own warning
+			continue
+		}
+		found, _ := members(set, other, entries, names)
+		for i := range found {
+			if found[i].Listed {
+				out = append(out, api.Warning{Code: "still_refused", Field: "entries", Detail: fmt.Sprintf("%s is also on the list %s, which is restricted by %s", entries[i], other.Name, someNames(by))})
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b api.Warning) int { return cmp.Compare(a.Detail, b.Detail) })
+	return out[:min(len(out), maxNamed)]
+}
+
 // removal finds out which of the entries to remove a list has. Of a user, it finds all forms.
 func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.Set, x *api.ListEdit) (removal, error) {
-	all, err := members(set, l, x.Entries, c.namesOf(ctx, l, x.Entries))
+	names := c.namesOf(ctx, l, x.Entries)
+	all, err := members(set, l, x.Entries, names)
 	if err != nil {
 		return removal{}, err
 	}
@@ -214,8 +250,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 			detail := fmt.Sprintf("%s was not removed, since %s has no such entry", api.Short(e), l.Name)
 			if why != "" {
 				detail += "; " + why
-			}
-			if like := set.Similar(e); len(like) > 0 && len(like) <= maxSimilar {
+			} else if like := set.Similar(e); len(like) > 0 && len(like) <= maxSimilar {
 				detail += "; similar on the list: " + strings.Join(like, ", ")
 			}
 			r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: detail})
@@ -227,7 +262,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 	if len(unsure) > 0 {
 		r.warnings = append(r.warnings, stillListed(l, unsure, len(x.Entries)))
 	}
-	r.warnings = append(r.warnings, c.otherOrgsWarnings(l, r.found)...)
+	r.warnings = slices.Concat(r.warnings, c.otherOrgsWarnings(l, r.found), c.otherListsWarnings(l, r.found, names))
 	if r.counted = int64(len(r.found)); l.Dimension == "users" {
 		var folded []string
 		for _, e := range r.entries {

@@ -186,7 +186,7 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 	}
 	for _, p := range got.People {
 		if p.Now {
-			out = append(out, api.WaitingItem{Kind: "on-call", ID: p.Name, Says: p.Name + " is on call (" + p.Roster + ") and could not act: " + p.Trouble, Do: "andon operators", Route: "GET /api/v1/operators"})
+			out = append(out, api.WaitingItem{Kind: "on-call", ID: p.Name, Says: p.Name + " (on call for " + p.Roster + ") cannot act: " + p.Name + " " + p.Trouble, Do: "andon operators", Route: "GET /api/v1/operators"})
 		}
 	}
 	return out, err
