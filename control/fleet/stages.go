@@ -11,6 +11,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/order"
+	"andon/playbook"
 	"andon/recovery"
 )
 
@@ -80,4 +81,28 @@ func Baseline(ctx context.Context, c *Service, models []string, from, until time
 		}
 	}
 	return sum, sum.Served+sum.Errors > 0
+}
+
+// EndMoves reports whether the control plane moves the expiry of a correction before it is reached: while it
+// is a temporary containment that stays until it is decided, or is being restored in stages. Such an expiry
+// is not an end that customers or the public may be told.
+func EndMoves(s *state.State, r *state.Record) bool {
+	if r.Gone != "" || r.ExpiresAt.IsZero() {
+		return false
+	}
+	if back := s.Restorations.Of(r.ID); back != nil && back.Live() && back.Last(recovery.TypeAgreed) != nil {
+		return true
+	}
+	run := ContainmentOf(s, r.ID)
+	return run != "" && s.Playbook.Runs[run].Gap.Then != playbook.Lapse
+}
+
+// ContainmentOf returns the run of the undecided temporary containment that has applied a correction, or "".
+func ContainmentOf(s *state.State, correction string) string {
+	for _, id := range s.Open[state.OpenRun].IDs() {
+		if g := s.Playbook.Runs[id].Gap; g != nil && slices.Contains(g.Corrections, correction) {
+			return id
+		}
+	}
+	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/control/alerts"
 	"andon/control/core"
+	"andon/control/fleet"
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
@@ -158,6 +159,12 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 	if slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "staged" }) {
 		back := s.Restorations.Of(r.ID)
 		x.Withdrawn = len(r.Returned) == 0 || back != nil && back.State == recovery.Tightened
+	}
+	if fleet.EndMoves(s, r) {
+		x.ExpiresAt = time.Time{}
+		for i := len(r.History) - 1; i > 0 && r.History[i].Action == "extended"; i-- { // nothing that readers are told
+			x.Changed = r.History[i-1].At
+		}
 	}
 	x.TakenOut = len(s.AppliedTo(r).Users) - len(r.Scope.Users)
 	for _, name := range r.Scope.Lists {

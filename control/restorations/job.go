@@ -170,7 +170,7 @@ func (c *Service) extensions(s *state.State, r *recovery.Record, now time.Time) 
 	left := r.Stages.Soak(r.Proven)
 	until := now.Add(watch.Patience*left + margin)
 	if r.State == recovery.Tightened || r.State == recovery.Paused {
-		until = until.Add(state.DefaultReview) // so that it is not moved, and customers told, every half hour
+		until = until.Add(state.DefaultReview) // so that it is not moved every half hour
 	}
 	for _, k := range inForce(s, r, c.EarliestNow()) {
 		if !k.ExpiresAt.IsZero() && k.ExpiresAt.Before(now.Add(left+margin/2)) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/control/core"
+	"andon/control/fleet"
 	"andon/control/state"
 	"andon/correction"
 	"andon/notice"
@@ -82,7 +83,11 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 	for _, id := range spokenOf(s, ns) {
 		if r := s.Corrections[id]; r != nil && r.Mode != correction.Shadow &&
 			(core.Reaches(s, &r.Correction, page.Org) || core.ReachesByLink(&r.Correction, page.Org) && toldOf(ns, id)) {
-			page.Restrictions = append(page.Restrictions, restriction(r, page.Org, terms, now))
+			x := restriction(r, page.Org, terms, now)
+			if x.State != "ended" && fleet.EndMoves(s, r) {
+				x.Until = time.Time{}
+			}
+			page.Restrictions = append(page.Restrictions, x)
 			added = append(added, r.Correction)
 		}
 	}
