@@ -125,9 +125,13 @@ func (c *Service) postDisclosure(cl *core.Call, b api.DisclosureDecision) error 
 	if err := cl.Op.OwnHand(); err != nil {
 		return err
 	}
+	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
+	if err != nil {
+		return err
+	}
 	return c.writeAndShow(cl, func(s *state.State, x subject, _ time.Time) (afteraction.Event, error) {
 		if b.Decision == afteraction.Public && len(b.Text) <= afteraction.MaxText {
-			if found := x.hazards(s, b.Text); len(found) > 0 {
+			if found := x.hazards(s, b.Text, f.NoContact); len(found) > 0 {
 				p := api.BadField("text", "cannot be public: "+strings.Join(found[:min(len(found), 5)], "; "))
 				p.Hint = "leave that out, or limit its audience"
 				return nil, p
@@ -137,18 +141,23 @@ func (c *Service) postDisclosure(cl *core.Call, b api.DisclosureDecision) error 
 	})
 }
 
-// hazards returns what keeps a text about the subject from being public.
-func (x subject) hazards(s *state.State, text string) []string {
-	var about incident.Subject
+// hazards returns what keeps a text about the subject from being public. affected are orgs that its corrections
+// have affected, besides those that its notices were written for.
+func (x subject) hazards(s *state.State, text string, affected []string) []string {
+	about := incident.Subject{Orgs: slices.Clone(affected)}
 	ids := []string{x.id}
 	for _, in := range s.Book().Family(x.id) {
 		about.Add(in.Subject)
+		ids = append(ids, in.ID)
 		for _, l := range in.Corrections {
 			ids = append(ids, l.ID)
 		}
 	}
 	var corrections []draft.Correction
 	for _, id := range ids {
+		for _, n := range s.Notices.Of(id) {
+			about.Orgs = slices.Concat(about.Orgs, n.Orgs)
+		}
 		if r := s.Corrections[id]; r != nil {
 			applied := r.Correction
 			applied.Scope = s.AppliedTo(r)
