@@ -3,6 +3,7 @@ package console
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -214,6 +215,9 @@ func (v *visit) goTo(address string) error {
 
 // fail shows what went wrong. Without a session it leads to the log-in, and back afterwards.
 func (v *visit) fail(err error) {
+	if v.r.Method == http.MethodGet && errors.Is(v.r.Context().Err(), context.Canceled) {
+		return // the browser has left
+	}
 	var waits *client.Waiting
 	if errors.As(err, &waits) {
 		_ = v.goTo("/approvals/" + waits.Approval.ID)

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -122,7 +123,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 // instance that the answer contains.
 func (c *Control) fail(w http.ResponseWriter, r *http.Request, err error) {
 	p := *api.AsProblem(err)
-	if p.Status >= 500 {
+	if abandoned := r.Method == http.MethodGet && errors.Is(r.Context().Err(), context.Canceled); p.Status >= 500 && !abandoned {
 		var b [8]byte
 		rand.Read(b[:])
 		p.Instance = "urn:andon:error:" + hex.EncodeToString(b[:])
