@@ -103,6 +103,7 @@ type RestorationNext struct {
 	Step    int       `json:"step,omitempty"`    // the stage that opens next; missing: there is none
 	At      time.Time `json:"at,omitzero"`       // the open stage passes then at the earliest
 	Command string    `json:"command,omitempty"` // what an operator has to run; missing: it goes on by itself, or has ended
+	Roles   []string  `json:"roles,omitempty"`   // that can resume it, while it is paused or tightened
 }
 
 // RestorationChange is an entry in the history of a restoration.

@@ -15,6 +15,7 @@ type Facts struct {
 	Waiting     []Waiting
 	Failing     []Failing
 	Decisions   []string      // open ones
+	Containment string        // the run of a temporary containment that is in force and not decided; "": none
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
 	Playbook    []string      // arguments of the command that applies the playbook proposed by a trigger; nil: none
 }
@@ -62,6 +63,7 @@ type Held struct {
 	Staged      bool   // the plan lets it end only in stages
 	Restoration string // the restoration that is giving access back; "": none
 	Running     bool   // that restoration goes on by itself
+	RestoredBy  string // the restoration that has ended it; "": none
 }
 
 // Waiting is a request for approval about an incident.
@@ -132,6 +134,8 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	case in.Status == StatusClosed:
 		if lift.Command != "" {
 			lift.Says = "in force again, although " + in.ID + " is closed"
+		} else if f.Containment != "" {
+			return NextStep{Says: "closing does not end the temporary containment " + f.Containment + "; it still has to be decided", Command: words.Command("runs", "show", f.Containment), Action: "run.read"}
 		}
 		return lift
 	case uncontained:
@@ -144,6 +148,8 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 		n := in.move(StatusRecovering)
 		if n.Says = "when the cause is fixed"; returning != nil {
 			n.Says = lift.Says
+		} else if i := slices.IndexFunc(f.Corrections, func(c Held) bool { return c.RestoredBy != "" && c.Until.After(in.again) }); i >= 0 {
+			n.Says = f.Corrections[i].RestoredBy + " has lifted " + f.Corrections[i].ID + "; still in force: " + strings.Join(lift.Lifts, ", ")
 		}
 		return n
 	case lift.Command != "" && in.Kind == Real:

@@ -154,3 +154,15 @@ func (r *Run) takeGap(kind string, e Event, at time.Time, by string) error {
 	r.close(Over, e, at, by)
 	return nil
 }
+
+// Told says what an event of this kind means, for a timeline.
+func (e *Event) Told(kind string) string {
+	if kind == GapDecided && e.Choice == Extend {
+		return "decided to keep the temporary containment longer; the new deadline is " + e.Until.UTC().Format("2006-01-02 15:04 UTC")
+	}
+	if kind != Alarmed {
+		return e.Words(kind)
+	}
+	return "the temporary containment " + map[string]string{AlarmHalf: "is not decided, and half of its time is over", AlarmLast: "is not decided, and has at most 15 minutes left",
+		AlarmOverdue: "was not decided by its deadline", AlarmMoved: "stays in force"}[e.Choice]
+}

@@ -1,6 +1,7 @@
 package casework
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -33,8 +34,12 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 				if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
 					h.Restoration, h.Running = back.ID, back.State == recovery.Running
 				}
+				f.Containment = cmp.Or(f.Containment, fleet.ContainmentOf(s, r.ID))
 			} else {
 				h.Until = until(r, now)
+				if back := s.Restorations.Of(r.ID); back != nil && back.State == recovery.Done {
+					h.RestoredBy = back.ID
+				}
 			}
 			if r.Mode != correction.Shadow || in.Kind == incident.Exercise {
 				h.Since = since(r, now)

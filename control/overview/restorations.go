@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"andon/api"
+	"andon/authority"
 	"andon/recovery"
 )
 
@@ -24,6 +25,9 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 		}
 		out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Late: r.Cause != recovery.ByOperator, Says: says + ": " + cmp.Or(r.Why, r.Cause),
 			Effect: r.Says + "; " + r.Next.Says, Do: "andon restorations show " + r.ID, Route: "GET /api/v1/restorations/" + r.ID})
+		if roles, err := authority.ParseRoles(r.Next.Roles...); err == nil && roles != 0 && m.me.ID != "" && !m.has(roles) {
+			m.waitsFor(&out[len(out)-1], nil, roles)
+		}
 	}
 	return out, err
 }

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/authority"
 	"andon/control/core"
 	"andon/control/fleet"
+	"andon/control/permit"
 	"andon/control/state"
 	"andon/correction"
 	"andon/recovery"
@@ -202,6 +204,9 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 	}
 	if v.Next = next(s, r, found, in.Now.UTC()); v.Next.Command != "" {
 		v.Needs = append(v.Needs, v.Next.Says)
+	}
+	if r.State == recovery.Paused || r.State == recovery.Tightened {
+		v.Next.Roles = (authority.SetOf(core.Ask(s, loosening(s, r)...).Roles...) & (permit.Actions["restoration.resume"] | authority.SetOf(authority.Administrator))).Names()
 	}
 	v.Needs = append(v.Needs, found.Waits...)
 	for _, g := range found.Gates {

@@ -176,7 +176,14 @@ func keepInForce(s *state.State, r *playbook.Run, d *gapDecision, e *playbook.Ev
 	length := extendBy(d.extend, r.Gap.For)
 	e.Expires = r.Gap.EndIfKept(now, length)
 	if d.Choice == playbook.Extend {
-		e.Until, _ = r.Playbook.StopGap.Times(now, length)
+		if e.Until, _ = r.Playbook.StopGap.Times(now, length); e.Until.Before(r.Gap.DecideBy) {
+			if d.extend > 0 {
+				p := api.BadField("for", d.extend.String()+" counts from now, and would move the deadline earlier: it is "+words.Until(r.Gap.DecideBy, now))
+				p.Hint = "give a longer time"
+				return nil, p
+			}
+			e.Until = r.Gap.DecideBy
+		}
 	}
 	for _, id := range r.Gap.Corrections {
 		if k := s.Corrections[id]; k.Gone == "" {
