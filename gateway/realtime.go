@@ -104,7 +104,7 @@ func (x *exchange) around() *wire.Problem {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Not served here",
-		Detail: "this request opens sessions directly with the provider, without this gateway: open a WebSocket on GET /v1/realtime with a key of this gateway, or have its operator allow such requests (upstreams: account: pass)"}
+		Detail: "this request opens sessions directly with the provider, without this gateway: have its operator allow such requests (upstreams: account: pass), or, with OpenAI's API, open a WebSocket on GET /v1/realtime with a key of this gateway"}
 }
 
 // past reports whether the request concerns a session that does not go through this gateway.
@@ -126,7 +126,7 @@ func (x *exchange) inside(rl *ruleset) *reason {
 	if len(rules) == 0 {
 		return nil
 	}
-	return &reason{ruleset: rl, refused: rules[:1], detail: "A correction that is in force for now cannot be enforced in a session that does not go through this gateway: open a WebSocket on GET /v1/realtime."}
+	return &reason{ruleset: rl, refused: rules[:1], detail: "A correction that is in force for now cannot be enforced in a session that does not go through this gateway. With OpenAI's API, open a WebSocket on GET /v1/realtime."}
 }
 
 // realtime opens a session with the provider, then with the caller, and forwards events
