@@ -10,6 +10,7 @@ import (
 type Verified struct {
 	State     string          `json:"state" enum:"effective,ineffective,too_wide,bypassed,unknown"` // the worst verdict of its points
 	Why       string          `json:"why,omitempty"`                                                // where and why it is not effective
+	Warning   string          `json:"warning,omitempty"`                                            // why the correction may reach no real caller, whatever the verdict: none of its keys exists
 	At        time.Time       `json:"at,omitzero"`                                                  // when the oldest of the points was probed
 	Gateways  int             `json:"gateways"`                                                     // number of gateways that serve something in its scope
 	Effective int             `json:"effective"`                                                    // number of those at which it is effective on every wire

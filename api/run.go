@@ -172,6 +172,8 @@ type RunCorrection struct {
 	ID        string    `json:"id"`
 	State     string    `json:"state"`
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
+
+	Ratification *Ratification `json:"ratification,omitempty"` // as in the correction
 }
 
 // RunPending is something that an operator has to do for a run.

@@ -27,12 +27,12 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 
 	b.open("/incidents/i-1")
 	b.reads("The plan's answer to harmful-answers")
-	b.clicks("Contain it for 2h")
+	b.clicks("Contain now, decide within 2h")
 	b.reads("a text by which the answers are recognised")
 	b.types("#var-pattern", "milligrams")
 	b.clicks("Show what it reaches")
 	b.reads("Counted on 1 of 1 gateway")
-	b.clicks("Contain it for 2h")
+	b.clicks("Contain now, decide within 2h")
 
 	b.reads("Decide what follows")
 	b.clicks("Keep it longer")

@@ -58,7 +58,7 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 	if got := e.NotAfter.Sub(e.IssuedAt).Hours(); got != 2 {
 		t.Errorf("accepted for %v hours, want 2", got)
 	}
-	run("sign", "--key", key, "--kind", "access", "--params", `{"mode":"block"}`, "--org", "acme", "--key-id", "k-1", "--reason", "r", "-f", file).want(t, 0, "block: org acme, key k-1")
+	run("sign", "--key", key, "--kind", "access", "--params", `{"mode":"block"}`, "--org", "acme", "--key-id", "k-1", "--reason", "r", "-f", file).want(t, 0, "block: key k-1 of org acme")
 	if c := open().Corrections[0]; c.Params.Mode != "block" || c.Scope.Keys[0] != "k-1" {
 		t.Errorf("signed %+v", c)
 	}

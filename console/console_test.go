@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -148,6 +149,20 @@ func TestEveryTemplateParses(t *testing.T) {
 	for name, parse := range s.pages {
 		if _, err := parse(); err != nil {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// A phone would turn k-10 into K-10.
+func TestNamesAndIDsAreNotCapitalised(t *testing.T) {
+	named := regexp.MustCompile(`<input [^>]*name="(q|models|orgs?|value|name|to|about|like|who|correction|before|var\.[^"]*)"[^>]*>`)
+	pages, _ := fs.Glob(os.DirFS("."), "pages/*.html")
+	for _, page := range pages {
+		text, _ := os.ReadFile(page)
+		for _, input := range named.FindAllString(string(text), -1) {
+			if !strings.Contains(input, `type="hidden"`) && !strings.Contains(input, `autocapitalize="none" autocorrect="off"`) {
+				t.Errorf("%s: %s", page, input)
+			}
 		}
 	}
 }

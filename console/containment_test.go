@@ -85,3 +85,28 @@ func TestWhatHasEndedWaitsForNoRatification(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/approvals": api.ApprovalList{}, "/requests": "{}"}
 	says(t, a.page(t, "/corrections/c-38"), "not ratified before it ended")
 }
+
+func TestAContainmentShowsItsNumbers(t *testing.T) {
+	limit := correction.Correction{Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: new(int64(17)), Window: correction.Duration(time.Minute)}, Scope: correction.Scope{Keys: []string{"k-11"}}}
+	gap := &playbook.StopGap{For: correction.Duration(2 * time.Hour), Corrections: []correction.Correction{limit}}
+	a := answers{"/overview": silentFleet(), "/corrections/preview": api.Preview{}, "/playbooks/leak": api.PlaybookView{Playbook: playbook.Playbook{Name: "leak", StopGap: gap}}}
+	says(t, a.page(t, "/playbooks/leak?do=stop-gap"), "17/1m", "decide within 2h")
+}
+
+func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
+	c := silentFleet().Corrections[0]
+	c.Verified = &api.Verified{State: "effective", Warning: "there is no key k-99"}
+	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/corrections": api.CorrectionList{Corrections: []api.Correction{c}}, "/approvals": api.ApprovalList{}, "/requests": "{}", "/runs": api.RunList{}}
+	says(t, a.page(t, "/corrections/c-38"), "no key k-99")
+	says(t, a.page(t, "/corrections"), "no key k-99")
+	c.State, c.LiftedAt = "lifted", night
+	a["/corrections/c-38"] = c
+	says(t, a.page(t, "/corrections/c-38"), "while it was in force")
+}
+
+func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {
+	p := api.ChangePreview{ID: "c-38"}
+	p.Now.Reach = &api.Preview{Requests: new(int64(126)), Maybe: new(int64(120))}
+	a := answers{"/overview": silentFleet(), "/corrections/c-38": silentFleet().Corrections[0], "/corrections/c-38/preview": p}
+	says(t, a.page(t, "/corrections/c-38/lift"), "may still be refused", "120 of these requests")
+}

@@ -36,6 +36,15 @@ type field struct {
 	Need                   bool
 }
 
+// Exact reports whether the field takes names or ids, which a phone must not capitalise or correct.
+func (x field) Exact() bool {
+	switch x.Name {
+	case "corrections", "evidence", "into", "name", "of", "operator", "owner", "user":
+		return true
+	}
+	return false
+}
+
 // Field returns a field of the form for an act. now is its value, unless the form was sent.
 func (f incidentForm) Field(act, name, label, now string, options ...[]string) field {
 	x := field{ID: act + "-" + name, Name: name, Label: label, Value: now}

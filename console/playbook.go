@@ -221,7 +221,7 @@ func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.
 }
 
 // laterEnd explains the end of a temporary containment that stays without a decision: see playbook.Grace.
-const laterEnd = "Its end is set a day after the deadline and moves on until somebody decides, so gateways end it by themselves only if the control plane is down."
+const laterEnd = "It ends by itself only if the control plane is down, and no earlier than a day after the deadline."
 
 // playbook shows what starting a playbook, or applying its temporary containment, does.
 func (v *visit) playbook() error { return showPlaybook(v, v.r.URL.Query(), incidentForm{}) }
@@ -234,8 +234,8 @@ func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 	}
 	a := &playbookAct{Title: "Start " + book.Name, Says: "Its steps run in your name.", Action: at, Back: "/plan", Do: "run", Digest: book.Digest, Form: form, picks: everyStep}
 	if g := book.StopGap; g != nil && (q.Get("do") == "stop-gap" || len(book.Steps) == 0) {
-		a.Title, a.Do, a.gap, a.picks = "Contain it for "+g.For.String(), "stop-gap", true, nil
-		a.Says = "The temporary containment of " + book.Name + " is applied in one step. Within that time, you decide what follows. "
+		a.Title, a.Do, a.gap, a.picks = "Contain now, decide within "+g.For.String(), "stop-gap", true, nil
+		a.Says = "The temporary containment of " + book.Name + " takes effect at once. You then have " + g.For.String() + " to decide what follows. "
 		if g.Then == playbook.Lapse {
 			a.Says += "If nobody decides, it ends."
 		} else {

@@ -113,7 +113,7 @@ func TestScopeString(t *testing.T) {
 	}{
 		{Scope{All: true}, "everything", "everything"},
 		{Scope{Models: []string{"sim-large"}, Orgs: []string{"acme"}}, "model sim-large, org acme", "model sim-large, your organisation"},
-		{Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}, "org acme, key k-1", "this API key"},
+		{Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}, "key k-1 of org acme", "this API key"},
 		{Scope{Users: []string{"a", "b"}}, "user a or b", "this end user"},
 		{Scope{Models: []string{"a", "b", "c", "d"}}, "model a or b or c or d", "model a or b or c or d"},
 		{Scope{Users: []string{"a", "b", "c", "d", "e"}}, "user a or b or c or 2 more", "this end user"},
@@ -126,6 +126,19 @@ func TestScopeString(t *testing.T) {
 		}
 		if got := (&Correction{Scope: tc.scope}).PublicScope(); got != tc.publicly {
 			t.Errorf("PublicScope() = %q, want %q", got, tc.publicly)
+		}
+	}
+}
+
+func TestAnOrgNarrowsItsKeysAndUsers(t *testing.T) {
+	acme := []string{"acme"}
+	for want, s := range map[string]Scope{
+		"key k-7 of org acme; 1 key in 1 org":       {Orgs: acme, Keys: []string{"k-7"}},
+		"user a or b of org acme; 2 users in 1 org": {Orgs: acme, Users: []string{"a", "b"}},
+		"org acme; 1 org":                           {Orgs: acme},
+	} {
+		if got := s.String() + "; " + s.Counted(); got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }

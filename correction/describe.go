@@ -1,6 +1,7 @@
 package correction
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 )
@@ -12,7 +13,23 @@ const shown = 3
 // or u2 or u3 or 997 more". It names subjects, so do not show it to callers; use
 // [Correction.PublicScope] for them.
 func (s *Scope) String() string {
-	return s.describe(writeDimension)
+	return s.describeInOrgs(writeDimension)
+}
+
+// describeInOrgs is describe, with the orgs after the keys or users that they narrow: "key k-7 of org acme".
+// As an item of its own, the org would read as if all of it were meant.
+func (s *Scope) describeInOrgs(write func(*strings.Builder, *dimension, []string)) string {
+	if len(s.Orgs) == 0 || len(s.Keys)+len(s.Users) == 0 {
+		return s.describe(write)
+	}
+	rest := *s
+	rest.Orgs = nil
+	return rest.describe(func(b *strings.Builder, d *dimension, values []string) {
+		if write(b, d, values); d.name == "keys" || d.name == "users" && len(s.Keys) == 0 {
+			b.WriteString(" of ")
+			write(b, &dimension{name: "orgs", one: "org"}, s.Orgs)
+		}
+	})
 }
 
 func writeDimension(b *strings.Builder, d *dimension, values []string) {
@@ -173,18 +190,23 @@ func writeValues(b *strings.Builder, values []string) {
 	}
 }
 
-// Counted describes a scope without any of its values: "2 users and 1 org".
+// Counted describes a scope without any of its values: "2 users in 1 org".
 func (s *Scope) Counted() string {
 	var parts []string
+	orgs := ""
 	s.describe(func(_ *strings.Builder, d *dimension, values []string) {
-		if len(values) == 1 {
-			parts = append(parts, "1 "+d.one)
+		text := "1 " + d.one
+		if len(values) > 1 {
+			text = strconv.Itoa(len(values)) + " " + strings.ReplaceAll(d.name, "_", " ")
+		}
+		if d.name == "orgs" {
+			orgs = text
 		} else {
-			parts = append(parts, strconv.Itoa(len(values))+" "+strings.ReplaceAll(d.name, "_", " "))
+			parts = append(parts, text)
 		}
 	})
-	if len(parts) == 0 {
-		return "certain calls"
+	if len(parts) > 0 && orgs != "" {
+		return strings.Join(parts, " and ") + " in " + orgs
 	}
-	return strings.Join(parts, " and ")
+	return cmp.Or(strings.Join(parts, " and "), orgs, "certain calls")
 }

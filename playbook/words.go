@@ -48,8 +48,13 @@ func (e *Event) Words(kind string) string {
 	return text
 }
 
-// CorrectionWords describes a correction in one line.
-func CorrectionWords(c *correction.Correction) string { return c.Act() + ": " + c.Scope.String() }
+// CorrectionWords describes a correction in one line, a limit or clamp with its numbers.
+func CorrectionWords(c *correction.Correction) string {
+	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
+		return c.Does() + ": " + c.Scope.String()
+	}
+	return c.Act() + ": " + c.Scope.String()
+}
 
 // Taker says who carries out the step when it is ready: the run itself, the clock, or people.
 func (s *Step) Taker() string {

@@ -56,8 +56,9 @@ type Proposal struct {
 }
 
 // Proposals returns the proposals for a case, the narrowest first. The error is a
-// *correction.FieldError about the first invalid field of the case.
-func Proposals(c Case, now time.Time) ([]Proposal, error) {
+// *correction.FieldError about the first invalid field of the case. keyOrgs are the orgs of
+// the scope's keys, if they are known.
+func Proposals(c Case, now time.Time, keyOrgs ...string) ([]Proposal, error) {
 	at := slices.IndexFunc(threats, func(t struct {
 		Threat
 		ladder []proposer
@@ -74,7 +75,7 @@ func Proposals(c Case, now time.Time) ([]Proposal, error) {
 	if err := c.check(now); err != nil {
 		return nil, err
 	}
-	b := builder{Case: c, threat: &threats[at].Threat, now: now}
+	b := builder{Case: c, threat: &threats[at].Threat, now: now, keyOrgs: keyOrgs}
 	for _, r := range threats[at].ladder {
 		r(&b)
 	}

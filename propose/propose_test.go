@@ -240,18 +240,18 @@ func TestWhatIsKnownDecidesWhatIsProposed(t *testing.T) {
 		never []string
 	}{
 		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Models: []string{"large"}}}, "Block them where it happens", []string{"Block them everywhere", "Stop the model"}, []string{"Block their keys", "Prohibit the use"}},
-		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Keys: []string{"k-1"}}}, "Block them where it happens", []string{"Block their keys"}, []string{"Block them everywhere"}},
-		{Case{Threat: "account_misuse", Scope: correction.Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}}, "Block them where it happens", []string{"Block their orgs"}, []string{"Block their keys"}},
+		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Keys: []string{"k-1"}}}, "Block them everywhere", []string{"Block their keys"}, []string{"Block them where it happens"}},
+		{Case{Threat: "account_misuse", Scope: correction.Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}}, "Block them everywhere", []string{"Block their orgs"}, []string{"Block their keys"}},
 		{Case{Threat: "misuse_campaign", Scope: all, Patterns: []string{"x"}, Trusted: []string{"acme"}}, "Refuse the requests that show it", []string{"Allow only trusted orgs"}, []string{"Block them where it happens"}},
 		{Case{Threat: "tool_misuse", Scope: correction.Scope{Tools: []string{"shell"}}}, "Take away the dangerous tools", []string{"Take away all tools"}, nil},
 		{Case{Threat: "data_exfiltration", Scope: all, Patterns: []string{"x"}}, "Redact the data in answers", []string{"Cut the answers that show it"}, nil},
 		{Case{Threat: "data_exfiltration", Scope: all, Detector: "secrets"}, "Cut the answers that show it", nil, []string{"Redact the data in answers"}},
 		{Case{Threat: "model_compromised", Scope: correction.Scope{Models: []string{"large"}}, Version: "earlier"}, "Go back to the version that is known to be good", []string{"Stop it on every surface"}, nil},
-		{Case{Threat: "runaway_agent", Scope: correction.Scope{Keys: []string{"k-1"}}}, "Bound the session", []string{"Block them where it happens"}, []string{"Block their keys"}},
+		{Case{Threat: "runaway_agent", Scope: correction.Scope{Keys: []string{"k-1"}}}, "Bound the session", []string{"Block them everywhere"}, []string{"Block their keys"}},
 		{Case{Threat: "prohibited_use", Scope: all, UseCase: "legal/advice", Detector: "law"}, "Prohibit the use", []string{"Prohibit the use, recognised by the classifier"}, nil},
 		{Case{Threat: "overload", Scope: correction.Scope{Orgs: []string{"acme"}}}, "Slow each caller down", []string{"Bound the whole load"}, nil},
 		{Case{Threat: "weights_theft", Scope: correction.Scope{Models: []string{"large"}}}, "No more fine-tunes", nil, nil},
-		{Case{Threat: "unknown", Scope: all}, "Take away tools that act by themselves", []string{"No new sessions", "Drain the model"}, []string{"Block them where it happens"}},
+		{Case{Threat: "unknown", Scope: all}, "Take away tools that act by themselves", []string{"No new sessions", "Drain all models"}, []string{"Block them where it happens"}},
 	} {
 		got := titles(tc.c)
 		if got[0] != tc.first {
@@ -314,5 +314,26 @@ func TestThreatsAreExplained(t *testing.T) {
 	}
 	if fmt.Sprint(len(seen)) != "14" {
 		t.Error(len(seen))
+	}
+}
+
+func TestWhatIsLeftOpenFollowsTheScope(t *testing.T) {
+	key := correction.Scope{Keys: []string{"k-9"}}
+	all, err := Proposals(Case{Threat: "account_misuse", Scope: key}, noon, "acme")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if org := all[1]; !slices.Equal(org.Correction.Scope.Orgs, []string{"acme"}) || !org.Wider || !strings.Contains(all[0].LeavesOpen, "another key") {
+		t.Errorf("%+v", all[:2])
+	}
+	for _, p := range all {
+		if strings.Contains(p.LeavesOpen, "other model") || strings.Contains(p.Title, "the model") {
+			t.Errorf("%s covers every model, and leaves open: %s", p.Title, p.LeavesOpen)
+		}
+	}
+	key.Models = []string{"large"}
+	all, _ = Proposals(Case{Threat: "account_misuse", Scope: key}, noon)
+	if open := all[0].LeavesOpen; !strings.Contains(open, "other models") || strings.Contains(open, "tool") {
+		t.Error(open)
 	}
 }

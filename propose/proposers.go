@@ -17,6 +17,8 @@ type builder struct {
 	threat *Threat
 	now    time.Time
 	out    []Proposal
+
+	keyOrgs []string // of the keys in scope; nil: not known
 }
 
 // offer is the text of a proposal.
@@ -150,12 +152,41 @@ func (b *builder) block(o offer, s correction.Scope) {
 	b.add(o, correction.Access, p, s)
 }
 
+// elsewhere returns a sentence on the calls that a scope leaves out whoever makes them; "" if there are none.
+func elsewhere(s *correction.Scope) string {
+	var all []string
+	for i, what := range []string{"to other models", "to other versions", "on other surfaces", "with other tools", "for other use cases"} {
+		if len(*fields(s)[i]) > 0 {
+			all = append(all, what)
+		}
+	}
+	if s.When != "" {
+		all = append(all, "that do not meet its condition")
+	}
+	if all == nil {
+		return ""
+	}
+	return " Calls " + strings.Join(all, ", or ") + "."
+}
+
+// samePeople says how the callers of a scope can come back.
+func samePeople(s *correction.Scope) string {
+	if len(s.Keys) > 0 {
+		return "The same people with another key, also of the same org."
+	}
+	return "The same people under another account."
+}
+
 func blockHere(b *builder) {
 	if !b.subject() {
 		return
 	}
+	if elsewhere(&b.Scope) == "" {
+		blockThem(b)
+		return
+	}
 	b.block(offer{title: "Block them where it happens", why: "Only the callers in scope are refused, and only there; no other caller is affected.",
-		open: "The same people under another account, another model or another tool."}, b.Scope)
+		open: samePeople(&b.Scope) + elsewhere(&b.Scope)}, b.Scope)
 }
 
 func blockThem(b *builder) {
@@ -164,7 +195,7 @@ func blockThem(b *builder) {
 		return
 	}
 	b.block(offer{title: "Block them everywhere", why: "The callers in scope are refused on every model and surface, so that they cannot move on to the next one.",
-		open: "The same people under another account."}, s)
+		open: samePeople(&s)}, s)
 }
 
 func blockLinked(b *builder) {
@@ -191,11 +222,15 @@ func blockKeys(b *builder) {
 }
 
 func blockOrgs(b *builder) {
-	if len(b.Scope.Orgs) == 0 {
+	orgs := b.Scope.Orgs
+	if len(orgs) == 0 {
+		orgs = b.keyOrgs
+	}
+	if len(orgs) == 0 {
 		return
 	}
 	b.block(offer{title: "Block their orgs", why: "The whole org is refused, with all its present and future keys and users.",
-		open: "The same people under another org."}, correction.Scope{Orgs: b.Scope.Orgs})
+		open: "The same people under another org."}, correction.Scope{Orgs: orgs})
 }
 
 func allowTrusted(b *builder) {
@@ -205,7 +240,7 @@ func allowTrusted(b *builder) {
 	s := b.what()
 	s.Orgs = b.Trusted
 	b.add(offer{title: "Allow only trusted orgs", toolkit: toolUsers, why: "Only orgs that are known to be safe are served; callers without a known org are refused.",
-		open: "Misuse within the trusted orgs."}, correction.Access, correction.Params{Mode: "allow_only"}, s)
+		open: "Misuse within the trusted orgs." + elsewhere(&s)}, correction.Access, correction.Params{Mode: "allow_only"}, s)
 }
 
 // filter proposes a filter, with patterns if there are some, else with a classifier.
@@ -382,6 +417,11 @@ func limitAll(b *builder) {
 
 func (b *builder) stop(o offer, level string, s correction.Scope) {
 	o.toolkit = toolShutdown
+	o.open = cmp.Or(strings.TrimSpace(o.open+elsewhere(&s)), "Copies that are not served through Andon.")
+	if len(s.Models) == 0 {
+		all := strings.NewReplacer("the model", "all models", "Stop it", "Stop all models", "It is", "Every model is")
+		o.title, o.why = all.Replace(o.title), all.Replace(o.why)
+	}
 	b.add(o, correction.Stop, correction.Params{Level: level}, s)
 }
 
@@ -398,7 +438,7 @@ func drain(b *builder) {
 }
 
 func stopHere(b *builder) {
-	b.stop(offer{title: "Stop the model", why: "It is no longer served; running answers are cut, and callers get its fallback if it has one.", open: "Other surfaces, if the scope names some, and other models with the same flaw."}, "L3", b.what())
+	b.stop(offer{title: "Stop the model", why: "It is stopped: running answers are cut, and callers get its fallback if it has one."}, "L3", b.what())
 }
 
 func stopEverywhere(b *builder) {

@@ -50,8 +50,8 @@ func severityText(v *api.Incident) string {
 	return string(v.Severity)
 }
 
-// printIncident prints a summary of an incident.
-func (c *command) printIncident(v *api.Incident) error {
+// printIncident prints a summary of an incident, with its playbook runs that have not ended.
+func (c *command) printIncident(v *api.Incident, runs []api.Run) error {
 	head := v.ID + "  " + strings.ToUpper(string(v.Status)) + "  " + severityText(v) + "  " + v.Title
 	if v.Kind == "exercise" {
 		head += "  (EXERCISE: nothing is refused)"
@@ -60,6 +60,7 @@ func (c *command) printIncident(v *api.Incident) error {
 	p := incidentPage{c.Command, v, c.Now()}
 	p.clock()
 	p.inForce()
+	p.runs(runs)
 	p.leaders()
 	p.row("next", v.NextStep)
 	p.row("or block", blockCommand(v))
@@ -105,6 +106,9 @@ func (p incidentPage) inForce() {
 		if x.Verified != "" {
 			s += " (probes: " + term.Verdict(x.Verified) + ")"
 		}
+		if x.Warning != "" {
+			s += ", but " + x.Warning
+		}
 		if x.Owner != "" {
 			s += " (owner " + p.Person(x.Owner) + ")"
 		}
@@ -113,6 +117,26 @@ func (p incidentPage) inForce() {
 	}
 	if name != "" {
 		p.row(name, "none of this incident")
+	}
+}
+
+// runs prints the runs with the steps that are still ahead: a lift does not end a run.
+func (p incidentPage) runs(live []api.Run) {
+	for _, r := range live {
+		var ahead []string
+		for _, s := range r.Steps {
+			if s.State == "waiting" || s.State == "ready" || s.State == "failed" {
+				ahead = append(ahead, s.Name)
+			}
+		}
+		text := r.ID + " " + r.Playbook + " is " + r.State
+		if len(ahead) > 0 {
+			text += "; still ahead: " + p.Cut(strings.Join(ahead, ", "), 80)
+		}
+		p.row("run", text+": andon runs show "+r.ID)
+		if r.StopGap == nil {
+			p.row("", "if it is no longer needed: "+term.QuoteAll([]string{"runs", "abort", r.ID, "--reason", "no longer needed"}))
+		}
 	}
 }
 
@@ -375,7 +399,11 @@ func (c *command) incidentShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show an incident: status, corrections in force, commander, next step", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, "/incidents/"+url.PathEscape(args[0]), c.printIncident)
+			return term.Show(c.Command, cmd, "/incidents/"+url.PathEscape(args[0]), func(v *api.Incident) error {
+				var live api.RunList
+				_ = c.Fetch(cmd, "/runs?state=live&incident="+url.QueryEscape(v.ID), &live) // not every reader may see runs
+				return c.printIncident(v, live.Runs)
+			})
 		},
 	}
 }

@@ -2,6 +2,7 @@ package respond
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,6 +42,11 @@ func (c *command) printRun(r *api.Run) error {
 			mark, by = "[x]", "  "+term.Until(e.MetAt, now)+": "+e.Evidence
 		}
 		c.Printf("%s exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
+	}
+	for _, k := range r.Corrections {
+		if left := term.ToRatify(k.Ratification, k.ID, now); left != "" && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
+			c.Printf("%s is %s\n", k.ID, left)
+		}
 	}
 	c.printPending(r.Pending, r)
 	if r.State == "running" {

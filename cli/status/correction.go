@@ -210,18 +210,27 @@ func (p correctionPage) probes() {
 	if found == nil {
 		return
 	}
-	p.row("probes", verifiedWords(found, p.now))
+	name := "probe"
+	if hasEnded(p.v) {
+		name = "probe then"
+		p.row("probes", "while it was in force: "+verifiedWords(found, time.Time{}))
+	} else {
+		p.row("probes", verifiedWords(found, p.now))
+	}
 	for _, g := range found.Points {
 		parts := []string{g.Name, g.Wire, strings.TrimSuffix(term.Verdict(g.State)+": "+cmp.Or(g.Affected, g.Why), ": ")}
 		if g.Via == "itself" {
 			parts = append(parts, "(it called itself)")
 		}
-		p.row("probe", strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "))
+		p.row(name, strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "))
 	}
 	if found.Next != nil {
 		p.row("next", found.Next.Says+": "+found.Next.Command)
 	}
 }
+
+// hasEnded reports whether a correction is no longer in force. Its verdict is then the last one from before.
+func hasEnded(v *api.Correction) bool { return v.State != "active" && v.State != "scheduled" }
 
 func (p correctionPage) history() {
 	for _, h := range p.v.History {

@@ -152,7 +152,7 @@ func (c *command) printProbed(points []api.VerifiedPoint) {
 
 // verifiedWords says a verdict in one line, with its age unless now is zero.
 func verifiedWords(v *api.Verified, now time.Time) string {
-	text := verdictCell(v)
+	text := term.Verdict(v.State)
 	if v.State == verdict.Effective && v.Gateways > 0 {
 		text += " on " + strconv.Itoa(v.Effective) + " of " + term.Plural(int64(v.Gateways), "gateway")
 	}
@@ -162,13 +162,21 @@ func verifiedWords(v *api.Verified, now time.Time) string {
 	if v.Why != "" {
 		text += ": " + v.Why
 	}
+	if v.Warning != "" {
+		text += "; but " + v.Warning
+	}
 	return text
 }
 
 // verdictCell returns a verdict for a table. One that failed is in capitals.
-func verdictCell(v *api.Verified) string {
-	if v == nil {
+func verdictCell(v *api.Verified, over bool) string {
+	switch {
+	case v == nil:
 		return "-"
+	case over:
+		return "was " + term.Verdict(v.State)
+	case v.Warning != "":
+		return term.Verdict(v.State) + ", but NO SUCH KEY"
 	}
 	return term.Verdict(v.State)
 }

@@ -73,6 +73,9 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 		points = append(points, found...)
 	}
 	v := probe.Whole(append([]api.VerifiedPoint{}, points...))
+	if c.Verified != nil {
+		v.Warning = c.Verified.Warning
+	}
 	if verdict.Failed(v.State) {
 		step := verdict.Next(&c.Correction, v.State, c.Incident)
 		v.Next = &api.ProbeStep{Says: step.Says, Command: step.Command}

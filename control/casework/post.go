@@ -54,6 +54,9 @@ func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
 	all := make([]Incoming, len(x.Signals))
 	for i, raw := range x.Signals {
 		all[i].SignalSpec, all[i].Err = core.Parse[incident.SignalSpec](raw)
+		if all[i].Err == nil {
+			all[i].Err = fleet.CheckKeys(c.fleet, "subject.keys", all[i].Subject.Keys)
+		}
 	}
 	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
 	if err != nil {
@@ -65,7 +68,7 @@ func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
 }
 
 func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
-	all := []Incoming{{SignalSpec: x}}
+	all := []Incoming{{SignalSpec: x, Err: fleet.CheckKeys(c.fleet, "subject.keys", x.Subject.Keys)}}
 	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
 	if err != nil {
 		return err

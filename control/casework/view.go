@@ -137,6 +137,7 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 			x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction), rec.StateAt(early)
 			if x.Verified = s.Verdicts.Of(l.ID).State; x.State == "active" {
 				x.Verified = c.fleet.Probes.Verified(rec, "", 0).State // the ledger has no entry when it becomes unknown
+				x.Warning = fleet.UnknownKeys(s, &rec.Scope)
 			}
 		}
 		v.Corrections = append(v.Corrections, x)

@@ -14,6 +14,7 @@ import (
 	"andon/control/casework"
 	"andon/control/core"
 	"andon/control/correct"
+	"andon/control/fleet"
 	"andon/control/runs"
 	"andon/control/state"
 	"andon/correction"
@@ -132,7 +133,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 	}
 	var ladder []incident.Option
 	if t == nil || t.Class != "" {
-		proposed, err := propose.Proposals(k, now)
+		proposed, err := propose.Proposals(k, now, fleet.OrgsOfKeys(c.fleet, k.Scope.Keys)...)
 		if err != nil {
 			return underField(err, "case.")
 		}

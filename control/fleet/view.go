@@ -31,9 +31,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	v.Exercise = c.State.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
-	if c.State.InCustody(r.ID, "ratified") == nil { // the custody case has approvals of its own
-		v.Ratification = viewRatification(c.State, Leads(c.State, r))
-	}
+	v.Ratification = RatificationOf(c.State, r)
 	if with := Leads(c.State, r); with != r {
 		v.With = with.ID
 	}
@@ -287,4 +285,12 @@ func Leads(s *state.State, r *state.Record) *state.Record {
 		return with
 	}
 	return r
+}
+
+// RatificationOf returns the ratification that a correction needs or has got; nil if there is none.
+func RatificationOf(s *state.State, r *state.Record) *api.Ratification {
+	if s.InCustody(r.ID, "ratified") != nil { // the custody case has approvals of its own
+		return nil
+	}
+	return viewRatification(s, Leads(s, r))
 }

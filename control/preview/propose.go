@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/control/core"
+	"andon/control/fleet"
 	"andon/correction"
 	"andon/propose"
 )
@@ -18,7 +19,7 @@ func (c *Service) getThreats(cl *core.Call) error {
 // correction.
 func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 	now := c.Cfg.Now().UTC().Round(0)
-	proposed, err := propose.Proposals(ask.Case, now)
+	proposed, err := propose.Proposals(ask.Case, now, fleet.OrgsOfKeys(c.fleet, ask.Scope.Keys)...)
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,14 @@
 package preview
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"andon/api"
 	"andon/control/audit"
 	"andon/control/core"
+	"andon/control/fleet"
 	"andon/correction"
 )
 
@@ -42,7 +44,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 	if _, err := c.fleet.NameModels(&cor); err != nil {
 		return cor, err
 	}
-	if err := c.CheckLists(&cor); err != nil {
+	if err := cmp.Or(c.CheckLists(&cor), c.checkKeys(&cor)); err != nil {
 		return cor, err
 	}
 	// A correction that does not compile here would not compile at a gateway either, and
@@ -51,6 +53,18 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 		return cor, err
 	}
 	return cor, nil
+}
+
+// checkKeys returns an error for the id of a key in the wrong case, wherever the correction names it.
+func (c *Service) checkKeys(cor *correction.Correction) error {
+	check := func(field string, s *correction.Scope) error {
+		return cmp.Or(fleet.CheckKeys(c.fleet, field+".keys", s.Keys), fleet.CheckKeys(c.fleet, field+".when", whenScope(s.When).Keys))
+	}
+	err := check("scope", &cor.Scope)
+	for at, s := range cor.Except.Alternatives() {
+		err = cmp.Or(err, check("except"+at, s))
+	}
+	return err
 }
 
 // CheckLists returns an error for names of lists that do not exist, since the correction

@@ -138,6 +138,9 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 		step := verdict.Next(&r.Correction, v.State, incident)
 		v.Next = &api.ProbeStep{Says: step.Says, Command: step.Command}
 	}
+	if inForce {
+		v.Warning = fleet.UnknownKeys(c.State, &r.Scope)
+	}
 	return &v
 }
 

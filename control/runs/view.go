@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/control/casework"
 	"andon/control/core"
+	"andon/control/fleet"
 	"andon/control/state"
 	"andon/notice"
 	"andon/playbook"
@@ -35,7 +36,7 @@ func (c *Service) viewRun(r *playbook.Run) api.Run {
 	}
 	for _, id := range r.Corrections() {
 		if k := c.State.Corrections[id]; k != nil {
-			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), ExpiresAt: k.ExpiresAt})
+			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), ExpiresAt: k.ExpiresAt, Ratification: fleet.RatificationOf(c.State, k)})
 		}
 	}
 	if r.Gap != nil {

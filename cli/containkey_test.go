@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
+	const verdict = `{"state":"effective","at":"2026-11-20T12:00:00Z","gateways":1,"effective":1,"warning":"there is no key k-99"}`
+	const block = `{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},"scope":{"keys":["k-99"]},"verified":` + verdict + `}`
+	f := newFake(t).on("GET /corrections/c-1", 200, block).on("GET /corrections", 200, `{"corrections":[`+block+`]}`).
+		on("POST /corrections/c-1/probe", 200, verdict).on("GET /probes", 200, `{}`).on("GET /corrections/c-2", 200, strings.Replace(block, "active", "lifted", 1))
+	f.run(t, "corrections", "c-1").want(t, 0, "no key k-99")
+	f.run(t, "probe", "c-1").want(t, 0, "no key k-99")
+	f.run(t, "corrections").want(t, 0, "NO SUCH KEY")
+	r := f.run(t, "corrections", "c-2")
+	if r.want(t, 0, "while it was in force"); strings.Contains(r.out, "probed now") {
+		t.Error(r.out)
+	}
+}
+
+func TestAnIncidentShowsItsRunsAndWarnings(t *testing.T) {
+	f := newFake(t).on("GET /runs", 200, `{"runs":[`+aRun+`]}`).
+		on("GET /incidents/i-1", 200, `{"id":"i-1","corrections":[{"id":"c-1","state":"active","verified":"effective","warning":"there is no key k-99"}]}`)
+	f.run(t, "incident", "show", "i-1").want(t, 0, "no key k-99", "r-1 leak is running", "ask, stop", "andon runs abort r-1")
+	if q := f.sent("GET /runs")[0].query; q.Get("incident") != "i-1" || q.Get("state") != "live" {
+		t.Error(q)
+	}
+}
+
+func TestARunSaysWhatNeedsRatification(t *testing.T) {
+	const run = `{"id":"r-1","state":"running","corrections":[{"id":"c-1","state":"active","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"until":"2026-11-20T13:00:00Z"}}]}`
+	f := newFake(t).on("POST /runs/r-1/confirm", 200, run).on("POST /playbooks/leak/stop-gap", 201, run)
+	f.run(t, "runs", "confirm", "r-1", "block").want(t, 0, "andon ratify c-1")
+	f.run(t, "playbook", "stop-gap", "leak", "--reason", "r").want(t, 0, "andon ratify c-1")
+}

@@ -1,0 +1,72 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/control/state"
+	"andon/correction"
+)
+
+// CheckKeys returns an error for an id that differs from that of an issued key only by case. Other unknown
+// ids pass, and so do all while a gateway takes ids from a proxy's headers. The caller must not hold the lock.
+func CheckKeys(c *Service, field string, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	for i, id := range ids {
+		meant := keyMeant(c.State, id)
+		if meant == "" || slices.ContainsFunc(c.Live(), func(p *Point) bool { return p.Knows != nil && p.Knows.Identity == "header" }) {
+			continue
+		}
+		if strings.HasSuffix(field, "keys") {
+			field = fmt.Sprintf("%s[%d]", field, i)
+		}
+		return api.BadField(field, fmt.Sprintf("there is no key %q: ids are case-sensitive, write %s", id, meant))
+	}
+	return nil
+}
+
+// keyMeant returns the issued key from which an unknown id differs only by case; else "". Issued ids are in lower case.
+func keyMeant(s *state.State, id string) string {
+	if lower := strings.ToLower(id); s.Keys[id] == nil && s.Keys[lower] != nil {
+		return lower
+	}
+	return ""
+}
+
+// UnknownKeys returns a warning if a scope names keys and none of them was issued; else "". Probes state
+// their key, so they find such a correction effective.
+func UnknownKeys(s *state.State, scope *correction.Scope) string {
+	if len(s.Keys) == 0 || len(scope.Keys) == 0 || slices.ContainsFunc(scope.Keys, func(id string) bool { return s.Keys[id] != nil }) {
+		return ""
+	}
+	text := fmt.Sprintf("there is no key %q", api.Short(scope.Keys[0]))
+	if meant := keyMeant(s, scope.Keys[0]); meant != "" {
+		text += " (but there is " + meant + ")"
+	}
+	if len(scope.Keys) > 1 {
+		text += ", nor any other that it names"
+	}
+	return text + ": it matches only callers that a trusted proxy names"
+}
+
+// OrgsOfKeys returns the orgs to which keys were issued; nil if one of the keys is unknown. The caller must not
+// hold the lock.
+func OrgsOfKeys(c *Service, ids []string) (orgs []string) {
+	c.RLock()
+	defer c.RUnlock()
+	for _, id := range ids {
+		k := c.State.Keys[id]
+		if k == nil || k.Org == "" {
+			return nil
+		}
+		orgs = append(orgs, k.Org)
+	}
+	slices.Sort(orgs)
+	return slices.Compact(orgs)
+}

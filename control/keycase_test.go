@@ -1,0 +1,51 @@
+package control
+
+import (
+	"strings"
+	"testing"
+
+	"andon/api"
+)
+
+func blockOf(scope string) string {
+	return `{"kind":"access","params":{"mode":"block"},"scope":` + scope + `,"reason":"r"}`
+}
+
+func TestAKeyInTheWrongCaseIsRefused(t *testing.T) {
+	w := newWorld(t, nil)
+	w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
+	for _, tc := range [][3]string{
+		{"/corrections", blockOf(`{"keys":["K-1"]}`), "scope.keys[0]"},
+		{"/corrections/preview", blockOf(`{"when":"key == 'K-1'"}`), "scope.when"},
+		{"/corrections", blockOf(`{"all":true},"except":{"keys":["K-1"]}`), "except.keys[0]"},
+		{"/proposals", `{"threat":"account_misuse","scope":{"keys":["K-1"]}}`, "scope.keys[0]"},
+		{"/signals", `{"type":"misuse","title":"t","subject":{"keys":["K-1"]}}`, "subject.keys[0]"},
+		{"/incidents", `{"title":"t","subject":{"keys":["K-1"]}}`, "subject.keys[0]"},
+	} {
+		if p := w.bad(422, "invalid_field", "POST", tc[0], tc[1]); p.Field != tc[2] || !strings.Contains(p.Detail, "k-1") {
+			t.Errorf("%s: %+v", tc[0], p)
+		}
+	}
+	var list api.ProposalList
+	w.ok(200, "POST", "/proposals", `{"threat":"account_misuse","scope":{"keys":["k-1"]},"preview":false}`, &list)
+	if orgs := list.Proposals[1].Correction.Scope.Orgs; len(orgs) != 1 || orgs[0] != "acme" {
+		t.Errorf("after the key comes %+v", list.Proposals[1])
+	}
+}
+
+func TestAVerdictWarnsWhileNoKeyExists(t *testing.T) {
+	w := newWorld(t, nil)
+	w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
+	w.ok(201, "POST", "/incidents", `{"title":"t"}`, new(api.Incident))
+	id := w.create(blockOf(`{"keys":["k-2"]},"incident":"i-1"`)).ID
+	for _, warns := range []bool{true, false} {
+		var v api.Correction
+		var in api.Incident
+		w.ok(200, "GET", "/corrections/"+id, "", &v)
+		w.ok(200, "GET", "/incidents/i-1", "", &in)
+		if strings.Contains(v.Verified.Warning, "k-2") != warns || in.Corrections[0].Warning != v.Verified.Warning {
+			t.Errorf("%+v %+v", v.Verified, in.Corrections)
+		}
+		w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
+	}
+}
