@@ -38,6 +38,9 @@ func denied(c *Command, err error) string {
 	if !errors.Is(err, fs.ErrPermission) || !errors.As(err, &file) {
 		return ""
 	}
+	if outOfReach(file.Path) {
+		return "this user may not enter the working folder: use absolute paths, and name the data folder (with the packages: --data /var/lib/andon/data)"
+	}
 	conf, err := c.Installation(valueOf(c.Args, "--config"), valueOf(c.Args, "--data"))
 	if err != nil {
 		return ""

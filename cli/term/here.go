@@ -33,6 +33,12 @@ func (c *Command) Here() (Here, error) {
 	if err != nil { // commands that do not need the configuration work even if it is invalid
 		dir = config.Default().Data
 	}
+	if named := drilled(c); named != "" {
+		dir = named
+	}
+	if c.dev == "" && outOfReach(dir) {
+		return Here{}, nil
+	}
 	l := config.LayoutOf(dir)
 	h := Here{File: l.Running(), authority: l.CA() + ".crt"}
 	p, err := running.Read(h.File)
@@ -64,6 +70,33 @@ func (c *Command) Here() (Here, error) {
 		return Here{}, fmt.Errorf("read %s: %w", h.File, err)
 	}
 	return h, nil
+}
+
+// drilled returns the data folder that the --data or --config of a drill names, unless it is that
+// of a gateway or nothing runs in it.
+func drilled(c *Command) string {
+	file, data := valueOf(c.Args, "--config"), valueOf(c.Args, "--data")
+	if c.dev != "" || file == "" && data == "" || c.verb() != "drill" {
+		return ""
+	}
+	conf, err := c.Installation(file, data)
+	if err != nil {
+		return ""
+	}
+	if p, err := running.Read(conf.Layout().Running()); p.Control == "" && !errors.Is(err, fs.ErrPermission) {
+		return ""
+	}
+	return conf.Data
+}
+
+// statPath is os.Stat. Tests replace it, since no folder is closed to root.
+var statPath = os.Stat
+
+// outOfReach reports whether a path is relative to a working folder that this user may not enter,
+// as after sudo --user. Whether it exists is then unknown.
+func outOfReach(path string) bool {
+	_, err := statPath(".")
+	return !filepath.IsAbs(path) && errors.Is(err, fs.ErrPermission)
 }
 
 // leastRoom is the free disk space, in bytes, that a control plane needs to write where it is.
