@@ -180,6 +180,9 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			if !strings.Contains(status, "andon adopt list:banned") || strings.Contains(status, "andon drop list:banned") {
 				t.Errorf("status offers to drop a list that was changed since:\n%s", status)
 			}
+			if !strings.Contains(status, "list banned, changed since the backup") { // the numbers of entries can be equal
+				t.Errorf("status does not say that the list has changed:\n%s", status)
+			}
 			var l struct {
 				Recovered []struct {
 					ID   string `json:"id"`

@@ -158,7 +158,7 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 	f.newKey()
 	f.settled()
 	first, _, _ := strings.Cut(func() string { _, text := f.andon("status"); return text }(), "\n")
-	if !strings.HasPrefix(first, "! restored from a backup of 20") || !wordstest.Match(first, "...; no gateway had anything newer: repeat...keys revoked...work again") {
+	if !strings.HasPrefix(first, "! restored from a backup of 20") || !wordstest.Match(first, "...; no gateway holds anything newer now: repeat...if not done yet...keys revoked...work again") {
 		t.Error(first)
 	}
 }

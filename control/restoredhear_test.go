@@ -84,7 +84,7 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 	}
 	w.stop()
 	text := said.String()
-	for _, want := range []string{"no gateway has connected yet", "so far no gateway had anything newer", "awaited=[gw-2]", "anything newer: repeat"} {
+	for _, want := range []string{"no gateway has connected yet", "so far no gateway has sent anything newer", "awaited=[gw-2]", "anything newer now: repeat"} {
 		_, after, found := strings.Cut(text, want)
 		if !found {
 			t.Errorf("%q is not said, or too early: %s", want, said.String())

@@ -50,18 +50,18 @@ type Restored struct {
 // whether an operator has to look at it now.
 func (r *Restored) Says() (says string, late bool) {
 	_, taken, backup := strings.Cut(r.How, "from a backup of ")
-	from, repeat := "restored from a backup of "+taken, "repeat what you restricted since; keys revoked since work again"
+	from, repeat := "restored from a backup of "+taken, "repeat what you restricted since, if not done yet; keys revoked since work again"
 	if !backup {
 		from, repeat = "the data folder is a copy", "if the copy is older, repeat what you restricted since; keys revoked since work again"
 	}
 	missing := "corrections and key revocations since may be missing"
 	switch {
 	case r.NothingNewer:
-		return from + "; no gateway had anything newer: " + repeat, backup
+		return from + "; no gateway holds anything newer now: " + repeat, backup
 	case r.Heard == "none" && !r.Newer:
 		return from + "; no gateway has connected yet: " + missing, true
 	case r.Heard == "some" && !r.Newer:
-		return from + "; so far no gateway had anything newer: " + missing, true
+		return from + "; so far no gateway has sent anything newer: " + missing, true
 	}
 	return "the ledger was restored from a backup: " + r.How, r.Open > 0
 }

@@ -137,9 +137,9 @@ func (c *Service) SayMissing(said string) string {
 	case how == HeardSome && newer:
 		log.Warn("the ledger comes from a backup, and some gateways have not reported yet what they hold; they may have newer entries")
 	case how == HeardSome:
-		log.Warn("the ledger comes from a backup, and so far no gateway had anything newer: corrections and key revocations since the backup may be missing")
+		log.Warn("the ledger comes from a backup, and so far no gateway has sent anything newer: corrections and key revocations since the backup may be missing")
 	case !newer:
-		log.Warn("the ledger comes from a backup, and no gateway had anything newer: repeat what you restricted since; keys revoked since work again")
+		log.Warn("the ledger comes from a backup, and no gateway holds anything newer now: repeat what you restricted since, if not done yet; keys revoked since work again")
 	}
 	return how
 }

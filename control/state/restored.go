@@ -167,7 +167,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		old, was := s.Lists[l.Name], order.ListRef{}
 		says := fmt.Sprintf("list %s (%s)", l.Name, words.Plural(int64(l.Entries), "entry"))
 		if old != nil {
-			was, says = old.ListRef, fmt.Sprintf("list %s with %s; the backup had %d", l.Name, words.Plural(int64(l.Entries), "entry"), old.Entries)
+			was, says = old.ListRef, fmt.Sprintf("list %s, changed since the backup: %s now, %d then", l.Name, words.Plural(int64(l.Entries), "entry"), old.Entries)
 			s.Weight -= EncodedSize(old.ListRef)
 		}
 		s.Lists[l.Name] = &ListRecord{ListRef: l, Body: entry.ListBody{List: l, Action: "recovered", Reason: reason}, Since: e.At.UTC(), By: e.Actor, Entry: e.Seq, Revision: s.Revision}
