@@ -30,6 +30,8 @@ type LedgerFork struct {
 	SaidBy     []string         `json:"said_by"`              // gateways that report it now; empty: the evidence was removed there
 	Sides      []LedgerForkSide `json:"sides"`                // the two sides
 	Statements []string         `json:"statements,omitempty"` // signed notes by which the ledger's key was replaced
+
+	RestoredAt time.Time `json:"restored_at,omitzero"` // of the last restore from a backup, if that can explain it: one of the notes was cosigned before
 }
 
 // LedgerWitness is a witness of the ledger.

@@ -382,7 +382,7 @@ func TestAGatewaysMemoryGoesBack(t *testing.T) {
 	if v := w.witnesses(); !strings.Contains(v.Witnesses[0].Alarm, "its disk was restored") {
 		t.Errorf("%q", v.Witnesses[0].Alarm)
 	}
-	if w.c.State.Witness.Alarms["gw-1"] == "" {
+	if len(w.c.State.Witness.Alarms["gw-1"]) == 0 {
 		t.Error("it is not in the record")
 	}
 	g.tell(nil)

@@ -145,7 +145,7 @@ func (c *command) printWitnesses(l *api.Witnesses) error {
 	}
 	if alarms > 0 {
 		c.Printf("compare the ledger with a checkpoint from another machine: andon ledger verify --help (--checkpoint). Gateways keep enforcing\n")
-		c.Printf("if you restored a backup, and that explains it: stop each of these gateways, remove checkpoint, ledger.pub and alarm.json from gateway/NAME/witness in its data folder, and start it\n")
+		c.Printf("if you restored a backup, and that explains it: stop each of these gateways, remove checkpoint, ledger.pub, alarm.json and forks.json from gateway/NAME/witness in its data folder, and start it. Then run this command again\n")
 		return term.Exits(term.ExitFailed, "a witness has seen a ledger that is inconsistent with this one")
 	}
 	return forked
@@ -174,11 +174,25 @@ func (c *command) printForks(forks []api.LedgerFork) (err error) {
 			c.Printf("  %s cosigned, with %s:\n    %s\n", s.Gateway, s.Key, strings.ReplaceAll(strings.TrimSpace(s.Note), "\n", "\n    "))
 		}
 		if len(f.SaidBy) > 0 {
-			c.Printf("  find and stop the other copy of the control plane. Gateways keep enforcing. Once this is solved, delete\n  witness/forks.json in the data folder of %s and restart there\n", strings.Join(f.SaidBy, " and "))
+			c.printForkAdvice(&f)
 		}
 		c.Printf("\n")
 	}
 	return err
+}
+
+// printForkAdvice says how to end the alarm of a fork that gateways report now.
+func (c *command) printForkAdvice(f *api.LedgerFork) {
+	if f.RestoredAt.IsZero() {
+		c.Printf("  find and stop the other copy of the control plane. Gateways keep enforcing. Once this is solved,\n")
+	} else {
+		c.Printf("  the restore from a backup (%s) can explain it: one of the notes was cosigned before. Make sure that the old\n", f.RestoredAt.UTC().Format("2006-01-02 15:04 UTC"))
+		c.Printf("  control plane no longer runs. Gateways keep enforcing. Once no gateway has an alarm of its own below,\n")
+	}
+	c.Printf("  stop %s, remove gateway/NAME/witness/forks.json from the data folder there, and start again\n", strings.Join(f.SaidBy, " and "))
+	if f.Entry == nil {
+		c.Printf("  keep a copy of that file: the ledger does not have these notes yet\n")
+	}
 }
 
 func (c *command) ledgerCheckpointCmd() *cobra.Command {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/control/core"
@@ -16,10 +17,15 @@ import (
 
 // Bounds of evidence of a fork.
 const (
-	maxForkPairs = 64
-	maxForkLed   = 2 * 8   // statements
-	MaxForkText  = 8 << 10 // bytes of each text
+	maxForks      = 64      // entries in recordPeriod, and entries of forks that are still reported
+	maxForksOfOne = 16      // entries in recordPeriod from the reports of one gateway
+	maxForkLed    = 2 * 8   // statements
+	MaxForkText   = 8 << 10 // bytes of each text
 )
+
+// recordPeriod is the time in which the number of entries for forks and alarms is bounded. What
+// exceeds a bound is still shown, and is recorded later if it is still reported.
+const recordPeriod = 24 * time.Hour
 
 // NamedWitnesses returns the cosigning keys of the named gateways, except revoked ones.
 func (c *Service) NamedWitnesses(names []string) map[string]string {
@@ -66,7 +72,7 @@ func (c *Service) Forks(gateway, key string, told []order.Fork) {
 			}
 			continue
 		}
-		if !slices.ContainsFunc(last, func(o entry.ForkedBody) bool { return o.Pair() == b.Pair() }) {
+		if !slices.ContainsFunc(last, func(o entry.ForkedBody) bool { return o.Covers(&b) }) {
 			c.Sound(b.Says(), "detail", b.Evidence().Error())
 		}
 		good = append(good, b)
@@ -129,52 +135,92 @@ func (c *Service) examineFork(b *entry.ForkedBody) error {
 	return nil
 }
 
+// covering returns the index of the newest record that covers b; -1 if there is none.
+func covering(records []state.ForkRecord, b *entry.ForkedBody) int {
+	for i := len(records) - 1; i >= 0; i-- {
+		if r := &records[i]; (r.Gateway == b.Gateway || r.Peer == b.Gateway) && r.Covers(b) {
+			return i
+		}
+	}
+	return -1
+}
+
 // forkDrafts drafts entries for forks that are not in the ledger yet.
-func forkDrafts(s *state.State, said map[string][]entry.ForkedBody) (out []core.Draft) {
-	pairs := map[string]bool{}
+func forkDrafts(s *state.State, said map[string][]entry.ForkedBody, now time.Time) (out []core.Draft) {
+	var fresh []entry.ForkedBody
+	standing := map[int]bool{}
 	for _, name := range slices.Sorted(maps.Keys(said)) {
 		for _, b := range said[name] {
-			if _, had := s.Witness.Forks[b.Pair()]; !had && !pairs[b.Pair()] && len(s.Witness.Forks)+len(pairs) < maxForkPairs {
-				pairs[b.Pair()] = true
-				out = append(out, core.Draft{Kind: entry.TypeWitnessForked, Body: b})
+			if i := covering(s.Witness.Forks, &b); i >= 0 {
+				standing[i] = true
+			} else {
+				fresh = append(fresh, b)
 			}
+		}
+	}
+	recent, by := 0, map[string]int{}
+	for i := range s.Witness.Forks {
+		if r := &s.Witness.Forks[i]; now.Sub(r.At) < recordPeriod {
+			recent++
+			by[r.Gateway]++
+		}
+	}
+	var drafted []state.ForkRecord
+	for _, b := range fresh {
+		if max(recent, len(standing))+len(out) < maxForks && by[b.Gateway] < maxForksOfOne && covering(drafted, &b) < 0 {
+			by[b.Gateway]++
+			drafted = append(drafted, state.ForkRecord{ForkedBody: b})
+			out = append(out, core.Draft{Kind: entry.TypeWitnessForked, Body: b})
 		}
 	}
 	return out
 }
 
-// forkViews returns all known forks, those that are reported now first.
+// forkViews returns all known forks: those that are reported now first, then the newest first.
 func (c *Service) forkViews() []api.LedgerFork {
 	c.RLock()
-	recorded := maps.Clone(c.State.Witness.Forks)
+	all, restored := slices.Clone(c.State.Witness.Forks), c.State.Restored.Reserved
 	c.RUnlock()
-	bodies, said := map[string]entry.ForkedBody{}, map[string][]string{}
-	for pair, r := range recorded {
-		bodies[pair] = r.ForkedBody
-	}
 	c.Seen.Mu.Lock()
-	for name, bs := range c.Seen.forks {
-		for _, b := range bs {
-			if _, had := bodies[b.Pair()]; !had {
-				bodies[b.Pair()] = b
+	reported := maps.Clone(c.Seen.forks)
+	c.Seen.Mu.Unlock()
+	recorded, said := len(all), map[int][]string{}
+	for _, name := range slices.Sorted(maps.Keys(reported)) {
+		for _, b := range reported[name] {
+			i := covering(all[:recorded], &b)
+			if i < 0 {
+				i = covering(all, &b)
 			}
-			said[b.Pair()] = append(said[b.Pair()], name)
+			if i < 0 {
+				i, all = len(all), append(all, state.ForkRecord{ForkedBody: b})
+			}
+			said[i] = append(said[i], name)
 		}
 	}
-	c.Seen.Mu.Unlock()
 	out := []api.LedgerFork{}
-	for _, pair := range slices.Sorted(maps.Keys(bodies)) {
-		b := bodies[pair]
-		v := api.LedgerFork{Says: b.Says(), Detail: b.Evidence().Error(), Proven: b.Evidence().Proven(), SaidBy: append([]string{}, said[pair]...), Statements: b.Led,
+	for i, b := range slices.Backward(all) {
+		v := api.LedgerFork{Says: b.Says(), Detail: b.Evidence().Error(), Proven: b.Evidence().Proven(), SaidBy: append([]string{}, slices.Compact(said[i])...), Statements: b.Led,
 			Sides: []api.LedgerForkSide{{Gateway: b.Gateway, Key: b.Key, LedgerKey: b.LogKey, Note: b.Own}, {Gateway: b.Peer, Key: b.PeerKey, LedgerKey: b.PeerLogKey, Note: b.Theirs}}}
-		slices.Sort(v.SaidBy)
-		if r, had := recorded[pair]; had {
-			v.Entry, v.At = &r.Seq, r.At
+		if i < recorded {
+			v.Entry, v.At = &b.Seq, b.At
+		}
+		if len(v.SaidBy) > 0 && !restored.IsZero() && (cosignedBefore(b.Key, b.Own, restored) || cosignedBefore(b.PeerKey, b.Theirs, restored)) {
+			v.RestoredAt = restored
 		}
 		out = append(out, v)
 	}
 	slices.SortStableFunc(out, func(a, b api.LedgerFork) int { return min(len(b.SaidBy), 1) - min(len(a.SaidBy), 1) })
 	return out
+}
+
+// cosignedBefore reports whether the witness with that key cosigned a note before t, by its own clock.
+func cosignedBefore(key, note string, t time.Time) bool {
+	v, err := witness.NewVerifier(key)
+	if err != nil {
+		return false
+	}
+	_, at, err := v.Line([]byte(note))
+	return err == nil && at.Before(t)
 }
 
 // forkOf returns the forks that a gateway reports now; "" if none. The caller holds w.Mu.

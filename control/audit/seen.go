@@ -49,7 +49,8 @@ type witnessReport struct {
 	size  uint64
 	at    time.Time // when it cosigned, by its own clock
 	heard time.Time
-	split string // inconsistency that this control plane has found
+	split string    // inconsistency that this control plane has found
+	quiet time.Time // when it last reported no alarm, if it has one now; zero: not since the start
 }
 
 // alarm returns what an operator should know; "" if nothing.
@@ -61,6 +62,17 @@ func (s *witnessReport) alarm() string {
 		return ""
 	}
 	return s.said.Alarm
+}
+
+// alarmDraft drafts an entry for a gateway's alarm, unless the ledger has it or the gateway has had
+// too many. An alarm is new if its text or its checkpoint is, or if it had ended after its entry.
+func (s *witnessReport) alarmDraft(gateway string, had []state.AlarmRecord, now time.Time) []core.Draft {
+	b := entry.AlarmedBody{Gateway: gateway, Detail: s.alarm(), Shown: s.said.Shown}
+	known := func(r state.AlarmRecord) bool { return r.AlarmedBody == b && !r.At.Before(s.quiet) }
+	if b.Detail == "" || slices.ContainsFunc(had, known) || len(had) >= state.KeptAlarms && now.Sub(had[0].At) < recordPeriod {
+		return nil
+	}
+	return []core.Draft{{Kind: entry.TypeWitnessAlarmed, Body: b}}
 }
 
 // NoteWitness handles what a heartbeat reports about the ledger. It runs before the heartbeat
@@ -81,12 +93,18 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 	if same {
 		last.heard = now
 	}
+	var quiet time.Time
+	if last != nil {
+		if quiet = last.quiet; last.alarm() == "" {
+			quiet = last.heard
+		}
+	}
 	full := last == nil && len(c.Seen.seen) >= core.MaxPoints
 	c.Seen.Mu.Unlock()
 	if same || full {
 		return
 	}
-	s := &witnessReport{said: w, heard: now}
+	s := &witnessReport{said: w, heard: now, quiet: quiet}
 	var cosigned witness.Checkpoint
 	keep := ""
 	if w.Note != "" {
@@ -99,7 +117,7 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 	if last != nil && last.said.Key == w.Key && s.split == "" && !s.at.IsZero() && s.size < last.size {
 		s.split = fmt.Sprintf("it cosigned %d entries before, and now %d: its disk was restored, or old messages of it are being replayed", last.size, s.size)
 	}
-	if text := s.alarm(); text != "" && (last == nil || last.alarm() != text) {
+	if text := s.alarm(); text != "" && (last == nil || last.alarm() != text || last.said.Shown != w.Shown) {
 		c.Sound("a gateway has seen a ledger that contradicts this one", "gateway", gateway, "detail", text)
 	}
 	c.Seen.Mu.Lock()
@@ -255,13 +273,13 @@ func (w *witnesses) takeReports() (r reports, pending map[uint64]string) {
 // recordReports writes to the ledger what is new in the reports. It runs no command if nothing is.
 func (c *Service) recordReports(ctx context.Context, r reports) error {
 	c.RLock()
-	news, _ := r.drafts(c.State)
+	news, _ := r.drafts(c.State, c.Cfg.Now())
 	c.RUnlock()
 	if len(news) == 0 {
 		return nil
 	}
-	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-		drafts, rekeyed := r.drafts(s)
+	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		drafts, rekeyed := r.drafts(s, now)
 		for _, name := range rekeyed {
 			c.Sound("a gateway cosigns with another key than before: its stored data was lost, or another process uses its name", "gateway", name)
 		}
@@ -272,7 +290,7 @@ func (c *Service) recordReports(ctx context.Context, r reports) error {
 
 // drafts returns entries for the keys, alarms and forks that the state lacks, and the gateways whose
 // key replaces an earlier one.
-func (r reports) drafts(s *state.State) (out []core.Draft, rekeyed []string) {
+func (r reports) drafts(s *state.State, now time.Time) (out []core.Draft, rekeyed []string) {
 	for _, name := range slices.Sorted(maps.Keys(r.gateways)) {
 		w := r.gateways[name]
 		// A key is only recorded once one of its signatures was verified.
@@ -282,16 +300,14 @@ func (r reports) drafts(s *state.State) (out []core.Draft, rekeyed []string) {
 			}
 			out = append(out, core.Draft{Kind: entry.TypeWitnessKnown, Body: entry.KnownBody{Gateway: name, Key: w.said.Key}})
 		}
-		if text := w.alarm(); text != "" && s.Witness.Alarms[name] != text {
-			out = append(out, core.Draft{Kind: entry.TypeWitnessAlarmed, Body: entry.AlarmedBody{Gateway: name, Detail: text, Shown: w.said.Shown}})
-		}
+		out = append(out, w.alarmDraft(name, s.Witness.Alarms[name], now)...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.outside)) {
 		if key := r.outside[name]; s.Witness.Outside[name] != key {
 			out = append(out, core.Draft{Kind: entry.TypeWitnessKnown, Body: entry.KnownBody{Outside: name, Key: key}})
 		}
 	}
-	return append(out, forkDrafts(s, r.forks)...), rekeyed
+	return append(out, forkDrafts(s, r.forks, now)...), rekeyed
 }
 
 // attested is the checkpoint that was last shown to others. Its size never decreases, since

@@ -1,6 +1,8 @@
 package entry
 
 import (
+	"strings"
+
 	"andon/ledger"
 	"andon/order"
 	"andon/witness"
@@ -19,7 +21,7 @@ func (b *ForkedBody) Says() string {
 // report the evidence with their heartbeats. A single gateway cannot invent any: both notes
 // are signed by keys of this ledger, and if their sizes differ, this ledger must contain
 // one of the two histories but not the other. Valid evidence becomes an entry, once for
-// each pair, and is shown first for as long as a gateway reports it.
+// each fork (see Covers), and is shown first for as long as a gateway reports it.
 //
 // It raises an alarm but stops no order, since that would protect nothing. Orders are
 // chained and signed by their own key, so the ledger's key alone cannot lift anything. To
@@ -42,6 +44,18 @@ type ForkedBody struct {
 // Pair identifies the two gateways, regardless of which detected the fork.
 func (b *ForkedBody) Pair() string {
 	return min(b.Gateway, b.Peer) + "\x00" + max(b.Gateway, b.Peer)
+}
+
+// Covers reports whether o adds nothing to b: it is about the same gateways, and has the same
+// two checkpoints, or one of them and is no proof by itself.
+func (b *ForkedBody) Covers(o *ForkedBody) bool {
+	text := func(note string) string {
+		text, _, _ := strings.Cut(note, "\n\n")
+		return text
+	}
+	has := func(note string) bool { return text(note) == text(b.Own) || text(note) == text(b.Theirs) }
+	own, theirs := has(o.Own), has(o.Theirs)
+	return (own || theirs) && b.Pair() == o.Pair() && (own && theirs || !o.Evidence().Proven())
 }
 
 func (b *ForkedBody) Evidence() *witness.Fork {

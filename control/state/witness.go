@@ -18,11 +18,20 @@ import (
 // personal values were erased.
 
 type witnessState struct {
-	Erased  map[string]uint64     // by commitment: the entry that erased it
-	Keys    map[string]string     // by gateway: the key that it cosigns with
-	Outside map[string]string     // by name of an external witness: the key that it cosigns with
-	Alarms  map[string]string     // by gateway: detail of its last alarm
-	Forks   map[string]forkRecord // by pair of gateways
+	Erased  map[string]uint64        // by commitment: the entry that erased it
+	Keys    map[string]string        // by gateway: the key that it cosigns with
+	Outside map[string]string        // by name of an external witness: the key that it cosigns with
+	Alarms  map[string][]AlarmRecord // by gateway: the last KeptAlarms, the newest last
+	Forks   []ForkRecord             // the last keptForks, the newest last
+}
+
+// How many records of alarms and forks the state keeps. The ledger has all.
+const KeptAlarms, keptForks = 16, 256
+
+// AlarmRecord is a gateway's alarm with the time of its ledger entry.
+type AlarmRecord struct {
+	entry.AlarmedBody
+	At time.Time
 }
 
 var witnessEvents = []declared{
@@ -69,15 +78,12 @@ func foldForked(s *State, e ledger.Entry, b entry.ForkedBody, _ *order.Order) (f
 		return nil, fmt.Errorf("a fork without two gateways and notes: %w", api.ErrInconsistent)
 	}
 	return func() {
-		if s.Witness.Forks == nil {
-			s.Witness.Forks = map[string]forkRecord{}
-		}
-		s.Witness.Forks[b.Pair()] = forkRecord{b, e.Seq, e.At.UTC()}
+		s.Witness.Forks = append(s.Witness.Forks[max(0, len(s.Witness.Forks)+1-keptForks):], ForkRecord{b, e.Seq, e.At.UTC()})
 	}, nil
 }
 
-// forkRecord is a fork with its ledger entry.
-type forkRecord struct {
+// ForkRecord is a fork with its ledger entry.
+type ForkRecord struct {
 	entry.ForkedBody
 	Seq uint64
 	At  time.Time
@@ -105,8 +111,9 @@ func foldKnown(s *State, e ledger.Entry, b entry.KnownBody, _ *order.Order) (fun
 func foldAlarmed(s *State, e ledger.Entry, b entry.AlarmedBody, _ *order.Order) (func(), error) {
 	return func() {
 		if s.Witness.Alarms == nil {
-			s.Witness.Alarms = map[string]string{}
+			s.Witness.Alarms = map[string][]AlarmRecord{}
 		}
-		s.Witness.Alarms[b.Gateway] = b.Detail
+		had := s.Witness.Alarms[b.Gateway]
+		s.Witness.Alarms[b.Gateway] = append(had[max(0, len(had)+1-KeptAlarms):], AlarmRecord{b, e.At.UTC()})
 	}, nil
 }
