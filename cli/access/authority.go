@@ -142,8 +142,8 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 
 func (c *command) reviewsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "pulls", Aliases: []string{"reviews"}, Short: "List hard stops and uses of break-glass, with their reviews", Args: term.NoneBelow,
-		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon extend.\n\n" + authority.GoodFaith,
+		Use: "pulls", Aliases: []string{"reviews"}, Short: "List hard stops and uses of break-glass, with their reviews (same as: reviews)", Args: term.NoneBelow,
+		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon extend.\n\nandon reviews is another name for this command.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/reviews", func(got *api.ReviewList) error {
 				rows := [][]string{{"ID", "WHEN", "BY", "WHAT", "REASON", "JUSTIFIED?"}}

@@ -161,22 +161,14 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 	if len(reviews) < 2 {
 		return append(out, reviews...)
 	}
-	sum, late, due := api.WaitingItem{Kind: "review", Do: allOf["review"]}, 0, 0
+	sum, late := api.WaitingItem{Kind: "review", Do: allOf["review"]}, 0
 	for _, t := range reviews {
 		sum.Yours = sum.Yours || t.Yours
 		if t.Late {
 			late++
 		}
-		if !t.Due.IsZero() { // one without a reviewer has no date
-			due++
-		}
 	}
 	sum.Says = fmt.Sprintf("%d earlier stops and uses of break-glass are to be reviewed", len(reviews))
-	if due == 0 {
-		sum.Says = fmt.Sprintf("%d earlier stops and uses of break-glass stay without a review, since no other operator can review them", len(reviews))
-	} else if due < len(reviews) {
-		sum.Says += fmt.Sprintf(", %d of them without a reviewer", len(reviews)-due)
-	}
 	if late > 0 {
 		sum.Says += fmt.Sprintf(", %d of them overdue", late)
 	}

@@ -151,7 +151,7 @@ func overdue(s *state.State, early time.Time, reviews bool) (out []overdueItem) 
 		}
 	}
 	for _, id := range s.Open[state.OpenReview].IDs() {
-		if v := s.Authority.Reviews[id]; v.Overdue {
+		if v := s.Authority.Reviews[id]; v.Overdue && state.HasReviewer(s, v) {
 			add("review", id, v.Due, true)
 		}
 	}

@@ -41,7 +41,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 		v := c.State.Authority.Reviews[id]
 		if want == "" || (want == "open") == (v.Finding == "") {
 			shown := *v
-			shown.NoReviewer = v.Finding == "" && !hasReviewer(c.State, v)
+			shown.NoReviewer = v.Finding == "" && !state.HasReviewer(c.State, v)
 			out.Reviews = append(out.Reviews, shown)
 		}
 		if len(out.Reviews) == limit {
@@ -54,12 +54,6 @@ func (c *Service) getReviews(cl *core.Call) error {
 	}
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, out)
-}
-
-// hasReviewer reports whether an operator can conclude a review, now or after getting a role for it.
-func hasReviewer(s *state.State, v *api.Review) bool {
-	others := state.ReviewBy(v)
-	return slices.ContainsFunc(s.OperatorList, func(id string) bool { return others.WhyNot(s.Operators[id].Person()) == "" })
 }
 
 // recoveredStops returns the hard stops that the ledger knows only from gateways, newest first.
@@ -101,7 +95,7 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 		switch why := s.WhyNot(cl.Op, others); why {
 		case "":
 		case authority.Asked:
-			if !hasReviewer(s, v) {
+			if !state.HasReviewer(s, v) {
 				return nil, api.NewProblem("not_independent", "you cannot review your own action, and no other operator can; "+v.ID+" stays without a review")
 			}
 			return nil, api.NewProblem("not_independent", "you cannot review your own action; another operator has to")

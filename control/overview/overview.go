@@ -30,6 +30,8 @@ type maker struct {
 	duty    api.OnCall
 	current api.PlanVersion
 	names   map[string]string // of operators, by id; nil until they are read
+
+	forked []string // gateways that report a fork of the ledger
 }
 
 // correctionsMost is how many corrections the answer lists. What waits is searched in all

@@ -24,11 +24,22 @@ func (m *maker) forks() (out []api.WaitingItem, err error) {
 	var got api.Witnesses
 	err = m.read("/ledger/witnesses", &got)
 	for _, f := range got.Forks {
-		if len(f.SaidBy) > 0 {
-			out = append(out, api.WaitingItem{Kind: "ledger", Late: true, Says: f.Says, Effect: f.Detail, Do: "andon ledger witnesses", Route: "GET /api/v1/ledger/witnesses"})
+		m.forked = append(m.forked, f.SaidBy...)
+		says := f.Says
+		if !f.RestoredAt.IsZero() {
+			says += ", which the restore from a backup can explain"
+		}
+		if len(f.SaidBy) > 0 && !slices.ContainsFunc(out, func(t api.WaitingItem) bool { return t.Says == says }) {
+			out = append(out, api.WaitingItem{Kind: "ledger", Late: true, Says: says, Effect: f.Detail, Do: "andon ledger witnesses", Route: "GET /api/v1/ledger/witnesses"})
 		}
 	}
 	return out, err
+}
+
+// listedFork reports whether a gateway's error is about a fork that has an item of its own.
+// A fork hides the gateway's other alarm in SplitView.
+func (m *maker) listedFork(p *api.Point) bool {
+	return p.Error == p.SplitView && slices.Contains(m.forked, p.Name)
 }
 
 func (m *maker) approvals() (out []api.WaitingItem, err error) {
@@ -114,17 +125,14 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 	err = m.read("/reviews?state=open", &got)
 	out = slices.Grow(out, len(got.Reviews))
 	for _, v := range got.Reviews {
-		if v.Finding != "" || v.NoReviewer && m.now.After(v.Due) { // waiting for it is of no use
+		if v.Finding != "" || v.NoReviewer { // what nobody can do does not wait
 			continue
 		}
 		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID && m.may("review.conclude"),
 			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Effect: m.fully(v.Says, v.Subject), Do: "andon pulls", Route: "GET /api/v1/reviews"}
-		switch {
-		case v.NoReviewer:
-			t.Says, t.Due, t.Yours = v.ID+" stays without a review, since no other operator can review it: "+v.Says, time.Time{}, false
-		case !t.Yours:
+		if !t.Yours {
 			t.For = "another operator"
-		default:
+		} else {
 			t.Do, t.Or, t.Route = "andon review "+v.ID+" justified", "andon review "+v.ID+" not-justified", "POST /api/v1/reviews/"+v.ID
 		}
 		out = append(out, t)
@@ -265,6 +273,8 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 		case p.Foreign:
 			t.Says, t.Late = p.Name+" enforces corrections that this control plane does not know; if this does not change, the control plane's data folder is new or an old copy, and you can restore them from a backup", true
 			t.Do, t.Effect = "andon restore-backup --help", t.Says+". The gateway says: "+p.Error
+		case p.Error != "" && m.listedFork(&p):
+			continue
 		case p.Error != "":
 			t.Says, t.Late = p.Name+" is in trouble: "+p.Error, true
 			if p.Error == p.SplitView {

@@ -50,7 +50,7 @@ var authorityEvents = []declared{
 	Event[entry.ReviewDueBody]{Type: entry.TypeReviewDue, Fold: foldReviewDue, Text: func(b entry.ReviewDueBody) string { return "the review " + b.ID + " is overdue" },
 		Alert: func(s *State, _ ledger.Entry, b entry.ReviewDueBody) []Alert {
 			v := s.Authority.Reviews[b.ID]
-			if v == nil {
+			if v == nil || !HasReviewer(s, v) {
 				return nil
 			}
 			what := v.Says // of a hard stop: CorrectionWords

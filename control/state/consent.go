@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"andon/api"
 	"andon/authority"
 )
@@ -23,6 +25,12 @@ func (r *Record) Consent() *authority.Consent {
 // an account then.
 func ReviewBy(v *api.Review) *authority.Consent {
 	return &authority.Consent{Need: 1, Roles: authority.Anyone, AskedBy: []string{v.By}, AskedAt: v.At}
+}
+
+// HasReviewer reports whether an operator can conclude a review, now or after getting a role for it.
+func HasReviewer(s *State, v *api.Review) bool {
+	others := ReviewBy(v)
+	return slices.ContainsFunc(s.OperatorList, func(id string) bool { return others.WhyNot(s.Operators[id].Person()) == "" })
 }
 
 // Person returns an operator as package authority needs it.
