@@ -99,3 +99,11 @@ func TestAStopWithTheDefaultFallbackSaysWhatCallersGet(t *testing.T) {
 	in.post("/corrections", strings.Replace(stopOfLarge, `"fallback":"none",`, "", 1))
 	in.colleague("desk-1", "responder").opens("/corrections/c-1").reads("callers get", "sim-small for sim-large")
 }
+
+func TestADrainSaysWhereItsCutRequestsAre(t *testing.T) {
+	in := install(t)
+	in.printed("stop", "sim-large", "--level", "L2", "--reason", "r")
+	in.eventually("the page names the command", func() bool {
+		return strings.Contains(in.printed("corrections", "c-1"), "outlast the drain are not counted here: andon requests --correction c-1")
+	})
+}

@@ -189,6 +189,8 @@ func (p correctionPage) effect() {
 				text += ", including those of " + strings.Join(v.Held, ", ")
 			}
 			p.row("cut", text)
+		} else if v.Level() == 2 { // gateways count only what a new order cuts at once
+			p.row("cut", "requests that outlast the drain are not counted here: "+term.QuoteAll([]string{"requests", "--correction", v.ID}))
 		}
 	}
 	switch {
