@@ -73,7 +73,7 @@ func (f *Facts) durations() (out []api.Lasted) {
 	ordered, began := moment{note: "nothing was restricted"}, moment{note: "nothing was restricted"}
 	effect, restored := moment{note: "not all gateways have confirmed it"}, moment{note: "a restriction is still in force"}
 	probed, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was released after it"}
-	verified, how := moment{note: "not all gateways have confirmed it, and no affected request was counted"}, "until it was confirmed"
+	verified, how := moment{note: "not all gateways have confirmed it, and no affected request was counted"}, "until all gateways reported that they enforce it"
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]
 		if ordered = (moment{at: r.Ordered}); r.Effect != nil {
