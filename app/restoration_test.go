@@ -195,7 +195,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	}
 	if !testing.Short() { // an update waits for five seconds after the message before it, and so does the baseline
 		in.eventually("the baseline is in the ledger", func() bool { return strings.Contains(in.printed("log"), "latency before c-1 were recorded") })
-		desk.gets(in, "still applies in full") // the stage is for acme
+		desk.gets(in, "Until: further notice") // the stage is for acme, but the end moves
 	}
 
 	// What an approver has seen no longer counts after a tightening.

@@ -36,7 +36,9 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 	}
 	all := open(correction.Scope{Orgs: []string{"acme"}})
 	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "selected": 0, "Served instead": 0, `said: "large: the model is stopped"`: 1})
-	s.counts(all["initech-desk"], map[string]int{"still applies in full": 1, "selected": 0, "Served instead": 1})
+	if text := all["initech-desk"]; text != "" {
+		t.Error("the stage changes nothing for initech:", text)
+	}
 	s.counts(all["ann"], map[string]int{"selected callers (stage 1)": 1})
 
 	if all = open(correction.Scope{Orgs: []string{"initech"}}); len(all) != 2 { // and ann; nothing changes for the others
@@ -49,6 +51,11 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 		t.Error(all["acme-desk"])
 	}
 	s.counts(all["initech-desk"], map[string]int{"still applies in full": 1, "taken back": 1})
+
+	r.Returned, r.Changed = nil, s.now()
+	if all = s.texts(); all["initech-desk"] != "" || !strings.Contains(all["acme-desk"], "taken back") {
+		t.Errorf("%q", all)
+	}
 }
 
 func TestTheEndOfRestrictionsDoesNotEndTheIncident(t *testing.T) {

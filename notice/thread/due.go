@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/correction"
 	"andon/notice"
 )
 
@@ -206,6 +207,10 @@ func (d *drafts) digest(all []*Restriction) string {
 	if d.digests[ids] == "" {
 		h := sha256.New()
 		for _, r := range all {
+			if len(r.orgs) > 0 && r.back() == correction.BackToNone { // stages that do not reach the readers are no news
+				r = new(*r)
+				r.Returned, r.Withdrawn = nil, false
+			}
 			fmt.Fprintln(h, r.ID, what(r), r.ExpiresAt.Unix(), r.PublicReason, r.Instead)
 			if fewer(r) != "" {
 				fmt.Fprintln(h, r.TakenOut)
@@ -261,7 +266,7 @@ func (s *Situation) Offered(all []*Restriction, parties ...Party) []*Restriction
 			return s.Withholds != nil && !slices.ContainsFunc(orgs, func(org string) bool { return !s.Withholds(&r.Correction, org, model) })
 		})
 		var reached []string
-		if len(r.Returned) > 0 && !slices.Contains(orgs, "") {
+		if (len(r.Returned) > 0 || r.Withdrawn) && !slices.Contains(orgs, "") {
 			reached = slices.DeleteFunc(slices.Clone(orgs), func(org string) bool { return !r.Reaches(org) })
 		}
 		if len(left) < len(r.Instead) || len(reached) > 0 {
