@@ -158,7 +158,7 @@ type Change struct {
 	Entry  uint64    `json:"entry"` // number of the ledger entry
 
 	// Did says more exactly what was done, in the answers about a correction. For extended: shortened. For
-	// staged: suspended (a stage was opened), tightened (stages were closed) or kept suspended (one has passed).
+	// staged: stage opened, stage passed, or tightened (stages were closed).
 	Did string `json:"did,omitempty"`
 }
 

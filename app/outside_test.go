@@ -186,7 +186,7 @@ func TestASuspendedCorrectionRefusesNobody(t *testing.T) {
 	in.printed("block", "model=sim-small", "org=acme", "--reason", "r")
 	in.printed("restore", "c-1", "--stages", "100%", "--soak", "1h", "--reason", "r")
 	in.restorationWhen("rs-1", inState("running", 1))
-	in.says(in.printed("corrections", "c-1"), " suspended by ")
+	in.says(in.printed("corrections", "c-1"), " stage opened by ")
 	for _, args := range [][]string{
 		{"lift", "c-2", "--preview"},
 		{"restore", "c-2", "--stages", "100%", "--soak", "1h", "--preview"},

@@ -136,6 +136,10 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	if still := served("hello"); len(still) > 0 || v.Cause != "breach" || !strings.HasPrefix(v.Why, "finds >= 1 (finds = ") {
 		t.Errorf("%d callers of the second stage are served: %+v", len(still), v)
 	}
+	in.says(in.printed("show", "c-1"), "stage opened")
+	if !slices.Contains(v.Next.Roles, "commander") {
+		t.Error("it can be resumed by", v.Next.Roles)
+	}
 	in.expect("a caller of the proven stage", 200, first[0], "sim-large")
 	alerts.gets(in, "stage 2 of rs-1 was breached, back to stage 1")
 	in.says(in.printed("status"), "! rs-1 is tightened after a breach: finds >= 1")

@@ -87,9 +87,9 @@ func stagedBy(s *state.State, id string, seq uint64) string {
 		}
 		switch r.History[at].Type {
 		case recovery.TypeOpened:
-			return "suspended"
+			return "stage opened"
 		case recovery.TypePassed:
-			return "kept suspended"
+			return "stage passed"
 		case recovery.TypeClosed, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeAborted:
 			return "tightened"
 		}
