@@ -144,7 +144,7 @@ func (c *command) printContainment(r *api.Run, now time.Time) {
 		if k.State == "active" || k.State == "scheduled" {
 			over, ends = false, "  ends "+term.Until(k.ExpiresAt, now)
 			if g := r.StopGap; g.Choice == "" && g.Then != "lapse" && k.ExpiresAt.Equal(g.ExpiresAt) {
-				ends += " if the control plane is down (it stays for a day beyond the decision's deadline; callers are told this end)"
+				ends += " if the control plane is down (it stays for a day beyond the decision's deadline; refusals name this end, notices say \"until further notice\")"
 			}
 		}
 		c.Printf("  %s  %s%s\n", k.ID, k.State, ends)
