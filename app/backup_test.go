@@ -150,6 +150,10 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			r.stillRefused("the gateways' return")
 			r.settled()
 			r.stillRefused("the restored state")
+			eventually(t, "the list is recovered", func() bool { // if it changed first, the recovered one would get another name
+				_, text := r.api("GET", "/recovered", "", nil)
+				return strings.Contains(text, "list:banned")
+			})
 			eventually(t, "the list can be changed", func() bool { // changes to lists wait for each other
 				status, _ := r.api("POST", "/lists/banned/add?wait=20s", `{"entries":["user-6"],"reason":"abuse"}`, nil)
 				return status == 200

@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -192,8 +193,10 @@ func (b *browser) clicks(text string) {
 		const e = `+find+`;
 		if (!e) return [];
 		e.scrollIntoView({block: "center"});
-		const r = e.getClientRects()[0];
-		return [r.x + r.width / 2, r.y + r.height / 2];
+		const r = e.getClientRects()[0], at = [r.x + r.width / 2, r.y + r.height / 2];
+		const still = window.lookedAt === String(at); // a phone scrolls a field into view after it got the focus
+		window.lookedAt = String(at);
+		return still || `+strconv.FormatBool(b.how != onPhone)+` ? at : [];
 	})()`)
 	switch b.how {
 	case onPhone:

@@ -30,6 +30,7 @@ var elsewhere = map[string]string{
 	"logout":                         "a login",
 	"signing-keys rotate --to agent": "an SSH agent",
 	"signing-keys rotate --to pkcs1": "a PKCS#11 module",
+	"drill restore --config /etc/":   "the package",
 	"control --config andon.yaml":    "an address for the bus",
 	"gateway --config andon.yaml":    "a provider, and a join token",
 }
