@@ -3,6 +3,8 @@ package record
 import (
 	"slices"
 	"time"
+
+	"andon/order"
 )
 
 // Rate counts how the calls of one minute ended.
@@ -28,7 +30,7 @@ func (r *Recorder) Rates(since time.Time, wanted func(model string) bool) (out [
 		}
 		want := make([]bool, len(s.profiles))
 		for i, p := range s.profiles {
-			want[i] = wanted(p.req.Model) || p.req.Derivative != "" && wanted(p.req.Derivative)
+			want[i] = p.req.Org != order.EvalOrg && (wanted(p.req.Model) || p.req.Derivative != "" && wanted(p.req.Derivative))
 		}
 		for i := range s.rows {
 			x := &s.rows[i]

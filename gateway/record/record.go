@@ -28,6 +28,7 @@ import (
 
 	"andon/correction"
 	"andon/gateway/queue"
+	"andon/order"
 )
 
 // Config is how much is stored, and where.
@@ -220,7 +221,9 @@ func (r *Recorder) drainLocked() {
 
 // takeLocked adds a call as a row.
 func (r *Recorder) takeLocked(c *Call) {
-	r.traffic.add(c.Name, kindOf(c.Outcome, len(c.Corrections) > 0), c.At.Add(c.Took))
+	if c.Request.Org != order.EvalOrg { // a stopped model would seem to serve callers
+		r.traffic.add(c.Name, kindOf(c.Outcome, len(c.Corrections) > 0), c.At.Add(c.Took))
+	}
 	s := r.currentLocked()
 	at, ok := r.table.intern(s, c)
 	if !ok {

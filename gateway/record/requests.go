@@ -136,6 +136,7 @@ func (w *search) segment(s *segment) {
 	wanted := make([]bool, len(s.profiles))
 	for i, p := range s.profiles {
 		wanted[i] = p.name != "" && p.ofModel(q) && (q.Org == "" || valid(p.req.Org) == org) &&
+			!(q.Answered && p.req.Org == order.EvalOrg) && // an incident's exposure is that of callers
 			(q.Correction == "" || slices.Contains(p.corrections, q.Correction) || slices.Contains(p.shadows, q.Correction))
 	}
 	for i := range s.rows {

@@ -1,6 +1,7 @@
 package record
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -44,5 +45,31 @@ func TestAPreviewCountsModelsWithoutAPriceAsRefused(t *testing.T) {
 		if err != nil || got.Refused != want || strings.Contains(strings.Join(got.Notes, "\n"), "these have none: free") != (want > 0) {
 			t.Errorf("%s: %+v %v", clamp, got, err)
 		}
+	}
+}
+
+// A block of all callers needs the approvals for all traffic, however many calls evaluations have made.
+func TestCallsOfEvaluationsAreNoTraffic(t *testing.T) {
+	var calls []Call
+	for i := range 10 {
+		calls = append(calls, Call{At: noon.Add(time.Duration(i-60) * time.Second), ID: "r-1-" + strconv.Itoa(i+1), Status: 200, Name: "large", Request: correction.Request{Model: "large", Org: []string{"acme", order.EvalOrg}[i%2]}})
+	}
+	r := New(Config{Boot: "r-1-", Now: fixed}, names)
+	fill(r, calls)
+	got, err := r.Preview(correction.Correction{Kind: correction.Access, Reason: "x", Scope: correction.Scope{All: true}, Params: correction.Params{Mode: "block"}}, nil, correction.At(noon))
+	if err != nil || got.Recorded != 5 || got.Refused != 5 {
+		t.Errorf("%+v %v", got, err)
+	}
+	if rates := r.Rates(noon.Add(-time.Hour), func(string) bool { return true }); len(rates) != 1 || rates[0].Outcomes[Served] != 5 {
+		t.Errorf("rates: %+v", rates)
+	}
+	if n := r.traffic.coarse.slots[0].models[0].n[kindServed]; n != 5 {
+		t.Errorf("%d served calls in the chart", n)
+	}
+	if listed := r.Requests(&order.RequestsAsk{Limit: 20}); len(listed.Requests) != 10 {
+		t.Errorf("%d calls are listed", len(listed.Requests))
+	}
+	if exposed := r.Requests(&order.RequestsAsk{Limit: 20, Answered: true}); len(exposed.Requests) != 5 {
+		t.Errorf("%d calls count as exposure", len(exposed.Requests))
 	}
 }
