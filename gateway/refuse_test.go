@@ -342,3 +342,14 @@ func TestARefusalNamesTheCommand(t *testing.T) {
 		p.lift(1, id)
 	}
 }
+
+func TestOnlyARefusedPromptIsSaidToFailAgain(t *testing.T) {
+	for direction, want := range map[string]bool{"input": true, "output": false} {
+		p := newPlane(t)
+		g := p.start(startSim(t), nil)
+		p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"`+direction+`","detector":"patterns","patterns":["green heron"],"action":"block"}},"scope":{"all":true},"reason":"test"}`)
+		if a := send(t, g, "/v1/chat/completions", chat("sim-large", `sim: text="two green heron"`)); a.status == 200 || strings.Contains(a.body, "will not help") != want {
+			t.Errorf("%s: %d %s", direction, a.status, a.body)
+		}
+	}
+}

@@ -89,6 +89,7 @@ func (p *Problem) Message() string {
 	case p.RetryAfter > 0 && !p.Retry: // the time is in the fields, for programs; the same call should not be repeated
 	case p.RetryAfter > 0:
 		say("Retry after ", strconv.FormatInt(seconds(p.RetryAfter), 10), " s.")
+	case p.Varies && !p.Retry:
 	case p.CorrectionID != "" && !p.Retry:
 		say("Retrying now will not help.")
 	case p.CorrectionID != "":

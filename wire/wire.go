@@ -279,6 +279,7 @@ type Problem struct {
 
 	RetryAfter time.Duration // 0: none
 	Retry      bool          // repeating the same request can succeed soon
+	Varies     bool          // the answer may be the cause: another answer to the same request may pass
 	ResetsAt   time.Time     // if set, OpenAI's errors have the form of a usage limit that has room again then
 	RequestID  string
 	Revision   uint64
