@@ -12,7 +12,9 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -29,15 +31,23 @@ type stopped struct {
 	key string
 }
 
+// free returns an unused address below the ports that the system gives to connections and to port 0,
+// so that it stays free while the installation is stopped.
 func free(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+	for range 1000 {
+		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(10000+lastPort.Add(1)%10000))); err == nil {
+			l.Close()
+			return l.Addr().String()
+		}
 	}
-	defer l.Close()
-	return l.Addr().String()
+	t.Fatal("no port is free")
+	return ""
 }
+
+var lastPort atomic.Int64
+
+func init() { lastPort.Store(int64(os.Getpid()) * 101) } // two runs on one machine begin at different ports
 
 func newStopped(t *testing.T) *stopped {
 	t.Helper()
@@ -313,5 +323,33 @@ func TestAFirstStartThatFailsIsAnError(t *testing.T) {
 	}
 	if err := a.Start(bounded(t)); err == nil || !strings.Contains(err.Error(), "ANDON_CONTROL_LISTEN") {
 		t.Error(err)
+	}
+}
+
+// Gateways count hits from their start, and nobody should report that as a correction's total.
+func TestHitsAfterARestartAreCalledPartial(t *testing.T) {
+	s := newStopped(t)
+	a, err := New(s.cfg, Control|Gateway|Sim, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := a.Start(bounded(t)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { a.Stop(bounded(t)) })
+	s.a = a
+	s.command(a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-small"]},"reason":"r"}`, nil)
+	s.becomes("both have a hit", func() (bool, string) {
+		for _, model := range []string{"sim-large", "sim-small"} {
+			s.call("POST", a.GatewayURL()+"/v1/chat/completions", s.key, chatWith(model))
+		}
+		_, text := s.call("GET", a.ControlURL()+"/api/v1/corrections", a.OperatorToken, "")
+		return strings.Count(text, `"hits":{`) == 2 && !strings.Contains(text, `"calls":0`), text
+	})
+	v := s.visitor(a.control.LocalLink(firstOperator, false))
+	v.opens("/corrections/c-1").reads("refused or changed since a gateway started")
+	v.opens("/corrections/c-2").reads("refused or changed so far")
+	if out := s.printed("corrections"); strings.Count(out, "at least") != 1 {
+		t.Error(out)
 	}
 }

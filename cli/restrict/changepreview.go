@@ -113,7 +113,7 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 		s.line("nothing is applied")
 		s.change(&p, do, c.Now())
 		if h := v.Hits; h != nil && p.Now.Reach != nil && p.Now.Reach.Partial() && v.Mode != correction.Shadow {
-			s.line("so far it has refused or changed %s", term.Plural(h.Calls, "call"))
+			s.line("%s it has refused or changed %s", h.Period(), term.Plural(h.Calls, "call"))
 		}
 		if err := s.flush(); err != nil {
 			return err

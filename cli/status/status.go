@@ -151,8 +151,12 @@ func hits(v *api.Correction, now time.Time) string {
 		return term.Number(*v.Counted)
 	case h == nil:
 		return "-"
+	case h.Calls == 0 && h.Partial:
+		return "0 in " + term.Span(now.Sub(h.Since))
 	case h.Calls == 0:
 		return "0"
+	case h.Partial:
+		return "at least " + term.Number(h.Calls) + ", " + term.Until(h.Last, now)
 	default:
 		return term.Number(h.Calls) + ", " + term.Until(h.Last, now)
 	}

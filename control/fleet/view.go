@@ -48,7 +48,9 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 		}
 	}
 	if r.Gone == "" {
-		v.Hits = c.hitsOf(r.ID)
+		if v.Hits = c.hitsOf(r.ID); v.Hits != nil {
+			v.Hits.Partial = v.Hits.Since.After(r.Created())
+		}
 	}
 	v.Recovered = r.Gone == "" && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
 	return v
