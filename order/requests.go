@@ -100,11 +100,12 @@ func (p RequestPlace) Compare(o RequestPlace) int {
 // Requests is a gateway's answer to RequestsAsk.
 type Requests struct {
 	Gateway  string            `json:"gateway"`
-	Why      string            `json:"why,omitempty"`     // why it has none
-	Since    time.Time         `json:"since,omitzero"`    // from then on it has all requests
-	Deleted  bool              `json:"deleted,omitempty"` // it had earlier ones, and has deleted them
-	Lost     int64             `json:"lost,omitempty"`    // requests since its start that it could not record
-	Total    int64             `json:"total"`             // how many match, apart from After
+	Why      string            `json:"why,omitempty"`      // why it has none
+	Since    time.Time         `json:"since,omitzero"`     // from then on it has all requests
+	Deleted  bool              `json:"deleted,omitempty"`  // it had earlier ones, and has deleted them
+	Unlisted bool              `json:"unlisted,omitempty"` // it still has earlier ones, which the first release recorded without their ids
+	Lost     int64             `json:"lost,omitempty"`     // requests since its start that it could not record
+	Total    int64             `json:"total"`              // how many match, apart from After
 	Requests []RecordedRequest `json:"requests"`
 	Callers  []RequestCaller   `json:"callers"` // of all that match: the MaxRequestCallers with the most requests
 	Distinct int64             `json:"distinct"`

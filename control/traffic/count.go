@@ -34,7 +34,7 @@ func (c *Service) Count(ctx context.Context, ask order.RequestsAsk) (v Counted, 
 		if len(a.Requests) > 0 && (v.First.IsZero() || a.Requests[0].At.Before(v.First)) {
 			v.First = a.Requests[0].At
 		}
-		return answer{a.Gateway, a.Why, a.Since, a.Deleted}
+		return answer{a.Gateway, a.Why, a.Since, a.Deleted, a.Unlisted}
 	})
 	v.Missing = append(missing, more...)
 	return v, err

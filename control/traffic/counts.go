@@ -107,7 +107,7 @@ func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffi
 				}
 			}
 		}
-		return answer{a.Gateway, a.Why, a.Since, a.Deleted}
+		return answer{a.Gateway, a.Why, a.Since, a.Deleted, false}
 	})
 	if err != nil {
 		return nil, err

@@ -61,6 +61,7 @@ type answer struct {
 	gateway, why string
 	since        time.Time
 	deleted      bool
+	unlisted     bool // of the deleted ones, previews and counts still have some
 }
 
 // askRecords sends a question to the gateways in live, and passes each answer to add. It returns
@@ -78,6 +79,8 @@ func askRecords[T any](ctx context.Context, c *Service, within time.Duration, su
 		answered[a.gateway] = true
 		if a.why != "" {
 			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: a.why})
+		} else if a.unlisted && a.since.After(since) {
+			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "the first release has recorded them, without their ids and corrections", Until: a.since})
 		} else if a.deleted && a.since.After(since) && !since.IsZero() {
 			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "it has deleted its earlier ones", Until: a.since})
 		}
@@ -250,7 +253,7 @@ func (m *merged) add(a *order.Requests) answer {
 		}
 	}
 	m.unnamed += max(0, a.Distinct-int64(len(a.Callers)))
-	return answer{a.Gateway, a.Why, a.Since, a.Deleted}
+	return answer{a.Gateway, a.Why, a.Since, a.Deleted, a.Unlisted}
 }
 
 // page returns the answer with at most limit requests.

@@ -74,6 +74,7 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	r.mu.Lock()
 	out.Since, out.Deleted, out.Lost = r.from.UTC(), r.deleted, r.lost.Load()
 	r.mu.Unlock()
+	out.Unlisted = out.Deleted && len(segments) > 0 && len(segments[0].rows) > 0 && segments[0].rows[0].call == 0
 	w := &search{q: q, limit: min(max(q.Limit, 1), order.MaxRecordedRequests), by: map[caller]*order.RequestCaller{}}
 	if !q.Since.IsZero() {
 		w.since = q.Since.UnixNano()
