@@ -60,7 +60,7 @@ type Complied struct {
 }
 
 // Text describes the entry.
-func (b Complied) Text() string { return b.Correction + " carries out legal order " + b.ID }
+func (b Complied) Text() string { return b.Correction + " is applied for legal order " + b.ID }
 
 // Closed is the body of TypeClosed.
 type Closed struct {

@@ -52,9 +52,8 @@ type Measure struct {
 	Fallbacks []string `json:"fallbacks,omitempty"` // models that may answer the calls which it refuses
 }
 
-// MeasureOf returns what a proof says about a correction. Operators' reasons, its incident and its
-// ticket are left out.
-func MeasureOf(v *api.Correction) (Measure, error) {
+// TermsOf is MeasureOf without the verdicts of probes.
+func TermsOf(v *api.Correction) Measure {
 	m := Measure{ID: v.ID, State: v.State, Kind: v.Kind, Params: v.Params, Scope: v.Scope, Except: v.Except, Share: v.Share,
 		From: v.AppliedAt, Until: v.ExpiresAt, Effect: v.Effect}
 	if v.StartsAt.After(m.From) {
@@ -73,6 +72,13 @@ func MeasureOf(v *api.Correction) (Measure, error) {
 		}
 		m.Changes = append(m.Changes, change)
 	}
+	return m
+}
+
+// MeasureOf returns what a proof says about a correction. Operators' reasons, its incident and its
+// ticket are left out.
+func MeasureOf(v *api.Correction) (Measure, error) {
+	m := TermsOf(v)
 	if v.Verified == nil {
 		return m, nil
 	}

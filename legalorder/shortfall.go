@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/correction"
 )
 
@@ -18,7 +20,7 @@ func (s *Statement) shortfalls() []string {
 	out = append(out, s.endsEarly()...)
 	for i := range s.Measures {
 		m := &s.Measures[i]
-		if m.State == "active" || m.State == "scheduled" {
+		if m.stands() {
 			out = append(out, m.unproven()...)
 		}
 		out = append(out, m.differences(&s.Order)...)
@@ -93,12 +95,15 @@ func (m *Measure) first(action string) string {
 	return ""
 }
 
-// endsEarly says so if all corrections that stand are set to end before the order does.
+// endsEarly says so if all corrections that stand are set to end before the order does. If some have
+// the terms of the order, only those count.
 func (s *Statement) endsEarly() []string {
+	exact := func(m Measure) bool { return m.stands() && len(m.differsNow(&s.Order)) == 0 }
+	someExact := slices.ContainsFunc(s.Measures, exact)
 	var last *Measure
 	for i := range s.Measures {
 		switch m := &s.Measures[i]; {
-		case m.State != "active" && m.State != "scheduled":
+		case !m.stands(), someExact && !exact(*m):
 		case m.Until.IsZero(), !s.Order.Until.IsZero() && !m.Until.Before(s.Order.Until):
 			return nil
 		case last == nil || m.Until.After(last.Until):
@@ -131,32 +136,110 @@ func (m *Measure) unproven() (out []string) {
 	return out
 }
 
-// differences lists where a correction is not what the order describes. The reader has to judge them.
-func (m *Measure) differences(o *Recorded) (out []string) {
+// differences lists where a correction is not, or was not, what the order describes. The reader has to
+// judge them.
+func (m *Measure) differences(o *Recorded) []string {
+	return append(m.differsNow(o), m.differed(o)...)
+}
+
+// differsNow lists where the present terms of a correction are not those of the order.
+func (m *Measure) differsNow(o *Recorded) (out []string) {
 	scope := m.Scope
 	scope.Unknown = o.Scope.Unknown // its consequences are among the gaps of the feasibility
-	if m.Kind != o.Kind || !reflect.DeepEqual(m.Params, o.Params) {
+	if m.Kind != o.Kind || !reflect.DeepEqual(plain(m.Params), plain(o.Params)) {
 		c := correction.Correction{Kind: m.Kind, Params: m.Params}
 		out = append(out, m.ID+" is another restriction than the order demands: "+c.Does())
 	}
-	if !reflect.DeepEqual(scope, o.Scope) {
+	if !sameScope(&scope, &o.Scope) {
 		out = append(out, m.ID+" has another scope than the order: "+m.Scope.String())
 	}
-	if m.Except != nil && !reflect.DeepEqual(m.Except, o.Except) {
+	if m.sparesOthers(o) {
 		out = append(out, m.ID+" has other exceptions than the order: "+m.Except.Spared())
-	} else if when := m.first("excepted"); when != "" && m.first("set back")+m.first("restored") != "" {
-		out = append(out, m.ID+" has spared callers for a time, first at "+when)
 	}
-	if when := m.first("staged"); when != "" {
-		out = append(out, "a restoration has suspended "+m.ID+" for some or all callers, first at "+when)
-	}
-	if m.Share > 0 && m.Share < 1 {
+	if m.partial() {
 		out = append(out, fmt.Sprintf("%s reaches only %.4g %% of the callers in its scope", m.ID, 100*m.Share))
-	} else if when := m.first("shared"); when != "" {
-		out = append(out, "the share of "+m.ID+" was changed, first at "+when+": for a time it reached only some of the callers in its scope")
 	}
 	if len(m.Fallbacks) > 0 {
 		out = append(out, m.ID+" lets "+strings.Join(m.Fallbacks, " or ")+" answer the calls that it refuses")
 	}
 	return out
+}
+
+// differed lists the differences that only the history of a correction shows.
+func (m *Measure) differed(o *Recorded) (out []string) {
+	if when := m.first("excepted"); when != "" && !m.sparesOthers(o) && m.first("set back")+m.first("restored") != "" {
+		out = append(out, m.ID+" has spared callers for a time, first at "+when)
+	}
+	if when := m.first("staged"); when != "" {
+		out = append(out, "a restoration has suspended "+m.ID+" for some or all callers, first at "+when)
+	}
+	if when := m.first("shared"); when != "" && !m.partial() {
+		out = append(out, "the share of "+m.ID+" was changed, first at "+when+": for a time it reached only some of the callers in its scope")
+	}
+	return out
+}
+
+func (m *Measure) stands() bool  { return m.State == "active" || m.State == "scheduled" }
+func (m *Measure) partial() bool { return m.Share > 0 && m.Share < 1 }
+
+func (m *Measure) sparesOthers(o *Recorded) bool {
+	return m.Except != nil && !sameScope(m.Except, o.Except)
+}
+
+// sameScope reports whether two scopes have the same values, in any order.
+func sameScope(a, b *correction.Scope) bool {
+	return reflect.DeepEqual(sorted(plain(a)), sorted(plain(b)))
+}
+
+// plain returns a value as a reader of its JSON has it, so that it compares the same in a proof and in
+// the control plane's state.
+func plain(v any) (out any) {
+	data, err := json.Marshal(v)
+	if err != nil || json.Unmarshal(data, &out) != nil {
+		return v
+	}
+	return out
+}
+
+// sorted sorts all arrays in a result of plain.
+func sorted(v any) any {
+	switch v := v.(type) {
+	case map[string]any:
+		for _, member := range v {
+			sorted(member)
+		}
+	case []any:
+		for _, item := range v {
+			sorted(item)
+		}
+		slices.SortFunc(v, func(a, b any) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
+	}
+	return v
+}
+
+// Compare returns the shortfalls of a proof that say where corrections differ from their order; those
+// that hold now come first. differs reports that corrections stand, but none of them does what the
+// order demands from its deadline to its end. suspended are the ids of those that a restoration
+// suspends now.
+func Compare(o *Recorded, measures []Measure, suspended []string) (differences []string, differs bool) {
+	var earlier []string
+	standing, met := false, false
+	for i := range measures {
+		m := &measures[i]
+		if !m.stands() {
+			earlier = append(earlier, m.differences(o)...)
+			continue
+		}
+		now := m.differsNow(o)
+		standing, differences = true, append(differences, now...)
+		if slices.Contains(suspended, m.ID) {
+			differences = append(differences, m.differed(o)...)
+			continue
+		}
+		earlier = append(earlier, m.differed(o)...)
+		met = met || len(now) == 0 && (m.State == "active" || !m.From.After(o.Deadline))
+	}
+	early := (&Statement{Order: *o, Measures: measures}).endsEarly()
+	differs = standing && (!met || len(early) > 0) && len(early)+len(differences) > 0
+	return slices.Concat(early, differences, earlier), differs
 }

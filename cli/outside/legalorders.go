@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,10 +28,34 @@ func (c *command) legalOrdersCmd() *cobra.Command {
 func orderPath(id string) string { return "/legal-orders/" + url.PathEscape(id) }
 
 func stateOf(v *api.LegalOrder) string {
+	state := strings.ReplaceAll(v.State, "_", " ")
 	if v.Late {
-		return v.State + ", late"
+		state += ", late"
 	}
-	return strings.ReplaceAll(v.State, "_", " ")
+	if differs(v) {
+		state += ", differs"
+	}
+	return state
+}
+
+// differs reports whether an order is in force or scheduled, but not as it demands.
+func differs(v *api.LegalOrder) bool {
+	return v.Differs && (v.State == "in_force" || v.State == "scheduled")
+}
+
+// printDifferences prints where the corrections of an order differ from it.
+func (c *command) printDifferences(v *api.LegalOrder) {
+	if differs(v) {
+		c.Printf("%s is NOT carried out as it demands:\n", v.ID)
+	} else if len(v.Differences) > 0 {
+		c.Printf("a proof lists these differences from %s:\n", v.ID)
+	}
+	for _, d := range v.Differences {
+		c.Printf("! %s\n", d)
+	}
+	if differs(v) {
+		c.Printf("apply the correction that it describes: andon legal-orders comply %s\n", v.ID)
+	}
 }
 
 func (c *command) orderListCmd() *cobra.Command {
@@ -38,9 +63,19 @@ func (c *command) orderListCmd() *cobra.Command {
 		Use: "ls", Aliases: []string{"list"}, Short: "List legal orders, newest first", Args: cobra.NoArgs,
 		Example: "  andon legal-orders ls",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/legal-orders", "orders", "no legal orders", []string{"ID", "STATE", "DEADLINE", "CORRECTIONS", "OF"}, func(v *api.LegalOrder) []string {
+			var notes []string
+			err := term.List(c.Command, cmd, "/legal-orders", "orders", "no legal orders", []string{"ID", "STATE", "DEADLINE", "CORRECTIONS", "OF"}, func(v *api.LegalOrder) []string {
+				if differs(v) {
+					for _, d := range v.Differences {
+						notes = append(notes, v.ID+": "+d)
+					}
+				}
 				return []string{v.ID, stateOf(v), term.Until(v.Deadline, c.Now()), term.Dash(strings.Join(v.Standing, ", ")), legalorder.Title(&v.LegalOrderTerms)}
 			})
+			for _, note := range notes {
+				c.Printf("! %s\n", note)
+			}
+			return err
 		},
 	}
 }
@@ -89,6 +124,7 @@ func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 	if f != nil {
 		c.printFeasibility(f)
 	}
+	c.printDifferences(v)
 	switch {
 	case v.State == "open":
 		c.Printf("carry it out: andon legal-orders comply %s\n", v.ID)
@@ -132,7 +168,7 @@ func (c *command) complyCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "comply ID", Short: "Apply the correction that carries out a legal order", Args: term.Exactly(1),
 		Long: `Apply the correction that carries out a legal order. Its refusals have status 451, and name the
-order. With --correction, record that a correction which exists already carries it out.`,
+order. With --correction, add a correction that exists already; where it differs from the order is listed.`,
 		Example: "  andon legal-orders comply lo-1\n  andon legal-orders comply lo-1 --unknown include --at-deadline",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, limit, err := c.Waiter(wait)
@@ -154,12 +190,16 @@ order. With --correction, record that a correction which exists already carries 
 			if err := cl.Do(cmd.Context(), http.MethodPost, orderPath(args[0])+"/comply", nil, x, &done); err != nil {
 				return err
 			}
-			id := done.Order.ID
-			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("carries out %s of %s", id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction})
+			id, does := done.Order.ID, "carries out"
+			if done.Order.Differs || slices.ContainsFunc(done.Order.Differences, func(d string) bool { return strings.HasPrefix(d, done.Correction+" ") }) {
+				does = "is applied for"
+			}
+			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s %s of %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction})
 			if c.Output != "json" {
 				if f := done.Order.Feasibility; f != nil && f.Enforceable != legalorder.Fully {
 					c.printFeasibility(f)
 				}
+				c.printDifferences(&done.Order)
 				c.Printf("prove it: andon legal-orders prove %s -f %[1]s-proof.json\n", id)
 			}
 			return err

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/control/core"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/field"
@@ -55,12 +56,30 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 	return v
 }
 
+// compared is view with the differences between an order and its corrections.
+func compared(s *state.State, o *legalorder.Order, models map[string]api.Model, now time.Time) api.LegalOrder {
+	var measures []legalorder.Measure
+	var suspended []string
+	for _, id := range o.Corrections {
+		r := s.Corrections[id]
+		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, State: r.StateAt(now), History: r.History})
+		m.Fallbacks = preview.FallbacksOf(models, &r.Correction)
+		if measures = append(measures, m); len(r.Returned) > 0 {
+			suspended = append(suspended, id)
+		}
+	}
+	v := view(s, o, now)
+	v.Differences, v.Differs = legalorder.Compare(&o.Recorded, measures, suspended)
+	return v
+}
+
 func (c *Service) list() []api.LegalOrder {
+	models := c.fleet.Models()
 	c.RLock()
 	defer c.RUnlock()
 	out := []api.LegalOrder{}
 	for _, o := range slices.Backward(c.State.LegalOrders.All()) {
-		out = append(out, view(c.State, o, c.EarliestNow()))
+		out = append(out, compared(c.State, o, models, c.EarliestNow()))
 	}
 	return out
 }
@@ -83,6 +102,7 @@ func (c *Service) answer(cl *core.Call, status int, id string) error {
 
 // lookAt returns a copy of what was recorded of an order, and its view without text and feasibility.
 func (c *Service) lookAt(id string) (legalorder.Recorded, api.LegalOrder, error) {
+	models := c.fleet.Models()
 	c.RLock()
 	defer c.RUnlock()
 	o, err := find(c.State, id)
@@ -90,7 +110,7 @@ func (c *Service) lookAt(id string) (legalorder.Recorded, api.LegalOrder, error)
 		return legalorder.Recorded{}, api.LegalOrder{}, err
 	}
 	recorded, err := api.Read[legalorder.Recorded](core.Body(o.Recorded)) // checks of corrections change their slices
-	return recorded, view(c.State, o, c.EarliestNow()), err
+	return recorded, compared(c.State, o, models, c.EarliestNow()), err
 }
 
 // show returns an order with its text, and asks the gateways what of it they can enforce.

@@ -18,7 +18,8 @@ func (m *maker) outside() (out []api.WaitingItem, err error) {
 	return out, err
 }
 
-// legalOrders are orders that no correction carries out in time, and corrections that outlast their order.
+// legalOrders are orders that no correction carries out in time and as they demand, and corrections that
+// outlast their order.
 func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 	var got api.LegalOrderList
 	err = m.read("/legal-orders", &got)
@@ -28,6 +29,12 @@ func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 		switch name := "legal order " + o.ID + " of " + legalorder.Title(&o.LegalOrderTerms); {
 		case o.State == "open" || o.Late:
 			t.Says, t.Due, t.Do = name+" is not carried out", o.Deadline, "andon legal-orders show "+o.ID
+		case o.Differs && (o.State == "in_force" || o.State == "scheduled"):
+			t.Says, t.Due, t.Do = name+" is not carried out as it demands", o.Deadline, "andon legal-orders show "+o.ID
+			if t.Late = m.now.After(o.Deadline); len(o.Differences) > 0 {
+				t.Says += ": " + o.Differences[0]
+				t.Effect = strings.Join(append([]string{t.Says}, o.Differences[1:]...), "; ")
+			}
 		case (o.State == "closed" || o.State == "ended") && len(o.Standing) > 0:
 			t.Says = name + " no longer applies, but " + strings.Join(o.Standing, ", ") + " still restricts callers"
 			t.Do = words.Command("lift", strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")

@@ -1,0 +1,76 @@
+package app
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"andon/api"
+)
+
+func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
+	const line = "is not carried out as it demands"
+	block := func(args ...string) []string {
+		return append([]string{"block", "--legal-order", "2", "--reason", "r"}, args...)
+	}
+	for _, tc := range []struct {
+		first, later []string // without first, comply applies the order's own correction
+		difference   string
+	}{
+		{block("model=sim-small"), nil, "c-1 has another scope"},
+		{block("model=sim-large", "--share", "0.1"), nil, "c-1 reaches only 10 %"},
+		{block("model=sim-large", "--fallback", "sim-small"), nil, "c-1 lets sim-small answer"},
+		{block("model=sim-large", "--for", "1h"), nil, "c-1 is set to end"},
+		{nil, []string{"except", "c-1", "org=globex", "--reason", "r"}, "c-1 has other exceptions"},
+		{nil, []string{"share", "c-1", "0.5", "--reason", "r"}, "c-1 reaches only 50 %"},
+	} {
+		in := install(t)
+		asDemanded := func() {
+			t.Helper()
+			if out := in.printed("status") + in.printed("legal-orders", "ls"); strings.Contains(out, "not carried out") || strings.Contains(out, "differ") {
+				t.Errorf("%s: %s", tc.difference, out)
+			}
+		}
+		in.printed("legal-orders", "add", "--issuer", "Example Authority", "--reference", "2", "--basis", "Act", "--deadline", "2020-01-15T12:00:00Z", "--until", "48h",
+			"--model", "sim-large", "--text", "x")
+		if tc.first == nil {
+			in.says(in.printed("legal-orders", "comply", "lo-1"), "carries out lo-1")
+			asDemanded()
+			in.printed(tc.later...)
+		} else {
+			in.printed(tc.first...)
+			out := in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
+			if in.says(out, tc.difference); strings.Contains(out, "carries out") {
+				t.Error(out)
+			}
+		}
+		in.says(in.printed("legal-orders", "show", "lo-1"), "in force, differs", tc.difference)
+		in.says(in.printed("legal-orders", "ls"), "in force, differs", tc.difference)
+		in.says(in.printed("status"), line, tc.difference)
+		in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/").reads(line, tc.difference)
+		var list api.LegalOrderList
+		in.command(in.a.OperatorToken, http.MethodGet, "/legal-orders", "", &list)
+		if o := list.Orders[0]; !o.Differs || len(o.Differences) != 1 {
+			t.Errorf("%s: %+v", tc.difference, o)
+		}
+		in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), list.Orders[0].Differences...)
+
+		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2", "carries out lo-1")
+		asDemanded()
+		in.printed("lift", "c-2", "--reason", "r")
+		in.says(in.printed("status"), line)
+		in.says(in.printed("legal-orders", "close", "lo-1", "--reason", "r"), tc.difference)
+	}
+}
+
+// A correction for other callers does not make up for the early end of the one that the order demands.
+func TestAnotherCorrectionDoesNotHideAnEarlyEnd(t *testing.T) {
+	in := install(t)
+	in.printed("legal-orders", "add", "--issuer", "Example Authority", "--basis", "Act", "--deadline", "1h", "--model", "sim-large", "--text", "x")
+	in.printed("block", "model=sim-small", "--legal-order", "2", "--reason", "r")
+	in.printed("block", "model=sim-large", "--for", "2h", "--legal-order", "2", "--reason", "r")
+	in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
+	in.says(in.printed("legal-orders", "comply", "lo-1", "--correction", "c-2"), "c-2 is set to end")
+	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "c-2 is set to end")
+}
