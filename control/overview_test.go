@@ -257,7 +257,7 @@ func TestOverviewListsAPartOfManyCorrections(t *testing.T) {
 func TestWhomAnItemWaitsFor(t *testing.T) {
 	answers := map[string]string{
 		"/whoami":      `{"id":"op-1","name":"ann","roles":["auditor"]}`,
-		"/operators":   `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea"}]}`,
+		"/operators":   `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea","roles":["commander"]}]}`,
 		"/on-call":     `{"rosters":[{"name":"duty","role":"commander","on_call":["bea"]},{"name":"safety","role":"approver","on_call":["cem"],"reach":[{"contact":"safety-team","kind":"chat","address":"#safety"}]}]}`,
 		"/plan":        `{"plan":{"contacts":[{"name":"bea","channels":[{"kind":"email","address":"bea@example.com"},{"kind":"phone","address":"+49 30 1"}]}]}}`,
 		"/approvals":   `{"approvals":[{"id":"a-1","says":"x","state":"open","can_answer":["dan","cem"],"your_word":"no"},{"id":"a-2","says":"x","state":"open","can_answer":[],"your_word":"no"}]}`,

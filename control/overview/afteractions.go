@@ -9,10 +9,10 @@ import (
 
 // afterActions are the reviews to be written, and their actions and deferred disclosures once they are overdue.
 func (m *maker) afterActions() (out []api.WaitingItem, err error) {
-	add := func(id, owner, says string, due time.Time) {
-		t := api.WaitingItem{Kind: "after-action", ID: id, Says: says, Due: due, Late: !m.now.Before(due), Yours: owner == "" || owner == m.me.Name,
+	add := func(id, owner, action, says string, due time.Time) {
+		t := api.WaitingItem{Kind: "after-action", ID: id, Says: says, Due: due, Late: !m.now.Before(due),
 			Do: words.Command("after-action", "show", id), Route: "GET /api/v1/after-actions/" + id}
-		m.waitsFor(&t, []string{owner}, 0)
+		m.assign(&t, owner, action)
 		out = append(out, t)
 	}
 	var reviews api.AfterActionList
@@ -21,16 +21,16 @@ func (m *maker) afterActions() (out []api.WaitingItem, err error) {
 	}
 	for _, v := range reviews.Reviews {
 		if !v.Due.IsZero() {
-			add(v.ID, v.Owner, "the after-action review of "+v.ID+" is drafted, and has to be completed", v.Due)
+			add(v.ID, v.Owner, "after_action.complete", "the after-action review of "+v.ID+" is drafted, and has to be completed", v.Due)
 		}
 		if !v.DisclosureDue.IsZero() && !m.now.Before(v.DisclosureDue) {
-			add(v.ID, v.Owner, "the disclosure of "+v.ID+" was deferred, and has to be decided", v.DisclosureDue)
+			add(v.ID, v.Owner, "after_action.disclose", "the disclosure of "+v.ID+" was deferred, and has to be decided", v.DisclosureDue)
 		}
 	}
 	var actions api.CorrectiveActionList
 	err = m.read("/after-actions/actions?late=true", &actions)
 	for _, a := range actions.Actions {
-		add(a.Review, a.Owner, "action "+a.ID+" of the after-action review of "+a.Review+": "+a.Text, a.Due)
+		add(a.Review, a.Owner, "after_action.action", "action "+a.ID+" of the after-action review of "+a.Review+": "+a.Text, a.Due)
 	}
 	return out, err
 }

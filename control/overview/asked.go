@@ -16,7 +16,7 @@ import (
 const outcomeShown = 24 * time.Hour
 
 // answered are requests that ended lately without being carried out: those of the caller, and those
-// that the caller has approved.
+// that the caller has approved. One is left out once a later request for the same was carried out.
 func (m *maker) answered() (out []api.WaitingItem, err error) {
 	if m.me.ID == "" {
 		return nil, nil
@@ -31,9 +31,19 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 		ended = append(ended, slices.DeleteFunc(got.Approvals, func(a api.PendingAct) bool { return a.State != end })...)
 	}
 	slices.SortFunc(ended, func(a, b api.PendingAct) int { return incident.Number(b.ID) - incident.Number(a.ID) }) // the newest first
+	var carried *api.ApprovalList                                                                                  // nil until it is needed
 	for _, a := range ended {
 		own, approved := a.AskedBy == m.me.ID, slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID && x.Yes })
 		if !own && !approved || m.now.Sub(a.EndedAt) > outcomeShown {
+			continue
+		}
+		if carried == nil {
+			carried = new(api.ApprovalList)
+			err = m.read("/approvals?state=carried", carried)
+		}
+		if slices.ContainsFunc(carried.Approvals, func(b api.PendingAct) bool {
+			return b.State == "carried" && incident.Number(b.ID) > incident.Number(a.ID) && b.Do == a.Do && b.Subject == a.Subject && b.Says == a.Says
+		}) {
 			continue
 		}
 		whose := "your request " + a.ID
@@ -82,7 +92,7 @@ func (m *maker) tasks() (out []api.WaitingItem, err error) {
 		x := api.WaitingItem{Kind: "task", ID: t.ID, Due: t.Due, Late: t.Late, Yours: own, Says: "task " + t.ID + " of " + t.Incident + ": " + t.Text, Effect: "for " + cmp.Or(t.Owner, "nobody yet"),
 			Do: words.Command("incident", "task", t.Incident, "--change", t.ID, "--status", incident.TaskDone), Route: "GET /api/v1/incidents/" + t.Incident}
 		if t.Owner != "" {
-			m.waitsFor(&x, []string{m.nameOf(t.Owner)}, 0)
+			m.assign(&x, m.nameOf(t.Owner), "incident.task")
 		}
 		out = append(out, x)
 	}

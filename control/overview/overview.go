@@ -29,7 +29,7 @@ type maker struct {
 
 	duty    api.OnCall
 	current api.PlanVersion
-	names   map[string]string // of operators, by id; nil until they are read
+	staff   *api.OperatorList // nil until it is read
 
 	forked []string // gateways that report a fork of the ledger
 }

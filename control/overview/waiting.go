@@ -194,7 +194,8 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 	}
 	for _, p := range got.People {
 		if p.Now {
-			out = append(out, api.WaitingItem{Kind: "on-call", ID: p.Name, Says: p.Name + " (on call for " + p.Roster + ") cannot act: " + p.Name + " " + p.Trouble, Do: "andon operators", Route: "GET /api/v1/operators"})
+			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "on-call", ID: p.Name, Do: "andon operators", Route: "GET /api/v1/operators",
+				Says: p.Name + " (on call for " + p.Roster + ") cannot act: " + p.Name + " " + p.Trouble}))
 		}
 	}
 	return out, err
@@ -228,8 +229,8 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 	}
 	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, state.AlertPage) }) {
 		if people := m.withoutContact(); len(people) > 0 {
-			out = append(out, api.WaitingItem{Kind: "alerts", Do: "andon alerts --help", Route: "GET /api/v1/alerts",
-				Says: "pages may not reach " + strings.Join(people, ", ") + " (on call): add an endpoint with the event page to control.alerts, or to the plan a contact of that name that Andon can send to"})
+			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "alerts", Do: "andon alerts --help", Route: "GET /api/v1/alerts",
+				Says: "pages may not reach " + strings.Join(people, ", ") + " (on call): add an endpoint with the event page to control.alerts, or to the plan a contact of that name that Andon can send to"}))
 		}
 	}
 	return out, err

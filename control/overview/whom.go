@@ -22,6 +22,7 @@ const mostNamed = 3
 var takers = map[string]string{
 	"probe": "correction.create", "restoration": "restoration.resume", "hold": "hold.decide", "restored": "recovered.adopt", "custody": "custody.open", "triage": "triage.assess", "task": "incident.task", "incident": "incident.status",
 	"notice": "notice.release", "concern": "concern.move", "run": "run.advance", "plan": "plan.apply", "on-call": "plan.apply", "alerts": "alert.test", "drill": "drill.start",
+	"legal-order": "legal_order.comply", "appeal": "appeal.decide",
 }
 
 // everyTaker says of the remaining items whom they wait for.
@@ -93,6 +94,34 @@ func (m *maker) waitsFor(t *api.WaitingItem, people []string, roles authority.Se
 	}
 }
 
+// assign says whom an item waits for that is done by an action: its owner, or those whose roles allow
+// the action if it has no owner, or the owner's roles do not.
+func (m *maker) assign(t *api.WaitingItem, owner, action string) {
+	if owner != "" && !m.lacks(owner, action) {
+		t.Yours = t.Yours || owner == m.me.Name
+		m.waitsFor(t, []string{owner}, 0)
+		return
+	}
+	t.Yours = m.may(action)
+	m.waitsFor(t, nil, permit.Actions[action])
+}
+
+// lacks reports whether an operator has this name, and no role that allows an action.
+func (m *maker) lacks(name, action string) bool {
+	return slices.ContainsFunc(m.operators(), func(op api.NamedOperator) bool {
+		roles, _ := authority.ParseRoles(op.Roles...) // none, if it fails
+		return op.Name == name && !roles.Meets(permit.Actions[action]|authority.SetOf(authority.Administrator))
+	})
+}
+
+// forAdministrators returns an item that takes a change of the configuration or of operators.
+func (m *maker) forAdministrators(t api.WaitingItem) api.WaitingItem {
+	if m.me.ID != "" && !m.has(authority.SetOf(authority.Administrator)) {
+		m.waitsFor(&t, nil, 0)
+	}
+	return t
+}
+
 // reach returns how to reach a person, by telephone if possible; nil if the plan does not say it,
 // or not to the reader.
 func (m *maker) reach(name string) *api.Channel {
@@ -114,17 +143,20 @@ func (m *maker) nameOf(id string) string {
 	if id == "" || !strings.HasPrefix(id, "op-") {
 		return id
 	}
-	if m.names == nil {
-		m.names = map[string]string{}
-		var all api.OperatorList
-		if m.read("/operators", &all) == nil { // the id is shown if names cannot be read
-			for _, op := range all.Operators {
-				m.names[op.ID] = op.Name
-			}
+	for _, op := range m.operators() {
+		if op.ID == id && op.Name != "" {
+			return op.Name
 		}
 	}
-	if name := m.names[id]; name != "" {
-		return name
-	}
 	return id
+}
+
+// operators returns all operators; none if they cannot be read.
+func (m *maker) operators() []api.NamedOperator {
+	if m.staff == nil {
+		if m.staff = new(api.OperatorList); m.read("/operators", m.staff) != nil {
+			m.staff.Operators = nil
+		}
+	}
+	return m.staff.Operators
 }
