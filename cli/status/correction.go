@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/correction"
 )
 
 // oneCorrection is andon corrections ID.
@@ -35,7 +36,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 		return fmt.Errorf("read correction %s: %w", id, err)
 	}
 	p := correctionPage{c.Command, &v, c.Now()}
-	p.terms()
+	p.terms(ctx, cl)
 	p.times()
 	p.justified(ctx, cl)
 	p.hits()
@@ -58,7 +59,7 @@ type correctionPage struct {
 func (p correctionPage) row(name, value string) { term.Row(p.Command, name, value) }
 
 // terms prints what the correction does, to whom, and on whose authority.
-func (p correctionPage) terms() {
+func (p correctionPage) terms(ctx context.Context, cl *term.Client) {
 	v := p.v
 	p.row("id", v.ID)
 	p.row("state", v.State)
@@ -84,6 +85,11 @@ func (p correctionPage) terms() {
 	p.row("incident", v.Incident)
 	p.row("ticket", v.Ticket)
 	p.row("fallback", v.Fallback)
+	if v.Fallback == "" && !hasEnded(v) && v.BackTo() != correction.BackToAll {
+		for _, text := range term.Served(ctx, p.Command, cl, &v.Correction) {
+			p.row("fallback", text+term.UnlessRefused)
+		}
+	}
 	if v.State == "active" || v.State == "scheduled" {
 		p.row("ratification", term.ToRatify(v.Ratification, v.ID, p.now))
 	}

@@ -80,6 +80,8 @@ func (c *command) printOverview(w io.Writer, o *overview) {
 	switch {
 	case len(o.Points) == 0:
 		fmt.Fprintf(cw, "no gateway is connected\n")
+	case behind == 0 && len(o.Points) == 1:
+		fmt.Fprintf(cw, "in force on the only gateway\n")
 	case behind == 0:
 		fmt.Fprintf(cw, "in force on all of %s\n", term.Plural(int64(len(o.Points)), "gateway"))
 	default:

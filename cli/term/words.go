@@ -127,6 +127,40 @@ func (c *Command) Fallbacks(ctx context.Context, cl *Client, d *Draft, instead [
 	return out
 }
 
+// Served says which models answer the calls that a correction refuses, each as "callers of sim-large
+// get sim-small instead". It does not consider other corrections.
+func Served(ctx context.Context, c *Command, cl *Client, v *correction.Correction) (out []string) {
+	if v.Fallback == correction.NoFallback || v.Mode == correction.Shadow {
+		return nil
+	}
+	if v.Fallback != "" {
+		return []string{"its callers get " + v.Fallback + " instead"}
+	}
+	if v.Kind == correction.Stop && len(v.Scope.Versions) > 0 {
+		return []string{"its callers get the model's fallback instead, if it has one"}
+	}
+	d := &Draft{NewCorrection: api.NewCorrection{Kind: v.Kind, Scope: v.Scope}}
+	for _, f := range c.Fallbacks(ctx, cl, d, nil) {
+		out = append(out, "callers of "+f+" instead")
+	}
+	return out
+}
+
+// UnlessRefused follows a text of Served.
+const UnlessRefused = ", unless another correction refuses them"
+
+// refusesAll reports whether a correction refuses all calls in its scope now, and lets no fallback
+// answer them.
+func refusesAll(v *api.Correction) bool {
+	if v.State != "active" || len(v.Returned) > 0 || v.Except != nil || v.Share > 0 && v.Share < 1 {
+		return false
+	}
+	if v.Kind == correction.Stop {
+		return v.Fallback == correction.NoFallback
+	}
+	return v.Kind == correction.Access && v.Params.Mode == "block" && (v.Fallback == "" || v.Fallback == correction.NoFallback)
+}
+
 // Remaining prints other corrections that still apply where one was lifted: a model with two stops
 // is not back when one of them ends.
 func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correction) {
@@ -139,10 +173,15 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 	}
 	const most = 8
 	more := 0
+	var active []api.Correction // of those that are printed
+	var refused []correction.Scope
 	for _, v := range cs.Corrections {
 		if !IsInForce(&v) || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return covers(&v.Scope, &l.Scope) }) ||
 			slices.ContainsFunc(lifted, func(l api.Correction) bool { return v.ID == l.ID || v.With == l.ID }) { // in a preview, nothing is lifted yet
 			continue
+		}
+		if refusesAll(&v) {
+			refused = append(refused, v.Scope)
 		}
 		if more++; more <= most {
 			how := "still in force"
@@ -150,12 +189,22 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 				how = "not yet in force"
 			} else if v.BackTo() >= correction.BackCapped {
 				how = "suspended"
+			} else {
+				active = append(active, v)
 			}
 			c.Printf("%s there: %s  %s\n", how, v.ID, Words(&v.Correction))
 		}
 	}
 	if more > most {
 		c.Printf("and %d more: andon corrections\n", more-most)
+	}
+	for _, v := range active {
+		if slices.ContainsFunc(refused, func(s correction.Scope) bool { return covers(&s, &v.Scope) }) {
+			continue
+		}
+		for _, text := range Served(ctx, c, cl, &v.Correction) {
+			c.Printf("under %s, %s%s\n", v.ID, text, UnlessRefused)
+		}
 	}
 }
 
