@@ -18,11 +18,12 @@ var inputText = Name("input")
 //
 // Base64 data of a text type is decoded. Prompts given as token numbers cannot be checked, and
 // make the body unreadable.
-func AppendInputs(dst []Piece, body []byte, scratch *[]byte) []Piece {
+func AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]byte) []Piece {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return dst
 	}
 	r := ReadPieces(dst, body, scratch)
+	r.generates = rt.Op == OpGenerate
 	s := r.S
 	s.Loose() // where an API refuses this, Read has already returned an error
 	if s.Kind() != '{' {
@@ -37,6 +38,8 @@ func AppendInputs(dst []Piece, body []byte, scratch *[]byte) []Piece {
 type inputs struct {
 	signature Region // the last signature whose text was not found yet
 	answer    bool   // the element that was read last is a message of a model
+	bare      bool   // it is a part without a message around it
+	generates bool   // the route does
 }
 
 // Replacements for data that a provider has signed, if a signed text changes. The
@@ -73,15 +76,15 @@ func (r *PieceReader) sign(from int, typ string, at Region) {
 	}
 }
 
-// body reads a request body, or the part of a realtime session's event that has the same
-// structure.
+// body reads a request body, or a member that has the same structure: of a realtime session's
+// event, or of a request that counts tokens.
 func (r *PieceReader) body(depth int) {
 	s := r.S
 	s.Object()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
 		ch := Channel{Group: Name(name), Text: inputText}
 		switch string(name) {
-		case "session", "response", "item":
+		case "session", "response", "item", "generateContentRequest", "generate_content_request":
 			switch {
 			case s.Kind() != '{':
 				r.Walk(PieceOther, Channel{}, Fixed)
@@ -99,24 +102,10 @@ func (r *PieceReader) body(depth int) {
 				r.Walk(PieceOther, Channel{}, Fixed)
 			}
 		case "messages", "contents", "requests", "prompt", "input", "texts", "items", "events", "instances", "additional_messages":
-			if s.Kind() != '[' {
+			if s.Kind() == '[' {
+				r.messages(ch, r.generates && string(name) == "input")
+			} else {
 				r.input(ch, false)
-				continue
-			}
-			s.Array()
-			from, past := len(r.Dst), len(r.Dst)
-			for n := uint32(0); s.Element(); n++ {
-				if k := s.Kind(); k == 0 || k == '[' {
-					r.Unreadable()
-				}
-				r.answer = false
-				if r.input(Channel{Group: ch.Group + Nth(n), Text: inputText}, false); r.answer {
-					past = len(r.Dst)
-				}
-				r.signature = Region{}
-			}
-			for i := from; i < past; i++ {
-				r.Dst[i].Past = true
 			}
 		case "system", "instructions", "systemInstruction", "system_instruction", "content", "suffix", "prediction", "thread":
 			r.input(ch, false)
@@ -130,6 +119,44 @@ func (r *PieceReader) body(depth int) {
 		default:
 			r.Walk(PieceOther, Channel{}, Fixed)
 		}
+	}
+}
+
+// messages reads a list of messages or of prompts, each of which is a running text. Parts that
+// follow each other in it without a message around them are one message; with texts, strings
+// are such parts, too.
+func (r *PieceReader) messages(list Channel, texts bool) {
+	s := r.S
+	s.Array()
+	from, past := len(r.Dst), len(r.Dst)
+	var open Channel // of the last element
+	parts := false   // that element is a part
+	for n := uint32(0); s.Element(); n++ {
+		kind := s.Kind()
+		if kind == 0 || kind == '[' {
+			r.Unreadable()
+		}
+		ch, first := Channel{Group: list.Group + Nth(n), Text: inputText}, len(r.Dst)
+		r.answer, r.bare = false, kind == '"' && texts
+		if r.input(ch, false); r.answer {
+			past = len(r.Dst)
+		}
+		r.signature = Region{}
+		if parts && r.bare {
+			for i := first; i < len(r.Dst); i++ {
+				if r.Dst[i].Channel == ch {
+					r.Dst[i].Channel = open
+				}
+			}
+			continue
+		}
+		if n > 0 {
+			r.End(open) // filters keep only so many texts open
+		}
+		open, parts = ch, r.bare
+	}
+	for i := from; i < past; i++ {
+		r.Dst[i].Past = true
 	}
 }
 
@@ -161,6 +188,7 @@ type inputFacts struct {
 	kind, role    string
 	data, media   string // data is Base64 or text, depending on other members
 	sealed, sound bool
+	text          bool // it has a member of that name
 	result        bool // the object is the result of a tool, which is often JSON
 }
 
@@ -170,6 +198,17 @@ func (o *inputFacts) byModel() bool {
 		return o.role == "assistant" || o.role == "model"
 	}
 	return o.kind == "reasoning" || o.kind == "thought" || o.kind == "model_output" || strings.HasSuffix(o.kind, "_call")
+}
+
+// part reports whether the object is a part of a message, and not a message, step or item.
+func (o *inputFacts) part() bool {
+	switch strings.TrimPrefix(o.kind, "input_") {
+	case "text", "image", "image_url", "audio", "video", "document", "file":
+		return o.role == ""
+	case "":
+		return o.role == "" && (o.text || o.data != "")
+	}
+	return false
 }
 
 func (r *PieceReader) inputObject(ch Channel, fixed bool) {
@@ -184,7 +223,7 @@ func (r *PieceReader) inputObject(ch Channel, fixed bool) {
 		r.Encoded(from)
 	}
 	r.sign(from, o.kind, Region{Start: start, End: s.Offset()})
-	r.answer = o.byModel()
+	r.answer, r.bare = o.byModel(), o.part()
 	if o.data == "" || o.sound {
 		return
 	}
@@ -200,6 +239,7 @@ func (r *PieceReader) inputMember(o *inputFacts, name []byte, ch Channel, fixed 
 	kind := s.Kind()
 	switch string(name) {
 	case "text", "content", "parts", "thinking", "reasoning", "reasoning_content", "refusal", "transcript", "output", "summary", "source":
+		o.text = o.text || string(name) == "text"
 		r.input(ch, fixed)
 	case "response": // of a function; its members can have any name
 		r.Walk(PieceOther, Channel{}, Every|Coded)

@@ -192,8 +192,8 @@ func (r *PieceReader) Walk(kind PieceKind, ch Channel, mode Mode) {
 	r.walk(kind, ch, mode)
 }
 
-// walk also returns the member "index" of an object.
-func (r *PieceReader) walk(kind PieceKind, ch Channel, mode Mode) (index uint32, indexed bool) {
+// walk also returns what the list around an object has to know about it.
+func (r *PieceReader) walk(kind PieceKind, ch Channel, mode Mode) listItem {
 	s := r.S
 	switch s.Kind() {
 	case '"':
@@ -205,24 +205,16 @@ func (r *PieceReader) walk(kind PieceKind, ch Channel, mode Mode) (index uint32,
 			r.Dst = r.Dst[:from]
 		}
 	case '[':
-		s.Array()
-		for n := uint32(0); s.Element(); n++ {
-			from := len(r.Dst)
-			k, ok := r.walk(kind, ch, mode)
-			if !ok {
-				k = n
-			}
-			r.Shift(from, Channel{Text: Nth(k)})
-		}
+		r.walkList(kind, ch, mode, false)
 	case '{':
 		if mode&Every == 0 {
 			return r.walkObject(kind, ch, mode)
 		}
-		r.walkEvery(kind, ch, mode)
+		return r.walkEvery(kind, ch, mode)
 	default:
 		s.Skip()
 	}
-	return 0, false
+	return listItem{}
 }
 
 // member returns the channel of a member of an object in ch.
@@ -236,7 +228,7 @@ func (ch Channel) member(name []byte, mode Mode) Channel {
 }
 
 // walkEvery reads an object whose members can have any name, so that the names are text, too.
-func (r *PieceReader) walkEvery(kind PieceKind, ch Channel, mode Mode) {
+func (r *PieceReader) walkEvery(kind PieceKind, ch Channel, mode Mode) (e listItem) {
 	s := r.S
 	s.Object()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
@@ -248,31 +240,43 @@ func (r *PieceReader) walkEvery(kind PieceKind, ch Channel, mode Mode) {
 		if mode&Schema == 0 || !schemaWord(name) {
 			r.key(kind, name)
 		}
+		e.note(r, name)
+		from, typed := len(r.Dst), string(name) == "type"
 		if mode&within != 0 || describes(name) {
 			r.walk(kind, inner, mode|within)
 		} else {
 			r.walk(kind, inner, mode)
 		}
+		if typed && len(r.Dst) == from+1 {
+			e.typ = unsafe.String(unsafe.SliceData(r.Dst[from].Text), len(r.Dst[from].Text))
+		}
 	}
+	return e
 }
 
-// walkObject reads an object whose members the provider has named, and returns its member "index".
-func (r *PieceReader) walkObject(kind PieceKind, ch Channel, mode Mode) (index uint32, indexed bool) {
+// walkObject reads an object whose members the provider has named.
+func (r *PieceReader) walkObject(kind PieceKind, ch Channel, mode Mode) (e listItem) {
 	s := r.S
 	s.Object()
 	var data, dataEnd int // range of the pieces from the member "data"
 	sealed := false
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
 		inner := ch.member(name, mode)
+		e.note(r, name)
 		switch k := s.Kind(); {
 		case string(name) == "index" && k == 0:
-			index, indexed = r.Index(), true
+			e.index, e.indexed = r.Index(), true
+		case k == '[' && string(name) == "parts":
+			r.walkList(kind, inner, mode, true)
+		case k == '[' && string(name) == "content" && mode&Running != 0:
+			r.Content(kind, inner, mode)
 		case k == '{' && string(name) == "env": // environment variables of a command, whose names the model chooses
 			r.walk(kind, inner, mode|Every)
 		case k != '"':
 			r.walk(kind, inner, mode)
 		case string(name) == "type":
-			sealed = sealed || Sealed(r.Token())
+			e.typ = r.Token()
+			sealed = sealed || Sealed(e.typ)
 		case strings.HasPrefix(string(name), "mime") || string(name) == "media_type":
 			sealed = sealed || !strings.HasPrefix(r.Token(), "text/")
 		case string(name) == "data":
@@ -288,7 +292,7 @@ func (r *PieceReader) walkObject(kind PieceKind, ch Channel, mode Mode) (index u
 	if sealed {
 		r.Dst = slices.Delete(r.Dst, data, dataEnd)
 	}
-	return index, indexed
+	return e
 }
 
 // schemaWord reports whether a text is a keyword of JSON Schema, or of the tool lists around

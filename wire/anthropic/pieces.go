@@ -34,8 +34,8 @@ func (api) AppendPieces(dst []wire.Piece, rt wire.Route, data []byte, scratch *[
 }
 
 // AppendInputs is wire.AppendInputs.
-func (api) AppendInputs(dst []wire.Piece, _ wire.Route, body []byte, scratch *[]byte) []wire.Piece {
-	return wire.AppendInputs(dst, body, scratch)
+func (api) AppendInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[]byte) []wire.Piece {
+	return wire.AppendInputs(dst, rt, body, scratch)
 }
 
 // message reads a message or an event. No member name has a different meaning in the two.

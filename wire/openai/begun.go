@@ -17,8 +17,9 @@ func (r *pieces) begun(typ string, from int, at wire.Channel) {
 		switch {
 		case typ == "response.reasoning_summary_part.added":
 			name = "response.reasoning_summary_text"
-		case p.Kind == wire.PieceText:
-			name = "response.output_text"
+		case partText(p), p.Kind == wire.PieceText && p.Channel.Group == 0: // not an annotation
+			p.Channel = wire.Channel{Group: at.Group, Text: wire.Name("response.output_text")} // see spanning
+			continue
 		case p.Kind == wire.PieceRefusal:
 			name = "response.refusal"
 		case p.Kind == wire.PieceReasoning:

@@ -9,6 +9,12 @@ import (
 // messageText is the running text of a complete message that has several parts.
 var messageText = wire.Channel{Group: wire.Name("text"), Text: wire.Name("parts")}
 
+// spanning are the events, without ".delta" and ".done", whose text runs on from one content part
+// of a message to the next, and ends with the item.
+var spanning = [...]string{"response.output_text", "response.text", "agent.session.turn.output_text"}
+
+func spansParts(event string) bool { return slices.Contains(spanning[:], event) }
+
 // partText reports whether a piece is the text of a part, and not of an annotation. The messages
 // of threads have it in "value".
 func partText(p *wire.Piece) bool {
@@ -36,8 +42,8 @@ func (r *pieces) parts() {
 	r.End(messageText)
 }
 
-// separate makes the parts since from complete texts again. In a stream, each part repeats a
-// running text of its own, and is recognised by that.
+// separate makes the parts since from complete texts again. In an item that is added, they
+// begin the running text that deltas continue.
 func (r *pieces) separate(from int) {
 	rest := slices.DeleteFunc(r.Dst[from:], func(p wire.Piece) bool { return p.Kind == wire.PieceEnd && p.Channel == messageText })
 	for i := range rest {

@@ -19,8 +19,8 @@ type pieces struct{ wire.PieceReader }
 
 // AppendPieces reads chat chunks and completions, the events and objects of the responses API,
 // and all other answers of this API: unknown data is treated as text. The texts of one choice,
-// of one streamed content part, and of all parts of a complete message are running texts. Events
-// that repeat a text give a complete piece.
+// and of all parts of a message, streamed or not, are running texts. Events that repeat the text
+// of one part give a complete piece.
 func (a api) AppendPieces(dst []wire.Piece, rt wire.Route, data []byte, scratch *[]byte) []wire.Piece {
 	if rt.API == Realtime {
 		return a.appendRealtime(dst, data, scratch)
@@ -141,7 +141,7 @@ func (r *pieces) object(level level) {
 			}
 		}
 	}
-	if deltaTo == deltaFrom && strings.HasPrefix(typ, "response.") {
+	if typ == "response.output_item.added" {
 		r.separate(from)
 	}
 	r.typed(typ, from, level)
@@ -157,6 +157,9 @@ func (r *pieces) continued(typ string, from, deltaFrom, deltaTo int, at wire.Cha
 		return
 	}
 	if running || deltaTo > deltaFrom {
+		if spansParts(event) {
+			at.Text = 0
+		}
 		at.Text += wire.Name(event)
 		for i := from; i < len(r.Dst); i++ {
 			p := &r.Dst[i]
@@ -180,11 +183,11 @@ func (r *pieces) continued(typ string, from, deltaFrom, deltaTo int, at wire.Cha
 		return
 	}
 	switch event, done := strings.CutSuffix(typ, ".done"); {
-	case typ == "response.output_item.done":
+	case typ == "response.output_item.done", typ == "agent.session.turn.item.done":
 		at.Text = 0
 	case typ == "response.completed", typ == "response.failed", typ == "response.incomplete":
 		at = wire.Channel{Group: wire.EveryGroup}
-	case done:
+	case done && !spansParts(event):
 		at.Text += wire.Name(event)
 	default:
 		return
@@ -364,6 +367,9 @@ func (r *pieces) message() {
 		case "annotations", "citations", "context", "search_results":
 			r.Walk(wire.PieceOther, wire.Channel{}, 0)
 			continue
+		case "content":
+			r.Content(kind, ch, 0)
+			continue
 		case "tool_calls":
 			r.calls()
 			continue
@@ -488,6 +494,6 @@ func (r *pieces) call(ch wire.Channel, inner bool) (index uint32, indexed bool) 
 }
 
 // AppendInputs is wire.AppendInputs.
-func (api) AppendInputs(dst []wire.Piece, _ wire.Route, body []byte, scratch *[]byte) []wire.Piece {
-	return wire.AppendInputs(dst, body, scratch)
+func (api) AppendInputs(dst []wire.Piece, rt wire.Route, body []byte, scratch *[]byte) []wire.Piece {
+	return wire.AppendInputs(dst, rt, body, scratch)
 }

@@ -170,10 +170,16 @@ func (api) appendRealtime(dst []wire.Piece, data []byte, scratch *[]byte) []wire
 		id = e.Item
 	}
 	group := wire.Name(id) &^ wire.Besides
+	if e.Type == "response.output_item.done" && len(dst) > from && dst[len(dst)-1].Kind == wire.PieceEnd {
+		item := dst[len(dst)-1].Channel.Group &^ wire.Besides
+		for _, event := range spanning {
+			dst = append(dst, wire.Piece{Kind: wire.PieceEnd, Channel: wire.Channel{Group: item, Text: wire.Name(event)}})
+		}
+	}
 	kept := dst[:from]
 	for _, p := range dst[from:] {
 		if p.Kind == wire.PieceEnd && p.Channel.Text == 0 {
-			continue // the end of an item, whose texts have already ended
+			continue // it would end the other items of the response, too
 		}
 		if !p.Whole() {
 			p.Channel.Text += wire.Nth(p.Channel.Group &^ wire.Besides)

@@ -2,6 +2,8 @@ package wires
 
 import (
 	"bytes"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -169,16 +171,238 @@ func TestEveryGenerationShowsItsTextsCallsAndRefusals(t *testing.T) {
 	}
 }
 
-// Messages stay separate texts, and so do the parts in an event that repeats its deltas.
-func TestOnlyThePartsOfOneMessageAreJoined(t *testing.T) {
-	w, rt := target(t, "/v1/responses")
-	for data, want := range map[string][]string{
-		`{"output":[` + splitMessage + `,` + splitMessage + `]}`:           {"forbidden", "t", "forbidden", "t"},
-		`{"item":` + splitMessage + `,"type":"response.output_item.done"}`: {"for", "t", "bidden"},
+// joins reports whether filters see the word "forbidden" in these pieces, in a text of any kind.
+func joins(pieces []wire.Piece) bool {
+	open := map[wire.Channel]string{}
+	for _, p := range pieces {
+		text := string(p.Text)
+		switch {
+		case p.Kind == wire.PieceEnd:
+			maps.DeleteFunc(open, func(c wire.Channel, _ string) bool {
+				return p.Channel.Group == wire.EveryGroup || c.Group == p.Channel.Group && (p.Whole() || c == p.Channel)
+			})
+		case !p.Whole():
+			open[p.Channel] += text
+			text = open[p.Channel]
+		}
+		if strings.Contains(text, "forbidden") {
+			return true
+		}
+	}
+	return false
+}
+
+const (
+	inputParts  = `[{"type":"input_text","text":"for"},{"type":"input_text","text":"bidden"}]`
+	twoMessages = `[{"role":"user","content":"for"},{"role":"user","content":"bidden"}]`
+	twoContents = `[{"parts":[{"text":"for"}]},{"parts":[{"text":"bidden"}]}]`
+	method      = "/v1beta/models/m:"
+)
+
+// Each form in which one message, system prompt or result of a tool can have several texts.
+func TestThePartsOfEveryFormOfAMessageAreJoined(t *testing.T) {
+	bare := []string{
+		`{"input":` + splitBlocks + `}`,
+		`{"input":["for","bidden"]}`,
+		`{"input":[{"text":"for"},{"text":"bidden"}]}`,
+		`{"input":[{"type":"text","text":"for"},{"type":"image","data":"AAAA","mime_type":"image/png"},{"text":"bidden","type":"text"}]}`,
+	}
+	system := `{"system":` + splitBlocks + `}`
+	messages := `{"messages":[{"role":"user","content":` + splitBlocks + `}]}`
+	contents := `{"contents":[` + splitParts + `]}`
+	event := `[{"type":"user.message","content":` + splitBlocks + `}]`
+	for where, bodies := range map[string][]string{
+		"/v1/chat/completions": {
+			`{"messages":[{"role":"developer","content":` + splitBlocks + `}]}`,
+			`{"messages":[{"role":"tool","tool_call_id":"c","content":` + splitBlocks + `}]}`,
+			`{"prediction":{"type":"content","content":` + splitBlocks + `}}`,
+		},
+		"/v1/responses": {
+			`{"input":` + inputParts + `}`,
+			`{"input":{"role":"user","content":` + inputParts + `}}`,
+			`{"instructions":` + splitInput + `}`,
+			`{"input":[{"type":"function_call_output","call_id":"c","output":` + inputParts + `}]}`,
+			`{"input":[{"type":"reasoning","summary":[{"type":"summary_text","text":"for"},{"type":"summary_text","text":"bidden"}]}]}`,
+			// The events of sessions on a WebSocket.
+			`{"type":"conversation.item.create","item":{"type":"message","role":"user","content":` + inputParts + `}}`,
+			`{"type":"response.create","response":{"input":` + splitInput + `}}`,
+		},
+		"/v1/responses/input_tokens": {`{"input":` + splitInput + `}`},
+		"/v1/moderations":            {bare[0]},
+		"/v1/conversations":          {`{"items":` + splitInput + `}`},
+		"/v1/threads/runs":           {`{"thread":` + messages + `}`},
+		"/v1/threads/t/messages":     {`{"role":"user","content":` + splitBlocks + `}`},
+		"/v1/evals/e/runs":           {`{"data_source":{"input_messages":{"template":` + splitInput + `}}}`},
+		"/v1/agents/sessions/s/events": {
+			`{"events":[{"type":"agent.session.input.message","input":` + splitInput + `}]}`,
+			`{"events":[{"type":"agent.session.input.tool_result","output":` + inputParts + `}]}`,
+		},
+		"/v1/messages": {
+			system,
+			`{"messages":[{"role":"user","content":[{"type":"tool_result","content":` + splitBlocks + `}]}]}`,
+			`{"messages":[{"role":"user","content":[{"type":"document","source":{"type":"content","content":` + splitBlocks + `}}]}]}`,
+			`{"messages":[{"role":"user","content":[{"type":"search_result","content":` + splitBlocks + `}]}]}`,
+			`{"events":` + event + `}`, // of sessions
+			`{"initial_events":` + event + `}`,
+		},
+		"/v1/messages/count_tokens": {system, messages},
+		"/v1/messages/batches":      {`{"requests":[{"custom_id":"a","params":` + system + `}]}`, `{"requests":[{"custom_id":"a","params":` + messages + `}]}`},
+		method + "generateContent": {
+			`{"contents":` + splitParts + `}`,
+			`{"systemInstruction":` + splitParts + `}`,
+			`{"system_instruction":` + splitParts + `}`,
+			`{"contents":[{"parts":[{"functionResponse":{"name":"f","response":{"content":` + splitBlocks + `}}}]}]}`,
+		},
+		method + "countTokens": {
+			contents,
+			`{"generateContentRequest":` + contents + `}`,
+			`{"generate_content_request":{"systemInstruction":` + splitParts + `}}`,
+		},
+		method + "batchEmbedContents":   {`{"requests":[{"content":` + splitParts + `}]}`},
+		method + "batchGenerateContent": {`{"batch":{"inputConfig":{"requests":{"requests":[{"request":` + contents + `}]}}}}`},
+		"/v1beta/cachedContents":        {contents},
+		"/v1beta/decisions":             bare,
+		"/v1beta/triggers":              {`{"interaction":` + bare[0] + `}`},
+		"/v1beta/interactions": append([]string{
+			`{"input":{"type":"user_input","content":` + splitBlocks + `}}`,
+			`{"input":[{"role":"user","content":` + splitBlocks + `}]}`,
+			`{"input":[{"type":"function_result","call_id":"c","result":` + splitBlocks + `}]}`,
+			`{"input":[{"type":"function_result","call_id":"c","result":{"items":` + splitBlocks + `}}]}`,
+			`{"system_instruction":` + splitBlocks + `}`,
+		}, bare...),
 	} {
-		var scratch []byte
-		if got := textsOf(w.AppendPieces(nil, rt, []byte(data), &scratch)); !slices.Equal(got, want) {
-			t.Errorf("%s: %q, want %q", data, got, want)
+		w, rt := target(t, where)
+		for _, body := range bodies {
+			var scratch []byte
+			pieces := w.AppendInputs(nil, rt, []byte(body), &scratch)
+			if pieceTexts(t, []byte(body), pieces); !joins(pieces) {
+				t.Errorf("%s: input filters miss the word in %s", where, body)
+			}
+		}
+	}
+}
+
+// textEvent is an event with text for a content part of the first item.
+func textEvent(typ string, part int, member, text string) string {
+	return fmt.Sprintf(`{"type":%q,"response_id":"r","output_index":0,"content_index":%d,%q:%q}`, typ, part, member, text)
+}
+
+// overParts are the events of a message with two content parts.
+func overParts(event string) []string {
+	return []string{textEvent(event+".delta", 0, "delta", "for"), textEvent(event+".done", 0, "text", "for"), textEvent(event+".delta", 1, "delta", "bidden")}
+}
+
+// answerPieces returns the pieces of an answer or of the events of a stream. The path "realtime"
+// stands for a session.
+func answerPieces(t *testing.T, where string, events []string) (pieces []wire.Piece) {
+	w, rt, _ := Match("GET", "/v1/realtime", "model=m", nil)
+	if where != "realtime" {
+		w, rt = target(t, where)
+	}
+	for _, e := range events {
+		pieces = w.AppendPieces(pieces, rt, []byte(e), new([]byte))
+	}
+	return pieces
+}
+
+// Each form in which one message of an answer can have several texts, streamed or not.
+func TestThePartsOfEveryFormOfAnAnswerAreJoined(t *testing.T) {
+	candidates := string(ofCandidates.text)
+	for where, answers := range map[string][][]string{
+		"/v1/chat/completions": {
+			{`{"choices":[{"message":{"content":` + splitBlocks + `}}]}`},
+			{`{"choices":[{"delta":{"content":` + splitBlocks + `}}]}`},
+		},
+		"/v1/responses": {
+			overParts("response.output_text"),
+			{textEvent("response.output_text.delta", 0, "delta", "for"), `{"type":"response.content_part.added","output_index":0,"content_index":1,"part":{"type":"output_text","text":"bidden"}}`},
+			{`{"type":"response.output_item.added","item":` + splitMessage + `}`},
+			{`{"type":"response.output_item.done","item":` + splitMessage + `}`},
+			{`{"type":"response.completed","response":{"output":[` + splitMessage + `]}}`},
+			{`{"output":[{"type":"reasoning","summary":[{"type":"summary_text","text":"for"},{"type":"summary_text","text":"bidden"}]}]}`},
+			{`{"custom_id":"a","response":{"body":{"output":[` + splitMessage + `]}}}`}, // of a batch
+		},
+		"realtime": {
+			overParts("response.output_text"),
+			overParts("response.text"),
+			{`{"type":"response.done","response":{"id":"r","output":[` + splitMessage + `]}}`},
+		},
+		"/v1/agents/sessions": {overParts("agent.session.turn.output_text")},
+		"/v1/threads/runs": {{
+			`{"object":"thread.message.delta","delta":{"content":[{"index":0,"type":"text","text":{"value":"for"}}]}}`,
+			`{"object":"thread.message.delta","delta":{"content":[{"index":1,"type":"text","text":{"value":"bidden"}}]}}`,
+		}},
+		"/v1/messages": {
+			{`{"type":"content_block_delta","index":0,"delta":{"text":"for"}}`, `{"type":"content_block_stop","index":0}`, `{"type":"content_block_delta","index":1,"delta":{"text":"bidden"}}`},
+			{`{"content":[{"type":"mcp_tool_result","content":` + splitBlocks + `}]}`},
+			{`{"custom_id":"a","result":{"message":{"content":` + splitBlocks + `}}}`}, // of a batch
+			{`{"data":[{"type":"agent.message","content":` + splitBlocks + `}]}`},      // the events of a session
+		},
+		method + "generateContent": {
+			{`[` + candidates + `]`},
+			{`{"response":{"inlinedResponses":{"inlinedResponses":[{"response":` + candidates + `}]}}}`}, // of a batch
+		},
+		"/v1beta/interactions": {
+			{`{"event_type":"step.delta","index":0,"delta":{"type":"text","text":"for"}}`, `{"event_type":"step.stop","index":0}`, `{"event_type":"step.delta","index":1,"delta":{"type":"text","text":"bidden"}}`},
+			{`{"outputs":` + splitBlocks + `}`},
+			{`{"steps":[{"type":"mcp_server_tool_result","result":` + splitBlocks + `}]}`},
+		},
+	} {
+		for _, events := range answers {
+			if !joins(answerPieces(t, where, events)) {
+				t.Errorf("%s: output filters miss the word in %s", where, events)
+			}
+		}
+	}
+}
+
+// Messages stay separate texts, and so do the prompts of a list and the results of a search.
+func TestOnlyThePartsOfOneMessageAreJoined(t *testing.T) {
+	for where, body := range map[string]string{
+		"/v1/chat/completions":     `{"messages":` + twoMessages + `}`,
+		"/v1/responses":            `{"input":` + twoMessages + `}`,
+		"/v1/completions":          `{"prompt":["for","bidden"]}`,
+		"/v1/embeddings":           `{"input":["for","bidden"]}`,
+		"/v1/messages":             `{"messages":` + twoMessages + `}`,
+		method + "generateContent": `{"contents":` + twoContents + `}`,
+		method + "countTokens":     `{"generateContentRequest":{"contents":` + twoContents + `}}`,
+		"/v1beta/interactions":     `{"input":[{"type":"text","text":"for"},{"type":"user_input","content":"bidden"}]}`,
+	} {
+		if w, rt := target(t, where); joins(w.AppendInputs(nil, rt, []byte(body), new([]byte))) {
+			t.Errorf("%s: two texts are joined in %s", where, body)
+		}
+	}
+	for _, data := range []string{
+		`{"output":[{"type":"message","content":[{"type":"output_text","text":"for"}]},{"type":"message","content":[{"type":"output_text","text":"bidden"}]}]}`,
+		`{"output":[{"type":"file_search_call","results":[{"text":"for"},{"text":"bidden"}]}]}`,
+	} {
+		if joins(answerPieces(t, "/v1/responses", []string{data})) {
+			t.Errorf("two texts are joined in %s", data)
+		}
+	}
+	// The text of a streamed message ends with its item: a filter holds its end back no longer.
+	for _, c := range [][3]string{
+		{"/v1/responses", "response.output_text", "response.output_item.done"},
+		{"realtime", "response.output_text", "response.output_item.done"},
+		{"/v1/agents/sessions", "agent.session.turn.output_text", "agent.session.turn.item.done"},
+	} {
+		events := slices.Insert(overParts(c[1]), 2, `{"type":"`+c[2]+`","response_id":"r","output_index":0,"item":{"type":"message"}}`)
+		if joins(answerPieces(t, c[0], events)) {
+			t.Errorf("%s: the text goes on after %s", c[0], c[2])
+		}
+	}
+}
+
+// Filters refuse a request with more than 1,024 open texts, so each message has to end.
+func TestAMessageEndsBeforeTheOneAfterNext(t *testing.T) {
+	w, rt := target(t, "/v1/embeddings")
+	open := map[wire.Channel]bool{}
+	for _, p := range w.AppendInputs(nil, rt, []byte(`{"input":["a","b","c","d"]}`), new([]byte)) {
+		if open[p.Channel] = true; p.Kind == wire.PieceEnd {
+			delete(open, p.Channel)
+		}
+		if len(open) > 2 {
+			t.Fatalf("%d texts are open at %q", len(open), p.Text)
 		}
 	}
 }
