@@ -108,5 +108,13 @@ func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {
 	p := api.ChangePreview{ID: "c-38"}
 	p.Now.Reach = &api.Preview{Requests: new(int64(126)), Maybe: new(int64(120))}
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": silentFleet().Corrections[0], "/corrections/c-38/preview": p}
-	says(t, a.page(t, "/corrections/c-38/lift"), "may still be refused", "120 of these requests")
+	filter := api.Correction{Correction: correction.Correction{ID: "c-7", Kind: correction.Capability, Scope: correction.Scope{All: true}, Params: correction.Params{Filter: &correction.Filter{}}}}
+	a["/corrections"] = api.CorrectionList{Corrections: []api.Correction{filter}}
+	says(t, a.page(t, "/corrections/c-38/lift"), "may still be refused", "120 of these requests", "c-7", "Filter on all calls")
+}
+
+func TestTheCommandOfAPlaybookSuggestsNoReason(t *testing.T) {
+	if got := (&playbookAct{args: []string{"runs", "end", "r-1"}}).Command(); !strings.HasSuffix(got, `--reason "…"`) {
+		t.Error(got)
+	}
 }

@@ -166,6 +166,22 @@ type liftData struct {
 	Wrong      string   // what is wrong with the form
 	Lacks      bool     // the reader lacks the role
 	OnCall     []string // people on call who have it
+
+	Limiting []api.Correction // other limits, filters and clamps that may reach the same callers; the first few
+}
+
+// limiting returns the first few of the limits, filters and clamps whose scopes do not rule out the callers of c.
+func limiting(c *api.Correction, all []api.Correction) []api.Correction {
+	const most = 5
+	apart := func(a, b []string) bool {
+		return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
+	}
+	all = slices.DeleteFunc(all, func(o api.Correction) bool {
+		a, b := &c.Scope, &o.Scope
+		return o.ID == c.ID || o.Mode == correction.Shadow || !slices.Contains([]string{"limit", "filter", "clamp"}, o.Correction.Command()) ||
+			apart(a.Models, b.Models) || apart(a.Orgs, b.Orgs) || apart(a.Keys, b.Keys)
+	})
+	return all[:min(len(all), most)]
 }
 
 // Remaining returns how many of the recorded requests that it reaches other corrections refuse or send to a fallback.
@@ -201,6 +217,10 @@ func askLift(v *visit, reason, wrong string) error {
 		return err
 	}
 	d := &liftData{ChangePreview: p, Correction: c, Reason: reason, Wrong: wrong}
+	if r := p.Now.Reach; r != nil && r.Maybe != nil {
+		others, _ := get[api.CorrectionList](v, "/corrections?state=active") // the page does not depend on it
+		d.Limiting = limiting(&c, others.Corrections)
+	}
 	if t := p.Command; t != nil && t.Problem != nil && t.Problem.Status == http.StatusForbidden && len(t.Problem.Allowed) > 0 {
 		d.Lacks = true
 		if o, err := v.summary(); err == nil { // the page does not depend on it

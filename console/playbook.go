@@ -126,7 +126,7 @@ func (a *playbookAct) Command() string {
 	if a.Do == "confirm" {
 		return words.Command(args...)
 	}
-	return words.Command(append(args, "--reason", "it is needed")...)
+	return words.Command(args...) + ` --reason "…"`
 }
 
 // varPrefix begins the names of parameters that are variables of a playbook.

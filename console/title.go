@@ -48,7 +48,10 @@ func title(c correction.Correction) string {
 		case p.Pin != "":
 			what = "Pinned to " + p.Pin
 		case p.Filter != nil:
-			what = "Filtered"
+			if rest, all := strings.CutPrefix(whom, "everything"); all {
+				return "Filter on all calls" + rest
+			}
+			return "Filter on calls of " + whom
 		default:
 			var all []string
 			for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {

@@ -2,9 +2,26 @@ package entry
 
 import (
 	"fmt"
+	"strings"
 
 	"andon/correction"
 )
+
+// CorrectionFully is state.CorrectionFully. A filter acts on what matches, not on all that it reaches.
+func CorrectionFully(c *correction.Correction) string {
+	if c.Params.Filter == nil {
+		return c.Does() + " of " + c.Reaches()
+	}
+	return c.Does() + " on a match, in " + calls(c)
+}
+
+// calls names the calls that a correction reaches: "all calls", "calls of org acme".
+func calls(c *correction.Correction) string {
+	if rest, all := strings.CutPrefix(c.Reaches(), "everything"); all {
+		return "all calls" + rest
+	}
+	return "calls of " + c.Reaches()
+}
 
 // ScopeWords describes a scope briefly.
 func ScopeWords(sc *correction.Scope) string {

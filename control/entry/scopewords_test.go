@@ -1,0 +1,15 @@
+package entry
+
+import (
+	"strings"
+	"testing"
+
+	"andon/correction"
+)
+
+func TestAFilterIsNotSaidToBlockEverything(t *testing.T) {
+	c := correction.Correction{Kind: correction.Capability, Scope: correction.Scope{All: true}, Params: correction.Params{Filter: &correction.Filter{}}}
+	if got := CorrectionFully(&c); strings.Contains(got, "everything") || !strings.Contains(got, "on a match") {
+		t.Error(got)
+	}
+}
