@@ -190,6 +190,7 @@ type IncidentRow struct {
 	InForce     int                `json:"corrections_in_force"`
 	NearMiss    *incident.NearMiss `json:"near_miss,omitempty"`
 	MergedInto  string             `json:"merged_into,omitempty"`
+	Again       string             `json:"again,omitempty"`        // what has begun again since the status was last set, in words: a trigger has fired anew, or signals came after a pause
 	NextStep    string             `json:"next_step,omitempty"`    // what to do next and who can do it, in one line that ends with the command
 	NextCommand string             `json:"next_command,omitempty"` // the command alone, if you can run it
 }

@@ -49,17 +49,9 @@ type Incident struct {
 	names   map[uint64]string // entries that name another incident
 	stored  int64             // bytes of attachments
 	fields  []FieldChange     // the last change of each field that was changed after the opening
+	moved   uint64            // the entry that last set its status or reopened it
 	again   time.Time         // when it was last reopened, or found not to be contained; zero: never
 }
-
-// Kind says whether an incident is real or an exercise. It never changes.
-type Kind string
-
-// The kinds.
-const (
-	Real     Kind = "incident"
-	Exercise Kind = "exercise"
-)
 
 // How an incident was found.
 const (

@@ -17,6 +17,7 @@ type Facts struct {
 	Decisions   []string      // open ones
 	Containment string        // the run of a temporary containment that is in force and not decided; "": none
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
+	Again       string        // what has begun again since the status was last set: "trigger T fired again at …"; "": nothing
 	Playbook    []string      // arguments of the command that applies the playbook proposed by a trigger; nil: none
 }
 
@@ -122,6 +123,26 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	if root := b.root(in); root != in {
 		return NextStep{Command: words.Command("incident", "show", root.ID), Action: "incident.read"}
 	}
+	n := f.next(b, in)
+	if f.Again == "" || in.Status == StatusClosed {
+		return n
+	}
+	_, returning := f.wayBack(in)
+	switch {
+	case len(f.Waiting) > 0:
+	case returning != nil:
+		n, _ = f.wayBack(in)
+	case in.Status.Contained():
+		n = NextStep{Command: words.Command("incident", "status", in.ID, string(StatusInvestigating), "--reason", "it has begun again"), Action: "incident.status"}
+	case !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands }):
+		n = f.contain(in)
+	}
+	n.Says = strings.TrimSuffix(f.Again+"; "+n.Says, "; ")
+	return n
+}
+
+// next is Next for an incident that is not merged into another, whatever has begun again.
+func (f *Facts) next(b *Book, in *Incident) NextStep {
 	lift, returning := f.wayBack(in)
 	if repair := f.repair(); repair.Command != "" && rank[in.Status] <= rank[StatusContained] && in.Status != StatusClosed {
 		return repair

@@ -46,6 +46,12 @@ var Next = map[Status][]Status{
 // rank is the position of a status in the usual order.
 var rank = map[Status]int{StatusOpen: 0, StatusReopened: 0, StatusInvestigating: 1, StatusContained: 2, StatusRecovering: 3, StatusResolved: 4, StatusClosed: 5}
 
+// Contained reports whether the status is contained, or one after it.
+func (s Status) Contained() bool { return rank[s] >= rank[StatusContained] }
+
+// MovedBefore reports whether the status was last set before an entry. Closing does not count.
+func (in *Incident) MovedBefore(entry uint64) bool { return in.moved < entry }
+
 // StatusChange moves an incident forward or back.
 type StatusChange struct {
 	To     Status `json:"to"`
@@ -75,7 +81,7 @@ func (x StatusChange) step(b *Book, in *Incident, m Meta) (func(), error) {
 	}
 	was := in.Status
 	return func() {
-		if in.Status = x.To; contains(x.To, was) {
+		if in.Status, in.moved = x.To, m.Seq; contains(x.To, was) {
 			in.again = m.At
 		}
 		switch {
@@ -322,6 +328,7 @@ func (x Reopened) step(b *Book, in *Incident, m Meta) (func(), error) {
 			in.MergedInto = ""
 		}
 		in.Status, in.Closing, in.ClosedAt, in.DuplicateOf, in.again = StatusReopened, "", time.Time{}, "", m.At
+		in.moved = m.Seq
 		in.Roles = append(in.Roles, RoleHeld{Role: Commander, Operator: who, From: m.At, By: m.Actor})
 	}, nil
 }

@@ -16,6 +16,9 @@ type Situation struct {
 	Plan   *plan.Plan    // nil: none is in force
 	Duties func() []Duty // who is on call now, by roster; called only if a page is due
 	Now    time.Time
+
+	// Restricted reports whether a correction of an incident restricted a subject when it began again. nil: none did.
+	Restricted func(in *incident.Incident, who *incident.Subject, at time.Time) bool
 }
 
 const (
@@ -67,10 +70,14 @@ func (s *State) news(x *Situation, w *watch) *Told {
 		subject.Add(tally.Subject)
 	}
 	signals, reach, changed := w.signals+tally.Signals, reachOf(subject), later(w.changed, tally.Last)
+	k := x.Book.Case(w.id)
 	var why []string
 	if x.Now.Sub(changed) < staleAfter {
 		if w.news != "" && x.Plan != nil && len(x.Plan.Rosters) > 0 {
 			why = append(why, w.news)
+		}
+		if w.beganAgain(x, k, &tally) {
+			why = append(why, WhyAgain)
 		}
 		if signals >= w.tenfold {
 			why = append(why, WhyTenfold)
@@ -79,7 +86,6 @@ func (s *State) news(x *Situation, w *watch) *Told {
 			why = append(why, WhyWider)
 		}
 	}
-	k := x.Book.Case(w.id)
 	var deadline *Deadline
 	if k.LookedAt.IsZero() && w.breach == nil {
 		switch d, threat := w.deadline(x.Plan); {

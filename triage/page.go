@@ -183,7 +183,7 @@ func (r *round) address(t *Told) bool {
 	if d == nil {
 		return false
 	}
-	if !t.grown() && r.pagedAlready(t, d) {
+	if (!t.grown() || t.onlyAgain()) && r.pagedAlready(t, d) {
 		return true
 	}
 	urgent := !incident.Sev2.Worse(t.Level)

@@ -64,6 +64,7 @@ type watch struct {
 	reminded bool
 	breach   *Deadline
 	messages int
+	again    recurrence
 
 	unseen     bool     // see opensUnseen
 	pages      []string // keys of the pages that are not over
@@ -113,11 +114,13 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	w.unseen = w.unseen && !looksAt(e) // which ends its alert
 	switch e := e.(type) {
 	case *incident.SignalReceived:
+		w.resumes(b, k, signal, false, m)
 		s.heard(k, w, signal, signal.Weight, opened, m)
 		if detector, ok := reachedBy(e, m); ok {
 			w.countFor(detector)
 		}
 	case *incident.SignalRepeated:
+		w.resumes(b, k, signal, true, m)
 		s.heard(k, w, signal, 0, false, m)
 	case *incident.SignalEnded:
 	case *incident.CaseOpened:
@@ -232,6 +235,7 @@ func (s *State) answer(w *watch, m incident.Meta) {
 		s.ends[m.Seq] = append(s.ends[m.Seq], w.pages...)
 	}
 	w.pages, w.news = nil, ""
+	w.again.since, w.again.actedAt = time.Time{}, m.At
 }
 
 // settle notes whether a case is being worked on, and how it was judged.

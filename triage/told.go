@@ -14,6 +14,7 @@ import (
 const (
 	WhyOpened   = "opened"
 	WhyWorse    = "worse"
+	WhyAgain    = "again" // it is part of an incident, and has begun again
 	WhyTenfold  = "tenfold"
 	WhyWider    = "wider"    // it reaches another model or org
 	WhyReminder = "reminder" // half of the time to its deadline has passed
@@ -44,6 +45,15 @@ func (t *Told) grown() bool {
 	return slices.ContainsFunc(t.Why, func(why string) bool { return why != WhyOpened && why != WhyWorse })
 }
 
+// onlyAgain reports whether the event says no more than that the case has begun again.
+func (t *Told) onlyAgain() bool { return len(t.Why) == 1 && t.Why[0] == WhyAgain }
+
+// mild reports whether the event is told like the opening of an incident below SEV-2: by an alert about its case.
+func (t *Told) mild(b *incident.Book) bool {
+	in := b.Root(b.Case(t.Case).Incident)
+	return t.onlyAgain() && in != nil && incident.Sev2.Worse(in.Severity)
+}
+
 func (t *Told) fold(s *State, b *incident.Book, m incident.Meta) (func(), error) {
 	w, mute := s.cases[t.Case], s.Mute(t.Mute)
 	switch {
@@ -59,8 +69,12 @@ func (t *Told) fold(s *State, b *incident.Book, m incident.Meta) (func(), error)
 		if t.Logged > w.logged {
 			w.logged, w.loggedAt = t.Logged, m.At
 		}
-		if len(t.Why) == 0 {
+		if w.again.rested = len(t.Why) == 0; w.again.rested {
 			return
+		}
+		if t.has(WhyAgain) {
+			w.again.since, w.again.actedAt, w.again.toldAt, w.again.entry = time.Time{}, time.Time{}, m.At, m.Seq
+			w.unseen = w.unseen || t.Mute == "" && t.mild(b)
 		}
 		w.news, w.reach = "", max(w.reach, t.Reach)
 		for w.tenfold = max(w.tenfold, 10); w.tenfold <= t.Signals && w.tenfold <= math.MaxInt64/10; {
@@ -94,6 +108,8 @@ func (t *Told) says() string {
 			parts = append(parts, "has to be looked at")
 		case WhyWorse:
 			parts = append(parts, "has a worse report")
+		case WhyAgain:
+			parts = append(parts, "has begun again")
 		case WhyTenfold:
 			parts = append(parts, "has grown to "+words.Plural(t.Signals, "signal"))
 		case WhyWider:
@@ -130,7 +146,12 @@ func (t *Told) Messages(b *incident.Book) (out []Message) {
 	if t.grown() {
 		m := Message{Event: EventCase, Key: t.Case, Text: t.says()}
 		if in := b.Root(b.Case(t.Case).Incident); in != nil {
-			m = Message{Event: EventIncident, Key: in.ID, Text: in.ID + ": " + t.says()}
+			if m.Text = in.ID + ": " + m.Text; !t.mild(b) {
+				m.Event, m.Key = EventIncident, in.ID
+			}
+		}
+		if t.has(WhyAgain) {
+			m.Text = WithCause(b, t.Case, m.Text)
 		}
 		out = append(out, m)
 	}

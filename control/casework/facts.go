@@ -19,7 +19,7 @@ import (
 // includes incidents that were merged into it. now is the earliest possible time, see
 // core.Core.Early. The state must not change while the facts are used.
 func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Facts {
-	var f incident.Facts
+	f := incident.Facts{Again: s.Triage().Again(s.Book(), in)}
 	of := map[string]bool{}
 	for _, x := range s.Book().Family(in.ID) {
 		of[x.ID] = true

@@ -29,7 +29,7 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 	}
 	if root := s.Book().Root(in.ID); s.Book().Sees(fleet.ReaderOf(s, op), root) {
 		next := f.Next(s.Book(), in)
-		next.Who = whoCan(s, op, &next)
+		v.Again, next.Who = f.Again, whoCan(s, op, &next)
 		if v.NextStep = next.Line(); next.Who == "" {
 			v.NextCommand = next.Command
 		}
@@ -85,6 +85,9 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	}
 	if in.Status == incident.StatusResolved {
 		v.Warnings = append(v.Warnings, stillInForce(v.Corrections)...)
+	}
+	if in.Status == incident.StatusClosed && in.MergedInto == "" && v.Again != "" {
+		v.Warnings = append(v.Warnings, v.Again+", after the status was last set; if it is not over: andon incident reopen "+in.ID+` --reason "it has begun again"`)
 	}
 	v.Version, v.Viewers = in.Entries[len(in.Entries)-1], c.Hub.Viewers(in.ID)
 	if in.Status != incident.StatusClosed {

@@ -195,6 +195,9 @@ func (m *maker) incidents() (out []api.WaitingItem, err error) {
 		m.out.Incidents = append(m.out.Incidents, api.OpenIncident{IncidentRow: i})
 		t := api.WaitingItem{Kind: "incident", ID: i.ID, Do: cmp.Or(i.NextCommand, "andon incident show "+i.ID), Route: "GET /api/v1/incidents/" + i.ID,
 			Says: i.ID + " " + string(i.Severity) + " " + strings.ReplaceAll(string(i.Status), "_", " ") + ": " + i.Title + " (" + words.Plural(int64(i.InForce), "correction") + " in force)"}
+		if i.Again != "" {
+			t.Says, t.Late = strings.Replace(t.Says, ": ", ", "+i.Again+": ", 1), true
+		}
 		if t.Yours = m.me.ID != "" && i.Lead == m.me.ID; i.Lead == "" {
 			t.Says += ", without a commander"
 		}
@@ -207,7 +210,7 @@ func (m *maker) incidents() (out []api.WaitingItem, err error) {
 			m.waitsFor(&t, []string{m.nameOf(i.Lead)}, 0)
 		}
 		if i.NextStep != "" {
-			t.Effect = t.Says + "; next: " + i.NextStep
+			t.Effect = t.Says + "; next: " + strings.TrimLeft(strings.TrimPrefix(i.NextStep, i.Again), ";: ")
 		}
 		out = append(out, inExercise(t, i.Kind == incident.Exercise))
 	}

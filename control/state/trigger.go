@@ -14,7 +14,10 @@ var triggerEvents = []declared{
 	Event[trigger.Fired]{Type: trigger.TypeFired, Text: trigger.Fired.Text,
 		About: func(b trigger.Fired) Subject { return Subject{Incidents: []string{b.Incident}, Run: b.Run} },
 		Fold: func(s *State, e ledger.Entry, b trigger.Fired, _ *order.Order) (func(), error) {
-			return func() { s.Triggers.Add(b, e.Seq, e.At.UTC()) }, s.firedFor(b.Trigger, b.Incident)
+			return func() {
+				s.Triggers.Add(b, e.Seq, e.At.UTC())
+				s.Triage().Fired(s.Book(), b.Trigger, b.Incident, b.At)
+			}, s.firedFor(b.Trigger, b.Incident)
 		},
 		Alert: func(s *State, _ ledger.Entry, b trigger.Fired) []Alert {
 			return s.alertContained(b.Trigger, b.Incident, b.Containment)

@@ -36,7 +36,10 @@ func incidentAlerts(s *State, e ledger.Entry, in *incident.Incident) []Alert {
 		} else if models := in.Subject.Models; in.Marking == nil && len(models) > 0 {
 			text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
 		}
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: text + ", by " + s.NameOf(e.Actor)}}
+		if e.Actor != System {
+			text += ", by " + s.NameOf(e.Actor)
+		}
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: text}}
 	case e.Type == "incident.severity":
 		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " is " + string(in.Severity) + " now", Over: true}}
 	case over && (e.Type == "incident.closed" || e.Type == "incident.merged"):

@@ -13,8 +13,10 @@ import (
 	"andon/control/core"
 	"andon/control/state"
 	"andon/correction"
+	"andon/incident"
 	"andon/plan"
 	"andon/playbook"
+	"andon/recovery"
 	"andon/trigger"
 )
 
@@ -114,23 +116,26 @@ func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) str
 	return ""
 }
 
-// inForce reports whether a correction of a containment is in force. r may be nil.
+// inForce reports whether a correction of a run is in force. r may be nil.
 func inForce(s *state.State, r *playbook.Run, now time.Time) bool {
-	return r != nil && slices.ContainsFunc(r.Gap.Corrections, func(id string) bool {
+	return r != nil && slices.ContainsFunc(corrections(r), func(id string) bool {
 		k := s.Corrections[id]
 		return k.Gone == "" && k.StateAt(now) != "expired"
 	})
 }
 
-// decided returns why the containment for a firing is not the trigger's to apply: it is in force, or an operator
-// has taken over. One that has ended by itself comes back.
+// decided returns why the containment for a firing is not the trigger's to apply: it is in force, an operator
+// has taken over during this firing, or a restoration is running. One that has ended by itself comes back, and so
+// does one that an operator has decided about before this firing.
 func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) string {
 	in := s.Book().Root(b.Incident)
 	if closing(in) != "" {
 		return "its incident is closed"
 	}
 	vars := plan.TriggerVars(core.Planned(s).Playbook(t.Playbook), b.Subject)
-	lifted := func(id string) bool { return s.Corrections[id].Gone == "lifted" }
+	during := func(at time.Time) bool { return !at.Before(b.At) }
+	lifted := func(id string) bool { return s.Corrections[id].Gone == "lifted" && during(s.Corrections[id].Changed) }
+	earlier := false
 	for _, id := range slices.Backward(s.Playbook.List) {
 		r := s.Playbook.Runs[id]
 		if r.StartedAt.Before(in.OpenedAt) && len(in.Merged) == 0 {
@@ -139,16 +144,51 @@ func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) s
 		if r.Playbook.Name != t.Playbook || s.Book().Root(r.Incident) != in || !agree(vars, r.Vars) {
 			continue
 		}
-		switch {
-		case r.StartedBy != actor(t):
+		ended := !r.Live() && r.EndedBy != core.System && during(r.EndedAt)
+		switch made := corrections(r); {
+		case r.StartedBy != actor(t) && (during(r.StartedAt) || ended || inForce(s, r, now) || slices.ContainsFunc(made, lifted)):
 			return s.NameOf(r.StartedBy) + " has started the playbook as " + r.ID
-		case !r.Live() && r.EndedBy != core.System, slices.ContainsFunc(r.Gap.Corrections, lifted):
+		case ended, slices.ContainsFunc(made, lifted):
 			return "an operator has decided about its containment " + r.ID
 		case inForce(s, r, now):
 			return "its containment " + r.ID + " has not ended" // not "in force": a restoration may have suspended it
 		}
+		earlier = earlier || !during(r.StartedAt)
+	}
+	if earlier {
+		return restoring(s, in, b.Subject)
 	}
 	return ""
+}
+
+// restoring says which restoration is giving the subject of a firing its access back; "" if none is.
+func restoring(s *state.State, in *incident.Incident, who trigger.Subject) string {
+	other := func(scope []string, v string) bool { return len(scope) > 0 && v != "" && !slices.Contains(scope, v) }
+	for _, x := range s.Book().Family(in.ID) {
+		for _, l := range x.Corrections {
+			back := s.Restorations.Of(l.ID)
+			if back == nil || back.State != recovery.Running {
+				continue
+			}
+			if sc := &s.Corrections[l.ID].Scope; !other(sc.Keys, who.Key) && !other(sc.Orgs, who.Org) && !other(sc.Models, who.Model) && !other(sc.Users, who.User) {
+				return "the restoration " + back.ID + " is running, and its gates decide"
+			}
+		}
+	}
+	return ""
+}
+
+// corrections returns those that a run has made.
+func corrections(r *playbook.Run) (out []string) {
+	if r.Gap != nil {
+		out = append(out, r.Gap.Corrections...)
+	}
+	for i := range r.Steps {
+		if step := &r.Steps[i]; step.Correction != "" {
+			out = append(append(out, step.Correction), step.Others...)
+		}
+	}
+	return out
 }
 
 // agree reports whether the variables of a run have these values.
