@@ -3,6 +3,7 @@ package app
 import (
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -88,6 +89,31 @@ func TestBreakGlassForSeveralCorrectionsIsInTheRecordOfEach(t *testing.T) {
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
 	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-1/lift?break_glass=true", `{"reason":"r","also":["c-2"]}`, nil)
 	in.says(in.fetch("/incidents/i-2/export"), "authority.glass_broken")
+}
+
+func TestApprovalsOfARestoredStateAreInTheRecordOfItsCorrections(t *testing.T) {
+	in := install(t)
+	for _, id := range []string{"i-1", "i-2"} {
+		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+		in.printed("block", "org=acme-"+id, "--incident", id, "--reason", "r")
+	}
+	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+	for i, before := range []string{"c-2", "c-1"} {
+		_, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/restore", tokens["lead-1"], `{"before":"`+before+`","reason":"r"}`)
+		id := "a-" + strconv.Itoa(i+1)
+		in.says(answer, id)
+		in.command(tokens["lead-2"], http.MethodPost, "/approvals/"+id+"/approve?wait=30s", `{"reason":"agreed for `+before+`"}`, nil)
+	}
+	whole := in.fetch("/ledger/export")
+	texts := map[string]string{"export": in.fetch("/incidents/i-2/export"), "timeline": in.fetch("/incidents/i-2/timeline")}
+	for _, id := range []string{"c-2", "i-2", "a-1"} {
+		_, texts[id] = in.readExport(t, whole, "--about", id)
+	}
+	for what, text := range texts {
+		if !strings.Contains(text, "agreed for c-2") || strings.Contains(text, "agreed for c-1") || what != "export" && !strings.Contains(text, "in force again") {
+			t.Errorf("%s: %s", what, text)
+		}
+	}
 }
 
 func TestAnExportSaysThatItNamesEndUsers(t *testing.T) {

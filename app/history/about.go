@@ -13,6 +13,9 @@ import (
 // opening are the types of entries that say why there is an incident.
 var opening = []string{"incident.opened", "trigger.fired"}
 
+// shared are the subjects that unrelated requests for approval have in common.
+var shared = []string{"state", "plan", "ca", "signing-key"}
+
 // About returns the entries about a decision, correction, approval, run, restoration, incident, case or signal,
 // with those that explain them, the oldest first: the decisions and runs behind corrections, the
 // corrections that decisions applied, their approvals and lists, the opening of the incident, and
@@ -47,7 +50,7 @@ func (h *History) About(id string) []api.LogEntry {
 			}
 		}
 		for _, x := range distinct(more, h.together(id, ids)) {
-			if h.state.Book().Incident(x) == nil { // else its whole timeline would follow
+			if h.state.Book().Incident(x) == nil && !slices.Contains(shared, x) { // else its whole timeline would follow
 				ids[x] = true
 			}
 		}

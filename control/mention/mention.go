@@ -138,7 +138,13 @@ func changed(o *order.Order) (ids []string) {
 func named(e ledger.Entry) (ids []string) {
 	var body map[string]any
 	_ = json.Unmarshal(e.Body, &body) // the state has read it
-	for _, name := range members[e.Type] {
+	names := members[e.Type]
+	if what, ok := body["what"].(map[string]any); ok && e.Type == entry.TypeAsked && body["do"] == "restore" {
+		// The subject is the whole state; the corrections are in what it would do.
+		what["id"] = body["id"]
+		body, names = what, []string{"id", "lift", "reinstate", "change"}
+	}
+	for _, name := range names {
 		values, ok := body[name].([]any)
 		if !ok {
 			values = []any{body[name]}
