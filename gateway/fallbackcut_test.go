@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -52,6 +53,16 @@ func TestACallThatWaitsAtAFallbackIsRefusedIfItsModelGetsNone(t *testing.T) {
 	id := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"]},"reason":"test"}`)
 	if a := <-done; a.status == 200 || a.status == 429 || !strings.Contains(a.header.Get("Andon-Corrections"), id) {
 		t.Errorf("%d %s", a.status, a.body)
+	}
+}
+
+func TestTheCorrectionThatARefusalNamesIsRecordedFirst(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	first, second := p.apply(1, stopWithFallback), p.apply(1, stopOfLarge)
+	a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
+	if d := g.decisions.find(a.header.Get("Andon-Request-Id")); !strings.Contains(a.body, `"correction_id":"`+second) || !slices.Equal(d.Corrections, []string{second, first}) {
+		t.Errorf("recorded %v for %s", d.Corrections, a.body)
 	}
 }
 

@@ -126,8 +126,11 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.Reason = strings.TrimSpace(top.LegalOrder + ". " + p.Reason)
 	}
 	p.ReviewBy, p.Reversible = top.ReviewBy, top.Level() < 6
+	p.Corrections = append(make([]string, 0, len(why.refused)), top.ID) // first, so that the record shows which one the caller was told
 	for _, r := range why.refused {
-		p.Corrections = append(p.Corrections, r.Correction.ID)
+		if r != named {
+			p.Corrections = append(p.Corrections, r.Correction.ID)
+		}
 	}
 	v := correction.Verdict{Refused: why.refused}
 	if m := c.model; m != nil && !why.alone && substitutes(c.route) {
