@@ -214,6 +214,20 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 	}
 }
 
+func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
+	in := install(t)
+	for _, user := range []string{"dora", "emil", "fritz"} {
+		in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", in.d.CallerKey, `{"model":"sim-small","user":"`+user+`","messages":[{"role":"user","content":"hello"}]}`)
+	}
+	in.recorded("model=sim-small", 3)
+	in.printed("incident", "open", "a campaign", "--severity", "SEV-4")
+	in.loadUsers("campaign", "dora")
+	in.printed("block", "--list", "campaign", "org=acme", "--incident", "i-1", "--reason", "r")
+	if out := in.printed("requests", "--like", "i-1"); strings.Count(out, "(the subject)") != 1 {
+		t.Error(out)
+	}
+}
+
 // An entry of a list matches its name in every org, and an appeal is about one.
 func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 	const others = "in orgs other than acme"

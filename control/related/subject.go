@@ -101,6 +101,7 @@ type named struct {
 	callers  []order.CallerRef
 	orgs     []order.CallerRef
 	filters  []order.Trait
+	reaching []string // corrections that choose their callers by a list or a condition
 }
 
 func put[T comparable](list *[]T, v T) {
@@ -138,6 +139,9 @@ func (n *named) subject(several bool) subject {
 	}
 	if len(n.callers) > 0 {
 		about.asks = append(about.asks, order.TraitsAsk{Callers: n.callers})
+	}
+	for _, id := range slices.Backward(n.reaching[max(0, len(n.reaching)-mostFilters):]) {
+		about.asks = append(about.asks, order.TraitsAsk{Correction: id})
 	}
 	if len(about.asks) == 0 && len(n.orgs) > 0 {
 		about.asks = append(about.asks, order.TraitsAsk{Callers: n.orgs})
@@ -226,15 +230,23 @@ func (l *lookup) addIncident(id string) bool {
 	return true
 }
 
-// addCorrection adds a correction's filter, or else the callers that it restricts by name.
+// addCorrection adds a correction's filter, or else the callers that it restricts.
 func (l *lookup) addCorrection(id string) {
 	switch r := l.corrections[id]; {
 	case r == nil:
 	case r.Params.Filter != nil:
 		l.named.add(&incident.Subject{}, "filter:"+r.ID, "")
-	case r.Params.Mode != core.AllowOnly:
+	case r.Params.Mode == core.AllowOnly:
+	case len(r.Scope.Users)+len(r.Scope.Keys) == 0 && selects(&r.Scope): // its orgs have other callers, too
+		put(&l.named.reaching, r.ID)
+	default:
 		l.named.add(&incident.Subject{Orgs: r.Scope.Orgs, Users: r.Scope.Users, Keys: r.Scope.Keys}, "", "")
 	}
+}
+
+// selects reports whether a scope chooses callers by something other than their names.
+func selects(s *correction.Scope) bool {
+	return len(s.Lists)+len(s.Sessions)+len(s.Tiers)+len(s.IPs)+len(s.Countries)+len(s.Attributes) > 0 || s.When != ""
 }
 
 // mostFilters bounds how often the signal log is read for one question.
