@@ -226,6 +226,14 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 	if out := in.printed("requests", "--like", "i-1"); strings.Count(out, "(the subject)") != 1 {
 		t.Error(out)
 	}
+
+	// After a lift, gateways no longer know whom a block has reached.
+	in.printed("block", "user=emil", "org=acme", "--reason", "r")
+	in.printed("lift", "c-1", "c-2", "--reason", "r")
+	if out := in.printed("requests", "--like", "c-2"); strings.Count(out, "(the subject)") != 1 {
+		t.Error(out)
+	}
+	in.says(in.fetch("/requests?like=c-1"), "not_found", "--correction c-1 --callers")
 }
 
 // An entry of a list matches its name in every org, and an appeal is about one.

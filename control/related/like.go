@@ -18,6 +18,7 @@ import (
 	"andon/correction"
 	"andon/incident"
 	"andon/order"
+	"andon/words"
 )
 
 const (
@@ -114,6 +115,13 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 	w, found, err := c.find(cl.R.Context(), q, about)
 	if err != nil {
 		return nil, nil, err
+	}
+	if about.partial {
+		says := q.like + " is not in force, so gateways know only those of its callers who were not served since; to search from the others: " + words.Command("requests", "--correction", q.like, "--callers")
+		if w.about.found == 0 {
+			return nil, nil, api.NewProblem("not_found", says)
+		}
+		w.note("%s", says)
 	}
 	if w.about.found == 0 && len(about.asks) > 0 {
 		if len(about.traits) == 0 && len(w.missing) == 0 && strings.HasPrefix(q.like, "r-") {

@@ -123,7 +123,7 @@ func (c *Service) find(ctx context.Context, q question, about subject) (*search,
 	if err := w.compare(); err != nil {
 		return nil, nil, err
 	}
-	if about.block == "" { // else they are blocked already
+	if about.block == "" || about.ended { // else they are blocked already
 		for id, m := range subjects {
 			if w.callers[id] == nil {
 				w.callers[id] = m

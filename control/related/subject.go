@@ -24,7 +24,9 @@ type subject struct {
 	traits    []order.Trait     // known without them
 	block     string            // the correction, if it blocks callers: these are left out of the answer
 	blockedAt time.Time
-	found     int // callers that gateways know
+	ended     bool // it is a correction that is not in force
+	partial   bool // and it does not name its callers
+	found     int  // callers that gateways know
 }
 
 const likeWhat = "a request (r-…), a signal (g-… or s-…), a case (t-…), an incident (i-…), a correction (c-…), a key (k-…) or a user's pseudonym (~…)"
@@ -50,7 +52,10 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 		c.RLock()
 		defer c.RUnlock()
 		if r := c.State.Corrections[id]; r != nil {
-			return ofCorrection(r), nil
+			if r.StateAt(c.EarliestNow()) == "active" {
+				return ofCorrection(r), nil
+			}
+			return ofEnded(r), nil
 		}
 		return subject{}, unknown("correction", id)
 	case kind == "g":
@@ -92,6 +97,22 @@ func ofCorrection(r *state.Record) subject {
 	if blocksCallers(&r.Correction) {
 		about.block, about.blockedAt = r.ID, r.Created()
 	}
+	return about
+}
+
+// ofEnded is ofCorrection for one that is not in force. Gateways then know only those of its callers who
+// were not served since, so its scope is asked first, if that names them.
+func ofEnded(r *state.Record) subject {
+	about := ofCorrection(r)
+	if len(about.asks) == 0 {
+		return about
+	}
+	var n named
+	if r.Params.Mode != core.AllowOnly && !selects(&r.Scope) {
+		n.add(&incident.Subject{Orgs: r.Scope.Orgs, Users: r.Scope.Users, Keys: r.Scope.Keys}, "", "")
+	}
+	byName := n.subject(true).asks
+	about.asks, about.ended, about.partial = append(byName, about.asks...), true, len(byName) == 0
 	return about
 }
 
