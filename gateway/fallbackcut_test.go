@@ -66,6 +66,18 @@ func TestTheCorrectionThatARefusalNamesIsRecordedFirst(t *testing.T) {
 	}
 }
 
+func TestAStopDoesNotHideABlock(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	p.apply(1, stopOfLarge)
+	for _, want := range []bool{false, true} {
+		if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); strings.Contains(a.body, "Another correction") != want {
+			t.Errorf("%d %s", a.status, a.body)
+		}
+		p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"test"}`)
+	}
+}
+
 // Between two rounds a call is in no sweep.
 func TestAnOrderBetweenAModelAndItsFallbackIsNotMissed(t *testing.T) {
 	p := newPlane(t)

@@ -160,6 +160,9 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	default:
 		p.Detail = refusal.Detail(top)
 	}
+	if !why.alone && slices.ContainsFunc(why.refused, func(r *correction.Rule) bool { return r.Correction.Kind != top.Kind }) {
+		p.Detail += " Another correction refuses this call as well." // a blocked user should not wait for a stop to end
+	}
 	switch {
 	case named.IsCap():
 		p.Detail += " It applies while a restriction is being lifted in stages, and may end sooner."
