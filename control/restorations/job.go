@@ -158,7 +158,7 @@ func (c *Service) expiryWarnings(s *state.State, r *recovery.Record) (out []stri
 		if until, moves := next[k.ID]; moves {
 			out = append(out, "this extends "+k.ID+" from "+at(k.ExpiresAt)+" to about "+at(until)+", so that it does not end before the last stage")
 		} else if slices.ContainsFunc(k.History, func(h api.Change) bool { return h.Reason == extendedFor(r) }) && !k.ExpiresAt.IsZero() {
-			out = append(out, "this has extended "+k.ID+", so that it does not end before the last stage; it now expires at "+at(k.ExpiresAt))
+			out = append(out, r.ID+" has extended "+k.ID+", so that it does not end before the last stage; it now expires at "+at(k.ExpiresAt))
 		}
 	}
 	return out
