@@ -115,7 +115,7 @@ var nextSteps = []struct {
 	says, verb string
 	fits       func(*api.Recovered) bool
 }{
-	{"to keep what was added or changed after the backup", "adopt", func(r *api.Recovered) bool { return !r.Ended }},
+	{"to keep what was added or changed after the backup", "adopt", func(r *api.Recovered) bool { return !r.Ended && r.StandIn == "" }},
 	{"to end again what had ended after the backup", "drop", func(r *api.Recovered) bool { return r.Ended }},
 	{"instead, to undo what was added or changed", "drop", func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
 	{"instead, to let the revoked keys work again", "drop", func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
@@ -163,6 +163,9 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 	for _, r := range l.Recovered {
 		if r.Approval != "" {
 			c.Printf("a request to end %s waits for approval: andon approvals show %s\n", r.ID, r.Approval)
+		}
+		if r.StandIn != "" {
+			c.Printf("%s: %s\n", r.StandIn, term.QuoteAll([]string{"drop", r.ID}))
 		}
 		c.printBeside(r)
 	}

@@ -169,6 +169,10 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if r.Ended {
 			t.Says = r.ID + " had ended after the backup, as gateway " + r.Gateway + " knows, and " + now + " again: " + r.Says
 		}
+		if r.StandIn != "" {
+			t.Says += ". " + r.StandIn
+			t.Yours, t.Do, t.Route, t.Or, t.OrRoute = m.may("recovered.drop"), t.Or, t.OrRoute, "", ""
+		}
 		if r.Approval != "" {
 			t.Says += "; a request to end it waits for approval as " + r.Approval
 			t.Or, t.OrRoute = "andon approvals show "+r.Approval, "GET /api/v1/approvals/"+r.Approval

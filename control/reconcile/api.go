@@ -25,7 +25,8 @@ func (c *Service) getRecovered(cl *core.Call) error {
 	v := api.RecoveredList{Recovered: []*api.Recovered{}, Kept: []api.KeptAtGateway{}}
 	for _, i := range c.State.Unseen() {
 		item := *i
-		item.Beside, item.Approval = beside(c.State, i), askedToDrop(c.State, i)
+		item.Approval = askedToDrop(c.State, i)
+		item.Beside, item.StandIn = otherForm(c.State, i)
 		item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
 		if i.Kind == state.RecoveredCorrection {                                                                                                     // as it is now: its share may have changed
 			cor := &c.State.Corrections[i.ID].Correction
@@ -91,7 +92,7 @@ func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
 			return nil, err
 		}
 		item = *i
-		item.Beside = beside(s, i)
+		item.Beside, _ = otherForm(s, i)
 		body := entry.KeptOnBody{ID: i.ID, Reason: b.Reason}
 		switch i.Kind {
 		case state.RecoveredCorrection:

@@ -23,6 +23,7 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 	full := fleet.Full(s)
 	var names map[string]string
 	b.Lists, names = newerLists(s, held)
+	markPseudonyms(s, held, b.Lists)
 	for _, l := range b.Lists {
 		full.Lists = withList(full.Lists, l)
 	}
@@ -92,7 +93,7 @@ func withList(lists []order.ListRef, l order.ListRef) []order.ListRef {
 // forgottenCorrections returns those of kept that still matter, as the ledger will store them.
 func forgottenCorrections(s *state.State, held *order.State, kept []*correction.Correction, now time.Time) (out []correction.Correction) {
 	for _, c := range kept {
-		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) || drill.Harmless(c) {
+		if !c.ExpiresAt.IsZero() && !now.Before(c.ExpiresAt) || drill.Harmless(c) || onlyStandsIn(s, held, c) {
 			continue
 		}
 		next := *c.Keeping(func(*correction.Clause) bool { return false }) // no gate would watch its stages
@@ -229,6 +230,9 @@ func undoneSince(s *state.State, held *order.State, replaced []entry.Replacement
 			continue
 		}
 		u := api.Undone{ID: r.ID, Links: lacking(c.Links, r.Links), Acknowledged: lacking(r.Acknowledged, c.Acknowledged), Users: r.UsersTakenOut(c)}
+		if len(c.Params.Linked) == 0 { // a stand-in that cannot have links
+			u.Links = nil
+		}
 		if u.Links != nil || u.Acknowledged != nil || u.Users != nil {
 			out = append(out, u)
 		}
