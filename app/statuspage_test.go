@@ -19,7 +19,7 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 		c.Control.StatusPage.URL, c.Control.Reports.URL = base, "https://report.example.com"
 	})
 	token := in.a.OperatorToken
-	in.team(func(p *plan.Plan) {
+	tokens := in.team(func(p *plan.Plan) {
 		for i := range p.Contacts { // so that nothing is sent anywhere
 			k := &p.Contacts[i]
 			if k.Channels = []plan.Channel{{Kind: "phone", Address: "+1 202 555 0100"}}; k.Name == "globex-desk" {
@@ -78,4 +78,13 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 	send(`{"to":["acme-apps"],"incident":"i-1","text":"about the stop"}`)
 	in.command(token, http.MethodGet, "/status-pages/i-1?org=acme", "", &pages)
 	lacks(shows(pages.Links[0].URL, "The model is stopped"), "Served instead") // acme is blocked
+
+	var asked struct {
+		Approval struct {
+			ID string `json:"id"`
+		} `json:"approval"`
+	}
+	in.command(token, http.MethodPost, "/corrections/c-1/except", `{"except":{"orgs":["globex"]},"reason":"r"}`, &asked)
+	in.command(tokens["lead-1"], http.MethodPost, "/approvals/"+asked.Approval.ID+"/approve", because, nil)
+	in.says(shows(own, ">Ended<"), "<code>c-1</code>") // it goes on for acme
 }

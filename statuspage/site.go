@@ -76,6 +76,7 @@ type Restriction struct {
 	From      time.Time
 	ReviewBy  time.Time
 	Until     time.Time // when it has ended or will end
+	Times     string    // when it applied to the org, if From and Until do not say that exactly
 	State     string    // scheduled, active or ended
 	Terms     string    // what the org's terms say about it
 }

@@ -13,6 +13,7 @@ import (
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/state"
+	"andon/control/statuspages"
 	"andon/correction"
 	"andon/incident"
 	"andon/notice"
@@ -178,6 +179,7 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 			keys.Keys[id] = new(*k)
 		}
 	}
+	x.AppliedTo = statuspages.AppliedTo(s, r)
 	x.Reaches = func(org string) bool { return core.Reaches(keys, &x.Correction, org) }
 	if len(r.Params.Linked) > 0 {
 		x.Links = func(org string) bool { return core.ReachesByLink(&x.Correction, org) }

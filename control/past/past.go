@@ -69,6 +69,28 @@ func (v *Versions) First(id string) *correction.Correction {
 	return nil
 }
 
+// Version is a correction from a time on.
+type Version struct {
+	At         time.Time
+	Correction *correction.Correction // must not be changed; nil: it has ended
+}
+
+// Of returns the versions of a correction, oldest first.
+func (v *Versions) Of(id string) (out []Version) {
+	for _, x := range v.corrections[id] {
+		out = append(out, Version{time.Unix(0, v.times[x.entry]).UTC(), x.value})
+	}
+	return out
+}
+
+// ListChanges returns when a named list was loaded, changed or removed.
+func (v *Versions) ListChanges(name string) (out []time.Time) {
+	for _, x := range v.lists[name] {
+		out = append(out, time.Unix(0, v.times[x.entry]).UTC())
+	}
+	return out
+}
+
 // SetKey records whether a caller's key is valid.
 func (v *Versions) SetKey(id string, valid bool) { set(v, &v.keys, id, valid) }
 

@@ -81,15 +81,36 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 		page.Terms, page.TermsSource = terms.Name, terms.Source
 	}
 	for _, id := range spokenOf(s, ns) {
-		if r := s.Corrections[id]; r != nil && r.Mode != correction.Shadow &&
-			(core.Reaches(s, &r.Correction, page.Org) || core.ReachesByLink(&r.Correction, page.Org) && toldOf(ns, id)) {
-			x := restriction(r, page.Org, terms, now)
-			if x.State != "ended" && fleet.EndMoves(s, r) {
-				x.Until = time.Time{}
-			}
-			page.Restrictions = append(page.Restrictions, x)
-			added = append(added, r.Correction)
+		r := s.Corrections[id]
+		if r == nil || r.Mode == correction.Shadow {
+			continue
 		}
+		applied := &thread.Applied{}
+		if to := AppliedTo(s, r); to != nil {
+			applied = to(page.Org)
+		}
+		reaches := core.Reaches(s, &r.Correction, page.Org)
+		if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
+			continue
+		}
+		x := restriction(r, page.Org, terms, now)
+		if !reaches && !core.ReachesByLink(&r.Correction, page.Org) { // the org was excepted
+			x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
+		}
+		if x.State != "ended" && fleet.EndMoves(s, r) {
+			x.Until = time.Time{}
+		}
+		if len(applied.Periods) > 0 {
+			x.From = applied.Whole().From
+		}
+		if x.State == "ended" && applied.Ended() {
+			x.Until = applied.Whole().Until
+		}
+		if applied.AtMost || len(applied.Periods) != 1 && x.State == "ended" || len(applied.Periods) > 1 {
+			x.Times = words.Capital(applied.String())
+		}
+		page.Restrictions = append(page.Restrictions, x)
+		added = append(added, r.Correction)
 	}
 	return added
 }

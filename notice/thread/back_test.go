@@ -68,3 +68,52 @@ func TestTheEndOfRestrictionsDoesNotEndTheIncident(t *testing.T) {
 		}
 	}
 }
+
+func TestFromIsNotTakenForTheStartOfEveryRestriction(t *testing.T) {
+	s := newStory(t)
+	first, second := s.stop("small"), s.stop("large")
+	s.counts(s.texts()["acme-desk"], map[string]int{Clock(first.AppliedAt): 1, Clock(second.AppliedAt): 1})
+}
+
+func TestAFallbackDuringAStageIsNotForAllCalls(t *testing.T) {
+	s := newStory(t)
+	r := s.stop("large")
+	s.texts()
+	r.Instead, r.Returned, r.Changed = []string{"small"}, []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.5}}, s.now()
+	s.counts(s.texts()["globex-desk"], map[string]int{"Now served instead: small, for the calls that are still restricted": 1})
+}
+
+func TestThePublicHearsOfNoLiftingThatItWasNotToldOf(t *testing.T) {
+	for text, want := range map[string]int{"- large: the model is stopped\n": 0, "- large: the model is stopped. This is being lifted in stages\n": 1} {
+		s := newStory(t)
+		r := s.stop("large")
+		s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Thread: s.Thread, Kind: notice.First, Public: true, Corrections: []string{r.ID}, Text: text}}, nil)
+		r.Withdrawn, r.Changed = true, s.now()
+		got := 0
+		for _, m := range Due(&s.Situation, s.told) {
+			if m.Audience == notice.Public {
+				got++
+			}
+		}
+		if got != want {
+			t.Errorf("%d updates after %q", got, text)
+		}
+	}
+}
+
+func TestReadersWithDifferentTimesGetDifferentLastMessages(t *testing.T) {
+	s := newStory(t)
+	r := s.stop("large")
+	s.texts()
+	stage, again := s.now(), s.now()
+	s.lift(r)
+	r.AppliedTo = func(org string) *Applied {
+		return map[string]*Applied{"acme": {Periods: []Period{{r.AppliedAt, stage}}}, "initech": {Periods: []Period{{r.AppliedAt, r.Changed}}, AtMost: true},
+			"globex": {Periods: []Period{{r.AppliedAt, stage}, {again, r.Changed}}}}[org]
+	}
+	all := s.texts()
+	s.counts(all["acme-desk"], map[string]int{"since " + Clock(stage): 1, Clock(r.Changed): 0})
+	s.counts(all["initech-desk"], map[string]int{partOfTheTime: 1, "since": 0})
+	s.counts(all["globex-desk"], map[string]int{Clock(stage): 1, Clock(again): 1, Clock(r.Changed): 1})
+	s.counts(all["ann"], map[string]int{"since " + Clock(r.Changed): 1})
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/correction"
 	"andon/notice"
 )
 
@@ -112,7 +113,11 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 	case had && len(f.Instead) == 0:
 		out = append(out, "No other model is served instead any more")
 	case len(f.Instead) > 0 && !strings.Contains(rest, "\nServed instead: "+f.Instead.String()+"."):
-		out = append(out, "Now served instead: "+f.Instead.String())
+		text := "Now served instead: " + f.Instead.String()
+		if slices.ContainsFunc(about, func(r *Restriction) bool { return len(r.Instead) > 0 && r.back() != correction.BackToNone }) {
+			text += ", for the calls that are still restricted"
+		}
+		out = append(out, text)
 	}
 	return out
 }

@@ -162,8 +162,13 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 	switch {
 	case len(hits) == 0 && (d.Closed || h.situation != "" || changedSince(d.Restrictions, h)):
 		about := slices.DeleteFunc(slices.Clone(d.Restrictions), func(r *Restriction) bool { return !slices.Contains(known, r.ID) })
-		d.add(notice.Last, p, about, nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && h.listing(about) == nil)
+		reader := p
+		if len(p.Orgs) == 0 && planned != nil && (p.Audience == notice.Customers || p.Audience == notice.Dependants) { // an operator named it
+			reader = *planned
+		}
+		d.add(notice.Last, p, AsApplied(about, reader), nil, len(about) > 0 && p.Audience != notice.Staff && p.Audience != notice.Public && h.listing(about) == nil)
 	case len(hits) > 0 && p.Audience == notice.Public:
+		hits = asAnnounced(hits, h)
 		if !d.outdated(h, hits) {
 			return false
 		}
@@ -180,6 +185,23 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		d.add(notice.Update, p, hits, before, false)
 	}
 	return true
+}
+
+// asAnnounced leaves out that a lifting was taken back if the status page does not speak of one.
+func asAnnounced(all []*Restriction, page *Heard) []*Restriction {
+	if slices.ContainsFunc(page.got, func(n *notice.Notice) bool {
+		return strings.Contains(n.Text, " in stages") || n.Situation == "" && page.listing(all) != n // an operator's own words may
+	}) {
+		return all
+	}
+	out := slices.Clone(all)
+	for i, r := range all {
+		if r.Withdrawn {
+			out[i] = new(*r)
+			out[i].Withdrawn = false
+		}
+	}
+	return out
 }
 
 // outdated reports whether the restrictions in force differ from what the status page says. An operator's own
@@ -202,7 +224,7 @@ func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
 func (d *drafts) digest(all []*Restriction) string {
 	ids := strings.Join(IDs(all), " ")
 	for _, r := range all {
-		ids += "\n" + fmt.Sprint(r.Instead, r.back(), len(r.orgs) > 0)
+		ids += "\n" + fmt.Sprint(r.Instead, r.back(), len(r.orgs) > 0, r.Withdrawn, r.Ended)
 	}
 	if d.digests[ids] == "" {
 		h := sha256.New()
@@ -224,6 +246,9 @@ func (d *drafts) digest(all []*Restriction) string {
 func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.Notice, unlisted bool) {
 	digest := d.digest(about)
 	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest, unlisted)
+	for i := 0; kind == notice.Last && i < len(about); i++ {
+		key += "\n" + about[i].applied().String()
+	}
 	if c := (comparison{before, key}); before != nil {
 		if d.news[c] == "" {
 			f := d.Fields(p.Audience, kind, about, before)

@@ -197,7 +197,7 @@ These restrictions apply to your calls:
 - large: picture input is off
 - large: answers are checked, and some are refused or changed
 
-From: 15 Jan 2027, 08:01 UTC
+From: 15 Jan 2027, 08:01 UTC (the first of these restrictions; the last from 15 Jan 2027, 08:03 UTC)
 Until: further notice
 Reason: maintenance
 Served instead: small. Shorter answers.

@@ -207,30 +207,32 @@ func atMost(all []string) []string {
 	return all
 }
 
-// span says from when until when restrictions applied, taken together. until is "" if one goes on.
-func span(all ...*Restriction) (since, until string) {
-	var begins, ends []time.Time
+// whole returns when any of the restrictions applied.
+func whole(all []*Restriction) *Applied {
+	var each []*Applied
 	for _, r := range all {
-		if begins = append(begins, cmp.Or(r.StartsAt, r.AppliedAt)); r.Ended {
-			ends = append(ends, r.Changed)
-		}
+		each = append(each, r.applied())
 	}
-	if len(ends) == len(all) {
-		until = Clock(slices.MaxFunc(ends, time.Time.Compare))
-	}
-	return Clock(slices.MinFunc(begins, time.Time.Compare)), until
+	return together(each)
 }
 
-func spanText(all ...*Restriction) string {
-	since, until := span(all...)
-	return strings.TrimSuffix("from "+since+" until "+until, " until ")
+// span says from when until when restrictions applied, taken together. until is "" if one goes on.
+func span(all ...*Restriction) (since, until string) {
+	a := whole(all)
+	if since, until = Clock(a.Whole().From), Clock(a.Whole().Until); a.AtMost && since != "" {
+		since += " at the earliest"
+	}
+	if a.AtMost && until != "" {
+		until += " at the latest"
+	}
+	return since, until
 }
 
 // spans returns the different times during which restrictions applied.
 func spans(all []*Restriction) (out []string) {
 	seen := map[string]bool{}
 	for _, r := range all {
-		if text := spanText(r); !seen[text] {
+		if text := r.applied().String(); !seen[text] {
 			seen[text], out = true, append(out, text)
 		}
 	}
@@ -243,14 +245,16 @@ func (x *item) when() string {
 	if all := spans(x.of); len(all) <= most {
 		return strings.Join(all, "; ")
 	}
-	return "at different times " + spanText(x.of...)
+	return "at different times " + (&Applied{Periods: []Period{whole(x.of).Whole()}}).String()
 }
 
 // Unlisted returns the fields of a last message that does not say which restrictions have ended.
 // about is not empty.
 func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
 	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
-	f.Since, f.Until = span(about...)
+	if f.Since, f.Until = span(about...); f.Since == "" { // none applied to the readers; without a time, the text would end the incident
+		f.Since = Clock(about[0].AppliedAt)
+	}
 	return f
 }
 
@@ -258,7 +262,7 @@ func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
 // message that an update is compared with, or nil.
 func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
 	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
-	var since, until time.Time
+	var since, latest, until time.Time
 	var reasons, differences []string
 	var listed []*Restriction
 	timed := true
@@ -268,12 +272,11 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		}
 		listed = append(listed, r)
 		begins, ends := cmp.Or(r.StartsAt, r.AppliedAt), r.ExpiresAt
-		if kind == notice.Last && r.Ended {
-			ends = r.Changed
-		} else if kind == notice.Last { // it goes on, but no longer for these recipients
-			ends = time.Time{}
-		} else if r.back() != correction.BackToAll {
+		if kind != notice.Last && r.back() != correction.BackToAll {
 			f.Instead = union(f.Instead, r.Instead)
+		}
+		if begins.After(latest) {
+			latest = begins
 		}
 		if since.IsZero() || begins.Before(since) {
 			since = begins
@@ -286,6 +289,12 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	if f.Since = Clock(since); timed {
 		f.Until = Clock(until)
 	}
+	builtin := s.Plan.Template(audience, kind) == nil // a template of the plan may rely on plain times
+	if kind == notice.Last {
+		f.Since, f.Until = span(listed...)
+	} else if builtin && Clock(latest) != f.Since {
+		f.Since += " (the first of these restrictions; the last from " + Clock(latest) + ")"
+	}
 	for i := 0; s.Plan != nil && i < len(s.Plan.Fallbacks); i++ {
 		x := &s.Plan.Fallbacks[i]
 		if slices.Contains(f.Instead, x.Model) && (len(f.Model) == 0 || slices.ContainsFunc(x.For, func(m string) bool { return slices.Contains(f.Model, m) })) {
@@ -296,7 +305,9 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	if f.Reason != "" && slices.Contains(reasons, "") {
 		f.Reason += " (this is the reason for only some of the restrictions)"
 	}
-	apart := kind == notice.Last && len(spans(listed)) > 1
+	apart := kind == notice.Last && (len(spans(listed)) > 1 || slices.ContainsFunc(listed, func(r *Restriction) bool {
+		return r.applied().AtMost || len(r.applied().Periods) != 1
+	}))
 	for _, x := range items(audience, listed) {
 		mark := x.mark(before)
 		if mark == markChanged {
@@ -308,7 +319,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		}
 		f.What = append(f.What, text)
 	}
-	if apart && s.Plan.Template(audience, kind) == nil { // a template of the plan may rely on them
+	if apart && builtin {
 		f.Since, f.Until = "", ""
 	}
 	f.What, f.Changes = atMost(f.What), atMost(append(f.Changes, s.changes(audience, listed, &f, before)...))
