@@ -193,6 +193,17 @@ type IncidentRow struct {
 	Again       string             `json:"again,omitempty"`        // what has begun again since the status was last set, in words: a trigger has fired anew, or signals came after a pause
 	NextStep    string             `json:"next_step,omitempty"`    // what to do next and who can do it, in one line that ends with the command
 	NextCommand string             `json:"next_command,omitempty"` // the command alone, if you can run it
+
+	Scopes []incident.Subject `json:"scopes,omitempty"` // scopes that together cover the subject of each signal, the narrowest first; missing: subject is that scope, or the incident is closed
+}
+
+// About returns the scopes to propose for an incident. Its subject merges those of its signals, so as one
+// scope it may match none of them.
+func (v *IncidentRow) About() []incident.Subject {
+	if len(v.Scopes) > 0 {
+		return v.Scopes
+	}
+	return incident.Scopes([]incident.Subject{v.Subject})
 }
 
 // Incident is an incident, with the parts that the reader may see.

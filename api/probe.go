@@ -1,6 +1,7 @@
 package api
 
 import (
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -10,13 +11,27 @@ import (
 type Verified struct {
 	State     string          `json:"state" enum:"effective,ineffective,too_wide,bypassed,unknown"` // the worst verdict of its points
 	Why       string          `json:"why,omitempty"`                                                // where and why it is not effective
-	Warning   string          `json:"warning,omitempty"`                                            // why the correction may reach no real caller, whatever the verdict: none of its keys exists
+	Warning   string          `json:"warning,omitempty"`                                            // why the correction may miss its callers, whatever the verdict: none of its keys exists, or one belongs to an org that its scope does not name
 	At        time.Time       `json:"at,omitzero"`                                                  // when the oldest of the points was probed
 	Gateways  int             `json:"gateways"`                                                     // number of gateways that serve something in its scope
 	Effective int             `json:"effective"`                                                    // number of those at which it is effective on every wire
 	Itself    int             `json:"itself,omitzero"`                                              // number of those that probed themselves, which proves less
 	Points    []VerifiedPoint `json:"points"`                                                       // the worst first. Lists have at most 30 for each correction, and with brief none
 	Next      *ProbeStep      `json:"next,omitempty"`                                               // what to do, if it is ineffective, too wide or bypassed
+}
+
+// OtherOrg is part of the warning about a key that belongs to another org than the scope names.
+const OtherOrg = "belongs to org"
+
+// Caveat returns the warning in a few words; "" if there is none.
+func (v Verified) Caveat() string {
+	switch {
+	case v.Warning == "":
+		return ""
+	case strings.Contains(v.Warning, OtherOrg):
+		return "key of another org"
+	}
+	return "no such key"
 }
 
 // VerifiedPoint is the verdict about one wire of one gateway, or about a surface's public address.

@@ -34,3 +34,16 @@ func TestARunSaysWhatNeedsRatification(t *testing.T) {
 	f.run(t, "runs", "confirm", "r-1", "block").want(t, 0, "andon ratify c-1")
 	f.run(t, "playbook", "stop-gap", "leak", "--reason", "r").want(t, 0, "andon ratify c-1")
 }
+
+func TestAnIncidentOffersABlockForEachOfItsScopes(t *testing.T) {
+	f := newFake(t).on("GET /runs", 200, `{"runs":[]}`).
+		on("GET /incidents/i-1", 200, `{"id":"i-1","status":"open","subject":{"keys":["k-4"],"users":["bob"],"orgs":["acme"]},
+			"scopes":[{"keys":["k-4"]},{"users":["bob"],"orgs":["acme"]}],"corrections":[{"id":"c-1","state":"active","kind":"rate"}]}`)
+	f.run(t, "incident", "show", "i-1").want(t, 0, "andon block key=k-4 --incident", "andon block user=bob org=acme --incident")
+}
+
+func TestATableSaysThatAKeyIsOfAnotherOrg(t *testing.T) {
+	f := newFake(t).on("GET /probes", 200, `{}`).on("GET /corrections", 200, `{"corrections":[{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},
+		"scope":{"keys":["k-4"],"orgs":["acme"]},"verified":{"state":"effective","warning":"key k-4 belongs to org globex"}}]}`)
+	f.run(t, "corrections").want(t, 0, "KEY OF ANOTHER ORG")
+}

@@ -115,7 +115,8 @@ func rate(n float64) string {
 
 // stopFor returns the page on which what an incident is about can be restricted.
 func stopFor(i api.IncidentRow) string {
-	return stopAbout(url.Values{"incident": {i.ID}, "reason": {i.Title}}, i.Subject.Models, i.Subject.Orgs, i.Subject.Users, i.Subject.Keys)
+	s := proposedScope(i.About())
+	return stopAbout(url.Values{"incident": {i.ID}, "reason": {i.Title}}, s.Models, s.Orgs, s.Users, s.Keys)
 }
 
 // first returns the first name of a list, quoted for a shell, or a placeholder.

@@ -251,7 +251,8 @@ func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 		}
 		a.Given.Set("incident", i.ID)
 		a.Back, a.Exercise, a.args = "/incidents/"+i.ID, i.Kind == incident.Exercise, append(a.args, "--incident", i.ID)
-		vars = plan.TriggerVars(&book.Playbook, trigger.Subject{Model: only(i.Subject.Models), Org: only(i.Subject.Orgs), User: only(i.Subject.Users), Key: only(i.Subject.Keys)})
+		s := incident.Common(i.About())
+		vars = plan.TriggerVars(&book.Playbook, trigger.Subject{Model: only(s.Models), Org: only(s.Orgs), User: only(s.Users), Key: only(s.Keys)})
 		if form.Act == "" {
 			a.Form = incidentForm{Act: "run", Values: url.Values{"reason": {i.Title}}}
 		}

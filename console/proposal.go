@@ -155,10 +155,6 @@ func actionText(p *api.Proposal) string {
 		return "Stop " + models + " for everybody"
 	case c.Kind == correction.Access && c.Params.Mode == "block" && !who.All:
 		text := "Block " + who.String()
-		if orgs := (correction.Scope{Orgs: who.Orgs}); len(who.Orgs) > 0 && len(who.Keys)+len(who.Users) > 0 {
-			who.Orgs = nil
-			text = "Block " + who.String() + " of " + orgs.String()
-		}
 		if len(c.Params.Linked) > 0 {
 			text += " and linked accounts"
 		}

@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
+	"andon/incident"
 	"andon/order"
 	"andon/words"
 )
@@ -302,6 +303,9 @@ func oneRequest(v *visit, d *requestsData, id string, since time.Time) error {
 			affected = append(affected, c)
 		}
 	}
+	if one := d.One; one != nil && len(affected) > 0 { // it need not be among those who are listed
+		affected = append(affected, order.RequestCaller{Org: one.Org, Key: one.Key})
+	}
 	d.RestrictAll = restrict(d.Model, affected)
 	return nil
 }
@@ -309,15 +313,22 @@ func oneRequest(v *visit, d *requestsData, id string, since time.Time) error {
 // restrict returns the address on which these callers can be restricted; "" if nothing identifies
 // them. Gateways know end users by name, the control plane does not: so it is about keys, or orgs.
 func restrict(model string, callers []order.RequestCaller) string {
-	q := url.Values{}
+	var all []incident.Subject
 	for _, c := range callers {
-		kind, value := "key", c.Key
-		if value == "" {
-			kind, value = "org", c.Org
+		var s incident.Subject
+		if c.Key != "" {
+			s.Keys = []string{c.Key}
 		}
-		if value != "" && !slices.Contains(q[kind], value) {
-			q.Add(kind, value)
+		if c.Org != "" {
+			s.Orgs = []string{c.Org}
 		}
+		all = append(all, s)
+	}
+	q := url.Values{}
+	if s := proposedScope(incident.Scopes(all)); len(s.Keys) > 0 {
+		q["key"] = s.Keys
+	} else if len(s.Orgs) > 0 {
+		q["org"] = s.Orgs
 	}
 	if len(q) == 0 {
 		return ""

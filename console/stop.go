@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"andon/api/client"
 	"andon/correction"
 	"andon/incident"
+	"andon/order"
 	"andon/propose"
 )
 
@@ -44,6 +46,7 @@ type stopData struct {
 	Incident string
 	Case     string // triage case that the restriction answers
 	Reported *report
+	scopes   []incident.Subject       // that together cover the signals of the case, or else of the incident
 	InForce  []api.IncidentCorrection // of the incident
 	Reason   string
 	Public   string // the reason that callers read
@@ -167,14 +170,16 @@ func (v *visit) reported(d *stopData, fill bool) error {
 		r.Text = x.Text
 	}
 	d.Reported = r
+	var subjects []incident.Subject
+	for _, x := range slices.Backward(k.Signals) { // the oldest first
+		subjects = append(subjects, x.Subject)
+	}
+	d.scopes = incident.Scopes(subjects)
 	if !fill {
 		return nil
 	}
 	d.Reason, d.Threat, d.Incident = k.Title, k.Threat, k.Incident
-	var about incident.Subject
-	for _, x := range slices.Backward(k.Signals) { // the oldest first
-		about.Add(x.Subject)
-	}
+	about := proposedScope(d.scopes)
 	for _, s := range []struct {
 		kind   string
 		values []string
@@ -184,6 +189,54 @@ func (v *visit) reported(d *stopData, fill bool) error {
 		}
 	}
 	return nil
+}
+
+// proposedScope returns what the form holds at first: the scope that covers all of them if it names callers,
+// else the narrowest. The page then offers the others.
+func proposedScope(scopes []incident.Subject) incident.Subject {
+	all := incident.Common(scopes)
+	if len(scopes) > 0 && len(all.Keys)+len(all.Users)+len(all.Orgs) == 0 {
+		return scopes[0]
+	}
+	return all
+}
+
+// Separate returns a page for each scope, if the signals need several. One that covers all comes first.
+func (d stopData) Separate() (out []suggestion) {
+	if len(d.scopes) < 2 {
+		return nil
+	}
+	add := func(s incident.Subject, more string) {
+		q := url.Values{"threat": {d.Threat}, "reason": {d.Reason}, "case": {d.Case}, "incident": {d.Incident}}
+		maps.DeleteFunc(q, func(name string, v []string) bool { return v[0] == "" && name != "reason" }) // a case alone fills the form anew
+		scope := correction.Scope{Models: s.Models, Orgs: s.Orgs, Users: s.Users, Keys: s.Keys}
+		out = append(out, suggestion{scope.String(), more, stopAbout(q, s.Models, s.Orgs, s.Users, s.Keys)})
+	}
+	if all := incident.Common(d.scopes); len(all.All()) > 0 {
+		add(all, "covers all signals")
+	}
+	for _, s := range d.scopes {
+		add(s, "")
+	}
+	return out
+}
+
+// hideSecrets replaces the secret of a key by its id, so that the page does not repeat it. It reports whether
+// each has an id; others are hidden.
+func (d *stopData) hideSecrets(v *visit) bool {
+	known := true
+	for i, s := range d.Subjects {
+		hidden := order.HideSecrets(s.Value)
+		if hidden == s.Value || s.Kind == "text" { // a filter may have to match it
+			continue
+		}
+		one := stopData{Threat: "account_misuse", Subjects: []subject{{Kind: "key", Value: s.Value}}}
+		if list, err := post[api.ProposalList](v, "/proposals", one.situation(false)); err == nil && len(list.Proposals) > 0 {
+			hidden = order.HideSecrets(cmp.Or(only(list.Proposals[0].Correction.Scope.Keys), hidden))
+		}
+		d.Subjects[i].Value, known = hidden, known && !strings.Contains(hidden, order.HiddenSecret)
+	}
+	return known
 }
 
 // askStop shows the proposals with what each reaches. Nothing is applied.
@@ -203,9 +256,17 @@ func askStop(v *visit, d stopData) error {
 		}
 		return v.showWithSummary("stop-empty", "", "Stop or restrict", d)
 	}
+	known := d.hideSecrets(v)
 	d.complete()
-	if d.InForce, err = inForceFor(v, d.Incident); err != nil {
+	var scopes []incident.Subject
+	if d.InForce, scopes, err = inForceFor(v, d.Incident); err != nil {
 		return err
+	} else if d.Case == "" {
+		d.scopes = scopes
+	}
+	if !known {
+		d.Wrong = "This looks like the secret of a key, but no key was found for it. Take it away and name the key by its id."
+		return v.show("stop", "", "Stop or restrict", d)
 	}
 	now := v.Now().UTC()
 	for _, span := range []time.Duration{30 * time.Minute, 2 * time.Hour, 8 * time.Hour} {
@@ -264,7 +325,7 @@ func (d *stopData) preselect(all []api.Proposal) {
 	case d.Threat == "account_misuse" && (d.Case != "" || d.Incident != ""): // signals name only the model that was called: a block on it leaves all others open
 		at = slices.IndexFunc(all, func(p api.Proposal) bool {
 			who, what := parts(&p.Correction.Scope)
-			return p.Correction.Kind == correction.Access && what.All && len(who.Keys)+len(who.Users) > 0
+			return p.Correction.Kind == correction.Access && what.All && len(who.Keys)+len(who.Users) > 0 && !missesKey(&p)
 		})
 	case takesUnusedTools(&all[0]) && !slices.ContainsFunc(d.Subjects, func(s subject) bool { return s.Kind == "feature" }):
 		at = slices.IndexFunc(all, func(p api.Proposal) bool { return p.Preview != nil && whole(p.Preview.Requests) > 0 })
@@ -274,23 +335,28 @@ func (d *stopData) preselect(all []api.Proposal) {
 	}
 }
 
+// missesKey reports whether a proposal names a key that it can never match.
+func missesKey(p *api.Proposal) bool {
+	return p.Preview != nil && slices.ContainsFunc(p.Preview.Warnings, func(w api.Warning) bool { return strings.Contains(w.Detail, api.OtherOrg) })
+}
+
 // takesUnusedTools reports whether a proposal takes away tools that no recorded call has used.
 func takesUnusedTools(p *api.Proposal) bool {
 	v := p.Preview
 	return len(p.Correction.Params.Disable) > 0 && v != nil && v.Requests != nil && *v.Requests == 0 && whole(v.Undecided) == 0
 }
 
-// inForceFor returns the corrections of an incident that are in force; none if there is no such
-// incident, or the operator may not read it.
-func inForceFor(v *visit, incidentID string) ([]api.IncidentCorrection, error) {
+// inForceFor returns the corrections of an incident that are in force, and the scopes that cover it; none if
+// there is no such incident, or the operator may not read it.
+func inForceFor(v *visit, incidentID string) ([]api.IncidentCorrection, []incident.Subject, error) {
 	if incidentID == "" {
-		return nil, nil
+		return nil, nil, nil
 	}
 	in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(incidentID))
 	if p := (*client.Problem)(nil); errors.As(err, &p) && (p.Status == http.StatusNotFound || p.Status == http.StatusForbidden) {
-		return nil, nil
+		return nil, nil, nil
 	}
-	return slices.DeleteFunc(in.Corrections, func(c api.IncidentCorrection) bool { return c.State != "active" }), err
+	return slices.DeleteFunc(in.Corrections, func(c api.IncidentCorrection) bool { return c.State != "active" }), in.About(), err
 }
 
 // stopAbout returns the page on which callers or models are restricted. If they do not fit into an

@@ -168,7 +168,7 @@ func showCase(v *visit, form incidentForm) error {
 			return err
 		}
 	}
-	if d.InForce, err = inForceFor(v, k.Incident); err != nil {
+	if d.InForce, _, err = inForceFor(v, k.Incident); err != nil {
 		return err
 	}
 	if d.Open() {

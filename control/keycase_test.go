@@ -49,3 +49,41 @@ func TestAVerdictWarnsWhileNoKeyExists(t *testing.T) {
 		w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
 	}
 }
+
+func TestAKeyOfAnotherOrgIsWarnedOfAndProposedAlone(t *testing.T) {
+	w := newWorld(t, nil)
+	w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
+	w.ok(201, "POST", "/keys", `{"org":"globex"}`, new(api.Key))
+	const scope = `{"keys":["k-1","k-2"],"orgs":["acme"]}`
+	var v api.Correction
+	w.ok(200, "GET", "/corrections/"+w.create(blockOf(scope)).ID, "", &v)
+	if !strings.Contains(v.Verified.Warning, "k-2 belongs to org globex") {
+		t.Errorf("%+v", v.Verified)
+	}
+	var list api.ProposalList
+	w.ok(200, "POST", "/proposals", `{"threat":"account_misuse","scope":`+scope+`,"preview":false}`, &list)
+	for i, want := range []string{"key k-1 or k-2", "org acme or globex"} {
+		if got := list.Proposals[i+1].Correction.Scope.String(); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestTheNextStepCoversEachSignal(t *testing.T) {
+	for second, want := range map[string]string{`{"users":["eve"]}`: "block user=bob user=eve --incident", `{"keys":["k-4"]}`: "user=bob org=acme): andon block key=k-4"} {
+		w := newWorld(t, nil)
+		var cases []string
+		for _, subject := range []string{`{"users":["bob"],"orgs":["acme"]}`, second} {
+			var x api.Signal
+			w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"a","subject":`+subject+`}`, &x)
+			if id := `"` + x.Case + `"`; len(cases) == 0 || cases[0] != id {
+				cases = append(cases, id)
+			}
+		}
+		var in api.Incident
+		w.ok(201, "POST", "/incidents", `{"title":"t","cases":[`+strings.Join(cases, ",")+`]}`, &in)
+		if !strings.Contains(in.NextStep, want) {
+			t.Errorf("%q lacks %q", in.NextStep, want)
+		}
+	}
+}

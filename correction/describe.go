@@ -17,15 +17,22 @@ func (s *Scope) String() string {
 }
 
 // describeInOrgs is describe, with the orgs after the keys or users that they narrow: "key k-7 of org acme".
-// As an item of its own, the org would read as if all of it were meant.
+// As an item of its own, the org would read as if all of it were meant, and users next to keys as an
+// alternative to them: they are "user bob with key k-7".
 func (s *Scope) describeInOrgs(write func(*strings.Builder, *dimension, []string)) string {
-	if len(s.Orgs) == 0 || len(s.Keys)+len(s.Users) == 0 {
+	if len(s.Keys)+len(s.Users) == 0 {
 		return s.describe(write)
 	}
 	rest := *s
-	rest.Orgs = nil
+	if rest.Orgs = nil; len(s.Keys) > 0 {
+		rest.Users = nil
+	}
 	return rest.describe(func(b *strings.Builder, d *dimension, values []string) {
-		if write(b, d, values); d.name == "keys" || d.name == "users" && len(s.Keys) == 0 {
+		if d.name == "keys" && len(s.Users) > 0 {
+			write(b, &dimension{name: "users", one: "user"}, s.Users)
+			b.WriteString(" with ")
+		}
+		if write(b, d, values); len(s.Orgs) > 0 && (d.name == "keys" || d.name == "users") {
 			b.WriteString(" of ")
 			write(b, &dimension{name: "orgs", one: "org"}, s.Orgs)
 		}

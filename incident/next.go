@@ -19,6 +19,7 @@ type Facts struct {
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
 	Again       string        // what has begun again since the status was last set: "trigger T fired again at …"; "": nothing
 	Playbook    []string      // arguments of the command that applies the playbook proposed by a trigger; nil: none
+	Scopes      []Subject     // see Book.Scopes; nil: the incident's subject is the only one
 }
 
 // Apart is a recent stop or block that belongs to no incident, and restricts what an incident is
@@ -238,12 +239,22 @@ func (f *Facts) contain(in *Incident) NextStep {
 		return n
 	}
 	args := []string{"block"}
-	about := &in.Subject
+	about := in.Subject
+	if len(f.Scopes) > 0 {
+		var open []string
+		if about = Common(f.Scopes); f.Scopes[0].narrowest() <= byUsers || about.narrowest() == byNothing {
+			about = f.Scopes[0]
+			for _, s := range f.Scopes[1:] {
+				open = append(open, strings.Join(s.Conditions(), " "))
+			}
+		}
+		if len(open) > 0 {
+			n.Says += " (restrict separately " + strings.Join(open, ", and ") + ")"
+		}
+	}
 	switch {
-	case len(about.Keys) > 0:
-		args = with(args, "key=", about.Keys)
-	case len(about.Users) > 0:
-		args = with(with(args, "user=", about.Users), "org=", about.Orgs)
+	case about.BlockArgs() != nil:
+		args = append(args, about.BlockArgs()...)
 	case len(about.Models) > 0:
 		args = append([]string{"stop"}, about.Models...)
 	case len(about.Orgs) > 0:

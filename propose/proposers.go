@@ -211,8 +211,8 @@ func blockKeys(b *builder) {
 	if len(b.Scope.Keys) == 0 {
 		return
 	}
-	ofOrg := correction.Scope{Orgs: b.Scope.Orgs, Keys: b.Scope.Keys} // a key has one org, so this reaches the same calls
-	if len(ofOrg.Orgs) == 1 && slices.ContainsFunc(b.out, func(p Proposal) bool {
+	ofOrg := correction.Scope{Orgs: b.Scope.Orgs, Keys: b.Scope.Keys} // reaches the same calls if the keys are of that org
+	if len(ofOrg.Orgs) == 1 && (slices.Equal(b.keyOrgs, ofOrg.Orgs) || b.keyOrgs == nil && len(ofOrg.Keys) == 1) && slices.ContainsFunc(b.out, func(p Proposal) bool {
 		return p.Correction.Params.Mode == "block" && sameScope(&p.Correction.Scope, &ofOrg)
 	}) {
 		return
@@ -222,9 +222,11 @@ func blockKeys(b *builder) {
 }
 
 func blockOrgs(b *builder) {
-	orgs := b.Scope.Orgs
-	if len(orgs) == 0 {
-		orgs = b.keyOrgs
+	orgs := slices.Clip(b.Scope.Orgs)
+	for _, org := range b.keyOrgs {
+		if !slices.Contains(orgs, org) {
+			orgs = append(orgs, org)
+		}
 	}
 	if len(orgs) == 0 {
 		return

@@ -24,16 +24,16 @@ func (c signalCommand) printContainment(ctx context.Context, incidentID string) 
 			c.Printf("in force for %s: %s %s\n", v.ID, x.ID, x.Says)
 		}
 	}
-	if block := blockCommand(&v); block != "" {
-		c.Printf("or block: %s\n", block)
+	for i, block := range blockCommands(&v) {
+		c.Printf("%s: %s\n", []string{"or block", "and"}[min(i, 1)], block)
 	}
 }
 
-// blockCommand returns the command that blocks the keys or users of an incident that is not contained
+// blockCommands returns the commands that together block the keys or users of an incident that is not contained
 // yet, if its corrections only limit or filter. Without any correction, its next step says what to do.
-func blockCommand(v *api.Incident) string {
+func blockCommands(v *api.Incident) (out []string) {
 	if v.Kind == incident.Exercise || v.Status != incident.StatusOpen && v.Status != incident.StatusInvestigating {
-		return ""
+		return nil
 	}
 	limited := false
 	for _, x := range v.Corrections {
@@ -41,24 +41,14 @@ func blockCommand(v *api.Incident) string {
 			continue
 		}
 		if kind := correction.Kind(x.Kind); kind == correction.Access || kind == correction.Stop {
-			return ""
+			return nil
 		}
 		limited = true
 	}
-	args := []string{"block"}
-	add := func(name string, values []string) {
-		for _, value := range values {
-			args = append(args, name+"="+value)
+	for _, who := range v.About() {
+		if args := who.BlockArgs(); limited && args != nil {
+			out = append(out, term.QuoteAll(append(append([]string{"block"}, args...), "--incident", v.ID, "--reason", v.Title)))
 		}
 	}
-	switch who := &v.Subject; {
-	case limited && len(who.Keys) > 0:
-		add("key", who.Keys)
-	case limited && len(who.Users) > 0:
-		add("user", who.Users)
-		add("org", who.Orgs)
-	default:
-		return ""
-	}
-	return term.QuoteAll(append(args, "--incident", v.ID, "--reason", v.Title))
+	return out
 }

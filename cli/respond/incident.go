@@ -63,7 +63,9 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run) error {
 	p.runs(runs)
 	p.leaders()
 	p.row("next", v.NextStep)
-	p.row("or block", blockCommand(v))
+	for i, block := range blockCommands(v) {
+		p.row([]string{"or block", "and"}[min(i, 1)], block)
+	}
 	p.facts()
 	p.work()
 	p.times()

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -176,7 +177,7 @@ func verdictCell(v *api.Verified, over bool) string {
 	case over:
 		return "was " + term.Verdict(v.State)
 	case v.Warning != "":
-		return term.Verdict(v.State) + ", but NO SUCH KEY"
+		return term.Verdict(v.State) + ", but " + strings.ToUpper(v.Caveat())
 	}
 	return term.Verdict(v.State)
 }

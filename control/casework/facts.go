@@ -66,6 +66,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	}
 	if in.Status != incident.StatusClosed {
 		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
+		f.Scopes = s.Book().Scopes(in)
 	}
 	return f
 }

@@ -22,6 +22,9 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 		v.FirstSignal = t.Value
 	}
 	f := factsOf(s, in, early)
+	if !slices.EqualFunc(f.Scopes, v.About(), func(a, b incident.Subject) bool { return slices.Equal(a.Conditions(), b.Conditions()) }) {
+		v.Scopes = f.Scopes
+	}
 	for _, c := range f.Corrections {
 		if c.Stands {
 			v.InForce++

@@ -39,11 +39,32 @@ func keyMeant(s *state.State, id string) string {
 	return ""
 }
 
-// UnknownKeys returns a warning if a scope names keys and none of them was issued; else "". Probes state
-// their key, so they find such a correction effective.
+// KeysOfOtherOrgs returns a warning if a scope names orgs, and a key that was issued to none of them; else "".
+func KeysOfOtherOrgs(s *state.State, scope *correction.Scope) string {
+	if len(scope.Orgs) == 0 {
+		return ""
+	}
+	var other []string
+	for _, id := range scope.Keys {
+		if k := s.Keys[id]; k != nil && k.Org != "" && !slices.Contains(scope.Orgs, k.Org) {
+			other = append(other, id)
+		}
+	}
+	if other == nil {
+		return ""
+	}
+	text := fmt.Sprintf("key %s %s %s, which the scope does not name, so its calls never match", other[0], api.OtherOrg, s.Keys[other[0]].Org)
+	if len(other) > 1 {
+		text += fmt.Sprintf(" (%d of its keys are of other orgs)", len(other))
+	}
+	return text + ": name the keys without an org"
+}
+
+// UnknownKeys returns a warning if a scope names keys and none of them was issued, or one is of another org;
+// else "". Probes state their key and org, so they find such a correction effective.
 func UnknownKeys(s *state.State, scope *correction.Scope) string {
 	if len(s.Keys) == 0 || len(scope.Keys) == 0 || slices.ContainsFunc(scope.Keys, func(id string) bool { return s.Keys[id] != nil }) {
-		return ""
+		return KeysOfOtherOrgs(s, scope)
 	}
 	text := fmt.Sprintf("there is no key %q", api.Short(scope.Keys[0]))
 	if meant := keyMeant(s, scope.Keys[0]); meant != "" {

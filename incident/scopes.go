@@ -1,0 +1,111 @@
+package incident
+
+import "slices"
+
+// dimensions returns the lists of a subject that become a proposed scope, the narrowest first.
+func (s *Subject) dimensions() [4]*[]string {
+	return [...]*[]string{&s.Keys, &s.Users, &s.Orgs, &s.Models}
+}
+
+// Positions in dimensions.
+const (
+	byUsers   = 1
+	byModels  = 3
+	byNothing = 4
+)
+
+// narrowest returns the position of the first dimension that the subject has.
+func (s *Subject) narrowest() int {
+	for i, l := range s.dimensions() {
+		if len(*l) > 0 {
+			return i
+		}
+	}
+	return byNothing
+}
+
+// Common returns the narrowest single scope that covers each subject. A call has to match all dimensions of a
+// scope, so it has only those that every subject has. It is empty if there is none.
+func Common(subjects []Subject) (out Subject) {
+	for i, to := range out.dimensions() {
+		for j := range subjects {
+			values := *subjects[j].dimensions()[i]
+			if len(values) == 0 {
+				*to = nil
+				break
+			}
+			for _, v := range values {
+				if !slices.Contains(*to, v) {
+					*to = append(*to, v)
+				}
+			}
+		}
+	}
+	return out
+}
+
+// Scopes returns the keys, users, orgs and models of subjects as scopes that together cover each of them, the
+// narrowest first. There are several if one scope would have to drop the callers that a subject names.
+func Scopes(subjects []Subject) (out []Subject) {
+	var groups [byNothing + 1][]Subject
+	for _, s := range subjects {
+		groups[s.narrowest()] = append(groups[s.narrowest()], s)
+	}
+	if both := slices.Concat(groups[:byUsers+1]...); len(groups[byUsers]) > 0 && len(Common(both).Users) > 0 {
+		groups[0], groups[byUsers] = nil, both // those with a key name a user, too
+	}
+	for _, g := range groups[:byNothing] {
+		if len(g) > 0 {
+			out = append(out, Common(g))
+		}
+	}
+	return out
+}
+
+// Scopes returns scopes that together cover what an incident is about: the subject of each signal, as far as
+// the incident still names it, and what only operators have named.
+func (b *Book) Scopes(in *Incident) []Subject {
+	var all []Subject
+	var told Subject
+	for _, part := range b.family(in) {
+		for _, id := range part.Cases {
+			for _, signal := range b.cases[id].Signals {
+				of := &b.signals[signal].Subject
+				if s := of.filter(&in.Subject, true); s.narrowest() == of.narrowest() {
+					all = append(all, s)
+					told.Add(s)
+				}
+			}
+		}
+	}
+	rest := in.Subject.filter(&told, false)
+	if rest.narrowest() < byModels || told.narrowest() >= byModels { // else its models say where the callers were seen
+		all = append(all, rest)
+	}
+	return Scopes(all)
+}
+
+// filter returns the keys, users, orgs and models of s that o has, or that it lacks.
+func (s *Subject) filter(o *Subject, has bool) (out Subject) {
+	for i, to := range out.dimensions() {
+		for _, v := range *s.dimensions()[i] {
+			if slices.Contains(*o.dimensions()[i], v) == has {
+				*to = append(*to, v)
+			}
+		}
+	}
+	return out
+}
+
+// Conditions returns a scope's keys, users, orgs and models as commands take them: key=k-5.
+func (s *Subject) Conditions() []string {
+	return with(with(with(with(nil, "key=", s.Keys), "user=", s.Users), "org=", s.Orgs), "model=", s.Models)
+}
+
+// BlockArgs returns the conditions that block the keys of a scope, or else its users; nil if it has neither.
+func (s *Subject) BlockArgs() []string {
+	if len(s.Keys) > 0 || len(s.Users) == 0 {
+		return with(nil, "key=", s.Keys)
+	}
+	return with(with(nil, "user=", s.Users), "org=", s.Orgs)
+}
