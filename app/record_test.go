@@ -116,6 +116,25 @@ func TestApprovalsOfARestoredStateAreInTheRecordOfItsCorrections(t *testing.T) {
 	}
 }
 
+func TestAnExportShowsAMergeAndWhatTheMergedIncidentDid(t *testing.T) {
+	in := install(t)
+	for i, org := range []string{"acme", "globex"} {
+		n := strconv.Itoa(i + 1)
+		in.printed("signal", "send", "about "+org, "--type", "report.customer", "--source", org)
+		in.printed("incident", "open", "misuse", "--case", "t-"+n, "--severity", "SEV-4")
+		in.printed("block", "org="+org, "--incident", "i-"+n, "--reason", "r")
+	}
+	in.printed("incident", "merge", "i-2", "i-1", "--reason", "one campaign")
+	in.printed("lift", "c-2", "--reason", "over for globex")
+	whole := in.fetch("/ledger/export")
+	_, out := in.readExport(t, whole, "--about", "i-1")
+	in.says(out, "c-2 in force", "over for globex")
+	_, out = in.readExport(t, whole, "--about", "c-1")
+	if in.says(out, "about globex", "opened i-2", "one campaign"); strings.Contains(out, "over for globex") {
+		t.Error(out)
+	}
+}
+
 func TestAnExportSaysThatItNamesEndUsers(t *testing.T) {
 	in := install(t)
 	const note, user = "end users in clear text", "jane.doe@acme.example"

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 
@@ -10,8 +11,9 @@ import (
 	"andon/control/state"
 )
 
-// opening are the types of entries that say why there is an incident.
-var opening = []string{"incident.opened", "trigger.fired"}
+// opening are the types of entries that say why there is an incident, and since when a signal belongs
+// to it.
+var opening = []string{"incident.opened", "trigger.fired", "incident.merged", "incident.split", "triage.joined"}
 
 // shared are the subjects that unrelated requests for approval have in common.
 var shared = []string{"state", "plan", "ca", "signing-key"}
@@ -30,8 +32,15 @@ func (h *History) About(id string) []api.LogEntry {
 		}
 	}
 	own := h.around(id, ids, incidents)
+	family := map[string]bool{}
+	for _, in := range h.state.Book().Family(id) {
+		family[in.ID] = true
+	}
+	inFamily := func(l *line) bool {
+		return slices.ContainsFunc(l.Incidents, func(in string) bool { return family[in] })
+	}
 	concerns := func(l *line) bool {
-		return own[l.Seq] || slices.Contains(l.Incidents, id) || slices.ContainsFunc(l.ids, func(x string) bool { return ids[x] })
+		return own[l.Seq] || inFamily(l) || slices.ContainsFunc(l.ids, func(x string) bool { return ids[x] })
 	}
 	// Two rounds lead from an approval to its decision, and on to what that applied.
 	for range 2 {
@@ -42,7 +51,7 @@ func (h *History) About(id string) []api.LogEntry {
 				continue
 			}
 			more = append(more, l.about.Decision, l.about.Run, l.about.Approval)
-			if ids[l.about.Decision] || l.about.Approval == id || slices.Contains(l.Incidents, id) {
+			if ids[l.about.Decision] || l.about.Approval == id || inFamily(l) {
 				more = append(more, l.ids...)
 			}
 			for _, in := range l.Incidents {
@@ -53,6 +62,11 @@ func (h *History) About(id string) []api.LogEntry {
 			if h.state.Book().Incident(x) == nil && !slices.Contains(shared, x) { // else its whole timeline would follow
 				ids[x] = true
 			}
+		}
+	}
+	for _, in := range slices.Collect(maps.Keys(incidents)) {
+		for _, merged := range h.state.Book().Family(in) {
+			incidents[merged.ID] = true
 		}
 	}
 	for _, x := range h.sources(ids, incidents) {

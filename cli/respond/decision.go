@@ -196,7 +196,7 @@ func (c decisionCommand) decisionCompareCmd() *cobra.Command {
 func optionNumber(what, text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, term.Usagef("1 for the first; they are in: andon decide show d-1", "%q is not the number of %s", text, what)
+		return 0, term.Usagef("1 for the first; they are in: andon decide show ID", "%q is not the number of %s", text, what)
 	}
 	return n, nil
 }
