@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -214,6 +215,9 @@ see what is in force
 
 Ctrl-C ends it.
 `, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), statusPage, cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, model, self, model, self)
+	if slices.ContainsFunc(a.cfg.Gateway.Upstreams, func(u settings.Upstream) bool { return u.BaseURL != settings.Simulated }) {
+		fmt.Fprint(out, "WARNING: the configuration names providers other than the simulator, and the caller key above reaches them.\n")
+	}
 }
 
 // printTrial warns if `andon dev` has used the data folder, since its secrets stay valid.

@@ -54,3 +54,15 @@ func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
 	printDev(&App{cfg: &cfg, control: in.a.control}, &out, &DevFile{})
 	in.says(out.String(), `"model":"own"`, "stop own ")
 }
+
+func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
+	in := install(t)
+	for url, want := range map[string]bool{settings.Simulated: false, "https://provider.example/v1": true} {
+		cfg := *in.a.cfg
+		cfg.Gateway.Upstreams = []settings.Upstream{{Name: "one", BaseURL: url}}
+		var out strings.Builder
+		if printDev(&App{cfg: &cfg, control: in.a.control}, &out, &DevFile{}); strings.Contains(out.String(), "WARNING") != want {
+			t.Errorf("%s: %s", url, &out)
+		}
+	}
+}
