@@ -46,7 +46,7 @@ func untold(u *api.UntoldOrgs) string {
 	if u == nil {
 		return ""
 	}
-	return fmt.Sprintf("warning: no contact for %s with %s of traffic: %s\n", term.Plural(int64(u.Count), "affected org"), term.Percent(u.Share), strings.Join(u.Names, ", "))
+	return fmt.Sprintf("warning: no contact for %s, whose affected calls are %s of traffic: %s\n", term.Plural(int64(u.Count), "affected org"), term.Percent(u.Share), strings.Join(u.Names, ", "))
 }
 
 // troubles returns a warning for each delivery with a cause.
