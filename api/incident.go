@@ -184,6 +184,7 @@ type IncidentRow struct {
 	ClosedAt    time.Time          `json:"closed_at,omitzero"`
 	Closing     string             `json:"closing,omitempty"` // reason why it was closed
 	FirstSignal time.Time          `json:"first_signal_at,omitzero"`
+	Fired       bool               `json:"fired,omitzero"` // first_signal_at is when a trigger was reached, which has counted earlier signals
 	Subject     incident.Subject   `json:"subject"`
 	TLP         incident.TLP       `json:"tlp" enum:"RED,AMBER+STRICT,AMBER,GREEN,CLEAR"`
 	Restricted  bool               `json:"restricted"` // only operators who need to know can see it

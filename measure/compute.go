@@ -83,7 +83,11 @@ func (s *set) addIncident(in *Incident) {
 		detect.Note = in.doubts("started_at", in.Started)
 		s.detect.period(detect, in.Started, in.Detected)
 	case !in.FirstSignal.IsZero():
-		detect.Note = strings.TrimSuffix("since the first signal; "+in.doubts("first_signal_at", in.FirstSignal), "; ")
+		since := "since the first signal"
+		if in.Fired {
+			since = SinceFiring
+		}
+		detect.Note = strings.TrimSuffix(since+"; "+in.doubts("first_signal_at", in.FirstSignal), "; ")
 		s.detect.period(detect, in.FirstSignal, in.Detected)
 	default:
 		s.detect.d.Unknown++
@@ -121,7 +125,11 @@ func (s *set) addExposure(in *Incident) {
 			s.exposure.d.Unknown++
 		}
 	case in.Measured():
-		s.exposure.add(api.MetricSample{ID: in.ID, Value: float64(in.Exposure.Requests), Note: strings.Join(in.Exposure.Inexact, "; ")})
+		notes := in.Exposure.Inexact
+		if in.Fired {
+			notes = append([]string{SinceFiring}, notes...)
+		}
+		s.exposure.add(api.MetricSample{ID: in.ID, Value: float64(in.Exposure.Requests), Note: strings.Join(notes, "; ")})
 	case s.now.Sub(until) < ExposureWithin:
 		s.exposure.d.Pending++
 	default:

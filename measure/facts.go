@@ -17,12 +17,16 @@ type Case struct {
 	Judged   time.Time // when an operator first assessed or closed it, or acted in its incident
 }
 
+// SinceFiring is the note on a figure that counts from a firing.
+const SinceFiring = "counted from the signal that reached the trigger; there may be earlier ones"
+
 // Incident is an incident, with those that were merged into it.
 type Incident struct {
 	ID           string
 	Exercise     bool
 	Started      time.Time // of the harm, as an operator has entered it
 	FirstSignal  time.Time // when it was observed
+	Fired        bool      // FirstSignal is when a trigger was reached, which has counted earlier signals
 	Detected     time.Time // never zero
 	DetectWithin time.Duration
 	Estimated    map[string]bool // by the name of a time, such as started_at: an operator has entered it as an estimate

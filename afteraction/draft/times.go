@@ -62,7 +62,7 @@ func (f *Facts) entered(name string, at time.Time, missing string) moment {
 func (f *Facts) firstSignal() moment {
 	m := f.entered("first_signal_at", f.Measured.FirstSignal, "there was no signal")
 	if len(f.Signals) > 0 && f.Signals[0].Type == trigger.SignalFired && f.Signals[0].At.Equal(m.at) {
-		m.note = cmp.Or(m.note, "counted from the signal that reached the trigger; there may be earlier ones")
+		m.note = cmp.Or(m.note, measure.SinceFiring)
 	}
 	return m
 }

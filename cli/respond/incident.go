@@ -90,6 +90,9 @@ func (p incidentPage) clock() {
 	since, what := v.OpenedAt, "since it was opened"
 	if !v.FirstSignal.IsZero() && v.FirstSignal.Before(since) {
 		since, what = v.FirstSignal, "since the first signal"
+		if v.Fired {
+			what = "since its trigger was reached, which counted earlier signals"
+		}
 	}
 	if end := v.ClosedAt; end.IsZero() {
 		p.row("clock", term.Span(p.now.Sub(since))+" "+what+" ("+since.Format(time.RFC3339)+")")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/state"
 	"andon/incident"
@@ -19,7 +20,7 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 		OpenedAt: in.OpenedAt, OpenedBy: in.OpenedBy, ChangedAt: in.ChangedAt, ClosedAt: in.ClosedAt, Closing: in.Closing, Subject: in.Subject,
 		TLP: in.Marking.Label(), Restricted: in.Marking != nil && in.Marking.Need != nil, NearMiss: in.NearMiss, MergedInto: in.MergedInto}
 	if t, ok := in.Time("first_signal_at"); ok {
-		v.FirstSignal = t.Value
+		v.FirstSignal, v.Fired = t.Value, core.FiredAt(s, in, t.Value)
 	}
 	f := factsOf(s, in, early)
 	if !slices.EqualFunc(f.Scopes, v.About(), func(a, b incident.Subject) bool { return slices.Equal(a.Conditions(), b.Conditions()) }) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/control/core"
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
@@ -113,6 +114,7 @@ func IncidentFacts(s *state.State, root *incident.Incident, now time.Time) *meas
 			*to = t.Value
 		}
 	}
+	x.Fired = core.FiredAt(s, root, x.FirstSignal)
 	x.Estimated = map[string]bool{}
 	for _, held := range root.Times {
 		t := held.Last()
