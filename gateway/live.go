@@ -77,6 +77,7 @@ type reason struct {
 	detail  string
 	alone   bool   // no fallback is offered: all were tried
 	swept   bool   // ruleset ended the call, since it refuses or changes its request
+	varies  bool   // the cause is the answer or a failure, so the same request may pass next time
 	clamp   string // the session clamp that the call exceeds
 }
 

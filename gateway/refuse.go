@@ -121,7 +121,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), refusal.Title(top)
 	p.Status = top.Status()
 	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.PublicScope(), top.PublicReason
-	p.Command, p.Varies = top.Command(), top.Params.Filter != nil && top.Params.Filter.Direction != "input"
+	p.Command, p.Varies = top.Command(), why.varies || top.Params.Filter != nil && top.Params.Filter.Direction != "input"
 	if top.LegalOrder != "" {
 		p.Reason = strings.TrimSpace(top.LegalOrder + ". " + p.Reason)
 	}

@@ -353,3 +353,12 @@ func TestOnlyARefusedPromptIsSaidToFailAgain(t *testing.T) {
 		}
 	}
 }
+
+func TestACallOfADisabledToolIsNotSaidToFailAgain(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	p.apply(1, `{"kind":"capability","params":{"disable":["tool:mail"]},"scope":{"all":true},"reason":"test"}`)
+	if a := send(t, g, "/v1/chat/completions", chat("sim-large", "sim: tool=mail")); !strings.Contains(a.body, "The model called it") || strings.Contains(a.body, "will not help") {
+		t.Errorf("%d %s", a.status, a.body)
+	}
+}

@@ -300,11 +300,12 @@ func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) 
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
 	case filter.Tool:
-		why.detail = refusal.Detail(rule.Correction) + " The model called it in its answer."
+		why.detail, why.varies = refusal.Detail(rule.Correction)+" The model called it in its answer.", true
 	case filter.Unreadable, filter.TooMuch:
 		why.detail = "A content filter that is in force for now cannot check this text."
 	case filter.Failed:
 		why.detail = "A content filter that is in force for now could not check this text: its classifier failed."
+		why.varies = true
 		x.g.log.Warn("a classifier failed, and its filter refuses the call", "request", x.id, "correction", hit.ID, "error", hit.Err)
 	}
 	x.signals().matched(rule, hit)
