@@ -27,7 +27,7 @@ type Correction struct {
 	With         string        `json:"with,omitempty"`              // the stop that this one was made with (see held), while that is in force
 	Linked       *Links        `json:"linked,omitempty"`            // how linked accounts were found
 	Displaced    int           `json:"displaced,omitempty"`         // in the week after a block: new callers that share a rare trait with the blocked ones
-	Warnings     []Warning     `json:"warnings,omitempty"`          // in the answer that created it; later, those about its lists
+	Warnings     []Warning     `json:"warnings,omitempty"`          // in the answer that created it; later, those about its lists and its fallback
 	Named        []NamedModel  `json:"named,omitempty"`             // only in the answer that created it: how names of models were read
 	Instead      []Instead     `json:"instead,omitempty"`           // only in the answer that created it: what callers of the refused models get instead
 	Counted      *int64        `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started

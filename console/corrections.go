@@ -95,6 +95,17 @@ func (d *correctionData) CutLast() (n int) {
 // Ended reports whether it was lifted or has expired.
 func (d *correctionData) Ended() bool { return d.State == "lifted" || d.State == "expired" }
 
+// ButRefused names the corrections that keep the callers of c from its fallback, as ", but c-4 refuses
+// these calls"; "" if there are none.
+func (*correctionData) ButRefused(c api.Correction) string {
+	for _, w := range c.Warnings {
+		if at := strings.LastIndex(w.Detail, ", but "); at >= 0 && w.Code == "fallback_refused" {
+			return w.Detail[at:]
+		}
+	}
+	return ""
+}
+
 // callersGet says what the callers get whom a correction refuses; "" if there is nothing to say.
 func callersGet(v *visit, c *correction.Correction) (string, error) {
 	switch {
@@ -139,6 +150,9 @@ func (v *visit) correction() error {
 	d.Took, d.Contains = took, undecidedRun(v, &c)
 	if d.Gets, err = callersGet(v, &c.Correction); err != nil {
 		return err
+	}
+	if d.Gets != "" {
+		d.Gets += d.ButRefused(c)
 	}
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +29,7 @@ type proposalRow struct {
 	Cliff    bool                // the first that reaches everybody, after some that do not
 	Instead  string              // the model that answers callers; "": they are refused
 	Fallback string              // what callers get: "" for Instead, or none
+	Held     []api.HeldDependant // dependent systems on the hold-down list, except those that a warning is about
 	Figures  []figure
 	Orgs     []orgBar
 	Command  string // that does the same, up to Flags
@@ -59,6 +61,11 @@ func newProposalRow(p api.Proposal) proposalRow {
 		if i.By != "" {
 			r.Instead = i.By
 			break
+		}
+	}
+	for _, h := range v.HoldDown {
+		if !slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "hold_down" && strings.HasPrefix(w.Detail, h.Name+" ") }) {
+			r.Held = append(r.Held, h)
 		}
 	}
 	r.Figures = []figure{reached(v), {count(v.LiveStreams), "running, cut now"}, counted(v, v.Keys, "key")}

@@ -23,7 +23,7 @@ import (
 // HoldWarnings describes what happens to dependent systems on the hold-down list. by has
 // the ids of the stops that give them their fallback, once they exist; unheld means that
 // they get none.
-func HoldWarnings(s *state.State, cor *correction.Correction, by []string, unheld bool) []api.Warning {
+func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
 	var out []api.Warning
 	for _, h := range preview.HoldDown(s, cor) {
 		text := fmt.Sprintf("%s (%s) goes over to %s first", h.Name, h.Criticality, h.Model)
@@ -34,6 +34,9 @@ func HoldWarnings(s *state.State, cor *correction.Correction, by []string, unhel
 			text = fmt.Sprintf("%s (%s) depends on the model and gets no fallback: %s", h.Name, h.Criticality, h.Why)
 		case len(by) > 0:
 			text += ", by " + strings.Join(by, ", ")
+		}
+		if !unheld {
+			text += preview.HeldButRefused(names, s, cor, &h, now)
 		}
 		if len(h.Contacts) > 0 {
 			text += "; contact: " + strings.Join(h.Contacts, ", ")

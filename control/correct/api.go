@@ -59,8 +59,9 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 	}
 	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
 	v.Named, v.Instead, v.Warnings = named, c.preview.Instead(&cor), append(append(cl.PastedWarnings(), c.preview.ReplacedWarnings(id)...), c.preview.Warnings(&cor)...)
+	names := c.fleet.ModelNames()
 	c.RLock()
-	v.Warnings = append(v.Warnings, callers.HoldWarnings(c.State, &cor, v.Held, unheld)...)
+	v.Warnings = append(v.Warnings, callers.HoldWarnings(names, c.State, &cor, v.Held, unheld, c.EarliestNow())...)
 	c.RUnlock()
 	v.Warnings = append(v.Warnings, c.preview.BesideOthers(&cor, id)...)
 	v.Warnings = append(v.Warnings, c.preview.RecordedWarnings(cl.R.Context(), cor)...)
@@ -205,6 +206,9 @@ func (c *Service) getCorrection(cl *core.Call) error {
 		for _, name := range v.Scope.Lists {
 			v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
 		}
+	}
+	if v.State == "active" || v.State == "scheduled" {
+		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&v.Correction)...)
 	}
 	return cl.Reply(http.StatusOK, v)
 }

@@ -53,9 +53,10 @@ func (c *Service) postPreview(cl *core.Call) error {
 		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "unknown_version" })
 		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + "; it would be refused; " + p.Hint})
 	}
+	names := c.fleet.ModelNames()
 	c.RLock()
 	v.Terms, v.HoldDown = core.TermsAgainst(c.State, &cor), preview.HoldDown(c.State, &cor)
-	v.Warnings = append(v.Warnings, callers.HoldWarnings(c.State, &cor, nil, false)...)
+	v.Warnings = append(v.Warnings, callers.HoldWarnings(names, c.State, &cor, nil, false, c.EarliestNow())...)
 	c.RUnlock()
 	v.Warnings = append(v.Warnings, c.preview.BesideOthers(&cor, "")...)
 	v.Warnings = append(v.Warnings, preview.ReachesNobody(&cor, &v)...)

@@ -207,12 +207,13 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 		e.Says, e.Reversible = "lift "+cor.ID+" ("+e.Says+")", "it can be applied again"
 		e.Reach.PerMinute = nil
 	} else {
-		for _, w := range c.preview.Warnings(&ask) {
+		for _, w := range append(c.preview.FallbackRefused(&ask), c.preview.Warnings(&ask)...) {
 			if w.Code != "terms" {
 				e.Warnings = append(e.Warnings, w.Detail)
 			}
 		}
 	}
+	names := c.fleet.ModelNames()
 	c.RLock()
 	defer c.RUnlock()
 	s := c.State
@@ -228,7 +229,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 		for _, w := range preview.TermsWarnings(s, &ask) {
 			e.Terms = append(e.Terms, w.Detail)
 		}
-		for _, w := range callers.HoldWarnings(s, &ask, nil, false) {
+		for _, w := range callers.HoldWarnings(names, s, &ask, nil, false, ask.AppliedAt) {
 			e.HoldDown = append(e.HoldDown, w.Detail)
 		}
 	}

@@ -35,6 +35,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	c.RUnlock()
 	out = append(out, c.refusedStill(cor, id)...)
 	out = append(out, c.refusedAtFallback(cor, id, c.Instead(cor))...)
+	out = append(out, c.fallbackRefused(cor, false)...)
 	out = append(out, c.otherAPI(cor)...)
 	if cor.Kind != correction.Stop {
 		return out

@@ -43,9 +43,15 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 		}
 		for i := range previews {
 			v, cor := &previews[i], &checked[i]
-			v.Warnings = slices.Concat(c.Warnings(cor), ReachesNobody(cor, v), UnofferedTools(cor, v))
+			v.Warnings = slices.Concat(c.Warnings(cor), ReachesNobody(cor, v), UnofferedTools(cor, v), c.FallbackRefused(cor))
+			names := c.fleet.ModelNames()
 			c.RLock()
 			v.Terms, v.HoldDown = core.TermsAgainst(c.State, cor), HoldDown(c.State, cor)
+			for _, h := range v.HoldDown {
+				if but := HeldButRefused(names, c.State, cor, &h, c.EarliestNow()); but != "" {
+					v.Warnings = append(v.Warnings, api.Warning{Code: "hold_down", Field: "fallback", Detail: h.Name + " depends on it and would get " + h.Model + " first" + but})
+				}
+			}
 			c.RUnlock()
 			list.Proposals[i].Preview = v
 		}

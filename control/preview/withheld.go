@@ -1,10 +1,15 @@
 package preview
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
+	"andon/api"
 	"andon/control/fleet"
+	"andon/control/state"
 	"andon/correction"
 )
 
@@ -95,4 +100,86 @@ func (x *Refusing) Withholds(cor *correction.Correction, org, fallback string) b
 	return slices.ContainsFunc(others, func(o *correction.Correction) bool {
 		return o.ID != cor.ID && (instead.RefusedBy(o) == All || !OffersFallback(o) && asked.RefusedBy(o) == All)
 	})
+}
+
+// butRefused names the corrections in force that keep calls of cor from a fallback, as ", but c-4 refuses
+// these calls"; "" if there are none. They refuse the calls and permit no fallback, or they refuse one of
+// fallbacks and have none for it.
+func butRefused(names *fleet.ModelNames, s *state.State, cor *correction.Correction, fallbacks []string, now time.Time) string {
+	asked, instead := CallersReached(names, cor), (*Callers)(nil)
+	if len(fallbacks) > 0 {
+		calls := *cor
+		calls.Scope.All, calls.Scope.Models, calls.Scope.Versions = false, fallbacks, nil
+		instead = CallersReached(names, &calls)
+	}
+	by := map[Extent][]string{}
+	for _, r := range s.Unended {
+		if r.ID == cor.ID || r.StateAt(now) != "active" {
+			continue
+		}
+		o, extent := &r.Correction, Nobody
+		if !OffersFallback(o) {
+			extent = asked.RefusedBy(o)
+		}
+		if instead != nil {
+			if there := instead.RefusedBy(o); there > extent && len(FallbacksOf(names.Models, o)) == 0 {
+				extent = there
+			}
+		}
+		if extent != Nobody {
+			by[extent] = append(by[extent], r.ID)
+		}
+	}
+	ids, calls := by[All], "these calls"
+	if len(ids) == 0 {
+		ids, calls = by[Some], "some of these calls"
+	}
+	switch {
+	case len(ids) == 0:
+		return ""
+	case len(ids) == 1:
+		return ", but " + ids[0] + " refuses " + calls
+	case len(ids) > mostRefusers:
+		return fmt.Sprintf(", but %s and %d more refuse %s", strings.Join(ids[:mostRefusers], ", "), len(ids)-mostRefusers, calls)
+	}
+	return ", but " + strings.Join(ids, ", ") + " refuse " + calls
+}
+
+// HeldButRefused names the corrections in force that keep a dependent system from the fallback that a stop
+// gives it, as ", but c-4 refuses these calls"; "" if there are none.
+func HeldButRefused(names *fleet.ModelNames, s *state.State, stop *correction.Correction, h *api.HeldDependant, now time.Time) string {
+	if h.Model == "" {
+		return ""
+	}
+	own := *stop
+	own.Scope.Orgs, own.Except, own.Fallback = h.Orgs, nil, h.Model
+	return butRefused(names, s, &own, []string{h.Model}, now)
+}
+
+// FallbackRefused warns if corrections in force keep callers of cor from its fallback. The caller must not
+// hold mu.
+func (c *Service) FallbackRefused(cor *correction.Correction) []api.Warning {
+	return c.fallbackRefused(cor, true)
+}
+
+// fallbackRefused considers the corrections that refuse the fallback itself only with atFallback.
+func (c *Service) fallbackRefused(cor *correction.Correction, atFallback bool) []api.Warning {
+	if !c.hasInstead(cor) {
+		return nil
+	}
+	names := c.fleet.ModelNames()
+	fallbacks := FallbacksOf(names.Models, cor)
+	if len(fallbacks) == 0 {
+		return nil
+	}
+	would := "its callers would get " + strings.Join(fallbacks, " or ")
+	if !atFallback {
+		fallbacks = nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if but := butRefused(names, c.State, cor, fallbacks, c.EarliestNow()); but != "" {
+		return []api.Warning{{Code: "fallback_refused", Field: "fallback", Detail: would + but}}
+	}
+	return nil
 }
