@@ -18,6 +18,7 @@ import (
 	"andon/cli/term"
 	"andon/correction"
 	"andon/textfile"
+	"andon/words"
 )
 
 func (c decisionCommand) decisionCmds() []*cobra.Command {
@@ -192,11 +193,11 @@ func (c decisionCommand) decisionCompareCmd() *cobra.Command {
 	}
 }
 
-// optionNumber parses the number of an option or of a criterion.
-func optionNumber(what, text string) (int, error) {
+// optionNumber parses the number of an option or of a criterion of a decision.
+func optionNumber(decision, what, text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, term.Usagef("1 for the first; they are in: andon decide show ID", "%q is not the number of %s", text, what)
+		return 0, term.Usagef("1 for the first; they are in: "+words.Command("decide", "show", decision), "%q is not the number of %s", text, what)
 	}
 	return n, nil
 }
@@ -227,7 +228,7 @@ and r-3 is its temporary containment (stop-gap).`,
 			if err := c.Need(&option, "option", "its number"); err != nil {
 				return err
 			}
-			n, err := optionNumber("an option", option)
+			n, err := optionNumber(args[0], "an option", option)
 			if err != nil {
 				return err
 			}
@@ -344,7 +345,7 @@ func (c decisionCommand) criteriaCmd() *cobra.Command {
 			if len(args) == 1 {
 				return c.showCriteria(cmd, args[0])
 			}
-			n, err := optionNumber("a criterion", args[1])
+			n, err := optionNumber(args[0], "a criterion", args[1])
 			if err != nil {
 				return err
 			}
