@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/control/core"
+	"andon/control/past"
 	"andon/control/state"
 	"andon/correction"
 	"andon/notice/thread"
@@ -19,62 +20,83 @@ func AppliedTo(s *state.State, r *state.Record) func(org string) *thread.Applied
 	if len(versions) == 0 {
 		return nil
 	}
-	keys, lists := &state.State{Keys: map[string]*state.KeyRecord{}}, map[string][]time.Time{}
+	h := &timeline{versions: versions, keys: &state.State{Keys: map[string]*state.KeyRecord{}}, lists: map[string][]time.Time{}}
 	for _, v := range versions {
-		if v.Correction == nil {
+		if v.Correction != nil {
+			h.copyNamed(s, v.Correction)
+		}
+	}
+	return h.appliedTo
+}
+
+// timeline is the versions of a correction, with a copy of what the state says about their keys and lists.
+type timeline struct {
+	versions []past.Version
+	keys     *state.State
+	lists    map[string][]time.Time // when each was changed
+}
+
+func (h *timeline) copyNamed(s *state.State, c *correction.Correction) {
+	ids := slices.Clip(c.Scope.Keys)
+	for _, sc := range c.Except.Alternatives() {
+		ids = append(ids, sc.Keys...)
+	}
+	for _, id := range ids {
+		if k := s.Keys[id]; k != nil && h.keys.Keys[id] == nil {
+			h.keys.Keys[id] = new(*k)
+		}
+	}
+	for _, name := range state.ListNames(c) {
+		if h.lists[name] == nil {
+			h.lists[name] = s.Past.ListChanges(name)
+		}
+	}
+}
+
+func (h *timeline) appliedTo(org string) *thread.Applied {
+	a := &thread.Applied{}
+	var first *correction.Correction // that applied to the org
+	for i, v := range h.versions {
+		c := v.Correction
+		if c == nil || c.BackTo(org) == correction.BackToAll {
 			continue
 		}
-		ids := slices.Clip(v.Correction.Scope.Keys)
-		for _, sc := range v.Correction.Except.Alternatives() {
-			ids = append(ids, sc.Keys...)
+		direct := core.Reaches(h.keys, c, org)
+		p, began := h.period(i)
+		if !began || !direct && !core.ReachesByLink(c, org) {
+			continue
 		}
-		for _, id := range ids {
-			if k := s.Keys[id]; k != nil && keys.Keys[id] == nil {
-				keys.Keys[id] = new(*k)
-			}
-		}
-		for _, name := range state.ListNames(v.Correction) {
-			if lists[name] == nil {
-				lists[name] = s.Past.ListChanges(name)
-			}
-		}
+		a.Add(p)
+		first = cmp.Or(first, c)
+		a.AtMost = a.AtMost || !direct || c.BackTo(org) != correction.BackToNone || !sameCallers(h.keys, first, c, org) || h.listChanged(c, p)
 	}
-	return func(org string) *thread.Applied {
-		a := &thread.Applied{}
-		var first *correction.Correction // that applied to the org
-		for i, v := range versions {
-			c := v.Correction
-			if c == nil || c.BackTo(org) == correction.BackToAll {
-				continue
-			}
-			direct := core.Reaches(keys, c, org)
-			if !direct && !core.ReachesByLink(c, org) {
-				continue
-			}
-			p := thread.Period{From: v.At}
-			if i == 0 {
-				p.From = cmp.Or(c.AppliedAt, v.At)
-			}
-			if c.StartsAt.After(p.From) {
-				p.From = c.StartsAt
-			}
-			if i+1 < len(versions) {
-				if p.Until = versions[i+1].At; versions[i+1].Correction == nil && !c.ExpiresAt.IsZero() && c.ExpiresAt.Before(p.Until) {
-					p.Until = c.ExpiresAt
-				}
-				if p.Until.Before(p.From) { // it had not begun
-					continue
-				}
-			}
-			a.Add(p)
-			first = cmp.Or(first, c)
-			a.AtMost = a.AtMost || !direct || c.BackTo(org) != correction.BackToNone || !sameCallers(keys, first, c, org)
-			for _, name := range state.ListNames(c) { // whose entries were added or removed is not recorded
-				a.AtMost = a.AtMost || slices.ContainsFunc(lists[name], func(at time.Time) bool { return at.After(p.From) && (p.Until.IsZero() || at.Before(p.Until)) })
-			}
-		}
-		return a
+	return a
+}
+
+// period returns when the i-th version was in force; false if it was replaced before it began.
+func (h *timeline) period(i int) (p thread.Period, began bool) {
+	c := h.versions[i].Correction
+	if p.From = h.versions[i].At; i == 0 {
+		p.From = cmp.Or(c.AppliedAt, p.From)
 	}
+	if c.StartsAt.After(p.From) {
+		p.From = c.StartsAt
+	}
+	if i+1 == len(h.versions) {
+		return p, true
+	}
+	next := h.versions[i+1]
+	if p.Until = next.At; next.Correction == nil && !c.ExpiresAt.IsZero() && c.ExpiresAt.Before(p.Until) {
+		p.Until = c.ExpiresAt
+	}
+	return p, !p.Until.Before(p.From)
+}
+
+// listChanged reports whether a list of a correction changed in a period. Whose entries were added or
+// removed is not recorded.
+func (h *timeline) listChanged(c *correction.Correction, p thread.Period) bool {
+	within := func(at time.Time) bool { return at.After(p.From) && (p.Until.IsZero() || at.Before(p.Until)) }
+	return slices.ContainsFunc(state.ListNames(c), func(name string) bool { return slices.ContainsFunc(h.lists[name], within) })
 }
 
 // sameCallers reports whether two versions of a correction are known to select the same callers of an org.
