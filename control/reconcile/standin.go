@@ -27,7 +27,7 @@ func onlyStandsIn(s *state.State, held *order.State, c *correction.Correction) b
 	}
 	own := new(r.Correction.Ordered()).WithListed(s.ListsPseudonyms)
 	form, beyond := correction.StandIn(own, nil)
-	if form == own || slices.ContainsFunc(namedLists(own), func(name string) bool { return !sameList(s, held, name) }) {
+	if form == own || slices.ContainsFunc(state.ListNames(own), func(name string) bool { return !sameList(s, held, name) }) {
 		return false
 	}
 	if beyond != nil && mayHideChange(s, held, r, form) {
@@ -47,15 +47,6 @@ func mayHideChange(s *state.State, held *order.State, r *state.Record, form *cor
 	})
 	return hadOtherForm || len(form.Params.Linked) != len(r.Params.Linked) || form.Share != r.Share ||
 		r.Scope.Sessions != nil || len(r.Returned) > 0 || preview.AllowsOnly(&r.Correction)
-}
-
-// namedLists returns the lists in a correction's scope and exceptions.
-func namedLists(c *correction.Correction) []string {
-	names := slices.Clone(c.Scope.Lists)
-	for _, a := range c.Except.Alternatives() {
-		names = append(names, a.Lists...)
-	}
-	return names
 }
 
 // sameList reports whether a list has the same entries in the ledger and in a gateway's state.

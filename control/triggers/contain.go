@@ -118,7 +118,7 @@ func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) str
 
 // inForce reports whether a correction of a run is in force. r may be nil.
 func inForce(s *state.State, r *playbook.Run, now time.Time) bool {
-	return r != nil && slices.ContainsFunc(corrections(r), func(id string) bool {
+	return r != nil && slices.ContainsFunc(r.Corrections(), func(id string) bool {
 		k := s.Corrections[id]
 		return k.Gone == "" && k.StateAt(now) != "expired"
 	})
@@ -145,7 +145,7 @@ func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) s
 			continue
 		}
 		ended := !r.Live() && r.EndedBy != core.System && during(r.EndedAt)
-		switch made := corrections(r); {
+		switch made := r.Corrections(); {
 		case r.StartedBy != actor(t) && (during(r.StartedAt) || ended || inForce(s, r, now) || slices.ContainsFunc(made, lifted)):
 			return s.NameOf(r.StartedBy) + " has started the playbook as " + r.ID
 		case ended, slices.ContainsFunc(made, lifted):
@@ -176,19 +176,6 @@ func restoring(s *state.State, in *incident.Incident, who trigger.Subject) strin
 		}
 	}
 	return ""
-}
-
-// corrections returns those that a run has made.
-func corrections(r *playbook.Run) (out []string) {
-	if r.Gap != nil {
-		out = append(out, r.Gap.Corrections...)
-	}
-	for i := range r.Steps {
-		if step := &r.Steps[i]; step.Correction != "" {
-			out = append(append(out, step.Correction), step.Others...)
-		}
-	}
-	return out
 }
 
 // agree reports whether the variables of a run have these values.
