@@ -111,6 +111,24 @@ func TestForbiddenTextInOddAnswers(t *testing.T) {
 	}
 }
 
+// Speech is a valid answer that a filter cannot read: the refusal names the filter, not the provider.
+func TestAFilterWithholdsSpeechUnderItsOwnName(t *testing.T) {
+	pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "audio/mpeg")
+		io.WriteString(w, "ID3 sound")
+	})
+	p := newPlane(t)
+	g := p.start(startSim(t), toProvider(pr, ""))
+	p.apply(1, fmt.Sprintf(outputFilter, "block"))
+	a := send(t, g, "/v1/audio/speech", `{"model":"sim-large","input":"hi","voice":"alloy"}`)
+	if a.status != http.StatusForbidden || a.header.Get("Andon-Corrections") == "" || strings.Contains(a.body, "sound") {
+		t.Errorf("speech: %d %s", a.status, a.body)
+	}
+	if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); a.status != http.StatusBadGateway {
+		t.Errorf("the same bytes as the answer of a chat: %d %s", a.status, a.body)
+	}
+}
+
 // Generated tokens count, whatever the status of the answer.
 func TestTokensOfOddStatusesCount(t *testing.T) {
 	for _, status := range []int{200, 201, 203, 206} {

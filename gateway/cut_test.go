@@ -108,12 +108,13 @@ func TestWaitingCallGetsTheRefusalOrTheFallback(t *testing.T) {
 
 func TestRevokedKeyEndsItsCalls(t *testing.T) {
 	p, s := newPlane(t), startSim(t)
-	g := p.start(s, nil)
+	g := p.start(s, func(c *Config) { c.AppealURL = "https://acme.example/appeal" })
 	st := openStream(t, g, streamed[0].path, streamed[0].body)
 	st.next(t)
 	p.revoke(1, "k-1")
 	events := st.rest(t)
-	if last := events[len(events)-1]; !strings.Contains(last, "invalid_api_key") {
+	// Only a correction can be appealed, and the model is not the cause.
+	if last := events[len(events)-1]; !strings.Contains(last, "invalid_api_key") || strings.Contains(last, "appeal") || strings.Contains(last, "not available") {
 		t.Errorf("terminal event: %s", last)
 	}
 	if a := send(t, g, streamed[0].path, streamed[0].body); a.status != http.StatusUnauthorized {

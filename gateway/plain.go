@@ -174,10 +174,14 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 		return out, nil, ""
 	}
 	if hit := x.answer.hit; hit != nil && hit.Cause == filter.Unreadable {
-		why = &answerUnreadable
-		if !answered(a.resp) { // an error page, for instance: the caller needs its status
+		switch {
+		case !answered(a.resp): // an error page, for instance: the caller needs its status
 			why = &reason{status: max(a.resp.StatusCode, http.StatusBadRequest), code: "upstream_error",
 				detail: "the provider refused the request or failed, and the filters in force cannot read its error message"}
+		case x.rt.Op == wire.OpGenerate:
+			why = &answerUnreadable
+		default: // speech, for instance: the provider is not at fault
+			why.detail = "A content filter that is in force for now cannot check this kind of answer."
 		}
 	}
 	if x.limits().tallies(a.c, a.metered) && answered(a.resp) {

@@ -102,14 +102,14 @@ func (x *exchange) fail(p *wire.Problem) {
 // problem describes for the caller why its call was refused or ended.
 func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	offer := &g.catalog().settings
-	p := &wire.Problem{Status: why.status, Code: why.code, Title: "Model not available", Detail: why.detail, RequestID: c.id,
-		NoticeURL: offer.NoticeURL, AppealURL: strings.ReplaceAll(offer.AppealURL, settings.RequestMark, c.id)}
+	p := &wire.Problem{Status: why.status, Code: why.code, Detail: why.detail, RequestID: c.id, NoticeURL: offer.NoticeURL}
 	if rl := why.ruleset; rl != nil {
 		p.Revision = rl.revision
 	} else if rl := g.current.Load(); rl != nil {
 		p.Revision = rl.revision
 	}
 	if len(why.refused) == 0 {
+		p.Title = titleOf(p.Status)
 		if p.Status == http.StatusServiceUnavailable {
 			p.RetryAfter, p.Retry = 30*time.Second, false
 		}
@@ -119,7 +119,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	top := named.Correction
 	now := time.Now()
 	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), refusal.Title(top)
-	p.Status = top.Status()
+	p.Status, p.AppealURL = top.Status(), strings.ReplaceAll(offer.AppealURL, settings.RequestMark, c.id)
 	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.PublicScope(), top.PublicReason
 	p.Command, p.Varies = top.Command(), why.varies || top.Params.Filter != nil && top.Params.Filter.Direction != "input"
 	if top.LegalOrder != "" {
@@ -172,6 +172,21 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.EndsAt = top.ExpiresAt
 	}
 	return p
+}
+
+// titleOf returns the title of a problem that no correction has caused.
+func titleOf(status int) string {
+	switch status {
+	case http.StatusBadRequest:
+		return "Invalid request"
+	case http.StatusUnauthorized:
+		return "Invalid API key"
+	case http.StatusInternalServerError:
+		return "Internal error"
+	case http.StatusServiceUnavailable:
+		return "Model not available"
+	}
+	return "Upstream failed"
 }
 
 // named returns the rule that a refusal describes: the most severe, unless that alone would let a
