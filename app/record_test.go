@@ -80,6 +80,30 @@ func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
 	}
 }
 
+func TestAReviewSaysWhereGatesAndApprovalsWereSkipped(t *testing.T) {
+	in := install(t)
+	in.printed("incident", "open", "misuse", "--severity", "SEV-2")
+	in.printed("block", "org=acme", "--incident", "i-1", "--reason", "r")
+	lead := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})["lead-1"]
+	in.command(lead, http.MethodPost, "/restorations?break_glass=true", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.1,"soak":"1h"},{"share":0.5,"soak":"1h"},{"share":1,"soak":"1h"}]}`, nil)
+	for range 3 {
+		in.command(lead, http.MethodPost, "/restorations/rs-1/advance?break_glass=true", `{"reason":"urgent"}`, nil)
+	}
+	var v api.AfterAction
+	if err := json.Unmarshal([]byte(in.fetch("/after-actions/i-1")), &v); err != nil {
+		t.Fatal(err)
+	}
+	count := func(all []api.Sentence, part string) int {
+		return len(slices.DeleteFunc(slices.Clone(all), func(s api.Sentence) bool { return !strings.Contains(s.Text, part) }))
+	}
+	if count(v.Summary, "without its gates") != 3 || count(v.Summary, "break-glass") != 4 {
+		t.Errorf("what happened: %+v", v.Summary)
+	}
+	if count(v.Decisions, "whether break-glass for rs-1") != 4 {
+		t.Errorf("decisions: %+v", v.Decisions)
+	}
+}
+
 func TestBreakGlassForSeveralCorrectionsIsInTheRecordOfEach(t *testing.T) {
 	in := install(t)
 	for _, id := range []string{"i-1", "i-2"} {

@@ -64,6 +64,7 @@ type Entry struct {
 	Graded      *incident.Graded       // if it opened an incident, or set its severity or harm
 	Restoration string                 // the id, if it is about one
 	Stage       int                    // of the restoration, from 1; 0: none
+	Ungated     bool                   // an operator advanced that stage without its gates
 	Chosen      bool                   // it answers the question of a playbook's step
 }
 

@@ -121,7 +121,8 @@ func (f *Facts) first(kind string) *Entry {
 	return nil
 }
 
-// summary says how the incident was noticed, graded, contained and ended, and when access was given back and withdrawn.
+// summary says how the incident was noticed, graded, contained and ended, when access was given back and withdrawn,
+// and where operators skipped gates or approvals.
 func (f *Facts) summary() (out []api.Sentence) {
 	if len(f.Signals) > 0 && f.Signals[0].Type != trigger.SignalFired {
 		s := f.Signals[0]
@@ -145,8 +146,12 @@ func (f *Facts) summary() (out []api.Sentence) {
 	}
 	for i := range f.Timeline {
 		switch e := &f.Timeline[i]; e.Type {
-		case "incident.severity", recovery.TypeOpened, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted, recovery.TypeDone:
+		case "incident.severity", recovery.TypeOpened, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted, recovery.TypeDone, "authority.glass_broken":
 			add(e)
+		case recovery.TypePassed:
+			if e.Ungated {
+				add(e)
+			}
 		}
 	}
 	add(f.first("incident.closed"))

@@ -120,10 +120,13 @@ func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 			ID   string `json:"id"`
 			Step any    `json:"step"` // a run's is a name
 			Auto bool   `json:"auto"`
+
+			Cause any `json:"cause"`
 		}
 		err := json.Unmarshal(e.Body, &b)
 		if step, _ := b.Step.(float64); kind == "restoration" {
 			x.Restoration, x.Stage = b.ID, int(step)
+			x.Ungated = e.Type == recovery.TypePassed && b.Cause == recovery.ByOperator
 		} else if b.Auto { // it followed from an operator's command, which was about something else
 			x.By = ""
 		}
@@ -416,8 +419,16 @@ func (g *gatherer) addVerdicts(about []string) {
 	g.verdicts = map[uint64]string{}
 	for _, id := range g.s.Authority.Reviewed {
 		v := g.s.Authority.Reviews[id]
-		if r := g.s.Corrections[v.Subject]; id != g.id && !slices.Contains(about, v.Subject) && (r == nil || !slices.Contains(about, r.With)) {
+		// Break-glass for a restoration, or for several corrections, has only one of its ids as the subject.
+		ids := append([]string{v.Subject}, g.s.Mentions.Of(v.Entry)...)
+		if r := g.s.Corrections[v.Subject]; r != nil {
+			ids = append(ids, r.With)
+		}
+		if id != g.id && !slices.ContainsFunc(ids, func(x string) bool { return slices.Contains(about, x) }) {
 			continue
+		}
+		if v.Of != "pull" && g.incident == nil { // an incident has it on its timeline
+			g.entries = append(g.entries, v.Entry)
 		}
 		if v.Of == "pull" && v.Finding == "not_justified" {
 			g.Unjustified = append(g.Unjustified, v.Subject)
