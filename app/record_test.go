@@ -2,6 +2,7 @@ package app
 
 import (
 	"net/http"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -77,6 +78,25 @@ func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
 				t.Errorf("--about %s has no %s: %s", id, kind, out)
 			}
 		}
+	}
+}
+
+func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
+	in := install(t)
+	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+	old := in.fetch("/ledger/export")
+	in.printed("incident", "note", "i-1", "called the provider")
+	checkpoint := writeTemp(t, "checkpoint.txt", in.fetch("/ledger/checkpoint"))
+
+	code, out := in.readExport(t, in.fetch("/ledger/export"), "--checkpoint", checkpoint)
+	if code != 0 || !regexp.MustCompile(`i-1 +called the provider`).MatchString(out) {
+		t.Errorf("exit %d: %s", code, out)
+	}
+	if code, out := in.readExport(t, old, "--checkpoint", checkpoint); code != 1 || !strings.Contains(out, "NOT SOUND") || strings.Contains(out, "misuse") {
+		t.Errorf("an older export: exit %d: %s", code, out)
+	}
+	if code, out := in.readExport(t, in.fetch("/incidents/i-1/export"), "--checkpoint", checkpoint); code != 2 || strings.Contains(out, "misuse") {
+		t.Errorf("the export of an incident: exit %d: %s", code, out)
 	}
 }
 

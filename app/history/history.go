@@ -43,20 +43,22 @@ type line struct {
 }
 
 // Read verifies an export of a ledger or of an incident, and reads it. The error is a *ledger.Fault
-// if the file is not what was signed.
-func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier) (*History, error) {
+// if the file is not what was signed. o has the checkpoint and the witnesses that a whole ledger must
+// agree with; they do not apply to the export of an incident.
+func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.VerifyOptions) (*History, error) {
 	in := bufio.NewReader(file)
 	if ledger.IsExtract(in) {
 		return readExtract(ctx, in, v)
 	}
-	if _, err := ledger.VerifyExport(ctx, in, v, ledger.VerifyOptions{}); err != nil { // so that no forged entry is folded
+	if _, err := ledger.VerifyExport(ctx, in, v, o); err != nil { // so that no forged entry is folded
 		return nil, err
 	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return nil, fmt.Errorf("read the export a second time: %w", err)
 	}
 	h := &History{state: state.New()}
-	if _, err := ledger.VerifyExport(ctx, file, v, ledger.VerifyOptions{Each: h.add}); err != nil {
+	o.Each = h.add
+	if _, err := ledger.VerifyExport(ctx, file, v, o); err != nil {
 		return nil, err
 	}
 	h.addMentions()

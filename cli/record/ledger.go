@@ -73,11 +73,9 @@ the list on another machine.`,
 	f.StringVar(&data, "data", "", term.DataHelp)
 	f.StringVar(&file, "ledger", "", "ledger file, if it is not in the data folder")
 	f.StringVar(&key, "public-key", "", "`file` of the public key (default: next to the ledger)")
-	f.StringVar(&a.checkpoint, "checkpoint", "", "`file` with a checkpoint from another machine; the ledger must be consistent with it")
+	a.addFlags(cmd)
 	f.StringVar(&a.checkpoint, "trusted", "", "the same as --checkpoint")
 	f.Lookup("trusted").Hidden = true
-	f.StringArrayVar(&a.witnesses, "witness", nil, "`key` of a witness, or a file with one key per line; repeatable")
-	f.IntVar(&a.quorum, "quorum", 0, "number of witnesses that must have cosigned the same checkpoint (default 1)")
 	f.StringVar(&a.export, "export", "", "verify this `file` from andon ledger export instead of a ledger")
 	return cmd
 }

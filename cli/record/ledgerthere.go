@@ -100,8 +100,8 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 			"%s is the proof of one entry, not an export; it was not checked", a.export)
 	}
 	if ledger.IsExtract(in) {
-		if o.Trusted != nil || len(o.Witnesses) > 0 {
-			return term.Usagef("leave out --checkpoint and --witness", "%s is a part of a ledger, which cannot be compared with a checkpoint", a.export)
+		if err := a.refuseForExtract(); err != nil {
+			return err
 		}
 		return c.verifyExtract(ctx, in, v)
 	}
@@ -131,7 +131,7 @@ func endsAt(last time.Time, withCheckpoint bool) string {
 	if withCheckpoint {
 		return text + "the checkpoint rules that out only until the time when it was taken"
 	}
-	return text + "only a recent checkpoint from another source shows that (andon ledger verify --checkpoint)"
+	return text + "only a recent checkpoint from another source shows that (--checkpoint)"
 }
 
 // converted says what shows that a file was saved again as text; "" if nothing does.

@@ -28,6 +28,22 @@ type assurance struct {
 	export     string // file
 }
 
+func (a *assurance) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&a.checkpoint, "checkpoint", "", "`file` with a checkpoint from another machine; the ledger must be consistent with it")
+	f.StringArrayVar(&a.witnesses, "witness", nil, "`key` of a witness, or a file with one key per line; repeatable")
+	f.IntVar(&a.quorum, "quorum", 0, "number of witnesses that must have cosigned the same checkpoint (default 1)")
+}
+
+// refuseForExtract returns an error if a checkpoint or a witness is given. The export of an incident
+// cannot be compared with them.
+func (a *assurance) refuseForExtract() error {
+	if a.checkpoint == "" && len(a.witnesses) == 0 {
+		return nil
+	}
+	return term.Usagef("leave out --checkpoint and --witness", "%s is a part of a ledger, which cannot be compared with a checkpoint", a.export)
+}
+
 func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
 		if o.Trusted, err = os.ReadFile(a.checkpoint); err != nil {
