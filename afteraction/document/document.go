@@ -319,12 +319,14 @@ func Refs(entries []uint64) string {
 }
 
 // Publish returns the command that sends the disclosed text as a notice; "" if none is disclosed.
+// The subject has nothing of the incident, since only the text was checked for disclosure.
 func Publish(v *api.AfterAction) string {
 	d := v.Disclosure
 	if d == nil || d.Decision != afteraction.Public && d.Decision != afteraction.Limited {
 		return ""
 	}
-	args := []string{"notices", "send", "--to", map[bool]string{true: "public", false: "customers"}[d.Decision == afteraction.Public], "--text", Plain(d.Text)}
+	args := []string{"notices", "send", "--to", map[bool]string{true: "public", false: "customers"}[d.Decision == afteraction.Public],
+		"--subject", "Incident report", "--text", Plain(d.Text)}
 	if !strings.HasPrefix(v.ID, "v-") {
 		args = append(args, "--incident", v.ID)
 	}

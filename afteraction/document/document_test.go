@@ -63,6 +63,16 @@ func TestALineStartsNoList(t *testing.T) {
 	}
 }
 
+func TestADisclosureHasASubjectOfItsOwn(t *testing.T) {
+	for _, decision := range []string{"public", "limited"} {
+		v := api.AfterAction{Disclosure: &api.Disclosure{DisclosureDecision: api.DisclosureDecision{Decision: decision, Text: "A key was blocked."}}}
+		v.ID, v.Title = "i-1", "acme leaked a key"
+		if got := Publish(&v); !strings.Contains(got, "--subject") || strings.Count(got, "was blocked") != 1 || strings.Contains(got, "acme") {
+			t.Error(got)
+		}
+	}
+}
+
 func TestDiff(t *testing.T) {
 	if got := string(Diff(&api.PlanPatch{File: "f.yaml", YAML: "a\nb\n"})); got != "--- /dev/null\n+++ b/f.yaml\n@@ -0,0 +1,2 @@\n+a\n+b\n" {
 		t.Error(got)

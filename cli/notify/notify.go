@@ -102,7 +102,7 @@ the recipients first. A notice to authorities needs a second operator.`,
 	f.StringSliceVar(&b.To, "to", nil, "`names` of contacts, dependants, partners or audiences")
 	f.StringVar(&b.Incident, "incident", "", "the incident or correction that it is about")
 	f.StringVar(&b.Text, "text", "", "your own text; - reads it from standard input")
-	f.StringVar(&b.Subject, "subject", "", "your own subject")
+	f.StringVar(&b.Subject, "subject", "", "your own subject (default: that of the template, or the first line of --text)")
 	f.StringVar(&b.Kind, "kind", "", "first, update or last (default: by what the recipients were told)")
 	f.StringVar(&next, "next-update", "", "promise another message within this `time`; you are reminded of it")
 	f.StringSliceVar(&b.Redact, "redact", nil, "`fields` of the template to leave out, such as Reason")
