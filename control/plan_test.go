@@ -237,7 +237,7 @@ func TestPlansThatAreRefused(t *testing.T) {
 	}{
 		"reference":     {func(p *plan.Plan) { p.Models[0].Owner = "operatoins" }, "models[0].owner", `did you mean "operations"`},
 		"cycle":         {func(p *plan.Plan) { p.Models[1].Fallback, p.Models[1].NoFallback = "back", "" }, "models[1].fallback", "back"},
-		"role":          {func(p *plan.Plan) { p.Authority[0].Roles = append(p.Authority[0].Roles, "viewer") }, "authority[0].roles[3]", "no one has the role viewer"},
+		"role":          {func(p *plan.Plan) { p.Authority[0].Roles = append(p.Authority[0].Roles, "viewer") }, "authority[0].roles[3]", "lists the role viewer"},
 		"contradiction": {func(p *plan.Plan) { p.Authority[1].Roles = []authority.Role{"auditor"} }, "authority[1]", "contradicts"},
 		"correction":    {func(p *plan.Plan) { p.Playbooks[0].Steps[2].Correction.Params.Level = "L6" }, "playbooks[0].steps[2].correction.params.level", "quorum"},
 	} {

@@ -58,9 +58,9 @@ func TestDiff(t *testing.T) {
 		"a level":            {func(p *Plan) { p.Playbooks[3].Steps[1].Correction.Params.Level = "L3" }, []string{"~ playbooks provider-withdraws steps[let_running_work_finish].correction.params.level L2 → L3"}},
 		"no stop-gap": {func(p *Plan) { p.Playbooks[1].StopGap = nil }, []string{`- playbooks leaking-data stop_gap {"corrections":[{"fallback":"sim-small","kind":"stop","params":{"drain":"30s","level":"L2"},"reason":"Stop-gap: data of others may be in answers.",` +
 			`"scope":{"models":["sim-large"]}}],"for":"1h"} →  ! no stop-gap any more`}},
-		"a member more":     {func(p *Plan) { p.Teams[1].Members = append(p.Teams[1].Members, "x") }, []string{"~ teams leads members lead-1, lead-2 → lead-1, lead-2, x ! more people hold its roles"}},
+		"a member more":     {func(p *Plan) { p.Teams[1].Members = append(p.Teams[1].Members, "x") }, []string{"~ teams leads members lead-1, lead-2 → lead-1, lead-2, x ! more people are in the team, and may read what is restricted to it"}},
 		"a member less":     {func(p *Plan) { p.Teams[1].Members = p.Teams[1].Members[:1] }, []string{"~ teams leads members lead-1, lead-2 → lead-1"}},
-		"wider roles":       {func(p *Plan) { p.Teams[0].Roles = append(p.Teams[0].Roles, authority.Commander) }, []string{"~ teams operations roles responder → responder, commander ! its members may do more"}},
+		"wider roles":       {func(p *Plan) { p.Teams[0].Roles = append(p.Teams[0].Roles, authority.Commander) }, []string{"~ teams operations roles responder → responder, commander ! the plan counts on its members for more roles; their accounts do not change"}},
 		"not held down":     {func(p *Plan) { p.Dependants[0].HoldDown = false }, []string{"- dependants support-customers hold_down true →  ! it is cut without its fallback"}},
 		"less critical":     {func(p *Plan) { p.Dependants[0].Criticality = "low" }, []string{"~ dependants support-customers criticality high → low ! it counts as less critical"}},
 		"no deputy":         {func(p *Plan) { p.Rosters[1].Shifts[0].Deputy = "" }, []string{"- rosters leads-on-call shifts[0].deputy lead-2 →  ! there is no deputy"}},

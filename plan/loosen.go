@@ -56,7 +56,7 @@ var ways = map[string]struct {
 	"playbooks.stop_gap": {lost, "no stop-gap any more"}, "playbooks.stop_gap.for": {down, "the stop-gap ends earlier"}, "playbooks.steps": {lost, "a step is gone"},
 	"playbooks.exit": {lost, "fewer conditions before it ends"}, "playbooks.steps.correction": {lost, "a correction is gone"},
 	"limits.count": {up, "more restrictions before others have to review them"}, "limits.per": {down, "more restrictions before others have to review them"},
-	"teams.members": {gained, "more people hold its roles"}, "teams.roles": {gained, "its members may do more"},
+	"teams.members": {gained, "more people are in the team, and may read what is restricted to it"}, "teams.roles": {gained, "the plan counts on its members for more roles; their accounts do not change"},
 	"rosters.shifts.people": {lost, "fewer people are on call"}, "rosters.shifts.deputy": {lost, "there is no deputy"},
 	"dependants.hold_down": {off, "it is cut without its fallback"}, "dependants.notice": {down, "it is told later"}, "dependants.contacts": {lost, "fewer people are told"},
 	"dependants.orgs": {lost, "an org is no longer considered"}, "dependants.models": {lost, "a model is no longer considered"}, "dependants.fallback": {lost, "it has no fallback"},

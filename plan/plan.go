@@ -231,7 +231,7 @@ type Fallback struct {
 type Team struct {
 	Name    string           `json:"name" yaml:"name"`
 	Members []string         `json:"members" yaml:"members"`                     // names of operators
-	Roles   []authority.Role `json:"roles,omitempty" yaml:"roles,omitempty"`     // roles that its members have
+	Roles   []authority.Role `json:"roles,omitempty" yaml:"roles,omitempty"`     // roles that the plan expects its members to have; their accounts do not get them from here
 	Contact string           `json:"contact,omitempty" yaml:"contact,omitempty"` // name of a contact
 }
 

@@ -70,7 +70,7 @@ func (c *checker) rosters() {
 			team := c.p.Team(r.Team)
 			members = team.Members
 			if c.word(path("role"), string(r.Role), true, authority.All.Names()...) && !slices.Contains(team.Roles, r.Role) {
-				c.wrong(path("role"), fmt.Sprintf("no one in team %s has the role %s; give it to the team, or roster another team", quote(r.Team), r.Role))
+				c.wrong(path("role"), fmt.Sprintf("team %s does not list the role %s; add it to the team's roles, or roster another team", quote(r.Team), r.Role))
 			}
 		}
 		if _, err := Zone(r.TimeZone); err != nil {
@@ -185,7 +185,7 @@ func (c *checker) staffed(i int, r *authority.Rule) {
 	all := func(field string, roles []authority.Role) (people []string) {
 		for j, role := range roles {
 			if authority.SetOf(role) != 0 && len(c.held[string(role)]) == 0 {
-				c.wrong(at("authority", i, fmt.Sprintf("%s[%d]", field, j)), fmt.Sprintf("no one has the role %s; give it to a team, or leave it out of the rule", role))
+				c.wrong(at("authority", i, fmt.Sprintf("%s[%d]", field, j)), fmt.Sprintf("no team with members lists the role %s, whichever accounts have it; add it to a team's roles, or leave it out of the rule", role))
 			}
 			people = append(people, c.held[string(role)]...)
 		}

@@ -91,7 +91,7 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"nobody in a team":  {func(p *Plan) { p.Teams[3].Members = nil }, "teams[3].members", "missing"},
 		"team named a role": {func(p *Plan) { p.Teams[0].Name = "responder" }, "teams[0].name", "is the name of a role"},
 		"unknown role":      {func(p *Plan) { p.Teams[0].Roles[0] = "respnder" }, "teams[0].roles[0]", `did you mean "responder"?`},
-		"roster's role":     {func(p *Plan) { p.Rosters[0].Role = authority.Commander }, "rosters[0].role", "no one in team"},
+		"roster's role":     {func(p *Plan) { p.Rosters[0].Role = authority.Commander }, "rosters[0].role", "does not list the role"},
 		"time zone":         {func(p *Plan) { p.Rosters[0].TimeZone = "Europe/Berln" }, "rosters[0].time_zone", "is not a time zone"},
 		"local time":        {func(p *Plan) { p.Rosters[0].TimeZone = "Local" }, "rosters[0].time_zone", "is not a time zone"},
 		"zone by path":      {func(p *Plan) { p.Rosters[0].TimeZone = "../../etc/passwd" }, "rosters[0].time_zone", "is not a time zone"},
@@ -105,7 +105,7 @@ func TestWhatAPlanMustNotSay(t *testing.T) {
 		"unknown act":       {func(p *Plan) { p.Authority[0].Acts[0] = "tigthen" }, "authority[0].acts[0]", `did you mean "tighten"?`},
 		"unknown kind":      {func(p *Plan) { p.Authority[0].Kinds = []string{"halt"} }, "authority[0].kinds[0]", "neither a kind"},
 		"rule's role":       {func(p *Plan) { p.Authority[0].Roles[0] = "king" }, "authority[0].roles[0]", "not a role"},
-		"role nobody holds": {func(p *Plan) { p.Authority[0].Roles = append(p.Authority[0].Roles, authority.Viewer) }, "authority[0].roles[3]", "no one has the role viewer"},
+		"role nobody holds": {func(p *Plan) { p.Authority[0].Roles = append(p.Authority[0].Roles, authority.Viewer) }, "authority[0].roles[3]", "lists the role viewer"},
 		"too few to agree":  {func(p *Plan) { p.Authority[4].Approvals = 3 }, "authority[4].approvals", "takes 3 others with the role approver, but there are only 2"},
 		"alone for good":    {func(p *Plan) { p.Authority[4].Approvals = 1 }, "authority[4].approvals", "at least 2 others"},
 		"contradiction": {func(p *Plan) {
