@@ -3,6 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"regexp"
 	"strings"
 
@@ -42,6 +44,9 @@ value that NAME has here. Set it where the process is started, too.`,
 			if err != nil {
 				return err
 			}
+			if _, err := os.Stat(config.LayoutOf(dir).Running()); errors.Is(err, fs.ErrPermission) { // Andon may well run there
+				return err
+			}
 			type done struct {
 				Runs string `json:"runs"`
 				running.Reloaded
@@ -65,7 +70,7 @@ value that NAME has here. Set it where the process is started, too.`,
 				}
 			}
 			if len(all) == 0 {
-				return term.WithHint(fmt.Errorf("no Andon runs with the data folder %s", dir), "--data FOLDER names another one; a change is read at the next start in any case")
+				return term.WithHint(fmt.Errorf("no Andon runs with the data folder %s", dir), term.OrPackagedData("--data FOLDER names another one; a change is read at the next start in any case"))
 			}
 			if c.Output == "json" {
 				return c.JSON(all)

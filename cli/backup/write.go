@@ -76,7 +76,9 @@ type backupWriter struct {
 // After an error there is no new file, and an existing one is unchanged.
 func (b *backupWriter) write(ctx context.Context, file string, replace bool) (m backupInfo, err error) {
 	l := config.LayoutOf(b.dir)
-	if _, err := os.Stat(l.Ledger()); err != nil {
+	if _, err := os.Stat(l.Ledger()); errors.Is(err, fs.ErrPermission) {
+		return m, fmt.Errorf("read the data folder: %w", err)
+	} else if err != nil {
 		return m, fmt.Errorf("%s has no ledger: --data names the data folder of the control plane: %w", b.dir, err)
 	}
 	if err := backupTarget(b.dir, file); err != nil {

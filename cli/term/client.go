@@ -38,7 +38,7 @@ func (c *Command) Client() (*Client, error) {
 		}
 	}
 	if err == nil && cl.Token == "" {
-		err = Usagef("andon login --server "+cl.Base+", or --token TOKEN or ANDON_TOKEN", "no operator token is given for %s", cl.Base)
+		err = Usagef(orPackagedToken("andon login --server "+cl.Base+", or --token TOKEN or ANDON_TOKEN"), "no operator token is given for %s", cl.Base)
 	}
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (c *Command) Reach() (*Client, error) {
 		base = cmp.Or(kept.Server, base)
 	}
 	if base == "" {
-		return nil, Usagef("--server with its address, or ANDON_SERVER, or run it beside ./andon-data; then: andon login", "no control plane is named")
+		return nil, noServer(c)
 	}
 	known, authority, err := c.trustedRoots(base, &here, &kept)
 	if err != nil {
@@ -111,19 +111,33 @@ func (c *Command) Reach() (*Client, error) {
 		cl.Token = kept.Token // a login takes precedence over the first operator
 	}
 	if c.Output != "json" {
-		cl.Late = func(answered <-chan struct{}) {
-			text := fmt.Sprintf("no answer yet from %s (from %s); %s\n", cl.Base, cl.From, late)
-			if cl.Healthy() {
-				text = "the control plane is up, and has not answered this command yet\n" // the cause is not known here
-			}
-			select {
-			case <-answered:
-			default:
-				fmt.Fprint(Clean(c.Stderr), text)
-			}
-		}
+		cl.Late = sayLate(c, cl, late)
 	}
 	return cl, nil
+}
+
+// sayLate returns the function that says that an answer is late. late is the hint if the control plane is down.
+func sayLate(c *Command, cl *Client, late string) func(answered <-chan struct{}) {
+	return func(answered <-chan struct{}) {
+		text := fmt.Sprintf("no answer yet from %s (from %s); %s\n", cl.Base, cl.From, late)
+		if cl.Healthy() {
+			text = "the control plane is up, and has not answered this command yet\n" // the cause is not known here
+		}
+		select {
+		case <-answered:
+		default:
+			fmt.Fprint(Clean(c.Stderr), text)
+		}
+	}
+}
+
+// noServer returns the error of a command that has found no control plane.
+func noServer(c *Command) error {
+	hint, orPackaged := "--server with its address, or ANDON_SERVER, or run it beside ./andon-data; then: andon login", orPackagedToken
+	if takesData(c) {
+		orPackaged = OrPackagedData
+	}
+	return Usagef(orPackaged(hint), "no control plane is named")
 }
 
 // OtherServer returns the address that --server, or else ANDON_SERVER, names, unless the Andon of the

@@ -6,6 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/spf13/cobra"
+
+	"andon/app/setup"
 )
 
 func TestADrillFindsTheControlPlaneOfItsDataFolder(t *testing.T) {
@@ -16,6 +20,48 @@ func TestADrillFindsTheControlPlaneOfItsDataFolder(t *testing.T) {
 	c := &Command{Env: Env{Args: []string{"drill", "restore", "b.tar", "--data", data}, Lookup: func(string) (string, bool) { return "", false }}}
 	if h, err := c.Here(); err != nil || h.Control != "http://127.0.0.1:1" {
 		t.Errorf("%+v, %v", h, err)
+	}
+}
+
+func TestErrorsNameTheDataFolderOfAPackage(t *testing.T) {
+	t.Chdir(t.TempDir())
+	data := setup.Packaged().Data
+	defer func() { statPath = os.Stat }()
+	hints := func(installed error) map[string]string {
+		statPath = func(path string) (fs.FileInfo, error) {
+			if filepath.IsAbs(path) {
+				return nil, installed
+			}
+			return os.Stat(path)
+		}
+		c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+		c.root = &cobra.Command{Use: "backup"}
+		c.root.Flags().String("data", "", "")
+		of := func(_ any, err error) string { return err.(*UsageError).Hint }
+		all := map[string]string{
+			"no folder": folderHint(c, &fs.PathError{Op: "stat", Path: "andon-data/ledger.db", Err: fs.ErrNotExist}),
+			"no server": of(c.Client()),
+			"no config": of(c.Installation("missing.yaml", "")),
+		}
+		c.server = "http://127.0.0.1:1"
+		all["no token"] = of(c.Client())
+		if installed == fs.ErrPermission {
+			all["closed"] = folderHint(c, &fs.PathError{Op: "open", Path: data + "/operator.token", Err: fs.ErrPermission})
+		}
+		if hint := folderHint(c, &fs.PathError{Op: "open", Path: "other.tar", Err: fs.ErrNotExist}); hint != "" {
+			t.Errorf("another file: %s", hint)
+		}
+		return all
+	}
+	for what, hint := range hints(fs.ErrPermission) {
+		if !strings.Contains(hint, data) || !strings.Contains(hint, "--user=andon") {
+			t.Errorf("%s: %q", what, hint)
+		}
+	}
+	for what, hint := range hints(fs.ErrNotExist) {
+		if strings.Contains(hint, data) {
+			t.Errorf("%s, without a package: %q", what, hint)
+		}
 	}
 }
 
@@ -30,7 +76,7 @@ func TestAClosedWorkingFolderIsNoDataFolder(t *testing.T) {
 	if _, err := c.Here(); err != nil {
 		t.Error(err)
 	}
-	if hint := denied(c, &fs.PathError{Op: "stat", Path: "andon-data/ledger.db", Err: fs.ErrPermission}); !strings.Contains(hint, "--data") || strings.Contains(hint, "chown") {
+	if hint := folderHint(c, &fs.PathError{Op: "stat", Path: "andon-data/ledger.db", Err: fs.ErrPermission}); !strings.Contains(hint, "--data") || strings.Contains(hint, "chown") {
 		t.Error(hint)
 	}
 }

@@ -173,7 +173,9 @@ func (c *Command) Report(err error) {
 		case errors.As(err, &u):
 			out.Error.Code, out.Error.Hint = "usage", u.Hint
 		case errors.As(err, &h):
-			out.Error.Code, out.Error.Hint = "unreached", h.hint
+			out.Error.Code, out.Error.Hint = "unreached", cmp.Or(folderHint(c, err), h.hint)
+		default:
+			out.Error.Hint = folderHint(c, err)
 		}
 		if b, jerr := json.Marshal(out); jerr == nil {
 			fmt.Fprintf(c.Stderr, "%s\n", b)
@@ -183,29 +185,7 @@ func (c *Command) Report(err error) {
 	w, said := Clean(c.Stderr), strings.Builder{}
 	switch {
 	case errors.As(err, &p):
-		text, f := order.HideSecrets(c.Named(err.Error())), p.Where()
-		if f != "" && (strings.HasPrefix(text, "is ") || strings.HasPrefix(text, "has ")) {
-			text = f + " " + text // the field is the subject of the sentence
-		}
-		fmt.Fprintf(&said, "andon: %s\n", text)
-		closing := p.Code == "out_of_order" && f == "reason" // the state is wrong, not the argument
-		if f != "" && !closing && !strings.Contains(text, f) && !strings.Contains(p.Hint, "--"+strings.ReplaceAll(f, "_", "-")) {
-			fmt.Fprintf(&said, "  where: %s\n", f)
-		}
-		if len(p.Allowed) > 0 {
-			what := "allowed"
-			if p.Code == "run_state" { // Allowed lists the open steps and criteria of the run
-				what = "open"
-			} else if p.Code == "not_recovered" {
-				what = "left to review"
-			} else if closing || p.Code == "out_of_order" && strings.HasSuffix(p.Detail, "cannot be closed yet") {
-				what = "first" // Allowed lists what is left to do before an incident is closed
-			}
-			fmt.Fprintf(&said, "  %s: %s\n", what, WrapWords(p.Allowed))
-		}
-		if hint := cmp.Or(p.Hint, meantOf(p)); hint != "" {
-			fmt.Fprintf(&said, "  try: %s\n", hint)
-		}
+		said.WriteString(problemLines(p, order.HideSecrets(c.Named(err.Error()))))
 	case errors.As(err, &u):
 		fmt.Fprintf(&said, "andon: %s\n", order.HideSecrets(err.Error()))
 		if strings.HasPrefix(u.Hint, usage) {
@@ -215,11 +195,40 @@ func (c *Command) Report(err error) {
 		}
 	default:
 		fmt.Fprintf(&said, "andon: %v\n", err)
-		if hint := denied(c, err); hint != "" {
+		if hint := folderHint(c, err); hint != "" {
 			fmt.Fprintf(&said, "  try: %s\n", hint)
 		} else if errors.As(err, &h) {
 			fmt.Fprintf(&said, "  try: %s\n", h.hint)
 		}
 	}
 	fmt.Fprint(w, c.Again(c.lacking(said.String())), unquoted(c.Args, said.String()))
+}
+
+// problemLines returns the text of a problem with its field, the allowed values and a hint.
+func problemLines(p *Problem, text string) string {
+	var said strings.Builder
+	f := p.Where()
+	if f != "" && (strings.HasPrefix(text, "is ") || strings.HasPrefix(text, "has ")) {
+		text = f + " " + text // the field is the subject of the sentence
+	}
+	fmt.Fprintf(&said, "andon: %s\n", text)
+	closing := p.Code == "out_of_order" && f == "reason" // the state is wrong, not the argument
+	if f != "" && !closing && !strings.Contains(text, f) && !strings.Contains(p.Hint, "--"+strings.ReplaceAll(f, "_", "-")) {
+		fmt.Fprintf(&said, "  where: %s\n", f)
+	}
+	if len(p.Allowed) > 0 {
+		what := "allowed"
+		if p.Code == "run_state" { // Allowed lists the open steps and criteria of the run
+			what = "open"
+		} else if p.Code == "not_recovered" {
+			what = "left to review"
+		} else if closing || p.Code == "out_of_order" && strings.HasSuffix(p.Detail, "cannot be closed yet") {
+			what = "first" // Allowed lists what is left to do before an incident is closed
+		}
+		fmt.Fprintf(&said, "  %s: %s\n", what, WrapWords(p.Allowed))
+	}
+	if hint := cmp.Or(p.Hint, meantOf(p)); hint != "" {
+		fmt.Fprintf(&said, "  try: %s\n", hint)
+	}
+	return said.String()
 }

@@ -32,26 +32,54 @@ func IfMissing(err error, from string) error {
 	return err
 }
 
-// denied returns a hint if err says that this user may not use a file of the data folder; else "".
-func denied(c *Command, err error) string {
+// folderHint returns a hint if err says that this user may not use a file of the data folder, or that
+// the data folder is missing while a package has one; else "".
+func folderHint(c *Command, err error) string {
 	var file *fs.PathError
-	if !errors.Is(err, fs.ErrPermission) || !errors.As(err, &file) {
+	if !errors.As(err, &file) {
 		return ""
 	}
-	if outOfReach(file.Path) {
-		return "this user may not enter the working folder: use absolute paths, and name the data folder (with the packages: --data /var/lib/andon/data)"
+	denied := errors.Is(err, fs.ErrPermission)
+	if denied && outOfReach(file.Path) {
+		return "this user may not enter the working folder: use absolute paths, and name the data folder (with the packages: --data " + packagedData + ")"
 	}
-	conf, err := c.Installation(valueOf(c.Args, "--config"), valueOf(c.Args, "--data"))
-	if err != nil {
+	if denied && partOf(packagedData, file.Path) != "" {
+		return packagedData + " belongs to the service's user: run it with sudo --user=andon. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R andon: " + packagedHome
+	}
+	conf, unknown := c.Installation(valueOf(c.Args, "--config"), valueOf(c.Args, "--data"))
+	if unknown != nil {
 		return ""
 	}
-	dir, path := filepath.Clean(conf.Data), filepath.Clean(file.Path)
-	if strings.HasPrefix(path, dir+".") { // such as data.erasures
-		dir = path
-	} else if path != dir && !strings.HasPrefix(path, dir+string(filepath.Separator)) {
-		return ""
+	part := partOf(conf.Data, file.Path)
+	if denied && part != "" {
+		return "run it as the user that Andon runs as. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R USER: " + part
 	}
-	return "run it as the user that Andon runs as. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R USER: " + dir
+	if _, gone := statPath(conf.Data); part != "" && errors.Is(gone, fs.ErrNotExist) && packaged() && takesData(c) {
+		return OrPackagedData("there is no data folder " + conf.Data)
+	}
+	return ""
+}
+
+// takesData reports whether the command has the flag --data.
+func takesData(c *Command) bool {
+	if c.root == nil {
+		return false
+	}
+	cmd, _, err := c.root.Find(c.Args)
+	return err == nil && cmd.Flags().Lookup("data") != nil
+}
+
+// partOf returns the data folder if a path is in it, the path if it is a file beside it such as
+// data.erasures, and else "".
+func partOf(dir, path string) string {
+	dir, path = filepath.Clean(dir), filepath.Clean(path)
+	switch {
+	case strings.HasPrefix(path, dir+"."):
+		return path
+	case path == dir, strings.HasPrefix(path, dir+string(filepath.Separator)):
+		return dir
+	}
+	return ""
 }
 
 // Size returns a number of bytes in kB or MB.
@@ -149,7 +177,7 @@ func (c *Command) Installation(file, data string) (*config.Config, error) {
 		err = fmt.Errorf("the data folder is %s, but that variable is not set", conf.Data)
 	}
 	if err != nil {
-		return nil, Usagef("--data FOLDER names the data folder", "%v", err)
+		return nil, Usagef(OrPackagedData("--data FOLDER names the data folder"), "%v", err)
 	}
 	return conf, nil
 }

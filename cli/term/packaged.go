@@ -1,0 +1,43 @@
+package term
+
+import (
+	"errors"
+	"io/fs"
+)
+
+// The paths of an installation from a package. Its commands do not find them by themselves.
+const (
+	packagedHome   = "/var/lib/andon"
+	packagedData   = packagedHome + "/data"
+	packagedConfig = "/etc/andon/andon.yaml"
+)
+
+// asPackaged says how a command gets at the data folder of a package.
+const asPackaged = "run it with sudo --user=andon, and with --data " + packagedData
+
+// packaged reports whether this machine has, or may have, the data folder of a package. Most users may
+// not look into its parent.
+func packaged() bool {
+	for _, path := range []string{packagedConfig, packagedData} {
+		if _, err := statPath(path); err != nil && !errors.Is(err, fs.ErrPermission) {
+			return false
+		}
+	}
+	return true
+}
+
+// OrPackagedData adds the data folder of a package and its user to a hint, if this machine has one.
+func OrPackagedData(hint string) string {
+	if !packaged() {
+		return hint
+	}
+	return hint + ". For the installed package, " + asPackaged
+}
+
+// orPackagedToken adds to a hint where a package has its token, if this machine has one.
+func orPackagedToken(hint string) string {
+	if !packaged() {
+		return hint
+	}
+	return hint + ". The installed package has the first operator's token in its data folder: export ANDON_TOKEN=$(sudo --user=andon cat " + packagedData + "/operator.token)"
+}
