@@ -61,6 +61,19 @@ type TimeChange struct {
 	Reason    string `json:"reason"`
 }
 
+// FirstCounted is the reason with which the control plane sets first_signal_at for an incident that a trigger opened.
+const FirstCounted = "the first signal that its trigger counted was observed then"
+
+// FirstCounted returns the first_signal_at that was set with that reason; false if none was.
+func (in *Incident) FirstCounted() (TimeSet, bool) {
+	for _, t := range in.Times {
+		if i := slices.IndexFunc(t.History, func(x TimeSet) bool { return x.Auto && x.Reason == FirstCounted }); i >= 0 {
+			return t.History[i], true
+		}
+	}
+	return TimeSet{}, false
+}
+
 func (TimeChange) kind() string { return "incident.time" }
 
 // ParseTime parses a value and returns its precision.
@@ -118,7 +131,7 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if err := oneOf("name", x.Name, TimeNames); err != nil {
 		return nil, err
 	}
-	set := TimeSet{Status: x.Status, By: m.Actor, At: m.At, Reason: x.Reason, Entry: m.Seq}
+	set := TimeSet{Status: x.Status, By: m.Actor, At: m.At, Reason: x.Reason, Auto: x.Reason == FirstCounted && !m.ByOperator(), Entry: m.Seq}
 	if set.Status == "" {
 		set.Status = "known"
 	}

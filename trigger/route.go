@@ -126,3 +126,14 @@ func (r *route) matches(s *Signal) bool {
 	}
 	return v == types.True
 }
+
+// Counts reports whether a signal counts for a subject of r, which has to be the engine's only rule. Of a sequence
+// that is a signal of its first step, and of a share one of the part. It changes no count.
+func (e *Engine) Counts(r *Rule, s *Signal, who Subject) bool {
+	var one [1]string
+	all := e.routes[s.Type]
+	if all == nil || r.Sum != "" && s.Amounts[r.Sum] <= 0 || r.Distinct != "" && len(s.Values(r.Distinct, &one)) == 0 {
+		return false
+	}
+	return slices.Contains(s.subjects(nil, r.Per), who) && slices.ContainsFunc(all.match(nil, s), func(to *route) bool { return to.input == 0 })
+}

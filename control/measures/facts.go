@@ -109,16 +109,32 @@ func IncidentFacts(s *state.State, root *incident.Incident, now time.Time) *meas
 		}
 	}
 	slices.SortStableFunc(x.Restrictions, func(a, b *measure.Restriction) int { return a.Ordered.Compare(b.Ordered) })
+	setTimes(s, root, x)
+	return x
+}
+
+// setTimes replaces the times that follow from entries with those that were set in the incident.
+func setTimes(s *state.State, root *incident.Incident, x *measure.Incident) {
+	x.Estimated = map[string]bool{}
+	countFromFirst(x, s.Book().Family(root.ID))
 	for name, to := range map[string]*time.Time{"started_at": &x.Started, "first_signal_at": &x.FirstSignal, "detected_at": &x.Detected} {
 		if t, ok := root.Time(name); ok && !t.Auto && !t.Value.IsZero() {
 			*to = t.Value
 		}
 	}
 	x.Fired = core.FiredAt(s, root, x.FirstSignal)
-	x.Estimated = map[string]bool{}
 	for _, held := range root.Times {
-		t := held.Last()
-		x.Estimated[held.Name] = !t.Auto && (t.Status == "estimated" || t.Precision != "second" && t.Precision != "minute")
+		if t := held.Last(); !t.Auto {
+			x.Estimated[held.Name] = t.Status == "estimated" || t.Precision != "second" && t.Precision != "minute"
+		}
 	}
-	return x
+}
+
+// countFromFirst moves the first signal back to the first that a trigger of one of these incidents counted.
+func countFromFirst(x *measure.Incident, family []*incident.Incident) {
+	for _, in := range family {
+		if t, ok := in.FirstCounted(); ok && t.Value.Before(x.FirstSignal) {
+			x.FirstSignal, x.Estimated["first_signal_at"] = t.Value, t.Status == "estimated"
+		}
+	}
 }

@@ -79,7 +79,7 @@ func (c *Service) Module() core.Module {
 			core.PostBody("/api/v1/triggers/test", "", c.postTest).For("trigger.read").
 				Doc("testTriggers", "Get when triggers would have fired, also those of a plan that is not in force; changes nothing").Gives(200, api.TriggerTests{}),
 		},
-		Jobs: []core.Job{{Name: "triggers", Run: c.run}, {Name: "late signals", Run: c.lookBack}},
+		Jobs: []core.Job{{Name: "triggers", Run: c.run}, {Name: "late signals", Run: c.lookBack}, {Name: "first signals", Run: c.dateIncidents}},
 	}
 }
 
