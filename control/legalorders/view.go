@@ -58,7 +58,7 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 
 // compared is view with the differences between an order and its corrections.
 func compared(s *state.State, o *legalorder.Order, models map[string]api.Model, now time.Time) api.LegalOrder {
-	var measures []legalorder.Measure
+	var measures, together []legalorder.Measure // together: each stop with those of its dependent systems
 	var suspended []string
 	for _, id := range o.Corrections {
 		r := s.Corrections[id]
@@ -67,9 +67,12 @@ func compared(s *state.State, o *legalorder.Order, models map[string]api.Model, 
 		if measures = append(measures, m); len(r.Returned) > 0 {
 			suspended = append(suspended, id)
 		}
+		m.Except = preview.WithDependants(s, r, now).Except
+		together = append(together, m)
 	}
 	v := view(s, o, now)
-	v.Differences, v.Differs = legalorder.Compare(&o.Recorded, measures, suspended)
+	v.Differences, _ = legalorder.Compare(&o.Recorded, measures, suspended)
+	_, v.Differs = legalorder.Compare(&o.Recorded, together, suspended)
 	return v
 }
 
