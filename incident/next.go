@@ -60,6 +60,7 @@ type Held struct {
 	Stands bool      // it is in force, or scheduled
 	With   string    // the stop that it was applied with and is lifted with
 	Kept   bool      // it cannot be lifted: a custody case keeps it in force
+	Misses string    // why it can match no key that was issued; "": it can
 	Owner  string    // who answers for it after the incident is closed
 
 	Staged      bool   // the plan lets it end only in stages
@@ -133,6 +134,9 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	case len(f.Waiting) > 0:
 	case returning != nil:
 		n, _ = f.wayBack(in)
+		if !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Restoration == "" }) {
+			n.Says = "no new containment is in force, and " + n.Says
+		}
 	case in.Status.Contained():
 		n = NextStep{Command: words.Command("incident", "status", in.ID, string(StatusInvestigating), "--reason", "it has begun again"), Action: "incident.status"}
 	case !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands }):
@@ -163,7 +167,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	case uncontained:
 		return f.containOrLink(in)
 	case rank[in.Status] < rank[StatusContained] && lift.Command != "":
-		return in.move(StatusContained)
+		return f.markContained(in)
 	case in.Assumed:
 		return NextStep{Says: "confirm the severity, or say what harm there is with --harm", Command: words.Command("incident", "severity", in.ID, string(in.Severity)), Action: "incident.severity"}
 	case in.Status == StatusContained && lift.Command != "" && in.Kind == Real && (returning == nil || returning.Running):
@@ -209,6 +213,17 @@ func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 
 func (in *Incident) move(to Status) NextStep {
 	return NextStep{Command: words.Command("incident", "status", in.ID, string(to)), Action: "incident.status"}
+}
+
+// markContained returns the step for an incident with corrections in force: to set its status, unless none of
+// them can match an issued key.
+func (f *Facts) markContained(in *Incident) NextStep {
+	first := slices.IndexFunc(f.Corrections, func(c Held) bool { return c.Stands })
+	if slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Misses == "" }) {
+		return in.move(StatusContained)
+	}
+	c := f.Corrections[first]
+	return NextStep{Says: c.ID + " may restrict nobody (" + c.Misses + "); find the right key, and restrict that", Command: words.Command("keys", "list"), Action: "key.read"}
 }
 
 // containOrLink returns the step for an incident that nothing contains: to link a correction that may

@@ -164,7 +164,7 @@ func verifiedWords(v *api.Verified, now time.Time) string {
 		text += ": " + v.Why
 	}
 	if v.Warning != "" {
-		text += "; but " + v.Warning
+		text += "; warning: " + v.Warning
 	}
 	return text
 }
@@ -176,6 +176,8 @@ func verdictCell(v *api.Verified, over bool) string {
 		return "-"
 	case over:
 		return "was " + term.Verdict(v.State)
+	case v.Why == verdict.NoIssuedKey:
+		return strings.ToUpper(v.Caveat())
 	case v.Warning != "":
 		return term.Verdict(v.State) + ", but " + strings.ToUpper(v.Caveat())
 	}

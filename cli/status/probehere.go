@@ -74,7 +74,9 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 	}
 	v := probe.Whole(append([]api.VerifiedPoint{}, points...))
 	if c.Verified != nil {
-		v.Warning = c.Verified.Warning
+		if v.Warning = c.Verified.Warning; v.State == verdict.Effective && c.Verified.Why == verdict.NoIssuedKey {
+			v.State, v.Why = verdict.Unknown, verdict.NoIssuedKey
+		}
 	}
 	if verdict.Failed(v.State) {
 		step := verdict.Next(&c.Correction, v.State, c.Incident)

@@ -28,21 +28,9 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			if r == nil {
 				continue
 			}
-			h := incident.Held{ID: r.ID, With: r.With, Owner: l.Owner, Kept: s.InCustody(r.ID, "lifted") != nil}
-			if st := r.StateAt(now); st == "active" || st == "scheduled" {
-				h.Stands, h.Staged = true, fleet.NeedsStages(s, r, now)
-				if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
-					h.Restoration, h.Running = back.ID, back.State == recovery.Running
-				}
+			h := heldOf(s, in, r, l.Owner, now)
+			if h.Stands {
 				f.Containment = cmp.Or(f.Containment, fleet.ContainmentOf(s, r.ID))
-			} else {
-				h.Until = until(r, now)
-				if back := s.Restorations.Of(r.ID); back != nil && back.State == recovery.Done {
-					h.RestoredBy = back.ID
-				}
-			}
-			if r.Mode != correction.Shadow || in.Kind == incident.Exercise {
-				h.Since = since(r, now)
 			}
 			f.Corrections = append(f.Corrections, h)
 			if found := fleet.RecordedVerdict(s, r.ID); h.Stands && verdict.Failed(found.State) {
@@ -69,6 +57,26 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 		f.Scopes = s.Book().Scopes(in)
 	}
 	return f
+}
+
+// heldOf returns what has become of a correction of an incident.
+func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string, now time.Time) incident.Held {
+	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
+	if st := r.StateAt(now); st == "active" || st == "scheduled" {
+		h.Stands, h.Staged, h.Misses = true, fleet.NeedsStages(s, r, now), fleet.MatchesNoKey(s, &r.Scope)
+		if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
+			h.Restoration, h.Running = back.ID, back.State == recovery.Running
+		}
+	} else {
+		h.Until = until(r, now)
+		if back := s.Restorations.Of(r.ID); back != nil && back.State == recovery.Done {
+			h.RestoredBy = back.ID
+		}
+	}
+	if r.Mode != correction.Shadow || in.Kind == incident.Exercise {
+		h.Since = since(r, now)
+	}
+	return h
 }
 
 // waitingFor names a request for approval in the line of a next step, which has no room for a long title.

@@ -140,8 +140,16 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 	}
 	if inForce {
 		v.Warning = fleet.UnknownKeys(c.State, &r.Scope)
+		doubt(c.State, r, &v)
 	}
 	return &v
+}
+
+// doubt makes the verdict effective unknown if a correction can match no key that was issued.
+func doubt(s *state.State, r *state.Record, v *api.Verified) {
+	if v.State == verdict.Effective && fleet.MatchesNoKey(s, &r.Scope) != "" {
+		v.State, v.Why = verdict.Unknown, verdict.NoIssuedKey
+	}
 }
 
 // change returns the entry that the ledger lacks about a correction; nil if there is none. The caller holds the
@@ -158,6 +166,7 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 	defer c.mu.Unlock()
 	points, pending := c.points(r, c.known[id])
 	v := probe.Whole(points)
+	doubt(s, r, &v)
 	forTheRecord := was == "" && v.State == verdict.Effective && (r.LegalOrder != "" || s.Book().IncidentOf(id) != "")
 	switch {
 	case verdict.Failed(v.State) && v.State != was && (!pending || verdict.Worse(v.State, was)):

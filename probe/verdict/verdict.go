@@ -117,3 +117,6 @@ func (b *Book) Failing() (all []Recorded) {
 	}
 	return all
 }
+
+// NoIssuedKey is why the verdict is unknown although probes, which state their key, were refused.
+const NoIssuedKey = "it restricts the probes, and no issued key"
