@@ -29,7 +29,7 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 			if w.lifts(first.Run); status != "" {
 				w.ok(200, "POST", path+"/status", `{"to":"`+status+`"}`, nil)
 			}
-			if w.hits(k, 5); len(w.c.State.List) != 1 || len(w.toldAgain()) != 0 {
+			if w.hits(k, 5); len(w.c.State.List) != 1 || len(w.toldAgain()) != 1 {
 				t.Fatalf("a firing that continues: %d corrections, %q", len(w.c.State.List), w.toldAgain())
 			}
 			w.clock.advance(3 * time.Hour)
@@ -40,7 +40,7 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 			w.toldAgain()
 			w.restart()
 			w.hits(k, 5)
-			if told := w.toldAgain(); len(told) != 1 || !strings.Contains(told[0], "page") {
+			if told := w.toldAgain(); len(told) != 2 || !strings.Contains(told[1], "page") {
 				t.Errorf("told: %q", told)
 			}
 			const says = "key-hits-filters fired again"
@@ -62,7 +62,7 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 			} else {
 				w.ok(200, "POST", path+"/status", `{"to":"resolved"}`, &v)
 			}
-			if strings.Contains(jsonText(v.Warnings), says) != (status == "resolved") || strings.Contains(v.NextStep, says) {
+			if strings.Contains(jsonText(v.Warnings), "reached again") != (status == "resolved") || strings.Contains(v.NextStep, "key-hits-filters") {
 				t.Errorf("afterwards: %q, next: %s", v.Warnings, v.NextStep)
 			}
 		})
@@ -182,5 +182,36 @@ func TestAFiringAgainAfterAnOperatorsRun(t *testing.T) {
 	w.withSecondPerson("/restorations", `{"corrections":["c-4"],"reason":"fixed","steps":[{"share":1,"soak":"9h"}]}`)
 	if f := w.hits(k, 5).Latest[0]; f.Run != "" || !strings.Contains(f.Why, "restoration") {
 		t.Errorf("during a restoration: %s", jsonText(f))
+	}
+	var v api.Incident
+	told := w.toldAgain()
+	if w.ok(200, "GET", "/incidents/"+first.Incident, "", &v); len(told) != 2 || !strings.Contains(v.NextStep, "no new containment") {
+		t.Errorf("during a restoration: told %q, next: %s", told, v.NextStep)
+	}
+}
+
+// TestAFiringThatGoesOnAfterALiftIsTold once, unless another correction restricts its subject.
+func TestAFiringThatGoesOnAfterALiftIsTold(t *testing.T) {
+	for _, blocked := range []bool{false, true} {
+		w := triggerWorld(t, nil)
+		k := w.key(`{"org":"acme"}`)
+		first, want := w.hits(k, 5).Latest[0], 1
+		if blocked {
+			w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"keys":["` + k + `"]},"incident":"` + first.Incident + `","reason":"r"}`)
+			want = 0
+		}
+		w.ok(200, "POST", "/incidents/"+first.Incident+"/status", `{"to":"contained"}`, nil)
+		w.lifts(first.Run)
+		for range 3 {
+			w.clock.advance(15 * time.Minute)
+			if v := w.hits(k, 5); v.Fired != 1 || len(w.toldAgain()) != want {
+				t.Fatalf("blocked %v: %d firings, told %q", blocked, v.Fired, w.toldAgain())
+			}
+			w.restart()
+		}
+		var v api.Incident
+		if w.ok(200, "GET", "/incidents/"+first.Incident, "", &v); strings.Contains(v.NextStep, "key-hits-filters was reached again") == blocked {
+			t.Errorf("blocked %v, next: %s", blocked, v.NextStep)
+		}
 	}
 }

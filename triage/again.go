@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/incident"
+	"andon/trigger"
 )
 
 // againPause is the least time between two messages that a case has begun again, unless an operator has acted
@@ -18,6 +19,7 @@ type recurrence struct {
 	firing  bool      // its trigger has sent the signal of a firing that is not recorded yet
 	firedAt time.Time // when its trigger's last firing was reached
 	since   time.Time // when it began again, until people are told or an operator acts
+	resumed bool      // that was within a firing
 	rested  bool      // the end of a burst in the signal log is recorded, and no message since
 	actedAt time.Time // when an operator last acted
 	toldAt  time.Time // when people were last told that it began again
@@ -34,11 +36,25 @@ func (s *State) Fired(b *incident.Book, trigger, incidentID string, reached time
 			}
 			if r := &w.again; reached.After(r.firedAt) { // a late firing may be from before the last one
 				if !r.firedAt.IsZero() {
-					r.since = w.changed // when its signal came, which is before its containment
+					r.since, r.resumed = w.changed, false // when its signal came, which is before its containment
 				}
 				r.firedAt = reached
 			}
 			w.again.firing = false
+		}
+	}
+}
+
+// Updated follows a firing that goes on: its case begins again if its subject is no longer restricted.
+func (s *State) Updated(b *incident.Book, u trigger.Updated, at time.Time) {
+	if !u.Resumed() {
+		return
+	}
+	for _, in := range b.Family(b.Root(u.Incident).ID) {
+		for _, id := range in.Cases {
+			if w := s.cases[id]; w != nil && !w.again.firedAt.IsZero() && w.kinds[0].Trigger() == u.Trigger {
+				w.again.since, w.again.resumed, w.changed = at, true, at
+			}
 		}
 	}
 }
@@ -102,7 +118,9 @@ func (s *State) Again(b *incident.Book, in *incident.Incident) string {
 	}
 	at := last.again.toldAt.UTC().Format("2006-01-02 15:04 UTC")
 	if k := b.Case(last.id); len(k.Signals) > 0 && (k.Marking == nil || k.Incident == in.ID && in.Marking != nil) {
-		if name := firedBy(b.Signal(k.Signals[0])); name != "" {
+		if name := firedBy(b.Signal(k.Signals[0])); name != "" && last.again.resumed {
+			return "trigger " + name + " was reached again at " + at
+		} else if name != "" {
 			return "trigger " + name + " fired again at " + at
 		}
 	}

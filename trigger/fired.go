@@ -80,11 +80,16 @@ type Updated struct {
 	Containment
 }
 
+// Resumed reports whether the entry says that the trigger is reached by a subject that is no longer restricted.
+func (b Updated) Resumed() bool { return b.Total > 0 && !b.Tenfold }
+
 // Text describes the entry.
 func (b Updated) Text() string {
 	switch {
 	case b.Run != "":
 		return "trigger " + b.Trigger + " is still reached; its temporary containment was applied as " + b.Run
+	case b.Resumed():
+		return "trigger " + b.Trigger + " is reached again after a restriction has ended or was suspended; no containment was applied"
 	case b.Subjects > 0:
 		return fmt.Sprintf("trigger %s has fired for %d subjects that share this incident", b.Trigger, b.Subjects)
 	}
@@ -97,6 +102,7 @@ type Record struct {
 	Entry     uint64    // number of its ledger entry
 	FiredAt   time.Time // when that was written
 	UpdatedAt time.Time // of its last entry
+	ResumedAt time.Time // of its last entry that is Resumed
 	AppliedAt time.Time // of its first containment; zero: none was applied
 	InForceAt time.Time // when all gateways enforced that; zero: not measured
 	Total     int64     // the last that was written down
@@ -159,7 +165,9 @@ func (h *History) dropOldest() {
 func (h *History) Update(u Updated, at time.Time) {
 	if r := h.byEntry[u.Firing]; r != nil {
 		r.Total, r.Subjects, r.UpdatedAt = max(r.Total, u.Total), max(r.Subjects, u.Subjects), at
-		h.contained(r, u.Containment, at)
+		if h.contained(r, u.Containment, at); u.Resumed() {
+			r.ResumedAt = at
+		}
 	}
 }
 

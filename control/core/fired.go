@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"andon/control/state"
+	"andon/correction"
 	"andon/incident"
+	"andon/triage"
 	"andon/trigger"
 )
 
@@ -23,4 +25,19 @@ func FiredAt(s *state.State, root *incident.Incident, at time.Time) bool {
 			return first.Type == trigger.SignalFired && first.ObservedAt.Equal(at)
 		})
 	})
+}
+
+// Restricted reports whether a correction of an incident restricted a subject when it began again. The containment
+// that a trigger has applied for that does not count.
+func Restricted(s *state.State, in *incident.Incident, who *incident.Subject, at time.Time) bool {
+	for _, x := range s.Book().Family(in.ID) {
+		for _, l := range x.Corrections {
+			r := s.Corrections[l.ID]
+			if r != nil && r.Created().Before(at) && r.StateAt(at) == "active" && r.Mode != correction.Shadow &&
+				r.BackTo(who.Orgs...) == correction.BackToNone && triage.Covers(&r.Correction, who) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -16,7 +16,6 @@ import (
 	"andon/control/casework"
 	"andon/control/core"
 	"andon/control/state"
-	"andon/correction"
 	"andon/incident"
 	"andon/plan"
 	"andon/triage"
@@ -117,23 +116,8 @@ func draft(s *state.State, actor string, now time.Time, events ...triage.Event) 
 func (c *Service) situation(s *state.State, now time.Time) *triage.Situation {
 	return &triage.Situation{Book: s.Book(), Counts: c.counts, Plan: core.Planned(s), Now: now, Duties: func() []triage.Duty { return duties(s, now) },
 		Restricted: func(in *incident.Incident, who *incident.Subject, at time.Time) bool {
-			return restricted(s, in, who, at)
+			return core.Restricted(s, in, who, at)
 		}}
-}
-
-// restricted reports whether a correction of an incident restricted a subject when it began again. The containment
-// that a trigger has applied for that does not count.
-func restricted(s *state.State, in *incident.Incident, who *incident.Subject, at time.Time) bool {
-	for _, x := range s.Book().Family(in.ID) {
-		for _, l := range x.Corrections {
-			r := s.Corrections[l.ID]
-			if r != nil && r.Created().Before(at) && r.StateAt(at) == "active" && r.Mode != correction.Shadow &&
-				r.BackTo(who.Orgs...) == correction.BackToNone && triage.Covers(&r.Correction, who) {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // duties returns who is on call by each roster, with the shifts that were taken over. In a gap of a

@@ -25,7 +25,7 @@ var triggerEvents = []declared{
 	Event[trigger.Updated]{Type: trigger.TypeUpdated, Text: trigger.Updated.Text,
 		About: func(b trigger.Updated) Subject { return Subject{Incidents: []string{b.Incident}, Run: b.Run} },
 		Fold: func(s *State, e ledger.Entry, b trigger.Updated, _ *order.Order) (func(), error) {
-			return func() { s.Triggers.Update(b, e.At.UTC()) }, s.firedFor(b.Trigger, b.Incident)
+			return func() { s.Triggers.Update(b, e.At.UTC()); s.Triage().Updated(s.Book(), b, e.At) }, s.firedFor(b.Trigger, b.Incident)
 		},
 		Alert: func(s *State, _ ledger.Entry, b trigger.Updated) []Alert {
 			in, event := s.Book().Root(b.Incident), AlertIncident

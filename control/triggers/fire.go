@@ -8,6 +8,8 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/state"
+	"andon/correction"
+	"andon/incident"
 	"andon/plan"
 	"andon/trigger"
 )
@@ -146,7 +148,7 @@ func (c *Service) record(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *
 }
 
 // goesOn tells that a firing has grown tenfold, and applies its containment if that is not in force and nobody
-// has decided about it.
+// has decided about it. If it applies none, it tells that the subject goes on unrestricted.
 func (c *Service) goesOn(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *reached, r *trigger.Record) error {
 	c.RLock()
 	over := closing(c.State.Book().Root(r.Incident)) != ""
@@ -162,14 +164,53 @@ func (c *Service) goesOn(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *
 			return err
 		}
 	}
-	if !t.StopGap {
+	if t.StopGap {
+		why, err := c.contain(ctx, p, t, f, &r.Fired, func(applied trigger.Containment) core.Draft {
+			update.Containment = applied
+			return core.Draft{Kind: trigger.TypeUpdated, Body: update}
+		})
+		if why == "" {
+			return err
+		}
+	}
+	c.RLock()
+	tell := resumed(c.State, p, t, f, r)
+	c.RUnlock()
+	if !tell {
 		return nil
 	}
-	_, err := c.contain(ctx, p, t, f, &r.Fired, func(applied trigger.Containment) core.Draft {
-		update.Containment = applied
-		return core.Draft{Kind: trigger.TypeUpdated, Body: update}
-	})
-	return err
+	update.Containment, update.Total = trigger.Containment{}, max(f.Total, r.Total, 1)
+	return c.write(ctx, core.Draft{Kind: trigger.TypeUpdated, Body: update})
+}
+
+// resumed reports whether a firing goes on after a correction of its incident has ended or was suspended, no other
+// is certain to restrict its subject, and the ledger does not say so yet.
+func resumed(s *state.State, p *plan.Plan, t *plan.Trigger, f *reached, r *trigger.Record) bool {
+	in, seen := s.Book().Root(r.Incident), f.At
+	if f.Signal == nil { // a share or an absence is still reached by what was before
+		seen = seen.Add(-time.Duration(t.Window))
+	}
+	at := loosened(s, in, f.At)
+	if at.Before(r.FiredAt) || !seen.After(at) || r.ResumedAt.After(at) {
+		return false
+	}
+	return !core.Restricted(s, in, new(subject(p, t, &r.Fired, f.Signal)), f.At)
+}
+
+// loosened returns when a correction of an incident last ended or was suspended; zero if none has.
+func loosened(s *state.State, in *incident.Incident, now time.Time) (at time.Time) {
+	for _, x := range s.Book().Family(in.ID) {
+		for _, l := range x.Corrections {
+			switch k := s.Corrections[l.ID]; {
+			case k == nil || k.Mode == correction.Shadow:
+			case k.StateAt(now) == "expired":
+				at = later(at, k.ExpiresAt)
+			case k.Gone != "" || len(k.Returned) > 0:
+				at = later(at, k.Changed)
+			}
+		}
+	}
+	return at
 }
 
 func (c *Service) write(ctx context.Context, d core.Draft) error {
