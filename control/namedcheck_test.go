@@ -19,7 +19,7 @@ func TestEntriesThatReachNobodyAreTold(t *testing.T) {
 		{"attributes", "region=EU\n", "unknown_caller", `keys have "region=eu"`},
 		{"keys", "k-9\n", "unknown_caller", `"k-9"`},
 		{"users", "4.91712E+11\nu-1\n", "shortened_number", `shortened: 1, such as "4.91712E+11"`},
-		{"users", "user_id,n\nu-1,1\n#N/A,2\n#REF!,3\n#N/A,4\nTotal,10\n", "spreadsheet_row", `4, such as "#N/A", "#REF!", "Total"`},
+		{"users", "user_id,n\nu-1,1\n#N/A,2\n#REF!,3\n#N/A,4\n", "spreadsheet_row", `3, such as "#N/A", "#REF!"`},
 		{"orgs", "acme\n", "", ""},
 		{"users", "alice\n1E5\nE+1\ntotally\n", "", ""},
 	} {
@@ -53,6 +53,11 @@ func TestListMistakesAreNamed(t *testing.T) {
 	const users = "?dimension=users&reason=r&format=auto"
 	has(w.load(201, "sheet"+users, "user,n\n=\"00417\",1\n'00417,2\n491712345678.0,3\nv1.0,4\n").Warnings, "spreadsheet_row", `3, such as ="00417"`)
 	has(w.load(201, "two"+users, "org,user\nacme,u-1\nglobex,u-2\n").Warnings, "other_orgs", `"org"`)
+	has(w.load(201, "cell"+users, "user,n\nu-1,1\nu-2; u-3,2\n").Warnings, "spreadsheet_row", `"u-2; u-3": line 3`)
+	has(w.load(201, "head"+users, "Benutzer\nu-1\nu-2\n").Warnings, "list_header", `--column "Benutzer"`)
+	if v := w.load(201, "total"+users, "org,user\nacme,u-1\nacme,u-2\nTotal,2\n"); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "line 4") {
+		t.Errorf("totals: %+v", v.Warnings)
+	}
 	if v := w.load(201, "one"+users, "id,user,org\n7,u-1,acme\n9,u-2,acme\n3,u-3,\n"); len(v.Warnings) > 0 {
 		t.Errorf("one org: %+v", v.Warnings)
 	}

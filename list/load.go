@@ -46,22 +46,25 @@ type Options struct {
 
 // Report says what Load has read.
 type Report struct {
-	Entries     int      // distinct entries; spellings of the same user count once, though the set contains each of them
-	Added       int      // entries that Like does not have
-	Column      string   // the column that was read, by name or number; "" if lines were read
-	First, Last string   // entries
-	Comments    int      // lines that were skipped because they begin with "#"
-	Above       int      // lines that were skipped up to the header of a table
-	Heading     string   // entry from the first row that may be a column name, if the column was given by number
-	Unclear     string   // why the column that was selected by its name may be the wrong one
-	Orgs        string   // of a table of users: the name of a column that has several orgs
-	Empty       Rows     // rows that have values, but none in the column
-	Joined      Rows     // lines that look like rows of the table, and were read as a part of a quoted value
-	Quoted      Rows     // lines in quotation marks that were read whole, because of Format.Lines
-	Tabular     int      // first line that looks like a row of a table and was read as an entry; 0: none
-	Back        []string // entries that were removed by hand and are in the text again, at most maxBack
-	BackCount   int
-	StayOff     Rows // entries that were left out because they must stay off the list
+	Entries      int      // distinct entries; spellings of the same user count once, though the set contains each of them
+	Added        int      // entries that Like does not have
+	Column       string   // the column that was read, by name or number; "" if lines were read
+	First, Last  string   // entries
+	Comments     int      // lines that were skipped because they begin with "#"
+	Above        int      // lines that were skipped up to the header of a table
+	Heading      string   // entry from the first row that may be a column name
+	Unclear      string   // why the column that was selected by its name may be the wrong one
+	Orgs         string   // of a table of users: the name of a column that has several orgs
+	Empty        Rows     // rows that have values, but none in the column
+	Joined       Rows     // lines that look like rows of the table, and were read as a part of a quoted value
+	Quoted       Rows     // lines in quotation marks that were read whole, because of Format.Lines
+	Several      Rows     // cells that seem to have several entries, and were read as one
+	SeveralFirst string   // the first of them
+	Totals       Rows     // rows that seem to have totals, or the header again, and were read as entries
+	Tabular      int      // first line that looks like a row of a table and was read as an entry; 0: none
+	Back         []string // entries that were removed by hand and are in the text again, at most maxBack
+	BackCount    int
+	StayOff      Rows // entries that were left out because they must stay off the list
 }
 
 // Rows counts rows of one kind, and has the line numbers of the first maxLines.
@@ -87,6 +90,7 @@ type reading struct {
 	Report
 	set     *Set
 	line    int      // where the row that is being read begins
+	leading []string // the first entries, at most looked
 	spelled []uint64 // hashes of users as they were written, if that differs from the canonical form, which is in set
 }
 
@@ -127,6 +131,9 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 	}
 	if len(s.hashes) == 0 && x.Comments > 0 {
 		return nil, nil, fmt.Errorf("%w: all %d lines begin with #, which makes them comments", ErrEmpty, x.Comments)
+	}
+	if x.Heading == "" && x.Above == 0 && !o.Lines && o.Column != AllColumns {
+		x.Heading = unknownHeading(dimension, x.leading)
 	}
 	x.count()
 	s.hashes = append(s.hashes, x.spelled...)
@@ -241,6 +248,9 @@ func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error
 		return nil
 	}
 	x.line = n
+	if isTotal(x.set.Dimension(), entry) {
+		x.Totals.add(n)
+	}
 	if x.Lines && quotedValue(entry) {
 		x.Quoted.add(n)
 	}
@@ -334,6 +344,9 @@ func (x *reading) take(entry string) error {
 	}
 	if len(s.hashes)+len(x.spelled) > MaxEntries {
 		return ErrLong
+	}
+	if len(x.leading) < looked {
+		x.leading = append(x.leading, strings.Clone(entry))
 	}
 	if x.First == "" {
 		x.First = strings.Clone(entry)

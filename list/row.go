@@ -22,7 +22,7 @@ func (t *table) sound(row []string, in *csv.Reader, text []byte) error {
 		}
 	}
 	if t.width > 0 && len(row) > t.width && strings.TrimSpace(strings.Join(row[t.width:], "")) != "" {
-		return &LineError{Line: line, Detail: fmt.Sprintf("%.60q has %d values, and the header has %d: put a value that contains %q between quotation marks", strings.Join(row, string(t.comma)), len(row), t.width, string(t.comma))}
+		return &LineError{Line: line, Detail: fmt.Sprintf("%.60q has %d values, and the header has %d: give each entry a row of its own, and put a value that contains %q between quotation marks", strings.Join(row, string(t.comma)), len(row), t.width, string(t.comma))}
 	}
 	return nil
 }

@@ -384,12 +384,19 @@ func (x *reading) table(r *bufio.Reader, t *table) error {
 			x.Above++
 			continue
 		}
-		if (t.column < 0 || strings.TrimSpace(cellAt(row, t.column)) != "") && orgs.several(row) { // a row of totals has no entry
-			x.Orgs = orgs.name
-		}
+		x.checkRow(t, row, &orgs)
 		if err := x.takeRow(row, t.column); err != nil {
 			return err
 		}
+	}
+}
+
+// checkRow notes a row that seems to name no caller, or one of another org than those before.
+func (x *reading) checkRow(t *table, row []string, orgs *orgColumn) {
+	if t.noCaller(x.set.Dimension(), row) {
+		x.Totals.add(x.line)
+	} else if (t.column < 0 || strings.TrimSpace(cellAt(row, t.column)) != "") && orgs.several(row) {
+		x.Orgs = orgs.name
 	}
 }
 
@@ -445,6 +452,9 @@ func (c *orgColumn) several(row []string) bool {
 func (x *reading) cell(cell string) error {
 	if cell = strings.TrimSpace(cell); cell == "" {
 		return nil
+	}
+	if err := x.checkCell(cell); err != nil {
+		return err
 	}
 	if err := x.take(strings.Clone(cell)); err != nil {
 		return lineError(x.line, err)

@@ -25,7 +25,7 @@ type entryCheck struct {
 	unknown, shortened int
 	first, number      string // first unknown entry, and first shortened number
 
-	strays int      // entries that look like errors or totals of a spreadsheet
+	strays int      // entries that look like errors of a spreadsheet
 	stray  []string // the first few of them, each once
 
 	wrapped int    // entries in a form that spreadsheets give to ids
@@ -119,7 +119,7 @@ func (e *entryCheck) warnings() (out []api.Warning) {
 		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`ids to which a spreadsheet seems to have added ="…", ' or .0: %d, such as %s; they were taken as they are, so they do not match the plain id. Save the column as text`, e.wrapped, api.Short(e.wrap))})
 	}
 	if e.strays > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`entries that look like errors or totals of a spreadsheet: %d, such as "%s"; they were taken like any other. An error may stand for a caller who is missing: correct the sheet, and load it again`, e.strays, strings.Join(e.stray, `", "`))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`entries that look like errors of a spreadsheet: %d, such as "%s"; they were taken like any other. An error may stand for a caller who is missing: correct the sheet, and load it again`, e.strays, strings.Join(e.stray, `", "`))})
 	}
 	return out
 }
@@ -127,15 +127,9 @@ func (e *entryCheck) warnings() (out []api.Warning) {
 // formulaError matches what spreadsheets write for a formula that fails, such as #N/A, #REF! or #NAME?.
 var formulaError = regexp.MustCompile(`^#(?:N/[AD]|NV|[\p{Lu}/0¡¿]{3,12}[!?])$`)
 
-// totals are the labels that spreadsheets give to the rows that they add to a table.
-var totals = []string{"total", "totals", "grand total", "subtotal", "sum", "(blank)"}
-
-// isStray reports whether an entry looks like an error or a total of a spreadsheet.
+// isStray reports whether an entry looks like an error of a spreadsheet.
 func isStray(entry string) bool {
-	if strings.HasPrefix(entry, "#") {
-		return formulaError.MatchString(entry)
-	}
-	return slices.ContainsFunc(totals, func(t string) bool { return len(t) == len(entry) && strings.EqualFold(t, entry) })
+	return strings.HasPrefix(entry, "#") && formulaError.MatchString(entry)
 }
 
 // wrapped matches ids that were kept as text by a formula or an apostrophe, or written as decimals.

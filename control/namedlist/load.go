@@ -276,7 +276,7 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("line %d looks like a row of a table, and was used as one entry; choose a column with column, or use format=auto to refuse such texts", r.Tabular)})
 	}
 	if r.Heading != "" {
-		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the first row was taken as an entry, too: %q. If it is the header, give the column by its name: column=%s (--column %[2]s)", api.Short(r.Heading), strconv.Quote(api.Short(r.Heading)))})
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the first row was taken as an entry, too: %q. If it is the header, delete that row, or give the column by its name: column=%s (--column %[2]s)", api.Short(r.Heading), strconv.Quote(api.Short(r.Heading)))})
 	}
 	if r.Unclear != "" {
 		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: r.Unclear + "; choose one with column"})
@@ -292,6 +292,12 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	}
 	if r.Quoted.Count > 0 {
 		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("entries that were taken with their quotation marks, so they do not match the plain id: %s. For a CSV file, use column=1 (--column 1) instead of format=lines (--lines)", someLines(r.Quoted))})
+	}
+	if r.Several.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("cells that seem to have several ids, such as %q: %s. Each was taken as one entry, which matches none of its ids: give each id a row of its own, and load the file again", api.Short(r.SeveralFirst), someLines(r.Several))})
+	}
+	if r.Totals.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("taken as entries, although they look like totals or a repeated header: %s. If they name no caller, delete them, and load the file again", someLines(r.Totals))})
 	}
 	if r.Empty.Count > 0 {
 		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("skipped, since the column %q is empty there: %s", api.Short(r.Column), someLines(r.Empty))})
