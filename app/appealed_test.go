@@ -234,6 +234,21 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 		t.Error(out)
 	}
 	in.says(in.fetch("/requests?like=c-1"), "not_found", "--correction c-1 --callers")
+
+	// The record has those whom it refused, even if they were served since.
+	in.printed("block", "--list", "campaign", "--reason", "r")
+	call := func(want int) {
+		if status, _, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", in.d.CallerKey, `{"model":"sim-small","user":"dora","messages":[{"role":"user","content":"hello"}]}`); status != want {
+			t.Fatalf("%d, want %d", status, want)
+		}
+	}
+	call(403)
+	in.printed("lift", "c-3", "--reason", "r")
+	call(200)
+	in.recorded("model=sim-small", 5)
+	if out := in.printed("requests", "--like", "c-3"); strings.Count(out, "(the subject)") != 1 {
+		t.Error(out)
+	}
 }
 
 // An entry of a list matches its name in every org, and an appeal is about one.

@@ -112,14 +112,23 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 	case <-cl.R.Context().Done():
 		return nil, nil, cl.R.Context().Err()
 	}
+	more := false
+	if about.partial {
+		if more, err = c.addAffected(cl.R.Context(), &q, &about); err != nil {
+			return nil, nil, err
+		}
+	}
 	w, found, err := c.find(cl.R.Context(), q, about)
 	if err != nil {
 		return nil, nil, err
 	}
+	if more {
+		w.note("of the callers that %s has affected, those with the most calls were compared", q.like)
+	}
 	if about.partial {
-		says := q.like + " is not in force, so gateways know only those of its callers who were not served since; to search from the others: " + words.Command("requests", "--correction", q.like, "--callers")
+		says := q.like + " is not in force, so its callers are only those whose calls it has affected in this time; to list them: " + words.Command("requests", "--correction", q.like, "--callers")
 		if w.about.found == 0 {
-			return nil, nil, api.NewProblem("not_found", says)
+			return nil, nil, api.NewProblem("not_found", "no gateway knows a caller to search from: "+says)
 		}
 		w.note("%s", says)
 	}

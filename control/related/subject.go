@@ -116,6 +116,18 @@ func ofEnded(r *state.Record) subject {
 	return about
 }
 
+// addAffected adds the callers whose recorded calls a correction has affected to a subject that is
+// partial, and reports whether there are more.
+func (c *Service) addAffected(ctx context.Context, q *question, about *subject) (more bool, err error) {
+	callers, more, err := c.traffic.Callers(ctx, order.RequestsAsk{Correction: q.like, Since: q.since})
+	for _, k := range callers {
+		if k.Key != "" || k.User != "" { // else it would stand for all callers of the org
+			put(&about.asks[0].Callers, order.CallerRef{Org: k.Org, Key: k.Key, User: order.Pseudonym(k.User)})
+		}
+	}
+	return more, err
+}
+
 // named collects whom signals and incidents name.
 type named struct {
 	requests []string

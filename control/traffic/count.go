@@ -17,6 +17,17 @@ type Counted struct {
 	Missing  []api.MissingRecord
 }
 
+// Callers returns who made the recorded requests that match, the most requests first, and whether
+// there are more. The caller must not hold mu.
+func (c *Service) Callers(ctx context.Context, ask order.RequestsAsk) (callers []order.RequestCaller, more bool, err error) {
+	ask.Limit = 2 // the smallest page
+	v, err := c.list(ctx, ask, false)
+	if err != nil {
+		return nil, false, err
+	}
+	return v.Callers, v.CallerCount > int64(len(v.Callers)), nil
+}
+
 // Count asks the gateways how many recorded requests match. It waits at most two seconds. The caller
 // must not hold mu.
 func (c *Service) Count(ctx context.Context, ask order.RequestsAsk) (v Counted, err error) {
