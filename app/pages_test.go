@@ -179,7 +179,10 @@ func TestAHeldRequestIsDecidedOnAPage(t *testing.T) {
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-	v.reads("A request to sim-large for acme", "<b>project zebra</b>")
+	v.reads("A request to sim-large for acme", "what is <b>", "</b>?")
+	if marks := elements(v.main(), "mark"); len(marks) != 1 || strings.TrimSpace(textOf(marks[0])) != "project zebra" {
+		t.Error("the match is not marked: ", textOf(v.main()))
+	}
 	v.opens("/").reads("is held by c-1").follows("Look").presses("Let it through").reads("Nothing waits")
 	if status := <-answered; status != "200 OK" {
 		t.Error("the caller got ", status)

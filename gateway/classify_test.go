@@ -159,7 +159,7 @@ func TestACallWaitsForAPerson(t *testing.T) {
 					done <- strings.Join(openStream(t, g, w.path, said(w.stream, text)).rest(t), "")
 				}()
 				h := decide(let, p.signer)
-				if h.Correction != id || h.Direction != direction || !strings.Contains(h.Excerpt, "doubtful words") || h.Org != "acme" {
+				if h.Correction != id || h.Direction != direction || h.Marked().Match != "doubtful words" || h.Org != "acme" {
 					t.Errorf("%s: %+v", w.name, h)
 				}
 				all := <-done

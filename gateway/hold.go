@@ -71,7 +71,7 @@ func (x filterStage) reachedBy(rl *ruleset, c *call, id string) bool {
 // await blocks until a person has decided on the call, or the filter that holds it no longer
 // applies. The call is refused if there is no decision within holdFor, or no way to ask for
 // one.
-func (x filterStage) await(c *call, rule *correction.Rule, direction string, excerpt []byte) verdictOnHold {
+func (x filterStage) await(c *call, rule *correction.Rule, direction string, shown hold.Shown) verdictOnHold {
 	g := x.g
 	if g.cfg.Bus == nil {
 		return holdRefused
@@ -83,8 +83,8 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, exc
 	defer g.holds.Leave(w)
 	now := time.Now()
 	held := order.Hold{ID: w.ID, Gateway: g.cfg.Name, RequestID: x.id, Correction: rule.Correction.ID, Direction: direction,
-		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.observer().userOf(c),
-		Excerpt: hold.Excerpt(excerpt)}
+		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.observer().userOf(c)}
+	held.Excerpt, held.MatchFrom, held.MatchTo = shown.Excerpt()
 	data, err := encode(held)
 	if err != nil {
 		return holdRefused
@@ -94,7 +94,7 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, exc
 		if decided {
 			return // the control plane knows already
 		}
-		held.Until, held.Excerpt = held.Since, ""
+		held.Until, held.Excerpt, held.MatchFrom, held.MatchTo = held.Since, "", 0, 0
 		if data, err := encode(held); err == nil {
 			g.cfg.Bus.Publish(order.SubjectHold, data)
 		}

@@ -315,10 +315,10 @@ func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) 
 
 // excerpt returns the text around the match, for the person who decides: at most hold.MostShown
 // bytes.
-func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) []byte {
+func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) hold.Shown {
 	texts, ok := x.wr.(wire.Texts)
 	if !ok {
-		return nil
+		return hold.Shown{}
 	}
 	var scratch []byte
 	var pieces []wire.Piece

@@ -5,7 +5,9 @@ import (
 	"net/http"
 
 	"andon/correction"
+	"andon/detect"
 	"andon/gateway/filter"
+	"andon/gateway/hold"
 	"andon/order"
 	"andon/wire"
 )
@@ -158,7 +160,7 @@ func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	end := holdRefused
 	if hit.Cause != filter.Unreadable {
 		x.signals().matched(rule, hit)
-		end = x.await(c, rule, "output", x.heldExcerpt())
+		end = x.await(c, rule, "output", x.heldExcerpt(rule))
 	}
 	waits := a.held
 	switch end {
@@ -180,11 +182,11 @@ func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	}
 }
 
-// heldExcerpt returns the text of the waiting events.
-func (x filterStage) heldExcerpt() []byte {
+// heldExcerpt returns the text of the waiting events around the match.
+func (x filterStage) heldExcerpt(rule *correction.Rule) hold.Shown {
 	texts, ok := x.wr.(wire.Texts)
 	if !ok {
-		return nil
+		return hold.Shown{}
 	}
 	var all, scratch []byte
 	framer := wire.NewFramer(x.rt)
@@ -195,7 +197,13 @@ func (x filterStage) heldExcerpt() []byte {
 			}
 		}
 	})
-	return all
+	var set *detect.Set
+	for _, rl := range []*ruleset{x.under, x.g.current.Load()} {
+		if rl != nil && rl.screens.rules[rule.Correction] != nil {
+			set = rl.screens.rules[rule.Correction].rule.Set
+		}
+	}
+	return hold.Around([]wire.Piece{{Text: all}}, set)
 }
 
 // each calls fn for each event in a sequence of whole events.

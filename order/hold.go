@@ -29,8 +29,21 @@ type Hold struct {
 	Model      string    `json:"model"`
 	Org        string    `json:"org,omitempty"`
 	Key        string    `json:"key,omitempty"`
-	User       string    `json:"user,omitempty"` // pseudonym
-	Excerpt    string    `json:"excerpt"`        // at most 1,000 bytes around what was found
+	User       string    `json:"user,omitempty"`      // pseudonym
+	Excerpt    string    `json:"excerpt"`             // at most 1,000 bytes around what was found
+	MatchFrom  int       `json:"match_from,omitzero"` // where the first match begins in the excerpt, in bytes
+	MatchTo    int       `json:"match_to,omitzero"`   // where it ends; missing: not known, as for a classifier
+}
+
+// Marked is an excerpt in three parts.
+type Marked struct{ Before, Match, After string }
+
+// Marked returns the excerpt split at its match. Without one, all of it is Before.
+func (h Hold) Marked() Marked {
+	if h.MatchFrom < 0 || h.MatchFrom >= h.MatchTo || h.MatchTo > len(h.Excerpt) {
+		return Marked{Before: h.Excerpt}
+	}
+	return Marked{h.Excerpt[:h.MatchFrom], h.Excerpt[h.MatchFrom:h.MatchTo], h.Excerpt[h.MatchTo:]}
 }
 
 // Over reports whether the request no longer waits.

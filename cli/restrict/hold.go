@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/order"
 )
 
 func (c *command) holdsCmd() *cobra.Command {
@@ -32,13 +33,27 @@ func (c *command) holdsCmd() *cobra.Command {
 			}
 			for _, h := range list.Holds {
 				c.Printf("%s  %s %s by %s  model %s  org %s  refused %s\n", h.ID, h.Direction, "held", h.Correction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
-				for line := range strings.SplitSeq(strings.TrimRight(h.Excerpt, "\n"), "\n") {
-					c.Printf("    | %s\n", line)
-				}
+				c.printExcerpt(&h)
 				c.Printf("  let it go on: andon release %s\n  refuse it: andon reject %s\n", h.ID, h.ID)
 			}
 			return nil
 		},
+	}
+}
+
+// printExcerpt prints the text of a held request. ">" marks the lines with the match.
+func (c *command) printExcerpt(h *order.Hold) {
+	match, at := h.Marked().Match, 0
+	for line := range strings.SplitSeq(strings.TrimRight(h.Excerpt, "\n"), "\n") {
+		mark := "|"
+		if match != "" && at < h.MatchTo && at+len(line) > h.MatchFrom {
+			mark = ">"
+		}
+		c.Printf("    %s %s\n", mark, line)
+		at += len(line) + 1
+	}
+	if match != "" {
+		c.Printf("  %s matches %q\n", h.Correction, match)
 	}
 }
 

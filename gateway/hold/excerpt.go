@@ -10,9 +10,21 @@ import (
 // MostShown is the length of the longest excerpt, in bytes.
 const MostShown = 1000
 
+// Shown is the text that a person decides by.
+type Shown struct {
+	Text     []byte
+	From, To int // of the first match in Text; equal if there is none
+}
+
+// Excerpt returns the text as printable returns it, and where the match is in that.
+func (s Shown) Excerpt() (text string, from, to int) {
+	before, match := printable(s.Text[:s.From]), printable(s.Text[s.From:s.To])
+	return before + match + printable(s.Text[s.To:]), len(before), len(before) + len(match)
+}
+
 // Around returns at most MostShown bytes around the first match in the pieces, each of which
 // begins a line. It returns their beginning if set is nil, as for a classifier.
-func Around(pieces []wire.Piece, set *detect.Set) []byte {
+func Around(pieces []wire.Piece, set *detect.Set) Shown {
 	var joined, shown []byte // a match can span the parts of one text
 	var added []int          // positions in joined at which shown has one more newline
 	for i := range pieces {
@@ -27,15 +39,18 @@ func Around(pieces []wire.Piece, set *detect.Set) []byte {
 			added = append(added, len(joined))
 		}
 	}
-	at := firstMatch(set, joined)
-	from := min(at+sort.SearchInts(added, at+1), len(shown)) - MostShown/2
-	return shown[max(0, from):min(len(shown), max(0, from)+MostShown)]
+	m := firstMatch(set, joined)
+	start := min(int(m.Start)+sort.SearchInts(added, int(m.Start)+1), len(shown))
+	end := max(start, int(m.End)+sort.SearchInts(added, int(m.End)))
+	from := max(0, start-MostShown/2)
+	to := min(len(shown), from+MostShown)
+	return Shown{shown[from:to], start - from, min(end, to) - from}
 }
 
-// firstMatch returns where the first match begins; 0 if there is none.
-func firstMatch(set *detect.Set, text []byte) int {
+// firstMatch returns the first match; an empty one at 0 if there is none.
+func firstMatch(set *detect.Set, text []byte) detect.Match {
 	if set == nil {
-		return 0
+		return detect.Match{}
 	}
 	sc := set.Scanner()
 	m, ok := sc.Write(text)
@@ -43,15 +58,13 @@ func firstMatch(set *detect.Set, text []byte) int {
 		m, ok = sc.End()
 	}
 	if !ok {
-		return 0
+		return detect.Match{}
 	}
-	return int(m.Start)
+	return m
 }
 
-// Excerpt prepares text from a model or a caller for a terminal: at most MostShown bytes,
-// without control characters.
-func Excerpt(b []byte) string {
-	b = b[:min(len(b), MostShown)]
+// printable prepares text from a model or a caller for a terminal: it replaces control characters.
+func printable(b []byte) string {
 	out := make([]rune, 0, len(b))
 	for _, r := range string(b) {
 		if r < ' ' && r != '\n' || r >= 0x7f && r < 0xa0 || r == 0xfffd || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {

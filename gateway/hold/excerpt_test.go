@@ -23,10 +23,14 @@ func TestAnExcerptHasALineForEachPartAndShowsTheMatch(t *testing.T) {
 	add(1, "doubt")
 	add(1, "ful words")
 	add(2000, "b")
-	if got := string(Around(pieces, set)); len(got) != MostShown || strings.Index(got, "doubt\nful words\nb\n") != MostShown/2 {
+	if got := string(Around(pieces, set).Text); len(got) != MostShown || strings.Index(got, "doubt\nful words\nb\n") != MostShown/2 {
 		t.Errorf("%d bytes: %q", len(got), got)
 	}
-	if got := string(Around(pieces[1999:2003], nil)); got != "a\ndoubt\nful words\nb\n" {
+	if got := string(Around(pieces[1999:2003], nil).Text); got != "a\ndoubt\nful words\nb\n" {
 		t.Errorf("without patterns: %q", got)
+	}
+	pieces[1999].Text = []byte("\u202e") // its replacement is shorter
+	if text, from, to := Around(pieces, set).Excerpt(); text[from:to] != "doubt\nful words" {
+		t.Errorf("the match: %q", text[from:to])
 	}
 }
