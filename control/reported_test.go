@@ -159,3 +159,20 @@ func TestListsOfRequestsAreSharedOnRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestHitsOutlastALift(t *testing.T) {
+	w := clocked(t)
+	g, started := w.gate("gw-1", true), w.clock.Now()
+	id := w.create(stopLarge).ID
+	report := func(hits map[string]order.Hits) {
+		g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Started: started, Hits: hits})
+	}
+	report(map[string]order.Hits{id: {Calls: 5}})
+	w.ok(200, "POST", "/corrections/"+id+"/lift", `{"reason":"r"}`, nil)
+	for _, hits := range []map[string]order.Hits{{id: {Calls: 7}}, nil, nil} {
+		report(hits)
+		if h := w.get(id).Hits; h == nil || h.Calls != 7 || h.Partial {
+			t.Errorf("after %v: %s", hits, jsonText(h))
+		}
+	}
+}

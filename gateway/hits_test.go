@@ -51,8 +51,11 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 		t.Errorf("%v %v", hits, shadows)
 	}
 	p.lift(1, acme)
-	if hits, shadows = g.hits.Report(g.current.Load().policy); len(shadows) != 1 || len(hits) != 2 || shadows[all] != 3 {
+	if hits, shadows = g.hits.Report(g.current.Load().policy); len(shadows) != 1 || hits[acme].Calls != 1 || shadows[all] != 3 {
 		t.Errorf("after a lift: %v %v", hits, shadows)
+	}
+	if hits, _ = g.hits.Report(g.current.Load().policy); len(hits) != 2 {
+		t.Errorf("the report after that: %v", hits)
 	}
 }
 

@@ -62,7 +62,7 @@ func TermsOf(v *api.Correction) Measure {
 	if !v.LiftedAt.IsZero() {
 		m.Until = v.LiftedAt
 	}
-	if v.Hits != nil {
+	if v.Hits != nil && v.State != "lifted" && v.State != "expired" { // counts of ended ones are lost in a restart
 		m.Calls = v.Hits.Calls
 	}
 	for _, h := range v.History {

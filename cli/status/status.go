@@ -192,6 +192,11 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, verdictCell(v.Verified, hasEnded(&v)), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	term.Table(w, rows)
+	for _, v := range vs {
+		for _, text := range v.Unspared() {
+			fmt.Fprintf(term.Clean(w), "warning: %s: %s\n", v.ID, text)
+		}
+	}
 }
 
 func (c *command) pointsCmd() *cobra.Command {

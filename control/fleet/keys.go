@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/control/state"
@@ -29,6 +30,11 @@ func CheckKeys(c *Service, field string, ids []string) error {
 		return api.BadField(field, fmt.Sprintf("there is no key %q: ids are case-sensitive, write %s", id, meant))
 	}
 	return nil
+}
+
+// KeyEnded reports whether a key was revoked or has expired.
+func KeyEnded(k *state.KeyRecord, now time.Time) bool {
+	return !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt)
 }
 
 // keyMeant returns the issued key from which an unknown id differs only by case; else "". Issued ids are in lower case.

@@ -190,6 +190,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	}
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
+	keepEndedHits(c, p, &b)
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first

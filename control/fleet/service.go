@@ -26,12 +26,13 @@ type Service struct {
 	Displaced map[string]int             // by block: how many callers have come back under another name; package related sets it
 	Probes    Probes                     // package probes sets it
 	Unwatched atomic.Pointer[[]string]   // stages whose breach could not be written to the ledger; package restorations sets it
+	endedHits map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
 	syncs     stateCache
 }
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
-	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}}
+	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{}}
 	s.pseudonymKeys = pseudonymKeys{c, s}
 	return s
 }

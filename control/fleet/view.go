@@ -48,9 +48,15 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 		}
 	}
 	if r.Gone == "" {
-		if v.Hits = c.hitsOf(r.ID); v.Hits != nil {
-			v.Hits.Partial = v.Hits.Since.After(r.Created())
-		}
+		v.Hits = c.hitsOf(r.ID)
+	} else {
+		v.Hits = hitsOfEnded(c, r)
+	}
+	if v.Hits != nil {
+		v.Hits.Partial = v.Hits.Since.After(r.Created())
+	}
+	if v.State == "active" || v.State == "scheduled" {
+		v.Warnings = UnsparedUsers(c, &r.Correction)
 	}
 	v.Recovered = r.Gone == "" && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
 	return v
@@ -121,13 +127,7 @@ func (c *Service) hitsOf(id string) *api.Hits {
 				lastMinute += *h.LastMinute
 			}
 		}
-		v.Calls, v.Users = v.Calls+h.Calls, v.Users+h.Users
-		if h.Last.After(v.Last) {
-			v.Last = h.Last
-		}
-		if p.started.After(v.Since) {
-			v.Since = p.started
-		}
+		*v = addHits(*v, h, p.started)
 	}
 	if v != nil {
 		if v.Unheard = len(c.Points) - heard; heard > 0 {

@@ -129,7 +129,7 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 	if w.Key != "" && k == nil {
 		return api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(w.Key)))
 	}
-	if k != nil && keyEnded(k, now) {
+	if k != nil && fleet.KeyEnded(k, now) {
 		w.notes = append(w.notes, k.ID+" was revoked or has expired: gateways refuse every request with it (401)")
 	}
 	fit, verified := w.fittingKeys(s, now), w.User != ""
@@ -147,16 +147,12 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 	return nil
 }
 
-func keyEnded(k *state.KeyRecord, now time.Time) bool {
-	return !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt)
-}
-
 // fittingKeys returns the keys that fit the caller in all but the user. A key that has ended only
 // fits if it is the one that was given.
 func (w *explained) fittingKeys(s *state.State, now time.Time) (fit []*state.KeyRecord) {
 	same := func(asked, has string) bool { return asked == "" || asked == has }
 	for _, k := range s.KeyList {
-		if (w.Key == k.ID || w.Key == "" && !keyEnded(k, now)) && same(w.Org, k.Org) && same(w.Tier, k.Tier) && same(w.Surface, k.Surface) &&
+		if (w.Key == k.ID || w.Key == "" && !fleet.KeyEnded(k, now)) && same(w.Org, k.Org) && same(w.Tier, k.Tier) && same(w.Surface, k.Surface) &&
 			!slices.ContainsFunc(w.Attributes, func(a string) bool { return !slices.Contains(k.Attributes, a) }) {
 			fit = append(fit, k)
 		}

@@ -82,7 +82,7 @@ func (c *Service) ExceptedWarnings(cor *correction.Correction, except *correctio
 	next := *cor
 	next.Except = except
 	for _, w := range c.Warnings(&next) {
-		if strings.HasPrefix(w.Field, "except") {
+		if strings.HasPrefix(w.Field, "except") && w.Code != "spares_nobody" { // the view of the correction has those
 			out = append(out, w)
 		}
 	}

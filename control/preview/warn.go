@@ -63,6 +63,11 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, TermsWarnings(c.State, &needing)...)
 	out = append(out, linkWarnings(c.State, cor)...)
 	out = append(out, callerWarnings(c.State, cor)...)
+	for _, w := range fleet.UnsparedUsers(c.fleet, cor) {
+		if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
+			out = append(out, w)
+		}
+	}
 	live := c.fleet.Live()
 	if len(live) == 0 {
 		return out // no gateway to ask

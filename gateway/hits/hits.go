@@ -78,8 +78,8 @@ func (h *Counts) ReportSoon(announce func()) {
 	})
 }
 
-// Report returns the counts of the corrections of a policy, and deletes the others. shadows has
-// those in shadow mode, which earlier control planes read.
+// Report returns the counts. Those of corrections that the policy no longer has are returned a last
+// time, and deleted. shadows has those in shadow mode, which earlier control planes read.
 func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, shadows map[string]int64) {
 	mode := map[string]correction.Mode{}
 	policy.Each(func(r *correction.Rule) bool {
@@ -91,7 +91,6 @@ func (h *Counts) Report(policy *correction.Policy) (all map[string]order.Hits, s
 		m, stands := mode[id.(string)]
 		if !stands {
 			h.of.Delete(id)
-			return true
 		}
 		x := v.(*hit)
 		x.mu.Lock()

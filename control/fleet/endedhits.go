@@ -1,0 +1,52 @@
+package fleet
+
+import (
+	"time"
+
+	"andon/api"
+	"andon/control/state"
+	"andon/order"
+)
+
+// keepEndedHits keeps what a gateway has last reported of corrections that have ended, if its new
+// heartbeat no longer has them. The caller holds mu.
+func keepEndedHits(c *Service, p *Point, b *order.Beat) {
+	for id, h := range p.hits {
+		if _, still := b.Hits[id]; still {
+			continue
+		}
+		if r := c.State.Corrections[id]; r != nil && r.Gone != "" {
+			c.endedHits[id] = addHits(c.endedHits[id], h, p.started)
+		}
+	}
+}
+
+// addHits returns a sum with the counts of one more gateway, which counts since it started.
+func addHits(sum api.Hits, h order.Hits, started time.Time) api.Hits {
+	sum.Calls, sum.Users = sum.Calls+h.Calls, sum.Users+h.Users
+	if h.Last.After(sum.Last) {
+		sum.Last = h.Last
+	}
+	if started.After(sum.Since) {
+		sum.Since = started
+	}
+	return sum
+}
+
+// hitsOfEnded is hitsOf for a correction that has ended. The counts are not stored, so it returns nil
+// for one that ended before the control plane started. The caller holds mu.
+func hitsOfEnded(c *Service, r *state.Record) *api.Hits {
+	if r.Changed.Before(c.Started) {
+		return nil
+	}
+	sum, counted := c.endedHits[r.ID]
+	for _, p := range c.Points {
+		if !p.started.IsZero() && !p.started.After(r.Changed) {
+			sum, counted = addHits(sum, p.hits[r.ID], p.started), true
+		}
+	}
+	if !counted {
+		return nil
+	}
+	return &sum
+}
