@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"syscall"
 
 	apiclient "andon/api/client"
 )
@@ -13,9 +14,10 @@ import (
 // Client talks to one control plane.
 type Client struct {
 	apiclient.Client
-	Authority      string // the certificates in PEM that the control plane's has to come from, if they were given
-	instead        string // the hint if the control plane does not answer
-	otherAuthority string // hint if the control plane's certificate comes from an unknown authority
+	Authority      string        // the certificates in PEM that the control plane's has to come from, if they were given
+	instead        string        // the hint if the control plane does not answer
+	otherAuthority string        // hint if the control plane's certificate comes from an unknown authority
+	start          func() string // replaces instead if nothing listens at the address; "": it does not
 }
 
 func (c *Command) Getenv(name string) string {
@@ -106,6 +108,7 @@ func (c *Command) Reach() (*Client, error) {
 		late = "check the address, and that the control plane runs; a data folder or an export can be verified without it: andon ledger verify --help"
 		cl.instead = late
 	}
+	cl.start = func() string { return startDev(c, base) }
 	cl.Explain = cl.explain
 	if c.token == "" && c.Getenv("ANDON_TOKEN") == "" && kept.Token != "" && kept.Server == cl.Base {
 		cl.Token = kept.Token // a login takes precedence over the first operator
@@ -178,6 +181,9 @@ func (cl *Client) explain(err error) error {
 		return WithHint(err, cl.otherAuthority)
 	case errors.As(err, &away):
 		hint := cl.instead
+		if cl.start != nil && errors.Is(err, syscall.ECONNREFUSED) {
+			hint = cmp.Or(cl.start(), hint)
+		}
 		if away.Unsure {
 			hint = "it is unknown whether this was applied: check once it answers (andon corrections). " + hint
 		}

@@ -22,6 +22,7 @@ type Here struct {
 	Control string // address of the control plane
 	Admin   string // address of the gateway's admin listener
 
+	data        string // the data folder
 	token       string // of the first operator
 	authority   string // file of the installation's authority
 	certificate string // see running.Process
@@ -40,7 +41,7 @@ func (c *Command) Here() (Here, error) {
 		return Here{}, nil
 	}
 	l := config.LayoutOf(dir)
-	h := Here{File: l.Running(), authority: l.CA() + ".crt"}
+	h := Here{File: l.Running(), data: dir, authority: l.CA() + ".crt"}
 	p, err := running.Read(h.File)
 	if err == nil {
 		token, err := os.ReadFile(l.OperatorToken())
@@ -51,16 +52,9 @@ func (c *Command) Here() (Here, error) {
 		return h, nil
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		var d struct {
-			Control string `json:"control"`
-			Admin   string `json:"admin"`
-			Token   string `json:"operator_token"`
-		}
+		var d devFile
 		h.File = l.Dev()
-		var data []byte
-		if data, err = os.ReadFile(h.File); err == nil {
-			err = json.Unmarshal(data, &d)
-		}
+		err = d.read(h.File)
 		h.Control, h.Admin, h.token = d.Control, d.Admin, d.Token
 	}
 	if errors.Is(err, fs.ErrNotExist) && c.dev == "" {
@@ -70,6 +64,36 @@ func (c *Command) Here() (Here, error) {
 		return Here{}, fmt.Errorf("read %s: %w", h.File, err)
 	}
 	return h, nil
+}
+
+// startDev returns how to start andon dev again if its last run in the data folder had an address; else "".
+func startDev(c *Command, address string) string {
+	here, _ := c.Here()
+	dir := here.data
+	var d devFile
+	if dir == "" || d.read(config.LayoutOf(dir).Dev()) != nil || !sameOrigin(address, d.Control) {
+		return ""
+	}
+	args := []string{"dev"}
+	if filepath.Clean(dir) != filepath.Clean(config.Default().Data) {
+		args = append(args, "--data", dir)
+	}
+	return "it is not running; start it again, with any other flags that it had: " + QuoteAll(args)
+}
+
+// devFile is what commands need of the file that andon dev writes.
+type devFile struct {
+	Control string `json:"control"`
+	Admin   string `json:"admin"`
+	Token   string `json:"operator_token"`
+}
+
+func (d *devFile) read(name string) error {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(data, d)
 }
 
 // drilled returns the data folder that the --data or --config of a drill names, unless it is that
