@@ -183,6 +183,7 @@ type Instead struct {
 	By         string   `json:"by,omitempty"`          // the model that answers in its place; missing: they are refused
 	APIs       []string `json:"apis,omitempty"`        // openai, anthropic, gemini: on which by answers, if others of the model's callers are refused; missing: all
 	FallbackOf string   `json:"fallback_of,omitempty"` // the model that it is derived from, if that is still served and by is its fallback
+	But        string   `json:"but,omitempty"`         // the other corrections in force that keep all or some of these callers from by, such as "c-4 refuses these calls"
 }
 
 // LinkWhy is a link between accounts, and how it was found.

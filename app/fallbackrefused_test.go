@@ -1,19 +1,22 @@
 package app
 
 import (
+	"maps"
 	"strings"
 	"testing"
+
+	"andon/api"
 )
 
 // Where Andon says that callers get a fallback, it names the corrections that refuse their calls anyway.
 func TestAFallbackThatAnotherCorrectionRefusesIsNamed(t *testing.T) {
 	t.Parallel()
 	const all, some = "but c-1 refuses these calls", "but c-1 refuses some of these calls"
-	for name, tc := range map[string]struct{ block, dependant, others string }{
-		"the model":    {"org=globex model=sim-large", all, ""},
-		"the fallback": {"org=globex model=sim-small", all, ""},
-		"one user":     {"org=globex user=u-1", some, ""},
-		"another org":  {"org=acme model=sim-large", "", some},
+	for name, tc := range map[string]struct{ block, dependant, others, any string }{
+		"the model":    {"org=globex model=sim-large", all, "", some},
+		"the fallback": {"org=globex model=sim-small", all, "", some},
+		"one user":     {"org=globex user=u-1", some, "", some},
+		"another org":  {"org=acme model=sim-large", "", some, some},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -31,6 +34,12 @@ func TestAFallbackThatAnotherCorrectionRefusesIsNamed(t *testing.T) {
 
 			check("the preview", in.printed("stop", "sim-large", "--preview"), "sim-small first", tc.dependant)
 			check("the console's preview", page("/stop?model=sim-large"), "sim-small first", tc.dependant)
+			check("the preview's line", in.printed("stop", "sim-large", "--preview"), "sim-small instead", tc.any)
+			if got := page("/stop?model=sim-large"); !strings.Contains(got, "answers of sim-small, unless refused") {
+				t.Errorf("the choice of the fallback: %.3000s", got)
+			}
+			in.post("/decisions", `{"question":"Do we stop it?","within":"1h","options":[{"title":"stop it","apply":[{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}]}]}`)
+			check("the option", page("/decisions/d-1"), "sim-large: sim-small", tc.any)
 			check("the stop", in.printed("stop", "sim-large", "--reason", "r"), "by c-3", tc.dependant)
 			check("the page of the stop", page("/corrections/c-2"), "get answers of sim-small", tc.dependant)
 			check("the page of the stop", page("/corrections/c-2"), "restricted, too", tc.others)
@@ -42,5 +51,25 @@ func TestAFallbackThatAnotherCorrectionRefusesIsNamed(t *testing.T) {
 				in.expect("refused", 503, globex, "sim-large")
 			}
 		})
+	}
+}
+
+// A stop of one version in force decides for the callers of that version only, whichever is named first.
+func TestWhatCallersGetInsteadIsFoundForEachVersion(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.post("/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"],"versions":["sim-large-0"]},"fallback":"none","reason":"r"}`)
+	for _, versions := range []string{`,"versions":["sim-large-0","sim-large-1"]`, `,"versions":["sim-large-1","sim-large-0"]`, ""} {
+		var p api.Preview
+		in.command(in.a.OperatorToken, "POST", "/corrections/preview", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]`+versions+`},"reason":"r"}`, &p)
+		got := map[string]string{}
+		for _, i := range p.Instead {
+			if i.Model == "sim-large" {
+				got[strings.Join(i.Versions, " ")] = i.By + i.But
+			}
+		}
+		if !maps.Equal(got, map[string]string{"sim-large-0": "", "sim-large-1": "sim-small"}) {
+			t.Errorf("%s: %+v", versions, p.Instead)
+		}
 	}
 }

@@ -28,6 +28,7 @@ type proposalRow struct {
 	Breadth  float64             // share of the recorded traffic, 0 to 100
 	Cliff    bool                // the first that reaches everybody, after some that do not
 	Instead  string              // the model that answers callers; "": they are refused
+	But      string              // the corrections that keep callers from Instead
 	Fallback string              // what callers get: "" for Instead, or none
 	Held     []api.HeldDependant // dependent systems on the hold-down list, except those that a warning is about
 	Figures  []figure
@@ -59,7 +60,7 @@ func newProposalRow(p api.Proposal) proposalRow {
 	}
 	for _, i := range v.Instead {
 		if i.By != "" {
-			r.Instead = i.By
+			r.Instead, r.But = i.By, i.But
 			break
 		}
 	}

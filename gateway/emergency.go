@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,32 +64,40 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 func (g *Gateway) appendInstead(to []instead, c *correction.Correction) []instead {
 	policy, now := g.current.Load().policy, correction.At(time.Now())
 	k := g.catalog()
-	var v correction.Verdict
 	for _, m := range k.order {
-		q := sample(&c.Scope)
-		by := m
-		for range k.order { // a fallback may have one of its own
-			by.describe(&q)
-			if by == m && m.derivative == "" && len(c.Scope.Versions) > 0 {
-				q.Version = c.Scope.Versions[0]
-			}
-			if policy.Decide(&q, now, &v); v.Allowed() {
-				break
-			}
-			if by == m && !slices.ContainsFunc(v.Refused, func(r *correction.Rule) bool { return r.Correction.ID == c.ID }) {
-				break
-			}
-			if by = k.models[v.Fallback(by.Fallback)]; by == nil {
-				break
-			}
+		versions := c.Scope.Versions
+		if m.derivative != "" || len(versions) == 0 {
+			versions = []string{""}
 		}
-		if next := (instead{Model: m.Name}); by != nil && by != m && v.Allowed() {
-			if next.By = by.Name; !slices.Contains(to, next) {
+		for _, version := range versions {
+			if next := (instead{m.Name, k.answersInstead(policy, now, c, m.Name, version)}); next.By != "" && !slices.Contains(to, next) {
 				to = append(to, next)
 			}
 		}
 	}
 	return to
+}
+
+// answersInstead returns the model that answers the callers of a version whom c refuses; "" if none does.
+// Without a version, it is asked for the model's current one.
+func (k *catalog) answersInstead(policy *correction.Policy, now correction.Span, c *correction.Correction, name, version string) string {
+	var v correction.Verdict
+	q, m := sample(&c.Scope), k.models[name]
+	m.describe(&q)
+	q.Version = cmp.Or(version, q.Version)
+	if policy.Decide(&q, now, &v); !slices.ContainsFunc(v.Refused, func(r *correction.Rule) bool { return r.Correction.ID == c.ID }) {
+		return ""
+	}
+	for range k.order { // a fallback may have one of its own
+		if m = k.models[v.Fallback(m.Fallback)]; m == nil || m.Name == name {
+			break
+		}
+		m.describe(&q)
+		if policy.Decide(&q, now, &v); v.Allowed() {
+			return m.Name
+		}
+	}
+	return ""
 }
 
 // unknownCallers warns of callers in a scope to whom no key was issued. Where callers are

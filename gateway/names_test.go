@@ -162,3 +162,15 @@ func TestAnEmergencyOrderIsAnsweredWithWhatCallersGet(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEmergencyOrderNamesTheFallbackOfAnyOfItsVersions(t *testing.T) {
+	p := newPlane(t)
+	g := p.start(startSim(t), manyNames)
+	stop := func(rest string) correction.Correction {
+		return must(correction.Parse([]byte(`{"kind":"stop","params":{"level":"L3"},"reason":"test","scope":{"models":["sim-large"],` + rest + `}`)))
+	}
+	e := must(order.NewEmergency("on-call", time.Now(), time.Hour, stop(`"versions":["sim-large-0"]},"fallback":"none"`), stop(`"versions":["sim-large-0","sim-large-1"]}`)))
+	if a := must(g.obeyEmergency(t.Context(), must(order.Sign(e, p.emergency)), time.Now())); !strings.Contains(fmt.Sprint(a.Instead), "{sim-large sim-small}") {
+		t.Errorf("%+v", a)
+	}
+}

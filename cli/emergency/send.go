@@ -147,7 +147,7 @@ func (c *command) printSendResult(r *sendResult) {
 			c.Printf("  NO EFFECT for the name %s: this gateway has no model, version or alias of that name\n", strings.Join(r.Unknown, ", "))
 		}
 		for _, i := range r.Instead {
-			c.Printf("  callers of %s get %s instead; an order signed with --fallback none refuses them\n", i.Model, i.By)
+			c.Printf("  callers of %s get %s instead%s; an order signed with --fallback none refuses them\n", i.Model, i.By, term.UnlessRefused)
 		}
 		for _, w := range r.Warnings {
 			c.Printf("  warning: %s\n", w)

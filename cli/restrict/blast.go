@@ -145,7 +145,7 @@ func (s *sheet) blast(p *api.Preview, now time.Time) {
 		s.line("  as a monitor, %s flagged %s of %s (%s) with threshold %g", term.Tidy(m.Name), term.Number(m.Flagged), term.Plural(m.Scored, "text"), term.Percent(float64(m.Flagged)/float64(m.Scored)), m.Threshold)
 	}
 	for _, f := range term.Fallen(p.Instead) {
-		s.line("  callers of %s instead", term.Tidy(f))
+		s.line("  callers of %s", term.Tidy(f))
 	}
 	s.parts("by model", p.ByModel)
 	s.parts("by org", p.ByOrg)

@@ -195,7 +195,7 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 		text += "warning: " + w.Detail + "\n"
 	}
 	if fallen := c.Fallbacks(ctx, cl, d, p.Instead); len(fallen) > 0 {
-		streams += "; callers of " + strings.Join(fallen, ", of ") + " instead"
+		streams += "; callers of " + strings.Join(fallen, "; of ")
 	}
 	if d.Kind == correction.Stop {
 		text += authority.GoodFaith + "\n"
@@ -229,7 +229,7 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 			c.Printf("sessions: %s\n", sessions)
 		}
 		for _, f := range c.Fallbacks(ctx, cl, d, v.Instead) {
-			c.Printf("callers of %s instead; --fallback none refuses them\n", f)
+			c.Printf("callers of %s; --fallback none refuses them\n", f)
 		}
 		c.covered(ctx, cl, d)
 	}

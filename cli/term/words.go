@@ -62,7 +62,7 @@ func Meant(named []api.NamedModel) (out []string) {
 }
 
 // Fallen lists the refused models that are answered by a fallback, each as "sim-large get
-// sim-small".
+// sim-small instead", with the corrections that refuse these calls all the same.
 func Fallen(instead []api.Instead) (out []string) {
 	for _, i := range instead {
 		if i.By == "" {
@@ -77,6 +77,9 @@ func Fallen(instead []api.Instead) (out []string) {
 		}
 		if i.FallbackOf != "" {
 			text += " (the fallback of " + i.FallbackOf + ")"
+		}
+		if text += " instead"; i.But != "" {
+			text += ", but " + i.But
 		}
 		out = append(out, text)
 	}
@@ -121,7 +124,7 @@ func (c *Command) Fallbacks(ctx context.Context, cl *Client, d *Draft, instead [
 	for _, m := range models {
 		stopped := func(name string) bool { return d.Scope.All || slices.Contains(d.Scope.Models, name) }
 		if m.Fallback != "" && stopped(m.Name) && !stopped(m.Fallback) {
-			out = append(out, m.Name+" get "+m.Fallback)
+			out = append(out, m.Name+" get "+m.Fallback+" instead")
 		}
 	}
 	return out
@@ -141,7 +144,7 @@ func Served(ctx context.Context, c *Command, cl *Client, v *correction.Correctio
 	}
 	d := &Draft{NewCorrection: api.NewCorrection{Kind: v.Kind, Scope: v.Scope}}
 	for _, f := range c.Fallbacks(ctx, cl, d, nil) {
-		out = append(out, "callers of "+f+" instead")
+		out = append(out, "callers of "+f)
 	}
 	return out
 }

@@ -58,7 +58,7 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 		cl.W.Header().Set("Idempotency-Replayed", "true")
 	}
 	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
-	v.Named, v.Instead, v.Warnings = named, c.preview.Instead(&cor), append(append(cl.PastedWarnings(), c.preview.ReplacedWarnings(id)...), c.preview.Warnings(&cor)...)
+	v.Named, v.Instead, v.Warnings = named, c.preview.WithRefusers(&cor, id, c.preview.Instead(&cor)), append(append(cl.PastedWarnings(), c.preview.ReplacedWarnings(id)...), c.preview.Warnings(&cor)...)
 	names := c.fleet.ModelNames()
 	c.RLock()
 	v.Warnings = append(v.Warnings, callers.HoldWarnings(names, c.State, &cor, v.Held, unheld, c.EarliestNow())...)

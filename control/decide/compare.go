@@ -207,6 +207,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 		e.Says, e.Reversible = "lift "+cor.ID+" ("+e.Says+")", "it can be applied again"
 		e.Reach.PerMinute = nil
 	} else {
+		e.Fallback += c.preview.ButRefused(&ask)
 		for _, w := range append(c.preview.FallbackRefused(&ask), c.preview.Warnings(&ask)...) {
 			if w.Code != "terms" {
 				e.Warnings = append(e.Warnings, w.Detail)

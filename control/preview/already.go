@@ -131,22 +131,27 @@ func Hides(models map[string]api.Model, stop, cor *correction.Correction, depend
 	return !refusing || len(FallbacksOf(models, cor)) > 0 || !ownFallback && len(FallbacksOf(models, stop)) == 0
 }
 
-// linkedOrgs returns the part of a linked block that reaches the orgs which are linked to its
-// subjects; nil if there are none.
-func linkedOrgs(cor *correction.Correction) *correction.Correction {
-	var orgs []string
+// linkedParts returns the parts of a linked block that reach the orgs and the attributes which are
+// linked to its subjects; nil for a part without links.
+func linkedParts(cor *correction.Correction) (byOrg, byAttribute *correction.Correction) {
+	var orgs, attributes []string
 	for _, link := range cor.Links {
 		if org, ok := strings.CutPrefix(link, "org="); ok {
 			orgs = append(orgs, org)
+		} else {
+			attributes = append(attributes, link)
 		}
 	}
-	if orgs == nil {
-		return nil
+	part := func(orgs, attributes []string) *correction.Correction {
+		if orgs == nil && attributes == nil {
+			return nil
+		}
+		part := *cor
+		for _, values := range CallersOf(&part.Scope) {
+			*values = nil
+		}
+		part.Scope.Orgs, part.Scope.Attributes, part.Params.Linked, part.Links = orgs, attributes, nil, nil
+		return &part
 	}
-	part := *cor
-	for _, values := range CallersOf(&part.Scope) {
-		*values = nil
-	}
-	part.Scope.Orgs, part.Params.Linked, part.Links = orgs, nil, nil
-	return &part
+	return part(orgs, nil), part(nil, attributes)
 }

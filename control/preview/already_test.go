@@ -109,6 +109,9 @@ func TestStagesAndLinksChangeWhoIsRefused(t *testing.T) {
 	if linked.Links = []string{"org=acme"}; acme.RefusedBy(linked) != All {
 		t.Error("a block does not refuse an org that is linked to its subject")
 	}
+	if linked.Links = []string{"device=d-1"}; acme.RefusedBy(linked) != Some {
+		t.Error("a block does not refuse calls with an attribute that is linked to its subject")
+	}
 }
 
 func TestWhichModelsMayAnswerInstead(t *testing.T) {

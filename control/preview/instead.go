@@ -120,47 +120,87 @@ func (c *Service) Instead(cor *correction.Correction) []api.Instead {
 	if !c.hasInstead(cor) {
 		return nil
 	}
-	probe := probeStop(cor)
+	p := insteadProbe{cor: cor, stop: probeStop(cor), models: c.fleet.Models(), now: correction.At(c.EarliestNow())}
 	c.RLock()
-	stops := append(stopsForAll(c.State, c.EarliestNow()), probe)
+	stops := append(stopsOfVersions(c.State, c.EarliestNow()), p.stop)
 	c.RUnlock()
-	policy, err := correction.Compile(stops)
+	var err error
+	if p.asked, err = correction.Compile(stops); err == nil {
+		p.atFallback, err = correction.Compile(slices.DeleteFunc(slices.Clone(stops), func(o correction.Correction) bool { return o.ID != p.stop.ID && len(o.Scope.Versions) > 0 }))
+	}
 	if err != nil {
 		c.Log.Error("cannot determine which model answers instead of another", "error", err)
 		return nil
 	}
-	models := c.fleet.Models()
 	var out []api.Instead
-	for _, name := range slices.Sorted(maps.Keys(models)) {
-		m := models[name]
-		q := core.ModelCalled(&m)
-		if len(cor.Scope.Versions) > 0 && m.Base == "" {
-			q.Version = cor.Scope.Versions[0]
-		}
-		var v correction.Verdict
-		now := correction.At(c.EarliestNow())
-		policy.Decide(&q, now, &v)
-		if !slices.ContainsFunc(v.Refused, func(r *correction.Rule) bool { return r.Correction.ID == probe.ID }) {
-			continue
-		}
-		view := api.Instead{Model: name}
-		if m.Base == "" {
-			view.Versions = cor.Scope.Versions
-		}
-		if by, apis, ok := followFallbacks(policy, models, m, &v, now); ok {
-			view.By = by
-			if len(apis) < len(core.ModelApis(&m)) {
-				view.APIs = apis
-			}
-			if cor.Fallback == "" && models[m.Base].Fallback == by && !probe.Scope.All && !slices.Contains(cor.Scope.Models, m.Base) {
-				view.FallbackOf = m.Base // reported, since the base model itself is not refused
-			}
-		}
-		if out = append(out, view); len(out) == mostInstead {
-			break
+	for _, name := range slices.Sorted(maps.Keys(p.models)) {
+		if out = append(out, p.ofModel(name)...); len(out) >= mostInstead {
+			return out[:mostInstead]
 		}
 	}
 	return out
+}
+
+// insteadProbe finds out what callers get while a correction refuses them.
+type insteadProbe struct {
+	cor        *correction.Correction
+	stop       correction.Correction // that cor works like
+	asked      *correction.Policy    // stop and those in force
+	atFallback *correction.Policy    // without the stops of versions in force: a pin may decide which version answers
+	models     map[string]api.Model
+	now        correction.Span
+}
+
+// ofModel returns one answer for each group of a model's versions whose callers get the same.
+func (p *insteadProbe) ofModel(name string) (out []api.Instead) {
+	m := p.models[name]
+	named := len(p.cor.Scope.Versions) > 0 && m.Base == ""
+	versions := []string{m.Version}
+	if named {
+		versions = p.cor.Scope.Versions
+	} else if m.Base == "" {
+		versions = slices.AppendSeq(versions, maps.Values(m.Versions))
+		slices.Sort(versions)
+		versions = slices.Compact(versions)
+	}
+	for _, version := range versions {
+		view, refused := p.ofVersion(name, version)
+		if !refused {
+			continue
+		}
+		at := slices.IndexFunc(out, func(o api.Instead) bool { return o.By == view.By && slices.Equal(o.APIs, view.APIs) })
+		if at < 0 {
+			at, out = len(out), append(out, view)
+		}
+		out[at].Versions = append(out[at].Versions, version)
+	}
+	if len(out) == 1 && !named {
+		out[0].Versions = nil
+	}
+	return out
+}
+
+// ofVersion returns what the callers of one version get, if the correction refuses them.
+func (p *insteadProbe) ofVersion(name, version string) (view api.Instead, refused bool) {
+	m := p.models[name]
+	q := core.ModelCalled(&m)
+	q.Version = version
+	var v correction.Verdict
+	p.asked.Decide(&q, p.now, &v)
+	if !slices.ContainsFunc(v.Refused, func(r *correction.Rule) bool { return r.Correction.ID == p.stop.ID }) {
+		return view, false
+	}
+	view.Model = name
+	if by, apis, ok := followFallbacks(p.atFallback, p.models, m, &v, p.now); ok {
+		view.By = by
+		if len(apis) < len(core.ModelApis(&m)) {
+			view.APIs = apis
+		}
+		if p.cor.Fallback == "" && p.models[m.Base].Fallback == by && !p.stop.Scope.All && !slices.Contains(p.cor.Scope.Models, m.Base) {
+			view.FallbackOf = m.Base // reported, since the base model itself is not refused
+		}
+	}
+	return view, true
 }
 
 // hasInstead reports whether a correction refuses models in a way that a fallback may answer. The
@@ -206,10 +246,16 @@ func followFallbacks(policy *correction.Policy, models map[string]api.Model, m a
 }
 
 // stopsForAll returns the stops in force that apply to all callers of a model.
-func stopsForAll(s *state.State, now time.Time) (out []correction.Correction) {
+func stopsForAll(s *state.State, now time.Time) []correction.Correction {
+	return slices.DeleteFunc(stopsOfVersions(s, now), func(o correction.Correction) bool { return len(o.Scope.Versions) > 0 })
+}
+
+// stopsOfVersions returns the stops in force that apply to all callers of a model, or of some of its versions.
+func stopsOfVersions(s *state.State, now time.Time) (out []correction.Correction) {
 	for _, r := range s.List {
-		if r.Gone == "" && r.Kind == correction.Stop && r.Mode != correction.Shadow && r.Except == nil && (r.Share == 0 || r.Share == 1) &&
-			onlyModels(&r.Scope) && r.StateAt(now) == "active" {
+		who := r.Scope
+		if who.Versions = nil; r.Gone == "" && r.Kind == correction.Stop && r.Mode != correction.Shadow && r.Except == nil && (r.Share == 0 || r.Share == 1) &&
+			onlyModels(&who) && r.StateAt(now) == "active" {
 			out = append(out, r.Correction)
 		}
 	}

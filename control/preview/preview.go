@@ -47,6 +47,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	m.substitute(&v, cor, c.fleet.Models())
 	c.substituted(ctx, &v, cor)
 	c.substitutedHeld(ctx, &v, cor, m.Refused)
+	v.Instead = c.WithRefusers(cor, cor.ID, v.Instead)
 	if v.Substituted != nil { // gateways count them among the refused
 		m.Refused -= *v.Substituted
 	}

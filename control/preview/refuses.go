@@ -160,12 +160,16 @@ func sparesAll(except, scope *correction.Scope) bool {
 }
 
 // RefusedBy returns how many of these calls another correction refuses while it is in force. It
-// considers the stages of a restoration, and the orgs that are linked to the subjects of a block.
+// considers the stages of a restoration, and the accounts that are linked to the subjects of a block.
 func (c *Callers) RefusedBy(other *correction.Correction) Extent {
-	if linked := linkedOrgs(other); linked != nil {
-		return max(c.refusedInScope(other), c.refusedInScope(linked))
+	extent := c.refusedInScope(other)
+	byOrg, byAttribute := linkedParts(other)
+	for _, linked := range []*correction.Correction{byOrg, byAttribute} {
+		if linked != nil {
+			extent = max(extent, c.refusedInScope(linked))
+		}
 	}
-	return c.refusedInScope(other)
+	return extent
 }
 
 func (c *Callers) refusedInScope(other *correction.Correction) Extent {

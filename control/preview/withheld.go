@@ -67,7 +67,7 @@ func (c *Service) Refusing() *Refusing {
 		if r.StateAt(now) != "active" {
 			continue
 		}
-		if linked := linkedOrgs(&r.Correction); linked != nil {
+		if linked, _ := linkedParts(&r.Correction); linked != nil {
 			for _, org := range linked.Scope.Orgs {
 				x.byOrg[org] = append(x.byOrg[org], linked)
 			}
@@ -154,6 +154,39 @@ func HeldButRefused(names *fleet.ModelNames, s *state.State, stop *correction.Co
 	own := *stop
 	own.Scope.Orgs, own.Except, own.Fallback = h.Orgs, nil, h.Model
 	return butRefused(names, s, &own, []string{h.Model}, now)
+}
+
+// ButRefused names the corrections in force that keep callers of cor from its fallback, as ", but c-4
+// refuses these calls"; "" if there are none. The caller must not hold mu.
+func (c *Service) ButRefused(cor *correction.Correction) string {
+	if !c.hasInstead(cor) {
+		return ""
+	}
+	names := c.fleet.ModelNames()
+	fallbacks := FallbacksOf(names.Models, cor)
+	if len(fallbacks) == 0 {
+		return ""
+	}
+	c.RLock()
+	defer c.RUnlock()
+	return butRefused(names, c.State, cor, fallbacks, c.EarliestNow())
+}
+
+// WithRefusers sets But in each answer of Instead. id is that of cor if it exists. The caller must not
+// hold mu.
+func (c *Service) WithRefusers(cor *correction.Correction, id string, instead []api.Instead) []api.Instead {
+	names, now := c.fleet.ModelNames(), c.EarliestNow()
+	for i := range instead {
+		x, calls := &instead[i], *cor
+		if x.By == "" {
+			continue
+		}
+		calls.ID, calls.Scope.All, calls.Scope.Models, calls.Scope.Versions = id, false, []string{x.Model}, x.Versions
+		c.RLock()
+		x.But = strings.TrimPrefix(butRefused(names, c.State, &calls, []string{x.By}, now), ", but ")
+		c.RUnlock()
+	}
+	return instead
 }
 
 // FallbackRefused warns if corrections in force keep callers of cor from its fallback. The caller must not
