@@ -142,8 +142,8 @@ func TestCallersAndOperatorsAreToldWhomAStageLeavesOut(t *testing.T) {
 	_, waiting := in.expect("a caller of a later stage", 503, in.key(`{"org":"globex"}`), "sim-large")
 	in.expect("within the cap", 200, in.d.CallerKey, "sim-large")
 	_, capped := in.expect("beyond the cap", 429, in.d.CallerKey, "sim-large")
-	in.says(waiting, "in stages")
-	in.says(capped, "in stages")
+	in.says(waiting, "in stages has suspended")
+	in.says(capped, "during a restoration in stages")
 }
 
 func TestAnErrorInStagesNamesItsFlagOrFile(t *testing.T) {

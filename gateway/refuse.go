@@ -165,9 +165,9 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	}
 	switch {
 	case named.IsCap():
-		p.Detail += " It applies while a restriction is being lifted in stages, and may end sooner."
+		p.Detail += " It applies in place of a restriction during a restoration in stages, and may end sooner."
 	case len(top.Returned) > 0:
-		p.Detail += " This restriction is being lifted in stages, which do not include this call yet."
+		p.Detail += " A restoration in stages has suspended this restriction for some calls, but not for this one." // the order does not say whether it goes on
 	case len(why.refused) == 1 && top.ExpiresAt.After(now): // else the call may be refused after that time, too
 		p.EndsAt = top.ExpiresAt
 	}

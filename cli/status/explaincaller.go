@@ -81,7 +81,7 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		term.Table(c.Stdout, rows)
 		for _, d := range e.Depends {
 			if inStages(e.Corrections, d.ID) {
-				c.Printf("%s is being given back in stages: whether it applies depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+				c.Printf("%s is suspended for some calls by a restoration in stages: whether it applies depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
 				continue
 			}
 			c.Printf("%s may hold them, too: it depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))

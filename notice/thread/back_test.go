@@ -58,6 +58,17 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 	}
 }
 
+func TestATightenedRestorationIsNotSaidToGoOn(t *testing.T) {
+	for _, stage := range []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.1}, {Scope: correction.Scope{Orgs: []string{"acme"}}}, {Scope: correction.Scope{Orgs: []string{"globex"}}}} {
+		s := newStory(t)
+		r := s.stop("large", "globex")
+		r.Returned, r.Withdrawn = []correction.Clause{stage}, true
+		if text := what(asAnnounced(s.Restrictions, &Heard{})[0]); strings.Contains(text, "being lifted") || !strings.Contains(text, "on hold") {
+			t.Error(text)
+		}
+	}
+}
+
 func TestTheEndOfRestrictionsDoesNotEndTheIncident(t *testing.T) {
 	for _, audience := range []string{notice.Staff, notice.Public, notice.Customers} {
 		for since, want := range map[string]bool{"12:00": true, "": false} {

@@ -196,7 +196,7 @@ func asAnnounced(all []*Restriction, page *Heard) []*Restriction {
 	}
 	out := slices.Clone(all)
 	for i, r := range all {
-		if r.Withdrawn {
+		if r.Withdrawn && len(r.Returned) == 0 {
 			out[i] = new(*r)
 			out[i].Withdrawn = false
 		}
@@ -232,6 +232,9 @@ func (d *drafts) digest(all []*Restriction) string {
 			if len(r.orgs) > 0 && r.back() == correction.BackToNone { // stages that do not reach the readers are no news
 				r = new(*r)
 				r.Returned, r.Withdrawn = nil, false
+			} else if r.Withdrawn && r.back() >= correction.BackCapped { // nor are closed stages of other callers
+				r = new(*r)
+				r.Withdrawn = false
 			}
 			fmt.Fprintln(h, r.ID, what(r), r.ExpiresAt.Unix(), r.PublicReason, r.Instead)
 			if fewer(r) != "" {

@@ -71,7 +71,11 @@ func what(r *Restriction) string {
 		models += ", for some or all calls"
 	}
 	if back := r.back(); back >= correction.BackCapped && !r.Ended {
-		return fmt.Sprintf("%s: a restriction is being lifted in stages (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, Does(&r.Correction), Restored("It", back), stage(r))
+		lifting := "a restriction is being lifted in stages"
+		if r.Withdrawn {
+			lifting = "a restriction's lifting in stages is on hold"
+		}
+		return fmt.Sprintf("%s: %s (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, lifting, Does(&r.Correction), Restored("It", back), stage(r))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
@@ -134,8 +138,12 @@ func returning(r *Restriction) string {
 	if len(r.Returned) == 0 || r.Ended {
 		return ""
 	}
+	lifting := ". This is being lifted in stages, and"
+	if r.Withdrawn {
+		lifting = ". Its lifting in stages is on hold, and it"
+	}
 	if r.back() == correction.BackToNone { // the open stages are for other orgs
-		return ". This is being lifted in stages, and still applies in full" + stage(r)
+		return lifting + " still applies in full" + stage(r)
 	}
 	last, whom := &r.Returned[len(r.Returned)-1], "all callers"
 	switch {
@@ -147,7 +155,7 @@ func returning(r *Restriction) string {
 	if last.Cap != nil {
 		whom += ", with a rate limit"
 	}
-	return fmt.Sprintf(". This is being lifted in stages, and no longer applies to %s (stage %d)", whom, len(r.Returned))
+	return fmt.Sprintf("%s no longer applies to %s (stage %d)", lifting, whom, len(r.Returned))
 }
 
 // Clock formats a time for a message; "" if it is zero.
