@@ -307,7 +307,7 @@ func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	v.presses("Open stage 1", "reason", "fixed").reads("sim-large is back for 10 % of the restricted callers", "0 of 20 calls so far", "finds >= 5").runs(in)
 	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50 %", "was advanced without its gates")
 	v.presses("Restrict again: back to stage 1, open for 10 % of the restricted callers", "reason", "new complaints").reads("back for 10 %", "Tightened", "new complaints")
-	v.opens("/").reads("rs-1 is tightened", "Returning in stages").opens("/restorations/rs-1")
+	v.opens("/").reads("rs-1 is tightened").misses("Returning").opens("/corrections/c-1").reads("rs-1 is tightened", "no further stage").misses("is returning").opens("/restorations/rs-1")
 	v.presses("Resume", "reason", "a false alarm").reads("back for 50 %").presses("Abort").reads("sim-large is still restricted")
 }
 

@@ -26,6 +26,7 @@ type correctionData struct {
 	Took     *float64 // milliseconds until it was in force, when it was applied
 	Gets     string   // what the callers that it refuses get
 	Further  string   // page on which to restrict the same more
+	Halted   string   // the state of its restoration, if that is not running
 	Proof    proof
 	now      time.Time
 	Asked    []api.PendingAct // changes of it that wait for approval
@@ -157,6 +158,15 @@ func (v *visit) correction() error {
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err
 	}
+	if c.Restoration != "" {
+		r, err := read[api.Restoration](v, "/restorations/"+url.PathEscape(c.Restoration))
+		if err != nil {
+			return err
+		}
+		if r.State != "running" {
+			d.Halted = r.State
+		}
+	}
 	for _, id := range c.Held {
 		held, err := get[api.Correction](v, "/corrections/"+url.PathEscape(id))
 		if err != nil {
@@ -177,9 +187,8 @@ type liftData struct {
 	api.ChangePreview
 	Correction api.Correction
 	Reason     string
-	Wrong      string   // what is wrong with the form
-	Lacks      bool     // the reader lacks the role
-	OnCall     []string // people on call who have it
+	Wrong      string     // what is wrong with the form
+	Ask        *whomToAsk // nil unless the reader lacks the role
 
 	Limiting []api.Correction // other limits, filters and clamps that may reach the same callers; the first few
 }
@@ -235,12 +244,8 @@ func askLift(v *visit, reason, wrong string) error {
 		others, _ := get[api.CorrectionList](v, "/corrections?state=active") // the page does not depend on it
 		d.Limiting = limiting(&c, others.Corrections)
 	}
-	if t := p.Command; t != nil && t.Problem != nil && t.Problem.Status == http.StatusForbidden && len(t.Problem.Allowed) > 0 {
-		d.Lacks = true
-		if o, err := v.summary(); err == nil { // the page does not depend on it
-			duty, _ := get[api.OnCall](v, "/on-call")
-			d.OnCall = onCall(o, duty.People, t.Problem.Allowed)
-		}
+	if p.Command != nil {
+		d.Ask = whoMay(v, lackedRoles(p.Command.Problem))
 	}
 	return v.show("lift", "corrections", "Undo "+c.ID, d)
 }

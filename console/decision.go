@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/authority"
 	"andon/correction"
 	"andon/incident"
 )
@@ -24,6 +25,7 @@ type decisionData struct {
 	api.DecisionRecord
 	Choices []optionData
 	Pick    *optionData // that the reader is about to choose
+	Ask     *whomToAsk  // nil unless the reader lacks the role to choose Pick
 	Alone   bool        // on a page of its own
 	Form    incidentForm
 }
@@ -92,6 +94,15 @@ func showDecision(v *visit, pick int, form incidentForm) error {
 	}
 	d := viewDecision(r, pick)
 	d.Alone, d.Form = true, form
+	if d.Pick != nil {
+		me, err := get[*api.Operator](v, "/whoami")
+		if err != nil {
+			return err
+		}
+		if roles := authority.SetOf(d.Pick.Seen.Takes.Roles...).Names(); !(&page{Me: me}).Has(roles...) {
+			d.Ask = whoMay(v, roles)
+		}
+	}
 	return v.show("decision", "incidents", r.Question, d)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/correction"
 	"andon/incident"
 )
 
@@ -161,6 +162,8 @@ type overviewData struct {
 	Decision *api.WaitingItem  // that is due first
 	Says     string            // what else is wrong
 	More     string
+	Stop     *api.Correction // the newest listed stop that refuses calls
+	Open     int             // incidents, without exercises
 
 	NoIncidents     bool // the reader may not read incidents
 	IncidentsUnread bool // reading them has failed
@@ -194,10 +197,19 @@ func headline(o *api.Overview) (d overviewData) {
 	if d.Incident != nil {
 		return d
 	}
+	d.Open = genuine(o)
+	for i := range o.Corrections {
+		c := &o.Corrections[i]
+		if c.State == "active" && c.Level() > 0 && c.Mode != correction.Shadow && !c.Exercise && c.With == "" && (d.Stop == nil || c.AppliedAt.After(d.Stop.AppliedAt)) {
+			d.Stop = c
+		}
+	}
 	if n := silent(o.Points); n > 0 {
 		d.Says, d.More = followers(n, len(o.Points)), "What they serve is decided by the settings of their models until they are back."
 	} else if at := slices.IndexFunc(o.Waiting, func(t api.WaitingItem) bool { return t.Late }); at >= 0 {
 		d.Says = o.Waiting[at].Says
+	} else if o.Trouble != "" {
+		d.Says = "the control plane needs attention"
 	}
 	return d
 }

@@ -58,6 +58,50 @@ func onCall(o *api.Overview, troubled []api.OnCallPerson, roles []string) (out [
 	return out
 }
 
+// whomToAsk are the operators who may do what the reader may not.
+type whomToAsk struct {
+	Roles  []string
+	People []string // the first few who have one of the roles
+	OnCall []string
+	Reach  []string // how to reach those on call
+}
+
+// whoMay returns who has one of these roles; nil without roles. It leaves out what cannot be read.
+func whoMay(v *visit, roles []string) *whomToAsk {
+	if len(roles) == 0 {
+		return nil
+	}
+	d := &whomToAsk{Roles: roles}
+	list, _ := get[api.OperatorList](v, "/operators")
+	for _, op := range list.Operators {
+		if op.RemovedAt.IsZero() && len(d.People) < listed && slices.ContainsFunc(op.Roles, func(r string) bool { return slices.Contains(roles, r) }) {
+			d.People = append(d.People, op.Name)
+		}
+	}
+	o, err := v.summary()
+	if err != nil {
+		return d
+	}
+	duty, _ := get[api.OnCall](v, "/on-call")
+	d.OnCall = onCall(o, duty.People, roles)
+	var them item
+	for _, r := range duty.Rosters {
+		if slices.Contains(roles, string(r.Role)) {
+			them.Call = append(them.Call, r.Reach...)
+		}
+	}
+	d.Reach = them.Reach()
+	return d
+}
+
+// lackedRoles returns the roles that a command takes, if it would be refused because the reader has none of them.
+func lackedRoles(p *api.Problem) []string {
+	if p == nil || p.Status != http.StatusForbidden {
+		return nil
+	}
+	return p.Allowed
+}
+
 // oneOf returns roles with their articles: "a commander or an approver".
 func oneOf(roles []string) string {
 	out := make([]string, len(roles))

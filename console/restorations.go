@@ -16,7 +16,7 @@ import (
 type restorationData struct {
 	api.Restoration
 	Correction *api.Correction  // only in the question: what is to be restored
-	Takes      []string         // the roles that may loosen its corrections, if the reader has none of them
+	Ask        *whomToAsk       // nil unless the reader lacks the role to loosen its corrections
 	Others     []api.Correction // in force on its models, and not restored by it
 	Reason     string
 	Wrong      string
@@ -100,12 +100,12 @@ func showRestoration(v *visit, reason, wrong string) error {
 		return err
 	}
 	d := &restorationData{Restoration: r, Reason: reason, Wrong: wrong}
-	for i := 0; r.Live() && i < len(r.Corrections) && d.Takes == nil; i++ {
+	for i := 0; r.Live() && i < len(r.Corrections) && d.Ask == nil; i++ {
 		c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(r.Corrections[i]))
 		if err != nil {
 			return err
 		}
-		d.Takes = c.LiftedBy
+		d.Ask = whoMay(v, c.LiftedBy)
 	}
 	if r.Live() || r.State == "done" {
 		list, err := read[api.CorrectionList](v, "/corrections")
@@ -212,7 +212,11 @@ func askStages(v *visit, reason, wrong string) error {
 	} else if err != nil {
 		return err
 	}
-	return v.show("stages", "corrections", "Restore "+c.ID+" in stages", &restorationData{Restoration: would, Correction: c, Reason: reason, Wrong: wrong})
+	d := &restorationData{Restoration: would, Correction: c, Reason: reason, Wrong: wrong}
+	if would.Command != nil {
+		d.Ask = whoMay(v, lackedRoles(would.Command.Problem))
+	}
+	return v.show("stages", "corrections", "Restore "+c.ID+" in stages", d)
 }
 
 // postStages starts a restoration, if its stages are still those that the reader saw.

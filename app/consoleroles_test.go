@@ -1,0 +1,47 @@
+package app
+
+import "testing"
+
+func TestTheHeadlineSaysWhatIsRestricted(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	v := in.colleague("cem", "responder")
+	for _, step := range []struct{ path, body, want string }{
+		{"/incidents", `{"title":"Slow answers","severity":"SEV-4"}`, "1 open incident"},
+		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`, "1 correction in force"},
+		{"/corrections", stopOfLarge, "Stopped: model sim-large"},
+	} {
+		in.post(step.path, step.body)
+		in.says(textOf(elements(v.opens("/").main(), "h1")[0]), step.want)
+	}
+}
+
+func TestAReaderWithoutTheRoleIsToldWhomToAsk(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	lead, responder := in.colleague("lead-1", "commander"), in.colleague("cem", "responder")
+	in.post("/corrections", stopOfLarge)
+	in.post("/decisions", `{"question":"Does the stop stay?","within":"1h","options":[{"title":"lift it","lift":["c-1"]}]}`)
+	asks := func(path string, fields int) {
+		t.Helper()
+		count := func(v *visitor) (n int) {
+			for _, e := range elements(v.opens(path).main(), "input") {
+				if attr(e, "type") == "text" {
+					n++
+				}
+			}
+			return n
+		}
+		if got := count(responder); got != fields || count(lead) <= got {
+			t.Errorf("%s has %d fields for a responder, and %d for a commander", path, got, count(lead))
+		}
+		responder.reads("lead-1")
+	}
+	responder.opens("/corrections/c-1").misses("Restore in stages").follows("Who can undo it").reads("Ask ", "lead-1")
+	for _, path := range []string{"/corrections/c-1/lift", "/corrections/c-1/restore", "/restore?before=c-1", "/decisions/d-1?option=1"} {
+		asks(path, 0)
+	}
+	in.colleague("bea", "viewer").opens("/corrections/c-1").misses("Go further").misses("Probe again")
+	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
+	asks("/restorations/rs-1", 1) // the reason to restrict again
+}
