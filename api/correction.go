@@ -35,6 +35,7 @@ type Correction struct {
 	LiftedBy     []string      `json:"lifted_by,omitempty"`         // only of a single one that you may not lift: the roles that may
 	LiftTakes    int           `json:"lift_approvals,omitempty"`    // only of a single one that you may lift: how many others have to approve that
 	UndoAlone    time.Time     `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan
+	DecideBy     time.Time     `json:"decide_by,omitzero"`          // of a temporary containment that stays until it is decided: when the decision is due. Without one, its expires_at is reached only if the control plane is down
 	Restoration  string        `json:"restoration,omitempty"`       // id of its latest restoration
 	Staged       bool          `json:"way_back_required,omitempty"` // by way_back in the plan, a lift needs at_once
 	Exercise     bool          `json:"exercise,omitempty"`          // it belongs to an exercise

@@ -47,3 +47,10 @@ func TestATableSaysThatAKeyIsOfAnotherOrg(t *testing.T) {
 		"scope":{"keys":["k-4"],"orgs":["acme"]},"verified":{"state":"effective","warning":"key k-4 belongs to org globex"}}]}`)
 	f.run(t, "corrections").want(t, 0, "KEY OF ANOTHER ORG")
 }
+
+func TestAContainmentThatStaysShowsItsDeadline(t *testing.T) {
+	const block = `{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},"scope":{"keys":["k-1"]},"decide_by":"2036-11-20T14:00:00Z","expires_at":"2036-11-21T14:00:00Z"}`
+	f := newFake(t).on("GET /corrections/c-1", 200, block).on("GET /corrections", 200, `{"corrections":[`+block+`]}`).on("GET /probes", 200, `{}`)
+	f.run(t, "corrections").want(t, 0, "when decided")
+	f.run(t, "corrections", "c-1").want(t, 0, "decision due", "2036-11-20T14:00:00Z", "only if the control plane is down")
+}

@@ -118,3 +118,10 @@ func TestTheCommandOfAPlaybookSuggestsNoReason(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAListShowsTheDeadlineOfAContainmentThatStays(t *testing.T) {
+	c := silentFleet().Corrections[0]
+	c.DecideBy, c.ExpiresAt = night.AddDate(0, 0, 1), night.AddDate(0, 0, 2)
+	a := answers{"/overview": silentFleet(), "/corrections": api.CorrectionList{Corrections: []api.Correction{c}}}
+	says(t, a.page(t, "/corrections"), "when decided")
+}

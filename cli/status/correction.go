@@ -122,7 +122,12 @@ func (p correctionPage) times() {
 	if term.IsInForce(v) && !v.ReviewBy.IsZero() {
 		p.row("still needed?", at(v.ReviewBy)+": its review date, by which its owner extends or lifts it; it stays in force")
 	}
-	p.row("expires", at(v.ExpiresAt))
+	expires := at(v.ExpiresAt)
+	if !v.DecideBy.IsZero() {
+		p.row("decision due", at(v.DecideBy)+": it is a temporary containment, and stays in force if no one decides")
+		expires += ", only if the control plane is down"
+	}
+	p.row("expires", expires)
 	p.row("lifted", at(v.LiftedAt))
 }
 

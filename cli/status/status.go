@@ -169,7 +169,9 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	rows := [][]string{{"ID", "STATE", "DOES", "REACHES", "ENFORCED", "PROBES", "HITS", "BY", "ENDS", "REASON"}}
 	for _, v := range vs {
 		ends := "when lifted"
-		if !v.ExpiresAt.IsZero() {
+		if !v.DecideBy.IsZero() {
+			ends = "when decided (due " + term.Until(v.DecideBy, now) + ")"
+		} else if !v.ExpiresAt.IsZero() {
 			ends = term.Until(v.ExpiresAt, now)
 		}
 		enforced := "-"

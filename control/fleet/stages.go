@@ -93,8 +93,19 @@ func EndMoves(s *state.State, r *state.Record) bool {
 	if back := s.Restorations.Of(r.ID); back != nil && back.Live() && back.Last(recovery.TypeAgreed) != nil {
 		return true
 	}
-	run := ContainmentOf(s, r.ID)
-	return run != "" && s.Playbook.Runs[run].Gap.Then != playbook.Lapse
+	return !decideBy(s, r).IsZero()
+}
+
+// decideBy returns when the decision is due about a temporary containment that stays without one; zero for any
+// other correction.
+func decideBy(s *state.State, r *state.Record) time.Time {
+	if r.Gone != "" || r.ExpiresAt.IsZero() {
+		return time.Time{}
+	}
+	if run := s.Playbook.Runs[ContainmentOf(s, r.ID)]; run != nil && run.Gap.Then != playbook.Lapse {
+		return run.Gap.DecideBy
+	}
+	return time.Time{}
 }
 
 // ContainmentOf returns the run of the undecided temporary containment that has applied a correction, or "".

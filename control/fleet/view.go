@@ -31,7 +31,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	v.Exercise = c.State.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
-	v.Ratification = RatificationOf(c.State, r)
+	v.Ratification, v.DecideBy = RatificationOf(c.State, r), decideBy(c.State, r)
 	if with := Leads(c.State, r); with != r {
 		v.With = with.ID
 	}
