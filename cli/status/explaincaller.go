@@ -58,27 +58,13 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		}
 		rows := [][]string{{"MODEL", "NOW", "BECAUSE OF"}}
 		for _, m := range e.Models {
-			now := map[string]string{"restricted": "served within limits, or changed", "fallback": m.By + " answers instead"}[m.Outcome]
-			if now == "" {
-				now = m.Outcome
-			}
-			ids := slices.Concat(m.Refuse, m.Change)
-			if m.Outcome == "served" {
-				var on []string
-				for _, d := range e.Depends {
-					if slices.Contains(d.Models, m.Model) {
-						ids, on = append(ids, d.ID), append(on, d.On...)
-					}
-				}
-				if on = slices.Compact(slices.Sorted(slices.Values(on))); len(on) > 2 || slices.ContainsFunc(ids, func(id string) bool { return inStages(e.Corrections, id) }) {
-					now = "depends on the caller"
-				} else if len(on) > 0 {
-					now = "depends on the " + strings.Join(dimensionWords(on), " and the ")
-				}
-			}
+			now, ids := outcomeOf(e, &m)
 			rows = append(rows, []string{m.Model, now, term.Dash(strings.Join(ids, " "))})
 		}
 		term.Table(c.Stdout, rows)
+		if ids := besideRefusal(e.Models); len(ids) > 0 {
+			c.Printf("not a cause of the refusal, but applied to requests that are served: %s\n", strings.Join(ids, " "))
+		}
 		for _, d := range e.Depends {
 			if inStages(e.Corrections, d.ID) {
 				c.Printf("%s is suspended for some calls by a restoration in stages: whether it applies depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
@@ -92,6 +78,46 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		}
 		return nil
 	})
+}
+
+// outcomeOf says what becomes of a caller's requests to a model, and which corrections cause that.
+func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []string) {
+	now = map[string]string{"restricted": "served within limits, or changed", "fallback": m.By + " answers instead"}[m.Outcome]
+	if now == "" {
+		now = m.Outcome
+	}
+	ids = m.Refuse
+	if len(ids) == 0 {
+		ids = slices.Clone(m.Change)
+	}
+	if m.Outcome == "served" {
+		var on []string
+		for _, d := range e.Depends {
+			if slices.Contains(d.Models, m.Model) {
+				ids, on = append(ids, d.ID), append(on, d.On...)
+			}
+		}
+		if on = slices.Compact(slices.Sorted(slices.Values(on))); len(on) > 2 || slices.ContainsFunc(ids, func(id string) bool { return inStages(e.Corrections, id) }) {
+			now = "depends on the caller"
+		} else if len(on) > 0 {
+			now = "depends on the " + strings.Join(dimensionWords(on), " and the ")
+		}
+	}
+	return now, ids
+}
+
+// besideRefusal returns the limits, filters and the like that reach a caller only at models which
+// other corrections refuse.
+func besideRefusal(models []api.ExplainedModel) (ids []string) {
+	for _, m := range models {
+		for _, id := range m.Change {
+			named := func(o api.ExplainedModel) bool { return len(o.Refuse) == 0 && slices.Contains(o.Change, id) }
+			if !slices.Contains(ids, id) && !slices.ContainsFunc(models, named) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
 }
 
 // inStages reports whether a restoration has given a correction back to some callers.
