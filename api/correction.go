@@ -27,11 +27,11 @@ type Correction struct {
 	With         string        `json:"with,omitempty"`              // the stop that this one was made with (see held), while that is in force
 	Linked       *Links        `json:"linked,omitempty"`            // how linked accounts were found
 	Displaced    int           `json:"displaced,omitempty"`         // in the week after a block: new callers that share a rare trait with the blocked ones
-	Warnings     []Warning     `json:"warnings,omitempty"`          // in the answer that created it; later, those about its lists and its fallback
+	Warnings     []Warning     `json:"warnings,omitempty"`          // in the answer that created it; later, those about its lists, its fallback and excepted users
 	Named        []NamedModel  `json:"named,omitempty"`             // only in the answer that created it: how names of models were read
 	Instead      []Instead     `json:"instead,omitempty"`           // only in the answer that created it: what callers of the refused models get instead
 	Counted      *int64        `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started
-	Hits         *Hits         `json:"hits,omitempty"`              // what it has done; missing: no gateway counts it
+	Hits         *Hits         `json:"hits,omitempty"`              // what it has done; missing: no gateway counts it, or it ended before the control plane started
 	LiftedBy     []string      `json:"lifted_by,omitempty"`         // only of a single one that you may not lift: the roles that may
 	LiftTakes    int           `json:"lift_approvals,omitempty"`    // only of a single one that you may lift: how many others have to approve that
 	UndoAlone    time.Time     `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan

@@ -14,6 +14,9 @@ func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 	for _, args := range [][]string{{"status"}, {"corrections"}, {"corrections", "c-1"}} {
 		in.says(in.printed(args...), nobody)
 	}
+	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
+	v.opens("/corrections").reads("an exception spares nobody")
+	v.opens("/corrections/c-1").reads(nobody)
 
 	in.key(`{"org":"acme","user":"dave"}`)
 	if out := in.printed("corrections"); strings.Contains(out, "spares nobody") {

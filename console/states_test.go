@@ -166,6 +166,12 @@ func TestRefusalsAMinute(t *testing.T) {
 	}
 }
 
+func TestALiftedCorrectionShowsItsHits(t *testing.T) {
+	list := api.CorrectionList{Corrections: silentFleet().Corrections}
+	list.Corrections[0].State, list.Corrections[0].Hits = "lifted", &api.Hits{Calls: 7}
+	says(t, answers{"/overview": silentFleet(), "/corrections": list}.page(t, "/corrections?state=all"), "– 7 in all")
+}
+
 func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{}}
 	says(t, a.page(t, "/ledger"), "Not verified yet", "The checkpoint could not be read")
