@@ -64,6 +64,20 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 	}
 }
 
+// No value of a flag is dropped silently. A verification is refused; a stop goes on.
+func TestAFlagThatIsGivenTwiceIsNamed(t *testing.T) {
+	f := accepted(t)
+	for _, args := range [][]string{{"verify", "--checkpoint"}, {"verify", "--export"}, {"verify", "--public-key"}, {"read", "x", "--checkpoint"}, {"read", "x", "--about"}} {
+		flag, args := args[len(args)-1], append([]string{"ledger"}, args...)
+		f.run(t, append(args, "a", flag, "b")...).want(t, 2, flag+"...given twice")
+	}
+	f.run(t, "ledger", "verify", "--checkpoint", "").want(t, 2, "is empty")
+	f.run(t, "stop", "x", "--reason", "r", "--incident", "i-1", "--incident", "i-2").want(t, 0, "warning: --incident...the last counts")
+	if r := f.run(t, "stop", "x", "--reason", "r", "--reason", "r", "--org", "acme", "--org", "globex"); strings.Contains(r.err, "twice") {
+		t.Errorf("nothing was dropped: %s", r.err)
+	}
+}
+
 // Commands that take one kind of id accept it in upper case and without its prefix.
 func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 	f := newFake(t)

@@ -77,6 +77,8 @@ the list on another machine.`,
 	f.StringVar(&a.checkpoint, "trusted", "", "the same as --checkpoint")
 	f.Lookup("trusted").Hidden = true
 	f.StringVar(&a.export, "export", "", "verify this `file` from andon ledger export instead of a ledger")
+	term.MustNotRepeat(cmd, "data", "ledger", "public-key", "trusted", "export")
+	term.MustNotBeEmpty(cmd, "public-key", "trusted", "export")
 	return cmd
 }
 

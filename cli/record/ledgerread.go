@@ -65,6 +65,7 @@ the opening of the incident, the decision, who asked and who approved, and the c
 	cmd.Flags().StringVar(&key, "public-key", "", "`file` of the ledger's public key (required)")
 	cmd.Flags().StringVar(&about, "about", "", "only the entries about this `id`, such as d-1 or c-12, and those that explain them")
 	a.addFlags(cmd)
+	term.MustNotRepeat(cmd, "public-key", "about")
 	return cmd
 }
 

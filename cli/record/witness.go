@@ -33,6 +33,8 @@ func (a *assurance) addFlags(cmd *cobra.Command) {
 	f.StringVar(&a.checkpoint, "checkpoint", "", "`file` with a checkpoint from another machine; the ledger must be consistent with it")
 	f.StringArrayVar(&a.witnesses, "witness", nil, "`key` of a witness, or a file with one key per line; repeatable")
 	f.IntVar(&a.quorum, "quorum", 0, "number of witnesses that must have cosigned the same checkpoint (default 1)")
+	term.MustNotRepeat(cmd, "checkpoint")
+	term.MustNotBeEmpty(cmd, "checkpoint")
 }
 
 // refuseForExtract returns an error if a checkpoint or a witness is given. The export of an incident

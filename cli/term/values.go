@@ -31,6 +31,17 @@ func MustNotBeEmpty(cmd *cobra.Command, names ...string) {
 	}
 }
 
+// single is the annotation of a text flag that must not be given twice.
+const single = "andon_single"
+
+// MustNotRepeat marks flags of a check that would pass for a value at which it has not looked. Of other
+// flags that take one value the last counts, with a warning.
+func MustNotRepeat(cmd *cobra.Command, names ...string) {
+	for _, name := range names {
+		_ = cmd.Flags().SetAnnotation(name, single, []string{"true"})
+	}
+}
+
 // nameEmpty makes the text flags of a command, and of its subcommands, report an empty value, which
 // usually comes from an unset shell variable. For flags with several values and those of
 // MustNotBeEmpty it is an error, since the command would do something else than the user
@@ -57,7 +68,7 @@ func nameEmpty(cmd *cobra.Command) {
 	}
 }
 
-// textValue is the value of a text flag, and reports an empty text.
+// textValue is the value of a text flag, and reports an empty text, and one that replaces another.
 type textValue struct {
 	pflag.Value
 	flag *pflag.Flag
@@ -72,6 +83,12 @@ func (v *textValue) Set(text string) error {
 	}
 	if prefix, ok := flagPrefixes[v.flag.Name]; ok && !strings.HasPrefix(v.flag.Usage, "file ") {
 		text = readID(prefix, text)
+	}
+	if v.Type() == "string" && v.flag.Changed && v.String() != text {
+		if v.flag.Annotations[single] != nil {
+			return Usagef("run the command once for each", "--%s takes one value, and is given twice", v.flag.Name)
+		}
+		fmt.Fprintf(v.cmd.ErrOrStderr(), "warning: --%s takes one value, and is given twice: the last counts\n", v.flag.Name)
 	}
 	if strings.TrimSpace(text) != "" || text != "" && v.Type() == "stringArray" { // a pattern may be a space
 		return v.Value.Set(text)
