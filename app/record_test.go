@@ -86,10 +86,12 @@ func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
 	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
 	old := in.fetch("/ledger/export")
 	in.printed("incident", "note", "i-1", "called the provider")
+	in.says(in.printed("log"), "note: called") // so that it cannot pass for an act
+	in.says(in.printed("incident", "timeline", "i-1"), "note: called")
 	checkpoint := writeTemp(t, "checkpoint.txt", in.fetch("/ledger/checkpoint"))
 
 	code, out := in.readExport(t, in.fetch("/ledger/export"), "--checkpoint", checkpoint)
-	if code != 0 || !regexp.MustCompile(`i-1 +called the provider`).MatchString(out) {
+	if code != 0 || !regexp.MustCompile(`i-1 +note: called the provider`).MatchString(out) {
 		t.Errorf("exit %d: %s", code, out)
 	}
 	if code, out := in.readExport(t, old, "--checkpoint", checkpoint); code != 1 || !strings.Contains(out, "NOT SOUND") || strings.Contains(out, "misuse") {

@@ -12,7 +12,20 @@ type Told struct {
 	Refs       []string // ids that the text names
 	Commitment string   // of a text that is stored beside the ledger; it replaces Text
 	Personal   bool
+	Free       bool      // all of Text is an operator's own words
 	HappenedAt time.Time // if it tells about an earlier time than that of the entry
+}
+
+// Line returns the text for a list of entries that does not show their types. An operator's own words
+// are marked there, so that they cannot pass for an act.
+func (t Told) Line() string {
+	switch {
+	case !t.Free:
+		return t.Text
+	case t.HappenedAt.IsZero():
+		return "note: " + t.Text
+	}
+	return "note about " + t.HappenedAt.Format(time.RFC3339) + ": " + t.Text
 }
 
 func told(text, more string) Told {
@@ -63,7 +76,7 @@ func (e *Split) Tell() Told {
 func (o *On[S]) Tell() Told { return o.Step.tell() }
 
 func (x Note) tell() Told {
-	t := Told{Text: x.Text, Refs: x.Refs, Commitment: x.Commitment, Personal: x.Personal, HappenedAt: x.HappenedAt.UTC()}
+	t := Told{Text: x.Text, Refs: x.Refs, Commitment: x.Commitment, Personal: x.Personal, Free: x.Commitment == "", HappenedAt: x.HappenedAt.UTC()}
 	if x.Commitment != "" {
 		t.Text = "a note with personal data"
 	}

@@ -106,7 +106,7 @@ func (h *History) add(e ledger.Entry) error {
 		return err
 	}
 	told := s.Tell(e)
-	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Text + basis(e), Incidents: distinct(s.Timelines(about), about.Inside)}}
+	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Line() + basis(e), Incidents: distinct(s.Timelines(about), about.Inside)}}
 	if op := s.Operators[e.Actor]; op != nil {
 		l.Name = op.Name
 	}

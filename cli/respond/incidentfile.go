@@ -87,6 +87,9 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 		if !e.HappenedAt.IsZero() {
 			e.Text += "  (written " + c.Clock(e.At)[:11] + ")"
 		}
+		if e.Type == "incident.note" && !e.Erased {
+			e.Text = "note: " + e.Text
+		}
 		if e.Commitment != "" && !e.Erased {
 			if erase == "" {
 				erase = "\nto erase it" + c.By(ctx, authority.Unmask) + ": andon ledger erase "

@@ -99,7 +99,7 @@ func (c *Service) getLog(cl *core.Call) error {
 				v.Name = op.Name
 			}
 			if body {
-				v.Text = c.State.Tell(e).Text
+				v.Text = c.State.Tell(e).Line()
 				v.Incidents = incidentsOf(c.State, cl.Op, e)
 			}
 			if want.finds(&v) {

@@ -147,7 +147,7 @@ func (m *Message) Encode() (err error) {
 
 // EntryMessage returns a ledger entry as an event, with its text. The caller holds mu.
 func EntryMessage(s *state.State, e ledger.Entry) Message {
-	v := api.LedgerEvent{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: s.Tell(e).Text, Body: e.Body}
+	v := api.LedgerEvent{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: s.Tell(e).Line(), Body: e.Body}
 	if len(e.Body) > maxEventBody {
 		v.Body, v.Large = nil, true
 	}
