@@ -54,6 +54,8 @@ func TestListMistakesAreNamed(t *testing.T) {
 	has(w.load(201, "sheet"+users, "user,n\n=\"00417\",1\n'00417,2\n491712345678.0,3\nv1.0,4\n").Warnings, "spreadsheet_row", `3, such as ="00417"`)
 	has(w.load(201, "two"+users, "org,user\nacme,u-1\nglobex,u-2\n").Warnings, "other_orgs", `"org"`)
 	has(w.load(201, "cell"+users, "user,n\nu-1,1\nu-2; u-3,2\n").Warnings, "spreadsheet_row", `"u-2; u-3": line 3`)
+	has(w.load(201, "comma"+users, "user,n\n\"Smith, Anna\",1\n").Warnings, "spreadsheet_row", "if it is one id")
+	has(w.load(201, "same"+users, "user,n\nyes,1\nyes,2\nno,3\nyes,4\n").Warnings, "list_header", "most rows (3)")
 	has(w.load(201, "head"+users, "Benutzer\nu-1\nu-2\n").Warnings, "list_header", `--column "Benutzer"`)
 	if v := w.load(201, "total"+users, "org,user\nacme,u-1\nacme,u-2\nTotal,2\n"); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "line 4") {
 		t.Errorf("totals: %+v", v.Warnings)

@@ -54,6 +54,7 @@ type Report struct {
 	Above        int      // lines that were skipped up to the header of a table
 	Heading      string   // entry from the first row that may be a column name
 	Unclear      string   // why the column that was selected by its name may be the wrong one
+	Repeated     int      // of a table: how many rows have the same entry, if these are most of them
 	Orgs         string   // of a table of users: the name of a column that has several orgs
 	Empty        Rows     // rows that have values, but none in the column
 	Joined       Rows     // lines that look like rows of the table, and were read as a part of a quoted value
@@ -145,6 +146,9 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 // so that a user in two spellings counts once.
 func (x *reading) count() {
 	sortHashes(x.set.hashes)
+	if x.Column != "" {
+		x.Repeated = majority(x.set.hashes)
+	}
 	x.set.hashes = slices.Compact(x.set.hashes)
 	x.Entries, x.Added = len(x.set.hashes), len(x.set.hashes)
 	if x.Like != nil {
@@ -154,6 +158,24 @@ func (x *reading) count() {
 			}
 		})
 	}
+}
+
+// majority returns how often the hash occurs that makes up more than half of sorted; 0 if there is
+// none, or it occurs less than three times.
+func majority(sorted []uint64) int {
+	if len(sorted) == 0 {
+		return 0
+	}
+	h := sorted[len(sorted)/2]
+	from, _ := slices.BinarySearch(sorted, h)
+	n := 0
+	for from+n < len(sorted) && sorted[from+n] == h {
+		n++
+	}
+	if n < 3 || 2*n <= len(sorted) {
+		return 0
+	}
+	return n
 }
 
 // endsInCarriage reports whether lines end in "\r" alone, as spreadsheets on a Mac write them. Their

@@ -42,7 +42,9 @@ var subjects = []string{"customer", "customername", "client", "clientid", "clien
 	"person", "personid", "employee", "employeeid", "subject", "subjectid", "apikey"}
 
 // alone are names that head a list with one column, although a table may have the entries elsewhere.
-var alone = append([]string{"email", "emailaddress", "mail", "name", "fullname"}, subjects...)
+var alone = slices.Concat(emails, []string{"name", "fullname"}, subjects)
+
+var emails = []string{"email", "emailaddress", "mail"}
 
 func plainName(cell string) string {
 	return strings.Map(func(r rune) rune {
@@ -93,14 +95,31 @@ func headerRows(rows [][]string) []int {
 	return []int{0}
 }
 
+// competes reports whether the column other may hold the entries instead of the chosen one; both
+// are plain names. blanks says that values of the chosen one have blanks, as display names do.
+func competes(dimension, chosen, other string, blanks bool) bool {
+	usual := heading(dimension, []string{other}) == 0
+	switch {
+	case chosen == "id":
+		return slices.Contains(subjects, other)
+	case strings.HasSuffix(chosen, "id"):
+		return false
+	case chosen == "username" || blanks:
+		return usual || dimension == "users" && (slices.Contains(emails, other) || slices.Contains(subjects, other))
+	}
+	return usual && other != "id" && (strings.HasSuffix(other, "id") || other == "account")
+}
+
 // unclear returns why a column may be the wrong one although its name fits; "" if there is no
 // doubt.
-func unclear(header []string, column int, below [][]string) string {
-	if plainName(header[column]) == "id" {
-		for _, cell := range header {
-			if slices.Contains(subjects, plainName(cell)) {
-				return fmt.Sprintf("the entries may be in the column %.40q or %.40q", header[column], cell)
-			}
+func unclear(dimension string, header []string, column int, below [][]string) string {
+	blanks := slices.ContainsFunc(below, func(row []string) bool {
+		value := strings.TrimSpace(cellAt(row, column))
+		return strings.Contains(value, " ") && !isTotal(dimension, value) && cellAt(header, column) != cellAt(row, column)
+	})
+	for i, cell := range header {
+		if i != column && competes(dimension, plainName(header[column]), plainName(cell), blanks) {
+			return fmt.Sprintf("the entries may be in the column %.40q or %.40q", header[column], cell)
 		}
 	}
 	if len(header) < 2 || len(below) < 2 {
@@ -164,7 +183,7 @@ func (x *reading) layout(sample []byte) (*table, error) {
 	if i, c, found := x.findHeader(rows); found {
 		row := rows[i]
 		t.skip, t.column, t.width, t.name = base+i+1, c, len(row), strings.TrimSpace(row[c])
-		if x.Unclear = unclear(row, c, rows[i+1:]); x.Unclear != "" && x.Strict {
+		if x.Unclear = unclear(dimension, row, c, rows[i+1:]); x.Unclear != "" && x.Strict {
 			return nil, &LineError{Line: t.skip, Detail: x.Unclear + ": give the column, by name or number", Table: true}
 		}
 		return t, nil

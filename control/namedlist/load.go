@@ -281,6 +281,9 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	if r.Unclear != "" {
 		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: r.Unclear + "; choose one with column"})
 	}
+	if r.Repeated > 0 {
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the column %q has the same value in most rows (%d), so it may be the wrong one; choose another with column (--column)", api.Short(r.Column), r.Repeated)})
+	}
 	if r.Orgs != "" {
 		out = append(out, api.Warning{Code: "other_orgs", Field: "body", Detail: fmt.Sprintf("the column %q has several orgs and was not read: an entry matches the user of that name in every org. If orgs can have users of the same name, make a list for each org, and name the org in its block", api.Short(r.Orgs))})
 	}
@@ -294,7 +297,7 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("entries that were taken with their quotation marks, so they do not match the plain id: %s. For a CSV file, use column=1 (--column 1) instead of format=lines (--lines)", someLines(r.Quoted))})
 	}
 	if r.Several.Count > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("cells that seem to have several ids, such as %q: %s. Each was taken as one entry, which matches none of its ids: give each id a row of its own, and load the file again", api.Short(r.SeveralFirst), someLines(r.Several))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("cells that seem to have several ids, such as %q: %s. Each was taken as one entry, which is right if it is one id. If it has several, it matches none of them: give each id a row of its own, and load the file again", api.Short(r.SeveralFirst), someLines(r.Several))})
 	}
 	if r.Totals.Count > 0 {
 		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("taken as entries, although they look like totals or a repeated header: %s. If they name no caller, delete them, and load the file again", someLines(r.Totals))})
