@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -50,4 +51,23 @@ func TestConditionsThatNobodyMeetsAreSaid(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAListOfUsersWithoutAnOrgIsSaid(t *testing.T) {
+	w := newWorld(t, nil)
+	w.load(201, "camp?dimension=users&reason=r", "u-1\n")
+	w.load(201, "firms?dimension=orgs&reason=r", "acme\n")
+	check := func(scope string, want bool) {
+		t.Helper()
+		made := w.create(`{"kind":"access","params":{"mode":"block"},"scope":` + scope + `,"reason":"r"}`)
+		if slices.ContainsFunc(made.Warnings, func(x api.Warning) bool { return x.Code == "other_orgs" }) != want {
+			t.Errorf("%s: %+v", scope, made.Warnings)
+		}
+	}
+	w.key(`{"org":"acme"}`)
+	check(`{"lists":["camp"],"models":["sim-large"]}`, false)
+	w.key(`{"org":"globex"}`)
+	check(`{"lists":["camp"]}`, true)
+	check(`{"lists":["camp"],"orgs":["acme"]}`, false)
+	check(`{"lists":["firms"]}`, false)
 }

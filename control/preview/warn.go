@@ -63,6 +63,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, TermsWarnings(c.State, &needing)...)
 	out = append(out, linkWarnings(c.State, cor)...)
 	out = append(out, callerWarnings(c.State, cor)...)
+	out = append(out, otherOrgsWarnings(c.State, &cor.Scope)...)
 	for _, w := range fleet.UnsparedUsers(c.fleet, cor) {
 		if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
 			out = append(out, w)
@@ -119,6 +120,26 @@ func callerWarnings(s *state.State, cor *correction.Correction) []api.Warning {
 	for at, except := range cor.Except.Alternatives() {
 		out = append(out, unknownCallers(s, "except"+at, except, false)...)
 		out = append(out, unknownCallers(s, "except"+at+".when", whenScope(except.When), false)...)
+	}
+	return out
+}
+
+// otherOrgsWarnings names the lists of users in a scope without an org. There is no warning if all
+// keys were issued to one org.
+func otherOrgsWarnings(s *state.State, scope *correction.Scope) (out []api.Warning) {
+	if len(scope.Lists) == 0 || len(scope.Orgs)+len(scope.Keys)+len(whenScope(scope.When).Orgs) > 0 { // a key belongs to one org
+		return nil
+	}
+	orgs := map[string]bool{}
+	for _, k := range s.Keys {
+		if orgs[k.Org] = true; len(orgs) > 1 {
+			break
+		}
+	}
+	for i, name := range scope.Lists {
+		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(orgs) != 1 {
+			out = append(out, warn("other_orgs", fmt.Sprintf("scope.lists[%d]", i), "no org is named, so an entry of the list %s also matches users of the same name in other orgs; if the list is for one org, add org=NAME", name))
+		}
 	}
 	return out
 }
