@@ -56,6 +56,9 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 			if w.hits(k, 5); len(w.c.State.List) != 2 {
 				t.Errorf("%d corrections: one that was lifted came back", len(w.c.State.List))
 			}
+			if w.ok(200, "GET", path, "", &v); !strings.Contains(v.NextStep, "contain it") {
+				t.Errorf("next, with nothing in force: %s", v.NextStep)
+			}
 			v = api.Incident{}
 			if status == "resolved" {
 				w.ok(200, "POST", path+"/close", `{"reason":"resolved"}`, &v)

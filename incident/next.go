@@ -137,10 +137,10 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 		if !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Restoration == "" }) {
 			n.Says = "no new containment is in force, and " + n.Says
 		}
-	case in.Status.Contained():
-		n = NextStep{Command: words.Command("incident", "status", in.ID, string(StatusInvestigating), "--reason", "it has begun again"), Action: "incident.status"}
 	case !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands }):
 		n = f.contain(in)
+	case in.Status.Contained():
+		n = NextStep{Command: words.Command("incident", "status", in.ID, string(StatusInvestigating), "--reason", "it has begun again"), Action: "incident.status"}
 	}
 	n.Says = strings.TrimSuffix(f.Again+"; "+n.Says, "; ")
 	return n
