@@ -130,6 +130,8 @@ type Ratification struct {
 	Then      string           `json:"then" enum:"lapse,stay"` // what happens if they do not
 	Share     *float64         `json:"share,omitempty"`        // share of traffic that it reaches, as measured
 	Notes     []string         `json:"notes,omitempty"`        // operators in by whose account or role was given by the correction's author less than a week before
+
+	Provisional bool `json:"provisional,omitzero"` // its share of traffic is being measured, and fewer approvals may then be needed
 }
 
 // Answer is one operator's answer to an approval.

@@ -33,7 +33,7 @@ type Correction struct {
 	Counted      *int64        `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started
 	Hits         *Hits         `json:"hits,omitempty"`              // what it has done; missing: no gateway counts it, or it ended before the control plane started
 	LiftedBy     []string      `json:"lifted_by,omitempty"`         // only of a single one that you may not lift: the roles that may
-	LiftTakes    int           `json:"lift_approvals,omitempty"`    // only of a single one that you may lift: how many others have to approve that
+	LiftTakes    int           `json:"lift_approvals,omitempty"`    // only of a single one: how many others have to approve its lift
 	UndoAlone    time.Time     `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan
 	DecideBy     time.Time     `json:"decide_by,omitzero"`          // of a temporary containment that stays until it is decided: when the decision is due. Without one, its expires_at is reached only if the control plane is down
 	Restoration  string        `json:"restoration,omitempty"`       // id of its latest restoration

@@ -58,6 +58,14 @@ func (p *Preview) Partial() bool {
 	return p.Undecided != nil && *p.Undecided > 0 || p.Coverage.Answered < p.Coverage.Points || slices.ContainsFunc(p.Unknown, unrecorded)
 }
 
+// LeftOut says why calls in the scope of a limit are not among those that it reaches; "" if none was left out.
+func (p *Preview) LeftOut() string {
+	if slices.Contains(p.Coverage.Notes, order.NoteRefusedFirst) {
+		return order.NoteRefusedFirst
+	}
+	return ""
+}
+
 // Known reports whether n, a count of recorded requests or their callers, may be shown. A lower bound
 // of 0 may not: it would be read as "nobody".
 func (p *Preview) Known(n *int64) bool { return n != nil && (*n > 0 || !p.Partial()) }

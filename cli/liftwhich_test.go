@@ -51,3 +51,24 @@ func TestLiftSaysWhich(t *testing.T) {
 	f.run(t, "lift", "--all", "--reason", "over").want(t, 2, "--yes")
 	f.run(t, "lift", "c-1", "user=mallory", "--reason", "over").want(t, 2, "not both")
 }
+
+func TestAValueWithoutItsNameGetsTheLikeliestCondition(t *testing.T) {
+	f := newFake(t).on("GET /corrections", 200, `{"corrections":[{"id":"c-3","kind":"stop","scope":{"models":["sim-large"]}}]}`).
+		on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","status":404,"detail":"there is no correction"}`)
+	f.run(t, "block", "k-4", "--reason", "r").want(t, 2, "try: key=k-4")
+	f.run(t, "block", "key", "k-4", "--reason", "r").want(t, 2, "try: key=k-4")
+	f.run(t, "except", "c-3", "key", "k-4", "--reason", "r").want(t, 2, "try: key=k-4")
+	f.run(t, "lift", "sim-large", "--reason", "r").want(t, 1, "lift model=sim-large; the ids")
+}
+
+func TestABlockSaysWhatIsProvisionalAndAllThatItsUndoTakes(t *testing.T) {
+	v := strings.Replace(effectOf("synced", "2026-11-20T12:00:01Z"), "{", `{"lifted_by":["commander"],"lift_approvals":1,
+		"ratification":{"state":"pending","approvals":1,"approvers":["approver"],"by":[],"until":"2026-11-20T13:00:00Z","then":"stay","provisional":true},`, 1)
+	f := newFake(t).on("POST /corrections", 201, v).on("GET /corrections/c-1", 200, v)
+	f.run(t, "block", "key=k-4", "--reason", "r").want(t, 0, "provisional", "the role commander, and the approval of 1 other")
+}
+
+func TestAppealsSayWhoIsStillRestricted(t *testing.T) {
+	f := newFake(t).on("GET /appeals", 200, `{"appeals":[{"id":"ap-1","status":"overturned","corrections":["c-1"],"remedies":[{"do":"lift"}]}]}`)
+	f.run(t, "appeals", "ls").want(t, 0, "overturned, still restricted")
+}

@@ -72,3 +72,20 @@ func TestUndoAlone(t *testing.T) {
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) { p.Authority, p.Limits = rules, nil }), 1)
 	lifts("res", block("res", "u-6", ""), 403)
 }
+
+func TestACorrectionSaysWhatIsProvisionalAndAllThatALiftTakes(t *testing.T) {
+	w := newWorld(t, nil)
+	w.stop()
+	w.clock = &clock{now: time.Now().Add(time.Hour)}
+	w.start()
+	tok := w.rules(house, nil)
+	id := w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"r"}`).ID
+	var v, later api.Correction
+	if w.said(tok["res"], "/corrections/"+id, &v); len(v.LiftedBy) == 0 || v.LiftTakes != 1 || !v.Ratification.Provisional {
+		t.Errorf("lifted by %v and %d others; %+v", v.LiftedBy, v.LiftTakes, v.Ratification)
+	}
+	w.clock.advance(time.Minute) // no gateway has measured it
+	if w.said(tok["res"], "/corrections/"+id, &later); later.Ratification.Provisional {
+		t.Errorf("later: %+v", later.Ratification)
+	}
+}

@@ -49,6 +49,9 @@ type Preview struct {
 	Notes   []string `json:"notes,omitempty"`   // assumptions behind the figures, as text
 }
 
+// NoteRefusedFirst is among the Notes of a limit's preview if recorded calls in its scope never got to the limit.
+const NoteRefusedFirst = "calls that were refused already, such as by a filter or a block, are left out: a limit does not count them, so it does not slow them down"
+
 // Reach says how much of the traffic of an org, key or model a correction affects.
 type Reach struct {
 	Name        string `json:"name"`

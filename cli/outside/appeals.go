@@ -37,7 +37,7 @@ func (c *command) appealListCmd() *cobra.Command {
 				}
 			}
 			return term.List(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "no appeals", []string{"ID", "RECEIVED", "STATUS", "ABOUT", "CALLER"}, func(v *api.Appeal) []string {
-				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), v.Status, cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
+				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), appealStatus(v), cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
 			})
 		},
 	}
@@ -47,6 +47,14 @@ func (c *command) appealListCmd() *cobra.Command {
 	f.String("after", "", "continue after this appeal")
 	f.String("limit", "", "at most this many (default 50)")
 	return cmd
+}
+
+// appealStatus is the status of an appeal, and says if its caller is restricted although it was overturned.
+func appealStatus(v *api.Appeal) string {
+	if len(v.Remedies) > 0 {
+		return v.Status + ", still restricted"
+	}
+	return v.Status
 }
 
 // outcome says what became of the request of an appeal that is about no correction.

@@ -56,6 +56,9 @@ func reach(e *api.SimulatedCorrection) string {
 	if p.LiveStreams != nil && *p.LiveStreams > 0 {
 		text += ", " + words.Plural(*p.LiveStreams, "running stream")
 	}
+	if why := p.LeftOut(); why != "" {
+		text += "; " + why
+	}
 	if p.Partial() && len(p.Unknown) > 0 {
 		text += "; not known: " + strings.Join(p.Unknown, "; ")
 	}

@@ -1,6 +1,7 @@
 package respond
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -211,6 +212,7 @@ func choicesOf(r *api.Run, p *api.RunPending) []string {
 
 // printSimulation prints the result of a simulated playbook.
 func (c *command) printSimulation(v *api.Simulation) error {
+	leftOut := ""
 	reach := func(e *api.SimulatedCorrection) string {
 		switch {
 		case e == nil:
@@ -220,6 +222,7 @@ func (c *command) printSimulation(v *api.Simulation) error {
 		case e.Preview == nil || e.Preview.ShareOfTraffic == nil:
 			return "not measured"
 		}
+		leftOut = cmp.Or(leftOut, e.Preview.LeftOut())
 		out := e.Preview.Qualify(e.Preview.Requests, fmt.Sprintf("%.1f %% of traffic", 100**e.Preview.ShareOfTraffic))
 		if n := e.Preview.LiveStreams; n != nil && *n > 0 {
 			out += ", " + term.Plural(*n, "stream")
@@ -247,6 +250,9 @@ func (c *command) printSimulation(v *api.Simulation) error {
 	if len(v.Steps) > 0 {
 		term.Table(c.Stdout, rows)
 		c.Printf("done after %s if everyone acts at once, after %s if all time limits are used up; * marks the critical path\n", term.Span(v.Earliest.Sub(v.Start)), term.Span(v.Latest.Sub(v.Start)))
+	}
+	if leftOut != "" {
+		c.Printf("%s\n", leftOut)
 	}
 	for _, r := range v.Refused {
 		c.Printf("would be refused: %s\n", r)

@@ -97,7 +97,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range args {
+	for i, a := range args {
 		ok, err := term.Pair(a, &o.scope.reach)
 		switch {
 		case err != nil:
@@ -110,7 +110,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 			}
 			o.scope.reach.Models = append(o.scope.reach.Models, models...)
 		default:
-			return nil, term.Usagef("org="+a+", user="+a+", key="+a+" or model="+a, "%q does not say what it names", a)
+			return nil, term.Unnamed(args, i, "org", "user", "key", "model")
 		}
 	}
 	if all := o.scope.reached(); v.kind == correction.Stop && c.Interactive && !all.All && !term.Given(all) {

@@ -32,11 +32,11 @@ of a scope that names several, which also serves those whom only the request nam
   andon except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var spared correction.Scope
-			for _, a := range args[min(1, len(args)):] {
+			for i, a := range args[min(1, len(args)):] {
 				if ok, err := term.Pair(a, &spared); err != nil {
 					return err
 				} else if !ok {
-					return term.Usagef("org="+a+", user="+a+" or key="+a, "%q does not say what it names", a)
+					return term.Unnamed(args[1:], i, "org", "user", "key")
 				}
 			}
 			if len(args) < 2 {

@@ -187,7 +187,7 @@ func (c *command) change(ctx context.Context, ids []string, action, reason, wait
 			}
 		}
 		if err != nil {
-			return term.Untouched(withIDHint(err, id, lifts), action, ids[i+1:])
+			return term.Untouched(withIDHint(ctx, cl, err, id, lifts), action, ids[i+1:])
 		}
 		changed, incidents = append(changed, v), append(incidents, v.Incident)
 		err = c.Settle(ctx, cl, id, sent, limit, changeOutcome(&v, id, action, c.Now()))
@@ -213,7 +213,7 @@ func (c *command) incidentOf(ctx context.Context, cl *term.Client, id string) []
 }
 
 // withIDHint says how to find a correction, if err is that id names none.
-func withIDHint(err error, id string, lifts bool) error {
+func withIDHint(ctx context.Context, cl *term.Client, err error, id string, lifts bool) error {
 	p, ok := err.(*term.Problem)
 	if !ok || p.Code != "not_found" || p.Hint != "" || term.OtherID(id) {
 		return err
@@ -223,7 +223,7 @@ func withIDHint(err error, id string, lifts bool) error {
 	if n := strings.TrimLeft(id, "cC-"); n != "" && strings.Trim(n, "0123456789") == "" && id != "c-"+n {
 		hinted.Detail += "; did you mean c-" + n + "?"
 	} else if lifts && !strings.HasPrefix(id, "c-") {
-		hinted.Hint = term.QuoteAll([]string{"lift", "model=" + id}) + ", or user=" + id + "; " + hinted.Hint
+		hinted.Hint = liftsOf(ctx, cl, id) + hinted.Hint
 	}
 	return &hinted
 }

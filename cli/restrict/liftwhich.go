@@ -93,6 +93,20 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 	return ids, nil
 }
 
+// liftsOf returns the commands that lift the corrections whose scope has a value, each followed by "; ".
+func liftsOf(ctx context.Context, cl *term.Client, value string) (hint string) {
+	var list api.CorrectionList
+	if cl.Do(ctx, http.MethodGet, "/corrections?state=active&state=scheduled", nil, nil, &list) != nil {
+		return ""
+	}
+	for _, d := range term.Dimensions {
+		if slices.ContainsFunc(list.Corrections, func(v api.Correction) bool { return slices.Contains(*d.Field(&v.Scope), value) }) {
+			hint += term.QuoteAll([]string{"lift", d.Flag + "=" + value}) + "; "
+		}
+	}
+	return hint
+}
+
 // listHint returns the commands that take users off the lists by which corrections restrict them.
 func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users []string) (hint string) {
 	var lists []string

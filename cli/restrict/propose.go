@@ -95,13 +95,13 @@ away), the narrower the first proposal is.`,
 // scope reads whom and what it concerns. Tools, and a use, are what is at stake
 // rather than a narrowing of whom it concerns.
 func (s *situation) scope(flags *ScopeFlags, args []string) error {
-	for _, a := range args {
+	for i, a := range args {
 		ok, err := term.Pair(a, &flags.reach)
 		if err != nil {
 			return err
 		}
 		if !ok {
-			return term.Usagef("org="+a+", user="+a+", key="+a+" or model="+a, "%q does not say what it names", a)
+			return term.Unnamed(args, i, "org", "user", "key", "model")
 		}
 	}
 	r := flags.reached()
@@ -214,6 +214,9 @@ func (s *sheet) would(v *api.Preview) string {
 	}
 	if v.LiveStreams != nil {
 		parts = append(parts, term.Number(*v.LiveStreams)+" running would be cut")
+	}
+	if why := v.LeftOut(); why != "" {
+		parts = append(parts, why)
 	}
 	return strings.Join(parts, ", ")
 }

@@ -35,7 +35,7 @@ the caller is added to what you give.`,
 				return term.Usagef("andon explain r-0a1b2c3d-1, or andon explain user=mallory", "give the id of a request, or say who calls")
 			}
 			if a := args[0]; !strings.HasPrefix(a, "r-") {
-				return term.Usagef("andon explain user="+a+", org="+a+" or key="+a, "%q is not the id of a request, such as r-0a1b2c3d-1", a)
+				return term.Usagef("andon explain "+term.Conditions(a, "user", "org", "key"), "%q is not the id of a request, such as r-0a1b2c3d-1", a)
 			}
 			return term.Show(c.Command, cmd, "/requests/"+url.PathEscape(args[0]), func(e *api.Request) error {
 				for _, d := range e.Decisions {

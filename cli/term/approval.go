@@ -35,6 +35,9 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 	case r.Then == authority.Lapse:
 		text += "; else it lapses"
 	}
+	if r.Provisional {
+		text = "provisional, until its share of traffic is measured (andon corrections " + id + "); " + text
+	}
 	return text + ": andon ratify " + id
 }
 

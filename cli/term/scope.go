@@ -109,6 +109,29 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 	return true, nil
 }
 
+// Unnamed returns the error for args[i], which is no condition. It suggests the likeliest: after a word such
+// as "key", that one with the next argument; for the id of a key, key=; else each of names.
+func Unnamed(args []string, i int, names ...string) error {
+	a := args[i]
+	if IsDimension(a) && i+1 < len(args) && !strings.Contains(args[i+1], "=") {
+		return Usagef(dimensionName(a)+"="+args[i+1], "%q and %q are one condition, written with =", a, args[i+1])
+	}
+	return Usagef(Conditions(a, names...), "%q does not say what it names", a)
+}
+
+// Conditions lists the conditions that a value may be meant as, the likeliest first: "org=a, user=a or key=a".
+func Conditions(value string, names ...string) string {
+	var out []string
+	for _, name := range names {
+		if name == "key" && prefixOf(value) == "k-" {
+			out = slices.Insert(out, 0, name+"="+value)
+		} else {
+			out = append(out, name+"="+value)
+		}
+	}
+	return Either(out)
+}
+
 // Given reports whether a scope has any condition.
 func Given(s *correction.Scope) bool {
 	return s.When != "" || slices.ContainsFunc(Dimensions, func(d dimension) bool { return len(*d.Field(s)) > 0 })

@@ -164,7 +164,7 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 		if !v.UndoAlone.IsZero() {
 			alone = " (alone until " + v.UndoAlone.Format("15:04:05") + " UTC, then by the rules)"
 		}
-		c.Printf("undo%s%s: %s\n", byRole(v.LiftedBy), alone, o.Undo)
+		c.Printf("undo%s: %s\n", strings.Replace(byRole(v.LiftedBy)+alone, ") (needs ", ", and ", 1), o.Undo)
 	}
 	if v.Level() >= 3 && v.State == "active" && o.Undo != "" {
 		c.Printf("%s\n", authority.GoodFaith)

@@ -31,7 +31,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	v.Exercise = c.State.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
-	v.Ratification, v.DecideBy = RatificationOf(c.State, r), decideBy(c.State, r)
+	v.Ratification, v.DecideBy = RatificationOf(c.State, r, c.EarliestNow()), decideBy(c.State, r)
 	if with := Leads(c.State, r); with != r {
 		v.With = with.ID
 	}
@@ -157,7 +157,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.Gone != "" {
 		return v, nil
 	} else if err != nil {
-		v.LiftedBy = authority.SetOf(a.Roles...).Names()
+		v.LiftedBy, v.LiftTakes = authority.SetOf(a.Roles...).Names(), a.Approvals
 	} else {
 		v.LiftTakes = a.Approvals
 	}
@@ -208,7 +208,11 @@ func ChangeOne[T any](c *Service, cl *core.Call, x T, run func(ctx context.Conte
 	return cl.Reply(http.StatusOK, v)
 }
 
-func viewRatification(s *state.State, of *state.Record) *api.Ratification {
+// measuring is how long after a correction was applied its share of traffic may still arrive. If it
+// has not by then, the ratification stays as it is.
+const measuring = 15 * time.Second
+
+func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Ratification {
 	r := of.Ratification
 	if r == nil {
 		return nil
@@ -222,6 +226,9 @@ func viewRatification(s *state.State, of *state.Record) *api.Ratification {
 		v.State = "ratified"
 	case r.Overdue:
 		v.State = "overdue"
+	case r.Share == nil && of.Gone == "" && now.Sub(of.Since()) < measuring:
+		least := core.Ask(s, core.Question(s, authority.Tighten, &of.Correction, new(0.0)))
+		v.Provisional = least.Approvals < r.Approvals
 	}
 	return v
 }
@@ -290,9 +297,9 @@ func Leads(s *state.State, r *state.Record) *state.Record {
 }
 
 // RatificationOf returns the ratification that a correction needs or has got; nil if there is none.
-func RatificationOf(s *state.State, r *state.Record) *api.Ratification {
+func RatificationOf(s *state.State, r *state.Record, now time.Time) *api.Ratification {
 	if s.InCustody(r.ID, "ratified") != nil { // the custody case has approvals of its own
 		return nil
 	}
-	return viewRatification(s, Leads(s, r))
+	return viewRatification(s, Leads(s, r), now)
 }

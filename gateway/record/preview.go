@@ -104,6 +104,7 @@ type worker struct {
 	effects               [refused + 1]int64
 	stopped               int64 // affected calls that are refused, limited or ended without the correction, too
 	maybe                 int64 // others that may be
+	refusedFirst          bool  // a call under the limit was refused before it got there
 	unknown               []int64
 	byProfile             map[*profile]*tally
 	distinct              order.Sketch // users
@@ -160,8 +161,7 @@ func (w *worker) segment(at int, s *segment) {
 			e = undecided // the answer called tools, and their names were not recorded
 		}
 		if e == limited {
-			answered := x.usedIn > 0 || x.usedOut > 0                                      // then a filter has refused it after the limit
-			if x.outcome == Refused && !answered || x.flags&flagUnused != 0 || w.free(p) { // it was refused before the limit, or does not count under it
+			if !w.getsToLimit(p, x) {
 				e = reached
 			} else {
 				w.arrive(at, i, p, x)
@@ -179,6 +179,16 @@ func (w *worker) segment(at int, s *segment) {
 		t.total += n.total
 		t.touched += n.touched
 	}
+}
+
+// getsToLimit reports whether a call counts under the limit that applies to it.
+func (w *worker) getsToLimit(p *profile, x *row) bool {
+	answered := x.usedIn > 0 || x.usedOut > 0 // then a filter has refused it after the limit
+	if x.outcome == Refused && !answered {
+		w.refusedFirst = true
+		return false
+	}
+	return x.flags&flagUnused == 0 && !w.free(p)
 }
 
 func resize[T any](s []T, n int) []T {
@@ -300,6 +310,7 @@ func (w *worker) merge(o *worker) {
 	w.total += o.total
 	w.oldest, w.latest = min(w.oldest, o.oldest), max(w.latest, o.latest)
 	w.stopped, w.maybe = w.stopped+o.stopped, w.maybe+o.maybe
+	w.refusedFirst = w.refusedFirst || o.refusedFirst
 	w.measured += o.measured
 	w.unnamed += o.unnamed
 	w.linked = append(w.linked, o.linked...)
@@ -354,6 +365,9 @@ func (w *worker) report(out *order.Preview) {
 	w.tools(out)
 	if len(w.noPrice) > 0 {
 		w.p.notes = append(w.p.notes, "session_spend refuses every call of a model without a price; in gateway.models, these have none: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
+	}
+	if w.refusedFirst {
+		w.p.notes = append(w.p.notes, order.NoteRefusedFirst)
 	}
 	out.Unknown, out.Notes = w.p.unknown, w.p.notes
 	if n := out.Undecided; n > 0 && len(out.Unknown) == 0 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/order"
 )
 
 // naive is a simple limiter: it looks at all calls that it has admitted.
@@ -137,7 +138,7 @@ func TestWhatWasRefusedTakesNothingOfALimit(t *testing.T) {
 	c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
 		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Hour), Per: "global"}}
 	got, err := r.Preview(c, nil, correction.At(noon))
-	if err != nil || got.Limited != 2 || got.Reached != 20 {
+	if err != nil || got.Limited != 2 || got.Reached != 20 || !slices.Contains(got.Notes, order.NoteRefusedFirst) {
 		t.Errorf("%+v %v", got, err)
 	}
 }
