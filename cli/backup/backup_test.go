@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +15,24 @@ import (
 func TestUnwritable(t *testing.T) {
 	if err := unwritable("/x", &os.PathError{Op: "open", Path: "/x/y", Err: os.ErrPermission}); errors.Is(err, os.ErrPermission) || err.Error() != "no permission to write into /x" {
 		t.Error(err)
+	}
+}
+
+func TestErrorsOfABackupNameAFix(t *testing.T) {
+	top := t.TempDir()
+	data := filepath.Join(top, "data")
+	if err := errors.Join(os.Mkdir(data, 0o700), os.WriteFile(filepath.Join(data, "ledger.db"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	_, tooHigh := (&backupWriter{dir: top}).write(t.Context(), "b.tar", false)
+	for want, err := range map[string]error{"try: andon backup b.tar --data " + data: tooHigh, "try: name a file": unwritable("/x", os.ErrPermission)} {
+		var out strings.Builder
+		c := &term.Command{}
+		c.Stdout, c.Stderr = &out, &out
+		c.Lookup = func(string) (string, bool) { return "", false }
+		if c.Report(err); !strings.Contains(out.String(), want) {
+			t.Errorf("no %q in %q", want, out.String())
+		}
 	}
 }
 

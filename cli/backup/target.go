@@ -7,7 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"andon/app/config"
 	"andon/cli/term"
+	"andon/words"
 )
 
 // backupTarget checks that file can take a backup of a data folder: it must be a file name in an
@@ -45,7 +47,21 @@ func backupTarget(data, file string) error {
 // does not suggest to run the command as the user that Andon runs as.
 func unwritable(dir string, err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("no permission to write into %s", dir)
+		return term.WithHint(fmt.Errorf("no permission to write into %s", dir), "name a file in a folder that the user of this command can write to, outside of the data folder")
+	}
+	return err
+}
+
+// noLedger returns the error for a folder without a ledger. It suggests a data folder directly in
+// it: the first by name, so that data comes before data.old.
+func noLedger(dir, file string, err error) error {
+	err = fmt.Errorf("%s has no ledger: --data names the data folder of the control plane: %w", dir, err)
+	entries, _ := os.ReadDir(dir) // without them there is no suggestion
+	for _, e := range entries {
+		below := filepath.Join(dir, e.Name())
+		if _, missing := os.Stat(config.LayoutOf(below).Ledger()); missing == nil {
+			return term.WithHint(err, words.Command("backup", file, "--data", below))
+		}
 	}
 	return err
 }

@@ -79,7 +79,7 @@ func (b *backupWriter) write(ctx context.Context, file string, replace bool) (m 
 	if _, err := os.Stat(l.Ledger()); errors.Is(err, fs.ErrPermission) {
 		return m, fmt.Errorf("read the data folder: %w", err)
 	} else if err != nil {
-		return m, fmt.Errorf("%s has no ledger: --data names the data folder of the control plane: %w", b.dir, err)
+		return m, noLedger(b.dir, file, err)
 	}
 	if err := backupTarget(b.dir, file); err != nil {
 		return m, err
