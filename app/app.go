@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -65,6 +66,7 @@ type App struct {
 	files   map[string]*credential.Files    // certificates that listeners read from files, by configuration path
 	joined  *credential.Joined              // the credentials that the gateway got by joining; nil: it has not joined
 	admits  atomic.Pointer[control.Control] // decides which certificates the bus accepts; nil until the control plane runs
+	opening sync.RWMutex                    // locked from the opening of the bus port until admits is set, or the start has failed
 	server  *bus.Server
 	bus     *bus.Bus // the control plane's connection
 	control *control.Control

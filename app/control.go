@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"andon/api"
@@ -40,6 +41,9 @@ func (a *App) startControl(ctx context.Context) error {
 		}
 		a.stops = append(a.stops, stop{"control plane's bus", func(context.Context) error { a.bus.Close(); return nil }, true})
 	}
+	a.opening.Lock()
+	opened := sync.OnceFunc(a.opening.Unlock)
+	defer opened()
 	if a.server != nil {
 		if err := a.server.Listen(); err != nil {
 			return err
@@ -99,6 +103,7 @@ func (a *App) startControl(ctx context.Context) error {
 		return err
 	}
 	a.admits.Store(c)
+	opened()
 	if err := a.operator(); err != nil {
 		return err
 	}

@@ -44,3 +44,32 @@ func TestReadingTheLedgerHasNoTimeLimit(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestTheBusRefusesNoGatewayDuringTheStart: a gateway that connects before the ledger is read waits.
+func TestTheBusRefusesNoGatewayDuringTheStart(t *testing.T) {
+	cfg := local(t)
+	cfg.Control.BusListen = "127.0.0.1:0"
+	a, err := New(cfg, Control, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, err := a.busOptions()
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.opening.Lock()
+	answered := make(chan error, 1)
+	go func() {
+		_, _, err := o.Own(nil)
+		answered <- err
+	}()
+	select {
+	case err := <-answered:
+		t.Fatalf("answered during the start: %v", err)
+	case <-time.After(100 * time.Millisecond):
+	}
+	a.opening.Unlock()
+	if <-answered == nil {
+		t.Error("admitted after a failed start")
+	}
+}

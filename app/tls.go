@@ -213,9 +213,11 @@ func (a *App) busOptions() (bus.Options, error) {
 	o.TLS = credential.Server(from, tls.VerifyClientCertIfGiven, ca.Pool)
 	o.Shared = sharedPermissions()
 	o.Own = func(cert *x509.Certificate) (string, bus.Permissions, error) {
+		a.opening.RLock() // a gateway would take a refusal during the start for one of its credential
 		c := a.admits.Load()
+		a.opening.RUnlock()
 		if c == nil {
-			return "", bus.Permissions{}, errors.New("the control plane is starting")
+			return "", bus.Permissions{}, errors.New("the control plane has failed to start")
 		}
 		name, err := c.Admits(cert)
 		if err != nil {
