@@ -145,7 +145,11 @@ func (c *command) printWitnesses(l *api.Witnesses) error {
 	}
 	rows := [][]string{{"WITNESS", "KIND", "ENTRIES", "BEHIND", "COSIGNED", "LAST SEEN"}}
 	for _, w := range l.Witnesses {
-		rows = append(rows, []string{w.Name, w.Kind, strconv.FormatUint(w.Size, 10), strconv.FormatUint(w.Behind, 10), term.Until(w.At, c.Now()), term.Until(w.Heard, c.Now())})
+		behind := strconv.FormatUint(w.Behind, 10)
+		if w.Size > l.Size {
+			behind = fmt.Sprintf("%d ahead", w.Size-l.Size)
+		}
+		rows = append(rows, []string{w.Name, w.Kind, strconv.FormatUint(w.Size, 10), behind, term.Until(w.At, c.Now()), term.Until(w.Heard, c.Now())})
 	}
 	term.Table(c.Stdout, rows)
 	for _, k := range l.Cosigned {

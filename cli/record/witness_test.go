@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"andon/api"
 	"andon/cli/term"
 )
 
@@ -30,4 +31,15 @@ func TestProgress(t *testing.T) {
 			}
 		}
 	})
+}
+
+// After a restore a witness can have cosigned more entries than the ledger has.
+func TestAWitnessThatIsAhead(t *testing.T) {
+	var out bytes.Buffer
+	c := &command{&term.Command{}}
+	c.Stdout, c.Now = &out, time.Now
+	err := c.printWitnesses(&api.Witnesses{Size: 10, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 14}, {Name: "gw-2", Size: 10}}})
+	if err != nil || !strings.Contains(out.String(), "4 ahead") || strings.Count(out.String(), "ahead") != 1 {
+		t.Error(err, out.String())
+	}
 }
