@@ -57,6 +57,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.traffic = traffic.New(k, c.fleet)
 	c.namedlist = namedlist.New(k, c.fleet, c.traffic)
 	c.trust = trust.New(k, c.fleet, c.operators)
+	c.fleet.OrderKey = c.trust.OrderKey
 	c.sessions = sessions.New(k)
 	c.monitors = monitors.New(k, c.fleet)
 	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)

@@ -3,7 +3,6 @@ package control
 import (
 	"bytes"
 	"log/slog"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -70,7 +69,7 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: at, Head: head})
 	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: at + 9, Head: order.Hash{1}})
 	var v api.RecoveredList
-	if w.ok(200, "GET", "/recovered", "", &v); v.Heard != reconcile.HeardSome || v.NothingNewer || !slices.Equal(v.Awaited, []string{"gw-2"}) {
+	if w.ok(200, "GET", "/recovered", "", &v); v.Heard != reconcile.HeardSome || v.NothingNewer || len(v.Awaited) > 0 { // gw-2 is connected
 		t.Errorf("%+v", v)
 	}
 	how := w.c.reconcile.SayMissing(reconcile.HeardNone)
@@ -84,7 +83,7 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 	}
 	w.stop()
 	text := said.String()
-	for _, want := range []string{"no gateway has connected yet", "so far no gateway has sent anything newer", "awaited=[gw-2]", "anything newer now: repeat"} {
+	for _, want := range []string{"no gateway has connected yet", "so far no gateway has sent anything newer", "anything newer now: repeat"} {
 		_, after, found := strings.Cut(text, want)
 		if !found {
 			t.Errorf("%q is not said, or too early: %s", want, said.String())
@@ -104,10 +103,34 @@ func TestARevokedGatewayIsNotAwaited(t *testing.T) {
 	j.config = func(c *core.Config) { joining(c); c.Restored = "restored by a test" }
 	j.start()
 	j.c.fleet.Heartbeat(order.Beat{Gateway: "gw-2", Boot: "one", Revision: 9, Head: order.Hash{1}})
+	j.c.Lock()
+	j.c.fleet.Points["gw-2"].Lease = time.Time{} // it has gone away again
+	j.c.Unlock()
 	var before, after api.RecoveredList
 	j.ok(200, "GET", "/recovered", "", &before)
 	j.ok(200, "POST", "/points/gw-2/revoke", `{"reason":"r"}`, nil)
 	if j.ok(200, "GET", "/recovered", "", &after); len(before.Awaited) != 1 || len(after.Awaited) != 0 {
 		t.Error(before.Awaited, after.Awaited)
+	}
+}
+
+// A gateway that followed a rotation after the backup refuses the restored key. The overview and
+// the gateway's note name that, and the command that ends it.
+func TestAKeyThatWasRotatedAfterTheBackupIsNamed(t *testing.T) {
+	w := newWorld(t, func(c *core.Config) { c.Restored = "restored by a test" })
+	for key, refuses := range map[string]bool{"0123456789abcdef": true, w.c.OrderKey().ID(): false} {
+		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: 9, Head: order.Hash{1}, Trusts: []string{key}})
+		var o api.Overview
+		w.ok(200, "GET", "/overview", "", &o)
+		named := func(text string) bool {
+			return strings.Contains(text, key) && strings.Contains(text, "andon signing-keys rotate")
+		}
+		says := ""
+		for _, item := range o.Waiting {
+			says += item.Says + "\n"
+		}
+		if named(o.Points[0].Error) != refuses || named(says) != refuses || strings.Contains(says, "update it now") == refuses || strings.Contains(says, "gateways remove") {
+			t.Errorf("key %s: note %q, waiting:\n%s", key, o.Points[0].Error, says)
+		}
 	}
 }

@@ -25,6 +25,7 @@ type Service struct {
 	names     atomic.Pointer[ModelNames] // nil: must be computed again
 	Displaced map[string]int             // by block: how many callers have come back under another name; package related sets it
 	Probes    Probes                     // package probes sets it
+	OrderKey  func() order.PublicKey     // the key that signs orders now; it comes from package trust
 	Unwatched atomic.Pointer[[]string]   // stages whose breach could not be written to the ledger; package restorations sets it
 	endedHits map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
 	syncs     stateCache

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/control/fleet"
 	"andon/control/permit"
 	"andon/control/state"
 	"andon/words"
@@ -268,6 +269,9 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 	for _, p := range m.out.Points {
 		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Do: "andon gateways", Route: "GET /api/v1/points"}
 		switch {
+		case strings.HasPrefix(p.Error, fleet.RefusesKey):
+			t.Says, t.Late = p.Name+": "+p.Error, true
+			t.Do, t.Route = "andon signing-keys ls", "GET /api/v1/signing-keys"
 		case p.Foreign && restored:
 			t.Says, t.Late = p.Name+" enforces corrections that the restored ledger does not have, and may miss new ones. If it runs an earlier release, it cannot hand them in and can lose them: update it now", true
 			t.Effect = t.Says + ". The gateway says: " + p.Error

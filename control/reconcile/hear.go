@@ -80,7 +80,8 @@ const (
 )
 
 // heard returns how many gateways have reported their state since the start, and which have
-// not. The caller holds mu.
+// not. One that is connected is not named, even if the ledger lacks what it holds: its own state
+// says why. The caller holds mu.
 func (c *Service) heard() (how string, awaited []string) {
 	connected := false
 	for name, p := range c.fleet.Points {
@@ -100,7 +101,10 @@ func (c *Service) heard() (how string, awaited []string) {
 	case !connected:
 		return HeardNone, awaited
 	case len(awaited) > 0:
-		return HeardSome, awaited
+		return HeardSome, slices.DeleteFunc(awaited, func(name string) bool {
+			p := c.fleet.Points[name]
+			return p != nil && !p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease)
+		})
 	}
 	return HeardAll, nil
 }

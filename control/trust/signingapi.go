@@ -70,6 +70,9 @@ func (c *Service) signingKeys() api.SigningKeyList {
 	slices.Sort(out.Behind)
 	if len(out.Behind) > 0 && len(s.Links) > 0 {
 		out.Note = "gateways that are behind follow once they reach this control plane, unless all keys that they trust are revoked: then set their gateway.trust to " + strconv.Quote(i.public.String())
+		if !c.State.Restored.Reserved.IsZero() {
+			out.Note += ". Those that trust a key which is newer than the restored backup do not follow (andon status)"
+		}
 	}
 	return out
 }
