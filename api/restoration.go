@@ -44,6 +44,8 @@ type Restoration struct {
 	Breach []stage.Reading `json:"breach"` // if one holds, access is restricted again. After a breach, while no stage is open: those that held
 	Next   RestorationNext `json:"next"`
 
+	StillRefusing []string `json:"still_refusing,omitempty"` // other corrections that refuse some of its callers; only until it has ended
+
 	Corrections []string                       `json:"corrections"`
 	Models      []string                       `json:"models,omitempty"` // of its corrections; missing: all
 	Incident    string                         `json:"incident,omitempty"`

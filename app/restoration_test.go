@@ -300,6 +300,15 @@ func TestARestorationSaysWhomItsStagesMiss(t *testing.T) {
 	}
 }
 
+func TestARestorationNamesWhatStillRefusesItsCallers(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.post("/corrections", stopOfLarge)
+	in.post("/corrections", strings.Replace(stopOfLarge, `"scope":{`, `"scope":{"orgs":["globex"],`, 1))
+	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
+	in.says(in.printed("restorations", "show", "rs-1"), "may still be refused by c-2")
+}
+
 func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	in := install(t)
 	in.post("/corrections", stopOfLarge)

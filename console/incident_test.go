@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/correction"
 	"andon/incident"
+	stages "andon/recovery/stage"
 )
 
 // TestAnIncidentLeadsToWhatWaits checks that an operator needs no terminal and no address to go on from an incident.
@@ -65,8 +67,14 @@ func TestNoticesCountTheAnswersThatNoLongerWait(t *testing.T) {
 }
 
 func TestRestrictingAgainSaysWhoKeepsAccess(t *testing.T) {
-	d := restorationData{Restoration: api.Restoration{Steps: []api.RestorationStage{{Whom: "org acme"}}}}
-	if got := d.Leaves(1); !strings.Contains(got, "org acme") {
+	d := restorationData{Restoration: api.Restoration{Step: 2, StillRefusing: []string{"c-2"}}}
+	for _, org := range []string{"acme", "globex"} {
+		d.Steps = append(d.Steps, api.RestorationStage{Stage: stages.Stage{Who: &correction.Scope{Orgs: []string{org}}, Share: new(1.0)}})
+	}
+	if got := d.Headline(); !strings.Contains(got, "acme") || !strings.Contains(got, "globex") || !strings.Contains(got, "another correction") {
+		t.Error(got)
+	}
+	if got := d.Leaves(2); !strings.Contains(got, "org acme") || !strings.Contains(got, "org globex") {
 		t.Error(got)
 	}
 }

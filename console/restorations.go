@@ -56,8 +56,19 @@ func (d *restorationData) Headline() string {
 		return what + " is restored"
 	case d.Step == 0:
 		return what + " is still restricted"
+	case len(d.Others)+len(d.StillRefusing) > 0:
+		return what + " is back for " + d.served(d.Step) + ", unless another correction restricts them"
 	}
-	return what + " is back for " + d.Steps[d.Step-1].Whom
+	return what + " is back for " + d.served(d.Step)
+}
+
+// served says whom the first n stages serve together.
+func (d *restorationData) served(n int) string {
+	var open []stages.Stage
+	for _, x := range d.Steps[:n] {
+		open = append(open, x.Stage)
+	}
+	return stages.OpenFor(open)
 }
 
 // Unproven reports whether the widest open stage still has to pass.
@@ -68,7 +79,7 @@ func (d *restorationData) Leaves(n int) string {
 	if n == 0 {
 		return "close every stage"
 	}
-	return "back to stage " + strconv.Itoa(n) + ", open for " + short(d.Steps[n-1].Whom)
+	return "back to stage " + strconv.Itoa(n) + ", open for " + short(d.served(n))
 }
 
 // Coming returns the first stage that has not passed; nil if all have.

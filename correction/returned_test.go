@@ -258,6 +258,18 @@ func TestReachesLeavesOutStagesForOtherOrgs(t *testing.T) {
 	}
 }
 
+func TestReachesGivesBackOnlyWhatWasRestricted(t *testing.T) {
+	acme, globex := Scope{Orgs: []string{"acme"}}, Scope{Orgs: []string{"globex"}}
+	c := stopWith("c-1", Clause{Stage: "1", Scope: acme}, Clause{Stage: "2", Scope: globex})
+	if c.Except = &globex; c.Reaches() != "everything, except org globex; given back to org acme" {
+		t.Error(c.Reaches())
+	}
+	c = stopWith("c-1", Clause{Stage: "1", Scope: Scope{All: true}})
+	if c.Scope = globex; c.Reaches() != "org globex; given back to all callers in scope" {
+		t.Error(c.Reaches())
+	}
+}
+
 func BenchmarkDecideReturned(b *testing.B) {
 	p := compile(b, stopWith("c-1", part("1", 0.1, ""), part("2", 0.5, "")))
 	requests := make([]Request, 1024)

@@ -124,8 +124,8 @@ func (c *Correction) Reaches() string {
 	if c.Share > 0 && c.Share < 1 {
 		text += fmt.Sprintf(", %g %% of the subjects", c.Share*100)
 	}
-	if c.BackTo() != BackToNone { // a stage may be for other orgs than those in scope
-		text += "; given back to " + c.givenBack()
+	if back := c.givenBack(); back != "" { // a stage may be for other orgs than those in scope
+		text += "; given back to " + back
 	}
 	return text
 }
@@ -139,6 +139,10 @@ func (c *Correction) givenBack() string {
 		if one := (Correction{Scope: c.Scope, Params: c.Params, Returned: c.Returned[i : i+1]}); one.BackTo() == BackToNone {
 			continue
 		}
+		callers := cl.Scope
+		if callers.Orgs = slices.DeleteFunc(slices.Clone(callers.Orgs), c.leavesOut); len(callers.Orgs) == 0 && len(cl.Scope.Orgs) > 0 {
+			continue
+		}
 		if slices.ContainsFunc(c.Returned[i+1:], func(o Clause) bool {
 			return shareLimit(o.Share) >= share && (o.Scope.All || reflect.DeepEqual(o.Scope, cl.Scope))
 		}) {
@@ -146,7 +150,9 @@ func (c *Correction) givenBack() string {
 		}
 		who := "all callers"
 		if !cl.Scope.All {
-			who = cl.Scope.Spared()
+			who = callers.Spared()
+		} else if !c.Scope.All || c.Except != nil {
+			who += " in scope"
 		}
 		if share != math.MaxUint64 {
 			who = fmt.Sprintf("%.4g %% of %s (by %s)", cl.Share*100, who, cmp.Or(cl.By, ByUser))
@@ -154,6 +160,14 @@ func (c *Correction) givenBack() string {
 		all = append(all, who)
 	}
 	return strings.Join(all, ", and to ")
+}
+
+// leavesOut reports whether the correction names other orgs only, or excepts all calls of this one.
+func (c *Correction) leavesOut(org string) bool {
+	if c.Except != nil && slices.Contains(c.Except.Orgs, org) && reflect.DeepEqual(*c.Except, Scope{Orgs: c.Except.Orgs, Or: c.Except.Or}) {
+		return true
+	}
+	return c.Params.Mode != "allow_only" && len(c.Scope.Orgs) > 0 && !slices.Contains(c.Scope.Orgs, org)
 }
 
 // where names the direction of a filter.

@@ -119,7 +119,7 @@ func backFor(lists listReader, r *state.Record, b *entry.ChangedBody, after []*c
 			spared += " (for those: --from-scope)"
 		}
 	}
-	then = strings.Replace(then, ": "+part.Reaches(), ": "+spared, 1) // the rest of the scope would read as if it was spared, too
+	then = strings.Replace(then, ": "+reachedInFull(part), ": "+spared, 1) // the rest of the scope would read as if it was spared, too
 	if b.Spares == nil && len(r.Links) > 0 {
 		then += "; " + linksStay(&r.Correction)
 	}
@@ -259,9 +259,14 @@ func backWords(cor *correction.Correction) string {
 		}
 		return text
 	case cor.Kind == correction.Stop || cor.Kind == correction.Access || cor.Kind == correction.Use:
-		return "served again: " + cor.Reaches()
+		return "served again: " + reachedInFull(cor)
 	}
-	return "no longer restricted: " + cor.Reaches()
+	return "no longer restricted: " + reachedInFull(cor)
+}
+
+// reachedInFull describes whom a correction reaches without the stages of its restoration, which end with it.
+func reachedInFull(cor *correction.Correction) string {
+	return cor.Keeping(func(*correction.Clause) bool { return false }).Reaches()
 }
 
 func untilWords(cor *correction.Correction) string {

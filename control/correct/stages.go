@@ -13,6 +13,7 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/recovery"
+	"andon/recovery/stage"
 	"andon/words"
 )
 
@@ -64,12 +65,13 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time)
 	now := "restricted"
 	for i, x := range e.Stages.Steps {
 		if r := s.Restorations.Get(e.ID); r != nil && r.Open && i == r.Proven { // its callers are served already
-			now = "open for " + r.Stage().Whom() + "; " + r.Stage().Terms()
+			now = "open for " + stage.OpenFor(r.Stages.Steps[:r.Step()]) + "; " + r.Stage().Terms()
 		}
+		served := stage.OpenFor(e.Stages.Steps[:i+1])
 		if i >= e.To {
-			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: x.Whom() + "; " + x.Terms()})
+			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + x.Terms()})
 		}
-		now = x.Whom()
+		now = served
 	}
 	left := slices.DeleteFunc(slices.Clone(e.Corrections), func(id string) bool { // some may have ended without the restoration
 		k := s.Corrections[id]

@@ -174,7 +174,7 @@ func says(s *state.State, r *recovery.Record, now time.Time) string {
 	case r.Step() == 0:
 		add(left, "in force for all callers in scope")
 	default:
-		add(left, fmt.Sprintf("stage %d of %d, access is back for %s", r.Step(), len(r.Stages.Steps), r.Stage().Whom()))
+		add(left, fmt.Sprintf("stage %d of %d, access is back for %s", r.Step(), len(r.Stages.Steps), stage.OpenFor(r.Stages.Steps[:r.Step()])))
 	}
 	add(ended, "no longer in force")
 	return strings.Join(parts, "; ")
@@ -193,6 +193,9 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 			v.Next.Says += ". To start again: " + command
 		}
 		return v
+	}
+	if v.StillRefusing = c.otherRefusals(s, r); len(v.StillRefusing) > 0 && r.Step() > 0 {
+		v.Says += "; some or all of these calls may still be refused by " + few(v.StillRefusing)
 	}
 	in, found := c.look(s, r)
 	if n := &found.Counts; r.Step() > 0 {

@@ -12,6 +12,7 @@ import (
 	_ "embed"
 	"encoding/hex"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -152,6 +153,21 @@ func (x *Stage) Whom() string {
 		}
 	}
 	return text
+}
+
+// OpenFor says whom these filled stages serve together. It leaves out a stage whose callers a later one includes.
+func OpenFor(open []Stage) string {
+	var all []string
+	for i := range open {
+		x := &open[i]
+		if !slices.ContainsFunc(open[i+1:], func(later Stage) bool {
+			wider := *later.Share == 1 || *later.Share >= *x.Share && later.By == x.By
+			return wider && (later.Scope().All || reflect.DeepEqual(later.Scope(), x.Scope()))
+		}) {
+			all = append(all, x.Whom())
+		}
+	}
+	return strings.Join(all, ", and ")
 }
 
 // Terms says when a filled stage passes and when it is breached.

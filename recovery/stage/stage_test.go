@@ -196,3 +196,12 @@ func TestACapOfOneIsInTheSingular(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenStagesAddUp(t *testing.T) {
+	s := parse(t, `{"steps":[{"who":{"orgs":["acme"]},"share":1},{"who":{"orgs":["globex"]},"share":1},{"share":0.1},{"share":0.5},{"share":1}]}`)
+	for n, want := range map[int]string{1: "org acme", 2: "org acme, and org globex", 4: "org acme, and org globex, and 50 % of the restricted callers", 5: "all callers"} {
+		if got := OpenFor(s.Steps[:n]); got != want {
+			t.Errorf("stage %d: %s", n, got)
+		}
+	}
+}
