@@ -23,6 +23,7 @@ type AfterActionRow struct {
 	CompletedAt   time.Time `json:"completed_at,omitzero"`
 	CompletedBy   string    `json:"completed_by,omitempty"`
 	Waived        string    `json:"waived,omitempty"` // the reason
+	HasChanged    bool      `json:"changed,omitzero"` // entries about it were written after it was completed
 }
 
 // AfterActionReason is an event that requires an after-action review.

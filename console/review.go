@@ -38,6 +38,9 @@ type tick struct {
 // Standing says what state the review is in.
 func (d *reviewData) Standing() string { return document.StandingOf(&d.AfterAction) }
 
+// Filled says how much of a draft the ledger has filled.
+func (d *reviewData) Filled() string { return document.Filled(&d.AfterAction) }
+
 // Why lists what requires the review.
 func (d *reviewData) Why() []string { return afteraction.Whys(d.Reasons) }
 

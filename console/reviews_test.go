@@ -1,6 +1,7 @@
 package console
 
 import (
+	"strings"
 	"testing"
 
 	"andon/api"
@@ -9,4 +10,13 @@ import (
 func TestReviewsNameWhatARestoreLost(t *testing.T) {
 	a := answers{"/overview": &api.Overview{}, "/reviews": api.ReviewList{Lost: "the ledger was restored", Recovered: []api.RecoveredStop{{Correction: "c-7", Says: "stop L3 of sim-large"}}}}
 	says(t, a.page(t, "/reviews"), "c-7", "stop L3 of sim-large", "without a review", "the ledger was restored")
+}
+
+func TestAReviewSaysWhyItCannotBeCompleted(t *testing.T) {
+	v := api.AfterAction{AfterActionRow: api.AfterActionRow{ID: "i-1", State: "draft"}, Missing: []string{"origins", "surprised"}}
+	page := answers{"/overview": silentFleet(), "/after-actions/i-1": v}.markup(t, "/after-actions/i-1")
+	_, form, _ := strings.Cut(page, `id="complete"`)
+	if form, _, _ = strings.Cut(form, "</form>"); !strings.Contains(form, `href="#origins"`) || !strings.Contains(form, "1 more") {
+		t.Error(page)
+	}
 }

@@ -236,14 +236,35 @@ func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
 		!strings.Contains(changed, "c-1 not justified") || !strings.Contains(changed, "ac-1") || !strings.Contains(jsonText(v.Decisions), "res found") {
 		t.Error(jsonText(v))
 	}
+	listedAsChanged := func() bool {
+		var list api.AfterActionList
+		w.ok(200, "GET", "/after-actions", "", &list)
+		return list.Reviews[0].HasChanged
+	}
+	if !listedAsChanged() {
+		t.Error("the list does not say that it has changed")
+	}
 	for _, format := range []string{"markdown", "html"} {
-		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); !strings.Contains(head, "CHANGED SINCE") || !strings.Contains(head, "started") {
+		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); strings.Contains(head, "items are filled") || !strings.Contains(head, "CHANGED SINCE") || !strings.Contains(head, "started") {
 			t.Error(head)
 		}
 	}
 	w.ok(200, "POST", at+"/complete", `{}`, nil)
-	if v = w.afterAction("i-1"); len(v.Changed) > 0 {
+	if v = w.afterAction("i-1"); len(v.Changed) > 0 || listedAsChanged() {
 		t.Error("completed again:", v.Changed)
+	}
+}
+
+func TestAReviewSaysThatACorrectionEndedUnratified(t *testing.T) {
+	w := clocked(t)
+	w.rules(house, nil)
+	w.open(`{"title":"leak","severity":"SEV-2"}`)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"r","expires_at":"` + w.clock.Now().Add(time.Minute).Format(time.RFC3339) + `"}`)
+	for _, ended := range []bool{false, true} {
+		if got := jsonText(w.afterAction("i-1").Decisions); strings.Contains(got, "c-1 ended unratified") != ended {
+			t.Error(got)
+		}
+		w.clock.advance(5 * time.Minute)
 	}
 }
 

@@ -98,7 +98,15 @@ func Head(v *api.AfterAction) []string {
 	if why := afteraction.Whys(v.Reasons); len(why) > 0 {
 		lines = append(lines, "Required because "+strings.Join(why, "; ")+".")
 	}
-	return append(lines, fmt.Sprintf("%d of its %d items are filled from the ledger. Times are UTC; #N is ledger entry N.", v.FromLedger, len(v.Items)))
+	return append(lines, strings.TrimSpace(Filled(v)+" Times are UTC; #N is ledger entry N."))
+}
+
+// Filled says how much of a draft the ledger has filled; "" once the review is done, where it would read as unfinished.
+func Filled(v *api.AfterAction) string {
+	if v.State == afteraction.Complete || v.State == afteraction.Waived {
+		return ""
+	}
+	return fmt.Sprintf("%d of its %d items are filled from the ledger.", v.FromLedger, len(v.Items))
 }
 
 // Sections returns the parts of a review, in the order of reading.

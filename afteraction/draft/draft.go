@@ -30,6 +30,7 @@ func Make(f *Facts) *api.AfterAction {
 	}
 	if v.State == afteraction.Complete && f.Review.Completion != nil {
 		v.Changed, v.ChangedBy = f.changedSince(f.Review.Completion.Entry)
+		v.HasChanged = len(v.Changed) > 0
 	}
 	for _, a := range f.Review.Actions {
 		if afteraction.IsIdea(&a) {
@@ -59,6 +60,15 @@ func (f *Facts) changedSince(completed uint64) (out []api.Sentence, by []string)
 		out = append(out, api.Sentence{Text: "There are more entries than a review reads: andon incident timeline " + f.Row.ID, Entries: []uint64{f.Last}})
 	}
 	return out, by
+}
+
+// HasChanged reports whether entries about a review were written after it was completed.
+func (f *Facts) HasChanged() bool {
+	if f.Row.State != afteraction.Complete || f.Review.Completion == nil {
+		return false
+	}
+	later, _ := f.changedSince(f.Review.Completion.Entry)
+	return len(later) > 0
 }
 
 // LetThrough returns the answers to "what let it through?": those of an operator, else the drafted ones.

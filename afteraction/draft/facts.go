@@ -85,6 +85,8 @@ type Correction struct {
 	Instead  []string // models that answer in place of those that it restricts
 	Verdict  string   // the last one of probes; "": none
 
+	Unratified int // ratifications that it lacked when it ended
+
 	Dependants []Dependant // the stops of dependent systems that were applied with it
 }
 

@@ -55,7 +55,7 @@ func (f *Facts) together(all []open) api.Sentence {
 		case x.WithdrawnBy != "":
 			add("withdrawn and never released", id)
 		case x.Waits():
-			add("never released", id)
+			add("not released yet", id)
 		default:
 			if f.silence(x.Notice) != "" {
 				add(unanswered, id)

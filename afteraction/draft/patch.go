@@ -322,6 +322,8 @@ func (p *patcher) playbook(from *Correction, owner string, newThreat bool) {
 	p.line("    exit:\n      - the cause is known and removed")
 	if from.ID == "" {
 		p.adds("a playbook with a rate limit, since no correction of the incident can serve as one")
+	} else if len(p.Corrections) > 1 {
+		p.adds("a playbook with " + from.ID + ", since it is the last correction of the incident that can serve as one (if another one contained the incident, put that in the file)")
 	} else {
 		p.adds("a playbook with the correction that was used, " + from.ID)
 	}

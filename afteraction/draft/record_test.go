@@ -265,3 +265,18 @@ func TestWhoWasToldIsInTimeOrder(t *testing.T) {
 		t.Errorf("%+v", told)
 	}
 }
+
+func TestAHeldNoticeCanStillBeReleased(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Notices[0].ReleasedAt, f.Notices[0].Needs = time.Time{}, 1
+	has(t, flow(Make(f).Unanswered), "still waits")
+}
+
+func TestAPatchSaysWhyItTakesOneOfSeveralCorrections(t *testing.T) {
+	f := late(t, stopLarge)
+	f.Plan = load(t, "company", api.PlanPatch{}).WithoutAddresses()
+	later := f.Corrections[0]
+	later.ID = "c-3"
+	f.Corrections, f.Measured.Restrictions = append(f.Corrections, later), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
+	has(t, flow(Make(f).Plan), "c-3", "last correction")
+}

@@ -85,6 +85,12 @@ func carries(e, next *Entry) bool {
 // decisions returns the decisions, approvals, ratifications and verdicts, and the verdicts that are missing.
 func (f *Facts) decisions() []api.Sentence {
 	out := append(f.sentences(isDecision), f.Exceptions...)
+	for i := range f.Corrections {
+		if c := &f.Corrections[i]; c.Unratified > 0 {
+			out = append(out, api.Sentence{At: f.Measured.Restrictions[i].Until, Entries: c.Entries[len(c.Entries)-1:],
+				Text: c.ID + " ended unratified: it lacked " + words.Plural(int64(c.Unratified), "ratification") + "."})
+		}
+	}
 	slices.SortStableFunc(out, func(a, b api.Sentence) int { return a.At.Compare(b.At) })
 	for _, v := range f.Unreviewed {
 		out = append(out, api.Sentence{Text: "No operator has said yet whether " + Reviewed(&v) + " was justified (" + v.ID + ")."})
@@ -399,7 +405,7 @@ func (f *Facts) unanswered() []api.Sentence {
 		case n.WithdrawnBy != "":
 			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."}})
 		case n.Waits():
-			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released."}})
+			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " still waits for its release."}})
 		default:
 			lacks := undelivered(n)
 			if text := f.silence(n); text != "" {

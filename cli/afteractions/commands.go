@@ -44,6 +44,9 @@ func (c *command) listCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/after-actions", "reviews", "no after-action review is required", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {
 				state := v.State
+				if v.HasChanged {
+					state += ", CHANGED SINCE"
+				}
 				if v.Late {
 					state = "OVERDUE"
 				}

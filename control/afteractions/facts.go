@@ -311,6 +311,9 @@ func (g *gatherer) addCorrections() {
 		for _, h := range r.History {
 			c.Entries = append(c.Entries, h.Entry)
 		}
+		if at := r.StateAt(g.Now); r.Ratification != nil && at != "active" && at != "scheduled" {
+			c.Unratified = max(0, r.Ratification.Approvals-len(r.Ratification.By))
+		}
 		c.Dependants = dependants[r.ID]
 		c.Instead = []string{r.Fallback}
 		for _, model := range r.Scope.Models {

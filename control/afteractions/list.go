@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/afteraction"
 	"andon/api"
 	"andon/control/core"
 	"andon/control/fleet"
@@ -90,5 +91,14 @@ func (c *Service) getReviews(cl *core.Call) error {
 		}
 	}
 	c.RUnlock()
+	for i := range list.Reviews {
+		if v := &list.Reviews[i]; v.State == afteraction.Complete { // what has changed depends on what the reader may see
+			f, err := c.facts(cl.R.Context(), cl.Op, v.ID, false)
+			if err != nil {
+				return err
+			}
+			v.HasChanged = f.HasChanged()
+		}
+	}
 	return cl.Reply(http.StatusOK, list)
 }
