@@ -35,7 +35,7 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 		return s.texts()
 	}
 	all := open(correction.Scope{Orgs: []string{"acme"}})
-	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "selected": 0, "Served instead": 0, `said: "large: the model is stopped"`: 1})
+	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "does not apply to your calls now": 1, "selected": 0, "Served instead": 0, `said: "large: the model is stopped"`: 1})
 	if text := all["initech-desk"]; text != "" {
 		t.Error("the stage changes nothing for initech:", text)
 	}

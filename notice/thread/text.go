@@ -75,7 +75,11 @@ func what(r *Restriction) string {
 		if r.Withdrawn {
 			lifting = "a restriction's lifting in stages is on hold"
 		}
-		return fmt.Sprintf("%s: %s (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, lifting, Does(&r.Correction), Restored("It", back), stage(r))
+		now := Restored("It", back)
+		if len(r.orgs) == 0 { // the readers need not be callers
+			now = strings.Replace(now, "your calls", "any calls", 1)
+		}
+		return fmt.Sprintf("%s: %s (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
@@ -91,7 +95,7 @@ func what(r *Restriction) string {
 // other corrections may withhold.
 func Restored(restriction string, back correction.Back) string {
 	return map[correction.Back]string{correction.BackToSome: restriction + " may be suspended for some calls", correction.BackCapped: restriction + " is suspended, with a rate limit in its place",
-		correction.BackToAll: restriction + " is suspended"}[back]
+		correction.BackToAll: restriction + " is suspended and does not apply to your calls now"}[back]
 }
 
 // stage names the widest open stage, unless a text is for certain orgs: they get no update for a stage that
