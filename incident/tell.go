@@ -63,7 +63,11 @@ func (e *CaseReopened) Tell() Told { return told("reopened "+e.Case, e.Reason) }
 func (e *CaseJoined) Tell() Told { return told("made "+e.Case+" part of "+e.Incident, e.Reason) }
 
 func (e *Opened) Tell() Told {
-	return told("opened "+e.Incident+": "+e.Title+factsTold(e.Harm), e.Text)
+	from := ""
+	if len(e.Cases) > 0 {
+		from = " from " + strings.Join(e.Cases, ", ")
+	}
+	return told("opened "+e.Incident+from+": "+e.Title+factsTold(e.Harm), e.Text)
 }
 
 func (e *Merged) Tell() Told { return told("merged "+e.Incident+" into "+e.Into, e.Reason) }

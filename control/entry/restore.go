@@ -1,7 +1,9 @@
 package entry
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"andon/correction"
 )
@@ -23,6 +25,20 @@ type RestoredBody struct {
 	Was       string                  `json:"was"`                 // digest of the state that the decision was based on
 	Digest    string                  `json:"digest"`              // digest of the restored state
 	Reason    string                  `json:"reason"`
+}
+
+// Differences names the corrections that it lifts, reinstates and changes.
+func (b *RestoredBody) Differences() string {
+	var parts []string
+	add := func(verb string, ids []string) {
+		if len(ids) > 0 {
+			parts = append(parts, verb+" "+Few(ids))
+		}
+	}
+	add("lifted", b.Lift)
+	add("reinstated", (&RestoredBody{Reinstate: b.Reinstate}).Corrections())
+	add("changed", (&RestoredBody{Change: b.Change}).Corrections())
+	return cmp.Or(strings.Join(parts, "; "), "no difference")
 }
 
 // Corrections returns the ids of the corrections that it changes.

@@ -11,6 +11,7 @@ import (
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/state"
+	"andon/correction"
 	"andon/probe"
 	"andon/probe/verdict"
 	"andon/words"
@@ -172,7 +173,11 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 	case verdict.Failed(v.State) && v.State != was && (!pending || verdict.Worse(v.State, was)):
 		return &verdict.Change{Correction: id, State: v.State, Was: was, Why: v.Why}
 	case forTheRecord, verdict.Failed(was) && !verdict.Failed(v.State) && !pending && v.Effective > 0:
-		return &verdict.Change{Correction: id, State: verdict.Effective, Was: was, Why: fmt.Sprintf("on %d of %s", v.Effective, words.Plural(int64(v.Gateways), "gateway"))}
+		why := fmt.Sprintf("on %d of %s", v.Effective, words.Plural(int64(v.Gateways), "gateway"))
+		if r.Mode == correction.Shadow {
+			why += verdict.InShadow
+		}
+		return &verdict.Change{Correction: id, State: verdict.Effective, Was: was, Why: why}
 	}
 	return nil
 }

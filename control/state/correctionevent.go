@@ -94,7 +94,7 @@ var correctionEvents = []declared{
 			return Subject{Inside: incidentsOf(slices.Concat(b.Reinstate, b.Change)...), Corrections: b.Corrections()}
 		},
 		Text: func(b entry.RestoredBody) string {
-			return fmt.Sprintf("the corrections of revision %d are in force again (%d lifted, %d reinstated, %d changed)", b.Revision, len(b.Lift), len(b.Reinstate), len(b.Change)) + because(b.Reason)
+			return fmt.Sprintf("the corrections of revision %d are in force again (%s)", b.Revision, b.Differences()) + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.RestoredBody) []Alert {
 			out := hardStops(s.NameOf(e.Actor)+" used a hard stop by restoring an earlier state: ", b.Reinstate...)

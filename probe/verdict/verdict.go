@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/ledger"
@@ -65,11 +66,16 @@ func (c Change) Corrections() []string {
 	return []string{c.Correction}
 }
 
+// InShadow ends the Why of an effective correction that is in shadow mode.
+const InShadow = "; it is in shadow mode, and restricts nothing"
+
 // Text describes the change.
 func (c Change) Text() string {
 	switch {
 	case c.State == Unknown:
 		return c.Subject() + " is no longer probed: " + c.Why
+	case c.State == Effective && strings.HasSuffix(c.Why, InShadow):
+		return "probes find that " + c.Subject() + " matches the calls in its scope " + c.Why
 	case c.Surface != "" && c.State == Effective:
 		return c.Subject() + " is no longer bypassed: " + c.Why
 	}

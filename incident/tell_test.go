@@ -1,0 +1,13 @@
+package incident
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAnOpeningNamesItsCases(t *testing.T) {
+	e := Opened{Incident: "i-1", OpenSpec: OpenSpec{Title: "leak", Cases: []string{"t-4"}}}
+	if got := e.Tell().Text; !strings.Contains(got, "t-4") {
+		t.Error(got)
+	}
+}
