@@ -53,7 +53,9 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 	if p := &x.place; p.refused != nil && len(p.of) > 0 && c.model != p.of[0] {
 		d.Model, d.Corrections = p.of[0].Name, nil
 		for _, r := range p.refused.refused {
-			d.Corrections = append(d.Corrections, r.Correction.ID)
+			if action != order.ActionShadow { // these are enforced
+				d.Corrections = append(d.Corrections, r.Correction.ID)
+			}
 		}
 		for _, id := range ids {
 			if !slices.Contains(d.Corrections, id) {
@@ -74,14 +76,11 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 	if action == order.ActionClamped {
 		d.Corrections = merged(slices.Clone(x.told.by), d.Corrections) // an answer can be redacted after its request was changed
 	}
-	hits := ids
-	if action == "fallback" { // else the corrections that refused the first model were counted before
-		hits = d.Corrections
+	g.countHits(x, d)
+	if action == "fallback" { // else the corrections that refused the first model were observed before
+		ids = d.Corrections
 	}
-	for _, id := range hits {
-		if g.hits.Add(id, d.User, d.At) {
-			g.hits.ReportSoon(g.agent.Announce)
-		}
+	for _, id := range ids {
 		g.observe(x, d, id)
 	}
 	if x.probe != nil {
@@ -91,6 +90,19 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 		g.decisions.add(d)
 	}
 	x.told.decided(d, x.rt.Upgrade)
+}
+
+// countHits counts the call once for each correction, however many of its decisions name it.
+func (g observer) countHits(x *exchange, d *order.Decision) {
+	for _, id := range d.Corrections {
+		if slices.Contains(x.told.counted, id) {
+			continue
+		}
+		x.told.counted = append(x.told.counted, id)
+		if g.hits.Add(id, d.User, d.At) {
+			g.hits.ReportSoon(g.agent.Announce)
+		}
+	}
 }
 
 // ownCause describes an error of the gateway that no correction has caused.

@@ -1,10 +1,12 @@
 package gateway
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"andon/bus"
 	"andon/order"
 )
 
@@ -69,5 +71,104 @@ func TestFirstHitsAreReportedEarly(t *testing.T) {
 	for n := range int64(2) {
 		send(t, g, "/v1/chat/completions", chat("sim-large", "hello"))
 		p.await("the hit is reported", func() bool { return reported[id].Calls == n+1 })
+	}
+}
+
+// However many decisions a call takes, it is one hit of each correction that its record names.
+func TestHitsAgreeWithTheRecord(t *testing.T) {
+	const large, all = `,"scope":{"models":["sim-large"]}`, `,"scope":{"all":true}`
+	filter := func(direction, action string) string {
+		return `"kind":"capability","params":{"filter":{"direction":"` + direction + `","detector":"patterns","patterns":["banana"],"action":"` + action + `"}}`
+	}
+	const (
+		stop   = `"kind":"stop","params":{"level":"L3"},"fallback":"sim-small"` + large
+		clamp  = `"kind":"capability","params":{"clamp":{"output_tokens":50}}` + all
+		shadow = `"kind":"access","params":{"mode":"block"},"mode":"shadow"` + all
+		text   = `sim: text="one banana and more"`
+	)
+	reroute := filter("output", "reroute") + `,"fallback":"sim-small"` + large
+	plain := func(t *testing.T, g *Gateway, _ *plane) { send(t, g, "/v1/chat/completions", chat("sim-large", text)) }
+	stream := func(t *testing.T, g *Gateway, _ *plane) {
+		send(t, g, "/v1/chat/completions", chat("sim-large", text, `,"stream":true`))
+	}
+	cut := func(t *testing.T, g *Gateway, p *plane) {
+		st := openStream(t, g, "/v1/chat/completions", streamed[0].body)
+		st.next(t)
+		p.apply(1, `{"kind":"access","params":{"mode":"block"}`+all+`,"reason":"r"}`)
+		st.rest(t)
+	}
+	held := func(t *testing.T, g *Gateway, p *plane) {
+		p.apply(1, `{`+filter("output", "hold")+large+`,"reason":"r"}`)
+		holds, done := make(chan bool, 8), make(chan bool)
+		p.bus.Subscribe(order.SubjectHold, func(bus.Msg) { holds <- true })
+		go func() { defer close(done); plain(t, g, p) }()
+		select {
+		case <-holds:
+		case <-time.After(generous):
+			t.Error("the call is not held")
+		}
+		p.apply(1, `{"kind":"access","params":{"mode":"block"}`+all+`,"reason":"r"}`)
+		<-done
+	}
+	realtime := func(answer string) func(*testing.T, *Gateway, *plane) {
+		return func(t *testing.T, g *Gateway, _ *plane) {
+			c := openRealtime(t, g, "?model=sim-large", nil)
+			for range 2 {
+				c.send(says("one banana"))
+				c.want(answer)
+			}
+			c.conn.CloseNow()
+		}
+	}
+	type calls map[string]func(*testing.T, *Gateway, *plane)
+	both := calls{"plain": plain, "stream": stream}
+	for name, tc := range map[string]struct {
+		corrections []string
+		calls       calls
+	}{
+		"fallback, block":          {[]string{stop, filter("output", "block") + large}, both},
+		"fallback, hold":           {[]string{stop, clamp}, calls{"plain": held}},
+		"fallback, clamp, redact":  {[]string{stop, clamp, filter("output", "redact") + all}, both},
+		"fallback, shadow":         {[]string{stop, shadow}, both},
+		"fallback, clamp, cut":     {[]string{stop, clamp}, calls{"stream": cut}},
+		"fallback stopped":         {[]string{stop, `"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]}`}, both},
+		"clamp, block":             {[]string{clamp, filter("output", "block") + large}, both},
+		"clamp, shadow, retry":     {[]string{clamp, shadow, reroute}, both},
+		"prompt and answer redact": {[]string{strings.Replace(filter("both", "redact"), "banana", `banana","removed`, 1) + all}, both},
+		"realtime, redact":         {[]string{filter("input", "redact") + all}, calls{"session": realtime("conversation.item.done")}},
+		"realtime, block":          {[]string{filter("input", "block") + all}, calls{"session": realtime("error")}},
+	} {
+		for how, call := range tc.calls {
+			t.Run(name+"/"+how, func(t *testing.T) {
+				p := newPlane(t)
+				g := p.start(startSim(t), nil)
+				var ids []string
+				for _, c := range tc.corrections {
+					ids = append(ids, p.apply(1, `{`+c+`,"reason":"r"}`))
+				}
+				call(t, g, p)
+				wantOneHitEach(t, g, p, ids)
+			})
+		}
+	}
+}
+
+// wantOneHitEach checks the hits against the record of the only call, which has to name ids.
+func wantOneHitEach(t *testing.T, g *Gateway, p *plane, ids []string) {
+	t.Helper()
+	var got []order.RecordedRequest
+	p.await("the record of the call", func() bool {
+		got = about[order.Requests](t, p, order.SubjectRequests, order.RequestsAsk{Limit: 10}).Requests
+		return len(got) == 1
+	})
+	named := slices.Concat(got[0].Corrections, got[0].Shadows)
+	hits, _ := g.hits.Report(g.current.Load().policy)
+	if len(hits) != len(named) {
+		t.Errorf("hits %v, but the record names %v", hits, named)
+	}
+	for _, id := range slices.Concat(ids, named) {
+		if h := hits[id]; h.Calls != 1 || *h.LastMinute != 1 {
+			t.Errorf("%s has %d hits; the record: %+v", id, h.Calls, got[0])
+		}
 	}
 }

@@ -96,7 +96,7 @@ func (x *exchange) free() {
 	x.env.Reset()
 	clear(x.claims)
 	x.received.Reset()
-	*x = exchange{env: x.env, claims: x.claims[:0], received: x.received, sieve: x.sieve,
+	*x = exchange{env: x.env, claims: x.claims[:0], received: x.received, sieve: x.sieve, told: told{counted: x.told.counted[:0]},
 		verdict: x.verdict, later: x.later, body: keep(x.body), sent: keep(x.sent), head: keep(x.head), buf: keep(x.buf), grants: x.grants[:0]}
 	exchanges.Put(x)
 }

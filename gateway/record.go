@@ -91,6 +91,7 @@ type told struct {
 	ended   record.Outcome // if neither the call's state nor the status says it
 	by      []string       // corrections that refused, ended or changed it
 	shadows []string       // corrections in shadow mode that would have
+	counted []string       // corrections whose hits include it; later requests reuse the array
 }
 
 // decided adds a decision. goes reports whether the request goes on after a refusal, as sessions
@@ -99,7 +100,7 @@ func (t *told) decided(d *order.Decision, goes bool) {
 	switch {
 	case d.Action == order.ActionShadow:
 		t.shadows = merged(t.shadows, d.Corrections)
-	case d.Action == order.ActionCut || d.Action == order.ActionClamped || goes:
+	case d.Action == order.ActionCut || d.Action == order.ActionClamped || goes || len(d.Corrections) > 0:
 		t.by = merged(d.Corrections, t.by) // what was changed before stays changed
 	default:
 		t.by = d.Corrections
