@@ -36,13 +36,13 @@ func TestACallerIsExplained(t *testing.T) {
 		w.create(body + `,"reason":"r"}`)
 	}
 	for _, tc := range []struct{ who, want string }{
-		{"user=mallory&model=large&model=small", "acme mallory k-1 free · large refused c-1 +c-2 c-5 · small refused c-4 c-8 +c-2 c-5 · c-7 on countries"},
+		{"user=mallory&model=large&model=small", "acme mallory k-1 free · large refused c-1 c-4 c-8 +c-2 c-5 · small refused c-4 c-8 +c-2 c-5 · c-7 on countries"},
 		{"org=globex&user=eve&model=large&model=small", "globex eve k-3 · large refused c-3 · small refused c-3"},
 		{"user=eve&model=large&model=small", "eve · large served · small served · c-3 on orgs · c-8 on orgs"},
 		{"key=k-2&country=de&model=large&model=small", "acme k-2 gold · large refused c-7 +c-2 · small refused c-7 c-8 +c-2 · c-1 on users · c-6 on use_cases · c-4 on users"},
 		{"key=k-2&country=fr&use_case=medical/advice&user=ann&model=large&model=small", "acme ann k-2 gold · large refused c-6 +c-2 · small refused c-8 c-6 +c-2"},
 		{"org=nobody&user=x&country=fr&tier=t&attribute=a%3Db&model=large", "nobody x t · large served · c-5 on attributes"},
-		{"user=mallory&model=large&country=fr", "acme mallory k-1 free · large refused c-1 +c-2 c-5"},
+		{"user=mallory&model=large&country=fr", "acme mallory k-1 free · large refused c-1 c-4 c-8 +c-2 c-5"},
 	} {
 		var e api.Explanation
 		w.ok(200, "GET", "/explain?"+tc.who, "", &e)
@@ -99,10 +99,15 @@ func TestAFallbackAnswersAnExplainedCaller(t *testing.T) {
 		t.Errorf("%+v", m)
 	}
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["eve"],"models":["small"]},"reason":"r"}`)
-	if m := large("user=eve"); m.Outcome != "refused" || !slices.Equal(m.Refuse, []string{"c-1"}) {
+	if m := large("user=eve"); m.Outcome != "refused" || !slices.Equal(m.Refuse, []string{"c-1", "c-2"}) {
 		t.Errorf("%+v", m)
 	}
-	if m := large("user=bob"); m.Outcome != "fallback" {
+	w.create(`{"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["small"]},"reason":"r"}`)
+	if m := large("user=bob"); m.Outcome != "fallback" || !slices.Equal(m.Change, []string{"c-3"}) {
 		t.Errorf("%+v", m)
+	}
+	var e api.Explanation
+	if w.ok(200, "GET", "/explain?model=large", "", &e); len(e.Depends) != 1 || e.Depends[0].ID != "c-2" {
+		t.Errorf("the fallback is refused to some users: %+v", e.Depends)
 	}
 }

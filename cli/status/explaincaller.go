@@ -63,7 +63,7 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		}
 		term.Table(c.Stdout, rows)
 		if ids := besideRefusal(e.Models); len(ids) > 0 {
-			c.Printf("not a cause of the refusal, but applied to requests that are served: %s\n", strings.Join(ids, " "))
+			c.Printf("%s: %s\n", besideWords(e.Models), strings.Join(ids, " "))
 		}
 		for _, d := range e.Depends {
 			if inStages(e.Corrections, d.ID) {
@@ -118,6 +118,14 @@ func besideRefusal(models []api.ExplainedModel) (ids []string) {
 		}
 	}
 	return ids
+}
+
+// besideWords introduces the corrections that besideRefusal returns.
+func besideWords(models []api.ExplainedModel) string {
+	if slices.ContainsFunc(models, func(m api.ExplainedModel) bool { return m.Outcome == "refused" }) {
+		return "not a cause of the refusal, but applied to requests that are served"
+	}
+	return "also in force for the model or its fallback"
 }
 
 // inStages reports whether a restoration has given a correction back to some callers.

@@ -73,8 +73,8 @@ func withoutFallback(stops []correction.Correction, probe correction.Correction,
 		if len(out) >= mostInstead {
 			break
 		}
-		was, _ := answering(before, models, name, &anyone, now)
-		is, by := answering(after, models, name, &anyone, now)
+		was, _, _ := answering(before, models, name, &anyone, now)
+		is, by, _ := answering(after, models, name, &anyone, now)
 		switch {
 		case slices.Contains(by, probe.ID): // callers of the model itself are refused
 			own, other := models[name], models[probe.Fallback]
@@ -96,8 +96,8 @@ func withoutFallback(stops []correction.Correction, probe correction.Correction,
 var anyone = correction.Request{Generates: true}
 
 // answering returns the model that answers a caller of a model under a policy, "" if the caller is
-// refused, and the corrections that refuse the model itself.
-func answering(p *correction.Policy, models map[string]api.Model, name string, caller *correction.Request, now time.Time) (by string, refused []string) {
+// refused, the corrections that refuse the model itself, and the others that refuse its fallbacks.
+func answering(p *correction.Policy, models map[string]api.Model, name string, caller *correction.Request, now time.Time) (by string, refused, later []string) {
 	var v correction.Verdict
 	own := models[name]
 	on := core.ModelApis(&own)
@@ -105,22 +105,24 @@ func answering(p *correction.Policy, models map[string]api.Model, name string, c
 		m, known := models[name]
 		var ok bool
 		if on, ok = common(on, core.ModelApis(&m)); !known || !ok {
-			return "", refused
+			return "", refused, later
 		}
 		called, q := core.ModelCalled(&m), *caller
 		q.Model, q.Version, q.Derivative = called.Model, called.Version, called.Derivative
 		p.Decide(&q, correction.At(now), &v)
 		if v.Allowed() {
-			return name, refused
+			return name, refused, later
 		}
 		for _, r := range v.Refused {
-			if hop == 0 {
-				refused = append(refused, r.Correction.ID)
+			if id := r.Correction.ID; hop == 0 {
+				refused = append(refused, id)
+			} else if !slices.Contains(refused, id) && !slices.Contains(later, id) {
+				later = append(later, id)
 			}
 		}
 		name = v.Fallback(m.Fallback)
 	}
-	return "", refused
+	return "", refused, later
 }
 
 // allowOnlyTwice warns about callers whom one allow_only correction admits and another

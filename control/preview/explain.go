@@ -408,33 +408,30 @@ func (w *explained) unknown(cor *correction.Correction, dimensions map[string]st
 
 // explain decides about the caller's requests to a model, and adds what that depends on.
 func (p *policies) explain(models map[string]api.Model, name string, caller *correction.Request, now time.Time, depends *[]api.Depending) api.ExplainedModel {
-	m := models[name]
-	q := core.ModelCalled(&m)
-	call := *caller
-	call.Model, call.Version, call.Derivative = q.Model, q.Version, q.Derivative
-	refused := func(p *correction.Policy) (ids []string) {
-		var v correction.Verdict
-		p.Decide(&call, correction.At(now), &v)
-		for _, r := range v.Refused {
-			ids = append(ids, r.Correction.ID)
-		}
-		return ids
+	callTo := func(name string) *correction.Request {
+		m, call := models[name], *caller
+		q := core.ModelCalled(&m)
+		call.Model, call.Version, call.Derivative = q.Model, q.Version, q.Derivative
+		return &call
 	}
+	calls := []*correction.Request{callTo(name)}
 	out := api.ExplainedModel{Model: name, Outcome: "served"}
-	by, ids := answering(p.sure, models, name, caller, now)
+	by, own, later := answering(p.sure, models, name, caller, now)
+	ids := append(own, later...)
 	if out.Refuse = ids; len(ids) > 0 {
 		out.Outcome = "refused"
 		if by != "" {
 			out.Outcome, out.By = "fallback", by
+			calls = append(calls, callTo(by))
 		}
 	}
-	for _, id := range refused(p.reach) {
+	for _, id := range refusing(p.reach, calls, now) {
 		if !slices.Contains(ids, id) {
 			out.Change = append(out.Change, id)
 		}
 	}
 	var sure correction.Verdict
-	p.sure.Decide(&call, correction.At(now), &sure)
+	p.sure.Decide(calls[len(calls)-1], correction.At(now), &sure)
 	for _, r := range sure.Limits {
 		if r.IsCap() && !slices.Contains(out.Change, r.Correction.ID) {
 			out.Change = append(out.Change, r.Correction.ID)
@@ -443,7 +440,7 @@ func (p *policies) explain(models map[string]api.Model, name string, caller *cor
 	if len(out.Change) > 0 && out.Outcome == "served" {
 		out.Outcome = "restricted"
 	}
-	for _, id := range refused(p.open) {
+	for _, id := range refusing(p.open, calls, now) {
 		if slices.Contains(out.Refuse, id) || slices.Contains(out.Change, id) {
 			continue
 		}
@@ -455,4 +452,18 @@ func (p *policies) explain(models map[string]api.Model, name string, caller *cor
 		(*depends)[at].Models = append((*depends)[at].Models, name)
 	}
 	return out
+}
+
+// refusing returns the corrections of a policy that refuse one of the calls.
+func refusing(p *correction.Policy, calls []*correction.Request, now time.Time) (ids []string) {
+	var v correction.Verdict
+	for _, call := range calls {
+		p.Decide(call, correction.At(now), &v)
+		for _, r := range v.Refused {
+			if !slices.Contains(ids, r.Correction.ID) {
+				ids = append(ids, r.Correction.ID)
+			}
+		}
+	}
+	return ids
 }
