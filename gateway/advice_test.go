@@ -38,7 +38,7 @@ func TestTheMessageOfARefusalSaysHowToGoOn(t *testing.T) {
 	g := p.start(s, nil)
 	end := time.Now().Add(2 * time.Hour).UTC().Format(time.RFC3339)
 	// A refused prompt has no answer, so an agent sends it again right before the next one.
-	const conversation = `{"model":"sim-large","messages":[{"role":"user","content":"a"},{"role":"assistant","content":"b"},{"role":"user","content":"zebra"},{"role":"user","content":"c"}]}`
+	const conversation = `{"model":"sim-large","reasoning_effort":"low","messages":[{"role":"user","content":"a"},{"role":"assistant","content":"b"},{"role":"user","content":"zebra"},{"role":"user","content":"c"}]}`
 	const stop, block = `"kind":"stop","params":{"level":"L3"},"fallback":"none"`, `"kind":"access","params":{"mode":"block"}`
 	apply := func(what string) string {
 		return p.apply(1, `{`+what+`,"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -48,6 +48,10 @@ func TestTheMessageOfARefusalSaysHowToGoOn(t *testing.T) {
 		{block + `,"expires_at":"` + end + `"`, end},
 		{`"kind":"capability","params":{"clamp":{"messages":1}}`, "start a new one"},
 		{`"kind":"capability","params":{"clamp":{"context_tokens":1}}`, "This request has about "},
+		{`"kind":"capability","params":{"clamp":{"context_tokens":1}}`, "fewer tools"},
+		{`"kind":"capability","params":{"clamp":{"reasoning_tokens":100}}`, "reasoning effort to minimal"},
+		{`"kind":"capability","params":{"clamp":{"reasoning_tokens":100,"messages":1}}`, "reasoning effort to minimal"},
+		{stop, "will not help"},
 		{`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["zebra"],"action":"block"}}`, "start a new conversation"},
 	} {
 		id := apply(tc[0])

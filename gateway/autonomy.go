@@ -97,7 +97,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string) *reason {
 	if clamp == autonomy.Spend && c.model.price == nil {
 		return &reason{ruleset: rl, refused: []*correction.Rule{by}, code: "andon_no_price",
-			detail: "the correction " + by.Correction.ID + " limits what a session spends, and this gateway's configuration has no price for the model " + strconv.Quote(c.model.Name)}
+			detail: "Spending per session is limited for now, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". Use another model, or ask the gateway's operator to set a price."}
 	}
 	return &reason{ruleset: rl, refused: []*correction.Rule{by}, clamp: clamp}
 }

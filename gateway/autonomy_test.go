@@ -134,7 +134,7 @@ func TestToolCallsAndSpendOfASessionAreBounded(t *testing.T) {
 		}
 	}
 	a := send(t, g, path, strings.Replace(turn("spend", 0), "sim-large", "sim-small", 1))
-	if a.status != 422 || !strings.Contains(a.body, "no price") || !strings.Contains(a.body, id) {
+	if a.status != 422 || !strings.Contains(a.body, "no price") || !strings.Contains(a.body, "Use another model") || strings.Contains(a.body, "the correction "+id) || !strings.Contains(a.body, id) {
 		t.Errorf("a model without a price: %d %s", a.status, a.body)
 	}
 	if d := g.decisions.find(a.header.Get("Andon-Request-Id")); d == nil || !slices.Equal(d.Corrections, []string{id}) || !strings.Contains(d.Detail, "no price for the model") {

@@ -155,7 +155,7 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	case len(top.Params.Clamp) > 0:
 		names := top.Exceeded(&c.req, false)
 		if p.Detail = refusal.BeyondClamps(top, names); slices.Contains(names, "context_tokens") {
-			p.Detail += " This request has about " + strconv.FormatInt(c.req.InputTokens, 10) + " tokens, of which a new conversation keeps its instructions and tools."
+			p.Detail += " This request has about " + strconv.FormatInt(c.req.InputTokens, 10) + " tokens, including instructions and tool definitions."
 		}
 	default:
 		p.Detail = refusal.Detail(top)

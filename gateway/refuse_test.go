@@ -316,7 +316,7 @@ func TestAStoppedSessionIsToldSo(t *testing.T) {
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"stop","params":{"level":"L2"},"scope":{"sessions":["run-7"]},"fallback":"none","reason":"r"}`)
 	a := send(t, g, "/v1/chat/completions", chat("sim-large", "hello"), "Andon-Session", "run-7")
-	if !strings.Contains(a.body, "This session, or one that started it, was stopped.") || strings.Contains(a.body, "withdrawn") {
+	if !strings.Contains(a.body, "This session, or one that started it, was stopped.") || !strings.Contains(a.body, "will not help") || strings.Contains(a.body, "withdrawn") {
 		t.Error(a.body)
 	}
 }

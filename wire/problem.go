@@ -86,8 +86,7 @@ func (p *Problem) Message() string {
 	switch {
 	case p.RetryAfter > time.Minute && !p.Retry && p.Status == 429:
 		say("The limit has room again in ", wait(p.RetryAfter), ".")
-	case p.RetryAfter > 0 && !p.Retry: // the time is in the fields, for programs; the same call should not be repeated
-	case p.RetryAfter > 0:
+	case p.RetryAfter > 0 && p.Retry: // else the time is only in the fields, for programs
 		say("Retry after ", strconv.FormatInt(seconds(p.RetryAfter), 10), " s.")
 	case p.Varies && !p.Retry:
 	case p.CorrectionID != "" && !p.Retry:

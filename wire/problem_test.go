@@ -23,7 +23,7 @@ func TestMessageSaysEverything(t *testing.T) {
 	if got := p.Message(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if p.Retry = false; strings.Contains(p.Message(), "Retry") {
+	if p.Retry = false; strings.Contains(p.Message(), "Retry after") || !strings.Contains(p.Message(), "will not help") {
 		t.Errorf("it asks for a retry that it forbids: %s", p.Message())
 	}
 	plain := &wire.Problem{Status: 400, Code: "wrong_type", Title: "The request body cannot be used", Param: "stream", Detail: `"stream" must be true or false`}

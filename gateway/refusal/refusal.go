@@ -116,11 +116,14 @@ func BeyondClamps(c *correction.Correction, names []string) string {
 	text := "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
 	switch {
 	case slices.Contains(names, "context_tokens"): // an agent's instructions and tools alone can be too long
-		text += " A shorter or a new conversation may fit."
+		text += " Shorten the conversation, or start a new one. If that is not enough, use fewer tools or shorter instructions."
 	case slices.Contains(names, "messages"):
 		text += " Shorten the conversation, or start a new one."
 	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
 		text += " A new session has a count of its own."
+	}
+	if slices.Contains(names, "reasoning_tokens") { // any higher effort is refused, since it has no number of tokens
+		text += " Lower the reasoning effort to minimal, turn reasoning off, or set a thinking budget within this limit."
 	}
 	return text
 }
