@@ -59,6 +59,39 @@ func TestACutSaysWhetherTheSameCallIsServed(t *testing.T) {
 	}
 }
 
+// The streams of one sweep share their text, but each is offered only a model that would serve its caller.
+func TestACutOffersNoFallbackThatIsRefusedToo(t *testing.T) {
+	const stop = `{"kind":"stop","params":{"level":"L3"},"reason":"test","scope":`
+	for _, c := range []struct {
+		before, cut string
+		offered     [2]bool // to the users u-1 and u-2
+	}{
+		{"", `{"models":["sim-large"]}`, [2]bool{true, true}},
+		{"", `{"all":true}`, [2]bool{}},
+		{"", `{"orgs":["acme"]}`, [2]bool{}},
+		{`{"models":["sim-small"]}`, `{"models":["sim-large"]}`, [2]bool{}},
+		{`{"models":["sim-small"],"users":["u-1"]}`, `{"models":["sim-large"]}`, [2]bool{false, true}},
+	} {
+		p := newPlane(t)
+		g := p.start(startSim(t), nil)
+		if c.before != "" {
+			p.apply(1, stop+c.before+"}")
+		}
+		var all []*stream
+		for _, user := range []string{"u-1", "u-2"} {
+			st := openStream(t, g, streamed[0].path, strings.TrimSuffix(streamed[0].body, "}")+`,"user":"`+user+`"}`)
+			st.next(t)
+			all = append(all, st)
+		}
+		p.apply(1, stop+c.cut+"}")
+		for i, st := range all {
+			if end := strings.Join(st.rest(t), ""); strings.Contains(end, `"fallback":"sim-small"`) != c.offered[i] || strings.Contains(end, "may serve instead") != c.offered[i] {
+				t.Errorf("%s, then %s, stream %d: %s", c.before, c.cut, i, end[max(0, len(end)-900):])
+			}
+		}
+	}
+}
+
 // A fallback with another API cannot answer the caller, and is not offered.
 func TestAFallbackOnAnotherAPIIsNotOffered(t *testing.T) {
 	p, s := newPlane(t), startSim(t)

@@ -32,6 +32,32 @@ func (s *slots) free() {
 	}
 }
 
+// offered returns the model that a refusal or a cut names to the caller: the first in the chain of
+// fallbacks that no correction refuses for this call; "" if there is none. t may be nil.
+func (c *call) offered(why *reason, now correction.Span, t *trial) string {
+	m := c.model
+	if m == nil || why.alone || why.ruleset == nil || !substitutes(c.route) {
+		return ""
+	}
+	next := (&correction.Verdict{Refused: why.refused}).Fallback(m.Fallback)
+	for range maxHops {
+		if m = m.catalog.models[next]; m == nil || m.same(c.model) || !m.serves(c.wire.Name()) {
+			break
+		}
+		if t == nil {
+			t = new(trial)
+		}
+		t.req = c.req
+		t.req.Live = false
+		m.describe(&t.req)
+		if why.ruleset.policy.Decide(&t.req, now, &t.verdict); t.verdict.Allowed() {
+			return m.Name
+		}
+		next = t.verdict.Fallback(m.Fallback)
+	}
+	return ""
+}
+
 // refusedAsAsked returns the rules that end a call which a fallback serves, since they refuse the
 // model that it asked for and permit no fallback; nil if there are none. A correction that lets
 // running calls go on does so here, too.

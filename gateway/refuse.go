@@ -132,12 +132,8 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 			p.Corrections = append(p.Corrections, r.Correction.ID)
 		}
 	}
-	v := correction.Verdict{Refused: why.refused}
-	if m := c.model; m != nil && !why.alone && substitutes(c.route) {
-		if f := m.catalog.models[v.Fallback(m.Fallback)]; f != nil && f.serves(c.wire.Name()) {
-			p.Fallback = f.Name
-		}
-	}
+	span, _ := g.clock.Span()
+	p.Fallback = c.offered(why, span, nil)
 	switch p.Status {
 	case http.StatusServiceUnavailable:
 		p.RetryAfter = withdrawn

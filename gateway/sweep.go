@@ -170,8 +170,9 @@ type lastEvents struct {
 	why   *reason
 	api   string
 	model *model
-	again bool  // the same call would be served now
-	own   *call // if the text describes what this call has asked for or used; else nil
+	again bool   // the same call would be served now
+	offer string // the model that may serve instead
+	own   *call  // if the text describes what this call has asked for or used; else nil
 }
 
 // template is the text of these last events, with gaps for what differs between calls.
@@ -189,7 +190,7 @@ var owns = [...]string{"r-00000000-some-request", `,"some":"response"`, "4503599
 // end for the same reason, on the same API and model; then only the gaps are filled. more
 // reports whether further events have to follow.
 func (s *sweeper) lastEvents(c *call, why *reason) (events []byte, more bool) {
-	key := lastEvents{why, c.route.API, c.model, s.g.serves(c, why, s.now, s.stale, &s.trial), nil}
+	key := lastEvents{why, c.route.API, c.model, s.g.serves(c, why, s.now, s.stale, &s.trial), c.offered(why, s.now, &s.trial), nil}
 	if len(why.refused) > 0 {
 		if top := why.refused[0].Correction; top.Kind == correction.Rate || len(top.Params.Clamp) > 0 {
 			key.own = c
@@ -204,6 +205,7 @@ func (s *sweeper) lastEvents(c *call, why *reason) (events []byte, more bool) {
 			like.req, like.retryAfter = c.req, c.retryAfter
 		}
 		p := s.g.ending(like, why, key.again)
+		p.Fallback = key.offer
 		p.Stands = wire.Position{Response: owns[1], Next: 4503599627370494}
 		t = &template{more: c.route.Breaks || len(c.wire.AppendAfterEnd(nil, c.route, p)) > 0}
 		t.cut(c.wire.AppendStreamEnd(nil, c.route, p))
