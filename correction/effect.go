@@ -386,6 +386,16 @@ func (r *Rule) wouldAct(q *Request, waits bool) bool {
 	return true
 }
 
+// Alone returns a verdict that has only the values which this rule's clamps rewrite requests to. It has
+// none for a rule that is no clamp.
+func (r *Rule) Alone() Verdict {
+	v := Verdict{Temperature: -1}
+	if r.act == actClamp {
+		v.clamp(r.detail.effect)
+	}
+	return v
+}
+
 // clamp takes over the values of e that are smaller than those in v.
 func (v *Verdict) clamp(e *effect) {
 	smaller := func(have *int64, n int64) {

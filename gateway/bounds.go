@@ -98,6 +98,6 @@ func (x limitStage) says(framer *wire.Framer, event []byte) int64 {
 
 // unheld is why an answer is refused or ended that exceeds a clamp on its tokens.
 func (x limitStage) unheld() *reason {
-	return &reason{ruleset: x.under, refused: slices.Clone(x.verdict.Clamps), varies: true,
+	return &reason{ruleset: x.under, refused: x.clampsThat(x.setsOutput), varies: true,
 		detail: "The tokens of an answer are limited for now, and the provider of this model exceeds the limit that was set."}
 }

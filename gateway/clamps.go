@@ -8,14 +8,22 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/correction"
 	"andon/wire"
 )
 
 // change returns the changes that the corrections in force require. It is empty where the
 // request already complies.
 func (x limitStage) change() wire.Change {
-	v, e := &x.verdict, &x.env
-	ch := without(v)
+	ch := without(&x.verdict)
+	x.lower(&ch, &x.verdict)
+	ch.NoThinking = (len(x.redacted) > 0 || x.thinkingDropped) && x.env.Unthought // thinking was removed from the conversation
+	return ch
+}
+
+// lower adds the clamps of v that the request exceeds to ch.
+func (x limitStage) lower(ch *wire.Change, v *correction.Verdict) {
+	e := &x.env
 	if n := v.OutputTokens; n > 0 && (e.MaxTokens == 0 || e.MaxTokens > n || e.Advice > max(n, wire.MinThinking)) && x.rt.Op == wire.OpGenerate {
 		ch.OutputTokens = n
 	}
@@ -31,11 +39,45 @@ func (x limitStage) change() wire.Change {
 	if x.thinks {
 		ch.ReasoningTokens, ch.Budget = v.ReasoningTokens, true
 	}
-	if t := v.Temperature; t >= 0 && (e.Temperature > t || e.Temperature < 0 && t < 1) && x.rt.Op == wire.OpGenerate {
+	if t := v.Temperature; t >= 0 && (e.Temperature > t || e.Temperature < 0 && t < 1 && (e.TempAt.End > 0 || e.TempKey != "")) && x.rt.Op == wire.OpGenerate {
 		ch.Temperature = t
 	}
-	ch.NoThinking = (len(x.redacted) > 0 || x.thinkingDropped) && e.Unthought // thinking was removed from the conversation
+}
+
+// changeBy returns what one of the verdict's clamps would change if it were the only one.
+func (x limitStage) changeBy(r *correction.Rule) wire.Change {
+	ch, v := wire.Unchanged, r.Alone()
+	if len(r.Correction.Params.Clamp) == 0 { // a limit on tokens, which boundAnswer has added
+		v.OutputTokens = x.verdict.OutputTokens
+	}
+	x.lower(&ch, &v)
 	return ch
+}
+
+// clampsThat returns the clamps whose own change meets a condition, so that a refusal names no other.
+// If there is none, it returns all.
+func (x limitStage) clampsThat(meets func(own wire.Change) bool) []*correction.Rule {
+	rules := slices.DeleteFunc(slices.Clone(x.verdict.Clamps), func(r *correction.Rule) bool { return !meets(x.changeBy(r)) })
+	if len(rules) == 0 {
+		return slices.Clone(x.verdict.Clamps)
+	}
+	return rules
+}
+
+// setsOutput, setsReasoning and setsTemperature report whether a clamp's value is the one that was sent.
+func (x limitStage) setsOutput(own wire.Change) bool {
+	return own.OutputTokens > 0 && own.OutputTokens == x.rewrite.OutputTokens
+}
+
+func (x limitStage) setsReasoning(own wire.Change) bool {
+	if x.rewrite.ReasoningTokens == 0 { // the budget follows the bound on output
+		return x.setsOutput(own)
+	}
+	return own.ReasoningTokens == x.rewrite.ReasoningTokens
+}
+
+func (x limitStage) setsTemperature(own wire.Change) bool {
+	return own.Temperature == x.rewrite.Temperature
 }
 
 func unchanged(ch *wire.Change) bool {
@@ -48,9 +90,8 @@ func (x limitStage) changed() (ids []string) {
 	if len(v.Clamps) == 0 && len(v.Strips) == 0 && len(v.Pins) == 0 && len(x.redacted) == 0 {
 		return nil
 	}
-	ch := x.change()
 	for _, r := range v.Clamps {
-		if ch.OutputTokens > 0 || ch.Choices > 0 || ch.ReasoningTokens != 0 || ch.Temperature >= 0 {
+		if own := x.changeBy(r); !unchanged(&own) {
 			ids = append(ids, r.Correction.ID)
 		}
 	}
@@ -117,9 +158,10 @@ func (x limitStage) unfit(rl *ruleset, err error) *reason {
 	case errors.Is(err, wire.ErrKept): // the request needs what is switched off
 		return &reason{ruleset: rl, refused: slices.Clone(v.Strips), detail: needed(&x.env, v.Strips)}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrBudget):
-		return &reason{ruleset: rl, refused: slices.Clone(v.Clamps), detail: "This model needs more reasoning tokens than are allowed for now, and its reasoning cannot be switched off."}
+		return &reason{ruleset: rl, refused: x.clampsThat(x.setsReasoning), detail: "This model needs more reasoning tokens than are allowed for now, and its reasoning cannot be switched off."}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrNoBound):
-		return &reason{ruleset: rl, refused: slices.Clone(v.Clamps), detail: "The tokens of an answer are limited for now, and this kind of request cannot state a limit."}
+		return &reason{ruleset: rl, refused: x.clampsThat(func(own wire.Change) bool { return own.OutputTokens > 0 }),
+			detail: "The tokens of an answer are limited for now, and this kind of request cannot state a limit."}
 	}
 	return &reason{ruleset: rl, status: http.StatusBadRequest, code: "cannot_clamp", detail: err.Error()}
 }
@@ -139,19 +181,19 @@ func (x limitStage) misfit(body []byte) *reason {
 	names := func(words [][]byte) bool {
 		return slices.ContainsFunc(words, func(w []byte) bool { return bytes.Contains(body, w) })
 	}
-	ch, what := &x.rewrite, ""
+	ch, what, sets := &x.rewrite, "", x.setsOutput
 	switch {
 	case !x.unused || len(x.verdict.Clamps) == 0, bytes.Contains(body, []byte("context")): // or the conversation is too long
 		return nil
 	case ch.Temperature >= 0 && names(clampedWords.temperature):
-		what = "temperature"
+		what, sets = "temperature", x.setsTemperature
 	case ch.OutputTokens > 0 && names(clampedWords.bound):
 		what = "bound on output tokens"
 	case (ch.ReasoningTokens != 0 || ch.OutputTokens > 0) && names(clampedWords.reasoning):
-		what = "budget of reasoning tokens"
+		what, sets = "budget of reasoning tokens", x.setsReasoning
 	default:
 		return nil
 	}
-	return &reason{ruleset: x.under, refused: slices.Clone(x.verdict.Clamps),
+	return &reason{ruleset: x.under, refused: x.clampsThat(sets),
 		detail: "Requests to this model are limited for now, and its provider does not accept the " + what + " that the limit requires."}
 }
