@@ -17,8 +17,26 @@ type decisions struct {
 	ring [1 << 14]atomic.Pointer[order.Decision]
 }
 
-func (d *decisions) add(x *order.Decision) {
-	d.ring[(d.next.Add(1)-1)%uint64(len(d.ring))].Store(x)
+func (d *decisions) add(x *order.Decision) storedDecision {
+	slot := &d.ring[(d.next.Add(1)-1)%uint64(len(d.ring))]
+	slot.Store(x)
+	return storedDecision{slot, x}
+}
+
+// storedDecision is a decision and its place in the ring, where a newer one may have replaced it.
+type storedDecision struct {
+	slot *atomic.Pointer[order.Decision]
+	d    *order.Decision
+}
+
+// answeredWith notes the status of the answer, also in a decision that was made before it was known.
+func (x *exchange) answeredWith(status int) {
+	x.answered, x.told.status = true, status
+	if s := x.told.last; s.d != nil && s.d.Status == 0 {
+		known := *s.d
+		known.Status = status
+		s.slot.CompareAndSwap(s.d, &known)
+	}
 }
 
 // find returns the newest decision on a request. There may be several: a call can first be
@@ -33,13 +51,13 @@ func (d *decisions) find(id string) *order.Decision {
 	return nil
 }
 
-// record stores what was done to a call. If a fallback answers, the decision also names the
+// record stores what was done to a call that goes on. If a fallback answers, the decision also names the
 // model that the caller asked for and the corrections that refused it.
-func (g observer) record(x *exchange, c *call, action string, status int, ids []string) {
-	g.recordWhy(x, c, action, status, ids, nil)
+func (g observer) record(x *exchange, c *call, action string, ids []string) {
+	g.recordWhy(x, c, action, x.told.status, ids, nil)
 }
 
-// recordWhy is record with the error that the caller was given, if any.
+// recordWhy is record with the status and the error that the caller was given, if any.
 func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids []string, why *wire.Problem) {
 	d := &order.Decision{RequestID: x.id, Gateway: g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
 		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
@@ -87,7 +105,7 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 		x.probed().found(d.Corrections...)
 	}
 	if g.decisions != nil {
-		g.decisions.add(d)
+		x.told.last = g.decisions.add(d)
 	}
 	x.told.decided(d, x.rt.Upgrade)
 }

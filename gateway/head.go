@@ -77,7 +77,7 @@ func listed(named []string, k string) bool {
 // copyHead copies the head of the provider's answer to the caller, without what concerns only
 // the provider's connection or address; n is the length of the body, -1 if it is not known.
 func (x providerStage) copyHead(c *call, resp *http.Response, n int64) {
-	x.answered, x.told.status = true, resp.StatusCode
+	x.answeredWith(resp.StatusCode)
 	h := x.w.Header()
 	named := resp.Header["Connection"]
 	for k, vs := range resp.Header {

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"andon/correction"
@@ -392,7 +391,7 @@ func (x limitStage) settleShadows(c *call) {
 func (x limitStage) shadowed(c *call, ids []string) {
 	if len(ids) > 0 {
 		x.g.metrics.shadow.Add(float64(len(ids)))
-		x.g.observer().record(x.exchange, c, "shadow", http.StatusOK, ids)
+		x.g.observer().record(x.exchange, c, "shadow", ids)
 	}
 }
 

@@ -212,7 +212,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 		a.count()
 	}
 	if ids := x.answer.redacted; len(ids) > 0 {
-		x.g.observer().record(x, c, order.ActionClamped, http.StatusOK, ids)
+		x.g.observer().record(x, c, order.ActionClamped, ids)
 	}
 	x.provider().copyHead(c, a.resp, int64(len(out)))
 	x.w.Write(out)

@@ -224,9 +224,9 @@ func (x *exchange) annotate(c *call, rl *ruleset, from string) {
 		h["Andon-Corrections"] = []string{strings.Join(ids, ", ")}
 	}
 	if from != "" {
-		x.g.observer().record(x, c, "fallback", http.StatusOK, ids)
+		x.g.observer().record(x, c, "fallback", ids)
 	} else if len(ids) > 0 {
-		x.g.observer().record(x, c, "clamped", http.StatusOK, ids)
+		x.g.observer().record(x, c, "clamped", ids)
 	}
 }
 

@@ -51,7 +51,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 		return nil, p
 	}
 	if len(s.redacted) > 0 {
-		s.x.g.observer().record(s.x, c, order.ActionClamped, http.StatusOK, s.redacted)
+		s.x.g.observer().record(s.x, c, order.ActionClamped, s.redacted)
 	}
 	s.x.returned().clientEvent(s, data)
 	c.asked.prompts.Note(s.x.rt.API, data, e.System)
@@ -120,7 +120,7 @@ func (s *socket) problem(why *reason) *wire.Problem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.x.g.problem(s.c, why)
-	s.x.g.observer().record(s.x, s.c, action(p), p.Status, p.Corrections)
+	s.x.g.observer().recordWhy(s.x, s.c, action(p), p.Status, p.Corrections, nil)
 	return p
 }
 

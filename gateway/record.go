@@ -92,6 +92,7 @@ type told struct {
 	by      []string       // corrections that refused, ended or changed it
 	shadows []string       // corrections in shadow mode that would have
 	counted []string       // corrections whose hits include it; later requests reuse the array
+	last    storedDecision // the newest decision on it
 }
 
 // decided adds a decision. goes reports whether the request goes on after a refusal, as sessions

@@ -51,10 +51,10 @@ func action(p *wire.Problem) string {
 
 // fail sends the problem as an error of the API that the caller uses.
 func (x *exchange) fail(p *wire.Problem) {
-	x.answered = true
+	x.answeredWith(p.Status)
 	h := x.w.Header()
 	p.RequestID, p.API = x.id, x.rt.API
-	x.told.status, x.told.code = p.Status, p.Code
+	x.told.code = p.Code
 	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 {
 		p.Revision = rl.revision
 	}

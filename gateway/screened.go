@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"errors"
-	"net/http"
 
 	"andon/correction"
 	"andon/detect"
@@ -133,7 +132,7 @@ func (x filterStage) tellRedacted(c *call) {
 	}
 	for _, id := range a.main.Redacted()[len(a.redacted):] {
 		if a.redacted = append(a.redacted, id); a.hit == nil || a.hit.ID != id {
-			x.g.observer().record(x.exchange, c, order.ActionClamped, http.StatusOK, []string{id})
+			x.g.observer().record(x.exchange, c, order.ActionClamped, []string{id})
 		}
 	}
 }
