@@ -41,13 +41,17 @@ const partOfTheTime = "some or all of the time "
 // String says it for a reader.
 func (a *Applied) String() string {
 	var parts []string
+	var joined Applied // periods that touch at the precision of Clock read as one
 	for _, p := range a.Periods {
+		joined.Add(Period{p.From.Truncate(time.Minute), p.Until.Truncate(time.Minute)})
+	}
+	for _, p := range joined.Periods {
 		parts = append(parts, strings.TrimSuffix("from "+Clock(p.From)+" until "+Clock(p.Until), " until "))
 	}
-	switch text := strings.Join(slices.Compact(parts), " and "); {
+	switch text := strings.Join(parts, " and "); {
 	case text == "":
 		return "it did not apply to your calls"
-	case a.AtMost:
+	case a.AtMost, len(joined.Periods) < len(a.Periods):
 		return partOfTheTime + text
 	default:
 		return text

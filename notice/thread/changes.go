@@ -121,3 +121,15 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 	}
 	return out
 }
+
+// repeats reports whether an update would say only what a message that Andon wrote has said, such as when the end
+// of one restriction moves and another has none. It is false if that message's text does not show it.
+func (s *Situation) repeats(before *notice.Notice, audience string, about []*Restriction) bool {
+	if before.Situation == "" || !slices.Equal(before.Corrections, IDs(about)) {
+		return false
+	}
+	f, text := s.Fields(audience, notice.Update, about, before), unmark.Replace(before.Text)+"\n"
+	_, reason, _ := strings.Cut(text, "\nReason: ")
+	reason, _, _ = strings.Cut(reason, "\n")
+	return len(f.Changes) == 0 && reason == f.Reason && strings.Contains(text, "\nUntil: ") && strings.Contains(text, ":\n- "+strings.Join(f.What, "\n- ")+"\n\n")
+}

@@ -3,6 +3,7 @@ package thread
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"andon/correction"
 	"andon/notice"
@@ -108,4 +109,32 @@ func TestAnUpdateIsComparedWithAnOperatorsMessage(t *testing.T) {
 	s.says("", acme)
 	s.lift(small)
 	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies: small": 1})
+}
+
+func TestNoUpdateRepeatsTheMessageBefore(t *testing.T) {
+	s := newStory(t)
+	large, small := s.stop("large"), s.stop("small")
+	s.texts()
+	large.ExpiresAt, large.Changed = s.now().Add(time.Hour), s.now() // the other has no end
+	s.due("update dependants [c-1] needs 0 globex-desk")             // it hears only of this one
+	large.PublicReason = "a fault"
+	s.counts(s.texts()["acme-desk"], map[string]int{"a fault": 1})
+	small.ExpiresAt, small.Changed = large.ExpiresAt, s.now()
+	s.counts(s.texts()["acme-desk"], map[string]int{"The end has changed": 1})
+}
+
+func TestEachOfSeveralReasonsNamesItsRestrictions(t *testing.T) {
+	s := newStory(t)
+	s.stop("large")
+	s.stop("small").PublicReason = "a fault"
+	s.counts(s.Fields(notice.Public, notice.First, s.Restrictions, nil).Reason, map[string]int{`a fault (for "small: `: 1, `maintenance (for "large: `: 1})
+}
+
+func TestPeriodsThatTouchInPrintAreJoined(t *testing.T) {
+	s := newStory(t)
+	from, gap, until := s.now(), s.now(), s.now()
+	a := Applied{Periods: []Period{{from, gap.Add(time.Second)}, {gap.Add(30 * time.Second), until}}}
+	s.counts(a.String(), map[string]int{Clock(from): 1, Clock(gap): 0, Clock(until): 1, partOfTheTime: 1})
+	a.Periods[1].Until = time.Time{}
+	s.counts(a.String(), map[string]int{Clock(from): 1, "until": 0})
 }

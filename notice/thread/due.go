@@ -173,7 +173,7 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 			return false
 		}
 		d.add(notice.Update, p, hits, cmp.Or(h.listing(d.Restrictions), h.Notice), false)
-	case len(hits) == 0 || !p.Follows || d.digest(hits) == h.situation:
+	case len(hits) == 0 || !p.Follows || d.digest(hits) == h.situation || d.repeats(h.Notice, p.Audience, hits):
 		return false
 	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
 		return false
@@ -210,7 +210,7 @@ func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
 	last := page.Notice
 	switch {
 	case last.Situation != "":
-		return last.Situation != d.digest(hits)
+		return last.Situation != d.digest(hits) && !d.repeats(last, notice.Public, hits)
 	case page.listing(d.Restrictions) == last:
 		f := d.Fields(notice.Public, notice.Update, hits, last)
 		return changedSince(d.Restrictions, page) && (len(f.Changes) > 0 || slices.ContainsFunc(f.What, func(line string) bool { return unmark.Replace(line) != line }))

@@ -260,6 +260,26 @@ func (x *item) when() string {
 	return "at different times " + (&Applied{Periods: []Period{whole(x.of).Whole()}}).String()
 }
 
+// reason returns the public reasons of restrictions. If there are several, each names its restrictions.
+func reason(all []*Restriction) string {
+	of := map[string][]string{}
+	for _, r := range all {
+		bare := *r
+		bare.Ended = true // so that it is described without its stages
+		of[r.PublicReason] = append(of[r.PublicReason], what(&bare))
+	}
+	_, some := of[""]
+	delete(of, "")
+	reasons := slices.Sorted(maps.Keys(of))
+	if len(reasons) == 1 && some {
+		return reasons[0] + " (this is the reason for only some of the restrictions)"
+	}
+	for i := 0; len(reasons) > 1 && i < len(reasons); i++ {
+		reasons[i] += ` (for "` + strings.Join(atMost(union(of[reasons[i]])), `" and "`) + `")`
+	}
+	return strings.Join(reasons, "; ")
+}
+
 // Unlisted returns the fields of a last message that does not say which restrictions have ended.
 // about is not empty.
 func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
@@ -275,7 +295,7 @@ func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
 func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
 	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
 	var since, latest, until time.Time
-	var reasons, differences []string
+	var differences []string
 	var listed []*Restriction
 	timed := true
 	for _, r := range about {
@@ -296,7 +316,6 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		if timed = timed && !ends.IsZero(); ends.After(until) {
 			until = ends
 		}
-		reasons = append(reasons, r.PublicReason)
 	}
 	if f.Since = Clock(since); timed {
 		f.Until = Clock(until)
@@ -313,10 +332,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 			differences = append(differences, x.Differences)
 		}
 	}
-	f.Reason, f.Differences = strings.TrimPrefix(strings.Join(union(reasons), "; "), "; "), strings.Join(union(differences), " ")
-	if f.Reason != "" && slices.Contains(reasons, "") {
-		f.Reason += " (this is the reason for only some of the restrictions)"
-	}
+	f.Reason, f.Differences = reason(listed), strings.Join(union(differences), " ")
 	apart := kind == notice.Last && (len(spans(listed)) > 1 || slices.ContainsFunc(listed, func(r *Restriction) bool {
 		return r.applied().AtMost || len(r.applied().Periods) != 1
 	}))
