@@ -19,7 +19,7 @@ func TestFirstRunPage(t *testing.T) {
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	v.reads("Nothing runs through Andon yet", "Connect a gateway", "done: gw-1", in.a.GatewayURL()+"/v1/chat/completions")
 	in.expect("the first request", 200, in.key(`{"org":"acme"}`), "sim-large")
-	v.opens("/").reads("Nothing deviates", "1 of 1 enforce revision")
+	v.opens("/").reads("No restrictions or open incidents", "1 of 1 enforce revision")
 	v.runs(in)
 }
 

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -32,7 +33,9 @@ func (c *command) answerCmd(use, short, verb string) *cobra.Command {
 					if c.PrintAct(a); err != nil {
 						return err
 					}
-					c.Next(cmd.Context(), a.Incidents...)
+					if verb == "approve" { // else the next step would be the act that was just turned down
+						c.Next(cmd.Context(), a.Incidents...)
+					}
 					if a.State == "failed" {
 						return term.Exits(term.ExitFailed, "approved, but it can no longer be carried out")
 					}
@@ -105,6 +108,9 @@ func (c *command) ratifyCmd() *cobra.Command {
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/ratify", map[string]string{"reason": reason}, func(v *api.Correction) error {
 				c.Printf("%s  %s  %s\n", v.ID, v.State, term.Words(&v.Correction))
+				if with := cmp.Or(v.With, strings.Join(v.Held, ", ")); with != "" {
+					c.Printf("this also counts for %s, made with it\n", with)
+				}
 				if left := term.ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 {
 					c.Printf("%s\n", left)
 				} else if v.Ratification != nil && len(v.Ratification.By) > 0 {

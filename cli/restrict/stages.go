@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"andon/api"
+	"andon/authority"
 	"andon/cli/term"
 	"andon/recovery/stage"
 	"andon/yamlfile"
@@ -241,6 +242,6 @@ func (c restorer) printWould(v *api.Restoration) {
 	case t.Problem != nil:
 		c.Printf("it would be REFUSED: %s\n", t.Problem.Detail)
 	case t.Outcome == "waits":
-		c.Printf("%s would have to approve it first\n", term.Plural(int64(t.Approvals), "other"))
+		c.Printf("%s (%s) would have to approve it first\n", term.Plural(int64(t.Approvals), "other"), term.Either(authority.SetOf(t.Approvers...).Names()))
 	}
 }

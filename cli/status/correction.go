@@ -145,7 +145,7 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 				what = "the use of break-glass to " + r.Says
 			}
 			if r.NoReviewer {
-				p.row("justified?", "no other operator can review "+strings.TrimSuffix(what, ", even after a lift")+" ("+r.ID+")")
+				p.row("justified?", strings.TrimSuffix(what, ", even after a lift")+" stays without a review, since no other operator can review it ("+r.ID+")")
 				continue
 			}
 			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+" ("+r.ID+"): andon pulls")
@@ -168,7 +168,10 @@ func (p correctionPage) hits() {
 	} else if h.Users > 0 {
 		text += ", of up to about " + term.Plural(h.Users, "end user") + " (each gateway counts them anew)"
 	}
-	p.row("hits", text+"; counted since "+h.Since.Format(time.RFC3339))
+	if h.Partial {
+		text += "; counted " + h.Period()
+	}
+	p.row("hits", text)
 	if h.LastMinute != nil && h.Calls > 0 {
 		text = term.Plural(*h.LastMinute, "call")
 		if h.Unheard > 0 {

@@ -29,7 +29,8 @@ func whoCan(s *state.State, op *state.Operator, n *incident.NextStep) string {
 	if n.Command == "" {
 		return ""
 	}
-	if op.May(n.Action) != nil {
+	barred := op.May(n.Action) != nil
+	if barred && len(n.Lifts) == 0 {
 		return words.Any(permit.Actions[n.Action].Names())
 	}
 	if n.Approval != "" {
@@ -43,8 +44,9 @@ func whoCan(s *state.State, op *state.Operator, n *incident.NextStep) string {
 	if len(qs) == 0 {
 		return ""
 	}
-	if a := core.Ask(s, qs...); !core.MayBy(s, &a, op) {
-		return words.Any(authority.SetOf(a.Roles...).Names())
+	if a := core.Ask(s, qs...); barred || !core.MayBy(s, &a, op) {
+		allowed := permit.Actions[n.Action] | authority.SetOf(authority.Administrator)
+		return words.Any((allowed & authority.SetOf(a.Roles...)).Names())
 	}
 	return ""
 }
