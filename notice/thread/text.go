@@ -260,6 +260,18 @@ func (x *item) when() string {
 	return "at different times " + (&Applied{Periods: []Period{whole(x.of).Whole()}}).String()
 }
 
+// differences says how the fallbacks of a message differ from its models.
+func (s *Situation) differences(f *notice.Fields) string {
+	var differences []string
+	for i := 0; s.Plan != nil && i < len(s.Plan.Fallbacks); i++ {
+		x := &s.Plan.Fallbacks[i]
+		if slices.Contains(f.Instead, x.Model) && (len(f.Model) == 0 || slices.ContainsFunc(x.For, func(m string) bool { return slices.Contains(f.Model, m) })) {
+			differences = append(differences, x.Differences)
+		}
+	}
+	return strings.Join(union(differences), " ")
+}
+
 // reason returns the public reasons of restrictions. If there are several, each names its restrictions.
 func reason(all []*Restriction) string {
 	of := map[string][]string{}
@@ -295,7 +307,6 @@ func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
 func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
 	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
 	var since, latest, until time.Time
-	var differences []string
 	var listed []*Restriction
 	timed := true
 	for _, r := range about {
@@ -326,13 +337,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	} else if builtin && Clock(latest) != f.Since {
 		f.Since += " (the first of these restrictions; the last from " + Clock(latest) + ")"
 	}
-	for i := 0; s.Plan != nil && i < len(s.Plan.Fallbacks); i++ {
-		x := &s.Plan.Fallbacks[i]
-		if slices.Contains(f.Instead, x.Model) && (len(f.Model) == 0 || slices.ContainsFunc(x.For, func(m string) bool { return slices.Contains(f.Model, m) })) {
-			differences = append(differences, x.Differences)
-		}
-	}
-	f.Reason, f.Differences = reason(listed), strings.Join(union(differences), " ")
+	f.Reason, f.Differences = reason(listed), s.differences(&f)
 	apart := kind == notice.Last && (len(spans(listed)) > 1 || slices.ContainsFunc(listed, func(r *Restriction) bool {
 		return r.applied().AtMost || len(r.applied().Periods) != 1
 	}))
