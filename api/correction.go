@@ -287,6 +287,7 @@ type Restored struct {
 	Revision   uint64        `json:"revision,omitempty"`
 	Done       bool          `json:"done"`                // it was carried out, and exactly the corrections of that state are in force now
 	Incidents  []string      `json:"incidents,omitempty"` // incidents whose corrections it changes
+	Warnings   []Warning     `json:"warnings,omitempty"`  // what may be a mistake in the corrections that it reinstates or sets back
 }
 
 // NewShare changes the share of a correction.

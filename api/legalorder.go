@@ -77,7 +77,9 @@ type Comply struct {
 // Complied is the answer to Comply.
 type Complied struct {
 	Order      LegalOrder `json:"order"`
-	Correction string     `json:"correction"` // id
+	Correction string     `json:"correction"`         // id
+	Says       string     `json:"says,omitempty"`     // what the correction does, and to whom
+	Warnings   []Warning  `json:"warnings,omitempty"` // what may be a mistake in it
 }
 
 // LegalOrderList has orders, the newest first.

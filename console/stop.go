@@ -335,6 +335,12 @@ func (d *stopData) preselect(all []api.Proposal) {
 	}
 }
 
+// BeyondModels reports whether a proposal covers every model, although the form names some.
+func (d stopData) BeyondModels(r proposalRow) bool {
+	scope := &r.Correction.Scope
+	return len(scope.Models)+len(scope.Versions) == 0 && slices.ContainsFunc(d.Subjects, func(s subject) bool { return s.Kind == "model" })
+}
+
 // missesKey reports whether a proposal names a key that it can never match.
 func missesKey(p *api.Proposal) bool {
 	return p.Preview != nil && slices.ContainsFunc(p.Preview.Warnings, func(w api.Warning) bool { return strings.Contains(w.Detail, api.OtherOrg) })

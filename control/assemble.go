@@ -81,7 +81,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.retention = retention.New(k, c.casework, c.evidence)
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework)
-	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.retention)
+	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.preview, c.retention)
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
 	c.restorations.Eval = c.evaluations.Gate
 	c.alerts = alerts.New(k, c.fleet, c.operators)

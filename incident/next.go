@@ -166,8 +166,10 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return lift
 	case uncontained:
 		return f.containOrLink(in)
+	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
+		return NextStep{Says: f.Misses() + "; find the right key, and restrict that", Command: words.Command("keys", "list"), Action: "key.read"}
 	case rank[in.Status] < rank[StatusContained] && lift.Command != "":
-		return f.markContained(in)
+		return in.move(StatusContained)
 	case in.Assumed:
 		return NextStep{Says: "confirm the severity, or say what harm there is with --harm", Command: words.Command("incident", "severity", in.ID, string(in.Severity)), Action: "incident.severity"}
 	case in.Status == StatusContained && lift.Command != "" && in.Kind == Real && (returning == nil || returning.Running):
@@ -215,15 +217,15 @@ func (in *Incident) move(to Status) NextStep {
 	return NextStep{Command: words.Command("incident", "status", in.ID, string(to)), Action: "incident.status"}
 }
 
-// markContained returns the step for an incident with corrections in force: to set its status, unless none of
-// them can match an issued key.
-func (f *Facts) markContained(in *Incident) NextStep {
+// Misses says why the corrections in force may restrict nobody; "" if there are none, or if one of them
+// can match an issued key.
+func (f *Facts) Misses() string {
 	first := slices.IndexFunc(f.Corrections, func(c Held) bool { return c.Stands })
-	if slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Misses == "" }) {
-		return in.move(StatusContained)
+	if first < 0 || slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Misses == "" }) {
+		return ""
 	}
 	c := f.Corrections[first]
-	return NextStep{Says: c.ID + " may restrict nobody (" + c.Misses + "); find the right key, and restrict that", Command: words.Command("keys", "list"), Action: "key.read"}
+	return c.ID + " may restrict nobody (" + c.Misses + ")"
 }
 
 // containOrLink returns the step for an incident that nothing contains: to link a correction that may

@@ -194,8 +194,11 @@ order. With --correction, add a correction that exists already; where it differs
 			if done.Order.Differs || slices.ContainsFunc(done.Order.Differences, func(d string) bool { return strings.HasPrefix(d, done.Correction+" ") }) {
 				does = "is applied for"
 			}
-			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s %s of %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction})
+			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s %s of %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction, Warn: done.Warnings})
 			if c.Output != "json" {
+				if done.Says != "" {
+					c.Printf("%s: %s\n", done.Correction, done.Says)
+				}
 				if f := done.Order.Feasibility; f != nil && f.Enforceable != legalorder.Fully {
 					c.printFeasibility(f)
 				}

@@ -21,7 +21,7 @@ func (c *command) printRun(r *api.Run) error {
 	var inForce []string
 	for _, k := range r.Corrections {
 		states[k.ID] = k.State
-		if k.State == "active" || k.State == "scheduled" {
+		if runInForce(k) {
 			inForce = append(inForce, k.ID)
 		}
 	}
@@ -35,8 +35,9 @@ func (c *command) printRun(r *api.Run) error {
 		term.Table(c.Stdout, rows)
 	}
 	if r.StopGap != nil {
-		c.printContainment(r, now)
+		c.printDecision(r, now)
 	}
+	c.printRunCorrections(r, now)
 	for _, e := range r.Exit {
 		mark, by := "[ ]", ""
 		if !e.MetAt.IsZero() {
@@ -137,19 +138,28 @@ func readyProgress(s *api.RunStepState, now time.Time) (mark, where string) {
 	return mark, where
 }
 
-// printContainment prints the corrections of a temporary containment, and the decision about it.
-func (c *command) printContainment(r *api.Run, now time.Time) {
-	over := len(r.Corrections) > 0
+// printRunCorrections prints what the corrections of a run do, when they end, and their warnings.
+func (c *command) printRunCorrections(r *api.Run, now time.Time) {
 	for _, k := range r.Corrections {
 		ends := ""
-		if k.State == "active" || k.State == "scheduled" {
-			over, ends = false, "  ends "+term.Until(k.ExpiresAt, now)
-			if g := r.StopGap; g.Choice == "" && g.Then != "lapse" && k.ExpiresAt.Equal(g.ExpiresAt) {
-				ends += " if the control plane is down (it stays for a day beyond the decision's deadline; refusals name this end, notices say \"until further notice\")"
+		if runInForce(k) && !k.ExpiresAt.IsZero() {
+			ends = "  ends " + term.Until(k.ExpiresAt, now)
+			if g := r.StopGap; g != nil && g.Choice == "" && g.Then != "lapse" && k.ExpiresAt.Equal(g.ExpiresAt) {
+				ends = "\n    stays until it is decided; only if the control plane is down, it ends " + term.Until(k.ExpiresAt, now) + " (refusals name this end, notices say \"until further notice\")"
 			}
 		}
-		c.Printf("  %s  %s%s\n", k.ID, k.State, ends)
+		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), ends)
+		for _, w := range k.Warnings {
+			c.Printf("warning: %s\n", w.Detail)
+		}
 	}
+}
+
+func runInForce(k api.RunCorrection) bool { return k.State == "active" || k.State == "scheduled" }
+
+// printDecision prints the decision about a temporary containment.
+func (c *command) printDecision(r *api.Run, now time.Time) {
+	over := len(r.Corrections) > 0 && !slices.ContainsFunc(r.Corrections, runInForce)
 	g := r.StopGap
 	switch due := term.Until(g.DecideBy, now); {
 	case g.Choice != "":
@@ -254,9 +264,30 @@ func (c *command) printSimulation(v *api.Simulation) error {
 	if leftOut != "" {
 		c.Printf("%s\n", leftOut)
 	}
+	c.printSimulatedWarnings(v)
 	for _, r := range v.Refused {
 		c.Printf("would be refused: %s\n", r)
 	}
 	c.Printf("nothing was applied\n")
 	return nil
+}
+
+// printSimulatedWarnings prints what may be a mistake in the corrections of a simulated playbook.
+func (c *command) printSimulatedWarnings(v *api.Simulation) {
+	warn := func(where string, e *api.SimulatedCorrection) {
+		if e == nil || e.Preview == nil {
+			return
+		}
+		for _, w := range e.Preview.Warnings {
+			c.Printf("warning: %s: %s\n", where, w.Detail)
+		}
+	}
+	if g := v.StopGap; g != nil {
+		for i := range g.Corrections {
+			warn("temporary containment", &g.Corrections[i])
+		}
+	}
+	for i := range v.Steps {
+		warn("step "+v.Steps[i].Step, v.Steps[i].Effect)
+	}
 }

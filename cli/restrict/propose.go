@@ -186,6 +186,9 @@ func (s *sheet) proposal(p *proposal) {
 	s.line("%s  %s%s", s.bold(strconv.Itoa(p.Rank)+"  "+p.Title), s.dim(term.Tidy(p.Toolkit)), wider)
 	if v := p.Preview; v != nil {
 		s.line("   %s", s.would(v))
+		for _, w := range v.Warnings {
+			s.line("   %s %s", s.warn("warning:"), term.Tidy(w.Detail))
+		}
 	}
 	s.line("   %s", term.Tidy(p.Why))
 	s.line("   leaves open: %s", term.Tidy(p.LeavesOpen))

@@ -189,6 +189,9 @@ func (c restorer) printRestored(v *api.Restored, done bool) {
 			c.Printf("  %-10s  %s  %s\n", x.what, r.ID, r.Says)
 		}
 	}
+	for _, w := range v.Warnings {
+		c.Printf("  warning: %s\n", w.Detail)
+	}
 	if len(v.EndedSince) > 0 {
 		c.Printf("  ended by themselves since then, and stay ended: %s\n", strings.Join(v.EndedSince, ", "))
 	}

@@ -48,6 +48,10 @@ func (c *Command) PrintAct(a *Act) {
 	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
 		c.Printf("    and %d more: andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}
+	c.PrintChanges(a.Results)
+	for _, w := range a.Warnings {
+		c.Printf("  warning: %s\n", w.Detail)
+	}
 	if e := a.Evidence; e != nil && e.Take == "skip" {
 		c.Printf("  WITHOUT EVIDENCE of the state before it, by %s: %s\n", c.Person(a.AskedBy), e.Reason)
 	} else if e != nil {

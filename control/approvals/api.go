@@ -135,6 +135,7 @@ func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, d
 	if err != nil {
 		return err
 	}
+	c.addResults(cl.R.Context(), cl.Op, &v)
 	if len(v.Corrections) == 1 {
 		cl.W.Header().Set("Location", "/api/v1/corrections/"+v.Corrections[0])
 	}
@@ -194,10 +195,13 @@ func (c *Service) Waiting(cl *core.Call, w *core.PendingError) error {
 // Show returns a request for approval with what it would change now. The caller holds no lock.
 func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 	v, err := c.showAct(id, cl.Op)
-	if err == nil {
-		v.Changes = c.changes(cl.R.Context(), cl.Op, id)
+	if err != nil {
+		return v, err
 	}
-	return v, err
+	changes, begun := c.changes(cl.R.Context(), cl.Op, id)
+	v.Changes, v.Warnings = changes, c.preview.WarningsOf(begun...)
+	c.addResults(cl.R.Context(), cl.Op, &v)
+	return v, nil
 }
 
 func (c *Service) getAuthority(cl *core.Call) error {

@@ -9,6 +9,7 @@ import (
 	"andon/control/correct"
 	"andon/control/namedlist"
 	"andon/control/state"
+	"andon/correction"
 )
 
 // maxChanges is how many changes a request for approval lists.
@@ -24,25 +25,44 @@ func (c *Service) draft(s *state.State, p *state.PendingAct, now time.Time) (dra
 	return drafts, gone, err
 }
 
-// changes returns what a request would do if it were approved now, before and after. It
-// decides the command without writing anything.
-func (c *Service) changes(ctx context.Context, op *state.Operator, id string) (out []api.ActChange) {
+// addResults adds to a request that was carried out what has become of its corrections. The caller holds no lock.
+func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.PendingAct) {
+	ids := v.Corrections[:min(len(v.Corrections), maxChanges)]
+	if len(ids) == 0 {
+		return
+	}
+	v.Warnings = c.preview.InForceWarnings(ids...)
+	err := c.namedlist.WithLookups(ctx, func(k *namedlist.Lookups) error {
+		_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+			v.Results = correct.Results(c.fleet.ModelNames(), k, s, ids, c.EarliestNow())
+			return nil, nil
+		})
+		return err
+	})
+	if err != nil { // the command was carried out all the same
+		v.Results = []api.ActChange{{What: api.ChangeNone, Then: "what is in force now is not known: " + api.AsProblem(err).Detail}}
+	}
+}
+
+// changes returns what a request would do if it were approved now, before and after, and the corrections
+// that it would put in force. It decides the command without writing anything.
+func (c *Service) changes(ctx context.Context, op *state.Operator, id string) (out []api.ActChange, begun []correction.Correction) {
 	if err := c.namedlist.Prepare(id); err != nil {
-		return []api.ActChange{{What: api.ChangeNone, Then: api.AsProblem(err).Detail}}
+		return []api.ActChange{{What: api.ChangeNone, Then: api.AsProblem(err).Detail}}, nil
 	}
 	err := c.namedlist.WithLookups(ctx, func(k *namedlist.Lookups) (err error) {
-		out, err = c.drafted(ctx, k, op, id)
+		out, begun, err = c.drafted(ctx, k, op, id)
 		return err
 	})
 	if err != nil || len(out) == 0 || out[0].What == api.ChangeNone {
-		return out
+		return out, nil
 	}
 	out = append(out, c.namedlist.ChangedEntries(id)...)
-	return out[:min(len(out), maxChanges)]
+	return out[:min(len(out), maxChanges)], begun[:min(len(begun), maxChanges)]
 }
 
 // drafted describes the entries that a request would write now.
-func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.Operator, id string) (out []api.ActChange, err error) {
+func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.Operator, id string) (out []api.ActChange, begun []correction.Correction, err error) {
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		p := s.Authority.Acts[id]
 		if p == nil || p.State != state.ActOpen {
@@ -56,8 +76,8 @@ func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.O
 			out = []api.ActChange{{What: api.ChangeNone, Then: gone}}
 			return nil, nil
 		}
-		out = correct.Changes(c.fleet.ModelNames(), k, s, op, drafts, c.EarliestNow())
+		out, begun = correct.Changes(c.fleet.ModelNames(), k, s, op, drafts, c.EarliestNow()), correct.Begun(drafts)
 		return nil, nil
 	})
-	return out, err
+	return out, begun, err
 }

@@ -7,6 +7,7 @@ import (
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/namedlist"
+	"andon/control/preview"
 	"andon/control/retention"
 )
 
@@ -15,14 +16,15 @@ type Service struct {
 	*core.Core
 	fleet     *fleet.Service
 	namedlist *namedlist.Service
+	preview   *preview.Service
 	retention *retention.Service
 	stale     stale // used only by EndStale
 	byState   core.Derived[map[string][]string]
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, namedlist *namedlist.Service, retention *retention.Service) *Service {
-	return &Service{Core: c, fleet: fleet, namedlist: namedlist, retention: retention}
+func New(c *core.Core, fleet *fleet.Service, namedlist *namedlist.Service, preview *preview.Service, retention *retention.Service) *Service {
+	return &Service{Core: c, fleet: fleet, namedlist: namedlist, preview: preview, retention: retention}
 }
 
 // Module returns the package's routes and clock.

@@ -87,6 +87,12 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 			c.addContents(&v, r, f, early)
 		}
 	}
+	if in.Status == incident.StatusContained {
+		f := factsOf(s, in, early)
+		if why := f.Misses(); why != "" && b.Sees(r, b.Root(in.ID)) {
+			v.Warnings = append(v.Warnings, "the status is contained, but "+why)
+		}
+	}
 	if in.Status == incident.StatusResolved {
 		v.Warnings = append(v.Warnings, stillInForce(v.Corrections)...)
 	}

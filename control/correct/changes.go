@@ -85,6 +85,40 @@ func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *stat
 	return out
 }
 
+// Results describes what has become of the corrections of a command that was carried out: what those in
+// force do, and what still restricts the callers of lifted ones.
+func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []string, now time.Time) (out []api.ActChange) {
+	after, lists := inForceAfter(s, nil, now), listReader{n, s, k}
+	for _, id := range ids {
+		r := s.Corrections[id]
+		if r == nil {
+			continue
+		}
+		switch r.StateAt(now) {
+		case "active", "scheduled":
+			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: id, Then: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction)})
+		case "lifted":
+			v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction)}
+			v.Then, v.Still = back(lists, &r.Correction, after)
+			out = append(out, v)
+		}
+	}
+	return out
+}
+
+// Begun returns the corrections that a command puts in force.
+func Begun(drafts []core.Draft) (out []correction.Correction) {
+	for _, d := range drafts {
+		switch b := d.Body.(type) {
+		case entry.CreatedBody:
+			out = append(out, b.Correction)
+		case entry.RestoredBody:
+			out = slices.Concat(out, b.Reinstate, b.Change)
+		}
+	}
+	return out
+}
+
 // maxTitled is how many characters about one correction the title of a request for approval has.
 const maxTitled = 120
 

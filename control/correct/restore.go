@@ -277,6 +277,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	planned := show(c.State, c.EarliestNow())
 	c.RUnlock()
 	if ask.Preview {
+		v.Warnings = c.preview.WarningsOf(slices.Concat(planned.Reinstate, planned.Change)...)
 		return cl.Reply(http.StatusOK, v)
 	}
 	if len(planned.Reinstate) == 0 { // what restricts again does not wait
@@ -304,6 +305,9 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		v.Done = false
 	}
 	c.RUnlock()
+	for _, line := range slices.Concat(v.Reinstate, v.Change) {
+		v.Warnings = append(v.Warnings, c.preview.InForceWarnings(line.ID)...)
+	}
 	return cl.Reply(http.StatusOK, v)
 }
 

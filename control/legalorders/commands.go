@@ -75,7 +75,13 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 	if err != nil {
 		return err
 	}
-	return cl.Reply(http.StatusOK, api.Complied{Order: v, Correction: x.Correction})
+	done := api.Complied{Order: v, Correction: x.Correction, Warnings: c.preview.InForceWarnings(x.Correction)}
+	c.RLock()
+	if r := c.State.Corrections[x.Correction]; r != nil {
+		done.Says = state.CorrectionFully(&r.Correction)
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, done)
 }
 
 // applying returns an order that has neither ended nor been closed.

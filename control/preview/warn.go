@@ -84,6 +84,44 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	return append(out, pinWarnings(cor, live)...)
 }
 
+// WarningsOf returns the Warnings of several corrections. Each begins with its correction's id, if
+// that has one. The caller must not hold mu.
+func (c *Service) WarningsOf(all ...correction.Correction) (out []api.Warning) {
+	for i := range all {
+		for _, w := range c.Warnings(&all[i]) {
+			if all[i].ID != "" {
+				w.Detail = all[i].ID + ": " + w.Detail
+			}
+			out = append(out, w)
+		}
+	}
+	return out
+}
+
+// InForceWarnings is WarningsOf for those of some corrections that are active or scheduled.
+func (c *Service) InForceWarnings(ids ...string) []api.Warning {
+	var all []correction.Correction
+	c.RLock()
+	now := c.EarliestNow()
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && (r.StateAt(now) == "active" || r.StateAt(now) == "scheduled") {
+			all = append(all, r.Correction)
+		}
+	}
+	c.RUnlock()
+	return c.WarningsOf(all...)
+}
+
+// keysAsUsers names the users in a scope who have the id of a key.
+func keysAsUsers(s *state.State, scope *correction.Scope) (out []api.Warning) {
+	for i, user := range scope.Users {
+		if s.Keys[user] != nil {
+			out = append(out, warn("unknown_caller", fmt.Sprintf("scope.users[%d]", i), "%s is the id of a key, but it is given as a user, so it matches only a user of that name; for the key: key=%s", user, user))
+		}
+	}
+	return out
+}
+
 func warn(code, field, format string, args ...any) api.Warning {
 	return api.Warning{Code: code, Field: field, Detail: fmt.Sprintf(format, args...)}
 }
@@ -116,6 +154,7 @@ func callerWarnings(s *state.State, cor *correction.Correction) []api.Warning {
 	}
 	out := linkedByNobody(s, cor.Params.Linked)
 	out = append(out, unknownCallers(s, "scope", &cor.Scope, AllowsOnly(cor))...)
+	out = append(out, keysAsUsers(s, &cor.Scope)...)
 	out = append(out, unknownCallers(s, "scope.when", whenScope(cor.Scope.When), false)...)
 	for at, except := range cor.Except.Alternatives() {
 		out = append(out, unknownCallers(s, "except"+at, except, false)...)

@@ -36,7 +36,8 @@ func (c *Service) viewRun(r *playbook.Run) api.Run {
 	}
 	for _, id := range r.Corrections() {
 		if k := c.State.Corrections[id]; k != nil {
-			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), ExpiresAt: k.ExpiresAt, Ratification: fleet.RatificationOf(c.State, k, c.EarliestNow())})
+			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), ExpiresAt: k.ExpiresAt, Says: state.CorrectionFully(&k.Correction),
+				Ratification: fleet.RatificationOf(c.State, k, c.EarliestNow())})
 		}
 	}
 	if r.Gap != nil {
@@ -154,7 +155,15 @@ func (c *Service) ReplyRun(cl *core.Call, status int, id string) error {
 	if err != nil {
 		return err
 	}
+	c.addWarnings(&v)
 	return cl.Reply(status, v)
+}
+
+// addWarnings says what may be a mistake in the corrections that a run has in force. The caller must not hold mu.
+func (c *Service) addWarnings(v *api.Run) {
+	for i := range v.Corrections {
+		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
+	}
 }
 
 func (c *Service) getRun(cl *core.Call) error {
@@ -167,6 +176,9 @@ func (c *Service) getRuns(cl *core.Call) error {
 	out, err := c.listRuns(cl.Op, q.Get("state"), q.Get("incident"), q.Get("after"), q.Number("limit", 50))
 	if err != nil {
 		return err
+	}
+	for i := range out.Runs {
+		c.addWarnings(&out.Runs[i])
 	}
 	return cl.Reply(http.StatusOK, out)
 }

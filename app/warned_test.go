@@ -1,0 +1,37 @@
+package app
+
+import (
+	"strings"
+	"testing"
+
+	"andon/plan"
+)
+
+func TestAPlaybookWarnsOfAnUnknownKey(t *testing.T) {
+	in := install(t)
+	in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
+	const unknown = `there is no key "k4"`
+	in.printed("incident", "open", "misuse")
+	in.says(in.printed("playbook", "simulate", "misused-account", "--var", "key=k4"), unknown)
+	in.says(in.printed("propose", "account_misuse", "key=k4"), unknown)
+	out := in.printed("playbook", "stop-gap", "misused-account", "--var", "key=k4", "--incident", "i-1", "--reason", "r")
+	in.says(out, "key k4", "c-1: "+unknown, "decision due")
+	if strings.Index(out, "decision due") > strings.Index(out, "control plane is down") {
+		t.Errorf("the deadline does not come first:\n%s", out)
+	}
+	in.says(in.printed("runs", "show", "r-1"), unknown)
+	in.says(in.printed("incident", "status", "i-1", "contained"), "contained, but c-1 may restrict nobody", "andon keys list")
+	in.printed("block", "key=k-1", "--incident", "i-1", "--reason", "r")
+	if out := in.printed("incident", "show", "i-1"); strings.Contains(out, "may restrict nobody") {
+		t.Errorf("k-1 is blocked:\n%s", out)
+	}
+}
+
+func TestARestoreWarnsOfAnUnknownKey(t *testing.T) {
+	in := install(t)
+	in.printed("block", "key=k4", "--reason", "r")
+	in.says(in.printed("block", "user=k-1", "--reason", "r"), "key=k-1")
+	in.printed("lift", "c-1", "--reason", "r")
+	in.says(in.printed("restore", "--before", "c-2", "--preview"), `c-1: there is no key "k4"`)
+	in.says(in.printed("restore", "--before", "c-2", "--reason", "r"), `c-1: there is no key "k4"`)
+}
