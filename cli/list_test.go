@@ -100,7 +100,7 @@ func TestListShowAndEdit(t *testing.T) {
 	f.run(t, "list", "ls").want(t, 0, "NAME    DIMENSION  ENTRIES  BYTES  HELD  CHANGED", "banned  users      2        97     1/2   60 min ago  c-1")
 	f.run(t, "list", "ls", "-o", "json").want(t, 0, `[{"name":"banned"`)
 	r := f.run(t, "list", "show", "banned")
-	r.want(t, 0, "2 entries of users, 97 bytes", "digest   ab", "source   cd", "loaded   60 min ago by op-1, revision 7, entry 9", "named by c-1", "gw-1  still uses the version before")
+	r.want(t, 0, "2 entries of users, 97 bytes", "digest   ab", "source   cd", "last change: loaded 60 min ago by op-1, revision 7, ledger entry 9", "named by c-1", "gw-1  still uses the version before")
 	if strings.Contains(r.out, "\x1b") {
 		t.Error("a reason can steer the terminal")
 	}

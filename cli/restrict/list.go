@@ -169,7 +169,11 @@ func (c *command) listShowCmd() *cobra.Command {
 				if v.Source != "" {
 					c.Printf("source   %s (SHA-256 of the text)\n", v.Source)
 				}
-				c.Printf("%-8s %s by %s, revision %d, entry %d%s\n", v.Action, term.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason))
+				action := v.Action
+				if action != "loaded" {
+					action = "entries " + action
+				}
+				c.Printf("last change: %s %s by %s, revision %d, ledger entry %d%s\n", action, term.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason))
 				c.Printf("named by %s\n", term.Dash(strings.Join(v.Corrections, " ")))
 				for i := range v.Points {
 					c.Printf("  %s  %s\n", v.Points[i].Name, pointWords(&v.Points[i]))
