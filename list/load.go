@@ -61,6 +61,7 @@ type Report struct {
 	Quoted       Rows     // lines in quotation marks that were read whole, because of Format.Lines
 	Several      Rows     // cells that seem to have several entries, and were read as one
 	SeveralFirst string   // the first of them
+	Grouped      Rows     // cells that seem to be numbers with thousands separators, and were read as they are
 	Totals       Rows     // rows that seem to have totals, or the header again, and were read as entries
 	Tabular      int      // first line that looks like a row of a table and was read as an entry; 0: none
 	Back         []string // entries that were removed by hand and are in the text again, at most maxBack

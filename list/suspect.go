@@ -46,12 +46,19 @@ func (t *table) noCaller(dimension string, row []string) bool {
 // decimal matches numbers that a spreadsheet has written with a decimal comma.
 var decimal = regexp.MustCompile(`^[0-9]+,(?:00?|[0-9]+E\+[0-9]+)$`)
 
-// checkCell notes a value that seems to have several entries. It refuses one with a line break or a
-// tab, which no entry can have.
+var grouped = regexp.MustCompile(`^[1-9][0-9]{0,2}(?:,[0-9]{3})+$`)
+
+// Grouped reports whether a text looks like a number with commas as thousands separators.
+func Grouped(text string) bool { return strings.Contains(text, ",") && grouped.MatchString(text) }
+
+// checkCell notes a value that seems to have thousands separators or several entries. It refuses one
+// with a line break or a tab, which no entry can have.
 func (x *reading) checkCell(cell string) error {
 	switch {
 	case strings.ContainsAny(cell, "\r\n\t"):
 		return &LineError{Line: x.line, Detail: fmt.Sprintf("the cell %.60q has a line break or a tab: give each entry a row of its own", cell)}
+	case Grouped(cell):
+		x.Grouped.add(x.line)
 	case strings.ContainsAny(cell, ",;") && x.set.Dimension() != "attributes" && !decimal.MatchString(cell):
 		if x.Several.add(x.line); x.Several.Count == 1 {
 			x.SeveralFirst = strings.Clone(cell)
@@ -64,13 +71,13 @@ func (x *reading) checkCell(cell string) error {
 // column; else "". Unlike all others, it then has no digit or @, or has a blank.
 func unknownHeading(dimension string, entries []string) string {
 	like := func(e string) bool { return strings.ContainsAny(e, digits+"@") }
-	if len(entries) < 2 || like(entries[0]) {
+	if len(entries) == 0 || like(entries[0]) {
 		return ""
 	}
 	first := entries[0]
 	rest := slices.DeleteFunc(slices.Clone(entries[1:]), func(e string) bool { return isTotal(dimension, e) })
 	blank := func(e string) bool { return strings.Contains(e, " ") }
-	if heading(dimension, entries[:1]) == 0 ||
+	if heading(dimension, entries[:1]) == 0 || len(entries) == 1 && slices.Contains(alone, plainName(first)) ||
 		len(rest) > 1 && (!slices.ContainsFunc(rest, func(e string) bool { return !like(e) }) || blank(first) && !slices.ContainsFunc(rest, blank)) {
 		return first
 	}

@@ -10,6 +10,7 @@ import (
 	"andon/control/core"
 	"andon/control/state"
 	"andon/correction"
+	named "andon/list"
 	"andon/order"
 )
 
@@ -145,6 +146,9 @@ func isWrapped(id string) bool {
 func syntax(l *state.ListRecord, entry string) string {
 	if l.Dimension == "attributes" { // their values are free text
 		return ""
+	}
+	if named.Grouped(entry) {
+		return "write one id without thousands separators (" + strings.ReplaceAll(entry, ",", "") + "), or several with blanks between them"
 	}
 	name, plain, scoped := strings.Cut(entry, "=")
 	if scoped = scoped && (name == l.Dimension || name+"s" == l.Dimension); !scoped {

@@ -270,12 +270,14 @@ func someLines(r named.Rows) string {
 	return fmt.Sprintf("%d lines of the file (%s)", r.Count, strings.Join(numbers, ", "))
 }
 
-// loadWarnings describes what may be a mistake in an accepted text.
-func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.Report) (out []api.Warning) {
+// rowWarnings describes rows and columns that may not have been read as they were meant.
+func rowWarnings(r *named.Report) (out []api.Warning) {
 	if r.Tabular > 0 {
 		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("line %d looks like a row of a table, and was used as one entry; choose a column with column, or use format=auto to refuse such texts", r.Tabular)})
 	}
-	if r.Heading != "" {
+	if r.Heading != "" && r.Entries == 1 {
+		out = append(out, api.Warning{Code: "list_header", Field: "body", Detail: fmt.Sprintf("the only entry, %q, looks like a header. If it is one, the file names no caller: export it again with its rows, and load that", api.Short(r.Heading))})
+	} else if r.Heading != "" {
 		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the first row was taken as an entry, too: %q. If it is the header, delete that row, or give the column by its name: column=%s (--column %[2]s)", api.Short(r.Heading), strconv.Quote(api.Short(r.Heading)))})
 	}
 	if r.Unclear != "" {
@@ -299,12 +301,21 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	if r.Several.Count > 0 {
 		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("cells that seem to have several ids, such as %q: %s. Each was taken as one entry, which is right if it is one id. If it has several, it matches none of them: give each id a row of its own, and load the file again", api.Short(r.SeveralFirst), someLines(r.Several))})
 	}
+	if r.Grouped.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("numbers that seem to have thousands separators: %s. They were taken with their commas, so they do not match the plain id. Save the column without separators, one id a row, and load the file again", someLines(r.Grouped))})
+	}
 	if r.Totals.Count > 0 {
 		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("taken as entries, although they look like totals or a repeated header: %s. If they name no caller, delete them, and load the file again", someLines(r.Totals))})
 	}
 	if r.Empty.Count > 0 {
 		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("skipped, since the column %q is empty there: %s", api.Short(r.Column), someLines(r.Empty))})
 	}
+	return out
+}
+
+// loadWarnings describes what may be a mistake in an accepted text.
+func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.Report) (out []api.Warning) {
+	out = rowWarnings(r)
 	if r.StayOff.Count > 0 {
 		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("left out, since they were removed permanently: %s. Add them by hand if they belong on the list", someLines(r.StayOff))})
 	}
