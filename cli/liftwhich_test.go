@@ -72,3 +72,11 @@ func TestAppealsSayWhoIsStillRestricted(t *testing.T) {
 	f := newFake(t).on("GET /appeals", 200, `{"appeals":[{"id":"ap-1","status":"overturned","corrections":["c-1"],"remedies":[{"do":"lift"}]}]}`)
 	f.run(t, "appeals", "ls").want(t, 0, "overturned, still restricted")
 }
+
+func TestALiftOfAListedUserSaysWhatToDo(t *testing.T) {
+	for entry, want := range map[string]string{`"listed":true`: "list remove banned u-11 --stay-off", `"note":"by pseudonym"`: "explain user=u-11"} {
+		f := newFake(t).on("GET /whoami", 200, `{"id":"op-1"}`).on("GET /corrections", 200, `{"corrections":[{"id":"c-1","kind":"access","scope":{"lists":["banned"]}}]}`).
+			on("GET /lists/banned", 200, `{"dimension":"users"}`).on("POST /lists/banned/has", 200, `{"entries":[{"entry":"u-11",`+entry+`}]}`)
+		f.run(t, "lift", "user=u-11", "--reason", "r").want(t, 2, want)
+	}
+}

@@ -55,6 +55,12 @@ func TestListMistakesAreNamed(t *testing.T) {
 	has(w.load(201, "two"+users, "org,user\nacme,u-1\nglobex,u-2\n").Warnings, "other_orgs", `"org"`)
 	has(w.load(201, "cell"+users, "user,n\nu-1,1\nu-2; u-3,2\n").Warnings, "spreadsheet_row", `"u-2; u-3": line 3`)
 	has(w.load(201, "comma"+users, "user,n\n\"Smith, Anna\",1\n").Warnings, "spreadsheet_row", "if it is one id")
+	for name, text := range map[string]string{"only": "user_id\n", "mail": "Email\r\n"} {
+		has(w.load(201, name+users, text).Warnings, "list_header", "only entry")
+	}
+	if v := w.load(201, "grouped"+users, "user,n\n\"1,234,567\",1\n"); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "thousands separators: line 2") {
+		t.Errorf("thousands separators: %+v", v.Warnings)
+	}
 	has(w.load(201, "same"+users, "user,n\nyes,1\nyes,2\nno,3\nyes,4\n").Warnings, "list_header", "most rows (3)")
 	has(w.load(201, "head"+users, "Benutzer\nu-1\nu-2\n").Warnings, "list_header", `--column "Benutzer"`)
 	if v := w.load(201, "total"+users, "org,user\nacme,u-1\nacme,u-2\nTotal,2\n"); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "line 4") {
@@ -75,7 +81,7 @@ func TestListMistakesAreNamed(t *testing.T) {
 		}
 	}
 	for _, verb := range []string{"remove", "add"} {
-		for entry, plain := range map[string]string{"u-6,u-7": ": u-6 u-7", "user=u-8": ": u-8"} {
+		for entry, plain := range map[string]string{"u-6,u-7": ": u-6 u-7", "user=u-8": ": u-8", "1,234,567": "1234567"} {
 			var v api.List
 			w.ok(200, "POST", "/lists/banned/"+verb, `{"entries":["`+entry+`"],"reason":"r"}`, &v)
 			has(v.Warnings, "unknown_value", plain)
@@ -89,7 +95,7 @@ func TestListMistakesAreNamed(t *testing.T) {
 	}
 	var v api.Correction
 	w.ok(200, "POST", "/corrections/"+cor.ID+"/except", `{"except":{"users":["alice"]},"reason":"r"}`, &v)
-	has(v.Warnings, "claimed_user", "list remove banned alice")
+	has(v.Warnings, "claimed_user", "list remove banned alice --stay-off")
 }
 
 func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
@@ -115,7 +121,7 @@ func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
 	if p := w.bad(422, "invalid_field", "PUT", "/lists/one?dimension=users&reason=r&format=auto", text); !strings.Contains(p.Hint, "--column 1") || !strings.Contains(p.Hint, "header") || strings.Contains(p.Hint, "--lines") {
 		t.Errorf("%+v", p)
 	}
-	if v := w.load(201, "one?dimension=users&reason=r&format=auto&column=1", text); v.Load.Last != "Müller, Anna" || len(v.Warnings) > 0 {
+	if v := w.load(201, "one?dimension=users&reason=r&format=auto&column=1", text); v.Load.Last != "Müller, Anna" || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "if it is one id") {
 		t.Error(jsonText(v))
 	}
 	w.ok(200, "POST", "/lists/one/remove", `{"entries":["u-2","u-4"],"reason":"r","stay_off":true}`, nil)

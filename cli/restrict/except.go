@@ -95,7 +95,8 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 	sent := time.Now()
 	all := maps.Clone(body)
 	all["also"] = stand[1:]
-	err = cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(stand[0])+"/"+action, nil, all, &api.Correction{})
+	var answer api.Correction
+	err = cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(stand[0])+"/"+action, nil, all, &answer)
 	var asked *apiclient.Waiting
 	var refused *term.Problem
 	switch {
@@ -116,7 +117,9 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 			continue
 		}
 		lifted, incidents = append(lifted, v), append(incidents, v.Incident)
-		if err := c.Settle(ctx, cl, id, sent, limit, term.Outcome{What: term.Words(&v.Correction)}); err != nil {
+		o := term.Outcome{What: term.Words(&v.Correction), Warn: answer.Warnings}
+		answer.Warnings = nil // they are printed once
+		if err := c.Settle(ctx, cl, id, sent, limit, o); err != nil {
 			if late = err; term.ExitCode(err) != term.ExitPending {
 				return err
 			}

@@ -125,7 +125,9 @@ func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users 
 		}
 		for _, e := range a.Entries {
 			if e.Listed {
-				hint += e.Entry + " is on the list " + name + ": " + term.QuoteAll([]string{"list", "remove", name, e.Entry, "--reason", "why"}) + "; "
+				hint += e.Entry + " is on the list " + name + ": " + term.QuoteAll([]string{"list", "remove", name, e.Entry, "--stay-off", "--reason", "why"}) + "; "
+			} else if e.Note != "" && !correction.IsPseudonym(e.Entry) {
+				hint += "the list " + name + " may have " + e.Entry + " by pseudonym or in another spelling: " + term.QuoteAll([]string{"explain", "user=" + e.Entry}) + "; "
 			}
 		}
 	}

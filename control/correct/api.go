@@ -221,7 +221,9 @@ func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
 		}
 		c.fleet.Probes.Before(ctx, x.Also...)
 		return c.LiftAll(ctx, cl.Op, ids, x.Reason, glass)
-	}), c.unmetWarnings)
+	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
+		return c.liftedUsersWarnings(append([]string{id}, x.Also...))
+	})
 }
 
 // loosening returns a change that may need approvals. It reads from the request whether to break the

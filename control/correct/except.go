@@ -3,6 +3,7 @@ package correct
 import (
 	"bytes"
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -161,20 +162,34 @@ func validChange(next correction.Correction, now time.Time) error {
 }
 
 func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
-	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.NewExcept, glass bool) error {
+	id := cl.R.PathValue("id")
+	run := loosening(c, cl, func(ctx context.Context, id string, x api.NewExcept, glass bool) error {
 		return c.Except(ctx, cl.Op, id, x, glass)
-	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
-		c.RLock()
-		cor := c.State.Corrections[id].Correction
-		listed := fromList(c.State, &cor, x.Except.Users)
-		c.RUnlock()
-		warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
-		if x.FromScope {
-			return fromScopeWarnings(&cor, warnings)
-		}
-		fromScopeHint(&cor, &x.Except, listed, warnings)
-		return warnings
 	})
+	if err := run(cl.R.Context(), cl.Op, id, x); err != nil {
+		return err
+	}
+	v, err := c.fleet.ShowCorrection(cl.Op, id)
+	if err != nil {
+		return err
+	}
+	v.Warnings = c.exceptedWarnings(id, &x, append(v.Warnings, c.unmetWarnings(cl.Op, id)...))
+	return cl.Reply(http.StatusOK, v)
+}
+
+// exceptedWarnings adds the warnings about a new exception to those that its correction has.
+func (c *Service) exceptedWarnings(id string, x *api.NewExcept, has []api.Warning) []api.Warning {
+	c.RLock()
+	cor := c.State.Corrections[id].Correction
+	cor.Except = &x.Except
+	listed, unspared := fromList(c.State, &cor, x.Except.Users), fleet.UnsparedUsers(c.fleet, &cor)
+	c.RUnlock()
+	warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
+	masked := c.lists.PseudonymListWarnings(x.Except.Users, func(_, by string) bool { return by == id && !x.FromScope })
+	if x.FromScope {
+		return slices.Concat(has, fromScopeWarnings(&cor, warnings), masked)
+	}
+	return fromScopeHint(&cor, &x.Except, listed, unspared, slices.Concat(has, warnings, masked))
 }
 
 // ungatedWords notes that a change gives access back beside a restoration, whose gates do not watch it; else "".

@@ -137,7 +137,7 @@ func fromList(s *state.State, cor *correction.Correction, users []string) string
 	var commands []string
 	for _, name := range cor.Scope.Lists {
 		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(users) > 0 && !preview.AllowsOnly(cor) {
-			commands = append(commands, words.Command(slices.Concat([]string{"list", "remove", name}, users, []string{"--reason", "why"})...))
+			commands = append(commands, words.Command(slices.Concat([]string{"list", "remove", name}, users, []string{"--stay-off", "--reason", "why"})...))
 		}
 	}
 	if commands == nil {
@@ -146,15 +146,28 @@ func fromList(s *state.State, cor *correction.Correction, users []string) string
 	return "to take a user off its list: " + strings.Join(commands, "; ")
 }
 
-// fromScopeHint adds the command that serves users whom an exception does not spare to the warning
-// about them. listed is the result of fromList.
-func fromScopeHint(cor *correction.Correction, except *correction.Scope, listed string, warnings []api.Warning) {
+// fromScopeHint makes one warning of those about users whom an exception does not spare. It comes
+// last, and ends with the command that serves them. unspared is the result of fleet.UnsparedUsers for
+// this exception, and listed that of fromList.
+func fromScopeHint(cor *correction.Correction, except *correction.Scope, listed string, unspared, warnings []api.Warning) []api.Warning {
 	i := slices.IndexFunc(warnings, func(w api.Warning) bool { return w.Code == "claimed_user" })
-	if i >= 0 && len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && !preview.AllowsOnly(cor) {
-		warnings[i].Detail += "; to serve those, too: " + words.Command("except", cor.ID, "user="+strings.Join(except.Users, ","), "--from-scope")
-	} else if i >= 0 && listed != "" {
-		warnings[i].Detail += "; " + listed
+	if i < 0 {
+		return warnings
 	}
+	one := warnings[i]
+	warnings = slices.Delete(warnings, i, i+1)
+	if i = slices.IndexFunc(warnings, func(w api.Warning) bool { return len(unspared) > 0 && w.Detail == unspared[0].Detail }); i >= 0 {
+		one = warnings[i] // it says the same, and that no key confirms them
+		warnings = slices.DeleteFunc(warnings, func(w api.Warning) bool {
+			return w.Detail == one.Detail || w.Code == "value_unknown" && w.Field == "except.users"
+		})
+	}
+	if len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && !preview.AllowsOnly(cor) {
+		one.Detail += "; to serve them in any case: " + words.Command("except", cor.ID, "user="+strings.Join(except.Users, ","), "--from-scope")
+	} else if listed != "" {
+		one.Detail += "; " + listed
+	}
+	return append(warnings, one)
 }
 
 // WaitingFor returns the id of a request for approval that lifts a correction, or that does what x

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/api"
 	"andon/control/fleet"
 	"andon/control/namedlist"
 	"andon/control/preview"
@@ -99,7 +100,25 @@ func (x listReader) unknown(cor *correction.Correction, rest preview.Remaining) 
 		if v := valuesOf(&cor.Scope, x.s.Lists[name]); v != nil && len(*v) > 0 && len(*v) <= mostLookedUp && !preview.AllowsOnly(cor) {
 			who = *v
 		}
+		if explain := namedlist.ExplainNames(who); explain != "" && slices.ContainsFunc(o.Scope.Lists, x.s.ListsPseudonyms) && slices.Equal(who, cor.Scope.Users) {
+			return " (a list may have the user by pseudonym: " + explain + ")"
+		}
 		return " (it depends on who is on the list: " + words.Command(append([]string{"list", "has", name}, who...)...) + ")"
 	}
 	return ""
+}
+
+// liftedUsersWarnings warns of lists that may have the users of lifted corrections by pseudonym. The
+// caller must not hold mu.
+func (c *Service) liftedUsersWarnings(ids []string) []api.Warning {
+	var users []string
+	c.RLock()
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && !preview.AllowsOnly(&r.Correction) {
+			users = append(users, r.Scope.Users...)
+		}
+	}
+	c.RUnlock()
+	slices.Sort(users)
+	return c.lists.PseudonymListWarnings(slices.Compact(users), func(_, id string) bool { return slices.Contains(ids, id) })
 }

@@ -264,6 +264,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 	}
 	r.warnings = slices.Concat(r.warnings, c.otherOrgsWarnings(l, r.found), c.otherListsWarnings(l, r.found, names))
 	if r.counted = int64(len(r.found)); l.Dimension == "users" {
+		r.warnings = append(r.warnings, c.PseudonymListWarnings(x.Entries, func(list, _ string) bool { return list == l.Name })...)
 		var folded []string
 		for _, e := range r.entries {
 			folded = append(folded, cmp.Or(correction.FoldUser(e), e))

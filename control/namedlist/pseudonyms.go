@@ -4,10 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"andon/api"
 	"andon/control/state"
 	"andon/correction"
 	named "andon/list"
 	"andon/order"
+	"andon/words"
 )
 
 // A list that may hold pseudonyms is marked. Gateways look for pseudonyms only in marked lists, and
@@ -67,4 +69,41 @@ func (s *store) remember(digest order.Hash, p pseudonyms) {
 	if v := s.volumes[digest]; v != nil {
 		v.pseudonyms = p
 	}
+}
+
+// ExplainNames returns the commands that show what restricts the first users who are given by name,
+// also by their pseudonyms; "" if there is no such user.
+func ExplainNames(users []string) string {
+	var commands []string
+	for _, u := range users {
+		if !correction.IsPseudonym(u) && len(commands) < maxNamed {
+			commands = append(commands, words.Command("explain", "user="+u))
+		}
+	}
+	return strings.Join(commands, "; ")
+}
+
+// PseudonymListWarnings says that users who are given by name may still be restricted through a list
+// with pseudonyms. It does not look them up, so it is the same for every name. skip leaves out the
+// use of a list by a correction. The caller must not hold mu.
+func (c *Service) PseudonymListWarnings(users []string, skip func(list, id string) bool) []api.Warning {
+	explain, now := ExplainNames(users), c.EarliestNow()
+	if explain == "" {
+		return nil
+	}
+	var lists []string
+	c.RLock()
+	for name, l := range c.State.Lists {
+		if l.Pseudonyms && slices.ContainsFunc(ListLoosens(c.State, name, "removed"), func(r *state.Record) bool {
+			return r.Mode != correction.Shadow && r.StateAt(now) == "active" && !skip(name, r.ID)
+		}) {
+			lists = append(lists, name)
+		}
+	}
+	c.RUnlock()
+	if lists == nil {
+		return nil
+	}
+	slices.Sort(lists)
+	return []api.Warning{{Code: "still_listed", Detail: "a list in force may still have the user by pseudonym (" + someNames(lists) + "); to find out: " + explain}}
 }
