@@ -93,11 +93,19 @@ func Size(n int64) string {
 // WhereKey says how to get the ledger's public key, for IfMissing.
 const WhereKey = "the key is ledger.key.pub in the control plane's data folder"
 
+// ifExists adds the fix to the error about a file that is not overwritten.
+func ifExists(err error) error {
+	if errors.Is(err, fs.ErrExist) {
+		return WithHint(err, "another file name, or remove the file first: Andon does not overwrite it")
+	}
+	return err
+}
+
 // WriteNew writes a new file. It is an error if the file exists.
 func WriteNew(name string, data []byte) error {
 	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
-		return err
+		return ifExists(err)
 	}
 	_, err = out.Write(data)
 	if closed := out.Close(); err == nil {
@@ -114,7 +122,7 @@ func (c *Command) Save(name string, write func(w io.Writer) error) error {
 	}
 	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return fmt.Errorf("write export: %w", err)
+		return ifExists(fmt.Errorf("write export: %w", err))
 	}
 	if err = errors.Join(write(out), out.Close()); err != nil {
 		return errors.Join(err, os.Remove(name))

@@ -449,7 +449,9 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	}
 	key, err := os.ReadFile(*keyFile)
 	if err == nil {
-		v.log, err = note.NewVerifier(strings.TrimSpace(string(key)))
+		if v.log, err = note.NewVerifier(strings.TrimSpace(string(key))); err != nil {
+			err = fmt.Errorf("%s is not the public key of a ledger (%w): give ledger.key.pub as -key, and the keys of witnesses as -witness", *keyFile, err)
+		}
 	}
 	v.keys = []note.Verifier{v.log}
 	if err == nil && f.Arg(0) != "-" {
@@ -465,7 +467,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	} else if err != nil {
 		return fail(err)
 	}
-	fmt.Fprintf(stdout, "sound: %d entries, signed by %s\nroot %s\npersonal values as committed to: %d\n", v.size, v.log.Name(), v.root(), v.personal)
+	fmt.Fprintf(stdout, "sound: %d entries, signed by %s\nroot %s\npersonal values included, each matching its commitment: %d\n", v.size, v.log.Name(), v.root(), v.personal)
 	fmt.Fprintf(stdout, "nothing is missing up to the last entry, of %s; the ledger may have later ones\n", strings.Trim(v.last, `"`))
 	if len(v.rekeyed) > 0 {
 		fmt.Fprintf(stdout, "its current key is not the one given but %08x, named in entry %d\n", v.log.KeyHash(), v.rekeyed[len(v.rekeyed)-1])

@@ -123,8 +123,8 @@ func TestSound(t *testing.T) {
 		want string
 	}{
 		{with, nil, 0, "sound: 40 entries, signed by example.com/andon"},
-		{with, nil, 0, "personal values as committed to: 3"},
-		{without, nil, 0, "personal values as committed to: 0"},
+		{with, nil, 0, "personal values included, each matching its commitment: 3"},
+		{without, nil, 0, "personal values included, each matching its commitment: 0"},
 		{without, []string{"-witness", keys, "-quorum", "2"}, 0, "at least 2 of 2 witnesses have cosigned the first 30 entries"},
 		{without, []string{"-witness", m.witnesses[1]}, 0, "first 30 entries"},
 		{without, []string{"-witness", strings.Replace(m.witnesses[1], "gw-2", "gw-3", 1)}, 2, "is not <name>"},
