@@ -248,15 +248,11 @@ func (v *visit) missing() error {
 
 // operators returns the names of all operators, by id; none if the reader may not see them.
 func (v *visit) operators() map[string]string {
-	names := map[string]string{}
 	list, err := get[api.OperatorList](v, "/operators")
 	if err != nil {
-		return names
+		return map[string]string{}
 	}
-	for _, op := range list.Operators {
-		names[op.ID] = op.Name
-	}
-	return names
+	return list.Labels()
 }
 
 // currentOperators returns the sorted names of the operators who were not removed; none if the reader may not see them.

@@ -67,9 +67,13 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.Ver
 
 // addMentions completes the lines at the end, since later entries say what earlier ones were about.
 func (h *History) addMentions() {
-	s := h.state
+	s, names := h.state, map[string]string{}
+	for id := range s.Operators { // a later account may have the same name
+		names[id] = s.NameOf(id)
+	}
 	for i := range h.lines {
 		l := &h.lines[i]
+		l.Name = names[l.Actor]
 		if ids := s.Mentions.Of(l.Seq); len(ids) > 0 {
 			l.ids, l.Incidents = distinct(l.ids, ids), distinct(l.Incidents, s.TimelinesOf(ids...))
 		}
@@ -106,10 +110,7 @@ func (h *History) add(e ledger.Entry) error {
 		return err
 	}
 	told := s.Tell(e)
-	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Line() + basis(e), Incidents: distinct(s.Timelines(about), about.Inside)}}
-	if op := s.Operators[e.Actor]; op != nil {
-		l.Name = op.Name
-	}
+	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Line() + basis(s, e), Incidents: distinct(s.Timelines(about), about.Inside)}}
 	ids := []string{about.Signal, about.Case, about.Run, about.Decision, about.Approval, about.Hold}
 	if p := s.Authority.Acts[about.Approval]; p != nil {
 		ids = append(append(ids, p.Subject), p.Subjects...)
@@ -127,22 +128,34 @@ func (h *History) add(e ledger.Entry) error {
 	return nil
 }
 
-// basis returns what the entry of a decision says was known and missing; "" for other entries.
-func basis(e ledger.Entry) (text string) {
+// basis returns the grounds that the entry of a decision records; "" for other entries.
+func basis(s *state.State, e ledger.Entry) (text string) {
 	if e.Type != incident.TypeDecisionOpened && e.Type != incident.TypeDecisionMade {
 		return ""
 	}
-	var b struct {
-		Known   string `json:"known"`
-		Missing string `json:"missing"`
+	var b incident.DecisionMadeBody // an opening has only some of its members
+	_ = json.Unmarshal(e.Body, &b)  // the state has read it
+	var rejected []string
+	if d := s.Decision.All.Get(b.ID); d != nil && e.Type == incident.TypeDecisionMade {
+		for i, o := range d.Options {
+			if i+1 != b.Option {
+				rejected = append(rejected, fmt.Sprintf("option %d, %s", i+1, o.Title))
+			}
+		}
 	}
-	_ = json.Unmarshal(e.Body, &b) // the state has read it
-	if b.Known != "" {
-		text += "; known: " + b.Known
+	add := func(label string, values ...string) {
+		for _, v := range values {
+			if v != "" {
+				text += "; " + label + ": " + v
+			}
+		}
 	}
-	if b.Missing != "" {
-		text += "; missing: " + b.Missing
-	}
+	add("why not narrower", b.NotNarrower)
+	add("why not broader", b.NotBroader)
+	add("not chosen", rejected...)
+	add("lift when", b.Criteria...)
+	add("known", b.Known)
+	add("missing", b.Missing)
 	return text
 }
 

@@ -29,13 +29,9 @@ func (c *Command) Person(id string) string {
 		c.names = map[string]string{}
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
-		var list struct {
-			Operators []api.NamedOperator `json:"operators"`
-		}
+		var list api.OperatorList
 		if err := c.asked.Do(ctx, http.MethodGet, "/operators", nil, nil, &list); err == nil {
-			for _, op := range list.Operators {
-				c.names[op.ID] = op.Name
-			}
+			c.names = list.Labels()
 		}
 	}
 	if name := c.names[id]; name != "" {

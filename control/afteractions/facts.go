@@ -170,7 +170,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
 			Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
 	for id, op := range s.Operators {
-		g.names[id] = op.Name
+		g.names[id] = s.NameOf(op.ID)
 	}
 	if g.Review.Actions = actions(s, x.id, now); g.Review.Disclosure != nil {
 		d := *g.Review.Disclosure

@@ -34,7 +34,7 @@ var routine = []string{entry.TypeMeasured, entry.TypeJoined, entry.TypeDescribed
 // wants reports whether an entry is selected. The caller holds mu.
 func (q *logQuery) wants(s *state.State, e *ledger.Entry) bool {
 	switch {
-	case q.actor != "" && e.Actor != q.actor && !strings.EqualFold(s.NameOf(e.Actor), q.actor):
+	case q.actor != "" && e.Actor != q.actor && !strings.EqualFold(state.AccountName(s, e.Actor), q.actor):
 		return false
 	case q.kind == "":
 		return !slices.Contains(routine, e.Type)
@@ -96,7 +96,7 @@ func (c *Service) getLog(cl *core.Call) error {
 			}
 			v := api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor}
 			if op := c.State.Operators[e.Actor]; op != nil {
-				v.Name = op.Name
+				v.Name = c.State.NameOf(op.ID)
 			}
 			if body {
 				v.Text = c.State.Tell(e).Line()

@@ -13,6 +13,7 @@ import (
 	"andon/control/entry"
 	"andon/control/state"
 	"andon/correction"
+	"andon/ledger"
 )
 
 // A request for approval is about some corrections. What happens to others does not affect it.
@@ -37,13 +38,13 @@ func changeWords(s *state.State, id string, h *api.Change) string {
 	case h.Action == "expired":
 		return id + " has ended: its time was over"
 	case h.Action == "extended" && strings.HasPrefix(h.Reason, entry.EndsEarlier):
-		return id + " was shortened by " + s.NameOf(h.By)
+		return id + " was shortened by " + s.DoneBy(ledger.Entry{Seq: h.Entry, Actor: h.By})
 	case h.Action == "staged":
 		return id + " was changed by a restoration: " + h.Reason
 	case h.By == state.System:
 		return id + " was " + h.Action + ": " + h.Reason
 	}
-	return id + " was " + h.Action + " by " + s.NameOf(h.By)
+	return id + " was " + h.Action + " by " + s.DoneBy(ledger.Entry{Seq: h.Entry, Actor: h.By})
 }
 
 // liftNow brings a lift that waits for approval up to date.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/authority"
 	"andon/correction"
 	"andon/words"
 )
@@ -120,3 +121,58 @@ func (b ReachedBody) Text() string {
 
 // EndsEarlier begins the reason of a TypeExtended entry that sets an earlier end.
 const EndsEarlier = "to an earlier end: "
+
+// Text describes the new correction.
+func (b CreatedBody) Text() string {
+	c := b.Correction
+	how := " in force"
+	if c.Mode == correction.Shadow {
+		how, c.Mode = " in shadow", "" // mentioned only once
+	}
+	if c.StartsAt.After(c.AppliedAt) {
+		how = strings.Replace(how, " in force", " scheduled", 1) + " from " + c.StartsAt.UTC().Format(time.RFC3339)
+	}
+	what := CorrectionFully(&c)
+	if c.Fallback != "" {
+		what += ", fallback " + c.Fallback
+	}
+	if !c.ExpiresAt.IsZero() {
+		how += " until " + c.ExpiresAt.UTC().Format(time.RFC3339)
+	}
+	text := c.ID + how + ": " + what + ": " + c.Reason
+	if c.Ticket != "" {
+		text += " (" + c.Ticket + ")"
+	}
+	return text
+}
+
+// Listed describes corrections with their ids.
+func Listed(cs []correction.Correction) string {
+	var out []string
+	for i := range cs {
+		out = append(out, cs[i].ID+" ("+CorrectionFully(&cs[i])+")")
+	}
+	return strings.Join(out, ", ")
+}
+
+// OthersOf says whose approval is needed: "2 others (commander)".
+func OthersOf(n int, roles []authority.Role) string {
+	return words.Plural(int64(n), "other") + " (" + words.Either(authority.SetOf(roles...).Names()) + ")"
+}
+
+// Text describes the request, and how many approvals it needs.
+func (b AskedBody) Text() string {
+	return b.ID + " needs the approval of " + OthersOf(b.Takes.Approvals, b.Takes.Approvers) + ": " + b.Says + because(b.Reason)
+}
+
+// Text describes the act, and the approvals and rules that it skipped.
+func (b BreakGlassBody) Text() string {
+	text := "break-glass used"
+	if b.Takes.Approvals > 0 {
+		text += ", skipping the approval of " + OthersOf(b.Takes.Approvals, b.Takes.Approvers)
+	}
+	if len(b.Takes.Rules) > 0 {
+		text += ", despite rule " + strings.Join(b.Takes.Rules, ", ")
+	}
+	return text + ": " + b.Says + because(b.Reason)
+}

@@ -96,12 +96,7 @@ func (c *Service) getLists(cl *core.Call) error {
 }
 
 // OperatorName returns an operator's name, or the id if there is no such operator.
-func OperatorName(s *state.State, id string) string {
-	if op := s.Operators[id]; op != nil {
-		return op.Name
-	}
-	return id
-}
+func OperatorName(s *state.State, id string) string { return s.NameOf(id) }
 
 // formerLists returns versions from a restored backup that an operator can still go back
 // to, and that must be kept.

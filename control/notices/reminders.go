@@ -32,7 +32,7 @@ func (c *Service) passReminderOn(ctx context.Context, e ledger.Entry) (addressed
 	c.RLock()
 	for _, a := range b.To {
 		for _, id := range a.Operators {
-			name := c.State.NameOf(id)
+			name := state.AccountName(c.State, id)
 			lines[name], about[name] = append(lines[name], reminderText(c.State, &b, &a)), a.Item
 		}
 	}

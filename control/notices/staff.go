@@ -202,7 +202,7 @@ func (c *Service) remind(ctx context.Context) (err error) {
 		switch {
 		case !overdue(s, n, now):
 		case n.Reminded == 0:
-			whom[snapshot(n)] = s.NameOf(n.WrittenBy)
+			whom[snapshot(n)] = state.AccountName(s, n.WrittenBy)
 		case n.Reminded == 1 && n.Incident != "" && now.After(n.NextUpdate.Add(commanderAfter)):
 			whom[snapshot(n)] = commander(s, n.Incident)
 		}

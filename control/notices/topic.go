@@ -236,7 +236,7 @@ func commander(s *state.State, id string) string {
 	if in := s.Book().Root(id); in != nil {
 		for _, held := range in.Roles {
 			if held.Role == incident.Commander && held.Until.IsZero() {
-				return s.NameOf(held.Operator)
+				return state.AccountName(s, held.Operator)
 			}
 		}
 	}

@@ -70,6 +70,9 @@ func (c *Service) EnsureOperator(name string) (token string, created bool, err e
 		if OperatorNamed(s, name) != nil {
 			return nil, nil
 		}
+		if api.ReservedName(name) {
+			return nil, fmt.Errorf("the name looks like one of Andon's own actors or like the id of an operator; choose another")
+		}
 		created = true
 		return []core.Draft{{Kind: entry.TypeOperator, Body: entry.OperatorBody{ID: "op-" + strconv.Itoa(s.NOperators+1), Name: name, Role: string(authority.Administrator), Token: hash}}}, nil
 	})
@@ -149,6 +152,9 @@ func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
 	}
 	if err := api.CheckLine("name", b.Name, 200); err != nil {
 		return err
+	}
+	if api.ReservedName(b.Name) {
+		return api.BadField("name", strconv.Quote(api.Short(b.Name))+" looks like one of Andon's own actors or like the id of an operator; choose another name, such as the person's user name")
 	}
 	if err := cl.NotByToken("make operators"); err != nil {
 		return err

@@ -294,7 +294,7 @@ func MayLead(s *state.State, field string, who *string) error {
 // since.
 func Holder(s *state.State, in *incident.Incident, role incident.Role, who string) string {
 	for _, r := range in.Roles {
-		if r.Role == role && r.Until.IsZero() && strings.EqualFold(s.NameOf(r.Operator), who) {
+		if r.Role == role && r.Until.IsZero() && strings.EqualFold(state.AccountName(s, r.Operator), who) {
 			return r.Operator
 		}
 	}

@@ -322,11 +322,16 @@ func (c *Service) withoutRole(ctx context.Context, who identity) error {
 	return p
 }
 
-// freeName returns a name that no operator has, since names must be unique.
+// freeName returns a name that no operator has, since names must be unique. It changes a reserved
+// name instead of refusing it: users often cannot choose their names at the provider.
 func freeName(s *state.State, name string) string {
-	out := name
-	for n := 2; OperatorNamed(s, out) != nil; n++ {
+	for n, out := 2, name; ; n++ {
+		if api.ReservedName(out) {
+			out = "sso_" + strings.ReplaceAll(out, "-", "_")
+		}
+		if OperatorNamed(s, out) == nil {
+			return out
+		}
 		out = name + "-" + strconv.Itoa(n)
 	}
-	return out
 }

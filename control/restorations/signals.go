@@ -181,7 +181,7 @@ func (c *Service) lastHeard(s *state.State, k *counted, kind string) (last time.
 	named := core.Planned(s).SendersOf(kind)
 	take := func(heard map[sender]time.Time, fromAll bool) {
 		for from, at := range heard {
-			if from.kind == kind && at.After(last) && (fromAll || slices.Contains(named, s.NameOf(from.id))) {
+			if from.kind == kind && at.After(last) && (fromAll || slices.Contains(named, state.AccountName(s, from.id))) {
 				last = at
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"andon/authority"
 	"andon/control/entry"
 	"andon/custody"
+	"andon/incident"
 	"andon/ledger"
 	"andon/order"
 	"andon/people"
@@ -147,7 +148,9 @@ var peopleEvents = []declared{
 		return "operator " + b.ID + " (" + b.Name + ") created as " + strings.Join(b.Names(), ", ")
 	}},
 	Event[entry.OperatorBody]{Type: entry.TypeToken, Fold: foldOperator, Text: func(b entry.OperatorBody) string { return "operator " + b.ID + " has another token" }},
-	Event[entry.RemovedOperatorBody]{Type: custody.TypeOpRemoved, Fold: foldOpRemoved, Text: func(b entry.RemovedOperatorBody) string { return "operator " + b.ID + " removed" + because(b.Reason) }},
+	Event[entry.RemovedOperatorBody]{Type: custody.TypeOpRemoved, Fold: foldOpRemoved, Tell: func(s *State, b entry.RemovedOperatorBody) incident.Told {
+		return incident.Told{Text: "operator " + b.ID + " (" + AccountName(s, b.ID) + ") removed" + because(b.Reason), Refs: []string{b.ID}}
+	}},
 	Event[entry.RolesBody]{Type: entry.TypeRoles, Fold: foldRoles, Text: func(b entry.RolesBody) string {
 		return "operator " + b.ID + " has the roles " + cmp.Or(strings.Join(b.Roles, ", "), "none") + because(b.Reason)
 	}},

@@ -124,3 +124,20 @@ func agreedByRelated(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
 	}
 	return []Alert{{Event: AlertAlarm, Text: p.ID + " was approved by " + strings.Join(who, ", ") + "; requested by " + s.NameOf(p.By)}}
 }
+
+// tally says which of the approvals of a request an entry is: " (1 of 2)".
+func tally(s *State, id string, e ledger.Entry) string {
+	p, n := s.Authority.Acts[id], 1
+	if p == nil {
+		return ""
+	}
+	for _, a := range p.Answers {
+		if a.By == e.Actor {
+			break
+		}
+		if op := s.Operators[a.By]; op != nil && (op.Active() || op.Removed.After(e.At)) {
+			n++
+		}
+	}
+	return fmt.Sprintf(" (%d of %d)", n, max(n, p.Takes.Approvals))
+}

@@ -30,7 +30,7 @@ var authorityEvents = []declared{
 			return []Alert{{Event: AlertOverdue, Text: b.Text(), Correction: b.ID, Alarm: true}}
 		}},
 	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked, About: func(b entry.AskedBody) Subject { return Subject{Approval: b.ID} }, Alert: alertAsked,
-		Text: func(b entry.AskedBody) string { return b.ID + " needs approval: " + b.Says + because(b.Reason) }},
+		Text: entry.AskedBody.Text},
 	answer(entry.TypeGiven, "approved"), answer(entry.TypeDeclined, "declined"), answer(entry.TypeRetracted, "withdrawn"),
 	outcome(entry.TypeCarried, "approved and done", agreedByRelated), outcome(entry.TypeFailed, "can no longer be done", nil),
 	outcome(entry.TypeLapsed, "not approved in time", func(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
@@ -40,7 +40,7 @@ var authorityEvents = []declared{
 		}
 		return []Alert{{Event: AlertOverdue, Text: b.ID + " was not approved in time: " + s.NameOf(p.By) + " asks to " + s.AsksTo(&p.AskedBody), About: b.ID, Alarm: true}}
 	}),
-	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass, Text: func(b entry.BreakGlassBody) string { return "break-glass used: " + b.Says + because(b.Reason) },
+	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass, Text: entry.BreakGlassBody.Text,
 		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
 			return []Alert{{Event: AlertGlass, Text: s.NameOf(e.Actor) + " used break-glass: " + s.AsksTo(b.Asked()), Detail: b.Says, Alarm: true}}
 		}},

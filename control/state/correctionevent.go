@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/control/entry"
 	"andon/correction"
@@ -18,7 +17,10 @@ import (
 
 // correctionEvents are about corrections, and about commands that create or change several.
 var correctionEvents = []declared{
-	Event[entry.CreatedBody]{Type: entry.TypeCreated, Fold: foldCreated, Tell: tellCreated,
+	Event[entry.CreatedBody]{Type: entry.TypeCreated, Fold: foldCreated,
+		Tell: func(_ *State, b entry.CreatedBody) incident.Told {
+			return incident.Told{Text: b.Text(), Refs: []string{b.Correction.ID}}
+		},
 		About: func(b entry.CreatedBody) Subject {
 			return Subject{Inside: incidentsOf(b.Correction), Corrections: b.Replaces}
 		},
@@ -26,9 +28,9 @@ var correctionEvents = []declared{
 			if b.With != "" { // a command sends one alert
 				return nil
 			}
-			out := hardStops(s.NameOf(e.Actor)+" used a hard stop: ", b.Correction)
+			out := hardStops(s.DoneBy(e)+" used a hard stop: ", b.Correction)
 			if u := b.Ratification; len(out) > 0 && u != nil {
-				out[0].Text += "; to be ratified by " + othersOf(u.Approvals, u.Approvers) + until(u.Until)
+				out[0].Text += "; to be ratified by " + entry.OthersOf(u.Approvals, u.Approvers) + until(u.Until)
 			}
 			return out
 		}},
@@ -38,15 +40,15 @@ var correctionEvents = []declared{
 			if b.With == "" && e.Actor == System && strings.HasPrefix(b.Reason, Unratified) { // by the control plane itself, which loosens
 				out = append(out, Alert{Event: AlertOverdue, Text: b.ID + " lapsed: " + b.Reason, Correction: b.ID, Key: b.ID + " lapsed"})
 			}
-			return append(out, s.over(b.ID, "was lifted by "+s.doneBy(e))...)
+			return append(out, s.over(b.ID, "was lifted by "+s.DoneBy(e))...)
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeExtended, Fold: foldChanged, About: aboutChanged,
 		Text: entry.ChangedBody.Extended,
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
 			if r := s.Corrections[b.ID]; r != nil && r.With == "" && strings.HasPrefix(b.Reason, entry.EndsEarlier) {
-				return s.settled(r, "was shortened by "+s.NameOf(e.Actor), false)
+				return s.settled(r, "was shortened by "+s.DoneBy(e), false)
 			} else if r != nil && r.With == "" {
-				return s.settled(r, "was extended by "+s.NameOf(e.Actor), false)
+				return s.settled(r, "was extended by "+s.DoneBy(e), false)
 			}
 			return nil
 		}},
@@ -59,7 +61,7 @@ var correctionEvents = []declared{
 	Event[entry.ChangedBody]{Type: custody.TypeRaised, Fold: foldChanged, About: aboutChanged,
 		Text: func(b entry.ChangedBody) string { return b.ID + " raised to " + b.Level + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
-			return []Alert{{Event: AlertPull, Text: s.NameOf(e.Actor) + " raised " + b.ID + " to " + b.Level, Correction: b.ID}}
+			return []Alert{{Event: AlertPull, Text: s.DoneBy(e) + " raised " + b.ID + " to " + b.Level, Correction: b.ID}}
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeShared, Fold: foldChanged, About: aboutChanged,
 		Text: func(b entry.ChangedBody) string {
@@ -84,7 +86,7 @@ var correctionEvents = []declared{
 	Event[entry.AdoptedBody]{Type: entry.TypeAdopted, Fold: foldAdopted,
 		About: func(b entry.AdoptedBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
 		Text: func(b entry.AdoptedBody) string {
-			return "emergency order " + b.ID + " by " + b.By + " adopted: " + listed(b.Corrections)
+			return "emergency order " + b.ID + " by " + b.By + " adopted: " + entry.Listed(b.Corrections)
 		},
 		Alert: func(_ *State, _ ledger.Entry, b entry.AdoptedBody) []Alert {
 			return hardStops("an emergency order by "+b.By+" was adopted, with a hard stop: ", b.Corrections...)
@@ -97,9 +99,9 @@ var correctionEvents = []declared{
 			return fmt.Sprintf("the corrections of revision %d are in force again (%s)", b.Revision, b.Differences()) + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.RestoredBody) []Alert {
-			out := hardStops(s.NameOf(e.Actor)+" used a hard stop by restoring an earlier state: ", b.Reinstate...)
+			out := hardStops(s.DoneBy(e)+" used a hard stop by restoring an earlier state: ", b.Reinstate...)
 			for _, id := range b.Lift {
-				out = append(out, s.over(id, "was lifted by "+s.doneBy(e)+", who restored an earlier state")...)
+				out = append(out, s.over(id, "was lifted by "+s.DoneBy(e)+", who restored an earlier state")...)
 			}
 			return out
 		}},
@@ -149,34 +151,6 @@ var pointEvents = []declared{
 
 func aboutChanged(b entry.ChangedBody) Subject { return Subject{Corrections: []string{b.ID}} }
 
-func tellCreated(_ *State, b entry.CreatedBody) incident.Told {
-	c := b.Correction
-	how := " in force"
-	if c.Mode == correction.Shadow {
-		how, c.Mode = " in shadow", "" // mentioned only once
-	}
-	if c.StartsAt.After(c.AppliedAt) {
-		how = strings.Replace(how, " in force", " scheduled", 1) + " from " + c.StartsAt.UTC().Format(time.RFC3339)
-	}
-	what := CorrectionFully(&c)
-	if c.Fallback != "" {
-		what += ", fallback " + c.Fallback
-	}
-	text := c.ID + how + until(c.ExpiresAt) + ": " + what + ": " + c.Reason
-	if c.Ticket != "" {
-		text += " (" + c.Ticket + ")"
-	}
-	return incident.Told{Text: text, Refs: []string{c.ID}}
-}
-
-func listed(cs []correction.Correction) string {
-	var out []string
-	for i := range cs {
-		out = append(out, cs[i].ID+" ("+CorrectionFully(&cs[i])+")")
-	}
-	return strings.Join(out, ", ")
-}
-
 // HardStop reports whether a correction ends running requests.
 func HardStop(c *correction.Correction) bool { return c.Level() >= 3 && c.Mode != correction.Shadow }
 
@@ -207,7 +181,7 @@ func (s *State) over(id, how string) (out []Alert) {
 
 // revoked returns the alert about a revocation.
 func (s *State) revoked(e ledger.Entry, what string) []Alert {
-	return []Alert{{Event: AlertRevoked, Text: s.NameOf(e.Actor) + " revoked " + what}}
+	return []Alert{{Event: AlertRevoked, Text: s.DoneBy(e) + " revoked " + what}}
 }
 
 // alertRatified alerts if the operator who ratifies had created the account of the

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/control/entry"
 	"andon/incident"
 	"andon/ledger"
 	"andon/order"
@@ -204,15 +205,17 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 		return incident.Told{Text: e.Type}
 	}
 	told := d.tell(s, e)
+	if e.Type == entry.TypeGiven && len(told.Refs) > 0 {
+		told.Text = strings.Replace(told.Text, " approved", " approved"+tally(s, told.Refs[0], e), 1)
+	}
 	if p := s.carriedOut(e); p != nil {
 		told.Text += " (asked for by " + p.By + " in " + p.ID + ")"
 	}
 	told.Text = operatorID.ReplaceAllStringFunc(told.Text, func(id string) string {
-		name := s.NameOf(id)
-		if strings.Contains(told.Text, id+" ("+name+")") { // it says both
+		if strings.Contains(told.Text, id+" ("+AccountName(s, id)+")") { // it says both
 			return id
 		}
-		return name
+		return s.NameOf(id)
 	})
 	return told
 }
@@ -226,15 +229,15 @@ func (s *State) carriedOut(e ledger.Entry) *PendingAct {
 	return nil
 }
 
-// doneBy names the operator who gave the command of an entry.
-func (s *State) doneBy(e ledger.Entry) string {
+// DoneBy names the operator who gave the command of an entry.
+func (s *State) DoneBy(e ledger.Entry) string {
 	if p := s.carriedOut(e); p != nil {
 		return s.NameOf(p.By) + " (approved in " + p.ID + ")"
 	}
 	return s.NameOf(e.Actor)
 }
 
-var operatorID = regexp.MustCompile(`\bop-[0-9]+\b`)
+var operatorID = regexp.MustCompile(`\bop-[0-9]+\b( \(op-[0-9]+\))?`) // an old account may have an id as its name
 
 // Alerts returns the alerts that an entry causes, and those that it ends. The state may be
 // newer than the entry.

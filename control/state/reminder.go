@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/authority"
 	"andon/control/entry"
 	"andon/correction"
 	"andon/ledger"
 	"andon/order"
-	"andon/words"
 )
 
 type reminderState struct {
@@ -101,7 +99,7 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 	}
 	for _, id := range b.Ratify {
 		if r := s.Corrections[id]; r != nil && r.Ratification != nil {
-			add(AlertApproval, id+" is to be ratified by "+othersOf(r.Ratification.Approvals, r.Ratification.Approvers)+until(r.Ratification.Until)+words(id), id, "")
+			add(AlertApproval, id+" is to be ratified by "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+until(r.Ratification.Until)+words(id), id, "")
 		}
 	}
 	for _, item := range b.Overdue {
@@ -139,9 +137,4 @@ func (s *State) settled(r *Record, how string, ratified bool) (out []Alert) {
 		over(AlertOverdue)
 	}
 	return out
-}
-
-// othersOf says who has to agree: "2 others (commander or approver)".
-func othersOf(n int, roles []authority.Role) string {
-	return words.Plural(int64(n), "other") + " (" + words.Either(authority.SetOf(roles...).Names()) + ")"
 }

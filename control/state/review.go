@@ -2,7 +2,9 @@ package state
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -79,8 +81,18 @@ func foldReviewDue(s *State, e ledger.Entry, b entry.ReviewDueBody, _ *order.Ord
 // Active reports whether an operator exists and was not removed.
 func (s *State) Active(id string) bool { return s.Operators[id].Active() }
 
-// NameOf returns an operator's name, or the actor itself if there is no such operator.
+// NameOf returns an operator's name for display (see api.OperatorLabel), or the actor itself if there is no such operator.
 func (s *State) NameOf(actor string) string {
+	op := s.Operators[actor]
+	if op == nil {
+		return actor
+	}
+	shared := slices.ContainsFunc(s.OperatorList, func(id string) bool { return id != actor && strings.EqualFold(s.Operators[id].Name, op.Name) })
+	return api.OperatorLabel(actor, op.Name, shared)
+}
+
+// AccountName is like NameOf, but never adds the id: plans, contacts and filters have this name.
+func AccountName(s *State, actor string) string {
 	if op := s.Operators[actor]; op != nil {
 		return op.Name
 	}

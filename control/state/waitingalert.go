@@ -37,13 +37,13 @@ func incidentAlerts(s *State, e ledger.Entry, in *incident.Incident) []Alert {
 			text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
 		}
 		if e.Actor != System {
-			text += ", by " + s.NameOf(e.Actor)
+			text += ", by " + s.DoneBy(e)
 		}
 		return []Alert{{Event: AlertIncident, Key: in.ID, Text: text}}
 	case e.Type == "incident.severity":
 		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " is " + string(in.Severity) + " now", Over: true}}
 	case over && (e.Type == "incident.closed" || e.Type == "incident.merged"):
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " was closed or merged by " + s.NameOf(e.Actor), Over: true}}
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " was closed or merged by " + s.DoneBy(e), Over: true}}
 	}
 	return nil
 }
@@ -75,5 +75,5 @@ func alertAsked(s *State, e ledger.Entry, b entry.AskedBody) []Alert {
 	if d := s.Decision.All.Get(b.Subject); d != nil && s.exercises(d.Incident) {
 		return nil
 	}
-	return []Alert{{Event: AlertApproval, Key: b.ID, Text: b.ID + " needs the approval of " + othersOf(b.Takes.Approvals, b.Takes.Approvers) + until(b.Until) + ": " + s.NameOf(e.Actor) + " asks to " + s.AsksTo(&b)}}
+	return []Alert{{Event: AlertApproval, Key: b.ID, Text: b.ID + " needs the approval of " + entry.OthersOf(b.Takes.Approvals, b.Takes.Approvers) + until(b.Until) + ": " + s.NameOf(e.Actor) + " asks to " + s.AsksTo(&b)}}
 }
