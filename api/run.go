@@ -144,6 +144,8 @@ type Run struct {
 	Pending     []RunPending    `json:"pending"`     // what people have to do now, the most urgent first
 	Open        []string        `json:"open"`        // what is missing before it can end without a reason
 	Changed     bool            `json:"changed"`     // the plan in force has no playbook with this name, or another one
+
+	Warnings []Warning `json:"warnings,omitempty"` // what may be a mistake in the corrections of steps that are still to come
 }
 
 // RunStepState is a step with its current state.

@@ -21,6 +21,7 @@ func TestAPlaybookWarnsOfAnUnknownKey(t *testing.T) {
 	}
 	in.says(in.printed("runs", "show", "r-1"), unknown)
 	in.says(in.printed("incident", "status", "i-1", "contained"), "contained, but c-1 may restrict nobody", "andon keys list")
+	in.says(in.printed("playbook", "run", "misused-account", "--var", "key=k5", "--reason", "r"), `there is no key "k5"`)
 	in.printed("block", "key=k-1", "--incident", "i-1", "--reason", "r")
 	if out := in.printed("incident", "show", "i-1"); strings.Contains(out, "may restrict nobody") {
 		t.Errorf("k-1 is blocked:\n%s", out)

@@ -38,6 +38,9 @@ func (c *command) printRun(r *api.Run) error {
 		c.printDecision(r, now)
 	}
 	c.printRunCorrections(r, now)
+	for _, w := range r.Warnings {
+		c.Printf("warning: %s\n", w.Detail)
+	}
 	for _, e := range r.Exit {
 		mark, by := "[ ]", ""
 		if !e.MetAt.IsZero() {

@@ -159,10 +159,29 @@ func (c *Service) ReplyRun(cl *core.Call, status int, id string) error {
 	return cl.Reply(status, v)
 }
 
-// addWarnings says what may be a mistake in the corrections that a run has in force. The caller must not hold mu.
+// addWarnings says what may be a mistake in the corrections that a run has in force, and in those of
+// its steps to come. The caller must not hold mu.
 func (c *Service) addWarnings(v *api.Run) {
 	for i := range v.Corrections {
 		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
+	}
+	c.RLock()
+	r := c.State.Playbook.Runs[v.ID]
+	if r == nil || !r.Live() || r.Gap != nil {
+		c.RUnlock()
+		return
+	}
+	steps := r.Playbook.Steps
+	c.RUnlock()
+	for i, s := range v.Steps {
+		if steps[i].Correction == nil || s.State != playbook.Waiting && s.State != playbook.Ready {
+			continue
+		}
+		cor := *steps[i].Correction
+		for _, w := range c.preview.Warnings(&cor) {
+			w.Detail = "step " + strconv.Quote(s.Name) + ": " + w.Detail
+			v.Warnings = append(v.Warnings, w)
+		}
 	}
 }
 
