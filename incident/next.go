@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -176,8 +177,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		n := in.move(StatusRecovering)
 		if n.Says = "when the cause is fixed"; returning != nil {
 			n.Says = lift.Says
-		} else if i := slices.IndexFunc(f.Corrections, func(c Held) bool { return c.RestoredBy != "" && c.Until.After(in.again) }); i >= 0 {
-			n.Says = f.Corrections[i].RestoredBy + " has lifted " + f.Corrections[i].ID + "; still in force: " + strings.Join(lift.Lifts, ", ")
+		} else if says := f.restored(in); says != "" {
+			n.Says = says
 		}
 		return n
 	case lift.Command != "" && in.Kind == Real:
@@ -193,6 +194,27 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		}
 	}
 	return f.close(in)
+}
+
+// restored says what restorations have lifted since the incident last began, and what is still in force;
+// "" if they have lifted nothing.
+func (f *Facts) restored(in *Incident) string {
+	lifted := map[string][]string{}
+	var parts, standing []string
+	for _, c := range f.Corrections {
+		if c.Stands {
+			standing = append(standing, c.ID)
+		} else if c.RestoredBy != "" && c.Until.After(in.again) {
+			lifted[c.RestoredBy] = append(lifted[c.RestoredBy], c.ID)
+		}
+	}
+	if len(lifted) == 0 {
+		return ""
+	}
+	for _, by := range slices.Sorted(maps.Keys(lifted)) {
+		parts = append(parts, by+" has lifted "+strings.Join(lifted[by], ", "))
+	}
+	return strings.Join(parts, "; ") + "; still in force: " + strings.Join(standing, ", ")
 }
 
 // NextOf returns the next step of a triage case. One that became part of an incident continues
