@@ -37,5 +37,6 @@ func TestAContainedIncidentOffersStages(t *testing.T) {
 	lead := in.colleague("lead-1", "commander")
 	lead.opens("/incidents/i-1").misses("Restore in stages")
 	in.printed("incident", "status", "i-1", "contained")
+	lead.opens("/corrections/c-1/lift").follows("Restore in stages").reads("10 %")
 	lead.opens("/incidents/i-1").follows("Restore in stages").reads("10 %")
 }
