@@ -91,7 +91,7 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 		case v.Finding != "":
 			return nil, api.NewProblem("approval_closed", fmt.Sprintf("%s was concluded by %s: %s", v.ID, v.ReviewedBy, v.Finding))
 		}
-		others := state.ReviewBy(v)
+		others := state.ReviewBy(s, v)
 		switch why := s.WhyNot(cl.Op, others); why {
 		case "":
 		case authority.Asked:

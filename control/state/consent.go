@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 
 	"andon/api"
@@ -21,15 +22,15 @@ func (r *Record) Consent() *authority.Consent {
 	return &authority.Consent{Need: u.Approvals, Roles: authority.SetOf(u.Approvers...), AskedBy: []string{r.CreatedBy, u.asker}, AskedAt: r.Since(), Given: u.By}
 }
 
-// ReviewBy returns who can review what an operator did alone: any operator who already had
-// an account then.
-func ReviewBy(v *api.Review) *authority.Consent {
-	return &authority.Consent{Need: 1, Roles: authority.Anyone, AskedBy: []string{v.By}, AskedAt: v.At}
+// ReviewBy returns who can review an act: any operator who had an account then, and neither did it nor asked for it.
+func ReviewBy(s *State, v *api.Review) *authority.Consent {
+	request := cmp.Or(s.carriedOut(v.Entry), &PendingAct{By: v.By})
+	return &authority.Consent{Need: 1, Roles: authority.Anyone, AskedBy: []string{v.By, request.By}, AskedAt: v.At}
 }
 
 // HasReviewer reports whether an operator can conclude a review, now or after getting a role for it.
 func HasReviewer(s *State, v *api.Review) bool {
-	others := ReviewBy(v)
+	others := ReviewBy(s, v)
 	return slices.ContainsFunc(s.OperatorList, func(id string) bool { return others.WhyNot(s.Operators[id].Person()) == "" })
 }
 

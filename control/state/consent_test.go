@@ -37,7 +37,7 @@ func TestWhoseApprovalCounts(t *testing.T) {
 	approval.Give(s.Operators["gil"].Person())
 	r := &Record{CreatedBy: "ann", History: []api.Change{{At: noon}}, Ratification: &Ratified{Ratification: entry.Ratification{Approvals: 2, Approvers: approvers}, By: []string{"gil"}}}
 	later := &Record{CreatedBy: "bob", History: []api.Change{{At: at(2)}}, Ratification: &Ratified{Ratification: r.Ratification.Ratification, By: r.Ratification.By, asker: "ann", asked: noon}}
-	review := ReviewBy(&api.Review{By: "ann", At: noon})
+	review := ReviewBy(s, &api.Review{By: "ann", At: noon})
 	motion := &custody.Motion{By: "ann", At: noon, Quorum: 2}
 
 	for _, x := range []struct {

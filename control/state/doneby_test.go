@@ -34,6 +34,12 @@ func TestAnApprovedActIsTheRequesters(t *testing.T) {
 			t.Errorf("%s: %+v", kind, got)
 		}
 	}
+	reviewers := ReviewBy(s, &api.Review{By: "op-2", Entry: 6})
+	for id, may := range map[string]bool{"op-1": false, "op-2": false, "op-3": true} {
+		if why := reviewers.WhyNot(s.Operators[id].Person()); (why == "") != may {
+			t.Errorf("%s as the reviewer of the stop: %q", id, why)
+		}
+	}
 	for actor, want := range map[string]string{"op-3": "1 of 2", "op-2": "2 of 2"} {
 		if got := s.Tell(ledger.Entry{Actor: actor, Type: entry.TypeGiven, Body: []byte(`{"id":"a-1","reason":"r"}`)}).Text; !strings.Contains(got, want) {
 			t.Errorf("%s: %s", actor, got)

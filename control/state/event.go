@@ -208,7 +208,7 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 	if e.Type == entry.TypeGiven && len(told.Refs) > 0 {
 		told.Text = strings.Replace(told.Text, " approved", " approved"+tally(s, told.Refs[0], e), 1)
 	}
-	if p := s.carriedOut(e); p != nil {
+	if p := s.carriedOut(e.Seq); p != nil {
 		told.Text += " (asked for by " + p.By + " in " + p.ID + ")"
 	}
 	told.Text = operatorID.ReplaceAllStringFunc(told.Text, func(id string) string {
@@ -221,9 +221,9 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 }
 
 // carriedOut returns the approved request that an entry carries out, or nil. The actor of such an entry is the last approver.
-func (s *State) carriedOut(e ledger.Entry) *PendingAct {
+func (s *State) carriedOut(seq uint64) *PendingAct {
 	all := s.Authority.carried
-	if i := sort.Search(len(all), func(i int) bool { return all[i].until >= e.Seq }); i < len(all) && all[i].from <= e.Seq {
+	if i := sort.Search(len(all), func(i int) bool { return all[i].until >= seq }); i < len(all) && all[i].from <= seq {
 		return all[i].act
 	}
 	return nil
@@ -231,7 +231,7 @@ func (s *State) carriedOut(e ledger.Entry) *PendingAct {
 
 // DoneBy names the operator who gave the command of an entry.
 func (s *State) DoneBy(e ledger.Entry) string {
-	if p := s.carriedOut(e); p != nil {
+	if p := s.carriedOut(e.Seq); p != nil {
 		return s.NameOf(p.By) + " (approved in " + p.ID + ")"
 	}
 	return s.NameOf(e.Actor)

@@ -51,9 +51,8 @@ func CorrectionWords(c *correction.Correction) string {
 	return c.Act() + " " + entry.ScopeWords(&c.Scope)
 }
 
-// CorrectionFully describes a correction in full for those who decide on it, with its scope
-// and exceptions: "stop L3 of model sim-large, except org globex". It names customers, so
-// it must not be sent outside of the company.
+// CorrectionFully describes a correction in full for those who decide on it: "stop L3 of model sim-large,
+// except org globex". It names customers, so it must not be sent outside of the company.
 func CorrectionFully(c *correction.Correction) string { return entry.CorrectionFully(c) }
 
 func foldReviewed(s *State, e ledger.Entry, b entry.ReviewedBody, _ *order.Order) (func(), error) {
