@@ -56,7 +56,7 @@ type Hits struct {
 	Users   int64     `json:"users"`            // end users of these calls, an estimate. A user of several gateways is counted several times
 	Last    time.Time `json:"last,omitzero"`    // when the newest of these calls was decided
 	Since   time.Time `json:"since"`            // all gateways have counted since then
-	Partial bool      `json:"partial,omitzero"` // a gateway has started since the correction was made, so earlier calls may be missing
+	Partial bool      `json:"partial,omitzero"` // a gateway has started, or there was a restore, since the correction was made, so earlier calls may be missing
 
 	LastMinute *int64 `json:"last_minute,omitempty"` // calls in the minute before each gateway's last heartbeat; missing: no gateway has said it lately
 	Unheard    int    `json:"unheard,omitzero"`      // gateways that last_minute lacks: they have not reported for 30 seconds, or run an earlier release
@@ -65,7 +65,7 @@ type Hits struct {
 // Period says for a person what the counts cover: "so far", unless they are partial.
 func (h *Hits) Period() string {
 	if h.Partial {
-		return "since a gateway started at " + h.Since.UTC().Format(time.RFC3339)
+		return "since " + h.Since.UTC().Format(time.RFC3339)
 	}
 	return "so far"
 }

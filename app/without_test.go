@@ -347,7 +347,7 @@ func TestHitsAfterARestartAreCalledPartial(t *testing.T) {
 		return strings.Count(text, `"hits":{`) == 2 && !strings.Contains(text, `"calls":0`), text
 	})
 	v := s.visitor(a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections/c-1").reads("refused or changed since a gateway started")
+	v.opens("/corrections/c-1").reads("refused or changed since 20")
 	v.opens("/corrections/c-2").reads("refused or changed so far")
 	if out := s.printed("corrections"); strings.Count(out, "at least") != 1 {
 		t.Error(out)

@@ -33,6 +33,25 @@ func addHits(sum api.Hits, h order.Hits, started time.Time) api.Hits {
 	return sum
 }
 
+// markPartial says whether counts may lack earlier calls, and since when they lack none. A gateway forgets
+// them when it restarts, and when a correction ends, which a restore can undo.
+func markPartial(s *state.State, r *state.Record, h *api.Hits) {
+	h.Partial = h.Since.After(r.Created())
+	from := func(at time.Time) {
+		if h.Partial = true; at.After(h.Since) {
+			h.Since = at
+		}
+	}
+	if backup := s.Restored.Reserved; backup.After(r.Created()) {
+		from(backup)
+	}
+	for _, change := range r.History {
+		if change.Action == "recovered" || change.Action == "restored" {
+			from(change.At)
+		}
+	}
+}
+
 // hitsOfEnded is hitsOf for a correction that has ended. The counts are not stored, so it returns nil
 // for one that ended before the control plane started. The caller holds mu.
 func hitsOfEnded(c *Service, r *state.Record) *api.Hits {

@@ -53,7 +53,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 		v.Hits = hitsOfEnded(c, r)
 	}
 	if v.Hits != nil {
-		v.Hits.Partial = v.Hits.Since.After(r.Created())
+		markPartial(c.State, r, v.Hits)
 	}
 	if v.State == "active" || v.State == "scheduled" {
 		v.Warnings = UnsparedUsers(c, &r.Correction)
