@@ -54,6 +54,7 @@ func (d drawer) visit() (headers []string, body string) {
 	if d.IntN(4) == 0 {
 		more += `,"max_tokens":500`
 	}
+	more += d.one("", "", `,"reasoning_effort":"high"`, `,"reasoning_effort":"minimal"`, `,"n":2`, `,"temperature":0.1`)
 	var attributes []string
 	if d.IntN(2) == 0 {
 		attributes = append(attributes, "region="+d.one("eu", "us"))
@@ -97,7 +98,7 @@ func (d drawer) scope(subject bool) (s correction.Scope) {
 func (d drawer) correction() correction.Correction {
 	c := correction.Correction{Reason: "random", Fallback: correction.NoFallback}
 	allowOnly := false
-	switch d.IntN(7) {
+	switch d.IntN(9) {
 	case 0, 1:
 		c.Kind, c.Params.Level = correction.Stop, "L3"
 	case 2:
@@ -108,8 +109,9 @@ func (d drawer) correction() correction.Correction {
 		c.Kind, c.Params.Disable = correction.Capability, d.some("tools", "tool:calc", "tool:lookup")
 	case 5:
 		c.Kind, c.Params.UseCase = correction.Use, d.one("legal", "legal/advice", "coding")
-	case 6:
-		c.Kind, c.Params.Clamp = correction.Capability, map[string]float64{"output_tokens": 200}
+	default:
+		clamps := []map[string]float64{{"output_tokens": 200}, {"reasoning_tokens": 100}, {"choices": 1}, {"temperature": 0.5}}
+		c.Kind, c.Params.Clamp = correction.Capability, clamps[d.IntN(len(clamps))]
 	}
 	if c.Scope = d.scope(allowOnly); c.Scope.String() == "nothing" {
 		c.Scope = correction.Scope{All: true}

@@ -26,10 +26,10 @@ type row struct {
 	profile     uint32    // index in its segment's profiles
 	in          uint32    // tokens of the request, estimated
 	asked       uint32    // the maximum of output tokens that the caller set; 0: none
-	reasoning   uint32
-	usedIn      uint32 // input tokens; 0: unknown
-	usedOut     uint32 // output tokens; the bits from usedBits on are the cached part of usedIn, in 255ths
-	took        uint32 // in 100 µs
+	reasoning   uint32    // tokens that it asked for, and inWords
+	usedIn      uint32    // input tokens; 0: unknown
+	usedOut     uint32    // output tokens; the bits from usedBits on are the cached part of usedIn, in 255ths
+	took        uint32    // in 100 µs
 	messages    uint16
 	temperature uint16 // in thousandths, plus 1; 0: not set
 	calls       uint16 // tool calls in the answer
@@ -54,6 +54,8 @@ const (
 )
 
 const tick = 100 * time.Microsecond
+
+const inWords = 1 << 31 // in reasoning: the caller asked for it in words
 
 const usedBits = 24 // bits of usedOut for the output tokens
 
@@ -90,7 +92,7 @@ func (s *segment) newest() int64 {
 // rowLocked converts a call into a row.
 func (r *Recorder) rowLocked(c *Call, profile uint32) row {
 	q := &c.Request
-	x := row{at: c.At.UnixNano(), profile: profile, in: small(q.InputTokens), asked: small(q.OutputTokens), reasoning: small(q.Reasoning),
+	x := row{at: c.At.UnixNano(), profile: profile, in: small(q.InputTokens), asked: small(q.OutputTokens), reasoning: min(small(q.Reasoning), inWords-1),
 		usedIn: small(c.Input), usedOut: min(small(c.Output), 1<<usedBits-1), took: small(int64(c.Took / tick)),
 		messages: uint16(min(small(q.Messages), math.MaxUint16)), calls: uint16(min(small(c.ToolCalls), math.MaxUint16)),
 		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome}
@@ -99,6 +101,9 @@ func (r *Recorder) rowLocked(c *Call, profile uint32) row {
 	}
 	if c.Input > 0 {
 		x.usedOut |= uint32(min(max(c.Cached, 0), c.Input)*255/c.Input) << usedBits
+	}
+	if q.Effort {
+		x.reasoning |= inWords
 	}
 	if c.Unused {
 		x.flags |= flagUnused
@@ -264,7 +269,7 @@ func (x *row) fill(q *correction.Request, users []string) {
 	if x.country[0] != 0 {
 		q.Country = string(x.country[:])
 	}
-	q.InputTokens, q.OutputTokens, q.Reasoning = int64(x.in), int64(x.asked), int64(x.reasoning)
+	q.InputTokens, q.OutputTokens, q.Reasoning, q.Effort = int64(x.in), int64(x.asked), int64(x.reasoning&^inWords), x.reasoning&inWords != 0
 	q.Messages, q.Choices = int64(x.messages), int64(x.choices)
 	q.Temperature = -1
 	if x.temperature > 0 {
