@@ -81,6 +81,7 @@ func (c *command) printAgents(all []api.Agent) {
 			strconv.Itoa(s.Started), strconv.Itoa(s.Responses), strings.Join(s.Corrections, " ")})
 	}
 	term.Table(c.Stdout, rows)
+	c.Printf("LAST and the order can be a minute behind\n")
 }
 
 // printTop says who started the session at the top of a tree, and how to stop it.

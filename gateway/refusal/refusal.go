@@ -123,7 +123,7 @@ func BeyondClamps(c *correction.Correction, names []string) string {
 		text += " A new session has a count of its own."
 	}
 	if slices.Contains(names, "reasoning_tokens") { // any higher effort is refused, since it has no number of tokens
-		text += " Lower the reasoning effort to minimal, turn reasoning off, or set a thinking budget within this limit."
+		text += " Lower the reasoning effort to minimal, turn reasoning off, or set a thinking budget within this limit. If your client cannot, use a model without reasoning."
 	}
 	return text
 }
