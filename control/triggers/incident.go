@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -64,13 +65,50 @@ func (c *Service) open(ctx context.Context, p *plan.Plan, t *plan.Trigger, b *tr
 		spec := incident.OpenSpec{Title: x.Title, Severity: k.Severity, Subject: x.Subject, Cases: []string{k.ID}, Commander: onCall(s, p, t.Owner, now)}
 		if own := caseOf(s, last); own != nil && own.Status == incident.CaseNew && own.Exercise == who.Exercise && own.Marking == nil {
 			spec.Cases = append(spec.Cases, own.ID) // it is about the same
+		} else if own != nil && len(markingsOf(s, own)) == 0 {
+			from := " (" + last.ID + " of " + own.ID + ")"
+			spec.Title = short(x.Title, incident.MaxTitle-len(from)) + from
 		}
 		if who.Exercise {
 			spec.Kind = incident.Exercise
 		}
 		return casework.Draft(s, system, &incident.Opened{Incident: id, OpenSpec: spec}, now)
 	})
+	if err == nil {
+		c.noteSignal(ctx, id, last)
+	}
 	return id, err
+}
+
+// noteSignal names the signal that reached a trigger on the timeline of incident id, unless its case is part of
+// that. The note has only ids, and is marked as the case is. The firing goes on if it cannot be written.
+func (c *Service) noteSignal(ctx context.Context, id string, last *trigger.Signal) {
+	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		own := caseOf(s, last)
+		if own == nil || own.Incident != "" && s.Book().Root(own.Incident).ID == id {
+			return nil, nil
+		}
+		note := incident.Note{Text: "the trigger fired on signal " + last.ID + " of case " + own.ID + ", which is not part of this incident", Refs: []string{last.ID, own.ID}}
+		for _, m := range markingsOf(s, own) {
+			if note.Marking != nil && !reflect.DeepEqual(m, note.Marking) {
+				return nil, nil // a note has only one marking
+			}
+			note.Marking = m
+		}
+		return casework.Draft(s, system, &incident.On[incident.Note]{Incident: id, Step: note}, now)
+	})
+	if err != nil {
+		c.Log.Warn("the signal that fired a trigger is not named in its incident", "incident", id, "error", err)
+	}
+}
+
+// markingsOf returns the markings of a case and of its incidents.
+func markingsOf(s *state.State, k *incident.Case) []*incident.Marking {
+	all := []*incident.Marking{k.Marking}
+	if k.Incident != "" {
+		all = append(all, s.Book().Incident(k.Incident).Marking, s.Book().Root(k.Incident).Marking)
+	}
+	return slices.DeleteFunc(all, func(m *incident.Marking) bool { return m == nil })
 }
 
 // dedupKey is the same for the firings of a trigger that share an incident.
