@@ -202,6 +202,29 @@ func optionNumber(decision, what, text string) (int, error) {
 	return n, nil
 }
 
+// chosenOption returns the number of the option of a decision that text names, by number or by title.
+func (c decisionCommand) chosenOption(cmd *cobra.Command, decision, text string) (int, error) {
+	if _, err := strconv.Atoi(text); err == nil {
+		return optionNumber(decision, "an option", text)
+	}
+	var d api.DecisionRecord
+	if err := c.Fetch(cmd, decisionPath(decision, ""), &d); err != nil {
+		return 0, err
+	}
+	var all []string
+	var found []int
+	for i := range d.Options {
+		o := &d.Options[i]
+		if all = append(all, fmt.Sprintf("%d %q", o.N, o.Title)); o.Title == text {
+			found = append(found, o.N)
+		}
+	}
+	if len(found) != 1 {
+		return 0, term.Usagef("one of: "+strings.Join(all, ", "), "%q is not the number or the title of exactly one option of %s", text, decision)
+	}
+	return found[0], nil
+}
+
 func (c decisionCommand) decisionDoCmd() *cobra.Command {
 	var reason, narrower, broader, review, wait string
 	var criteria []string
@@ -209,7 +232,7 @@ func (c decisionCommand) decisionDoCmd() *cobra.Command {
 	var ev term.EvidenceFlags
 	cmd := &cobra.Command{
 		Use: "do ID [OPTION] --reason TEXT", Short: "Choose an option and carry it out at once", Args: cobra.RangeArgs(1, 2),
-		Long: `Choose an option. The decision and the changes of the option are recorded in one transaction: all of them or none.
+		Long: `Choose an option by its number or title. The decision and its changes are recorded in one transaction: all of them or none.
 Changes that tighten take effect at once; changes that loosen wait for the approvals that they need. Decisions of
 playbook runs are made with the same command, by the id that andon decide ls shows: r-3.2 is the second step of run r-3,
 and r-3 is its temporary containment (stop-gap).`,
@@ -228,7 +251,7 @@ and r-3 is its temporary containment (stop-gap).`,
 			if err := c.Need(&option, "option", "its number"); err != nil {
 				return err
 			}
-			n, err := optionNumber(args[0], "an option", option)
+			n, err := c.chosenOption(cmd, args[0], option)
 			if err != nil {
 				return err
 			}
