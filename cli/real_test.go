@@ -270,7 +270,10 @@ func TestAnAuditorVerifiesFromElsewhere(t *testing.T) {
 	offline("all.jsonl").want(t, 0, "sound: ")
 	offline("i-1.jsonl").want(t, 0, "sound: ", " entries, each in the ledger of ", `about "i-1"`, "not checked")
 	offline("i-1.jsonl", "-o", "json").want(t, 0, `"about":"i-1"`, `"sound":true`)
-	offline("i-1.jsonl", "--checkpoint", "all.jsonl").want(t, 2, "a part of a ledger")
+	if err := os.WriteFile("kept.txt", []byte(r.as("aud", "ledger", "checkpoint").out), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	offline("i-1.jsonl", "--checkpoint", "kept.txt").want(t, 2, "a part of a ledger")
 	data, err := os.ReadFile("i-1.jsonl")
 	if err != nil {
 		t.Fatal(err)

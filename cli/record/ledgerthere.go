@@ -92,7 +92,9 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 		return err
 	}
 	in := bufio.NewReader(r)
-	if how := converted(in); how != "" && c.Output != "json" {
+	if head, _ := in.Peek(2); string(head) == "\x1f\x8b" && c.Output != "json" {
+		defer c.Printf("  %s is compressed with gzip: decompress it with gunzip, and give the result\n", cmp.Or(a.export, "the answer"))
+	} else if how := converted(in); how != "" && c.Output != "json" {
 		defer c.Printf("  %s has %s, which no export has: an editor, a shell or a transfer has converted it. Use the file as it was written, byte for byte\n", a.export, how)
 	}
 	if head, _ := in.Peek(len(proofHead)); string(head) == proofHead {

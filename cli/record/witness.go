@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/mod/sumdb/note"
 
 	"andon/api"
 	"andon/cli/term"
@@ -50,6 +51,10 @@ func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
 		if o.Trusted, err = os.ReadFile(a.checkpoint); err != nil {
 			return o, term.IfMissing(fmt.Errorf("read checkpoint: %w", err), "it is the saved output of: andon ledger checkpoint")
+		}
+		// Without keys, a well-formed note is only unverified. Its signatures are checked with the ledger.
+		if _, err := note.Open(o.Trusted, nil); !errors.As(err, new(*note.UnverifiedNoteError)) {
+			return o, fmt.Errorf("--checkpoint: %s is empty or not a signed checkpoint, so nothing was checked; give the unchanged output of: andon ledger checkpoint", a.checkpoint)
 		}
 	}
 	if a.quorum != 0 && len(a.witnesses) == 0 {
