@@ -26,11 +26,6 @@ var shared = []string{"state", "plan", "ca", "signing-key"}
 // opening of its incident. It returns none if no entry names the id.
 func (h *History) About(id string) []api.LogEntry {
 	ids, incidents := map[string]bool{id: true}, map[string]bool{}
-	for _, r := range h.state.List {
-		if slices.Contains(r.Scope.Keys, id) {
-			ids[r.ID] = true
-		}
-	}
 	own := h.around(id, ids, incidents)
 	family := map[string]bool{}
 	for _, in := range h.state.Book().Family(id) {
@@ -73,9 +68,9 @@ func (h *History) About(id string) []api.LogEntry {
 		ids[x] = true
 	}
 	remedy := h.remedyOf(id)
-	return h.entries(func(l *line) bool {
-		return concerns(l) || remedy(l) || slices.Contains(opening, l.Type) && slices.ContainsFunc(l.Incidents, func(in string) bool { return incidents[in] })
-	})
+	return h.markLater(id, h.entries(func(l *line) bool {
+		return concerns(l) || remedy(l) || slices.Contains(opening, l.Type) && l.inAny(incidents)
+	}))
 }
 
 // together returns what the entries of corrections do not name: the runs that applied those among ids,
@@ -99,9 +94,14 @@ func (h *History) together(id string, ids map[string]bool) (out []string) {
 	return out
 }
 
-// around adds what a review, case or signal leads to, and returns further entries that explain it.
+// around adds what a key, review, case or signal leads to, and returns further entries that explain it.
 func (h *History) around(id string, ids, incidents map[string]bool) map[uint64]bool {
 	own, book := map[uint64]bool{}, h.state.Book()
+	for _, r := range h.state.List {
+		if slices.Contains(r.Scope.Keys, id) {
+			ids[r.ID] = true
+		}
+	}
 	if v := h.state.Authority.Reviews[id]; v != nil {
 		own[v.Entry] = true
 		for _, x := range distinct([]string{v.Subject}, h.state.Mentions.Of(v.Entry)) {
@@ -159,13 +159,19 @@ func (h *History) remedyOf(id string) func(*line) bool {
 
 var appealID = regexp.MustCompile(`\bap-[0-9]+\b`)
 
-// sources returns the lists of the corrections among ids, and the cases and signals of incidents.
+// sources returns the lists of the corrections among ids, and the cases and signals of incidents,
+// with those that a trigger has named in a note.
 func (h *History) sources(ids, incidents map[string]bool) (out []string) {
 	for id := range ids {
 		if r := h.state.Corrections[id]; r != nil {
 			for _, name := range state.ListNames(&r.Correction) {
 				out = append(out, mention.List(name))
 			}
+		}
+	}
+	for i := range h.lines {
+		if l := &h.lines[i]; l.Type == "incident.note" && l.Actor == state.System && l.inAny(incidents) {
+			out = append(out, l.ids...)
 		}
 	}
 	book := h.state.Book()

@@ -62,6 +62,7 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.Ver
 		return nil, err
 	}
 	h.addMentions()
+	h.explainContainments()
 	return h, nil
 }
 
@@ -124,6 +125,7 @@ func (h *History) add(e ledger.Entry) error {
 	if !slices.Contains(credentials, e.Type) {
 		l.ids = distinct(ids, about.Corrections, told.Refs)
 	}
+	l.addDetails(s, e)
 	h.lines = append(h.lines, l)
 	return nil
 }
