@@ -80,3 +80,48 @@ func TestALiftOfAListedUserSaysWhatToDo(t *testing.T) {
 		f.run(t, "lift", "user=u-11", "--reason", "r").want(t, 2, want)
 	}
 }
+
+func TestLiftFindsAUserAsGatewaysDo(t *testing.T) {
+	block := func(id, scope string) string {
+		return `{"id":"` + id + `","kind":"access","params":{"mode":"block"},"scope":` + scope + `,"state":"active","created_by":"op-1"}`
+	}
+	const bob, other = `"~369aaaaaaaaaaaaa"`, `"~111bbbbbbbbbbbbb"`
+	list := block("c-7", `{"lists":["banned"]}`)
+	for _, tc := range []struct {
+		users   string
+		reaches bool // explain shows it
+		code    int
+		says    string
+	}{
+		{`"Bob"`, true, 0, "still refused by c-7"},
+		{`"ｂｏｂ","BOB"`, true, 0, "still refused by c-7"},
+		{bob, true, 0, "still refused by c-7"},
+		{other, false, 2, "no correction in force matches"},
+		{`"Bob","eve"`, true, 2, "except c-1 user=bob --from-scope"},
+		{`"Bob",` + other, true, 2, "except c-1 user=bob --from-scope"},
+		{bob + "," + other, true, 2, "except c-1 user=bob --from-scope"},
+	} {
+		one, shown := block("c-1", `{"users":[`+tc.users+`]}`), list
+		if tc.reaches {
+			shown += "," + one
+		}
+		done := effectOf("synced", "2026-11-20T12:00:01Z")
+		f := newFake(t).on("GET /whoami", 200, `{"id":"op-1"}`).on("GET /corrections", 200, `{"corrections":[`+one+`]}`).
+			on("GET /explain", 200, `{"models":[{"model":"m","outcome":"refused","refuse":["c-7"]}],"corrections":[`+shown+`]}`).
+			on("POST /corrections/c-1/lift", 200, done).on("GET /corrections/c-1", 200, done)
+		r := f.run(t, "lift", "user=bob", "--reason", "r")
+		r.want(t, tc.code, tc.says)
+		if lifted := len(f.sent("POST /corrections/c-1/lift")) > 0; lifted != (tc.code == 0) || tc.reaches && strings.Contains(r.err, "no correction in force") {
+			t.Errorf("%s: lifted %v: %s", tc.users, lifted, r.err)
+		}
+	}
+}
+
+func TestHintsAboutUsersCanBeRun(t *testing.T) {
+	f := newFake(t).on("GET /corrections/user=bob", 404, `{"code":"not_found","status":404,"detail":"there is no correction"}`).on("GET /explain", 200, `{}`)
+	f.run(t, "corrections", "user=bob").want(t, 1, "explain user=bob says")
+	f.run(t, "explain", "user=Müller, Hans").want(t, 0, "one name")
+	if got := f.sent("GET /explain")[0].query.Get("user"); got != "Müller, Hans" {
+		t.Errorf("asked for %q", got)
+	}
+}

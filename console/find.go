@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/correction"
 )
 
 // hitsShown is how many things a search shows.
@@ -117,7 +118,7 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 	}
 	for _, k := range keys.Keys {
 		for _, x := range []struct{ kind, name, says string }{{"key", k.ID, "key of " + k.Org}, {"org", k.Org, "org"}, {"user", k.User, "user of " + k.Org}} {
-			if x.name != "" && matches(x.name) {
+			if x.name != "" && (matches(x.name) || x.kind == "user" && strings.Contains(correction.FoldUser(x.name), correction.FoldUser(text))) {
 				out = append(out, hit{"Restrict " + x.name + "…", x.says, "/stop?" + url.Values{x.kind: {x.name}}.Encode()})
 			}
 		}

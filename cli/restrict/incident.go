@@ -29,7 +29,7 @@ func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Cor
 		return slices.ContainsFunc(a, func(x string) bool { return slices.Contains(b, x) })
 	}
 	for i := range open.Incidents {
-		if in := &open.Incidents[i]; shared(in.Subject.Keys, scope.Keys) || shared(in.Subject.Users, scope.Users) {
+		if in := &open.Incidents[i]; shared(in.Subject.Keys, scope.Keys) || shared(folded(in.Subject.Users), folded(scope.Users)) {
 			c.Printf("if this is for %s (%s): %s\n", in.ID, c.Cut(in.Title, 60), term.QuoteAll([]string{"incident", "describe", in.ID, "--correction", v.ID}))
 			return
 		}

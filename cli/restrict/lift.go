@@ -22,11 +22,15 @@ func (c *command) liftCmd() *cobra.Command {
 	var evidence term.EvidenceFlags
 	var w which
 	cmd := &cobra.Command{
-		Use: "lift [ID… | user=NAME] [--mine | --all]", Short: "Lift corrections",
+		Use: "lift [ID… | user=NAME | key=ID | org=NAME | model=NAME] [--mine | --all]", Short: "Lift corrections",
 		Long: `Lifts corrections. If the authority rules ask for the approval of others, they are asked, and the correction stays in force until they
-have answered. With undo_alone in the plan, the operator who applied a correction can lift it without them for that long, unless somebody has ratified it or something depends on it.`,
+have answered. With undo_alone in the plan, the operator who applied a correction can lift it without them for that long, unless somebody has ratified it or something depends on it.
+
+Conditions such as user=, key=, org= or model= lift the corrections that name this value and no other. A user is found in any spelling, and by
+pseudonym. For a user, key or org, it then says what still refuses that caller.`,
 		Example: `  andon lift c-12 --reason "patched and probed"
   andon lift user=u-17 --reason "it was a test"
+  andon lift model=sim-large --reason "patched and probed"
   andon lift --mine --reason "the exercise is over"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			args, err := c.ids(cmd.Context(), args, &w, !preview)
@@ -39,6 +43,7 @@ have answered. With undo_alone in the plan, the operator who applied a correctio
 			if preview {
 				return c.previewChange(cmd.Context(), args, "lift", glass, nil)
 			}
+			defer c.stillRefused(cmd.Context(), &w.named, args)
 			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, atOnce)
 		},
 	}

@@ -25,6 +25,13 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &raw); err != nil {
 		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") && !term.OtherID(id) {
 			p.Hint = term.QuoteAll([]string{"explain", "model=" + id}) + ", or user=" + id + ", says what reaches it"
+			if name, _, is := strings.Cut(id, "="); is && term.IsDimension(name) {
+				p.Hint = term.QuoteAll([]string{"corrections", "--search", id[len(name)+1:]}) + " lists those that name it"
+				var who correction.Scope
+				if ok, _ := term.Pair(id, &who); ok && len(who.Tools)+len(who.Lists)+len(who.Versions) == 0 {
+					p.Hint = term.QuoteAll([]string{"explain", id}) + " says what reaches it; " + p.Hint
+				}
+			}
 		}
 		return err
 	}

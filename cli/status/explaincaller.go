@@ -1,6 +1,7 @@
 package status
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -26,17 +27,30 @@ var callerQuery = []struct {
 	{"use_case", func(s *correction.Scope) []string { return s.UseCases }, true}, {"model", func(s *correction.Scope) []string { return s.Models }, true},
 }
 
-// explainCaller says what holds a caller, by the conditions that name one.
-func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
-	var who correction.Scope
+// callerAmong reads the conditions that name a caller.
+func (c *command) callerAmong(args []string) (who correction.Scope, err error) {
 	for _, a := range args {
+		if name, is := strings.CutPrefix(a, "user="); is && strings.Contains(strings.Trim(name, ", "), ",") { // a caller has one user
+			fmt.Fprintf(term.Clean(c.Stderr), "warning: %q is taken as one name; for several users, ask for each\n", name)
+			who.Users = append(who.Users, name)
+			continue
+		}
 		ok, err := term.Pair(a, &who)
 		if err != nil {
-			return err
+			return who, err
 		}
 		if !ok { // a model, as in other commands
 			who.Models = append(who.Models, a)
 		}
+	}
+	return who, nil
+}
+
+// explainCaller says what holds a caller, by the conditions that name one.
+func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
+	who, err := c.callerAmong(args)
+	if err != nil {
+		return err
 	}
 	if len(who.Tools)+len(who.Lists)+len(who.Versions) > 0 {
 		return term.Usagef("andon explain user=mallory", "a tool, list or version does not name a caller")

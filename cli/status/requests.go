@@ -178,11 +178,19 @@ func (c *command) printCallers(l *api.RequestList) {
 }
 
 // blockBusiest prints the command that shows what it would mean to block the caller with the most
-// requests, if it has a key.
+// requests: its user if it has one, since many users can share a key.
 func (c *command) blockBusiest(l *api.RequestList) {
-	if len(l.Callers) > 0 && l.Callers[0].Key != "" {
-		c.Printf("what blocking its busiest caller would do: %s\n", term.QuoteAll([]string{"block", "key=" + l.Callers[0].Key, "--preview"}))
+	if len(l.Callers) == 0 || l.Callers[0].Key+l.Callers[0].User == "" {
+		return
 	}
+	who := &l.Callers[0]
+	args := []string{"block", "key=" + who.Key}
+	if who.User != "" {
+		if args[1] = "user=" + order.Pseudonym(who.User); who.Org != "" {
+			args = append(args, "org="+who.Org)
+		}
+	}
+	c.Printf("what blocking its busiest caller would do: %s\n", term.QuoteAll(append(args, "--preview")))
 }
 
 // mostMissing limits the gateways that a command names as missing.

@@ -312,7 +312,7 @@ func (c *Service) getIncidents(cl *core.Call) error {
 		return (status == "" || string(in.Status) == status) && (severity == "" || string(in.Severity) == severity) && (kind == "all" || string(in.Kind) == kind) &&
 			(near == "" || (in.NearMiss != nil) == (near == "true")) && (open == "" || (in.Status != incident.StatusClosed) == (open == "true")) &&
 			(!byModel || slices.Contains(in.Subject.Models, model)) && (!byOrg || slices.Contains(in.Subject.Orgs, org)) &&
-			(!byLead || in.Lead() == lead) && (texts || in.Matches(words))
+			(!byLead || in.Lead() == lead) && (texts || matches(in, words))
 	}
 	if texts {
 		c.RLock()

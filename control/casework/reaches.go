@@ -2,11 +2,34 @@ package casework
 
 import (
 	"slices"
+	"strings"
 
 	"andon/control/core"
 	"andon/correction"
 	"andon/incident"
 )
+
+// folded returns users in the form in which gateways compare them.
+func folded(users []string) (out []string) {
+	for _, u := range users {
+		out = append(out, correction.FoldUser(u))
+	}
+	return out
+}
+
+// namesUser reports whether users has a user in any spelling; "" stands for any.
+func namesUser(users []string, user string) bool {
+	return user == "" || slices.Contains(folded(users), correction.FoldUser(user))
+}
+
+// matches is Incident.Matches, and also finds the users of the subject in any spelling.
+func matches(in *incident.Incident, words []string) bool {
+	users := folded(in.Subject.Users)
+	return !slices.ContainsFunc(words, func(w string) bool {
+		f := correction.FoldUser(w)
+		return !in.Matches([]string{w}) && (f == "" || !slices.ContainsFunc(users, func(u string) bool { return strings.Contains(u, f) }))
+	})
+}
 
 // reaches reports whether a correction is a stop or a block of what a subject names. If the subject names
 // callers, it must be certain that the correction reaches one of them: lists, conditions, shares and
@@ -29,7 +52,7 @@ func reaches(c *correction.Correction, who *incident.Subject) bool {
 		{scope.Models, who.Models, false, c.Kind == correction.Stop},
 		{scope.Surfaces, who.Surfaces, false, false},
 		{scope.Orgs, who.Orgs, true, true},
-		{scope.Users, who.Users, true, true},
+		{folded(scope.Users), folded(who.Users), true, true},
 		{scope.Keys, who.Keys, true, true},
 		{scope.Sessions, who.Sessions, true, true},
 		{scope.IPs, who.Networks, true, true},

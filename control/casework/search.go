@@ -82,7 +82,7 @@ func planSearch(book *incident.Book, r incident.Reader, words []string, below in
 			list.After = todo[len(todo)-1].in.ID
 			break
 		}
-		if in.Matches(words) {
+		if matches(in, words) {
 			todo = append(todo, sought{in: in})
 			continue
 		}

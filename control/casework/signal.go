@@ -35,7 +35,7 @@ func (q *signalQuery) selects(x *incident.Signal) bool {
 	is := func(want, got string) bool { return want == "" || want == got }
 	has := func(want string, got []string) bool { return want == "" || slices.Contains(got, want) }
 	return is(q.kind, x.Type) && is(q.source, x.Source) && is(q.inCase, x.Case) && q.exercises(x.Exercise) && x.LastAt.After(q.since) &&
-		has(q.model, x.Subject.Models) && has(q.org, x.Subject.Orgs) && has(q.user, x.Subject.Users) && has(q.key, x.Subject.Keys)
+		has(q.model, x.Subject.Models) && has(q.org, x.Subject.Orgs) && namesUser(x.Subject.Users, q.user) && has(q.key, x.Subject.Keys)
 }
 
 // readSignalQuery reads the query. Its after is a signal's id, or one of each kind: "s-7,g-40". With

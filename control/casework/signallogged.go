@@ -42,8 +42,10 @@ func (c *Service) seesLogged(op *state.Operator) func(*signallog.Record) bool {
 // not searched the whole log, rest is the number below which it has not.
 func (c *Service) searchLogged(ctx context.Context, op *state.Operator, q *signalQuery) (found []signallog.Record, rest uint64, err error) {
 	sees := c.seesLogged(op)
-	f := signallog.Filter{Source: q.source, Case: q.inCase, Model: q.model, Org: q.org, User: q.user, Key: q.key, Since: q.since, Until: q.until, Before: q.belowLogged,
-		Keep: func(r *signallog.Record) bool { return q.exercises(r.Exercise) && sees(r) }}
+	f := signallog.Filter{Source: q.source, Case: q.inCase, Model: q.model, Org: q.org, Key: q.key, Since: q.since, Until: q.until, Before: q.belowLogged,
+		Keep: func(r *signallog.Record) bool {
+			return q.exercises(r.Exercise) && namesUser(r.Subject.Users, q.user) && sees(r)
+		}}
 	if q.kind != "" {
 		f.Types = []string{q.kind}
 	} else {

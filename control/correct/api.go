@@ -13,6 +13,7 @@ import (
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/state"
+	"andon/correction"
 )
 
 func (c *Service) PostCorrection(cl *core.Call) error {
@@ -188,13 +189,16 @@ func isDue(s *state.State, r *state.Record, now time.Time) bool {
 }
 
 // mentions reports whether a correction, as its reader sees it, contains all words, which are in
-// lower case. The caller holds mu.
+// lower case. Its users count in any spelling. The caller holds mu.
 func (c *Service) mentions(v *api.Correction, words []string) bool {
 	if len(words) == 0 {
 		return true
 	}
 	text := strings.ToLower(strings.Join([]string{v.ID, v.Does(), v.Reaches(), v.Reason, v.Incident, c.State.NameOf(v.CreatedBy)}, "\n"))
-	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
+	return !slices.ContainsFunc(words, func(w string) bool {
+		f := correction.FoldUser(w)
+		return !strings.Contains(text, w) && (f == "" || !slices.ContainsFunc(v.Scope.Users, func(u string) bool { return strings.Contains(correction.FoldUser(u), f) }))
+	})
 }
 
 func (c *Service) getCorrection(cl *core.Call) error {

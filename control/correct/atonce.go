@@ -85,6 +85,17 @@ func alreadyWarning(s *state.State, r *state.Record, now time.Time) api.Warning 
 	return api.Warning{Code: "already", Detail: fmt.Sprintf("%s does this already, made by %s %d s ago; nothing was added", r.ID, s.NameOf(r.CreatedBy), max(1, int(now.Sub(r.Created()).Seconds())))}
 }
 
+// foldedText returns the text of a scope, the same for all spellings of its users.
+func foldedText(s correction.Scope) string {
+	users := make([]string, len(s.Users))
+	for i, u := range s.Users {
+		users[i] = correction.FoldUser(u)
+	}
+	slices.Sort(users)
+	s.Users = slices.Compact(users)
+	return s.String()
+}
+
 // duplicateWarnings names the first other correction in force that does what a new one does. The
 // caller must not hold mu.
 func (c *Service) duplicateWarnings(id string) []api.Warning {
@@ -94,12 +105,12 @@ func (c *Service) duplicateWarnings(id string) []api.Warning {
 	made := c.State.Corrections[id]
 	cor := preview.WithDependants(c.State, made, now)
 	cor.ExpiresAt = time.Time{}
-	scope := cor.Scope.String()
+	scope := foldedText(cor.Scope)
 	for _, r := range c.State.List {
 		if r == made {
 			break
 		}
-		if r.Kind != cor.Kind || r.With != "" || r.StateAt(now) != "active" || r.Scope.String() != scope {
+		if r.Kind != cor.Kind || r.With != "" || r.StateAt(now) != "active" || foldedText(r.Scope) != scope {
 			continue
 		}
 		is := preview.WithDependants(c.State, r, now)

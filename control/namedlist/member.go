@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -157,10 +158,13 @@ func unreadable(list string) error {
 	return api.NewProblem("unavailable", "the content of "+list+" cannot be read; load it again")
 }
 
+// surnameFirst matches a name such as "Doe, Jane", which is one entry.
+var surnameFirst = regexp.MustCompile(`^[\pL\pM .'’-]+, [\pL\pM .'’-]+$`)
+
 // doubt says why a user may be on a list although the entry was not found; "" if there is no doubt.
 func doubt(l *state.ListRecord, entry string, m Member) string {
 	switch fix := syntax(l, entry); {
-	case !m.Listed && fix != "":
+	case !m.Listed && !m.Spelled && fix != "" && (l.Dimension != "users" || !surnameFirst.MatchString(entry)):
 		return "it was taken as one entry; " + fix
 	case m.Spelled:
 		return "the list has the user in another spelling, which still counts; to take it off: " + words.Command("list", "remove", l.Name, entry)
