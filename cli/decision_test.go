@@ -189,3 +189,11 @@ func TestWhatARunAsks(t *testing.T) {
 	}
 	f.run(t, "decide", "do", "r-2", "1", "--reason", "a fix is near").want(t, 0, "r-2  OPEN", "stays open, overdue, until an operator decides")
 }
+
+func TestASettledDecisionLeavesOutWhatIsInForceToday(t *testing.T) {
+	later := strings.Replace(madeD1, `"outcomes"`, `"now":[{"id":"c-77","says":"block: org acme","state":"active"}],"outcomes"`, 1)
+	r := newFake(t).on("GET /decisions/d-1", 200, later).run(t, "decide", "show", "d-1")
+	if r.want(t, 0, "15 the most"); strings.Contains(r.out, "c-77") || strings.Contains(r.out, "nothing on this matter") {
+		t.Error(r.out)
+	}
+}

@@ -167,14 +167,18 @@ func (c decisionCommand) printQuestion(d *api.DecisionRecord) error {
 
 // printAround prints what is in force on the same matter, and the other open decisions about it.
 func (c decisionCommand) printAround(d *api.DecisionRecord, row func(name, text string)) {
-	for i, x := range d.Now {
+	open, now := d.State == incident.DecisionOpen, d.Now
+	if !open { // today's corrections would read as the basis of the decision
+		now = nil
+	}
+	for i, x := range now {
 		name := ""
 		if i == 0 {
 			name = "in force"
 		}
 		row(name, x.ID+" "+x.Says)
 	}
-	if len(d.Now) == 0 && len(d.Outcomes) > 0 {
+	if open && len(now) == 0 && len(d.Outcomes) > 0 {
 		row("in force", "nothing on this matter")
 	}
 	for _, x := range d.Others {
@@ -233,7 +237,7 @@ func (c decisionCommand) printMade(d *api.DecisionRecord, row func(name, text st
 	row("known", m.Known)
 	row("missing", m.Missing)
 	for _, a := range m.Applied {
-		row("applied", a.ID+" "+a.State+": "+a.Says)
+		row("applied", a.ID+" "+a.State+": "+a.Says+" (as it is now)")
 	}
 	if len(m.Lifted) > 0 {
 		row("lifted", strings.Join(m.Lifted, ", "))
@@ -281,6 +285,7 @@ func (c decisionCommand) printOptions(d *api.DecisionRecord) {
 	if d.Decided == nil {
 		c.Printf("* the default\n")
 	}
+	c.Wrapped("", "", "NARROWNESS: 1 takes the least away, 15 the most. TAKES: how many other operators have to approve first, or to ratify (confirm) afterwards")
 	for i := range d.Options {
 		o := &d.Options[i]
 		if !o.Nothing() && (d.Decided == nil || d.Decided.Option == o.N) { // once decided, the table is enough for the other options

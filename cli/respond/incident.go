@@ -103,6 +103,9 @@ func (p incidentPage) clock() {
 
 func (p incidentPage) inForce() {
 	name := "in force" // only on the first row
+	if p.v.Status == incident.StatusClosed {
+		name = "in force now"
+	}
 	for _, x := range p.v.Corrections {
 		if x.State != "active" && x.State != "scheduled" {
 			continue

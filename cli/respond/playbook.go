@@ -154,7 +154,7 @@ func (c *command) printPlaybook(p *playbook.Playbook) {
 		}
 		c.Printf("temporary containment, for %s; %s\n", g.For, then)
 		for i := range g.Corrections {
-			c.Printf("  %s\n", playbook.CorrectionWords(&g.Corrections[i]))
+			c.Printf("  %s\n", term.Words(&g.Corrections[i]))
 		}
 	}
 	rows := [][]string{{"STEP", "WHAT", "AFTER", "WHO"}}

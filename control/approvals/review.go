@@ -62,7 +62,7 @@ func recoveredStops(s *state.State) (out []api.RecoveredStop) {
 	for key := range s.Restored.AsOf {
 		id, ok := strings.CutPrefix(key, state.RecoveredCorrection+" ")
 		if r := s.Corrections[id]; ok && r != nil && r.History[0].Action == "recovered" && state.HardStop(&r.Correction) {
-			out = append(out, api.RecoveredStop{Correction: id, Says: state.CorrectionWords(&r.Correction), At: r.Created()})
+			out = append(out, api.RecoveredStop{Correction: id, Says: state.CorrectionFully(&r.Correction), At: r.Created()})
 		}
 	}
 	slices.SortFunc(out, func(a, b api.RecoveredStop) int {

@@ -79,6 +79,18 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 	return h
 }
 
+// Inactive says why a correction restricts no calls at the given time, as a suffix for its description:
+// it is in shadow mode or has not begun. It returns "" if neither is the case.
+func Inactive(c *correction.Correction, at time.Time) (text string) {
+	if c.Mode == correction.Shadow {
+		text = " (shadow mode: only counts)"
+	}
+	if c.StartsAt.After(at) {
+		text += " (not before " + c.StartsAt.UTC().Format(time.RFC3339) + ")"
+	}
+	return text
+}
+
 // waitingFor names a request for approval in the line of a next step, which has no room for a long title.
 func waitingFor(p *state.PendingAct) string {
 	const most = 100
@@ -109,7 +121,7 @@ func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart
 			continue
 		}
 		if end := until(r, now); !since(r, now).IsZero() && (end.IsZero() || !end.Before(signal.Value)) {
-			return &incident.Apart{ID: r.ID, Says: state.CorrectionWords(&r.Correction), Ended: !end.IsZero()}
+			return &incident.Apart{ID: r.ID, Says: state.CorrectionFully(&r.Correction), Ended: !end.IsZero()}
 		}
 	}
 	return nil

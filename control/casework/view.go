@@ -147,7 +147,7 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 	for _, l := range f.Corrections {
 		x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
 		if rec := s.Corrections[l.ID]; rec != nil {
-			x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction), rec.StateAt(early)
+			x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
 			if x.Verified = s.Verdicts.Of(l.ID).State; x.State == "active" {
 				x.Verified = c.fleet.Probes.Verified(rec, "", 0).State // the ledger has no entry when it becomes unknown
 				x.Warning = fleet.UnknownKeys(s, &rec.Scope)

@@ -22,6 +22,7 @@ const maxAround = 20
 type matter struct {
 	incident string
 	models   []string // that its corrections name
+	lifts    []string // corrections that its options lift
 }
 
 func (m *matter) add(cors ...correction.Correction) {
@@ -34,6 +35,7 @@ func matterOf(s *state.State, d *incident.Decision) matter {
 	m := matter{incident: d.Incident}
 	for i := range d.Options {
 		m.add(d.Options[i].Apply...)
+		m.lifts = append(m.lifts, d.Options[i].Lift...)
 		for _, id := range d.Options[i].Lift {
 			if r := s.Corrections[id]; r != nil {
 				m.add(r.Correction)
@@ -61,24 +63,50 @@ func (m *matter) shares(o matter) bool {
 	return m.incident != "" && m.incident == o.incident || slices.ContainsFunc(m.models, func(v string) bool { return slices.Contains(o.models, v) })
 }
 
+// listInForce lists in v what is in force on a matter, and what its options lift. It returns those
+// that restrict calls now, without the stops that were made with another. The caller holds mu.
+func (c *Service) listInForce(v *api.DecisionRecord, m matter) (now []*state.Record) {
+	at := c.EarliestNow()
+	var lifted, others []api.DecidedCorrection
+	for _, r := range c.Unended() {
+		st, lifts := r.StateAt(at), slices.Contains(m.lifts, r.ID)
+		own := m.incident != "" && c.State.Book().IncidentOf(r.ID) == m.incident
+		restricts := st == "active" && r.Mode != correction.Shadow
+		line := func() api.DecidedCorrection { return api.DecidedCorrection{ID: r.ID, Says: standing(r, at), State: st} }
+		switch {
+		case lifts && (st == "active" || st == "scheduled"):
+			lifted = append(lifted, line())
+		case !restricts || !own && !r.Scope.All && !m.shares(matter{models: r.Scope.Models}):
+			continue
+		case len(others) < maxAround:
+			others = append(others, line())
+		}
+		if restricts && r.With == "" {
+			now = append(now, r)
+		}
+	}
+	v.Now = slices.Concat(lifted, others)
+	v.Now = v.Now[:min(maxAround, len(v.Now))]
+	return now
+}
+
+// standing describes a correction that has not ended.
+func standing(r *state.Record, at time.Time) string {
+	text := says(&r.Correction, at)
+	if r.With != "" {
+		text += " (made with " + r.With + ")"
+	}
+	if r.BackTo() != correction.BackToNone {
+		text += " (suspended for some or all callers by a restoration)"
+	}
+	return text
+}
+
 // around adds to a decision what is in force on the same matter, and the other open decisions
 // about it. The caller holds mu.
 func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []*state.Record {
 	s := c.State
-	var now []*state.Record
-	for _, r := range c.Unended() {
-		own := m.incident != "" && s.Book().IncidentOf(r.ID) == m.incident
-		if r.Gone == "" && r.StateAt(c.EarliestNow()) == "active" && r.Mode != correction.Shadow && r.With == "" && (own || r.Scope.All || m.shares(matter{models: r.Scope.Models})) {
-			now = append(now, r)
-		}
-	}
-	for _, r := range now[:min(maxAround, len(now))] {
-		says := saidBriefly(playbook.CorrectionWords(&r.Correction))
-		if r.BackTo() != correction.BackToNone {
-			says += " (suspended for some or all callers by a restoration)"
-		}
-		v.Now = append(v.Now, api.DecidedCorrection{ID: r.ID, Says: says, State: "active"})
-	}
+	now := c.listInForce(v, m)
 	other := func(id, question string) {
 		if id != v.ID && len(v.Others) < maxAround {
 			v.Others = append(v.Others, api.DecisionOther{ID: id, Question: question})
@@ -120,7 +148,7 @@ func outcomes(s *state.State, models map[string]api.Model, d *incident.Decision,
 			if same != "" {
 				v.Already = append(v.Already, same)
 			} else {
-				v.Adds = append(v.Adds, saidBriefly(playbook.CorrectionWords(&cor)))
+				v.Adds = append(v.Adds, says(&cor, now))
 			}
 		}
 		v.Ends = o.Lift

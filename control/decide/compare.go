@@ -20,7 +20,6 @@ import (
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
-	"andon/playbook"
 )
 
 // Bounds of what a comparison stores.
@@ -190,7 +189,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift bool) incident.Effect {
 	c := m.c
 	rank, reversible := narrowness(&cor)
-	e := incident.Effect{Says: saidBriefly(playbook.CorrectionWords(&cor)), Class: state.Class(&cor), Narrowness: rank, Reversible: reversible, Fallback: c.fallbackWords(&cor)}
+	e := incident.Effect{Says: says(&cor, c.EarliestNow()), Class: state.Class(&cor), Narrowness: rank, Reversible: reversible, Fallback: c.fallbackWords(&cor)}
 	ask := cor
 	ask.ID, ask.AppliedAt, ask.Needs, ask.PseudonymKey = "", time.Time{}, nil, ""
 	key := string(core.Body(ask))

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/control/casework"
@@ -12,6 +13,7 @@ import (
 	"andon/control/correct"
 	"andon/control/runs"
 	"andon/control/state"
+	"andon/correction"
 	"andon/incident"
 	"andon/playbook"
 )
@@ -41,7 +43,7 @@ func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
 		Known: m.Known, Missing: m.Missing, ReviewBy: m.ReviewBy, Takes: m.Takes, Lifted: m.Lifted, SeenIn: m.SeenIn}
 	for _, id := range m.Applied {
 		r := s.Corrections[id]
-		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: saidBriefly(playbook.CorrectionWords(&r.Correction)), State: r.StateAt(c.EarliestNow())})
+		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&r.Correction, c.EarliestNow()), State: r.StateAt(c.EarliestNow())})
 	}
 	if m.Auto {
 		return v
@@ -162,4 +164,18 @@ func (c *Service) openChoices(op *state.Operator, in string) []api.DecisionInRun
 		}
 	}
 	return out
+}
+
+// says describes a correction in one line, with all that makes it narrower than its scope.
+func says(c *correction.Correction, at time.Time) string {
+	what := c.Act()
+	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
+		what = c.Does()
+	}
+	full := what + ": " + c.Reaches()
+	text := saidBriefly(full)
+	if text != full && (c.Except != nil || c.Share > 0 && c.Share < 1) {
+		text += " (not for all of these calls)"
+	}
+	return text + casework.Inactive(c, at)
 }

@@ -56,7 +56,7 @@ func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed) str
 	kind, id := of[0], of[len(of)-1]
 	text := "Overdue: " + entry.ItemWords(a.Item) + ".\nSee: andon after-action show " + of[min(1, len(of)-1)]
 	if r := s.Corrections[id]; r != nil {
-		what := id + " (" + state.CorrectionWords(&r.Correction) + ")"
+		what := id + " (" + state.CorrectionFully(&r.Correction) + ")"
 		switch kind {
 		case "correction":
 			text = "Is " + what + " still needed? Its review is overdue.\nKeep it: " + words.Command("extend", id, "--review-in", "24h", "--reason", "why") +

@@ -46,6 +46,10 @@ func (a *Applied) String() string {
 		joined.Add(Period{p.From.Truncate(time.Minute), p.Until.Truncate(time.Minute)})
 	}
 	for _, p := range joined.Periods {
+		if !p.From.IsZero() && p.From.Equal(p.Until) {
+			parts = append(parts, "for less than a minute at "+Clock(p.From))
+			continue
+		}
 		parts = append(parts, strings.TrimSuffix("from "+Clock(p.From)+" until "+Clock(p.Until), " until "))
 	}
 	switch text := strings.Join(parts, " and "); {

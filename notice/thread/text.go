@@ -172,15 +172,39 @@ func Clock(t time.Time) string {
 
 // line describes a restriction for an audience.
 func line(audience string, r *Restriction) string {
+	text := what(r) + excepted(audience, r) + begins(r)
 	switch {
 	case audience == notice.Staff && r.names():
-		return what(r) + " (" + r.ID + ", certain customers)"
+		return text + " (" + r.ID + ", certain customers)"
 	case audience == notice.Staff:
-		return what(r) + " (" + r.ID + ")"
+		return text + " (" + r.ID + ")"
 	case r.names() && audience != notice.Customers && audience != notice.Dependants:
-		return what(r) + " (certain customers)"
+		return text + " (certain customers)"
 	}
-	return what(r)
+	return text
+}
+
+// excepted says that a restriction has exceptions, without naming them. Customers and dependants read
+// about their own calls, which an exception of whole orgs does not concern.
+func excepted(audience string, r *Restriction) string {
+	if r.Except == nil {
+		return ""
+	}
+	own := audience == notice.Customers || audience == notice.Dependants
+	for _, a := range r.Except.Alternatives() {
+		if !own || a.String() != (&correction.Scope{Orgs: a.Orgs}).String() {
+			return " (with exceptions)"
+		}
+	}
+	return ""
+}
+
+// begins says when a restriction that was scheduled begins. The text stays true once it has begun.
+func begins(r *Restriction) string {
+	if r.Ended || !r.StartsAt.After(r.AppliedAt) {
+		return ""
+	}
+	return " (not before " + Clock(r.StartsAt) + ")"
 }
 
 // item is one line of a message, with the restrictions that it stands for.

@@ -1,0 +1,24 @@
+package control
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestADecisionSaysWhatNarrowsACorrection checks the lines on what is in force, which include
+// what an option lifts even if it names no model.
+func TestADecisionSaysWhatNarrowsACorrection(t *testing.T) {
+	for _, c := range []struct{ correction, want string }{
+		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]}`, "except org acme"},
+		{`"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["sim-large"]},"share":0.01`, "1 %"},
+		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]}`, "org acme"},
+		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow"`, "shadow"},
+	} {
+		w := clocked(t)
+		w.create(`{` + c.correction + `,"reason":"x"}`)
+		w.decision("POST", "/decisions", asking("", liftIt))
+		if v := w.decision("GET", "/decisions/d-1", ""); len(v.Now) != 1 || !strings.Contains(v.Now[0].Says, c.want) {
+			t.Errorf("want %q in %+v", c.want, v.Now)
+		}
+	}
+}
