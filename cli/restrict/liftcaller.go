@@ -99,7 +99,7 @@ func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lif
 		for _, name := range slices.Sorted(maps.Keys(q)) {
 			who = append(who, name+"="+q.Get(name))
 		}
-		explain := term.QuoteAll(append([]string{"explain"}, who...))
+		explain := c.Again(term.QuoteAll(append([]string{"explain"}, who...)))
 		var e api.Explanation
 		if err := cl.Do(ctx, http.MethodGet, "/explain?"+q.Encode(), nil, nil, &e); err != nil {
 			fmt.Fprintf(out, "warning: could not check what still refuses %s: %s\n", strings.Join(who, " "), explain)

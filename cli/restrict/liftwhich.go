@@ -112,7 +112,7 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 		case !names(&scope, &want):
 		case reachesMore(&scope, &want):
 			do := freeing(v, &scope, named)
-			fmt.Fprintf(term.Clean(c.Stderr), "%s stays: it also reaches others: %s; %s\n", v.ID, v.Reaches(), do)
+			fmt.Fprintf(term.Clean(c.Stderr), "%s stays: it also reaches others: %s; %s\n", v.ID, v.Reaches(), c.Again(do))
 			stay = append(stay, do)
 		default:
 			found = append(found, v)
