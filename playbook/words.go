@@ -48,12 +48,17 @@ func (e *Event) Words(kind string) string {
 	return text
 }
 
-// CorrectionWords describes a correction in one line, a limit or clamp with its numbers.
+// CorrectionWords describes a correction in one line, a limit or clamp with its numbers, and
+// with its exceptions, share and mode.
 func CorrectionWords(c *correction.Correction) string {
+	what := c.Act()
 	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
-		return c.Does() + ": " + c.Scope.String()
+		what = c.Does()
 	}
-	return c.Act() + ": " + c.Scope.String()
+	if c.Mode == correction.Shadow {
+		what += " in shadow mode"
+	}
+	return what + ": " + c.Reaches()
 }
 
 // Taker says who carries out the step when it is ready: the run itself, the clock, or people.

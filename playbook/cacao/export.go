@@ -185,6 +185,9 @@ func (w *writer) manual(activity, text string) Command {
 // action converts a step into an action.
 func (w *writer) action(s *playbook.Step, broadest bool) (*Step, error) {
 	a := &Step{Type: typeAction, Name: s.Name, Description: s.Words()}
+	if s.Correction != nil {
+		a.Description = described(s.Correction)
+	}
 	who := "responders"
 	switch {
 	case s.Correction != nil:
@@ -194,7 +197,7 @@ func (w *writer) action(s *playbook.Step, broadest bool) (*Step, error) {
 			return nil, err
 		}
 		if s.Confirm {
-			a.Commands = append(a.Commands, w.manual("", "Confirm before the next command:  "+playbook.CorrectionWords(s.Correction)))
+			a.Commands = append(a.Commands, w.manual("", "Confirm before the next command:  "+described(s.Correction)))
 		}
 		a.Commands = append(a.Commands, c)
 	case s.Task != nil:
@@ -229,7 +232,7 @@ func (w *writer) correction(s *playbook.Step, broadest bool) (Command, error) {
 	if err != nil {
 		return Command{}, err
 	}
-	return Command{Type: "openc2-http", Description: playbook.CorrectionWords(s.Correction), Activity: activity, Command: "POST /.well-known/openc2 HTTP/1.1",
+	return Command{Type: "openc2-http", Description: described(s.Correction), Activity: activity, Command: "POST /.well-known/openc2 HTTP/1.1",
 		Headers: map[string][]string{"Content-Type": {"application/openc2+json;version=1.0"}}, ContentB64: text}, nil
 }
 
@@ -272,4 +275,13 @@ func (w *writer) summary(signed bool) {
 	if len(d.AgentDefinitions) == 0 {
 		d.AgentDefinitions = nil
 	}
+}
+
+// described names a correction in the workflow. The text must not change: an import compares it
+// with that of a new export. The step's command has the whole correction.
+func described(c *correction.Correction) string {
+	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
+		return c.Does() + ": " + c.Scope.String()
+	}
+	return c.Act() + ": " + c.Scope.String()
 }
