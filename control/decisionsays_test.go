@@ -3,6 +3,8 @@ package control
 import (
 	"strings"
 	"testing"
+
+	"andon/api"
 )
 
 // TestADecisionSaysWhatNarrowsACorrection checks the lines on what is in force, which include
@@ -20,5 +22,14 @@ func TestADecisionSaysWhatNarrowsACorrection(t *testing.T) {
 		if v := w.decision("GET", "/decisions/d-1", ""); len(v.Now) != 1 || !strings.Contains(v.Now[0].Says, c.want) {
 			t.Errorf("want %q in %+v", c.want, v.Now)
 		}
+	}
+}
+
+func TestAReviewNamesTheExceptionsOfItsStop(t *testing.T) {
+	w := clocked(t)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]},"reason":"x"}`)
+	var v api.ReviewList
+	if w.ok(200, "GET", "/reviews", "", &v); len(v.Reviews) != 1 || !strings.Contains(v.Reviews[0].Says, "except org acme") {
+		t.Errorf("%+v", v.Reviews)
 	}
 }

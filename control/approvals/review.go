@@ -42,6 +42,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 		if want == "" || (want == "open") == (v.Finding == "") {
 			shown := *v
 			shown.NoReviewer = v.Finding == "" && !state.HasReviewer(c.State, v)
+			shown.Says += narrowed(c.State, v)
 			out.Reviews = append(out.Reviews, shown)
 		}
 		if len(out.Reviews) == limit {
@@ -54,6 +55,14 @@ func (c *Service) getReviews(cl *core.Call) error {
 	}
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, out)
+}
+
+// narrowed names the exceptions and the share of a reviewed stop, which the review's own text leaves out.
+func narrowed(s *state.State, v *api.Review) string {
+	if r := s.Corrections[v.Subject]; v.Of == "pull" && r != nil && (r.Except != nil || r.Share > 0 && r.Share < 1) {
+		return " (after all changes: " + r.Reaches() + ")"
+	}
+	return ""
 }
 
 // recoveredStops returns the hard stops that the ledger knows only from gateways, newest first.

@@ -115,12 +115,23 @@ type Route struct {
 
 	serve    func(*Call) error
 	ownQuery bool
+	explain  func(*Call, error) error
+}
+
+// Explains sets a function that may replace the refusal of a caller's roles by a more exact one.
+// It must return an error.
+func (rt Route) Explains(explain func(cl *Call, refusal error) error) Route {
+	rt.explain = explain
+	return rt
 }
 
 // Serve answers a request if the caller's roles allow it.
 func (rt *Route) Serve(cl *Call) error {
 	if !rt.Open && rt.Action != Anyone {
 		if err := cl.Op.May(rt.Action); err != nil {
+			if rt.explain != nil {
+				return rt.explain(cl, err)
+			}
 			return err
 		}
 	}

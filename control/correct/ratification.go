@@ -44,6 +44,20 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 	}
 }
 
+// whoRatifies names the roles that a pending ratification needs, which may be fewer than those of the route.
+func (c *Service) whoRatifies(cl *core.Call, refusal error) error {
+	c.RLock()
+	defer c.RUnlock()
+	r := c.State.Corrections[cl.R.PathValue("id")]
+	if r == nil || cl.Op == nil || cl.Op.May("correction.read") != nil {
+		return refusal
+	}
+	if err := mayRatify(c.State, cl.Op, r); err != nil && api.AsProblem(err).Code == "forbidden" {
+		return err
+	}
+	return refusal
+}
+
 // MeasureShare measures how much traffic a correction affects if that decides who has to
 // ratify it. It runs after the correction is in force.
 func (c *Service) MeasureShare(id string) {

@@ -98,7 +98,7 @@ func (c *Service) Module() core.Module {
 				With(openapi.Param{Name: "evidence_reason", In: "query", Text: "reason for evidence=skip, stored in the ledger", Max: 4096}).
 				Flag("break_glass", "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up").
 				Gives(200, api.Correction{}).MayWait(),
-			core.PostBody("/api/v1/corrections/{id}/ratify", "correction.ratify", c.postRatify).
+			core.PostBody("/api/v1/corrections/{id}/ratify", "correction.ratify", c.postRatify).Explains(c.whoRatifies).
 				Doc("ratifyCorrection", "Ratify a correction: record that an operator has reviewed and supports it").In("id", "of the correction").
 				Gives(200, api.Correction{}),
 			core.Get("/api/v1/openc2", "history.export", c.getOpenC2).
