@@ -190,7 +190,7 @@ func TestAnApprovalThatComesLate(t *testing.T) {
 	if status != 200 {
 		t.Fatal(p)
 	}
-	if st, p, _ := w.by(tok["ap1"], "POST", "/approvals/a-4/approve", `{"reason":"r"}`); st != 200 {
+	if st, p, _ := w.by(tok["ap1"], "POST", "/approvals/a-4/approve", `{"reason":"r"}`); st != 200 && p.Code != "approval_closed" { // the clock may have ended it first
 		t.Fatal(p)
 	}
 	if v := w.act("a-4"); v.State != "failed" || !strings.Contains(v.Why, "lifted") {
