@@ -40,3 +40,25 @@ func TestTestsThatContributingNamesExist(t *testing.T) {
 		t.Errorf("CONTRIBUTING.md names %s, which does not exist", name)
 	}
 }
+
+func TestNamesAreInTheFilesWhereTheGuidesSayTheyAre(t *testing.T) {
+	pages := manual(t)
+	places := regexp.MustCompile("`([\\w.]+)` (?:in|of) \\[[^\\]]+\\]\\(([^)]+\\.go)\\)").FindAllStringSubmatch(pages["CONTRIBUTING.md"]+pages["ARCHITECTURE.md"], -1)
+	if len(places) < 10 {
+		t.Fatalf("only %d names with their files", len(places))
+	}
+	for _, place := range places {
+		if strings.HasSuffix(place[1], ".go") {
+			continue
+		}
+		source, err := os.ReadFile(filepath.Join(root, place[2]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for part := range strings.SplitSeq(place[1], ".") {
+			if !regexp.MustCompile(`\b` + part + `\b`).Match(source) {
+				t.Errorf("%s does not have %s", place[2], place[1])
+			}
+		}
+	}
+}
