@@ -105,6 +105,7 @@ type worker struct {
 	stopped               int64 // affected calls that are refused, limited or ended without the correction, too
 	maybe                 int64 // others that may be
 	refusedFirst          bool  // a call under the limit was refused before it got there
+	earlier               bool  // a call is undecided because the first release has recorded it
 	unknown               []int64
 	byProfile             map[*profile]*tally
 	distinct              order.Sketch // users
@@ -217,12 +218,9 @@ func (w *worker) count(e effect, t *tally, p *profile, x *row) {
 	}
 }
 
-// judge returns the effect on a call. As in the gateway, the decision covers the model that
+// judgeRequest returns the effect on a call. As in the gateway, the decision covers the model that
 // was called, the others that the body allowed, and the fallback that answered.
-func (w *worker) judge(p *profile, x *row) effect {
-	w.req = p.req
-	q := &w.req
-	x.fill(q, w.users[:])
+func (w *worker) judgeRequest(q *correction.Request, p *profile, x *row) effect {
 	e := w.ask(q, p)
 	if w.p.beside != nil && e < refused {
 		e = w.pinned(q, p, e)
@@ -311,6 +309,7 @@ func (w *worker) merge(o *worker) {
 	w.oldest, w.latest = min(w.oldest, o.oldest), max(w.latest, o.latest)
 	w.stopped, w.maybe = w.stopped+o.stopped, w.maybe+o.maybe
 	w.refusedFirst = w.refusedFirst || o.refusedFirst
+	w.earlier = w.earlier || o.earlier
 	w.measured += o.measured
 	w.unnamed += o.unnamed
 	w.linked = append(w.linked, o.linked...)
@@ -368,6 +367,9 @@ func (w *worker) report(out *order.Preview) {
 	}
 	if w.refusedFirst {
 		w.p.notes = append(w.p.notes, order.NoteRefusedFirst)
+	}
+	if w.earlier {
+		w.p.unknown = append(w.p.unknown, unknownEarlier)
 	}
 	out.Unknown, out.Notes = w.p.unknown, w.p.notes
 	if n := out.Undecided; n > 0 && len(out.Unknown) == 0 {

@@ -41,7 +41,11 @@ func listOf(dimension string, entries ...string) correction.List {
 // fill records calls without the worker.
 func fill(r *Recorder, calls []Call) {
 	for i := range calls {
-		r.Add(&calls[i])
+		c := calls[i]
+		if c.ID == "" { // else it counts as a call of the first release
+			c.ID = r.cfg.Boot + "1"
+		}
+		r.Add(&c)
 		if i%1000 == 999 {
 			r.view()
 		}
