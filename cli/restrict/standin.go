@@ -21,18 +21,12 @@ func (c *command) stricter(ctx context.Context, cl *term.Client, d *term.Draft, 
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	var ps api.PointList
-	if err := cl.Do(ctx, http.MethodGet, "/points", nil, nil, &ps); err != nil || !slices.ContainsFunc(ps.Points, older) {
+	if err := cl.Do(ctx, http.MethodGet, "/points", nil, nil, &ps); err != nil || !slices.ContainsFunc(ps.Points, term.Older) {
 		return false
 	}
 	var p api.Preview
 	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err != nil {
 		return false
 	}
-	return slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "stand_in" })
-}
-
-// older tells whether a gateway runs an earlier release than this command.
-func older(p api.Point) bool {
-	all := correction.Correction{Needs: correction.KnownNeeds()}
-	return len(p.Features) > 0 && all.Lacks(p.Features) != nil
+	return slices.ContainsFunc(p.Warnings, term.StandIn)
 }

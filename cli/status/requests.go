@@ -122,7 +122,7 @@ func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 
 func (c *command) printRequests(l *api.RequestList) {
 	if len(l.Requests) == 0 {
-		c.Printf("no such request is recorded\n")
+		c.printNone("no such request is recorded", l.Missing)
 		return
 	}
 	rows := [][]string{{"WHEN", "OUTCOME", "MODEL", "ORG", "KEY", "USER", "WHY", "REQUEST"}}
@@ -163,7 +163,7 @@ func why(r *order.RecordedRequest) string {
 
 func (c *command) printCallers(l *api.RequestList) {
 	if len(l.Callers) == 0 {
-		c.Printf("no such request is recorded\n")
+		c.printNone("no such request is recorded", l.Missing)
 		return
 	}
 	rows := [][]string{{"REQUESTS", "NOT SERVED", "LAST", "ORG", "KEY", "USER"}}
@@ -191,6 +191,14 @@ func (c *command) blockBusiest(l *api.RequestList) {
 		}
 	}
 	c.Printf("what blocking its busiest caller would do: %s\n", term.QuoteAll(append(args, "--preview")))
+}
+
+// printNone says that an answer is empty. It says none only if no gateway's requests are missing.
+func (c *command) printNone(none string, missing []api.MissingRecord) {
+	if len(missing) > 0 {
+		none = "nothing to show, but the records are incomplete, so there may have been requests"
+	}
+	c.Printf("%s\n", none)
 }
 
 // mostMissing limits the gateways that a command names as missing.

@@ -117,15 +117,19 @@ func noneInForce(ps []api.Point) string {
 
 func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 	now := c.Now()
-	rows := [][]string{{"GATEWAY", "STATE", "DESIRED", "OBSERVED", "LEASE", "LIVE", "CREDENTIAL", "NOTE"}}
+	rows := [][]string{{"GATEWAY", "STATE", "DESIRED", "OBSERVED", "LEASE", "LIVE", "CREDENTIAL", "VERSION", "NOTE"}}
 	for _, p := range ps {
 		note := p.Error
 		if note == "" && len(p.StandIns) > 0 {
 			note = "enforces " + strings.Join(p.StandIns, ", ") + " in another form, which may be stricter: it runs an earlier release, update it"
 		}
+		version := c.Cut(term.Dash(p.Version), 40)
+		if term.Older(p) { // builds from source all have the same version
+			version += " (older)"
+		}
 		rows = append(rows, []string{
 			p.Name, p.State, strconv.FormatUint(desired, 10), strconv.FormatUint(p.Revision, 10),
-			term.Until(p.Lease, now), strconv.FormatInt(p.Live, 10), p.Credential, c.Cut(note, 200),
+			term.Until(p.Lease, now), strconv.FormatInt(p.Live, 10), p.Credential, version, c.Cut(note, 200),
 		})
 	}
 	term.Table(w, rows)

@@ -58,7 +58,7 @@ func slotFor(period time.Duration) int {
 
 func (c *command) printTraffic(t *api.Traffic) {
 	if len(t.Models) == 0 {
-		c.Printf("no request has ended since %s\n", t.Since.Local().Format("2006-01-02 15:04:05"))
+		c.printNone("no request has ended since "+t.Since.Local().Format("2006-01-02 15:04:05"), t.Missing)
 		return
 	}
 	c.Printf("from %s to %s, a character for each %s\n", t.Since.Local().Format("2006-01-02 15:04:05"), t.Until.Local().Format("15:04:05"), term.Span(time.Duration(t.Slot)*time.Second))

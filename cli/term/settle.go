@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,9 +38,15 @@ func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.T
 		}
 		return Uncertain(fmt.Errorf("%s was accepted, but it is unknown where it is enforced: %w", id, err), o.Undo)
 	}
+	if !o.Told && !slices.ContainsFunc(o.Warn, StandIn) { // not every answer to a command has the correction's warnings
+		o.Warn = slices.Concat(o.Warn, slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return !StandIn(w) }))
+	}
 	v.Warnings, v.Named, v.Instead = o.Warn, o.Named, o.Instead
 	return c.settled(&v, pending, hope, wait, o)
 }
+
+// StandIn reports whether a warning says that a gateway enforces a stricter form.
+func StandIn(w api.Warning) bool { return w.Code == "stand_in" }
 
 // Await polls path until every gateway enforces the change, waiting for the others is pointless, or
 // the deadline has passed. fresh returns a new value to decode each answer into, and a function that

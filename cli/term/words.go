@@ -40,8 +40,16 @@ func (c *Command) took(v *api.Correction, after string) string {
 		return "sent to every connected gateway" + after + "; it begins " + Until(v.StartsAt, c.Now())
 	case v.Mode == correction.Shadow:
 		return "counting on every connected gateway" + after + "; a shadow does not refuse or change anything"
+	case slices.ContainsFunc(v.Warnings, StandIn):
+		return "in effect on every connected gateway" + after + ", but in a stricter form on those of an earlier release"
 	}
 	return "in effect on every connected gateway" + after
+}
+
+// Older tells whether a gateway runs an earlier release than this command.
+func Older(p api.Point) bool {
+	all := correction.Correction{Needs: correction.KnownNeeds()}
+	return len(p.Features) > 0 && all.Lacks(p.Features) != nil
 }
 
 // Meant explains names in a scope that are versions or fine-tunes of a model.

@@ -2,11 +2,13 @@ package approvals
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"andon/api"
 	"andon/control/core"
 	"andon/control/correct"
+	"andon/control/fleet"
 	"andon/control/namedlist"
 	"andon/control/state"
 	"andon/correction"
@@ -25,8 +27,19 @@ func (c *Service) draft(s *state.State, p *state.PendingAct, now time.Time) (dra
 	return drafts, gone, err
 }
 
+// listWarnings says where gateways do not use the list that a request changes as it is meant. The caller must not hold mu.
+func (c *Service) listWarnings(do, subject string) []api.Warning {
+	if do != "list" {
+		return nil
+	}
+	return fleet.ListUseWarnings(c.fleet, strings.TrimPrefix(subject, "list "))
+}
+
 // addResults adds to a request that was carried out what has become of its corrections. The caller holds no lock.
 func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.PendingAct) {
+	if v.State != state.ActOpen {
+		v.Warnings = append(v.Warnings, c.listWarnings(v.Do, v.Subject)...)
+	}
 	ids := v.Corrections[:min(len(v.Corrections), maxChanges)]
 	if len(ids) == 0 {
 		return
@@ -77,6 +90,7 @@ func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.O
 			return nil, nil
 		}
 		out, begun = correct.Changes(c.fleet.ModelNames(), k, s, op, drafts, c.EarliestNow()), correct.Begun(drafts)
+		out = append(out, correct.StricterForms(append(correct.StandInWarnings(c.fleet, s, drafts), c.listWarnings(p.Do, p.Subject)...))...)
 		return nil, nil
 	})
 	return out, begun, err

@@ -119,6 +119,35 @@ func Begun(drafts []core.Draft) (out []correction.Correction) {
 	return out
 }
 
+// StandInWarnings names the gateways that would enforce a stricter form of the corrections that a
+// command changes, or not follow its stages. The caller must not hold mu.
+func StandInWarnings(f *fleet.Service, s *state.State, drafts []core.Draft) (out []api.Warning) {
+	f.RLock()
+	defer f.RUnlock()
+	for _, d := range drafts {
+		b, ok := d.Body.(entry.ChangedBody)
+		if !ok || d.Kind == entry.TypeLifted {
+			continue
+		}
+		for _, w := range fleet.StandInWarnings(f, changedTo(s.Corrections[b.ID], &b).WithListed(s.ListsPseudonyms)) {
+			w.Detail = b.ID + ": " + w.Detail
+			out = append(out, w)
+		}
+	}
+	if slices.ContainsFunc(drafts, func(d core.Draft) bool { _, ok := d.Body.(*recovery.Event); return ok }) {
+		out = append(out, fleet.StageWarnings(f)...)
+	}
+	return out
+}
+
+// StricterForms returns warnings about gateways of an earlier release as lines of what a command changes.
+func StricterForms(warnings []api.Warning) (out []api.ActChange) {
+	for _, w := range warnings {
+		out = append(out, api.ActChange{What: api.ChangeChanges, Subject: "gateways:", Then: w.Detail})
+	}
+	return out
+}
+
 // maxTitled is how many characters about one correction the title of a request for approval has.
 const maxTitled = 120
 
@@ -183,6 +212,9 @@ func changedTo(r *state.Record, b *entry.ChangedBody) *correction.Correction {
 	}
 	if b.Except != nil {
 		next.Except = b.Except
+	}
+	if b.Needs != nil {
+		next.Needs = b.Needs
 	}
 	if len(b.UsersOut) > 0 {
 		next.Scope.Users = correction.UsersWithout(next.Scope.Users, b.UsersOut)

@@ -145,6 +145,9 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
 	}
 	v := c.ViewFor(op, r)
+	if v.State == "active" || v.State == "scheduled" {
+		v.Warnings = append(v.Warnings, StandInWarnings(c, r.WithListed(c.State.ListsPseudonyms))...)
+	}
 	v.First = c.firstEffect(r)
 	for _, id := range r.Held {
 		addCut(v.First, c.firstEffect(c.State.Corrections[id]))

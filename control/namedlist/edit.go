@@ -14,6 +14,7 @@ import (
 	"andon/control/audit"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/fleet"
 	"andon/control/state"
 	named "andon/list"
 	"andon/order"
@@ -123,7 +124,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 		return err
 	}
 	v.Changed, v.Warnings = &changed, slices.Concat(cl.PastedWarnings(), warnings)
-	v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
+	v.Warnings = append(v.Warnings, fleet.ListUseWarnings(c.fleet, name)...)
 	return cl.Reply(http.StatusOK, v)
 }
 

@@ -18,6 +18,7 @@ import (
 	"andon/api"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/fleet"
 	"andon/control/state"
 	named "andon/list"
 	"andon/words"
@@ -70,7 +71,7 @@ func (c *Service) putList(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	v.Load, v.Warnings = load, slices.Concat(cl.PastedWarnings(), warnings, c.fleet.ListWarnings(name))
+	v.Load, v.Warnings = load, slices.Concat(cl.PastedWarnings(), warnings, fleet.ListUseWarnings(c.fleet, name))
 	return cl.Reply(status, v)
 }
 

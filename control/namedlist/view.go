@@ -76,7 +76,7 @@ func (c *Service) replyList(cl *core.Call, status int, name string) error {
 	if err != nil {
 		return err
 	}
-	v.Warnings = c.fleet.ListWarnings(name)
+	v.Warnings = fleet.ListUseWarnings(c.fleet, name)
 	return cl.Reply(status, v)
 }
 

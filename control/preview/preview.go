@@ -53,6 +53,7 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	}
 	c.criticality(m, cor)
 	m.View(&v, cor)
+	c.countedByEarlier(&v, cor)
 	c.countedByKey(&v, cor)
 	c.monitored(&v, cor)
 	v.Sessions, v.MoreSessions = cor.Reached, cor.ReachedMore
@@ -289,6 +290,30 @@ func Rule(cor *correction.Correction, dimension string) string {
 		return "included"
 	}
 	return "excluded"
+}
+
+// countedByEarlier marks the counts as incomplete if a gateway has answered that runs an earlier
+// release, and so may miss calls that the correction reaches.
+func (c *Service) countedByEarlier(v *api.Preview, cor *correction.Correction) {
+	c.RLock()
+	defer c.RUnlock()
+	needs := correction.NeedsOf(cor)
+	_, reasoning := cor.Params.Clamp["reasoning_tokens"]
+	if !reasoning && !slices.ContainsFunc(needs, func(n string) bool { return n != "rate.uncached" }) && // that one counts more
+		!cor.ListsPseudonyms(c.State.ListsPseudonyms) && !slices.Contains(c.fleet.NeedsLocked(c.State, cor), correction.NeedsVerifiedLists) {
+		return
+	}
+	var names []string
+	for _, r := range v.Coverage.Records {
+		if p := c.fleet.Points[r.Name]; p != nil && r.Requests > 0 && !slices.Contains(p.Features, correction.NeedsVerifiedLists) {
+			names = append(names, r.Name)
+		}
+	}
+	if names != nil {
+		v.Unrecorded = true
+		// api.Preview.Partial looks for the first words.
+		v.Unknown = append(v.Unknown, "past traffic: "+fleet.Each(names)+" runs an earlier release and may miss requests that this reaches, such as those that only claim an excepted user")
+	}
 }
 
 // countedByKey sets the rule for a limit that counts by a value which may be unknown,
