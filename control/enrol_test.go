@@ -108,7 +108,7 @@ func TestPuppetsAreShown(t *testing.T) {
 		t.Errorf("%+v", v.Answers)
 	}
 	said := w.alarmsAbout("c-1", "a-1")
-	if len(said) != 2 || said[0] != "c-1 was ratified by puppet (made by ann 3 minutes before)" || said[1] != "a-1 was approved by puppet (made by ann 3 minutes before); requested by ann" {
+	if len(said) != 2 || said[0] != "c-1 was ratified by puppet (account created by ann 3 minutes earlier)" || said[1] != "a-1 was approved by puppet (account created by ann 3 minutes earlier); requested by ann" {
 		t.Errorf("%q", said)
 	}
 }
@@ -149,7 +149,7 @@ func TestWhoMadeTheOneThatAsksIsShown(t *testing.T) {
 		t.Errorf("%+v", v.Answers)
 	}
 	said := w.alarmsAbout("c-1", "a-1")
-	if len(said) != 2 || !strings.HasPrefix(said[0], "c-1 was ratified by ann (let com in: made by ann ") || !strings.HasPrefix(said[1], "a-1 was approved by ann (let com in: made by ann ") {
+	if len(said) != 2 || !strings.HasPrefix(said[0], "c-1 was ratified by ann (let com in: account created by ann ") || !strings.HasPrefix(said[1], "a-1 was approved by ann (let com in: account created by ann ") {
 		t.Errorf("%q", said)
 	}
 }

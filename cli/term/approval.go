@@ -67,7 +67,7 @@ func (c *Command) PrintAct(a *Act) {
 			note = " (does not count any more)"
 		}
 		if x.Note != "" {
-			note += " (" + strings.NewReplacer("made by ", "account created by ", " before", " earlier").Replace(x.Note) + ")"
+			note += " (" + api.NoteInWords(x.Note) + ")"
 		}
 		if x.Reason != "" {
 			note = ": " + x.Reason + note

@@ -116,7 +116,7 @@ func agreedByRelated(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
 	var who []string
 	for _, a := range p.Answers {
 		if n := notes[a.By]; n != "" {
-			who = append(who, s.NameOf(a.By)+" ("+n+")")
+			who = append(who, s.NameOf(a.By)+" ("+api.NoteInWords(n)+")")
 		}
 	}
 	if len(who) == 0 {

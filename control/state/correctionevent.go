@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/api"
 	"andon/control/entry"
 	"andon/correction"
 	"andon/custody"
@@ -184,16 +185,15 @@ func (s *State) revoked(e ledger.Entry, what string) []Alert {
 	return []Alert{{Event: AlertRevoked, Text: s.DoneBy(e) + " revoked " + what}}
 }
 
-// alertRatified alerts if the operator who ratifies had created the account of the
-// correction's author, or the other way round. It also ends the alert that the ratification
-// is overdue.
+// alertRatified alerts if the operator who ratifies had created the account of the correction's
+// author, or the other way round. It also ends the alert that the ratification is overdue.
 func alertRatified(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
 	r := s.Corrections[b.ID]
 	if r == nil {
 		return nil
 	}
 	if note := s.RelationshipsWith(s.Operators[e.Actor], r.CreatedBy, e.At); note != "" && b.With == "" {
-		out = append(out, Alert{Event: AlertAlarm, Text: b.ID + " was ratified by " + s.NameOf(e.Actor) + " (" + note + ")", Correction: b.ID})
+		out = append(out, Alert{Event: AlertAlarm, Text: b.ID + " was ratified by " + s.NameOf(e.Actor) + " (" + api.NoteInWords(note) + ")", Correction: b.ID})
 	}
 	if b.With == "" {
 		out = append(out, s.settled(r, "was ratified by "+s.NameOf(e.Actor), true)...)
