@@ -101,3 +101,13 @@ type ProbeCall struct {
 	Statement string            `json:"statement"`          // value of the header andon-probe
 	KeepOpen  bool              `json:"keep_open,omitzero"` // its answer stays open while the next call is sent
 }
+
+// Doubt makes an effective verdict unknown, at each of its points too.
+func (v *Verified) Doubt(why string) {
+	v.State, v.Why = "unknown", why
+	for i := range v.Points {
+		if p := &v.Points[i]; p.State == "effective" {
+			p.State, p.Why = "unknown", why
+		}
+	}
+}

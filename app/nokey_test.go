@@ -16,7 +16,7 @@ func TestABlockOfNoIssuedKeyIsNotEffective(t *testing.T) {
 		in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"keys":["`+x.key+`"]},"reason":"r"}`, &c)
 		var v api.Verified
 		in.command(in.a.OperatorToken, http.MethodPost, "/corrections/"+c.ID+"/probe", `{}`, &v)
-		if v.State != x.state || v.Effective != 1 {
+		if v.State != x.state || v.Effective != 1 || v.Points[0].State != x.state {
 			t.Errorf("%s: %+v", x.key, v)
 		}
 	}

@@ -20,7 +20,7 @@ func TestAPlaybookWarnsOfAnUnknownKey(t *testing.T) {
 		t.Errorf("the deadline does not come first:\n%s", out)
 	}
 	in.says(in.printed("runs", "show", "r-1"), unknown)
-	in.says(in.printed("incident", "status", "i-1", "contained"), "contained, but c-1 may restrict nobody", "andon keys list")
+	in.says(in.printed("incident", "status", "i-1", "contained"), "contained, but c-1 may restrict nobody", "contain it", "andon keys list")
 	in.says(in.printed("playbook", "run", "misused-account", "--var", "key=k5", "--reason", "r"), `there is no key "k5"`)
 	in.printed("block", "key=k-1", "--incident", "i-1", "--reason", "r")
 	if out := in.printed("incident", "show", "i-1"); strings.Contains(out, "may restrict nobody") {

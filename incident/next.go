@@ -168,7 +168,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	case uncontained:
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
-		return NextStep{Says: f.Misses() + "; find the right key, and restrict that", Command: words.Command("keys", "list"), Action: "key.read"}
+		return NextStep{Says: f.Misses() + "; to contain it, find the right key, and restrict that", Command: words.Command("keys", "list"), Action: "key.read"}
 	case rank[in.Status] < rank[StatusContained] && lift.Command != "":
 		return in.move(StatusContained)
 	case in.Assumed:

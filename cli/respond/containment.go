@@ -30,9 +30,10 @@ func (c signalCommand) printContainment(ctx context.Context, incidentID string) 
 }
 
 // blockCommands returns the commands that together block the keys or users of an incident that is not contained
-// yet, if its corrections only limit or filter. Without any correction, its next step says what to do.
+// yet or has begun again, if its corrections only limit or filter, or name keys that were not issued. Without any
+// correction, its next step says what to do.
 func blockCommands(v *api.Incident) (out []string) {
-	if v.Kind == incident.Exercise || v.Status != incident.StatusOpen && v.Status != incident.StatusInvestigating {
+	if v.Kind == incident.Exercise || v.Status == incident.StatusClosed || v.Status.Contained() && v.Again == "" {
 		return nil
 	}
 	limited := false
@@ -40,7 +41,7 @@ func blockCommands(v *api.Incident) (out []string) {
 		if x.State != "active" {
 			continue
 		}
-		if kind := correction.Kind(x.Kind); kind == correction.Access || kind == correction.Stop {
+		if kind := correction.Kind(x.Kind); x.Warning == "" && (kind == correction.Access || kind == correction.Stop) {
 			return nil
 		}
 		limited = true

@@ -75,7 +75,7 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 	v := probe.Whole(append([]api.VerifiedPoint{}, points...))
 	if c.Verified != nil {
 		if v.Warning = c.Verified.Warning; v.State == verdict.Effective && c.Verified.Why == verdict.NoIssuedKey {
-			v.State, v.Why = verdict.Unknown, verdict.NoIssuedKey
+			v.Doubt(verdict.NoIssuedKey)
 		}
 	}
 	if verdict.Failed(v.State) {

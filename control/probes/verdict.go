@@ -149,7 +149,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 // doubt makes the verdict effective unknown if a correction can match no key that was issued.
 func doubt(s *state.State, r *state.Record, v *api.Verified) {
 	if v.State == verdict.Effective && fleet.MatchesNoKey(s, &r.Scope) != "" {
-		v.State, v.Why = verdict.Unknown, verdict.NoIssuedKey
+		v.Doubt(verdict.NoIssuedKey)
 	}
 }
 
