@@ -106,9 +106,12 @@ func showReviews(v *visit, form incidentForm) error {
 	return v.show("reviews", "overview", "Reviews", &reviewsData{list, more, form})
 }
 
-// postReview concludes a review.
+// postReview concludes a review. That cannot be changed, so "not justified" has to be confirmed.
 func postReview(v *visit) error {
 	id := v.r.PathValue("id")
+	if v.r.PostFormValue("finding") == "not_justified" && v.r.PostFormValue("confirmed") == "" {
+		return showReviews(v, incidentForm{id, v.r.PostForm, ""})
+	}
 	_, err := post[api.Review](v, "/reviews/"+url.PathEscape(id), api.Conclusion{Finding: v.r.PostFormValue("finding"), Statement: strings.TrimSpace(v.r.PostFormValue("statement"))})
 	if p := correctable(err); p != nil {
 		return showReviews(v, incidentForm{id, v.r.PostForm, "Nothing was concluded: " + explained(p)})

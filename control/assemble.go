@@ -88,6 +88,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.notices = notices.New(k, c.alerts, c.preview)
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
+	c.preview.AllWarnings = c.correct.Warnings
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
 	c.paging = paging.New(k, c.casework.Inbox.Counts)
 	return c, nil

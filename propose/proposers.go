@@ -155,7 +155,7 @@ func (b *builder) block(o offer, s correction.Scope) {
 // elsewhere returns a sentence on the calls that a scope leaves out whoever makes them; "" if there are none.
 func elsewhere(s *correction.Scope) string {
 	var all []string
-	for i, what := range []string{"to other models", "to other versions", "on other surfaces", "with other tools", "for other use cases"} {
+	for i, what := range []string{"to other models (unless they fall back to a model in scope)", "to other versions", "on other surfaces", "with other tools", "for other use cases"} {
 		if len(*fields(s)[i]) > 0 {
 			all = append(all, what)
 		}

@@ -12,6 +12,7 @@ import (
 	"andon/control/core"
 	"andon/control/entry"
 	"andon/control/fleet"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 )
@@ -199,7 +200,9 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 		return v, err
 	}
 	changes, begun := c.changes(cl.R.Context(), cl.Op, id)
-	v.Changes, v.Warnings = changes, c.preview.WarningsOf(begun...)
+	v.Changes, v.Warnings = changes, preview.EachWarning(begun, func(cor *correction.Correction) []api.Warning {
+		return c.preview.AllWarnings(cl.R.Context(), cl.Op, cor, nil)
+	})
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	return v, nil
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/control/callers"
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/state"
@@ -59,18 +58,10 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 		cl.W.Header().Set("Idempotency-Replayed", "true")
 	}
 	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
-	v.Named, v.Instead, v.Warnings = named, c.preview.WithRefusers(&cor, id, c.preview.Instead(&cor)), append(append(cl.PastedWarnings(), c.preview.ReplacedWarnings(id)...), c.preview.Warnings(&cor)...)
-	names := c.fleet.ModelNames()
-	c.RLock()
-	v.Warnings = append(v.Warnings, callers.HoldWarnings(names, c.State, &cor, v.Held, unheld, c.EarliestNow())...)
-	c.RUnlock()
-	v.Warnings = append(v.Warnings, c.preview.BesideOthers(&cor, id)...)
-	v.Warnings = append(v.Warnings, c.preview.RecordedWarnings(cl.R.Context(), cor)...)
-	v.Warnings = append(v.Warnings, c.RestrictedAgain(cl.R.Context(), cl.Op, &cor, id)...)
+	v.Named, v.Instead = named, c.preview.WithRefusers(&cor, id, c.preview.Instead(&cor))
+	v.Warnings = slices.Concat(cl.PastedWarnings(), c.preview.ReplacedWarnings(id), c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}))
 	if made.Already != nil {
-		v.Warnings = append([]api.Warning{*made.Already}, v.Warnings...)
-	} else {
-		v.Warnings = append(v.Warnings, c.duplicateWarnings(id)...)
+		v.Warnings = append([]api.Warning{*made.Already}, without(v.Warnings, "duplicate")...)
 	}
 	cl.W.Header().Set("Location", "/api/v1/corrections/"+id)
 	return cl.Reply(http.StatusCreated, v)
@@ -213,6 +204,7 @@ func (c *Service) getCorrection(cl *core.Call) error {
 	}
 	if v.State == "active" || v.State == "scheduled" {
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&v.Correction)...)
+		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&v.Correction)...)
 	}
 	return cl.Reply(http.StatusOK, v)
 }

@@ -96,14 +96,16 @@ func foldedText(s correction.Scope) string {
 	return s.String()
 }
 
-// duplicateWarnings names the first other correction in force that does what a new one does. The
-// caller must not hold mu.
-func (c *Service) duplicateWarnings(id string) []api.Warning {
+// duplicateWarnings names the first other correction in force that does what a new one does. id is ""
+// if that does not exist yet. The caller must not hold mu.
+func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.Warning {
 	models, now := c.fleet.Models(), c.EarliestNow()
 	c.RLock()
 	defer c.RUnlock()
 	made := c.State.Corrections[id]
-	cor := preview.WithDependants(c.State, made, now)
+	if made != nil {
+		cor = preview.WithDependants(c.State, made, now)
+	}
 	cor.ExpiresAt = time.Time{}
 	scope := foldedText(cor.Scope)
 	for _, r := range c.State.List {

@@ -108,9 +108,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	if v.Now.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
 		return err
 	}
-	if n := v.Now.Reach; len(ask.Also) > 0 && n.Already != nil && (*n.Already > 0 || n.Maybe != nil) { // gateways count those that are lifted with it
-		n.Already, n.Maybe, n.Unknown = nil, nil, append(n.Unknown, othersUnknown)
-	}
+	c.qualifyReach(cl, ask, &v, whole)
 	if v.Command.Outcome == core.WouldRefuse || ask.Do != "except" && (ask.Do != "share" || v.Next.Share == v.Now.Share) {
 		return cl.Reply(http.StatusOK, v)
 	}
@@ -225,4 +223,15 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 		}
 	}
 	return &v, nil
+}
+
+// qualifyReach adds to the present reach of a correction what depends on the change that is asked for.
+func (c *Service) qualifyReach(cl *core.Call, ask api.ChangeAsk, v *api.ChangePreview, whole correction.Correction) {
+	n := v.Now.Reach
+	if ask.Do == "ratify" {
+		n.Warnings = c.ratifyWarnings(cl.R.Context(), cl.Op, v.ID, whole)
+	}
+	if len(ask.Also) > 0 && n.Already != nil && (*n.Already > 0 || n.Maybe != nil) { // gateways count those that are lifted with it
+		n.Already, n.Maybe, n.Unknown = nil, nil, append(n.Unknown, othersUnknown)
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"slices"
 	"time"
 
 	"andon/api"
@@ -48,21 +47,14 @@ func (c *Service) postPreview(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	v.Named, v.Warnings = named, append(cl.PastedWarnings(), c.preview.Warnings(&cor)...)
+	v.Named, v.Warnings = named, append(cl.PastedWarnings(), c.Warnings(cl.R.Context(), cl.Op, &cor, &v)...)
 	if p, refused := c.preview.CheckVersion(&cor).(*api.Problem); refused { // unless the client accepts it
-		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "unknown_version" })
+		v.Warnings = without(v.Warnings, "unknown_version")
 		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + "; it would be refused; " + p.Hint})
 	}
-	names := c.fleet.ModelNames()
 	c.RLock()
 	v.Terms, v.HoldDown = core.TermsAgainst(c.State, &cor), preview.HoldDown(c.State, &cor)
-	v.Warnings = append(v.Warnings, callers.HoldWarnings(names, c.State, &cor, nil, false, c.EarliestNow())...)
 	c.RUnlock()
-	v.Warnings = append(v.Warnings, c.preview.BesideOthers(&cor, "")...)
-	v.Warnings = append(v.Warnings, preview.ReachesNobody(&cor, &v)...)
-	v.Warnings = append(v.Warnings, preview.UnofferedTools(&cor, &v)...)
-	v.Warnings = append(v.Warnings, c.preview.UnofferedInScope(cl.R.Context(), &cor)...)
-	v.Warnings = append(v.Warnings, c.RestrictedAgain(cl.R.Context(), cl.Op, &cor, "")...)
 	v.Command = c.Try(cl.R.Context(), cl.Op, func(ctx context.Context) error {
 		if err := cmp.Or(cl.Op.May("correction.create"), noGlass); err != nil {
 			return err
@@ -70,7 +62,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true}
 			if r := c.doneAlready(s, cl.Op, raw, how, now); r != nil {
-				v.Warnings = append(v.Warnings, alreadyWarning(s, r, now))
+				v.Warnings = append(without(v.Warnings, "duplicate"), alreadyWarning(s, r, now))
 				return nil, nil
 			}
 			_, drafts, err = c.DraftRuled(s, cl.Op, raw, how, now)

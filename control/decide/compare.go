@@ -207,8 +207,8 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 		e.Reach.PerMinute = nil
 	} else {
 		e.Fallback += c.preview.ButRefused(&ask)
-		for _, w := range append(c.preview.FallbackRefused(&ask), c.preview.Warnings(&ask)...) {
-			if w.Code != "terms" {
+		for _, w := range c.preview.AllWarnings(ctx, nil, &ask, &p) {
+			if w.Code != "terms" && w.Code != "hold_down" { // these have lists of their own
 				e.Warnings = append(e.Warnings, w.Detail)
 			}
 		}

@@ -92,6 +92,15 @@ func withoutFallback(stops []correction.Correction, probe correction.Correction,
 	return out
 }
 
+// FallbackTaken returns those of BesideOthers that name callers of other models whose fallback a stop in
+// force takes away. The caller must not hold mu.
+func (c *Service) FallbackTaken(cor *correction.Correction) []api.Warning {
+	if cor.Kind != correction.Stop {
+		return nil
+	}
+	return slices.DeleteFunc(c.BesideOthers(cor, cor.ID), func(w api.Warning) bool { return w.Code != "fallback_refused" || w.Field != "scope" })
+}
+
 // anyone is a caller of whom nothing is known.
 var anyone = correction.Request{Generates: true}
 

@@ -2,7 +2,6 @@ package preview
 
 import (
 	"net/http"
-	"slices"
 
 	"andon/api"
 	"andon/control/core"
@@ -43,15 +42,9 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 		}
 		for i := range previews {
 			v, cor := &previews[i], &checked[i]
-			v.Warnings = slices.Concat(c.Warnings(cor), ReachesNobody(cor, v), UnofferedTools(cor, v), c.FallbackRefused(cor))
-			names := c.fleet.ModelNames()
+			v.Warnings = c.AllWarnings(cl.R.Context(), cl.Op, cor, v)
 			c.RLock()
 			v.Terms, v.HoldDown = core.TermsAgainst(c.State, cor), HoldDown(c.State, cor)
-			for _, h := range v.HoldDown {
-				if but := HeldButRefused(names, c.State, cor, &h, c.EarliestNow()); but != "" {
-					v.Warnings = append(v.Warnings, api.Warning{Code: "hold_down", Field: "fallback", Detail: h.Name + " depends on it and would get " + h.Model + " first" + but})
-				}
-			}
 			c.RUnlock()
 			list.Proposals[i].Preview = v
 		}

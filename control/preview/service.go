@@ -4,12 +4,16 @@
 package preview
 
 import (
+	"context"
+
 	"andon/api"
 	"andon/api/openapi"
 	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/namedlist"
 	"andon/control/sessions"
+	"andon/control/state"
+	"andon/correction"
 )
 
 // Service is this package's part of a control plane.
@@ -18,6 +22,10 @@ type Service struct {
 	fleet    *fleet.Service
 	lists    *namedlist.Service
 	sessions *sessions.Service
+
+	// AllWarnings is the source of the warnings that are shown before a correction is applied: see
+	// correct.Service.Warnings. It is called without locks.
+	AllWarnings func(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview) []api.Warning
 }
 
 // New returns the service.

@@ -86,9 +86,14 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 
 // WarningsOf returns the Warnings of several corrections. Each begins with its correction's id, if
 // that has one. The caller must not hold mu.
-func (c *Service) WarningsOf(all ...correction.Correction) (out []api.Warning) {
+func (c *Service) WarningsOf(all ...correction.Correction) []api.Warning {
+	return EachWarning(all, c.Warnings)
+}
+
+// EachWarning returns the warnings that of gives for each correction, after its id if it has one.
+func EachWarning(all []correction.Correction, of func(*correction.Correction) []api.Warning) (out []api.Warning) {
 	for i := range all {
-		for _, w := range c.Warnings(&all[i]) {
+		for _, w := range of(&all[i]) {
 			if all[i].ID != "" {
 				w.Detail = all[i].ID + ": " + w.Detail
 			}
@@ -98,7 +103,8 @@ func (c *Service) WarningsOf(all ...correction.Correction) (out []api.Warning) {
 	return out
 }
 
-// InForceWarnings is WarningsOf for those of some corrections that are active or scheduled.
+// InForceWarnings is WarningsOf for those of some corrections that are active or scheduled, with
+// FallbackTaken.
 func (c *Service) InForceWarnings(ids ...string) []api.Warning {
 	var all []correction.Correction
 	c.RLock()
@@ -109,7 +115,9 @@ func (c *Service) InForceWarnings(ids ...string) []api.Warning {
 		}
 	}
 	c.RUnlock()
-	return c.WarningsOf(all...)
+	return EachWarning(all, func(cor *correction.Correction) []api.Warning {
+		return append(c.Warnings(cor), c.FallbackTaken(cor)...)
+	})
 }
 
 // keysAsUsers names the users in a scope who have the id of a key.

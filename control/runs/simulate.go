@@ -128,7 +128,7 @@ func (c *Service) simulatePrepared(ctx context.Context, op *state.Operator, r *P
 	}
 	v, err := c.preview.Preview(ctx, &checked)
 	if err == nil {
-		v.Warnings = c.preview.Warnings(&checked)
+		v.Warnings = c.preview.AllWarnings(ctx, op, &checked, &v)
 		out.Preview = &v
 	}
 	if err := op.May("correction.create"); err != nil {

@@ -155,13 +155,13 @@ func (c *Service) ReplyRun(cl *core.Call, status int, id string) error {
 	if err != nil {
 		return err
 	}
-	c.addWarnings(&v)
+	c.addWarnings(cl, &v)
 	return cl.Reply(status, v)
 }
 
 // addWarnings says what may be a mistake in the corrections that a run has in force, and in those of
 // its steps to come. The caller must not hold mu.
-func (c *Service) addWarnings(v *api.Run) {
+func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 	for i := range v.Corrections {
 		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
 	}
@@ -178,7 +178,7 @@ func (c *Service) addWarnings(v *api.Run) {
 			continue
 		}
 		cor := *steps[i].Correction
-		for _, w := range c.preview.Warnings(&cor) {
+		for _, w := range c.preview.AllWarnings(cl.R.Context(), cl.Op, &cor, nil) {
 			w.Detail = "step " + strconv.Quote(s.Name) + ": " + w.Detail
 			v.Warnings = append(v.Warnings, w)
 		}
@@ -197,7 +197,7 @@ func (c *Service) getRuns(cl *core.Call) error {
 		return err
 	}
 	for i := range out.Runs {
-		c.addWarnings(&out.Runs[i])
+		c.addWarnings(cl, &out.Runs[i])
 	}
 	return cl.Reply(http.StatusOK, out)
 }
