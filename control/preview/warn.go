@@ -9,37 +9,12 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/control/core"
 	"andon/control/fleet"
 	"andon/control/namedlist"
 	"andon/control/state"
 	"andon/correction"
 	"andon/detect"
 )
-
-// standInWarnings names the live gateways that run an earlier release and would therefore
-// enforce more than a correction asks for.
-func standInWarnings(cor *correction.Correction, needs []string, live []*fleet.Point) []api.Warning {
-	c := *cor
-	c.Needs = needs
-	c = core.WithNeeds(c)
-	if c.Needs == nil {
-		return nil
-	}
-	names := map[string][]string{} // gateways by what they enforce beyond it
-	for _, p := range live {
-		if _, beyond := correction.StandIn(&c, p.Features); beyond != nil {
-			what := strings.Join(beyond, ", and ")
-			names[what] = append(names[what], p.Gateway)
-		}
-	}
-	var out []api.Warning
-	for what, who := range names {
-		out = append(out, api.Warning{Code: "stand_in", Detail: fleet.Each(who) + " runs an earlier release of Andon and enforces a stricter form until it is updated: it " + what})
-	}
-	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
-	return out
-}
 
 // Warnings returns what may be a mistake in a valid correction, by the list of use cases
 // and by what live gateways report. The caller must not hold mu.
@@ -74,7 +49,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		return out // no gateway to ask
 	}
 	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
-	out = append(out, standInWarnings(&needing, needing.WithListed(c.State.ListsPseudonyms).Needs, live)...)
+	out = append(out, fleet.StandInWarnings(c.fleet, needing.WithListed(c.State.ListsPseudonyms))...)
 	out = append(out, c.fleet.PseudonymWarnings(cor)...)
 	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 	out = append(out, untold(c.State, cor, live)...)
