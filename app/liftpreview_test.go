@@ -52,7 +52,7 @@ func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 
 	// A name is not compared with the pseudonyms on a list.
 	in.printed("list", "add", "campaign", "~0000000000000001", "--reason", "r")
-	in.says(without("u-2"), "may still be refused by c-1", "list has campaign u-2")
+	in.says(without("u-2"), "may still be refused by c-1", "explain user=u-2")
 
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/c-2/except", tokens["lead-1"], `{"from_scope":true,"reason":"r","except":{"users":["u-1"]}}`)

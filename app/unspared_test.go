@@ -62,7 +62,7 @@ func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
 	in.says(in.printed("explain", "user=u-11"), "c-2")
 	in.printed("block", "user=u-11", "--reason", "r")
 	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/corrections/c-3/lift").reads("explain user=u-11")
-	warns("lift", "user=u-11")
+	in.says(in.printed("lift", "user=u-11", "--reason", "r"), "still refused by c-2")
 	in.printed("block", "user=u-11", "--reason", "r")
 	in.printed("block", "user=u-11", "org=acme", "--for", "1h", "--reason", "r")
 	warns("lift", "c-4", "c-5")

@@ -72,7 +72,7 @@ func TestAScopeThatReachesNobodyIsSaid(t *testing.T) {
 		`"scope":{"models":["big"]},"except":{"models":["best"],"orgs":["acme"]}`: "",
 		`"scope":{"when":"model == \"big\" && org == \"acme\""}`:                  "",
 	} {
-		for _, path := range []string{"/corrections", "/corrections/preview"} {
+		for _, path := range []string{"/corrections/preview", "/corrections"} {
 			var v struct {
 				Warnings []api.Warning `json:"warnings"`
 			}

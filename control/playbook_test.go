@@ -169,6 +169,7 @@ func TestARunFromBeginningToEnd(t *testing.T) {
 	w.bad(409, "run_state", "POST", "/runs/r-1/met", `{"criterion":2,"note":"n"}`)
 	w.ok(200, "POST", "/runs/r-1/met", `{"criterion":1,"note":"dashboard 7"}`, &v)
 	w.bad(409, "run_state", "POST", "/runs/r-1/met", `{"criterion":1,"note":"again"}`)
+	v = api.Run{} // without the warnings of earlier answers
 	w.ok(200, "POST", "/runs/r-1/end", `{}`, &v)
 	// The stop was split, because the plan gives a dependant a notice period. Both
 	// corrections belong to the run.
