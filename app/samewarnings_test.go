@@ -41,6 +41,20 @@ func TestConsoleAndCommandLineWarnAlike(t *testing.T) {
 	v.opens("/corrections/" + c.ID + "/ratify").reads(refused)
 }
 
+func TestADependantsStopIsNotSaidToLoseItsFallback(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.team(func(p *plan.Plan) { p.Authority, p.Dependants[0].HoldDown = nil, true }, map[string]string{})
+	in.printed("stop", "sim-large", "--fallback", "none", "--reason", "r")
+	for _, id := range []string{"c-1", "c-2"} {
+		var v api.ChangePreview
+		in.command(in.a.OperatorToken, "POST", "/corrections/"+id+"/preview", `{"do":"ratify"}`, &v)
+		if slices.ContainsFunc(v.Now.Reach.Warnings, func(w api.Warning) bool { return w.Code == "fallback_refused" }) {
+			t.Errorf("%s: %v", id, v.Now.Reach.Warnings)
+		}
+	}
+}
+
 func TestNotJustifiedHasToBeConfirmed(t *testing.T) {
 	t.Parallel()
 	in := install(t)

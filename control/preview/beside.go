@@ -78,8 +78,9 @@ func withoutFallback(stops []correction.Correction, probe correction.Correction,
 		switch {
 		case slices.Contains(by, probe.ID): // callers of the model itself are refused
 			own, other := models[name], models[probe.Fallback]
-			_, speaks := common(core.ModelApis(&own), core.ModelApis(&other)) // otherwise otherAPI warns about it
-			if is == "" && probe.Fallback != "" && probe.Fallback != correction.NoFallback && speaks {
+			_, speaks := common(core.ModelApis(&own), core.ModelApis(&other))  // otherwise otherAPI warns about it
+			at, _, _ := answering(after, models, probe.Fallback, &anyone, now) // if it answers, another stop permits no fallback
+			if is == "" && at == "" && probe.Fallback != "" && probe.Fallback != correction.NoFallback && speaks {
 				out = append(out, api.Warning{Code: "fallback_refused", Field: "fallback", Detail: fmt.Sprintf("callers of %s are refused%s: %s, the fallback, is refused itself", name, where, probe.Fallback)})
 			}
 		case was == "" || was == name || was == is:
