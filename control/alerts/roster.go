@@ -158,7 +158,7 @@ func contactOf(p *plan.Plan, team string) string {
 	return ""
 }
 
-// unable returns the people of a roster who could not act if they were called.
+// unable returns the people of a roster who lack an account or its role.
 func unable(r *plan.Roster, on []string, held map[string]authority.Set) []api.OnCallPerson {
 	var out []api.OnCallPerson
 	seen := map[string]bool{}

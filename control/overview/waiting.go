@@ -196,7 +196,7 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 	for _, p := range got.People {
 		if p.Now {
 			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "on-call", ID: p.Name, Do: "andon operators", Route: "GET /api/v1/operators",
-				Says: p.Name + " (on call for " + p.Roster + ") cannot act: " + p.Name + " " + p.Trouble}))
+				Says: "on call now for " + p.Roster + ": " + p.Name + " " + p.Trouble}))
 		}
 	}
 	return out, err
