@@ -78,7 +78,11 @@ func (c *command) approvalsCmd() *cobra.Command {
 				path = "/approvals"
 			}
 			return term.List(c.Command, cmd, path, "approvals", "no request needs approval", []string{"ID", "STATE", "AGREED", "UNTIL", "BY", "WHAT"}, func(a *term.Act) []string {
-				return []string{a.ID, a.State, fmt.Sprintf("%d of %d", a.Counted, a.Takes.Approvals), term.Until(a.Until, c.Now()), c.Person(a.AskedBy), c.Titled(a.Says, 60, a.Exercise)}
+				until := ""
+				if a.State == "open" {
+					until = term.Until(a.Until, c.Now())
+				}
+				return []string{a.ID, a.State, fmt.Sprintf("%d of %d", a.Counted, a.Takes.Approvals), term.Dash(until), c.Person(a.AskedBy), c.Titled(a.Says, 60, a.Exercise)}
 			})
 		},
 	}
