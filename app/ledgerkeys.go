@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/app/config"
+	"andon/durable"
 	"andon/keyring"
 	"andon/ledger"
 )
@@ -39,6 +41,17 @@ func (a *App) openLedger(l config.Layout) (record *ledger.SQLite, vkey string, r
 	}
 	record, err = ledger.OpenSQLite(l.Ledger(), signer, along...)
 	return record, vkey, rekeyed, err
+}
+
+// publishLedgerKey writes the ledger's current public key into the data folder. A failure does not
+// keep the control plane from starting.
+func publishLedgerKey(log *slog.Logger, l config.Layout, vkey string) {
+	if have, err := os.ReadFile(l.LedgerPublic()); err == nil && string(have) == vkey+"\n" {
+		return
+	}
+	if err := durable.WriteFile(l.LedgerPublic(), []byte(vkey+"\n"), 0o644); err != nil {
+		log.Warn("the ledger's current public key could not be written", "file", l.LedgerPublic(), "key", vkey, "error", err)
+	}
 }
 
 func (a *App) ledgerSigner(l config.Layout, source string) (note.Signer, string, error) {

@@ -129,8 +129,10 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 		return v.Verified != nil && v.Verified.State == "effective"
 	})
 	file := filepath.Join(t.TempDir(), "proof.json")
-	in.printed("legal-orders", "prove", "lo-1", "-f", file)
-	in.says(in.printed("legal-orders", "verify", file, "--public-key", in.a.cfg.Layout().LedgerKey()+".pub"),
+	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", file), "ledger.pub")
+	_, out := offline(t, "legal-orders", "verify", file, "--public-key", strangeKey(t))
+	in.says(out, "NOT SOUND", "may have been replaced")
+	in.says(in.printed("legal-orders", "verify", file, "--public-key", in.a.cfg.Layout().LedgerPublic()),
 		"sound: 3 entries", "| Not in the north.", "c-1  active", in.a.cfg.Gateway.Name+": synced", "probes       effective", "! no attribute")
 
 	in.printed("lift", "c-1", "--reason", "by mistake")

@@ -229,4 +229,6 @@ func TestAnExportLeadsFromRunsAndRestorationsToTheirCorrections(t *testing.T) {
 			t.Errorf("--about %s has both histories: %s", id, out)
 		}
 	}
+	_, out := in.readExport(t, whole, "--about", "r-1.2")
+	in.says(out, "give --about r-1")
 }

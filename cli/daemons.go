@@ -199,7 +199,7 @@ func (c *command) simWitnessCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "witness KEY...", Short: "Start a simulated external witness of ledgers (C2SP tlog-witness)", Args: cobra.MinimumNArgs(1),
 		Long:    "Start a simulated external witness (C2SP tlog-witness) for the ledgers with these public keys, or files with keys. It keeps everything in memory only.",
-		Example: "  andon sim witness andon-data/ledger.key.pub --listen 127.0.0.1:8084",
+		Example: "  andon sim witness andon-data/ledger.pub --listen 127.0.0.1:8084",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.Daemons.Witness(cmd.Context(), listen, args, c.Stdout)
 		},

@@ -85,7 +85,7 @@ func TestEvidenceGetAndVerify(t *testing.T) {
 	verify(write("b", other), "--proof", write("p", forged)).want(t, 1, "NOT SOUND", "not in the tree")
 	verify(out, "--proof", write("q", "{}")).want(t, 1, "NOT SOUND", "cannot be read")
 	elsewhere, _ := sealedIn(t, content)
-	runWith(t, term.Env{Args: []string{"evidence", "verify", "--data", elsewhere, out}}).want(t, 1, "NOT SOUND")
+	runWith(t, term.Env{Args: []string{"evidence", "verify", "--data", elsewhere, out}}).want(t, 1, "NOT SOUND", "may have been replaced", "ledger.pub")
 
 	// The document from the server is checked against its entry before it is saved.
 	lying := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, other)

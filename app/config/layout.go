@@ -39,9 +39,13 @@ func (l Layout) join(name ...string) string {
 // Ledger is the ledger's database.
 func (l Layout) Ledger() string { return l.join("ledger.db") }
 
-// LedgerKey is the key that signs the ledger's checkpoints. LedgerKey()+".pub" is its public
+// LedgerKey is the first key that signs the ledger's checkpoints. LedgerKey()+".pub" is its public
 // key.
 func (l Layout) LedgerKey() string { return l.join("ledger.key") }
+
+// LedgerPublic is the public key that signs the checkpoints now, wherever its private half is.
+// A folder that only an earlier release has used does not have it.
+func (l Layout) LedgerPublic() string { return l.join("ledger.pub") }
 
 // CA is the installation's certificate authority with its private key. CA()+".crt" is the
 // certificate alone, for clients.

@@ -47,7 +47,7 @@ The ledger records each proof that is made.`,
 				return err
 			}
 			c.printStatement(s)
-			c.Printf("the recipient needs the ledger's public key, ledger.key.pub in the data folder; see: andon legal-orders verify --help\n")
+			c.Printf("the recipient needs the ledger's public key, ledger.pub in the data folder; see: andon legal-orders verify --help\n")
 			return nil
 		},
 	}
@@ -62,9 +62,9 @@ func (c *command) verifyCmd() *cobra.Command {
 		Long: `Verify a proof of compliance, and show what it says. It needs no control plane and no network,
 only the ledger's public key from a source that you trust. The exit code is 0 if the proof is
 authentic, also if it shows shortfalls.`,
-		Example: "  andon legal-orders verify lo-1-proof.json --public-key ledger.key.pub",
+		Example: "  andon legal-orders verify lo-1-proof.json --public-key ledger.pub",
 		RunE: func(_ *cobra.Command, args []string) error {
-			if err := c.Need(&key, "--public-key", "ledger.key.pub"); err != nil {
+			if err := c.Need(&key, "--public-key", "ledger.pub"); err != nil {
 				return err
 			}
 			verifier, err := ledger.ReadVerifier(key)
@@ -78,7 +78,9 @@ authentic, also if it shows shortfalls.`,
 			var s *legalorder.Statement
 			p, err := api.Read[api.ComplianceProof](data)
 			if err == nil {
-				s, err = legalorder.Verify(&p, verifier)
+				if s, err = legalorder.Verify(&p, verifier); err != nil {
+					err = fmt.Errorf("%w%s", err, term.KeyAdvice(err))
+				}
 			}
 			switch {
 			case c.Output == "json" && err == nil:

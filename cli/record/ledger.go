@@ -8,10 +8,12 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/mod/sumdb/note"
 
 	"andon/app/config"
 	"andon/cli/term"
@@ -40,17 +42,17 @@ least --quorum of them must have cosigned. "andon ledger witnesses" lists the ke
 the list on another machine.`,
 		Example: `  andon ledger verify --data andon-data --checkpoint checkpoint.txt
   andon ledger verify --witness gw-1.key --witness gw-2.key --quorum 2
-  andon ledger verify --export record.jsonl --public-key ledger.key.pub
-  andon ledger verify --server https://andon.example.com:7070 --public-key ledger.key.pub`,
+  andon ledger verify --export record.jsonl --public-key ledger.pub
+  andon ledger verify --server https://andon.example.com:7070 --public-key ledger.pub`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				if a.export != "" {
-					return term.Usagef("andon ledger verify record.jsonl --public-key ledger.key.pub", "give one export, with or without --export")
+					return term.Usagef("andon ledger verify record.jsonl --public-key ledger.pub", "give one export, with or without --export")
 				}
 				a.export = args[0]
 			}
 			if a.export != "" && (file != "" || data != "") {
-				return term.Usagef("andon ledger verify --export record.jsonl --public-key ledger.key.pub", "--export cannot be used with --ledger or --data")
+				return term.Usagef("andon ledger verify --export record.jsonl --public-key ledger.pub", "--export cannot be used with --ledger or --data")
 			}
 			if a.export == "" && file == "" && c.elsewhere(data) {
 				return c.verifyThere(cmd.Context(), key, &a)
@@ -61,10 +63,13 @@ the list on another machine.`,
 					return err
 				}
 				l := config.LayoutOf(dir)
-				if _, err := os.Stat(l.LedgerKey() + ".pub"); err != nil && a.export != "" {
-					return term.Usagef(words.Command("ledger", "verify", "--export", a.export, "--public-key", "ledger.key.pub"), "--public-key is missing: give the file ledger.key.pub of the control plane's data folder")
+				if _, err := os.Stat(term.FirstKey(l)); err != nil && a.export != "" {
+					return term.Usagef(words.Command("ledger", "verify", "--export", a.export, "--public-key", "ledger.pub"), "--public-key is missing: give the file ledger.pub of the control plane's data folder")
 				}
-				file, key = cmp.Or(file, l.Ledger()), cmp.Or(key, l.LedgerKey()+".pub")
+				if key == "" {
+					key, a.extractKey = term.FirstKey(l), term.CurrentKey(l)
+				}
+				file = cmp.Or(file, l.Ledger())
 			}
 			return c.ledgerVerify(cmd.Context(), file, key, &a)
 		},
@@ -72,7 +77,7 @@ the list on another machine.`,
 	f := cmd.Flags()
 	f.StringVar(&data, "data", "", term.DataHelp)
 	f.StringVar(&file, "ledger", "", "ledger file, if it is not in the data folder")
-	f.StringVar(&key, "public-key", "", "`file` of the public key (default: next to the ledger)")
+	f.StringVar(&key, "public-key", "", "`file` of the public key (default: that of the data folder)")
 	a.addFlags(cmd)
 	f.StringVar(&a.checkpoint, "trusted", "", "the same as --checkpoint")
 	f.Lookup("trusted").Hidden = true
@@ -220,12 +225,28 @@ func (c *command) ledgerProof(ctx context.Context, n uint64, data string) ([]byt
 	return proof, nil
 }
 
-func offlineProof(ctx context.Context, n uint64, l config.Layout) ([]byte, error) {
-	v, err := ledger.ReadVerifier(l.LedgerKey() + ".pub")
+// currentSigner opens the ledger's current key, if it is a file in the data folder.
+func currentSigner(l config.Layout) (note.Signer, error) {
+	v, err := ledger.ReadVerifier(term.CurrentKey(l))
 	if err != nil {
 		return nil, err
 	}
-	signer, _, err := ledger.LoadOrCreateSigner(l.LedgerKey(), v.Name())
+	files := []string{l.LedgerKey()}
+	later, _ := os.ReadDir(l.SigningKeys()) // there is none until a key is replaced
+	for _, f := range later {
+		files = append(files, filepath.Join(l.SigningKeys(), f.Name()))
+	}
+	for _, file := range files {
+		if public, err := ledger.ReadVerifier(file + ".pub"); err == nil && public.KeyHash() == v.KeyHash() {
+			signer, _, err := ledger.LoadOrCreateSigner(file, v.Name())
+			return signer, err
+		}
+	}
+	return nil, errors.New("the ledger's current key is not a file in the data folder; without --data the running control plane provides the proof")
+}
+
+func offlineProof(ctx context.Context, n uint64, l config.Layout) ([]byte, error) {
+	signer, err := currentSigner(l)
 	if err != nil {
 		return nil, err
 	}

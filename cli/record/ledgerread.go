@@ -19,7 +19,7 @@ import (
 	"andon/ledger"
 )
 
-const readExample = "andon ledger read ledger.jsonl --public-key ledger.key.pub"
+const readExample = "andon ledger read ledger.jsonl --public-key ledger.pub"
 
 // whereExport says how to get an export, for term.IfMissing.
 const whereExport = "to write an export: andon ledger export -f ledger.jsonl"
@@ -38,7 +38,7 @@ the opening of the incident, the decision, who asked and who approved, and the c
 		Example: "  " + readExample + "\n  " + readExample + " --about d-1\n  " + readExample + " --checkpoint checkpoint.txt",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if key == "" {
-				return term.Usagef(readExample, "--public-key is missing: give the file ledger.key.pub of the control plane's data folder")
+				return term.Usagef(readExample, "--public-key is missing: give the file ledger.pub of the control plane's data folder")
 			}
 			a.export = args[0]
 			h, err := c.readExport(cmd.Context(), key, &a)
@@ -54,6 +54,9 @@ the opening of the incident, the decision, who asked and who approved, and the c
 			entries := h.About(about)
 			if len(entries) == 0 {
 				entries = h.About(strings.ToLower(about))
+			}
+			if run, _, isStep := strings.Cut(strings.ToLower(about), "."); len(entries) == 0 && isStep && strings.HasPrefix(run, "r-") && len(h.About(run)) > 0 {
+				return fmt.Errorf("there is no entry about %q in %s: the steps of a playbook run are recorded with the run; give --about %s", about, args[0], run)
 			}
 			if len(entries) == 0 {
 				return fmt.Errorf("there is no entry about %q in %s, which ends at %s; give the id of a decision, correction, approval, run, incident, case, signal, review, appeal or key",

@@ -105,6 +105,11 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 		if err := a.refuseForExtract(); err != nil {
 			return err
 		}
+		if a.extractKey != "" { // an extract has no changes of keys to follow
+			if v, err = ledger.ReadVerifier(a.extractKey); err != nil {
+				return err
+			}
+		}
 		return c.verifyExtract(ctx, in, v)
 	}
 	var done func()
@@ -119,6 +124,9 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 	var bad *ledger.Fault
 	if err != nil && !errors.As(err, &bad) {
 		return err
+	}
+	if bad != nil {
+		bad.Detail += term.KeyAdvice(bad)
 	}
 	err = c.verified(&report, bad)
 	if bad != nil && bad.Kind == ledger.FaultTruncated && c.Output != "json" {
@@ -153,6 +161,9 @@ func (c *command) verifyExtract(ctx context.Context, r io.Reader, v note.Verifie
 	var bad *ledger.Fault
 	if err != nil && !errors.As(err, &bad) {
 		return err
+	}
+	if bad != nil {
+		bad.Detail += term.KeyAdvice(bad)
 	}
 	if c.Output == "json" {
 		out := map[string]any{"sound": bad == nil, "about": x.About, "about_checked": false, "entries": x.Entries, "size": x.Size}

@@ -27,6 +27,8 @@ type assurance struct {
 	witnesses  []string
 	quorum     int
 	export     string // file
+
+	extractKey string // file of the key for the export of one incident, if no key was given
 }
 
 func (a *assurance) addFlags(cmd *cobra.Command) {

@@ -269,7 +269,7 @@ func (c evidenceCommand) evidenceVerifyCmd() *cobra.Command {
 		Use: "verify FILE [--proof FILE.proof] [--public-key FILE]", Short: "Check a document against the ledger, offline", Args: term.Exactly(1),
 		Long: `Check offline that a document is the one that was sealed: its SHA-256 matches the ledger entry,
 and the entry is in the ledger that the key signed.`,
-		Example: `  andon evidence verify e-1.json --public-key ledger.key.pub`,
+		Example: `  andon evidence verify e-1.json --public-key ledger.pub`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if proof == "" {
 				proof = args[0] + ".proof"
@@ -279,7 +279,7 @@ and the entry is in the ledger that the key signed.`,
 				if err != nil {
 					return err
 				}
-				key = config.LayoutOf(dir).LedgerKey() + ".pub"
+				key = term.CurrentKey(config.LayoutOf(dir))
 			}
 			return c.evidenceVerify(args[0], proof, key)
 		},
@@ -320,7 +320,7 @@ func (c evidenceCommand) evidenceVerify(file, proof, key string) error {
 		return c.unsound(file, err)
 	}
 	if err := ledger.VerifyProof([]byte(sealed.entry), []byte(sealed.proof), v); err != nil {
-		return c.unsound(file, err)
+		return c.unsound(file, fmt.Errorf("%w%s", err, term.KeyAdvice(err)))
 	}
 	if c.Output == "json" {
 		return c.JSON(map[string]any{"sound": true, "id": sealed.ID, "sha256": sealed.SHA256, "entry": sealed.seq, "signed_by": v.Name()})

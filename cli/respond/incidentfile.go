@@ -294,7 +294,7 @@ func (c *command) incidentExportCmd() *cobra.Command {
 		Use: "export ID", Short: "Export the ledger entries of an incident, each with its proof", Args: term.Exactly(1),
 		Long: `Export the ledger entries of an incident as JSON lines, each with the proof that it is in the
 ledger. Files and the texts of personal notes are left out. To check the export on any machine:
-  andon ledger verify --export FILE --public-key ledger.key.pub
+  andon ledger verify --export FILE --public-key ledger.pub
 
 ` + term.ClearTextHelp,
 		Example: "  andon incident export i-7 -f i-7.jsonl",

@@ -91,7 +91,7 @@ func Size(n int64) string {
 }
 
 // WhereKey says how to get the ledger's public key, for IfMissing.
-const WhereKey = "the key is ledger.key.pub in the control plane's data folder"
+const WhereKey = "the key is ledger.pub in the control plane's data folder"
 
 // ifExists adds the fix to the error about a file that is not overwritten.
 func ifExists(err error) error {
