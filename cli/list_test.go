@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -123,6 +124,18 @@ func TestCorrectionsReachLists(t *testing.T) {
 		scope, except := r.body["scope"].(map[string]any), r.body["except"].(map[string]any)
 		if scope["lists"].([]any)[0] != "banned" || except["lists"].([]any)[0] != "clinics" {
 			t.Errorf("sent %v", r.body)
+		}
+	}
+}
+
+func TestListEditWarnsOfAFileName(t *testing.T) {
+	for _, verb := range []string{"add", "remove"} {
+		f := newFake(t).on("POST /lists/banned/"+verb, 200, listAnswer(gwHeld))
+		for entry, warns := range map[string]bool{listFile(t): true, "u-1": false, t.TempDir(): false} {
+			r := f.run(t, "list", verb, "banned", entry, "--reason", "r")
+			if r.want(t, 0); strings.Contains(fmt.Sprint(r), "andon list load banned") != warns {
+				t.Errorf("%s %s: %v", verb, entry, r)
+			}
 		}
 	}
 }

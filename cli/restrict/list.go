@@ -3,8 +3,10 @@ package restrict
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/cli/term"
+	"andon/words"
 )
 
 func (c *command) listCmd() *cobra.Command {
@@ -208,6 +211,7 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			warnOfFiles(term.Clean(c.Stderr), args[0], args[1:])
 			var v api.List
 			in := api.ListEdit{Entries: args[1:], Reason: reason, StayOff: stayOff}
 			if err := cl.Do(cmd.Context(), http.MethodPost, listPath(args[0])+"/"+verb, nil, in, &v); err != nil {
@@ -231,6 +235,16 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 	}
 	addListFlags(cmd, &reason, &wait)
 	return cmd
+}
+
+// warnOfFiles warns of entries that are the names of files, whose content the operator may have meant.
+func warnOfFiles(w io.Writer, list string, entries []string) {
+	for _, entry := range entries {
+		if info, err := os.Stat(entry); err == nil && info.Mode().IsRegular() {
+			fmt.Fprintf(w, "warning: %q is a file, but its name is taken as the entry; the file is not read. To replace all entries of the list with those of the file: %s\n",
+				entry, words.Command("list", "load", list, entry, "--reason", "why"))
+		}
+	}
 }
 
 func (c *command) listRmCmd() *cobra.Command {
