@@ -33,3 +33,25 @@ func TestAReviewNamesTheExceptionsOfItsStop(t *testing.T) {
 		t.Errorf("%+v", v.Reviews)
 	}
 }
+
+func TestAReviewDoesNotCallADependantExcepted(t *testing.T) {
+	for name, lift := range map[string]func(api.Correction) string{
+		"both":      func(v api.Correction) string { return v.ID },
+		"dependant": func(v api.Correction) string { return v.Held[0] },
+	} {
+		w := newWorld(t, nil)
+		w.rules(anybodyAlone, holdDown)
+		excepts := func() bool {
+			var v api.ReviewList
+			w.ok(200, "GET", "/reviews", "", &v)
+			return strings.Contains(jsonText(v.Reviews), "except org")
+		}
+		var stop api.Correction
+		if w.ok(201, "POST", "/corrections", stopLarge, &stop); excepts() {
+			t.Error("a dependant with a stop of its own is called excepted")
+		}
+		if w.ok(200, "POST", "/corrections/"+lift(stop)+"/lift", `{"reason":"r"}`, nil); excepts() != (name == "dependant") {
+			t.Errorf("after the lift of %s: excepted is %v", name, excepts())
+		}
+	}
+}

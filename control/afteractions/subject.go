@@ -8,6 +8,7 @@ import (
 	"andon/afteraction"
 	"andon/api"
 	"andon/control/fleet"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/field"
 	"andon/incident"
@@ -152,7 +153,7 @@ func (x subject) row(s *state.State, now time.Time) api.AfterActionRow {
 	case x.incident != nil:
 		v.Title, v.Exercise = x.incident.Title, x.incident.Kind == incident.Exercise
 	case x.correction != nil:
-		applied := x.correction.Correction
+		applied := preview.WithDependants(s, x.correction, now)
 		applied.Returned, applied.Scope = nil, s.AppliedTo(x.correction)
 		v.Title = applied.Does() + " of " + applied.Reaches()
 	default:

@@ -13,6 +13,7 @@ import (
 	"andon/authority"
 	"andon/control/core"
 	"andon/control/entry"
+	"andon/control/preview"
 	"andon/control/state"
 )
 
@@ -42,7 +43,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 		if want == "" || (want == "open") == (v.Finding == "") {
 			shown := *v
 			shown.NoReviewer = v.Finding == "" && !state.HasReviewer(c.State, v)
-			shown.Says += narrowed(c.State, v)
+			shown.Says += narrowed(c.State, v, c.EarliestNow())
 			out.Reviews = append(out.Reviews, shown)
 		}
 		if len(out.Reviews) == limit {
@@ -58,9 +59,13 @@ func (c *Service) getReviews(cl *core.Call) error {
 }
 
 // narrowed names the exceptions and the share of a reviewed stop, which the review's own text leaves out.
-func narrowed(s *state.State, v *api.Review) string {
-	if r := s.Corrections[v.Subject]; v.Of == "pull" && r != nil && (r.Except != nil || r.Share > 0 && r.Share < 1) {
-		return " (after all changes: " + r.Reaches() + ")"
+func narrowed(s *state.State, v *api.Review, now time.Time) string {
+	r := s.Corrections[v.Subject]
+	if v.Of != "pull" || r == nil {
+		return ""
+	}
+	if is := preview.WithDependants(s, r, now); is.Except != nil || is.Share > 0 && is.Share < 1 {
+		return " (after all changes: " + is.Reaches() + ")"
 	}
 	return ""
 }

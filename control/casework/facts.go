@@ -8,6 +8,7 @@ import (
 	"andon/api"
 	"andon/control/entry"
 	"andon/control/fleet"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/incident"
@@ -121,7 +122,7 @@ func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart
 			continue
 		}
 		if end := until(r, now); !since(r, now).IsZero() && (end.IsZero() || !end.Before(signal.Value)) {
-			return &incident.Apart{ID: r.ID, Says: state.CorrectionFully(&r.Correction), Ended: !end.IsZero()}
+			return &incident.Apart{ID: r.ID, Says: preview.SaysAlone(s, r, now), Ended: !end.IsZero()}
 		}
 	}
 	return nil

@@ -172,7 +172,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 		r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
 		var cor correction.Correction
 		if err == nil {
-			cor = r.Correction
+			cor = asListed(c.State, r, lifts, c.EarliestNow())
 		}
 		c.RUnlock()
 		if note(err); err == nil {

@@ -11,6 +11,7 @@ import (
 	"andon/control/casework"
 	"andon/control/core"
 	"andon/control/correct"
+	"andon/control/preview"
 	"andon/control/runs"
 	"andon/control/state"
 	"andon/correction"
@@ -43,7 +44,8 @@ func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
 		Known: m.Known, Missing: m.Missing, ReviewBy: m.ReviewBy, Takes: m.Takes, Lifted: m.Lifted, SeenIn: m.SeenIn}
 	for _, id := range m.Applied {
 		r := s.Corrections[id]
-		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&r.Correction, c.EarliestNow()), State: r.StateAt(c.EarliestNow())})
+		is := asListed(s, r, m.Applied, c.EarliestNow())
+		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&is, c.EarliestNow()), State: r.StateAt(c.EarliestNow())})
 	}
 	if m.Auto {
 		return v
@@ -178,4 +180,12 @@ func says(c *correction.Correction, at time.Time) string {
 		text += " (not for all of these calls)"
 	}
 	return text + casework.Inactive(c, at)
+}
+
+// asListed returns a correction of a list. A stop stands for those of its dependent systems, too, unless the list has them.
+func asListed(s *state.State, r *state.Record, list []string, now time.Time) correction.Correction {
+	if slices.ContainsFunc(r.Held, func(id string) bool { return slices.Contains(list, id) }) {
+		return r.Correction
+	}
+	return preview.WithDependants(s, r, now)
 }

@@ -85,7 +85,8 @@ func Baseline(ctx context.Context, c *Service, models []string, from, until time
 
 // EndMoves reports whether the control plane moves the expiry of a correction before it is reached: while it
 // is a temporary containment that stays until it is decided, or is being restored in stages. Such an expiry
-// is not an end that customers or the public may be told.
+// is not an end that customers or the public may be told. Nor is that of such a containment while the run
+// that replaces it is under way: its steps decide how long the restriction lasts.
 func EndMoves(s *state.State, r *state.Record) bool {
 	if r.Gone != "" || r.ExpiresAt.IsZero() {
 		return false
@@ -93,7 +94,10 @@ func EndMoves(s *state.State, r *state.Record) bool {
 	if back := s.Restorations.Of(r.ID); back != nil && back.Live() && back.Last(recovery.TypeAgreed) != nil {
 		return true
 	}
-	return !decideBy(s, r).IsZero()
+	return !decideBy(s, r).IsZero() || slices.ContainsFunc(s.Open[state.OpenRun].IDs(), func(id string) bool {
+		from := s.Playbook.Runs[s.Playbook.Runs[id].From]
+		return from != nil && from.Gap != nil && from.Gap.Then != playbook.Lapse && slices.Contains(from.Gap.Corrections, r.ID)
+	})
 }
 
 // decideBy returns when the decision is due about a temporary containment that stays without one; zero for any

@@ -78,7 +78,7 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 	done := api.Complied{Order: v, Correction: x.Correction, Warnings: c.preview.InForceWarnings(x.Correction)}
 	c.RLock()
 	if r := c.State.Corrections[x.Correction]; r != nil {
-		done.Says = state.CorrectionFully(&r.Correction)
+		done.Says = preview.SaysAlone(c.State, r, c.EarliestNow())
 	}
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, done)

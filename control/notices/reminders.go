@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/control/entry"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/ledger"
 	"andon/triage"
@@ -33,7 +35,7 @@ func (c *Service) passReminderOn(ctx context.Context, e ledger.Entry) (addressed
 	for _, a := range b.To {
 		for _, id := range a.Operators {
 			name := state.AccountName(c.State, id)
-			lines[name], about[name] = append(lines[name], reminderText(c.State, &b, &a)), a.Item
+			lines[name], about[name] = append(lines[name], reminderText(c.State, &b, &a, e.At)), a.Item
 		}
 	}
 	c.RUnlock()
@@ -51,12 +53,12 @@ func (c *Service) passReminderOn(ctx context.Context, e ledger.Entry) (addressed
 }
 
 // reminderText says what an operator is reminded of, and what they can do.
-func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed) string {
+func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed, now time.Time) string {
 	of := strings.Fields(a.Item)
 	kind, id := of[0], of[len(of)-1]
 	text := "Overdue: " + entry.ItemWords(a.Item) + ".\nSee: andon after-action show " + of[min(1, len(of)-1)]
 	if r := s.Corrections[id]; r != nil {
-		what := id + " (" + state.CorrectionFully(&r.Correction) + ")"
+		what := id + " (" + preview.SaysAlone(s, r, now) + ")"
 		switch kind {
 		case "correction":
 			text = "Is " + what + " still needed? Its review is overdue.\nKeep it: " + words.Command("extend", id, "--review-in", "24h", "--reason", "why") +

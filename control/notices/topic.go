@@ -12,6 +12,7 @@ import (
 	"andon/control/alerts"
 	"andon/control/core"
 	"andon/control/fleet"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/control/statuspages"
 	"andon/correction"
@@ -127,6 +128,7 @@ func (c *writer) readTopic(s *state.State, t *topic) {
 	for _, id := range byNumber(all) {
 		if r := s.Corrections[id]; restricts(r, t.Exercise) {
 			t.Restrictions = append(t.Restrictions, restriction(s, r, !slices.Contains(own, id)))
+			t.Restrictions[len(t.Restrictions)-1].Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
 			fresh = fresh || r.Gone == "" && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
 		}
 	}

@@ -53,7 +53,7 @@ func (c *Service) seen(cl *core.Call, id string) (*notice.Notice, error) {
 // shown returns the subject and the text as the first recipient reads them. The address of a
 // customer's page is for that customer only.
 func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text string) {
-	if len(to) > 0 && to[0].Audience == notice.Staff {
+	if len(to) > 0 && (to[0].Audience == notice.Staff || !hasOwnPage(c, n, &to[0].Party)) {
 		return c.filled(n, &to[0].Party)
 	}
 	you := "all"
@@ -62,6 +62,12 @@ func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text
 	}
 	const page = "(the address of their page)"
 	return notice.Fill(n.Subject, you, page), notice.Fill(n.Text, you, page)
+}
+
+// hasOwnPage reports whether a recipient is sent the address of a customer's page, and not the public one or none.
+func hasOwnPage(c *Service, n *notice.Written, to *thread.Party) bool {
+	page := c.page(n, to)
+	return page != "" && page != c.PageURL("", "")
 }
 
 // trouble returns why a channel cannot be used, or failed last time; "" if nothing is known.

@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/control/core"
+	"andon/control/preview"
 	"andon/correction"
 )
 
@@ -75,13 +76,14 @@ func (c *Service) getOverview(cl *core.Call) error {
 // standing and inForce read the state itself, to spare a view of each correction. They are only
 // called after the caller was allowed to list corrections.
 
-// standing returns a correction that is in force or scheduled; nil if there is none with this id.
+// standing returns a correction that is in force or scheduled, as it acts with the stops of its dependent
+// systems; nil if there is none with this id.
 func (c *Service) standing(id string) *correction.Correction {
 	c.RLock()
 	defer c.RUnlock()
 	if r := c.State.Corrections[id]; r != nil {
 		if st := r.StateAt(c.EarliestNow()); st == "active" || st == "scheduled" {
-			return new(r.Correction)
+			return new(preview.WithDependants(c.State, r, c.EarliestNow()))
 		}
 	}
 	return nil

@@ -3,6 +3,7 @@ package preview
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -69,7 +70,7 @@ func sorted(s correction.Scope, restricts bool) correction.Scope {
 }
 
 // WithDependants returns a stop as it acts together with the stops that dependent systems got with
-// it: it does not except their orgs, as long as these stops are in force in full.
+// it: it does not except their orgs, as long as these stops restrict as much as it does.
 func WithDependants(s *state.State, r *state.Record, now time.Time) correction.Correction {
 	cor := r.Correction
 	if len(r.Held) == 0 {
@@ -78,7 +79,7 @@ func WithDependants(s *state.State, r *state.Record, now time.Time) correction.C
 	stopped := func(org string) bool {
 		return slices.ContainsFunc(r.Held, func(id string) bool {
 			one := s.Corrections[id]
-			return one != nil && one.Gone == "" && one.StateAt(now) != "expired" && len(one.Returned) == 0 && one.Except == nil && one.Share == r.Share && slices.Contains(one.Scope.Orgs, org)
+			return one != nil && slices.Contains(one.Scope.Orgs, org) && covers(one, r, now)
 		})
 	}
 	cor.Except = cor.Except.MapAlternatives(func(except correction.Scope) (correction.Scope, bool) {
@@ -89,6 +90,32 @@ func WithDependants(s *state.State, r *state.Record, now time.Time) correction.C
 		return except, len(except.Orgs) > 0
 	})
 	return cor
+}
+
+// covers reports whether the stop of a dependent system restricts its orgs as much as r restricts the others:
+// now, or when r ended.
+func covers(one, r *state.Record, now time.Time) bool {
+	if end := endOf(one, now); !end.IsZero() && (endOf(r, now).IsZero() || end.Before(endOf(r, now))) {
+		return false
+	}
+	late := one.StartsAt.After(now) && one.StartsAt.After(r.StartsAt)
+	return !late && one.Except == nil && one.Share == r.Share && (len(one.Returned) == 0 || reflect.DeepEqual(one.Returned, r.Returned))
+}
+
+// endOf returns when a correction ended; zero if it has not.
+func endOf(r *state.Record, now time.Time) time.Time {
+	switch {
+	case r.StateAt(now) == "expired":
+		return r.ExpiresAt
+	case r.Gone != "":
+		return r.Changed
+	}
+	return time.Time{}
+}
+
+// SaysAlone describes a correction where the stops of its dependent systems are not shown beside it.
+func SaysAlone(s *state.State, r *state.Record, now time.Time) string {
+	return state.CorrectionFully(new(WithDependants(s, r, now)))
 }
 
 // FallbacksOf returns the models that may answer the calls which a correction refuses, sorted. It does

@@ -9,6 +9,7 @@ import (
 
 	"andon/control/core"
 	"andon/control/fleet"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/notice"
@@ -93,7 +94,9 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 		if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
 			continue
 		}
-		x := restriction(r, page.Org, terms, now)
+		whole := *r
+		whole.Correction = preview.WithDependants(s, r, now)
+		x := restriction(&whole, page.Org, terms, now)
 		if !reaches && !core.ReachesByLink(&r.Correction, page.Org) { // the org was excepted
 			x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
 		}

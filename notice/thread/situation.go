@@ -34,6 +34,7 @@ type Restriction struct {
 	Ended   bool
 	With    string // the stop in whose place it gives dependants their fallback
 	Foreign bool   // it has moved to another incident, and concerns only those who were told of it
+	Covered bool   // the stops that dependants got with it cover all that it excepts
 	Instead []string
 
 	TakenOut int      // how many values have left the users of its scope

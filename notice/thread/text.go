@@ -187,7 +187,7 @@ func line(audience string, r *Restriction) string {
 // excepted says that a restriction has exceptions, without naming them. Customers and dependants read
 // about their own calls, which an exception of whole orgs does not concern.
 func excepted(audience string, r *Restriction) string {
-	if r.Except == nil {
+	if r.Except == nil || r.Covered {
 		return ""
 	}
 	own := audience == notice.Customers || audience == notice.Dependants
