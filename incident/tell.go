@@ -54,7 +54,13 @@ func (e *CaseGrouped) Tell() Told {
 	return told("took "+strings.Join(e.Signals, ", ")+" into "+e.Case, "")
 }
 
-func (e *CaseAssessed) Tell() Told { return told("assessed "+e.Case, e.Text) }
+func (e *CaseAssessed) Tell() Told {
+	s := "assessed " + e.Case
+	if e.Severity != "" {
+		s += " as " + string(e.Severity)
+	}
+	return told(s, e.Text)
+}
 
 func (e *CaseClosed) Tell() Told { return told("closed "+e.Case+" as "+e.Reason+of(e.Of), e.Text) }
 

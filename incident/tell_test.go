@@ -11,3 +11,10 @@ func TestAnOpeningNamesItsCases(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAnAssessmentNamesItsSeverity(t *testing.T) {
+	e := CaseAssessed{Case: "t-1", Severity: "SEV-2", Text: "real"}
+	if got := e.Tell().Text; !strings.Contains(got, "SEV-2") {
+		t.Error(got)
+	}
+}
