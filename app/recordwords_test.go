@@ -80,7 +80,7 @@ func TestErrorsOfExportsSayTheFix(t *testing.T) {
 	in := install(t)
 	export := writeTemp(t, "export.jsonl", in.fetch("/ledger/export"))
 	_, out := offline(t, "ledger", "read", export, "--public-key", writeTemp(t, "witnesses.keys", "gw-1+00000000+BAAA\n"))
-	in.says(out, "ledger.key.pub", "--witness")
+	in.says(out, "ledger.pub", "--witness")
 	_, out = offline(t, "ledger", "export", "--data", filepath.Dir(in.a.cfg.Layout().LedgerKey()), "-f", export)
 	in.says(out, "another file name")
 }

@@ -90,7 +90,7 @@ func ReadVerifier(path string) (note.Verifier, error) {
 	}
 	v, err := note.NewVerifier(strings.TrimSpace(string(data)))
 	if err != nil {
-		return nil, fmt.Errorf("read public key: %s is not the public key of a ledger (%w): give ledger.key.pub from the control plane's data folder; the keys of witnesses belong to --witness", path, err)
+		return nil, fmt.Errorf("read public key: %s is not the public key of a ledger (%w): give ledger.pub from the control plane's data folder; the keys of witnesses belong to --witness", path, err)
 	}
 	return v, nil
 }

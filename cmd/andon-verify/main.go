@@ -10,7 +10,7 @@
 // The program is for people who do not trust the one that wrote the file: it shares no code
 // with it, and is short enough to read. docs/ledger-format.md describes the format.
 //
-//	andon-verify -key ledger.key.pub [-witness KEY]… [-quorum N] record.jsonl
+//	andon-verify -key ledger.pub [-witness KEY]… [-quorum N] record.jsonl
 //
 // It exits with 0 if the ledger is sound, with 1 and the first bad entry if it is not, and with
 // 2 if it could not be checked.
@@ -450,7 +450,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	key, err := os.ReadFile(*keyFile)
 	if err == nil {
 		if v.log, err = note.NewVerifier(strings.TrimSpace(string(key))); err != nil {
-			err = fmt.Errorf("%s is not the public key of a ledger (%w): give ledger.key.pub as -key, and the keys of witnesses as -witness", *keyFile, err)
+			err = fmt.Errorf("%s is not the public key of a ledger (%w): give ledger.pub as -key, and the keys of witnesses as -witness", *keyFile, err)
 		}
 	}
 	v.keys = []note.Verifier{v.log}
