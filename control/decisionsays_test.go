@@ -55,3 +55,15 @@ func TestAReviewDoesNotCallADependantExcepted(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatWaitsDoesNotCallADependantExcepted(t *testing.T) {
+	w := clocked(t)
+	w.token = w.rules(house, holdDown)["com"]
+	var stop api.Correction
+	w.ok(201, "POST", "/corrections", stopLarge, &stop)
+	var v api.Overview
+	w.ok(200, "GET", "/overview", "", &v)
+	if text := jsonText(v.Waiting); len(stop.Held) == 0 || !strings.Contains(text, "ratification") || strings.Contains(text, "except org") {
+		t.Error(stop.Held, text)
+	}
+}

@@ -46,7 +46,7 @@ func (c *Service) RestrictedAgain(ctx context.Context, op *state.Operator, cor *
 		r = &state.Record{Correction: *cor}
 	}
 	for _, a := range appeals {
-		who := &appellant{a.Call(), k, c.State, "appeal " + a.ID + " was overturned"}
+		who := &appellant{a.Call(), k, c.State, "appeal " + a.ID + " was overturned", c.EarliestNow()}
 		switch {
 		case !who.isIn(r) || who.sparedBy(r.Except):
 		case len(out) == maxWarned:

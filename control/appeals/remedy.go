@@ -30,6 +30,7 @@ type appellant struct {
 	known
 	s      *state.State
 	reason string // for the proposed commands
+	now    time.Time
 }
 
 // remedies returns what has to be done so that the caller of an overturned appeal is served: about
@@ -38,7 +39,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 	if a.Status() != appeal.Overturned || a.Call() == nil {
 		return nil
 	}
-	who := &appellant{a.Call(), k, s, "appeal " + a.ID + " was overturned"}
+	who := &appellant{a.Call(), k, s, "appeal " + a.ID + " was overturned", now}
 	add := func(r *state.Record, note string) {
 		if r.StateAt(now) != "active" || who.sparedBy(r.Except) {
 			return
@@ -180,7 +181,7 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	except := a.exception(r)
 	switch {
 	case except == nil, r.Level() >= 4, preview.SparesAll(&r.Correction, except), a.alone(r):
-		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + state.CorrectionFully(&r.Correction) + ")", Command: a.command("lift", r.ID)}
+		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Command: a.command("lift", r.ID)}
 	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && !preview.AllowsOnly(&r.Correction) && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
 		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,

@@ -49,7 +49,7 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 		}
 		was := preview.SharedOf(&r.Correction)
 		w := core.Wanted{Do: "share", Subject: id, What: preview.ShareWhat{ID: id, Was: was, NewShare: x, Traffic: traffic}, Reason: x.Reason, Glass: glass,
-			Says: fmt.Sprintf("change the share of %[3]s from %[2]g %% to %[1]g %% (%[4]s)", 100*x.Share, 100*was, id, state.CorrectionFully(&r.Correction))}
+			Says: fmt.Sprintf("change the share of %[3]s from %[2]g %% to %[1]g %% (%[4]s)", 100*x.Share, 100*was, id, preview.SaysAlone(s, r, c.EarliestNow()))}
 		if w.Tightens = x.Share > was; w.Tightens {
 			w.Question = core.Question(s, authority.Tighten, &r.Correction, traffic)
 		} else {

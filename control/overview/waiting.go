@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"andon/control/fleet"
 	"andon/control/permit"
 	"andon/control/state"
+	"andon/correction"
 	"andon/words"
 )
 
@@ -115,7 +117,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 		default:
 			continue
 		}
-		t.Effect = state.CorrectionFully(&v.Correction) + "; " + stays
+		t.Effect = state.CorrectionFully(whole(m, v)) + "; " + stays
 		out = append(out, inExercise(t, v.Exercise))
 	}
 	return out, nil
@@ -337,4 +339,12 @@ func (m *maker) authorities() (out []api.WaitingItem, err error) {
 		}
 	}
 	return out, nil
+}
+
+// whole returns a correction as it acts with the stops of its dependent systems, if that is known.
+func whole(m *maker, v *api.Correction) *correction.Correction {
+	if m.standing == nil || len(v.Held) == 0 {
+		return &v.Correction
+	}
+	return cmp.Or(m.standing(v.ID), &v.Correction)
 }

@@ -17,6 +17,7 @@ import (
 	"andon/control/entry"
 	"andon/control/namedlist"
 	"andon/control/operators"
+	"andon/control/preview"
 	"andon/control/state"
 	"andon/correction"
 	"andon/custody"
@@ -179,7 +180,7 @@ func (c *Service) CustodyStep(ctx context.Context, op *state.Operator, id, targe
 		if k := s.Cases[id]; kind == custody.TypeWithdrawn && k != nil && k.State == custody.CaseOpen { // its stop is lifted as well
 			r := s.Corrections[k.Correction]
 			w := core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "withdraw", Subject: id,
-				Says: "withdraw custody case " + id + " and lift " + r.ID + " (" + state.CorrectionFully(&r.Correction) + ")", What: b, Reason: "withdraw custody case " + id}
+				Says: "withdraw custody case " + id + " and lift " + r.ID + " (" + preview.SaysAlone(s, r, now) + ")", What: b, Reason: "withdraw custody case " + id}
 			if given, ok := step.(*custody.WithdrawStep); ok {
 				w.Reason = given.Reason
 			}
