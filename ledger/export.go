@@ -195,6 +195,7 @@ type exportScan struct {
 	personal  tally
 	keys      keyHistory
 	cosigned  [][]byte
+	signedAt  uint64 // size of the last of these
 	split     divergence
 }
 
@@ -270,9 +271,13 @@ func (x *exportScan) takeCosigned(line []byte) error {
 		return err
 	}
 	x.last = nil
-	if signed != nil {
-		x.cosigned = append(x.cosigned, signed)
+	if signed == nil {
+		return nil
 	}
+	if len(x.cosigned) > 0 && x.signedAt == x.tree.size {
+		return fault(FaultCheckpoint, -1, "after %d entries there is a second cosigned checkpoint", x.tree.size)
+	}
+	x.cosigned, x.signedAt = append(x.cosigned, signed), x.tree.size
 	return nil
 }
 

@@ -173,7 +173,7 @@ func TestSignatures(t *testing.T) {
 			ok(t, err)
 			r, err := ledger.VerifyExport(t.Context(), strings.NewReader(c.dump), v, ledger.VerifyOptions{})
 			var f *ledger.Fault
-			if err != nil && !errors.As(err, &f) || (err == nil) != (c.code == 0) && what != "a cosigned line twice" {
+			if err != nil && !errors.As(err, &f) || (err == nil) != (c.code == 0) {
 				t.Errorf("%s, %s: the ledger says %v", what, filepath.Base(key), err)
 			}
 			if strings.Contains(c.says, "NOT CHECKED") != strings.Contains(fmt.Sprint(r.Notes), "were not checked") {
