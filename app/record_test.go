@@ -102,6 +102,21 @@ func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
 	}
 }
 
+func TestClosingAgainDropsNothingSilently(t *testing.T) {
+	in := install(t)
+	in.printed("operators", "add", "ben", "--role", "commander")
+	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+	in.printed("block", "org=acme", "--incident", "i-1", "--reason", "r")
+	in.printed("incident", "status", "i-1", "resolved")
+	closing := []string{"incident", "close", "i-1", "resolved", "--owner", "c-1=" + firstOperator}
+	in.printed(closing...)
+	in.says(in.printed(append(closing, "--text", "corrected")...), "not recorded")
+	status, _, body := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/incidents/i-1/close", in.a.OperatorToken, `{"reason":"resolved","owners":{"c-1":"ben"}}`)
+	if status != http.StatusConflict || !strings.Contains(body, "reopen") {
+		t.Errorf("another owner: %d %s", status, body)
+	}
+}
+
 func TestAReviewSaysWhereGatesAndApprovalsWereSkipped(t *testing.T) {
 	in := install(t)
 	in.printed("incident", "open", "misuse", "--severity", "SEV-2")

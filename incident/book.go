@@ -159,8 +159,8 @@ func (b *Book) Done(e Event) bool {
 
 func (o *On[S]) done(b *Book) bool {
 	in := b.incidents[o.Incident]
-	x, ok := any(o.Step).(interface{ done(in *Incident) bool })
-	return ok && in != nil && in.MergedInto == "" && x.done(in)
+	x, ok := any(o.Step).(interface{ done(*Book, *Incident) bool })
+	return ok && in != nil && in.MergedInto == "" && x.done(b, in)
 }
 
 // Step is a change of one incident.

@@ -364,7 +364,7 @@ func (x Described) step(b *Book, in *Incident, m Meta) (func(), error) {
 }
 
 // done reports whether these corrections belong to the incident.
-func (x Described) done(in *Incident) bool {
+func (x Described) done(_ *Book, in *Incident) bool {
 	return x.Title == "" && x.Subject == nil && len(x.Corrections) > 0 && !slices.ContainsFunc(x.Corrections, func(id string) bool {
 		return !slices.ContainsFunc(in.Corrections, func(c LinkedCorrection) bool { return c.ID == id })
 	})

@@ -273,7 +273,7 @@ func (x TaskChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 }
 
 // done reports whether the task has this status.
-func (x TaskChange) done(in *Incident) bool {
+func (x TaskChange) done(_ *Book, in *Incident) bool {
 	return x.ID != "" && x == TaskChange{ID: x.ID, Status: x.Status} && slices.ContainsFunc(in.Tasks, func(t Task) bool { return t.ID == x.ID && t.Status == x.Status })
 }
 

@@ -185,7 +185,7 @@ type Graded struct {
 }
 
 // done reports whether the incident has this severity, and not only by assumption.
-func (x SeverityChange) done(in *Incident) bool {
+func (x SeverityChange) done(_ *Book, in *Incident) bool {
 	return len(x.Harm) == 0 && x.Reason == "" && x.Severity == in.Severity && !in.Assumed
 }
 

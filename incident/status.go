@@ -114,7 +114,7 @@ func (x StatusChange) now(b *Book, in *Incident, m Meta, facts func(*Incident) F
 }
 
 // done reports whether the incident has that status, or has passed it. To go back takes a reason.
-func (x StatusChange) done(in *Incident) bool {
+func (x StatusChange) done(_ *Book, in *Incident) bool {
 	return x.Reason == "" && (x.To == in.Status || rank[x.To] >= rank[StatusContained] && rank[x.To] < rank[in.Status])
 }
 
@@ -193,8 +193,17 @@ func (x Closed) step(b *Book, in *Incident, m Meta) (func(), error) {
 	}, nil
 }
 
-func (x Closed) done(in *Incident) bool {
-	return in.Status == StatusClosed && in.Closing == x.Reason && in.DuplicateOf == x.Of
+// done reports whether the incident was closed in this way, and with these owners.
+func (x Closed) done(b *Book, in *Incident) bool {
+	owned := 0
+	for _, f := range b.family(in) {
+		for _, c := range f.Corrections {
+			if c.Owner != "" && c.Owner == x.Owners[c.ID] {
+				owned++
+			}
+		}
+	}
+	return in.Status == StatusClosed && in.Closing == x.Reason && in.DuplicateOf == x.Of && owned >= len(x.Owners)
 }
 
 // now refuses to close an incident while something of it is open.

@@ -19,6 +19,7 @@ import (
 	"andon/correction"
 	"andon/incident"
 	"andon/ledger"
+	"andon/words"
 )
 
 // showIncident answers with an incident as the operator may see it.
@@ -80,9 +81,7 @@ func (c *Service) incidentStep(cl *core.Call, event func(s *state.State, in *inc
 			return nil, conflict(s, f)
 		}
 		if s.Book().Done(e) {
-			if x, ok := e.(*incident.On[incident.StatusChange]); ok && x.Step.To != in.Status {
-				warnings = []string{in.ID + " is " + string(in.Status) + " already; to go back takes a reason"}
-			}
+			warnings = doneAlready(in, e)
 			return nil, nil
 		}
 		drafts, err := Draft(s, cl.Op, e, now)
@@ -98,6 +97,21 @@ func (c *Service) incidentStep(cl *core.Call, event func(s *state.State, in *inc
 		return err
 	}
 	return c.showIncident(cl, http.StatusOK, id, warnings...)
+}
+
+// doneAlready warns of what a step that was taken before does not record.
+func doneAlready(in *incident.Incident, e incident.Event) []string {
+	switch x := e.(type) {
+	case *incident.On[incident.StatusChange]:
+		if x.Step.To != in.Status {
+			return []string{in.ID + " is " + string(in.Status) + " already; to go back takes a reason"}
+		}
+	case *incident.On[incident.Closed]:
+		if x.Step.Text != "" {
+			return []string{in.ID + " was closed already, so this text is not recorded; to add it: " + words.Command("incident", "note", in.ID, "TEXT")}
+		}
+	}
+	return nil
 }
 
 // endExercise lifts an exercise's corrections in shadow mode, except those that get an
