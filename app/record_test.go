@@ -102,6 +102,24 @@ func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
 	}
 }
 
+func TestTheRecordMarksExercises(t *testing.T) {
+	in := install(t)
+	in.printed("signal", "send", "a drill", "--type", "report.customer", "--source", "support", "--exercise")
+	in.printed("incident", "open", "a drill", "--exercise", "--severity", "SEV-4")
+	in.printed("incident", "note", "i-1", "a drill")
+	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
+	_, read := in.readExport(t, in.fetch("/ledger/export"))
+	for _, out := range []string{read, in.printed("log")} {
+		in.says(out, "s-1", "note: a drill", "misuse")
+		for line := range strings.Lines(out) {
+			if marked := strings.Contains(line, "[exercise]"); strings.Contains(line, "a drill") && !marked || strings.Contains(line, "misuse") && marked {
+				t.Error(line)
+			}
+		}
+	}
+	in.says(in.printed("incident", "timeline", "i-1"), "as an exercise")
+}
+
 func TestClosingAgainDropsNothingSilently(t *testing.T) {
 	in := install(t)
 	in.printed("operators", "add", "ben", "--role", "commander")

@@ -2,6 +2,7 @@ package incident
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -72,6 +73,9 @@ func (e *Opened) Tell() Told {
 	from := ""
 	if len(e.Cases) > 0 {
 		from = " from " + strings.Join(e.Cases, ", ")
+	}
+	if e.Kind == Exercise {
+		from += " as an exercise"
 	}
 	return told("opened "+e.Incident+from+": "+e.Title+factsTold(e.Harm), e.Text)
 }
@@ -243,4 +247,15 @@ func (o *On[S]) Names() Names {
 		n.Corrections = x.Corrections
 	}
 	return n
+}
+
+// MarkExercise marks the text of an entry if it is about a signal or a case of an exercise, or only
+// about incidents that are exercises. Ids may be empty or unknown.
+func (b *Book) MarkExercise(text, signal, kase string, incidents []string) string {
+	s, k := b.Signal(signal), b.Case(kase)
+	isReal := func(id string) bool { return b.incidents[id] == nil || b.incidents[id].Kind != Exercise }
+	if s != nil && s.Exercise || k != nil && k.Exercise || len(incidents) > 0 && !slices.ContainsFunc(incidents, isReal) {
+		return "[exercise] " + text
+	}
+	return text
 }

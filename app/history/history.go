@@ -63,6 +63,10 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.Ver
 	}
 	h.addMentions()
 	h.explainContainments()
+	for i := range h.lines {
+		l := &h.lines[i]
+		l.Text = h.state.Book().MarkExercise(l.Text, l.about.Signal, l.about.Case, l.Incidents)
+	}
 	return h, nil
 }
 

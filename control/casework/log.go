@@ -99,8 +99,7 @@ func (c *Service) getLog(cl *core.Call) error {
 				v.Name = c.State.NameOf(op.ID)
 			}
 			if body {
-				v.Text = c.State.Tell(e).Line()
-				v.Incidents = incidentsOf(c.State, cl.Op, e)
+				v.Text, v.Incidents = core.EntryLine(c.State, e), incidentsOf(c.State, cl.Op, e)
 			}
 			if want.finds(&v) {
 				page.Entries = append(page.Entries, v)

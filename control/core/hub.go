@@ -145,9 +145,16 @@ func (m *Message) Encode() (err error) {
 	return err
 }
 
+// EntryLine returns the text of an entry for a list of all entries. The caller holds mu.
+func EntryLine(s *state.State, e ledger.Entry) string {
+	about, _ := state.About(e) // of a body that cannot be read, nothing is known
+	incidents := slices.DeleteFunc(slices.Concat(s.Timelines(about), about.Inside, s.TimelinesOf(s.Mentions.Of(e.Seq)...)), func(id string) bool { return id == "" })
+	return s.Book().MarkExercise(s.Tell(e).Line(), about.Signal, about.Case, incidents)
+}
+
 // EntryMessage returns a ledger entry as an event, with its text. The caller holds mu.
 func EntryMessage(s *state.State, e ledger.Entry) Message {
-	v := api.LedgerEvent{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: s.Tell(e).Line(), Body: e.Body}
+	v := api.LedgerEvent{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: EntryLine(s, e), Body: e.Body}
 	if len(e.Body) > maxEventBody {
 		v.Body, v.Large = nil, true
 	}
