@@ -69,6 +69,8 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	}
 	in.says(in.printed("explain", "org=acme"), "depends on the caller", "depends on the key and the user")
 	in.says(in.printed("dependants"), "on fallback, c-2; c-2 given back in part")
+	in.printed("clamp", "output_tokens=50", "org=acme", "--reason", "r") // it must not hide that the stop may refuse
+	in.says(in.printed("explain", "org=acme", "model=sim-large"), "depends on the caller")
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", inState("running", 2))

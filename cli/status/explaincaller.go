@@ -104,20 +104,33 @@ func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []str
 	if len(ids) == 0 {
 		ids = slices.Clone(m.Change)
 	}
-	if m.Outcome == "served" {
-		var on []string
-		for _, d := range e.Depends {
-			if slices.Contains(d.Models, m.Model) {
-				ids, on = append(ids, d.ID), append(on, d.On...)
-			}
-		}
-		if on = slices.Compact(slices.Sorted(slices.Values(on))); len(on) > 2 || slices.ContainsFunc(ids, func(id string) bool { return inStages(e.Corrections, id) }) {
-			now = "depends on the caller"
-		} else if len(on) > 0 {
-			now = "depends on the " + strings.Join(dimensionWords(on), " and the ")
+	if m.Outcome == "refused" {
+		return now, ids
+	}
+	var on []string
+	staged := false
+	for _, d := range e.Depends {
+		if slices.Contains(d.Models, m.Model) && (m.Outcome == "served" || mayRefuse(e.Corrections, d.ID)) {
+			ids, on, staged = append(slices.Clip(ids), d.ID), append(on, d.On...), staged || inStages(e.Corrections, d.ID)
 		}
 	}
-	return now, ids
+	depends := "depends on the caller"
+	if on = slices.Compact(slices.Sorted(slices.Values(on))); len(on) == 0 && !staged {
+		return now, ids
+	} else if len(on) <= 2 && !staged {
+		depends = "depends on the " + strings.Join(dimensionWords(on), " and the ")
+	}
+	if m.Outcome == "fallback" {
+		return now + ", or refused: " + depends, ids
+	}
+	return depends, ids
+}
+
+// mayRefuse reports whether a correction refuses all calls that it reaches, and does not only limit or change them.
+func mayRefuse(all []api.Correction, id string) bool {
+	return slices.ContainsFunc(all, func(v api.Correction) bool {
+		return v.ID == id && v.Kind != correction.Capability && v.Kind != correction.Rate
+	})
 }
 
 // besideRefusal returns the limits, filters and the like that reach a caller only at models which
