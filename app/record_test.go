@@ -102,6 +102,17 @@ func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
 	}
 }
 
+func TestExplainDoesNotGuessTheNextRequest(t *testing.T) {
+	in := install(t)
+	for id, c := range []struct{ flag, value, on string }{
+		{"--when", "stream", "request"}, {"--when", "!stream", "request"}, {"--when", "messages >= 1", "request"}, {"--share", "0.5", "user"},
+	} {
+		in.printed("block", "org=acme", c.flag, c.value, "--reason", "r")
+		in.says(in.printed("explain", "key=k-1"), "depends on the "+c.on)
+		in.printed("lift", "c-"+strconv.Itoa(id+1), "--reason", "r")
+	}
+}
+
 func TestTheRecordMarksExercises(t *testing.T) {
 	in := install(t)
 	in.printed("signal", "send", "a drill", "--type", "report.customer", "--source", "support", "--exercise")

@@ -13,6 +13,7 @@ import (
 var whenOf = map[string][]string{
 	"models": {"model"}, "versions": {"version"}, "surfaces": {"surface"}, "orgs": {"org"}, "users": {"user", "users"}, "keys": {"key"}, "tiers": {"tier"},
 	"ips": {"ip"}, "countries": {"country"}, "attributes": {"attributes"}, "tools": {"tools"}, "use_cases": {"use_cases"},
+	"requests": {"features", "stream", "tools_offered", "generates", "continues", "output_tokens", "input_tokens", "messages", "choices", "reasoning_tokens", "temperature"},
 }
 
 // whenAST parses and checks an expression; nil if it is not valid.
@@ -32,7 +33,7 @@ func whenAST(expr string) *cel.Ast {
 }
 
 // WhenAsks reports whether an expression uses a dimension, given by its name in a scope, such
-// as "tiers". An invalid expression uses none.
+// as "tiers"; "requests" stands for what a request asks for. An invalid expression uses none.
 func WhenAsks(expr, dimension string) bool {
 	a := whenAST(expr)
 	return a != nil && asksFor(a, whenOf[dimension])

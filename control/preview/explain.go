@@ -351,6 +351,9 @@ func (w *explained) asked(s *correction.Scope, dimensions map[string]string) (ou
 			out = append(out, d.Field)
 		}
 	}
+	if correction.WhenAsks(s.When, "requests") { // a caller's next request is never known
+		out = append(out, "requests")
+	}
 	for _, name := range s.Lists {
 		if d := dimensions[name]; d != "" && !w.known[d] {
 			out = append(out, d)
@@ -369,6 +372,9 @@ func (w *explained) without(s correction.Scope, dimensions map[string]string) co
 		if s.When != "" && !w.known[d.Field] && correction.WhenAsks(s.When, d.Field) {
 			s.When = ""
 		}
+	}
+	if correction.WhenAsks(s.When, "requests") {
+		s.When = ""
 	}
 	s.Lists = slices.DeleteFunc(slices.Clone(s.Lists), func(name string) bool { return dimensions[name] != "" && !w.known[dimensions[name]] })
 	if len(s.Lists) == 0 {
@@ -394,7 +400,7 @@ func (w *explained) unknown(cor *correction.Correction, dimensions map[string]st
 	for _, s := range cor.Except.Alternatives() {
 		decides = append(decides, w.asked(s, dimensions)...)
 	}
-	if cor.Share > 0 && cor.Share < 1 && !w.known["users"] && !w.known["keys"] {
+	if cor.Share > 0 && cor.Share < 1 && !w.known["users"] {
 		decides = append(decides, "users") // by which the share is drawn
 	}
 	for i := range cor.Returned {
