@@ -71,6 +71,9 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	in.says(in.printed("dependants"), "on fallback, c-2; c-2 given back in part")
 	in.printed("clamp", "output_tokens=50", "org=acme", "--reason", "r") // it must not hide that the stop may refuse
 	in.says(in.printed("explain", "org=acme", "model=sim-large"), "depends on the caller")
+	in.restorationWhen("rs-1", func(*api.Restoration) bool { // else the clamp's effect races with the advance
+		return strings.Contains(in.printed("restorations", "show", "rs-1"), "count starts again")
+	})
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", inState("running", 2))
