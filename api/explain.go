@@ -23,13 +23,16 @@ type ExplainedCaller struct {
 	Session    string   `json:"session,omitempty"`
 }
 
-// ExplainedModel is the decision about a caller's requests to one model.
+// ExplainedModel is the decision about a caller's requests to one model. A model's entry is followed
+// by one for known sessions and one for each version, if they are decided differently.
 type ExplainedModel struct {
-	Model   string   `json:"model"`
-	Outcome string   `json:"outcome" enum:"served,restricted,fallback,refused"` // restricted: served, but limited, filtered or changed. fallback: another model answers
-	By      string   `json:"by,omitempty"`                                      // the model that answers instead
-	Refuse  []string `json:"refuse,omitempty"`                                  // ids of corrections that refuse the model
-	Change  []string `json:"change,omitempty"`                                  // ids of corrections that limit, filter or change requests
+	Model         string   `json:"model"`                                             // the name of a model or version
+	KnownSessions bool     `json:"known_sessions,omitempty"`                          // it is about the sessions that a stop at L1 lets go on; the entry before it is about new ones
+	Depends       []string `json:"depends,omitempty"`                                 // ids of corrections that may apply, too. If there are any, the outcome is that without them
+	Outcome       string   `json:"outcome" enum:"served,restricted,fallback,refused"` // restricted: served, but limited, filtered or changed. fallback: another model answers
+	By            string   `json:"by,omitempty"`                                      // the model that answers instead
+	Refuse        []string `json:"refuse,omitempty"`                                  // ids of corrections that refuse the model
+	Change        []string `json:"change,omitempty"`                                  // ids of corrections that limit, filter or change requests
 }
 
 // Depending is a correction that reaches the caller if values that are not known fit.

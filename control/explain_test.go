@@ -111,3 +111,20 @@ func TestAFallbackAnswersAnExplainedCaller(t *testing.T) {
 		t.Errorf("the fallback is refused to some users: %+v", e.Depends)
 	}
 }
+
+func TestAnExplanationNamesABlockThatMayReachByALink(t *testing.T) {
+	w := newWorld(t, nil)
+	w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large"}})
+	w.key(`{"org":"acme","user":"mallory","attributes":["device=d-1"]}`)
+	w.key(`{"org":"globex","user":"eve","attributes":["device=d-1"]}`)
+	w.key(`{"org":"globex","user":"eve"}`)
+	w.key(`{"org":"globex","user":"ann"}`)
+	w.create(`{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["mallory"]},"reason":"r"}`)
+	for who, want := range map[string]string{"user=eve": "served [c-1]", "key=k-2": "refused []", "key=k-3": "served []", "user=ann": "served []"} {
+		var e api.Explanation
+		w.ok(200, "GET", "/explain?model=large&"+who, "", &e)
+		if got := fmt.Sprint(e.Models[0].Outcome, " ", e.Models[0].Depends); got != want {
+			t.Errorf("%s: %s, want %s", who, got, want)
+		}
+	}
+}

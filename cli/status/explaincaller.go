@@ -71,9 +71,9 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 			c.Printf("note: %s\n", n)
 		}
 		rows := [][]string{{"MODEL", "NOW", "BECAUSE OF"}}
-		for _, m := range e.Models {
-			now, ids := outcomeOf(e, &m)
-			rows = append(rows, []string{m.Model, now, term.Dash(strings.Join(ids, " "))})
+		for i := range e.Models {
+			now, ids := outcomeOf(e, &e.Models[i])
+			rows = append(rows, []string{modelWords(e.Models, i), now, term.Dash(strings.Join(ids, " "))})
 		}
 		term.Table(c.Stdout, rows)
 		if ids := besideRefusal(e.Models); len(ids) > 0 {
@@ -94,9 +94,20 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 	})
 }
 
+// modelWords says which requests the entry at index i is about.
+func modelWords(models []api.ExplainedModel, i int) string {
+	switch {
+	case models[i].KnownSessions:
+		return models[i].Model + ", known sessions"
+	case i+1 < len(models) && models[i+1].KnownSessions:
+		return models[i].Model + ", new sessions"
+	}
+	return models[i].Model
+}
+
 // outcomeOf says what becomes of a caller's requests to a model, and which corrections cause that.
 func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []string) {
-	now = map[string]string{"restricted": "served within limits, or changed", "fallback": m.By + " answers instead"}[m.Outcome]
+	now = map[string]string{"restricted": "served, but some requests are changed or refused", "fallback": m.By + " answers instead"}[m.Outcome]
 	if now == "" {
 		now = m.Outcome
 	}
@@ -110,7 +121,7 @@ func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []str
 	var on []string
 	staged := false
 	for _, d := range e.Depends {
-		if slices.Contains(d.Models, m.Model) && (m.Outcome == "served" || mayRefuse(e.Corrections, d.ID)) {
+		if slices.Contains(m.Depends, d.ID) && (m.Outcome == "served" || mayRefuse(e.Corrections, d.ID)) {
 			ids, on, staged = append(slices.Clip(ids), d.ID), append(on, d.On...), staged || inStages(e.Corrections, d.ID)
 		}
 	}

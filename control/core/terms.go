@@ -15,7 +15,7 @@ import (
 func ModelCalled(m *api.Model) correction.Request {
 	q := correction.Request{Model: m.Name, Version: m.Version, Generates: true}
 	if m.Base != "" {
-		q.Model, q.Derivative = m.Base, m.Name
+		q.Model, q.Derivative, q.Features = m.Base, m.Name, correction.FineTuneServe
 	}
 	return q
 }

@@ -73,13 +73,13 @@ func withoutFallback(stops []correction.Correction, probe correction.Correction,
 		if len(out) >= mostInstead {
 			break
 		}
-		was, _, _ := answering(before, models, name, &anyone, now)
-		is, by, _ := answering(after, models, name, &anyone, now)
+		was, then := routeOf(before, models, models[name], &anyone, now).by, routeOf(after, models, models[name], &anyone, now)
+		is := then.by
 		switch {
-		case slices.Contains(by, probe.ID): // callers of the model itself are refused
+		case slices.Contains(then.refused, probe.ID): // callers of the model itself are refused
 			own, other := models[name], models[probe.Fallback]
-			_, speaks := common(core.ModelApis(&own), core.ModelApis(&other))  // otherwise otherAPI warns about it
-			at, _, _ := answering(after, models, probe.Fallback, &anyone, now) // if it answers, another stop permits no fallback
+			_, speaks := common(core.ModelApis(&own), core.ModelApis(&other)) // otherwise otherAPI warns about it
+			at := routeOf(after, models, other, &anyone, now).by              // if it answers, another stop permits no fallback
 			if is == "" && at == "" && probe.Fallback != "" && probe.Fallback != correction.NoFallback && speaks {
 				out = append(out, api.Warning{Code: "fallback_refused", Field: "fallback", Detail: fmt.Sprintf("callers of %s are refused%s: %s, the fallback, is refused itself", name, where, probe.Fallback)})
 			}
@@ -104,36 +104,6 @@ func (c *Service) FallbackTaken(cor *correction.Correction) []api.Warning {
 
 // anyone is a caller of whom nothing is known.
 var anyone = correction.Request{Generates: true}
-
-// answering returns the model that answers a caller of a model under a policy, "" if the caller is
-// refused, the corrections that refuse the model itself, and the others that refuse its fallbacks.
-func answering(p *correction.Policy, models map[string]api.Model, name string, caller *correction.Request, now time.Time) (by string, refused, later []string) {
-	var v correction.Verdict
-	own := models[name]
-	on := core.ModelApis(&own)
-	for hop := range mostHops + 1 {
-		m, known := models[name]
-		var ok bool
-		if on, ok = common(on, core.ModelApis(&m)); !known || !ok {
-			return "", refused, later
-		}
-		called, q := core.ModelCalled(&m), *caller
-		q.Model, q.Version, q.Derivative = called.Model, called.Version, called.Derivative
-		p.Decide(&q, correction.At(now), &v)
-		if v.Allowed() {
-			return name, refused, later
-		}
-		for _, r := range v.Refused {
-			if id := r.Correction.ID; hop == 0 {
-				refused = append(refused, id)
-			} else if !slices.Contains(refused, id) && !slices.Contains(later, id) {
-				later = append(later, id)
-			}
-		}
-		name = v.Fallback(m.Fallback)
-	}
-	return "", refused, later
-}
 
 // allowOnlyTwice warns about callers whom one allow_only correction admits and another
 // refuses.

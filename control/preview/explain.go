@@ -2,11 +2,11 @@ package preview
 
 import (
 	"fmt"
-	"maps"
 	"net/http"
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -28,6 +28,7 @@ type explained struct {
 	known    map[string]bool     // dimensions whose value is known, or that there is none
 	may      map[string][]string // values that the keys which fit the caller have, of dimensions that are not known
 	keyed    bool                // keys name the surface; else it is that of the gateway
+	ownUses  []string            // the use cases that all keys which fit have; the caller's others are claims
 	notes    []string
 }
 
@@ -52,22 +53,12 @@ func (c *Service) getExplanation(cl *core.Call) error {
 		}
 	}
 	names := c.fleet.ModelNames()
-	models := slices.Sorted(maps.Keys(names.Models))
-	if asked := q.Values["model"]; len(asked) > 0 {
-		models = nil
-		for _, name := range asked {
-			m, ok, err := names.Find(name)
-			if err != nil {
-				return err
-			}
-			if !ok {
-				return names.Unknown("model", name)
-			}
-			models = append(models, m.Model)
-		}
+	models, err := askedModels(names, q.Values["model"])
+	if err != nil {
+		return err
 	}
 	now := c.EarliestNow()
-	w.known["versions"] = !slices.ContainsFunc(models, func(name string) bool { return names.Models[name].Version == "" })
+	w.known["versions"] = !slices.ContainsFunc(models, func(m askedModel) bool { return m.model.Version == "" })
 	c.RLock()
 	err = w.complete(c.State, now)
 	w.surfaceOf(c.fleet.Live())
@@ -97,21 +88,20 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	case masked && w.User != "":
 		w.notes = append(w.notes, "corrections that name a pseudonym may apply, too: the control plane does not have the gateways' pseudonym key (gateway.pseudonym_key)")
 	}
-	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Depends: []api.Depending{}, Corrections: []api.Correction{}, Notes: w.notes}
+	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Corrections: []api.Correction{}, Notes: w.notes}
 	p, err := compileFor(w, force, dimensions, c.lists.ForCaller(force, &caller))
 	if err != nil {
 		return fmt.Errorf("explain: %w", err)
 	}
+	for i := range models {
+		v.Models = append(v.Models, p.explainAll(names.Models, &models[i], caller, now)...)
+	}
+	v.Depends = p.depending(v.Models)
 	named := map[string]bool{}
-	for _, name := range models {
-		m := p.explain(names.Models, name, &caller, now, &v.Depends)
-		v.Models = append(v.Models, m)
-		for _, id := range slices.Concat(m.Refuse, m.Change) {
+	for _, m := range v.Models {
+		for _, id := range slices.Concat(m.Refuse, m.Change, m.Depends) {
 			named[id] = true
 		}
-	}
-	for _, d := range v.Depends {
-		named[d.ID] = true
 	}
 	c.Lock()
 	for _, cor := range force {
@@ -134,7 +124,10 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 	}
 	fit, verified := w.fittingKeys(s, now), w.User != ""
 	if verified {
-		fit, verified = keysOfUser(fit, w.User)
+		shared := slices.ContainsFunc(fit, func(k *state.KeyRecord) bool { return k.User == "" })
+		if fit, verified = keysOfUser(fit, w.User); verified && shared {
+			w.notes = append(w.notes, "this is about the user's own keys: for requests that name the user with a key that has no user, give that key")
+		}
 	}
 	if len(fit) == 0 {
 		if len(s.KeyList) > 0 && (w.Org != "" || w.User != "" || len(w.Attributes) > 0) {
@@ -215,7 +208,9 @@ func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
 		return given
 	}
 	w.Attributes = common(w.Attributes, first.Attributes, func(k *state.KeyRecord) []string { return k.Attributes })
-	w.UseCases = common(w.UseCases, first.UseCases, func(k *state.KeyRecord) []string { return s.KeyForOrder(k.Key).UseCases })
+	usesOf := func(k *state.KeyRecord) []string { return s.KeyForOrder(k.Key).UseCases }
+	w.ownUses, w.UseCases = common(nil, first.UseCases, usesOf), common(w.UseCases, first.UseCases, usesOf)
+	w.known["use_cases"] = w.known["use_cases"] && all(func(k *state.KeyRecord) bool { return len(usesOf(k)) == len(w.ownUses) })
 }
 
 // surfaceOf takes the surface from the gateways, if all have the same.
@@ -230,7 +225,9 @@ func (w *explained) surfaceOf(live []*fleet.Point) {
 
 // request returns the caller's side of a request.
 func (w *explained) request(address netip.Addr) correction.Request {
-	q := correction.Request{Org: w.Org, Key: w.Key, Tier: w.Tier, Surface: w.Surface, IP: address, Country: w.Country, Attributes: w.Attributes, UseCases: w.UseCases, Generates: true, Brings: true}
+	q := correction.Request{Org: w.Org, Key: w.Key, Tier: w.Tier, Surface: w.Surface, IP: address, Country: w.Country, Attributes: w.Attributes, Generates: true, Brings: true}
+	claimed := slices.DeleteFunc(slices.Clone(w.UseCases), func(use string) bool { return slices.Contains(w.ownUses, use) })
+	q.UseCases, q.ClaimedUses = slices.Concat(w.ownUses, claimed), len(claimed)
 	if w.Session != "" {
 		q.Sessions = []string{w.Session}
 	}
@@ -240,70 +237,6 @@ func (w *explained) request(address netip.Addr) correction.Request {
 		q.AddUser(w.User)
 	}
 	return q
-}
-
-// policies decide about one caller.
-type policies struct {
-	sure  *correction.Policy  // corrections of which is known whether they reach the caller
-	reach *correction.Policy  // those among them that do more than refuse, as blocks: they refuse what they reach
-	open  *correction.Policy  // the others, as blocks, without what is not known
-	asks  map[string][]string // what each of the others depends on
-}
-
-func compileFor(w *explained, force []correction.Correction, dimensions map[string]string, lists correction.Lists) (*policies, error) {
-	p := &policies{asks: map[string][]string{}}
-	var sure, reach, open []correction.Correction
-	for _, cor := range force {
-		decides, missing := w.unknown(&cor, dimensions)
-		if len(decides) == 0 {
-			sure = append(sure, cor)
-			if cor.Kind == correction.Capability || cor.Kind == correction.Rate || cor.Kind == correction.Stop && cor.Level() == 0 || cor.Kind == correction.Use && cor.Params.Basis == "inferred" {
-				reach = append(reach, w.asBlock(&cor, cor.Scope, cor.Except))
-			}
-		} else if AllowsOnly(&cor) { // a value that is known and not listed refuses, whatever the others are
-			if rest := w.without(cor.Scope, dimensions); slices.ContainsFunc(CallersOf(&rest), func(l *[]string) bool { return len(*l) > 0 }) {
-				known := cor
-				known.Scope = rest
-				sure = append(sure, known)
-			}
-		}
-		if missing = append(missing, decides...); len(missing) > 0 {
-			slices.Sort(missing)
-			p.asks[cor.ID] = slices.Compact(missing)
-			rest := w.without(cor.Scope, dimensions)
-			if AllowsOnly(&cor) {
-				for _, l := range CallersOf(&rest) {
-					*l = nil
-				}
-			}
-			sparing := cor.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) { return s, len(w.asked(&s, dimensions)) == 0 })
-			whole := w.asBlock(&cor, rest, sparing)
-			whole.Share = 0
-			open = append(open, whole)
-		}
-	}
-	for to, list := range map[**correction.Policy][]correction.Correction{&p.sure: sure, &p.reach: reach, &p.open: open} {
-		var err error
-		if *to, err = correction.CompileWith(list, lists); err != nil {
-			return nil, err
-		}
-	}
-	return p, nil
-}
-
-// asBlock returns a correction that refuses whom another one reaches.
-func (w *explained) asBlock(cor *correction.Correction, scope correction.Scope, except *correction.Scope) correction.Correction {
-	scope.Unknown, scope.All = "", !hasConditions(&scope)
-	block := correction.Correction{ID: cor.ID, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Except: except, Share: cor.Share, Reason: cor.Reason}
-	if scope.Sessions != nil {
-		block.Reached = cor.Reached
-	}
-	for _, cl := range cor.Returned {
-		if len(w.stageAsks(&cl)) == 0 {
-			block.Returned = append(block.Returned, cl)
-		}
-	}
-	return block
 }
 
 // stageAsks returns the dimensions that are not known and on which it depends whether a stage of a
@@ -332,6 +265,17 @@ func (w *explained) stageAsks(cl *correction.Clause) []string {
 		asks = append(asks, "keys", "users")
 	}
 	return asks
+}
+
+// mended returns a valid form of a scope from which conditions were taken.
+func mended(s correction.Scope) correction.Scope {
+	mayLack := s
+	mayLack.Models, mayLack.Tools, mayLack.Sessions, mayLack.When = nil, nil, nil, ""
+	if !hasConditions(&mayLack) {
+		s.Unknown = ""
+	}
+	s.All = !hasConditions(&s)
+	return s
 }
 
 func hasConditions(s *correction.Scope) bool {
@@ -380,8 +324,27 @@ func (w *explained) without(s correction.Scope, dimensions map[string]string) co
 	if len(s.Lists) == 0 {
 		s.Lists = nil
 	}
-	s.Unknown, s.All = "", !hasConditions(&s)
-	return s
+	return mended(s)
+}
+
+// linksOf returns the orgs and attributes that a block reaches besides its subjects. Each is enough.
+func linksOf(cor *correction.Correction) *correction.Scope {
+	var s correction.Scope
+	for _, link := range cor.Links {
+		if org, is := strings.CutPrefix(link, "org="); is {
+			s.Orgs = append(s.Orgs, org)
+		} else {
+			s.Attributes = append(s.Attributes, link)
+		}
+	}
+	return &s
+}
+
+// mayBeLinked reports whether one of a block's links is the caller's, or may be.
+func (w *explained) mayBeLinked(cor *correction.Correction) bool {
+	links := linksOf(cor)
+	return len(w.asked(links, nil)) > 0 || slices.Contains(links.Orgs, w.Org) ||
+		slices.ContainsFunc(links.Attributes, func(a string) bool { return slices.Contains(w.Attributes, a) })
 }
 
 // unknown returns the dimensions that are not known and on which it depends whether a correction
@@ -396,6 +359,7 @@ func (w *explained) unknown(cor *correction.Correction, dimensions map[string]st
 	} else {
 		missing = scope
 	}
+	missing = append(missing, w.asked(linksOf(cor), nil)...)
 	decides = append(decides, w.asked(&correction.Scope{When: cor.Scope.When}, dimensions)...)
 	for _, s := range cor.Except.Alternatives() {
 		decides = append(decides, w.asked(s, dimensions)...)
@@ -410,66 +374,4 @@ func (w *explained) unknown(cor *correction.Correction, dimensions map[string]st
 		missing = append(missing, "use_cases")
 	}
 	return decides, missing
-}
-
-// explain decides about the caller's requests to a model, and adds what that depends on.
-func (p *policies) explain(models map[string]api.Model, name string, caller *correction.Request, now time.Time, depends *[]api.Depending) api.ExplainedModel {
-	callTo := func(name string) *correction.Request {
-		m, call := models[name], *caller
-		q := core.ModelCalled(&m)
-		call.Model, call.Version, call.Derivative = q.Model, q.Version, q.Derivative
-		return &call
-	}
-	calls := []*correction.Request{callTo(name)}
-	out := api.ExplainedModel{Model: name, Outcome: "served"}
-	by, own, later := answering(p.sure, models, name, caller, now)
-	ids := append(own, later...)
-	if out.Refuse = ids; len(ids) > 0 {
-		out.Outcome = "refused"
-		if by != "" {
-			out.Outcome, out.By = "fallback", by
-			calls = append(calls, callTo(by))
-		}
-	}
-	for _, id := range refusing(p.reach, calls, now) {
-		if !slices.Contains(ids, id) {
-			out.Change = append(out.Change, id)
-		}
-	}
-	var sure correction.Verdict
-	p.sure.Decide(calls[len(calls)-1], correction.At(now), &sure)
-	for _, r := range sure.Limits {
-		if r.IsCap() && !slices.Contains(out.Change, r.Correction.ID) {
-			out.Change = append(out.Change, r.Correction.ID)
-		}
-	}
-	if len(out.Change) > 0 && out.Outcome == "served" {
-		out.Outcome = "restricted"
-	}
-	for _, id := range refusing(p.open, calls, now) {
-		if slices.Contains(out.Refuse, id) || slices.Contains(out.Change, id) {
-			continue
-		}
-		at := slices.IndexFunc(*depends, func(d api.Depending) bool { return d.ID == id })
-		if at < 0 {
-			at = len(*depends)
-			*depends = append(*depends, api.Depending{ID: id, On: p.asks[id]})
-		}
-		(*depends)[at].Models = append((*depends)[at].Models, name)
-	}
-	return out
-}
-
-// refusing returns the corrections of a policy that refuse one of the calls.
-func refusing(p *correction.Policy, calls []*correction.Request, now time.Time) (ids []string) {
-	var v correction.Verdict
-	for _, call := range calls {
-		p.Decide(call, correction.At(now), &v)
-		for _, r := range v.Refused {
-			if !slices.Contains(ids, r.Correction.ID) {
-				ids = append(ids, r.Correction.ID)
-			}
-		}
-	}
-	return ids
 }
