@@ -66,3 +66,13 @@ func TestRequestsInTheBrowser(t *testing.T) {
 	b.do(chromedp.WaitVisible(chromedp.CSS("#zoom canvas")))
 	b.reads("refused, cut or rerouted")
 }
+
+func TestRequestsAreFoundByTheModelThatAnswered(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`, nil)
+	header, _ := in.expect("by the fallback", 200, in.d.CallerKey, "sim-large")
+	in.recorded("model=sim-large", 1)
+	in.says(in.printed("requests", "--model", "sim-small"), "no such request", "--answered")
+	in.says(in.printed("requests", "--model", "sim-small", "--answered"), header.Get("Andon-Request-Id"))
+}

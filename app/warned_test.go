@@ -15,7 +15,7 @@ func TestAPlaybookWarnsOfAnUnknownKey(t *testing.T) {
 	in.says(in.printed("playbook", "simulate", "misused-account", "--var", "key=k4"), unknown)
 	in.says(in.printed("propose", "account_misuse", "key=k4"), unknown)
 	out := in.printed("playbook", "stop-gap", "misused-account", "--var", "key=k4", "--incident", "i-1", "--reason", "r")
-	in.says(out, "key k4", "c-1: "+unknown, "decision due")
+	in.says(out, "key k4", "c-1: "+unknown, "decision due", "c-1: in effect on every connected gateway")
 	if strings.Index(out, "decision due") > strings.Index(out, "control plane is down") {
 		t.Errorf("the deadline does not come first:\n%s", out)
 	}

@@ -1,12 +1,14 @@
 package respond
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
@@ -248,11 +250,42 @@ if the control plane is down.`,
 			if err != nil {
 				return err
 			}
-			return c.postRun(cmd, "/playbooks/"+url.PathEscape(args[0])+"/stop-gap", body)
+			return term.Send(c.Command, cmd, http.MethodPost, "/playbooks/"+url.PathEscape(args[0])+"/stop-gap", body, func(r *api.Run) error {
+				defer c.printEffect(cmd.Context(), r)
+				return c.printRun(r)
+			})
 		},
 	}
 	a.add(cmd)
 	return cmd
+}
+
+// printEffect waits until every gateway enforces the active corrections of a run, and says how that ended.
+func (c *command) printEffect(ctx context.Context, r *api.Run) {
+	const wait = 5 * time.Second
+	cl, err := c.Client()
+	if err != nil {
+		return
+	}
+	deadline := time.Now().Add(wait)
+	for _, k := range r.Corrections {
+		if k.State != "active" {
+			continue
+		}
+		var v api.Correction
+		pending, hope, err := term.Await(ctx, cl, "/corrections/"+url.PathEscape(k.ID), deadline, func() (any, func() *api.Effect) {
+			v = api.Correction{}
+			return &v, func() *api.Effect { return &v.Effect }
+		})
+		switch c.Printf("%s: ", k.ID); {
+		case err != nil:
+			c.Printf("it is unknown where it is enforced; see: andon show %s\n", k.ID)
+		case len(pending) > 0:
+			c.Missing(pending, hope, wait)
+		default:
+			c.Printf("%s\n", c.Took(&v, ""))
+		}
+	}
 }
 
 func (c *command) playbookImportCmd() *cobra.Command {

@@ -56,7 +56,9 @@ the caller is added to what you give.`,
 
 func (c *command) printDecision(d *order.Decision) {
 	what := term.Action(d.Action)
-	if d.Status != 0 {
+	if d.Status != 0 && d.Action == order.ActionCut { // its answer may have begun with 200
+		what += " with the error " + strconv.Itoa(d.Status) + " " + http.StatusText(d.Status)
+	} else if d.Status != 0 {
 		what += " with " + strconv.Itoa(d.Status) + " " + http.StatusText(d.Status)
 	}
 	c.Printf("%s  %s\n", d.RequestID, what)

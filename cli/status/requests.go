@@ -17,7 +17,7 @@ import (
 
 func (c *command) requestsCmd() *cobra.Command {
 	var model, org, outcome, correction, since string
-	var oldest, callers bool
+	var oldest, callers, answered bool
 	var like likeFlags
 	limit := 50
 	cmd := &cobra.Command{
@@ -50,6 +50,11 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 					q.Set(name, value)
 				}
 			}
+			if answered && model == "" {
+				return term.Usagef("--model sim-small --answered", "--answered needs --model")
+			} else if answered {
+				q.Set("answered", "true")
+			}
 			if oldest {
 				q.Set("order", "oldest")
 			}
@@ -72,6 +77,9 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 				} else {
 					c.printRequests(l)
 				}
+				if model != "" && !answered && len(l.Requests) == 0 {
+					c.Printf("--model means the model that was called; add --answered for calls that it answered as a fallback\n")
+				}
 				c.printMissing(l.Missing, l.Lost)
 				return nil
 			})
@@ -79,6 +87,7 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 	}
 	f := cmd.Flags()
 	f.StringVar(&model, "model", "", "only those that called this model")
+	f.BoolVar(&answered, "answered", false, "with --model: go by the model that answered, also as a fallback or through a fine-tune")
 	f.StringVar(&org, "org", "", "only of this organisation")
 	f.StringVar(&outcome, "outcome", "", "only "+term.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
 	f.StringVar(&correction, "correction", "", "only those that this correction affected, or would have in shadow mode")

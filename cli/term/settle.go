@@ -156,9 +156,9 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 	case len(pending) > 0:
 		c.Missing(pending, hope, wait)
 	case v.TimeToEffect != nil:
-		c.Printf("%s\n", c.took(v, " after "+Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond)))))
+		c.Printf("%s\n", c.Took(v, " after "+Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond)))))
 	default:
-		c.Printf("%s\n", c.took(v, ""))
+		c.Printf("%s\n", c.Took(v, ""))
 	}
 	if left := ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 && v.LiftedAt.IsZero() {
 		c.Printf("%s\n", left)

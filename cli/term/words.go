@@ -30,9 +30,9 @@ func (d *Draft) Describe() string {
 	return order.HideSecrets(Words(&v))
 }
 
-// took describes the state of an accepted change that every live gateway has. The text makes clear
+// Took describes the state of an accepted change that every live gateway has. The text makes clear
 // if it is only a shadow, or has not begun yet.
-func (c *Command) took(v *api.Correction, after string) string {
+func (c *Command) Took(v *api.Correction, after string) string {
 	switch {
 	case v.State == "lifted":
 		return "lifted on every connected gateway" + after

@@ -88,7 +88,7 @@
   });
 
   const confirmed = () => {
-    const form = at("form.confirm");
+    const form = at("form.confirm, form.answer");
     const button = form && all("button.cut, button.go", form).find((b) => b.offsetParent && !b.disabled);
     if (button) form.requestSubmit(button);
   };

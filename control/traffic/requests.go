@@ -98,7 +98,7 @@ func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b
 // Requests returns the recorded requests of all gateways that a call of RequestsRoute asks for.
 func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	q := cl.Query()
-	ask := order.RequestsAsk{Model: q.Get("model"), Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction"), Oldest: q.Get("order") == "oldest", Limit: q.Number("limit", 50) + 1}
+	ask := order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction"), Oldest: q.Get("order") == "oldest", Limit: q.Number("limit", 50) + 1}
 	switch o := q.Get("outcome"); o {
 	case "":
 	case notServed:

@@ -44,6 +44,7 @@ func RequestsRoute(serve func(*core.Call) error) core.Route {
 	return core.Get("/api/v1/requests", "request.explain", serve).
 		Doc("listRequests", "List requests that have ended, and who made them", "Gateways keep the facts of their latest requests, under pseudonyms and without prompts and answers. Without `since`, the answer has all of them.").
 		With(text("model", "only those that called this model")).With(text("org", "only of this organisation")).
+		Flag("answered", "true: model is the one that answered, also as a fallback or through a fine-tune").
 		With(text("who", "only of this key or end user, by pseudonym or name; or the request with this id. A look-up by name is recorded in the ledger")).
 		Query("outcome", "only those that ended in this way; not_served means refused, cut or failed", append(slices.Clone(order.Outcomes), notServed)...).
 		Query("correction", "only those that this correction affected, or would have in shadow mode").
