@@ -43,13 +43,18 @@ func newClauses(c *Correction) (*clauses, error) {
 		if len(cl.Scope.Models) > 0 && len(c.Scope.Models) > 0 {
 			who.models = new(textCond(dimModel, c.Scope.Models))
 		}
-		all[i] = clause{Clause: cl, who: who, share: shareLimit(cl.Share), seed: hashText(fnvOffset, cl.Seed) * fnvPrime,
-			repeated: slices.ContainsFunc(c.Returned[i+1:], cl.sameCallers)}
+		all[i] = *drawOf(cl)
+		all[i].who, all[i].repeated = who, slices.ContainsFunc(c.Returned[i+1:], cl.sameCallers)
 		if cl.Cap != nil && c.Mode != Shadow {
 			all[i].cap = newCap(c, cl)
 		}
 	}
 	return &all, nil
+}
+
+// drawOf compiles only a clause's share.
+func drawOf(cl *Clause) *clause {
+	return &clause{Clause: cl, share: shareLimit(cl.Share), seed: hashText(fnvOffset, cl.Seed) * fnvPrime}
 }
 
 func (cl *Clause) sameCallers(o Clause) bool {

@@ -93,9 +93,10 @@ func (c *Correction) backTo(org string) (b Back) {
 		if rest.All = false; slices.Contains(rest.Orgs, org) {
 			rest.Orgs = nil
 		}
-		whole := shareLimit(cl.Share) == math.MaxUint64 && reflect.DeepEqual(rest, Scope{})
+		drawn := org != "" && cl.By == ByOrg // the share has all of the org, or none of it
+		whole := (drawn || shareLimit(cl.Share) == math.MaxUint64) && reflect.DeepEqual(rest, Scope{})
 		switch {
-		case org != "" && len(rest.Orgs) > 0: // for other orgs
+		case org != "" && len(rest.Orgs) > 0, drawn && !drawOf(cl).inside(&Request{Org: org}): // for other orgs
 		case whole && cl.Cap == nil:
 			b = BackToAll
 		case whole, b == BackToAll && cl.Cap != nil: // the newest clause sets the cap

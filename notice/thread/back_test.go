@@ -1,6 +1,7 @@
 package thread
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -127,4 +128,25 @@ func TestReadersWithDifferentTimesGetDifferentLastMessages(t *testing.T) {
 	s.counts(all["initech-desk"], map[string]int{partOfTheTime: 1, "since": 0})
 	s.counts(all["globex-desk"], map[string]int{Clock(stage): 1, Clock(again): 1, Clock(r.Changed): 1})
 	s.counts(all["ann"], map[string]int{"since " + Clock(r.Changed): 1})
+}
+
+func TestAStageDrawnByOrgIsToldToThoseItHas(t *testing.T) {
+	told := map[bool]bool{}
+	for seed := range 8 {
+		s := newStory(t)
+		r := s.stop("large")
+		s.texts()
+		r.Returned, r.Changed = []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.5, By: correction.ByOrg, Seed: fmt.Sprint(seed)}}, s.now()
+		all := s.texts()
+		s.counts(all["ann"], map[string]int{"50 % of callers": 1})
+		drawn := r.BackTo("acme") == correction.BackToAll
+		if told[drawn] = true; drawn {
+			s.counts(all["acme-desk"], map[string]int{"does not apply to your calls now": 1, "%": 0})
+		} else if all["acme-desk"] != "" {
+			t.Error("the stage changes nothing for acme:", all["acme-desk"])
+		}
+	}
+	if len(told) != 2 {
+		t.Error("acme is drawn always or never")
+	}
 }

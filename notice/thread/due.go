@@ -224,7 +224,7 @@ func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
 func (d *drafts) digest(all []*Restriction) string {
 	ids := strings.Join(IDs(all), " ")
 	for _, r := range all {
-		ids += "\n" + fmt.Sprint(r.Instead, r.back(), len(r.orgs) > 0, r.Withdrawn, r.Ended)
+		ids += "\n" + fmt.Sprint(r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended)
 	}
 	if d.digests[ids] == "" {
 		h := sha256.New()

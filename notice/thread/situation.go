@@ -56,6 +56,16 @@ type Restriction struct {
 // back says how far access has been given back to the readers of a message.
 func (r *Restriction) back() correction.Back { return r.BackTo(r.orgs...) }
 
+// widestStage returns the number of the last open stage that may give something back to the readers; 0 if none does.
+func (r *Restriction) widestStage() (n int) {
+	for n = len(r.Returned); n > 0; n-- {
+		if r.Keeping(func(cl *correction.Clause) bool { return cl == &r.Returned[n-1] }).BackTo(r.orgs...) != correction.BackToNone {
+			break
+		}
+	}
+	return n
+}
+
 // Partial reports whether the restriction affects only some calls of the orgs that it reaches.
 func (r *Restriction) Partial() bool {
 	s := &r.Scope

@@ -149,17 +149,20 @@ func returning(r *Restriction) string {
 	if r.back() == correction.BackToNone { // the open stages are for other orgs
 		return lifting + " still applies in full" + stage(r)
 	}
-	last, whom := &r.Returned[len(r.Returned)-1], "all callers"
-	switch {
-	case !last.Scope.All:
+	n := r.widestStage()
+	last, whom := &r.Returned[n-1], "all callers"
+	switch part := last.Share > 0 && last.Share < 1; {
+	case !last.Scope.All, part && len(r.orgs) > 0 && last.By == correction.ByOrg:
 		whom = "selected callers"
-	case last.Share > 0 && last.Share < 1:
+	case part && len(r.orgs) > 0:
+		whom = fmt.Sprintf("%.6g %% of callers, which need not include yours", 100*last.Share)
+	case part:
 		whom = fmt.Sprintf("%.6g %% of callers", 100*last.Share)
 	}
 	if last.Cap != nil {
 		whom += ", with a rate limit"
 	}
-	return fmt.Sprintf("%s no longer applies to %s (stage %d)", lifting, whom, len(r.Returned))
+	return fmt.Sprintf("%s no longer applies to %s (stage %d)", lifting, whom, n)
 }
 
 // Clock formats a time for a message; "" if it is zero.
