@@ -150,3 +150,14 @@ func TestAStageDrawnByOrgIsToldToThoseItHas(t *testing.T) {
 		t.Error("acme is drawn always or never")
 	}
 }
+
+func TestALiftedStopIsNotSaidToEndOneThatIsRestoredInStages(t *testing.T) {
+	s := newStory(t)
+	stays, lifted := s.stop("large"), s.stop("large")
+	s.texts()
+	s.lift(lifted)
+	stays.Returned, stays.Changed = []correction.Clause{{Scope: correction.Scope{Orgs: []string{"acme"}}}}, s.now()
+	all := s.texts()
+	s.counts(all["initech-desk"], map[string]int{"No longer applies": 1, "but another restriction": 1})
+	s.counts(all["acme-desk"], map[string]int{"No longer applies": 1, "but another restriction": 0})
+}

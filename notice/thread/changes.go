@@ -95,9 +95,8 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 		}
 		over := *r
 		over.Ended = true
-		was := line(audience, &over)
-		text := "No longer applies: " + was
-		if slices.ContainsFunc(about, func(x *Restriction) bool { return gist(audience, x) == was }) {
+		text := "No longer applies: " + line(audience, &over)
+		if slices.ContainsFunc(about, r.resembles) {
 			text += " (but another restriction of this kind does)"
 		}
 		if !slices.Contains(out, text) {
@@ -120,6 +119,14 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 		out = append(out, text)
 	}
 	return out
+}
+
+// resembles reports whether x still does the same as r to some calls of one of its models, or stops it at another level.
+func (r *Restriction) resembles(x *Restriction) bool {
+	a, b := r.Scope.Models, x.Scope.Models
+	meet := len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(model string) bool { return slices.Contains(b, model) })
+	same := Does(&r.Correction) == Does(&x.Correction) || r.Level() > 0 && x.Level() > 0
+	return meet && same && !x.Ended && x.back() < correction.BackCapped
 }
 
 // repeats reports whether an update would say only what a message that Andon wrote has said, such as when the end
