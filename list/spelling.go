@@ -38,60 +38,104 @@ func (s *Set) Similar(value string) (out []string) {
 
 // Spellings returns the entries of a list of users that differ from a user only in case. A set has
 // only hashes, so they are found by trying, about tries times: every mix of cases if the name is
-// short enough, and else each word in lower case, in upper case and capitalised.
+// short enough, and else the usual ones.
 func (s *Set) Spellings(user string, tries int) (out []string) {
 	if dimensions[s.dimension] != "users" {
 		return nil
 	}
 	folded := correction.FoldUser(user)
-	lower := []rune(folded)
-	var letters []int // positions of those that have an upper case
-	var words [][]int
-	for i, r := range lower {
+	n := newCases(folded)
+	n.try = func() bool {
+		if text := string(n.name); s.Has(text) && correction.FoldUser(text) == folded && !slices.Contains(out, text) {
+			out = append(out, text)
+		}
+		tries--
+		return tries > 0
+	}
+	if len(n.letters) < bits.Len(uint(tries)) {
+		n.every(n.letters)
+	} else {
+		n.usual()
+	}
+	return out
+}
+
+// cases writes a name in upper and lower case. Each of its methods leaves name as it found it, and
+// returns false once try has.
+type cases struct {
+	name    []rune
+	letters []int   // positions of those that have an upper case
+	words   [][]int // the same, by word
+	try     func() (more bool)
+}
+
+func newCases(lower string) *cases {
+	n := &cases{name: []rune(lower)}
+	for i, r := range n.name {
 		if unicode.ToUpper(r) == r {
 			continue
 		}
-		if len(letters) == 0 || letters[len(letters)-1] != i-1 {
-			words = append(words, nil)
+		if len(n.letters) == 0 || n.letters[len(n.letters)-1] != i-1 {
+			n.words = append(n.words, nil)
 		}
-		letters, words[len(words)-1] = append(letters, i), append(words[len(words)-1], i)
+		n.letters, n.words[len(n.words)-1] = append(n.letters, i), append(n.words[len(n.words)-1], i)
 	}
-	name := slices.Clone(lower)
-	upper := func(positions []int) {
-		for _, i := range positions {
-			name[i] = unicode.ToUpper(lower[i])
+	return n
+}
+
+// upper calls then while the letters at some positions are in upper case.
+func (n *cases) upper(positions []int, then func() bool) bool {
+	if len(positions) == 0 {
+		return then()
+	}
+	i, was := positions[0], n.name[positions[0]]
+	n.name[i] = unicode.ToUpper(was)
+	more := n.upper(positions[1:], then)
+	n.name[i] = was
+	return more
+}
+
+// every tries each mix of cases of the letters.
+func (n *cases) every(letters []int) bool {
+	if len(letters) == 0 {
+		return n.try()
+	}
+	rest := func() bool { return n.every(letters[1:]) }
+	return rest() && n.upper(letters[:1], rest)
+}
+
+// usual tries each word in lower case, capitalised and in upper case, and then with up to three
+// capitals inside words, as in McDonald.
+func (n *cases) usual() bool {
+	var first, inner []int
+	for _, w := range n.words {
+		first, inner = append(first, w[0]), append(inner, w[1:]...)
+	}
+	more := n.upper(n.letters, n.try) && n.upper(first, n.try) && n.eachWord(n.words, true, n.try)
+	for count := 1; count <= 3; count++ {
+		more = more && n.eachWord(n.words, false, func() bool { return n.some(inner, count) })
+	}
+	return more
+}
+
+// eachWord calls then for each mix of words in lower case and capitalised; with whole, also in upper case.
+func (n *cases) eachWord(words [][]int, whole bool, then func() bool) bool {
+	if len(words) == 0 {
+		return then()
+	}
+	rest := func() bool { return n.eachWord(words[1:], whole, then) }
+	return rest() && n.upper(words[0][:1], rest) && (!whole || n.upper(words[0], rest))
+}
+
+// some tries each choice of count letters in upper case.
+func (n *cases) some(letters []int, count int) bool {
+	if count == 0 {
+		return n.try()
+	}
+	for i := range letters {
+		if !n.upper(letters[i:i+1], func() bool { return n.some(letters[i+1:], count-1) }) {
+			return false
 		}
 	}
-	try := func() {
-		if text := string(name); s.Has(text) && correction.FoldUser(text) == folded && !slices.Contains(out, text) {
-			out = append(out, text)
-		}
-		copy(name, lower)
-	}
-	if len(letters) < bits.Len(uint(tries)) {
-		for mix := range 1 << len(letters) {
-			for n := range letters {
-				upper(letters[n : n+mix>>n&1])
-			}
-			try()
-		}
-		return out
-	}
-	upper(letters)
-	try()
-	for _, w := range words {
-		upper(w[:1])
-	}
-	try()
-	for mix := range tries { // a digit of base 3 for each word
-		for _, w := range words {
-			upper(w[:[]int{0, 1, len(w)}[mix%3]])
-			mix /= 3
-		}
-		if mix > 0 {
-			break
-		}
-		try()
-	}
-	return out
+	return true
 }

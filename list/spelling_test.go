@@ -20,3 +20,16 @@ func TestSpellingsOfAUserAreFound(t *testing.T) {
 		}
 	}
 }
+
+func TestSpellingsWithCapitalsInsideWordsAreFound(t *testing.T) {
+	names := []string{"LaToya.McKenzie@Example.com", "deShawn.McDonald@GlobexCorp.com", "MARY-ANN.o'brien@Initech.Example"}
+	s, _, err := Load("users", strings.NewReader(strings.Join(names, "\n")), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		if got := s.Spellings(strings.ToLower(name), 1<<16); !slices.Contains(got, name) {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}

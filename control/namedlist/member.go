@@ -36,7 +36,7 @@ const (
 	maxSimilar = 3
 
 	// How many spellings are tried for the entries of a request, and for one of them.
-	triesInAll, triesEach = 1 << 20, 1 << 14
+	triesInAll, triesEach = 1 << 20, 1 << 16
 )
 
 // namesOf returns for entries of a list of users the names that they have called with: the name
