@@ -224,6 +224,6 @@ Ctrl-C ends it.
 func printTrial(cfg *config.Config, out io.Writer) {
 	if _, err := os.Stat(cfg.Layout().Dev()); err == nil {
 		fmt.Fprintf(out, "WARNING   andon dev (make run) has used this data folder, and the caller key and operator token that it printed stay valid here. "+
-			"Set another data folder, or revoke the key (see andon keys) and delete %s\n", cfg.Layout().Dev())
+			"Set another data folder, or revoke the key (see andon keys) and delete %s and %s; the next start then replaces the token\n", cfg.Layout().Dev(), cfg.Layout().OperatorToken())
 	}
 }

@@ -66,3 +66,14 @@ func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
 		}
 	}
 }
+
+func TestTheWarningAboutATrialNamesEachFileWithItsSecrets(t *testing.T) {
+	cfg := local(t)
+	if err := os.WriteFile(cfg.Layout().Dev(), []byte("{}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if printTrial(cfg, &out); !strings.Contains(out.String(), cfg.Layout().Dev()) || !strings.Contains(out.String(), cfg.Layout().OperatorToken()) {
+		t.Error(out.String())
+	}
+}
