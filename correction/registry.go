@@ -99,7 +99,7 @@ var clamps = []clamp{
 	{ValueInfo{Name: clampMessages, Summary: "turns of the conversation that the request shows", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampChoices, Summary: "answers to one request", Wires: openaiGemini, Effects: []string{rewritten}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampTemperature, Summary: "temperature; what a request does not say counts as 1", Wires: everyWire, Effects: []string{rewritten}}, 0, 2, false, false},
-	{ValueInfo{Name: clampReasoningTokens, Summary: "tokens of reasoning; a request that asks for reasoning in words is refused; one that says nothing is bounded for Gemini models alone", Wires: everyWire, Effects: []string{rewritten, refused}}, 0, maxWhole, true, false},
+	{ValueInfo{Name: clampReasoningTokens, Summary: "tokens of reasoning; a request that asks for reasoning in words is refused; one that says nothing is bounded only for Gemini models, by generateContent", Wires: everyWire, Effects: []string{rewritten, refused}}, 0, maxWhole, true, false},
 	{ValueInfo{Name: clampSteps, Summary: "calls in one session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampToolCalls, Summary: "tool calls in one session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampSeconds, Summary: "seconds from a session's first call on", Wires: everyWire, Effects: []string{refused, cut}}, 1, maxWhole, true, false},
