@@ -204,3 +204,9 @@ type Trial struct {
 	Rules     []string         `json:"rules,omitempty"`                  // names of the rules that ask for this
 	Waiting   string           `json:"waiting,omitempty"`                // id of an open approval for the same act
 }
+
+// LacksApprovers reports whether too few operators can approve an open request. Operators who are added
+// now do not change that.
+func (a *PendingAct) LacksApprovers() bool {
+	return a.State == "open" && a.Counted+len(a.CanAnswer)+len(a.ToEnrol) < a.Takes.Approvals
+}

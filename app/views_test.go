@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"andon/api"
+	"andon/authority"
 	"andon/plan"
 )
 
@@ -111,4 +112,18 @@ func TestADrainSaysWhereItsCutRequestsAre(t *testing.T) {
 	in.eventually("the page names the command", func() bool {
 		return strings.Contains(in.printed("corrections", "c-1"), "outlast the drain are not counted here: andon requests --correction c-1")
 	})
+}
+
+func TestARequestWithTooFewApproversSaysToAskAgain(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	lead := in.team(func(p *plan.Plan) {
+		p.Authority = []authority.Rule{{Name: "two", Acts: []authority.Act{authority.Loosen}, Roles: []authority.Role{authority.Commander}, Approvals: 2}}
+	}, map[string]string{"board-1": "approver"})["lead-1"]
+	in.command(in.a.OperatorToken, "DELETE", "/operators/board-1?reason=left", "", nil)
+	in.printed("block", "org=globex", "--reason", "r")
+	in.command(lead, "POST", "/corrections/c-1/lift", because, nil)
+	late := in.colleague("late", "commander")
+	in.says(in.printed("approvals", "show", "a-1"), "can approve: lead-2", "too few", "lead-1 has to withdraw", "approvals withdraw a-1")
+	late.opens("/approvals/a-1").reads("too few", "you could answer a new request")
 }

@@ -129,3 +129,6 @@ func NoRatification(share *float64, rules []string) string {
 	}
 	return text
 }
+
+// NoApprover says for whom a request waits that no operator can approve.
+const NoApprover = "its requester, who has to withdraw it and ask again once another operator has the role"

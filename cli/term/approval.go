@@ -90,14 +90,18 @@ func (c *Command) PrintAct(a *Act) {
 	case len(a.ToEnrol) > 0:
 		c.Printf("  NO ONE can approve yet\n")
 	default:
-		way := "andon operators add --help"
-		if api.TakesBreakGlass(a.Act, a.Do) {
-			way += " or, if it cannot wait, --break-glass"
-		}
-		c.Printf("  NO ONE can approve: no other operator has such a role; %s\n", way)
+		c.Printf("  NO ONE can approve\n")
 	}
 	if len(a.ToEnrol) > 0 {
 		c.Printf("  can approve after enrolling: %s (each runs: andon operators enrol)\n", strings.Join(a.ToEnrol, ", "))
+	}
+	if a.LacksApprovers() {
+		c.Printf("  too few operators can approve it: only those count who had the role when it was asked for\n")
+		c.Printf("  once enough have it (andon operators add --help), %s has to withdraw it and send the command again", c.Person(a.AskedBy))
+		if api.TakesBreakGlass(a.Act, a.Do) {
+			c.Printf("; or at once with --break-glass, if it cannot wait")
+		}
+		c.Printf("\nto withdraw it: andon approvals withdraw %s\n", a.ID)
 	}
 	if a.YourWord != "" {
 		c.Printf("  %s\nto approve, they run: andon approve %s\n", a.YourWord, a.ID)

@@ -183,6 +183,7 @@ func (c *Service) decline(ctx context.Context, op *state.Operator, id, reason st
 
 // whyNotYou tells an operator why their answer to a request would not count.
 func whyNotYou(c *authority.Consent, why authority.Refusal) string {
+	const again = "; you could answer a new request"
 	switch why {
 	case authority.NoRole:
 		return "that needs the role " + words.Either(c.Roles.Names()) + ", and you are logged in without it"
@@ -191,9 +192,9 @@ func whyNotYou(c *authority.Consent, why authority.Refusal) string {
 	case authority.Twice:
 		return "you have already approved it"
 	case authority.CameLater:
-		return "you became an operator after it was asked for"
+		return "you became an operator after it was asked for" + again
 	case authority.RoleIsLate:
-		return "you were given the role after it was asked for"
+		return "you were given the role after it was asked for" + again
 	}
 	return "you are no longer an operator"
 }

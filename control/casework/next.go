@@ -67,7 +67,7 @@ func whoAnswers(s *state.State, op *state.Operator, p *state.PendingAct) string 
 		}
 	}
 	if len(names) == 0 {
-		return "another operator, who has to be added first"
+		return words.NoApprover
 	}
 	return words.Either(names)
 }

@@ -60,7 +60,7 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 			t.OrRoute = "POST /api/v1/approvals/" + a.ID + "/decline"
 		}
 		if m.waitsFor(&t, a.CanAnswer, 0); len(a.CanAnswer) == 0 && !t.Yours {
-			t.For = "another operator, who has to be added first"
+			t.For = words.NoApprover
 			if len(a.ToEnrol) > 0 {
 				t.For = words.Either(a.ToEnrol[:min(len(a.ToEnrol), mostNamed)]) + ", who has to enrol first"
 			}
