@@ -111,3 +111,31 @@ func TestShadowNeedsNobody(t *testing.T) {
 		t.Errorf("%s", jsonText(list))
 	}
 }
+
+func TestARevokedKeyIsNotSaidToBeServedAgain(t *testing.T) {
+	w := newWorld(t, nil)
+	tok := w.rules(house, nil)
+	w.key(`{"org":"acme"}`)
+	w.key(`{"org":"acme"}`)
+	w.key(`{"org":"globex"}`)
+	for _, id := range []string{"k-1", "k-3"} {
+		w.ok(200, "DELETE", "/keys/"+id+"?reason=r", "", nil)
+	}
+	for scope, want := range map[string]string{
+		`{"keys":["k-1"]}`: "not served: calls with k-1 get 401", `{"keys":["k-1","k-2"]}`: "served again: key k-1 or k-2; calls with k-1 get 401",
+		`{"orgs":["globex"]}`: "served again: org globex; calls with k-3 get 401", `{"orgs":["acme"]}`: "served again: org acme",
+	} {
+		id := w.create(`{"kind":"access","params":{"mode":"block"},"scope":` + scope + `,"reason":"r"}`).ID
+		a := w.asked(tok["com"], "/corrections/"+id+"/lift", `{"reason":"fixed"}`)
+		if got, _, _ := strings.Cut(w.act(a.ID).Changes[0].Then, ", since"); got != want {
+			t.Errorf("%s: %s", scope, got)
+		}
+		for _, who := range []string{"ap1", "ap2"}[:a.Takes.Approvals] {
+			w.good(tok[who], "POST", "/approvals/"+a.ID+"/approve", `{}`, nil)
+		}
+	}
+	var e api.Explanation
+	if w.ok(200, "GET", "/explain?key=k-1", "", &e); e.Models[0].Outcome != "refused" {
+		t.Errorf("%+v", e.Models)
+	}
+}

@@ -24,7 +24,7 @@ import (
 
 // Changes describes the entries of a command, before and after. n are the names of models.
 func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
-	after, lists := inForceAfter(s, drafts, now), listReader{n, s, k}
+	after, lists := inForceAfter(s, drafts, now), listReader{n, s, k, now}
 	ends := func(id string) {
 		r := s.Corrections[id]
 		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: Unmet(s, op, id)}
@@ -88,7 +88,7 @@ func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *stat
 // Results describes what has become of the corrections of a command that was carried out: what those in
 // force do, and what still restricts the callers of lifted ones.
 func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []string, now time.Time) (out []api.ActChange) {
-	after, lists := inForceAfter(s, nil, now), listReader{n, s, k}
+	after, lists := inForceAfter(s, nil, now), listReader{n, s, k, now}
 	for _, id := range ids {
 		r := s.Corrections[id]
 		if r == nil {
@@ -305,6 +305,13 @@ func back(lists listReader, cor *correction.Correction, after []*correction.Corr
 	}
 	if len(found) > 0 {
 		then += " (" + entry.Few(found) + ")"
+	}
+	if ids, all := endedKeys(lists.s, cor, lists.now); len(ids) > 0 {
+		if then += "; "; all {
+			then = "not served: "
+		}
+		then += "calls with " + entry.Few(ids) + " get 401, since the key was revoked or has expired"
+		still = append(still, "the revocation or expiry of "+entry.Few(ids))
 	}
 	return then, still
 }

@@ -3,6 +3,7 @@ package correct
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/control/fleet"
@@ -21,6 +22,7 @@ type listReader struct {
 	names   *fleet.ModelNames
 	s       *state.State
 	lookups *namedlist.Lookups
+	now     time.Time
 }
 
 // valuesOf returns the values of a scope that a list can have; nil if its entries are no users,

@@ -28,6 +28,7 @@ type explained struct {
 	known    map[string]bool     // dimensions whose value is known, or that there is none
 	may      map[string][]string // values that the keys which fit the caller have, of dimensions that are not known
 	keyed    bool                // keys name the surface; else it is that of the gateway
+	ended    bool                // the key was revoked, or has expired
 	ownUses  []string            // the use cases that all keys which fit have; the caller's others are claims
 	notes    []string
 }
@@ -96,6 +97,9 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	for i := range models {
 		v.Models = append(v.Models, p.explainAll(names.Models, &models[i], caller, now)...)
 	}
+	for i := 0; w.ended && i < len(v.Models); i++ {
+		v.Models[i].Outcome, v.Models[i].By = "refused", ""
+	}
 	v.Depends = p.depending(v.Models)
 	named := map[string]bool{}
 	for _, m := range v.Models {
@@ -120,6 +124,7 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 		return api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(w.Key)))
 	}
 	if k != nil && fleet.KeyEnded(k, now) {
+		w.ended = true
 		w.notes = append(w.notes, k.ID+" was revoked or has expired: gateways refuse every request with it (401)")
 	}
 	fit, verified := w.fittingKeys(s, now), w.User != ""
