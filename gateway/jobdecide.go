@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"errors"
+	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"andon/gateway/refusal"
 	"andon/gateway/settings"
 	"andon/wire"
+	"andon/wire/gemini"
 )
 
 func lineOf(n int) string { return "Line " + strconv.Itoa(n) + " of the batch: " }
@@ -83,7 +85,11 @@ func (x jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 		for _, o := range of {
 			o.describe(&q)
 			rl.policy.Decide(&q, now, &v)
-			if why = x.refuses(rl, o, &q, &v); why == nil {
+			asked := q
+			if e.Quiet && q.Generates && gemini.Thinks(o.UpstreamModel) { // a single call would get a budget
+				asked.Reasoning = math.MaxInt64
+			}
+			if why = x.refuses(rl, o, &asked, &v); why == nil {
 				why = x.screenLine(c, rl, &v, &l, data[l.Body.Start:l.Body.End])
 			}
 			if why != nil {

@@ -24,4 +24,10 @@ func TestAClampOnReasoningReachesModelsThatThinkByDefault(t *testing.T) {
 			t.Errorf("%s: %d, sent %s", more, a.status, got)
 		}
 	}
+	for more, want := range map[string]int{``: 422, `,"generationConfig":{"thinkingConfig":{"thinkingBudget":200}}`: 200} { // a batch cannot be changed
+		a := send(t, g, strings.Replace(path, ":g", ":batchG", 1), `{"batch":{"inputConfig":{"requests":{"requests":[{"request":{"contents":[{"parts":[{"text":"x"}]}]`+more+`}}]}}}}`)
+		if a.status != want {
+			t.Errorf("a batch with %q: %d %s", more, a.status, a.body)
+		}
+	}
 }
