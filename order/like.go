@@ -79,6 +79,7 @@ type TraitsAsk struct {
 	Correction string      `json:"correction,omitempty"` // also the callers that it reaches
 	Since      time.Time   `json:"since"`                // leaves out traits that callers had only before
 	Prompts    bool        `json:"prompts,omitzero"`     // also the marks of their prompts
+	Before     time.Time   `json:"before,omitzero"`      // when they were blocked: prompts before that get at least half of the marks
 	Common     bool        `json:"common,omitzero"`      // keep the places that an application's own text fills
 }
 

@@ -95,7 +95,7 @@ func ofCorrection(r *state.Record) subject {
 	}
 	about := subject{asks: []order.TraitsAsk{{Correction: r.ID}}}
 	if blocksCallers(&r.Correction) {
-		about.block, about.blockedAt = r.ID, r.Created()
+		about.block, about.blockedAt, about.asks[0].Before = r.ID, r.Created(), r.Created()
 	}
 	return about
 }
@@ -107,7 +107,7 @@ func ofEnded(r *state.Record) subject {
 	if len(about.asks) == 0 {
 		return about
 	}
-	var n named
+	n := named{blockedAt: about.blockedAt}
 	if r.Params.Mode != core.AllowOnly && !selects(&r.Scope) {
 		n.add(&incident.Subject{Orgs: r.Scope.Orgs, Users: r.Scope.Users, Keys: r.Scope.Keys}, "", "")
 	}
@@ -135,6 +135,8 @@ type named struct {
 	orgs     []order.CallerRef
 	filters  []order.Trait
 	reaching []string // corrections that choose their callers by a list or a condition
+
+	blockedAt time.Time // when the latest block of callers was made
 }
 
 func put[T comparable](list *[]T, v T) {
@@ -178,6 +180,9 @@ func (n *named) subject(several bool) subject {
 	}
 	if len(about.asks) == 0 && len(n.orgs) > 0 {
 		about.asks = append(about.asks, order.TraitsAsk{Callers: n.orgs})
+	}
+	for i := range about.asks {
+		about.asks[i].Before = n.blockedAt
 	}
 	return about
 }
@@ -265,7 +270,11 @@ func (l *lookup) addIncident(id string) bool {
 
 // addCorrection adds a correction's filter, or else the callers that it restricts.
 func (l *lookup) addCorrection(id string) {
-	switch r := l.corrections[id]; {
+	r := l.corrections[id]
+	if r != nil && blocksCallers(&r.Correction) && r.Created().After(l.named.blockedAt) {
+		l.named.blockedAt = r.Created()
+	}
+	switch {
 	case r == nil:
 	case r.Params.Filter != nil:
 		l.named.add(&incident.Subject{}, "filter:"+r.ID, "")

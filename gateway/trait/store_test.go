@@ -359,3 +359,17 @@ func BenchmarkLike(b *testing.B) {
 		}
 	}
 }
+
+func TestLaterPromptsOfBlockedCallersDoNotDisplaceEarlierOnes(t *testing.T) {
+	b, r := newBench(t, 4096), rand.New(rand.NewPCG(3, 0))
+	text := prose(r, 200)
+	b.call("mallory", text)
+	b.call("back", text)
+	blocked := b.now
+	for range 2 * order.MaxLikeMarks {
+		b.call("mallory", prose(r, 200))
+		b.drain()
+	}
+	a := b.Traits(&order.TraitsAsk{Callers: []order.CallerRef{{User: "mallory"}}, Prompts: true, Before: blocked})
+	b.expect(t, order.LikeAsk{Prompts: a.Prompts}, "mallory", "back")
+}

@@ -50,7 +50,7 @@ func (s *Store) Traits(q *order.TraitsAsk) *order.Traits {
 		})
 	}
 	if q.Prompts {
-		out.Prompts = s.promptsOf(subjects)
+		out.Prompts = s.promptsOf(subjects, q.Before.UnixMilli())
 		if !q.Common {
 			out.AppText = s.leaveOutAppText(out.Prompts, out.Callers, q.Since.UnixMilli())
 		}
@@ -125,8 +125,9 @@ func first(a, b bool) int {
 func most[T any](list []T, n int) []T { return list[:min(len(list), n)] }
 
 // promptsOf returns up to order.MaxLikeMarks different marks of the subjects' prompts, from the
-// latest ones. If some calls are flagged, it leaves out the others.
-func (s *Store) promptsOf(subjects []*subject) (out []order.Marks) {
+// latest ones. If some calls are flagged, it leaves out the others. Else half of the marks are kept for
+// prompts before a time (Unix ms), so that later calls of blocked callers do not displace them.
+func (s *Store) promptsOf(subjects []*subject, before int64) (out []order.Marks) {
 	byID := map[uint64]*subject{}
 	for _, b := range subjects {
 		byID[b.id] = b
@@ -135,7 +136,7 @@ func (s *Store) promptsOf(subjects []*subject) (out []order.Marks) {
 		key string
 		prompt
 	}
-	var flagged, others []keyed
+	var flagged, earlier, others []keyed
 	_, oldest := s.oldest()
 	segments, _ := s.prompts.view()
 	for _, g := range segments {
@@ -151,23 +152,36 @@ func (s *Store) promptsOf(subjects []*subject) (out []order.Marks) {
 			} else if len(others) < mostPrompts {
 				others = append(others, k)
 			}
-		}
-	}
-	if len(flagged) == 0 {
-		flagged = others
-	}
-	have := map[mark.Mark]bool{}
-	for _, k := range flagged {
-		for i := 0; i < k.len() && len(have) < order.MaxLikeMarks; i++ {
-			if m := k.mark(i); !have[*m] {
-				if have[*m] = true; len(out) == 0 || out[len(out)-1].Key != k.key {
-					out = append(out, order.Marks{Key: k.key})
-				}
-				out[len(out)-1].Marks = append(out[len(out)-1].Marks, m[:]...)
+			if k.at < before && len(earlier) < mostPrompts {
+				earlier = append(earlier, k)
 			}
 		}
 	}
+	have := map[mark.Mark]bool{}
+	take := func(prompts []keyed, upTo int) {
+		for _, k := range prompts {
+			for i := 0; i < k.len() && len(have) < upTo; i++ {
+				if m := k.mark(i); !have[*m] {
+					have[*m], out = true, withMark(out, k.key, m)
+				}
+			}
+		}
+	}
+	if take(flagged, order.MaxLikeMarks); len(flagged) == 0 {
+		take(earlier, order.MaxLikeMarks/2)
+		take(others, order.MaxLikeMarks)
+	}
 	return out
+}
+
+// withMark adds a mark to those of its key.
+func withMark(all []order.Marks, key string, m *mark.Mark) []order.Marks {
+	at := slices.IndexFunc(all, func(x order.Marks) bool { return x.Key == key })
+	if at < 0 {
+		at, all = len(all), append(all, order.Marks{Key: key})
+	}
+	all[at].Marks = append(all[at].Marks, m[:]...)
+	return all
 }
 
 const (
