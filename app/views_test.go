@@ -127,3 +127,19 @@ func TestARequestWithTooFewApproversSaysToAskAgain(t *testing.T) {
 	in.says(in.printed("approvals", "show", "a-1"), "can approve: lead-2", "too few", "lead-1 has to withdraw", "approvals withdraw a-1")
 	late.opens("/approvals/a-1").reads("too few", "you could answer a new request")
 }
+
+func TestARatificationDoesNotWaitForTheAuthor(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	lead := in.team(nil, map[string]string{})["lead-1"]
+	in.command(lead, "POST", "/corrections", stopOfLarge, nil)
+	for line := range strings.Lines(in.printed("status")) {
+		if strings.Contains(line, "c-1 is to be ratified") {
+			if strings.Contains(line, "lead-1") || !strings.Contains(line, "lead-2") {
+				t.Error(line)
+			}
+			return
+		}
+	}
+	t.Error("no ratification is listed")
+}

@@ -97,7 +97,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			t.Due, t.Late = r.Until, r.State == "overdue" || m.now.After(r.Until)
 			t.Says = fmt.Sprintf("%s is to be ratified by %d more (%s)", v.ID, r.Approvals-len(r.By), words.Either(authority.SetOf(r.Approvers...).Names()))
 			t.Yours = v.CreatedBy != m.me.ID && !slices.Contains(r.By, m.me.ID) && m.has(authority.SetOf(r.Approvers...))
-			m.waitsFor(&t, nil, authority.SetOf(r.Approvers...))
+			m.waitsForOthers(&t, authority.SetOf(r.Approvers...), v.AppliedAt, append([]string{v.CreatedBy}, r.By...))
 			if r.Then == authority.Lapse {
 				stays = "ends unless it is ratified"
 			}
