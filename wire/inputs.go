@@ -77,14 +77,14 @@ func (r *PieceReader) sign(from int, typ string, at Region) {
 }
 
 // body reads a request body, or a member that has the same structure: of a realtime session's
-// event, or of a request that counts tokens.
+// event, of a run's thread, or of a request that counts tokens.
 func (r *PieceReader) body(depth int) {
 	s := r.S
 	s.Object()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
 		ch := Channel{Group: Name(name), Text: inputText}
 		switch string(name) {
-		case "session", "response", "item", "generateContentRequest", "generate_content_request":
+		case "session", "response", "thread", "item", "generateContentRequest", "generate_content_request":
 			switch {
 			case s.Kind() != '{':
 				r.Walk(PieceOther, Channel{}, Fixed)
@@ -107,7 +107,7 @@ func (r *PieceReader) body(depth int) {
 			} else {
 				r.input(ch, false)
 			}
-		case "system", "instructions", "systemInstruction", "system_instruction", "content", "suffix", "prediction", "thread":
+		case "system", "instructions", "systemInstruction", "system_instruction", "content", "suffix", "prediction":
 			r.input(ch, false)
 		case "chat_template_kwargs", "documents", "extra_body":
 			r.Walk(PieceOther, Channel{}, Fixed|Every)

@@ -362,6 +362,7 @@ func TestOnlyThePartsOfOneMessageAreJoined(t *testing.T) {
 		"/v1/chat/completions":     `{"messages":` + twoMessages + `}`,
 		"/v1/responses":            `{"input":` + twoMessages + `}`,
 		"/v1/completions":          `{"prompt":["for","bidden"]}`,
+		"/v1/threads/runs":         `{"thread":{"messages":` + twoMessages + `}}`,
 		"/v1/embeddings":           `{"input":["for","bidden"]}`,
 		"/v1/messages":             `{"messages":` + twoMessages + `}`,
 		method + "generateContent": `{"contents":` + twoContents + `}`,
