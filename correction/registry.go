@@ -100,9 +100,9 @@ var clamps = []clamp{
 	{ValueInfo{Name: clampChoices, Summary: "answers to one request", Wires: openaiGemini, Effects: []string{rewritten}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampTemperature, Summary: "temperature; what a request does not say counts as 1", Wires: everyWire, Effects: []string{rewritten}}, 0, 2, false, false},
 	{ValueInfo{Name: clampReasoningTokens, Summary: "tokens of reasoning; a request that asks for reasoning in words is refused; one that says nothing is bounded only for Gemini models, by generateContent", Wires: everyWire, Effects: []string{rewritten, refused}}, 0, maxWhole, true, false},
-	{ValueInfo{Name: clampSteps, Summary: "calls in one session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampToolCalls, Summary: "tool calls in one session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampSeconds, Summary: "seconds from a session's first call on", Wires: everyWire, Effects: []string{refused, cut}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampSteps, Summary: "calls in one session, from its first under a session clamp", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampToolCalls, Summary: "tool calls in one session, from its first call under a session clamp", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampSeconds, Summary: "seconds from a session's first call under a session clamp", Wires: everyWire, Effects: []string{refused, cut}}, 1, maxWhole, true, false},
 	{ValueInfo{Name: clampSpend, Summary: "US dollars that one session costs, by the configured prices", Wires: everyWire, Effects: []string{refused}}, 0, maxWhole, false, true},
 	{ValueInfo{Name: clampParallel, Summary: "calls of one session at the same time", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 }
