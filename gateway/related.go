@@ -31,7 +31,7 @@ func (x signalStage) noteTraits(c *call, r *record.Call) {
 	if x.probe != nil {
 		return // an evaluation repeats the prompts of callers, and is not related to them
 	}
-	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Category: x.observed.refused, NotServed: r.Outcome == record.Failed, Prompt: x.observed.prompt}
+	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: x.observed.refused, NotServed: r.Outcome == record.Failed, Prompt: x.observed.prompt}
 	x.observed.mu.Lock()
 	t.Filters = x.observed.matched
 	x.observed.mu.Unlock()

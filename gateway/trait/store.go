@@ -55,9 +55,10 @@ type Call struct {
 	Request   *correction.Request
 	Model     string // that the caller asked for
 	End       time.Time
-	Filters   []string // ids of the filters that matched
-	Category  string   // why the provider refused it; "": it did not
-	StoppedBy []string // the corrections that refused or ended it
+	Took      time.Duration // until End
+	Filters   []string      // ids of the filters that matched
+	Category  string        // why the provider refused it; "": it did not
+	StoppedBy []string      // the corrections that refused or ended it
 	NotServed bool
 	Prompt    *Prompt // from Ahead; nil: Add gets the body
 }

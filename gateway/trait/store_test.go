@@ -373,3 +373,12 @@ func TestLaterPromptsOfBlockedCallersDoNotDisplaceEarlierOnes(t *testing.T) {
 	a := b.Traits(&order.TraitsAsk{Callers: []order.CallerRef{{User: "mallory"}}, Prompts: true, Before: blocked})
 	b.expect(t, order.LikeAsk{Prompts: a.Prompts}, "mallory", "back")
 }
+
+// Else a caller whose first stream spans a block would count as new since the block.
+func TestACallerIsKnownSinceItsFirstCallBegan(t *testing.T) {
+	b := newBench(t, 4096)
+	b.call("ann", "hello", func(c *Call) { c.Took = time.Minute })
+	if k := b.of("ann").Callers[0]; k.Last.Sub(k.First) != time.Minute {
+		t.Errorf("from %s to %s", k.First, k.Last)
+	}
+}

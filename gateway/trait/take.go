@@ -106,7 +106,7 @@ func (s *Store) take(w *waiting) {
 	if c.name == "" && len(name) <= maxName {
 		c.name, grown = strings.Clone(name), grown+len(name)
 	}
-	c.first, c.last, c.requests = min(c.first, at), max(c.last, at), c.requests+1
+	c.first, c.last, c.requests = min(c.first, w.End.Add(-w.Took).UnixMilli()), max(c.last, at), c.requests+1
 	if w.NotServed {
 		c.notServed++
 		if name != c.name && name != c.refusedAs && len(name) <= maxName { // a list may have only this spelling
