@@ -97,11 +97,14 @@ func (c *Command) PrintAct(a *Act) {
 	}
 	if a.LacksApprovers() {
 		c.Printf("  too few operators can approve it: only those count who had the role when it was asked for\n")
-		c.Printf("  once enough have it (andon operators add --help), %s has to withdraw it and send the command again", c.Person(a.AskedBy))
+		c.Printf("  once enough have it (andon operators add --help), %s has to withdraw it (andon approvals withdraw %s) and send the command again", c.Person(a.AskedBy), a.ID)
 		if api.TakesBreakGlass(a.Act, a.Do) {
 			c.Printf("; or at once with --break-glass, if it cannot wait")
 		}
-		c.Printf("\nto withdraw it: andon approvals withdraw %s\n", a.ID)
+		c.Printf("\n")
+		if len(a.CanAnswer)+len(a.ToEnrol) == 0 {
+			return
+		}
 	}
 	if a.YourWord != "" {
 		c.Printf("  %s\nto approve, they run: andon approve %s\n", a.YourWord, a.ID)
