@@ -318,3 +318,17 @@ func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
 	in.says(in.printed("block", "--list", "found", "org=acme", "--reason", "r"), a.ID, "andon list remove found")
 	in.says(in.printed("block", "user=dora,fritz", "--reason", "r"), a.ID, "andon except c-3")
 }
+
+func TestAnAppealOfAListedKeyDoesNotSpareItsListedUsers(t *testing.T) {
+	for keys, want := range map[string]string{"k-1\nk-2": "remove key k-1 from the list keys", "k-1": "again without that list"} {
+		in := install(t)
+		in.loadUsers("users", "dora", "emil")
+		in.printed("list", "load", "keys", writeTemp(t, "keys.txt", keys), "--dimension", "keys", "--reason", "r")
+		in.printed("block", "--list", "users", "--list", "keys", "--reason", "r")
+		for _, user := range []string{"", "innocent"} {
+			if _, a := in.overturned(user); len(a.Remedies) != 1 || !strings.Contains(a.Remedies[0].Says, want) {
+				t.Errorf("%q with the keys %q: %+v", user, keys, a.Remedies)
+			}
+		}
+	}
+}

@@ -157,13 +157,19 @@ func listsOf(r *state.Record, now time.Time) []string {
 // removals takes the caller off the lists that still have it. enough is false if that cannot be
 // done, or if a list may reach the caller by something that was not recorded, such as an address.
 func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealRemedy, enough bool) {
+	passed := 0
 	for _, name := range lists {
 		l := a.s.Lists[name]
 		value := valueOn(l, a.AppealedCall)
 		switch x := a.listing(listEntry{name, value}); {
 		case value != "" && x.off:
-		case value == "", l.Names() == 1: // a list cannot be empty
+		case value == "" && l != nil && l.Dimension == "users" && len(lists) > 1 && r.Scope.Unknown != "include": // the call has no user, so another list reaches it
+			passed++
+		case value == "", l.Names() == 1 && len(lists) == 1:
 			return nil, false
+		case l.Names() == 1: // an exception would also spare the callers of the other lists
+			out = append(out, api.AppealRemedy{Do: "other", Command: words.Command("corrections", r.ID),
+				Says: value + " is the only entry of the list " + name + ", which cannot be empty: apply " + r.ID + " again without that list, then lift it"})
 		default:
 			says := "remove " + strings.TrimSuffix(l.Dimension, "s") + " " + value + " from the list " + name + " of " + r.ID
 			if others := namedlist.OtherOrgs(a.s, name, a.Org); others != "" {
@@ -173,7 +179,7 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 				Says: says, Command: a.command("list", "remove", name, value, "--stay-off")})
 		}
 	}
-	return out, len(lists) > 0
+	return out, len(lists) > passed
 }
 
 // change returns the change of the correction itself that serves the caller.
