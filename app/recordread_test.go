@@ -66,3 +66,21 @@ func TestUnreadableExportsAndCheckpointsGetAHint(t *testing.T) {
 		}
 	}
 }
+
+func TestASharedApprovalDoesNotGiveACorrectionTheSignalsOfAnother(t *testing.T) {
+	in := install(t)
+	team := in.team(nil, map[string]string{})
+	in.printed("signal", "send", "key scrapes", "--type", "report.customer", "--source", "support")
+	in.command(in.a.OperatorToken, http.MethodPost, "/incidents", `{"title":"scraping","cases":["t-1"]}`, nil)
+	in.printed("block", "org=initech", "--reason", "unpaid bill")
+	in.printed("block", "user=u9", "--reason", "r", "--incident", "i-1")
+	if code, out := offline(t, "lift", "c-1", "c-2", "--reason", "done", "--server", in.a.ControlURL(), "--token", in.a.OperatorToken); code != 3 {
+		t.Fatal("it does not wait for approval:", out)
+	}
+	in.command(team["lead-1"], http.MethodPost, "/approvals/a-1/approve", because, nil)
+	for id, want := range map[string]bool{"c-1": false, "c-2": true} {
+		if _, out := in.readExport(t, in.fetch("/ledger/export"), "--about", id); strings.Contains(out, "key scrapes") != want {
+			t.Errorf("%s:\n%s", id, out)
+		}
+	}
+}

@@ -49,7 +49,7 @@ func (h *History) About(id string) []api.LogEntry {
 			if ids[l.about.Decision] || l.about.Approval == id || inFamily(l) {
 				more = append(more, l.ids...)
 			}
-			for _, in := range l.Incidents {
+			for _, in := range h.incidentsFor(id, l) {
 				incidents[in] = true
 			}
 		}
@@ -71,6 +71,16 @@ func (h *History) About(id string) []api.LogEntry {
 	return h.markLater(id, h.entries(func(l *line) bool {
 		return concerns(l) || remedy(l) || slices.Contains(opening, l.Type) && l.inAny(incidents)
 	}))
+}
+
+// incidentsFor returns the incidents of an entry that may explain id. One that also names other
+// corrections, such as a request to lift several, does not say that their incidents explain a correction.
+func (h *History) incidentsFor(id string, l *line) []string {
+	other := func(x string) bool { return x != id && h.state.Corrections[x] != nil }
+	if h.state.Corrections[id] != nil && l.about.Decision == "" && (l.about.Approval != "" || slices.ContainsFunc(l.ids, other)) {
+		return distinct([]string{h.state.Book().IncidentOf(id)})
+	}
+	return l.Incidents
 }
 
 // together returns what the entries of corrections do not name: the runs that applied those among ids,
