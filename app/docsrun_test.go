@@ -36,7 +36,7 @@ var elsewhere = map[string]string{
 }
 
 // absent is how an answer says that what a command names does not exist here.
-var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither|c-3 does not link accounts|c-12 has no expiry|no signal has had the type|open plan: no such file|"globex-desk" is not a contact`)
+var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither|c-3 does not link accounts|c-12 has no expiry|no signal has had the type|open (our-)?plan: no such file|"globex-desk" is not a contact`)
 
 // TestCommandsOfPagesRun runs the commands of each page's code blocks, in their order, against
 // a new installation for each page. A command may fail because what it names does not exist

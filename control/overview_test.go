@@ -257,7 +257,7 @@ func TestOverviewListsAPartOfManyCorrections(t *testing.T) {
 func TestWhomAnItemWaitsFor(t *testing.T) {
 	answers := map[string]string{
 		"/whoami":      `{"id":"op-1","name":"ann","roles":["auditor"]}`,
-		"/operators":   `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea","roles":["commander"]}]}`,
+		"/operators":   `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea","roles":["commander"]},{"id":"op-3","name":"cem","roles":["approver"]}]}`,
 		"/on-call":     `{"rosters":[{"name":"duty","role":"commander","on_call":["bea"]},{"name":"safety","role":"approver","on_call":["cem"],"reach":[{"contact":"safety-team","kind":"chat","address":"#safety"}]}]}`,
 		"/plan":        `{"plan":{"contacts":[{"name":"bea","channels":[{"kind":"email","address":"bea@example.com"},{"kind":"phone","address":"+49 30 1"}]}]}}`,
 		"/approvals":   `{"approvals":[{"id":"a-1","says":"x","state":"open","can_answer":["dan","cem"],"your_word":"no"},{"id":"a-2","says":"x","state":"open","can_answer":[],"your_word":"no"}]}`,
@@ -279,7 +279,7 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 	}, time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC))
 	must(t, err)
 	for _, tc := range []struct{ kind, id, whom, call string }{
-		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "another operator...added...", ""},
+		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "its requester...ask again...", ""},
 		{"ratification", "c-1", "cem", "safety-team #safety"}, {"decision", "d-1", "bea", "bea +49 30 1"},
 		{"incident", "i-1", "bea", "bea +49 30 1"}, {"task", "k-1", "bea", "bea +49 30 1"}, {"triage", "t-1", "bea", "bea +49 30 1"}, {"alerts", "pager", "bea", "bea +49 30 1"}, {"review", "v-1", "another operator", ""},
 		{"incident", "i-2", "the approval of a-1", ""},

@@ -100,7 +100,7 @@ func clampVerb() *verb {
 	return &verb{
 		use: "clamp [MODEL…] NAME=VALUE… --reason TEXT", kind: correction.Capability, bare: "model",
 		short: "Bound values: output_tokens, temperature, session_steps, …",
-		long:  "Bound values. The clamps:\n  " + term.WrapWords(clamps) + "\n\"andon kinds\" says what each does.\nOf requests that do not mention reasoning, reasoning_tokens bounds only those to Gemini models by generateContent." +
+		long: "Bound values. The clamps:\n  " + term.WrapWords(clamps) + "\n\"andon kinds\" says what each does.\nOf requests that do not mention reasoning, reasoning_tokens bounds only those to Gemini models by generateContent." +
 			"\nSession clamps do not count what a running session has done without one; to end it at once, use stop --session.",
 		example: `  andon clamp sim-large output_tokens=200 --reason "long answers leak"
   andon clamp session_steps=20 session_spend=0.5 --all --reason "runaway agents"`,
