@@ -272,8 +272,8 @@ func (w *explained) stageAsks(cl *correction.Clause) []string {
 	return asks
 }
 
-// mended returns a valid form of a scope from which conditions were taken.
-func mended(s correction.Scope) correction.Scope {
+// madeValid returns a valid form of a scope from which conditions were taken.
+func madeValid(s correction.Scope) correction.Scope {
 	mayLack := s
 	mayLack.Models, mayLack.Tools, mayLack.Sessions, mayLack.When = nil, nil, nil, ""
 	if !hasConditions(&mayLack) {
@@ -329,7 +329,7 @@ func (w *explained) without(s correction.Scope, dimensions map[string]string) co
 	if len(s.Lists) == 0 {
 		s.Lists = nil
 	}
-	return mended(s)
+	return madeValid(s)
 }
 
 // linksOf returns the orgs and attributes that a block reaches besides its subjects. Each is enough.

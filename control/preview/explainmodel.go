@@ -115,7 +115,7 @@ func (w *explained) atWidest(cor *correction.Correction, dimensions map[string]s
 
 // asBlock returns a correction that refuses whom another one reaches.
 func (w *explained) asBlock(cor *correction.Correction, scope correction.Scope, except *correction.Scope) correction.Correction {
-	scope = mended(scope)
+	scope = madeValid(scope)
 	block := correction.Correction{ID: cor.ID, Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope, Except: except, Share: cor.Share, Reason: cor.Reason}
 	if scope.Sessions != nil {
 		block.Reached = cor.Reached
