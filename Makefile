@@ -9,7 +9,7 @@ PREFIX  ?= /usr/local
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
 # Without optimization, these packages compile in half the time. No call through a gateway passes them.
-UNOPTIMIZED := afteraction api app bench cli cmd console control demo drill evaluation packaging sdktest
+UNOPTIMIZED := api cmd internal/app internal/cli internal/console internal/control internal/domain/preparation internal/domain/recovery packaging test
 test test-slow test-sdks lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=andon/$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
@@ -42,10 +42,10 @@ test: ## all set-up and the tests, the long ones with fewer rounds; ends with wh
 	@echo "not run  $(words $(subst |, ,$(SLOW))) (in make test-slow)"
 
 test-slow: ## programs built from the first release, every command of the manual, and every page in a browser
-	@GO="$(GO)" PACKAGES="./app ./cmd/andon" sh .ci/test.sh -short -timeout 30m -run '^($(SLOW))$$'
+	@GO="$(GO)" PACKAGES="./internal/app ./cmd/andon" sh .ci/test.sh -short -timeout 30m -run '^($(SLOW))$$'
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start; make test has those with npm
-	@GO="$(GO)" PACKAGES="./sdktest ./wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
+	@GO="$(GO)" PACKAGES="./test/sdktest ./internal/wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" sh .ci/test.sh -tags gosdk -count=1 -timeout 60m
@@ -56,16 +56,16 @@ test-packages: ## installs the deb, a clone and the image's files on clean roots
 shots: ## pictures of every page of the console, dark, light and on a phone, into shots/
 	@sh .ci/want.sh chromium=chromium
 	@rm -rf shots && mkdir shots
-	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./app
+	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./internal/app
 	@ls shots | wc -l | sed 's/$$/ pictures in shots/'
 
 suites: ## the providers' own SDK test suites, directly and through a gateway; takes minutes
 	@sh .ci/want.sh node=nodejs npm=npm
-	@$(GO) run ./sdktest/suites
+	@$(GO) run ./test/sdktest/suites
 
 agents: build ## coding agents from npm through a gateway, and what their users see of a stop; takes minutes; ONLY=codex,opencode ROWS=stop,tool SHOW=1
 	@sh .ci/want.sh node=nodejs npm=npm
-	@$(GO) run ./sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
+	@$(GO) run ./test/sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
 	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk ./...
@@ -75,10 +75,10 @@ check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, and a
 
 bench: ## the benchmarks of docs/benchmarks.md, next to nginx and HAProxy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
-	@$(GO) run ./bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
+	@$(GO) run ./test/bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
 
 soak: $(if $(PROGRAM),,build) ## an hour of mixed load, under which memory, goroutines, descriptors and disk have to stay flat; options: FOR=20m OUT=DIR PROGRAM=FILE (already built)
-	@$(GO) run ./bench/soak/run $(if $(FOR),-for "$(FOR)") $(if $(OUT),-out "$(OUT)") $(if $(PROGRAM),-program "$(PROGRAM)")
+	@$(GO) run ./test/bench/soak/run $(if $(FOR),-for "$(FOR)") $(if $(OUT),-out "$(OUT)") $(if $(PROGRAM),-program "$(PROGRAM)")
 
 fuzz: ## every fuzz target for FUZZTIME each (default 20s)
 	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" sh .ci/fuzz.sh

@@ -17,7 +17,7 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 "$GO" build -o "$tmp/summary" .ci/summary.go || exit 1
 # The packages whose tests take longest begin first, so that none of them runs alone at the end.
-long="./app ./cmd/andon ./control ./gateway ./cli ./sdktest ./ledger ./plan"
+long="./internal/app ./cmd/andon ./internal/control ./internal/gateway ./internal/cli ./test/sdktest ./ledger ./plan"
 # Many tests wait for a browser, a disk or a timer, so two more packages run than there are processors.
 packages=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
 { "$GO" test -vet=off -p "$packages" -json "$@" ${PACKAGES:-$long ./...} 2>&1; echo $? >"$tmp/rc"; } | "$tmp/summary"

@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"andon/incident"
+	"andon/internal/domain/monitoring/incident"
 )
 
 // AfterActionRow is an after-action review in a list.

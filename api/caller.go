@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/field"
+	"andon/internal/lib/field"
 	"andon/order"
 	"andon/plan"
 )

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/incident"
-	"andon/propose"
+	"andon/internal/domain/execution/propose"
+	"andon/internal/domain/monitoring/incident"
 )
 
 // DecisionChoice is the chosen option, with reasons.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
-	"andon/incident"
+	"andon/internal/domain/monitoring/incident"
 )
 
 // IncidentList is a page of incidents.

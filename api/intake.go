@@ -1,6 +1,6 @@
 package api
 
-import "andon/incident"
+import "andon/internal/domain/monitoring/incident"
 
 // Evaluation is the result of one run of an evaluation.
 type Evaluation struct {

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/notice"
+	"andon/internal/domain/execution/notice"
 )
 
 // NewNotice is a message that an operator sends.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/execution/propose"
 	"andon/order"
-	"andon/propose"
 )
 
 // Preview says what a correction would do, computed by the gateways from recorded and running

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/incident"
+	"andon/internal/domain/monitoring/incident"
 )
 
 // CaseKey is what the signals of a case have in common.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/words"
 	"andon/plan"
-	"andon/words"
 )
 
 // TriggerList lists the triggers of the plan in force.

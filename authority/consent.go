@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"andon/words"
+	"andon/internal/lib/words"
 )
 
 // Consent says how many other operators have to agree to an act, and which of them count.

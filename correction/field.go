@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"andon/field"
+	"andon/internal/lib/field"
 )
 
 // FieldError says which field of a correction is wrong, why, and what is allowed instead.

@@ -10,7 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/google/go-cmp/cmp"
 
-	"andon/words/wordstest"
+	"andon/internal/lib/words/wordstest"
 )
 
 const everyField = `{"id":"c-7","kind":"rate","params":{"metric":"total_tokens","limit":5000,"window":"1h30m","per":"user","on_exceed":"queue"},` +

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/words/wordstest"
+	"andon/internal/lib/words/wordstest"
 )
 
 // valid returns a valid correction of a kind.

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"andon/words/wordstest"
+	"andon/internal/lib/words/wordstest"
 )
 
 // Every variable that the errors list can be used.

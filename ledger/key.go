@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
-	"andon/durable"
+	"andon/internal/lib/durable"
 )
 
 // NewSigner creates a key pair for a log with this name, in the text forms of C2SP signed-note:

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
-	"andon/durable"
+	"andon/internal/lib/durable"
 )
 
 // SQLite is a Log in one SQLite file. In the same folder are its write-ahead log, a lock file

@@ -7,7 +7,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/mod/sumdb/note"
 
-	"andon/witness"
+	"andon/internal/lib/witness"
 )
 
 // TypeWitnessKnown is the type of the entry that names the key of a witness, in the member

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"andon/durable"
+	"andon/internal/lib/durable"
 )
 
 // A follower's folder holds a signed state, stored twice, and the signed orders since:

@@ -18,7 +18,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"andon/durable"
+	"andon/internal/lib/durable"
 )
 
 // TypeErasure is the payload type of an Erasure.

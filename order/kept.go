@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"andon/durable"
+	"andon/internal/lib/durable"
 )
 
 // keptDir has what is kept in force although the control plane has lost it: one file for each

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"strings"
 
-	"andon/durable"
+	"andon/internal/lib/durable"
 )
 
 const (

@@ -22,8 +22,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/app/setup"
-	"andon/cli"
+	"andon/internal/app/setup"
+	"andon/internal/cli"
 )
 
 // platform is an operating system and a processor.

@@ -20,7 +20,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"andon/app/config"
+	"andon/internal/app/config"
 )
 
 var date = time.Date(2026, 12, 1, 10, 0, 0, 0, time.UTC)

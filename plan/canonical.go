@@ -12,7 +12,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
-	"andon/yamlfile"
+	"andon/internal/lib/yamlfile"
 )
 
 // Parse parses a plan from strict JSON, in the form that Canonical returns, and validates it.

@@ -12,8 +12,8 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/words/wordstest"
 	"andon/playbook"
-	"andon/words/wordstest"
 )
 
 var checkedAt = time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/yamlfile"
+	"andon/internal/lib/yamlfile"
 )
 
 // Kinds of change.

@@ -9,7 +9,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
-	"andon/words/wordstest"
+	"andon/internal/lib/words/wordstest"
 )
 
 // line returns a change as one line: "~ threats leaking-data severity 1 → 3 ! it counts as less

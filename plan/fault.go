@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"andon/yamlfile"
+	"andon/internal/lib/yamlfile"
 )
 
 // Position is a position in the plan's files. The zero value means that it is unknown, because

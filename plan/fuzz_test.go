@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/yamlfile"
+	"andon/internal/lib/yamlfile"
 )
 
 // FuzzLoad tries any text. Load fails only with faults that have a position and a text. An

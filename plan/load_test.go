@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"andon/words/wordstest"
+	"andon/internal/lib/words/wordstest"
 )
 
 func folder(files ...string) fstest.MapFS {

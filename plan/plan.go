@@ -8,9 +8,9 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/yamlfile"
 	"andon/playbook"
 	"andon/recovery/stage"
-	"andon/yamlfile"
 )
 
 // Plan is one version of the plan. Names are unique within their section. A reference to a name

@@ -10,10 +10,10 @@ import (
 
 	"andon/authority"
 	"andon/correction"
-	"andon/notice"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/schema"
 	"andon/playbook"
 	"andon/recovery/stage"
-	"andon/schema"
 )
 
 // SchemaFile is the name of the schema in a plan's folder. The first line of the plan's files

@@ -8,8 +8,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
-	"andon/textfile"
-	"andon/yamlfile"
+	"andon/internal/lib/textfile"
+	"andon/internal/lib/yamlfile"
 )
 
 // maxWords limits the number of YAML tokens in a file. Larger plans must be split into several

@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"andon/correction"
-	"andon/field"
+	"andon/internal/lib/field"
 )
 
 // Limits of a plan's values.

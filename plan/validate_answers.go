@@ -7,9 +7,9 @@ import (
 
 	"andon/authority"
 	"andon/correction"
-	"andon/notice"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/propose"
 	"andon/playbook"
-	"andon/propose"
 )
 
 var (

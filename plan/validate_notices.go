@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
-	"andon/notice"
+	"andon/internal/domain/execution/notice"
 )
 
 // contactAudiences lists the audiences that a contact can name. The others follow from the plan.

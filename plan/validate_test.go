@@ -10,9 +10,9 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/words/wordstest"
+	"andon/internal/lib/yamlfile"
 	"andon/playbook"
-	"andon/words/wordstest"
-	"andon/yamlfile"
 )
 
 func TestUndoAloneHasBounds(t *testing.T) {

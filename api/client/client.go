@@ -19,7 +19,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
-	"andon/credential"
+	"andon/internal/lib/credential"
 )
 
 // MaxAnswer limits the size of an answer, in bytes.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"andon/schema"
+	"andon/internal/lib/schema"
 )
 
 // Operation describes one route.

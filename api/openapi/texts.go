@@ -8,7 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/schema"
+	"andon/internal/lib/schema"
 )
 
 // fieldsText describes the types of other packages: a line for each type, with its name in the

@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
+	"andon/internal/lib/witness"
+	"andon/internal/lib/words/wordstest"
 	"andon/ledger"
-	"andon/witness"
-	"andon/words/wordstest"
 )
 
 // makeSmall returns a small export with a line of each type: values, an erasure, a change of

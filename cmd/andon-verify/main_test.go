@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 
+	"andon/internal/lib/witness"
 	"andon/ledger"
-	"andon/witness"
 )
 
 // made is a ledger that contains everything that an export can, and its keys.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/drill"
+	"andon/internal/domain/preparation/drill"
 )
 
 // BenchmarkBreach measures the time from a breach until access is restricted again, on 3 gateways that are

@@ -17,8 +17,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/app"
-	"andon/app/config"
+	"andon/internal/app"
+	"andon/internal/app/config"
 	"andon/ledger"
 )
 

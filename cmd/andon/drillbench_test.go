@@ -21,8 +21,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/drill"
-	"andon/wire/sample"
+	"andon/internal/domain/preparation/drill"
+	"andon/internal/wire/sample"
 )
 
 // BenchmarkDrill runs andon drill on 8 gateways, each a process of its own, and checks its times from

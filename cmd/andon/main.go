@@ -11,9 +11,9 @@ import (
 
 	"github.com/mattn/go-isatty"
 
-	"andon/app"
-	"andon/cli"
-	"andon/demo"
+	"andon/internal/app"
+	"andon/internal/app/demo"
+	"andon/internal/cli"
 )
 
 // Builds set these with -ldflags "-X main.version=…". Without commit, that of the build

@@ -13,7 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
-	"andon/delivery/channel"
+	"andon/internal/domain/execution/delivery/channel"
 )
 
 // receiver takes the webhooks of all contacts, and honours webhook-id.

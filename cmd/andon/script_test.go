@@ -20,7 +20,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"andon/app"
+	"andon/internal/app"
 	"andon/order"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"andon/sim/sink"
+	"andon/internal/sim/sink"
 )
 
 // told N ADDRESS: waits until a sink has received N messages, and prints them.

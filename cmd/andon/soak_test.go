@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/bench/soak"
+	"andon/test/bench/soak"
 )
 
 // TestSoak runs one round of each load of make soak. That is too short to judge growth.

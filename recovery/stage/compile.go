@@ -15,7 +15,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"andon/correction"
-	"andon/field"
+	"andon/internal/lib/field"
 )
 
 // MaxGate is the length of the longest expression, in bytes. Gates have no loops, so it bounds their time, too.

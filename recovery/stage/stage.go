@@ -21,7 +21,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
-	"andon/words"
+	"andon/internal/lib/words"
 )
 
 // Source is the source code of the types that files hold, whose comments describe them in schemas.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/field"
+	"andon/internal/lib/field"
 )
 
 // Bounds of stages.

@@ -1,7 +1,0 @@
-package app
-
-import "andon/gateway"
-
-// SetVersion sets the version that gateways of this process report to the control plane. It must
-// be called before one starts.
-func SetVersion(version string) { gateway.Version = version }

@@ -1,0 +1,30 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/alerts"
+)
+
+// Endpoints returns control.alerts in the form that the control plane uses.
+func (c *Control) Endpoints() []core.AlertEndpoint {
+	var out []core.AlertEndpoint
+	for _, a := range c.Alerts {
+		out = append(out, core.AlertEndpoint{Name: a.Name, URL: a.URL, Secret: a.Secret, Events: a.Events})
+	}
+	return out
+}
+
+// alerts checks control.alerts.
+func (k *checker) alerts() {
+	for _, f := range alerts.CheckAlerts(k.c.Control.Endpoints()) {
+		k.fail(fmt.Sprintf("control.alerts[%d].%s", f.Index, f.Field), f.Detail, f.Allowed...)
+	}
+}
+
+// alertSecret reports whether the value at a path is the secret of an alert endpoint.
+func alertSecret(path string) bool {
+	return strings.HasPrefix(path, "control.alerts[") && strings.HasSuffix(path, ".secret")
+}

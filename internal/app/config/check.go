@@ -1,0 +1,227 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/credential"
+	"andon/internal/lib/witness"
+	"andon/internal/lib/yamlfile"
+)
+
+// checker collects all errors, so that one run reports everything.
+type checker struct {
+	c     *Config
+	errs  []error
+	alone string // the only part that this process runs, which so has no simulated provider; "": several parts
+}
+
+func (k *checker) fail(path, detail string, allowed ...string) {
+	k.errs = append(k.errs, k.c.Fault(path, detail, allowed...))
+}
+
+// Fault returns an error about the value at a path, with its place.
+func (c *Config) Fault(path, detail string, allowed ...string) error {
+	return &yamlfile.Fault{Position: c.where(path), Path: path, Detail: detail, Allowed: allowed}
+}
+
+// where returns the place where a value was set, or that of the section that lacks it.
+func (c *Config) where(path string) yamlfile.Position {
+	if s := c.sources[path]; s != "" {
+		return yamlfile.Position{File: s}
+	}
+	at, ok := c.places[path]
+	if i := strings.LastIndexByte(path, '.'); !ok && i > 0 {
+		at = c.places[path[:i]]
+	}
+	return at.Value
+}
+
+// Check checks what is required whichever parts run.
+func (c *Config) Check() error {
+	k := &checker{c: c}
+	k.common()
+	k.distinct("control.listen", "control.bus_listen", "control.reports.listen")
+	k.distinct("gateway.listen", "gateway.admin")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls")
+	return errors.Join(k.errs...)
+}
+
+// CheckServe checks a configuration for running everything in one process.
+func (c *Config) CheckServe() error {
+	k := &checker{c: c}
+	k.common()
+	k.served()
+	k.distinct("control.listen", "gateway.listen", "gateway.admin", "sim.listen", "control.bus_listen", "control.reports.listen")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "sim.tls")
+	if c.Gateway.Join != "" {
+		k.fail("gateway.join", "has no meaning with the control plane in the same process; it is for andon gateway")
+	}
+	return errors.Join(k.errs...)
+}
+
+// CheckControl checks a configuration for running only the control plane.
+func (c *Config) CheckControl() error {
+	k := &checker{c: c, alone: "control"}
+	k.common()
+	if c.Control.Bus == "embedded" && c.Control.BusListen == "" {
+		k.fail("control.bus_listen", "no gateway can reach the embedded bus: give an address, such as 0.0.0.0:4222")
+	}
+	k.distinct("control.listen", "control.bus_listen", "control.reports.listen")
+	k.protected("control.tls", "control.bus_tls", "control.reports.tls")
+	return errors.Join(k.errs...)
+}
+
+// CheckGateway checks a configuration for running only a gateway.
+func (c *Config) CheckGateway() error {
+	k := &checker{c: c, alone: "gateway"}
+	k.common()
+	k.served()
+	joins := c.Gateway.Join != "" || c.JoinedAs() != ""
+	if c.Gateway.Bus == "" && !joins {
+		k.fail("gateway.bus", "missing: the address of the control plane's bus, such as nats://control:4222; or give gateway.join a token of andon join-token add")
+	}
+	if len(c.Gateway.Trust) == 0 && !joins {
+		k.fail("gateway.trust", "missing: the public key of the control plane, which it prints when it starts; or give gateway.join a token of andon join-token add")
+	}
+	k.distinct("gateway.listen", "gateway.admin")
+	k.protected("gateway.tls", "gateway.admin_tls")
+	return errors.Join(k.errs...)
+}
+
+func (k *checker) common() {
+	c := k.c
+	k.texts(reflect.ValueOf(c).Elem(), "")
+	if c.Data == "" {
+		k.fail("data", "missing: the folder for the ledger, keys and orders")
+	}
+	k.address("control.listen", c.Control.Listen, true)
+	k.address("control.bus_listen", c.Control.BusListen, false)
+	k.address("gateway.listen", c.Gateway.Listen, true)
+	k.address("gateway.admin", c.Gateway.Admin, true)
+	k.address("sim.listen", c.Sim.Listen, false)
+	if c.Control.Store != "sqlite" {
+		k.fail("control.store", fmt.Sprintf("%q is not available", Redact("control.store", c.Control.Store)), "sqlite")
+	}
+	if c.Control.Origin == "" || strings.ContainsAny(c.Control.Origin, "+ \t\r\n") {
+		k.fail("control.origin", "must be a name without spaces and +, such as example.com/andon")
+	}
+	for i, w := range c.Control.Witnesses {
+		if _, err := witness.NewClient(w.URL, w.Key); err != nil {
+			k.fail(fmt.Sprintf("control.witnesses[%d]", i), err.Error())
+		}
+	}
+	k.alerts()
+	k.probes()
+	k.notices()
+	k.intake()
+	if m := c.Control.Triggers.Memory; m < 16<<20 {
+		k.fail("control.triggers.memory", "is "+m.String(), "16MiB or more")
+	}
+	if c.Control.Bus != "embedded" {
+		k.nats("control.bus", c.Control.Bus, "embedded, or nats://host:port")
+		if c.Control.BusListen != "" {
+			k.fail("control.bus_listen", "has no meaning with an outside bus")
+		}
+	}
+	if c.Gateway.Bus != "" {
+		k.nats("gateway.bus", c.Gateway.Bus, "nats://host:port")
+	}
+	if c.Control.BusListen != "" && c.Control.Token == "" && c.Control.BusTLS.Mode == "off" {
+		k.fail("control.token", "missing: a bus that listens without TLS needs a shared secret")
+	}
+	if u, err := url.Parse(c.Control.URL); c.Control.URL != "" && (err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "") {
+		k.fail("control.url", "must be https://host:port")
+	}
+	for _, f := range c.Gateway.Check() {
+		k.fail("gateway."+f.Field, f.Detail, f.Allowed...)
+	}
+	k.people()
+	k.simulated()
+}
+
+// served checks that at least one provider and one model are configured.
+func (k *checker) served() {
+	if len(k.c.Gateway.Upstreams) == 0 {
+		next := "andon config init"
+		if k.alone == "gateway" {
+			name := k.c.Gateway.Name
+			if t, err := credential.ParseToken(k.c.Gateway.Join); err == nil {
+				name = t.Gateway
+			}
+			next += " --gateway " + name
+		}
+		k.fail("gateway.upstreams", "missing: at least one provider, with name, wire and base_url; to write a file with those whose keys are set (such as OPENAI_API_KEY): "+next)
+	}
+	if len(k.c.Gateway.Models) == 0 {
+		k.fail("gateway.models", "missing: at least one model, with name and upstream")
+	}
+}
+
+// simulated checks that a simulated provider runs if an upstream refers to it.
+func (k *checker) simulated() {
+	for i, u := range k.c.Gateway.Upstreams {
+		at := fmt.Sprintf("gateway.upstreams[%d].base_url", i)
+		switch {
+		case u.BaseURL != settings.Simulated:
+		case k.alone == "control": // calls no provider
+		case k.alone == "gateway":
+			address := "127.0.0.1:8082"
+			if host, port, err := net.SplitHostPort(k.c.Sim.Listen); err == nil && host != "" && host != "0.0.0.0" && host != "::" {
+				address = net.JoinHostPort(host, port)
+			}
+			k.fail(at, fmt.Sprintf("%s means the simulated provider of the same process, and a gateway alone runs none: start andon sim --listen %s, and write http://%[2]s", settings.Simulated, address))
+		case k.c.Sim.Listen == "":
+			k.fail(at, settings.Simulated+" means the simulated provider of this process, which does not run: set sim.listen")
+		}
+	}
+}
+
+func (k *checker) address(path, addr string, required bool) {
+	if addr == "" {
+		if required {
+			k.fail(path, "missing: an address such as 127.0.0.1:8080")
+		}
+		return
+	}
+	_, port, err := net.SplitHostPort(addr)
+	if n, perr := strconv.ParseUint(port, 10, 16); err != nil || perr != nil || n > 65535 {
+		k.fail(path, fmt.Sprintf("%q is not host:port with a port from 0 to 65535", addr))
+	}
+}
+
+// distinct checks that no two listeners use the same address. Port 0 means any free port, so it
+// never conflicts.
+func (k *checker) distinct(paths ...string) {
+	all := map[string]string{
+		"control.listen": k.c.Control.Listen, "control.bus_listen": k.c.Control.BusListen, "control.reports.listen": k.c.Control.Reports.Listen,
+		"gateway.listen": k.c.Gateway.Listen, "gateway.admin": k.c.Gateway.Admin, "sim.listen": k.c.Sim.Listen,
+	}
+	used := map[string]string{}
+	for _, p := range paths {
+		a := all[p]
+		if a == "" || strings.HasSuffix(a, ":0") {
+			continue
+		}
+		if other, dup := used[a]; dup {
+			k.fail(p, fmt.Sprintf("%s is the address of %s as well", a, other))
+		}
+		used[a] = p
+	}
+}
+
+func (k *checker) nats(path, list, allowed string) {
+	for _, one := range strings.Split(list, ",") {
+		u, err := url.Parse(strings.TrimSpace(one))
+		if err != nil || (u.Scheme != "nats" && u.Scheme != "tls") || u.Host == "" {
+			k.fail(path, "is not the address of a bus", allowed)
+			return
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package config
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"unicode"
+
+	"andon/internal/lib/yamlfile"
+)
+
+// trim removes white space around credentials that Andon sends. Variables that were read from
+// files often end in a newline.
+func (c *Config) trim() {
+	c.Control.Notices.trim()
+	for _, v := range []*string{&c.Control.OIDC.ClientSecret, &c.Gateway.Join} {
+		*v = strings.TrimSpace(*v)
+	}
+	for i := range c.Control.Alerts {
+		c.Control.Alerts[i].Secret = strings.TrimSpace(c.Control.Alerts[i].Secret)
+	}
+	for _, secrets := range c.Control.Webhooks.byProvider() {
+		for i := range secrets {
+			secrets[i] = strings.TrimSpace(secrets[i])
+		}
+	}
+	for i := range c.Gateway.Upstreams {
+		c.Gateway.Upstreams[i].Key = strings.TrimSpace(c.Gateway.Upstreams[i].Key)
+	}
+	for i := range c.Gateway.Detectors {
+		c.Gateway.Detectors[i].Key = strings.TrimSpace(c.Gateway.Detectors[i].Key)
+	}
+}
+
+// texts reports control characters in values, since values are used in headers, addresses and
+// names.
+func (k *checker) texts(v reflect.Value, path string) {
+	switch {
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			if tag := v.Type().Field(i).Tag.Get("yaml"); tag != "" {
+				k.texts(v.Field(i), yamlfile.Join(path, tag))
+			}
+		}
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			k.texts(v.Index(i), fmt.Sprintf("%s[%d]", path, i))
+		}
+	case v.Kind() != reflect.String || mayHoldLines(path):
+	default:
+		if i := strings.IndexFunc(v.String(), unicode.IsControl); i >= 0 {
+			k.fail(path, fmt.Sprintf("holds a control character (%q, after %d bytes): remove it", []rune(v.String()[i:])[0], i))
+		}
+	}
+}
+
+// mayHoldLines reports whether the value at a path may contain control characters, such as line
+// breaks: a classifier's policy, and secrets that are hashed and never sent.
+func mayHoldLines(path string) bool {
+	return strings.HasSuffix(path, ".policy") || path == "control.token" || path == "gateway.pseudonym_key"
+}
+
+// Unset returns the paths of upstreams' and detectors' keys that are set but empty, for example
+// by a variable without a value. No credential is sent with such a key.
+func (c *Config) Unset() (paths []string) {
+	add := func(list string, i int, key string) {
+		if path := fmt.Sprintf("gateway.%s[%d].key", list, i); key == "" && c.Given(path) {
+			paths = append(paths, path)
+		}
+	}
+	for i, u := range c.Gateway.Upstreams {
+		add("upstreams", i, u.Key)
+	}
+	for i, d := range c.Gateway.Detectors {
+		add("detectors", i, d.Key)
+	}
+	return paths
+}

@@ -1,0 +1,111 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"reflect"
+	"regexp"
+	"strings"
+
+	"andon/internal/lib/yamlfile"
+)
+
+// maxWords limits the number of YAML tokens in the file. It is enough for some 30,000 models.
+const maxWords = 1_000_000
+
+// read parses a file into c and returns all errors. lost reports whether parts of the file
+// could not be parsed at all.
+func (c *Config) read(file string, data []byte, lookup func(string) (string, bool)) (errs []error, lost bool) {
+	r := &yamlfile.Reader{Tag: "yaml", MaxWords: maxWords, Places: c.places}
+	r.Single = func(path, written string, into reflect.Value) error { return single(path, written, into, lookup) }
+	r.Read(file, data, c)
+	for i := range r.Faults {
+		if f := &r.Faults[i]; f.Path == "model_list" {
+			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this is a configuration of LiteLLM; to convert it: andon config import litellm " + file}
+			return []error{f}, true
+		}
+		errs = append(errs, &r.Faults[i])
+	}
+	if r.More > 0 {
+		errs = append(errs, fmt.Errorf("%s: %d more faults, which are not listed", file, r.More))
+	}
+	return errs, r.Lost
+}
+
+// single parses one value. ${NAME} is only replaced in values: keys and structure cannot come
+// from the environment.
+func single(path, written string, into reflect.Value, lookup func(string) (string, bool)) error {
+	if wrong := misread(path, written); wrong != "" {
+		return errors.New(wrong)
+	}
+	text, missing := expand(written, lookup)
+	if missing != "" {
+		return fmt.Errorf("the variable %s is not set: set it, or write $${%[1]s} for the literal text", missing)
+	}
+	return set(into, text)
+}
+
+var variable = regexp.MustCompile(`\$?\$\{([A-Za-z_][A-Za-z0-9_]*)\}`)
+
+var (
+	litellm  = regexp.MustCompile(`^os\.environ/([A-Za-z_][A-Za-z0-9_]*)$`)
+	bare     = regexp.MustCompile(`^\$([A-Za-z_][A-Za-z0-9_]*)($|[/:])`)
+	unclosed = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)$`)
+)
+
+// misread returns an error text if a value looks like a variable but would be used literally,
+// else "". It is less strict for secrets that people choose, which may look like that by
+// chance.
+func misread(path, raw string) string {
+	if strings.HasSuffix(path, ".policy") {
+		return ""
+	}
+	raw = strings.TrimSpace(raw)
+	chosen := path == "control.notices.smtp.password" || path == "control.token" || path == "control.oidc.client_secret" || path == "gateway.pseudonym_key"
+	if m := litellm.FindStringSubmatch(raw); m != nil {
+		return fmt.Sprintf("%s would be taken as text: a variable is written ${%s}", m[0], m[1])
+	}
+	if m := bare.FindStringSubmatch(raw); m != nil && (!chosen || m[2] == "" && m[1] == strings.ToUpper(m[1])) {
+		return fmt.Sprintf("$%s would be taken as text: a variable is written ${%s}", m[1], m[1])
+	}
+	left := variable.ReplaceAllString(raw, "\x00")
+	i := strings.Index(left, "${")
+	if i < 0 || chosen && i > 0 {
+		return ""
+	}
+	if m := unclosed.FindStringSubmatch(left[i:]); m != nil {
+		return fmt.Sprintf("${%s lacks its closing brace: a variable is written ${%s}", m[1], m[1])
+	}
+	return "a variable is written ${NAME}, with letters, digits and _ in its name"
+}
+
+// expand replaces ${NAME} once: the inserted text is not expanded again. missing is the first
+// variable that is not set.
+func expand(s string, lookup func(string) (string, bool)) (out, missing string) {
+	out = variable.ReplaceAllStringFunc(s, func(m string) string {
+		if strings.HasPrefix(m, "$$") {
+			return m[1:]
+		}
+		name := m[2 : len(m)-1]
+		v, ok := lookup(name)
+		if !ok && missing == "" {
+			missing = name
+		}
+		return v
+	})
+	return out, missing
+}
+
+// readFile reads a configuration file of at most 4 MiB.
+func readFile(name string) ([]byte, error) {
+	const most = 4 << 20
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, fmt.Errorf("read configuration: %w", err)
+	}
+	if len(data) > most {
+		return nil, fmt.Errorf("read configuration: %s has %d bytes, more than the limit of %d", name, len(data), most)
+	}
+	return data, nil
+}

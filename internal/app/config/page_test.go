@@ -1,0 +1,157 @@
+package config
+
+import (
+	"flag"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/yamlfile"
+)
+
+var update = flag.Bool("update", false, "write the reference of all keys into docs/configuration.md")
+
+const (
+	pageFile = "../../../docs/configuration.md"
+	pageMark = "<!-- From here on the page is generated from the code: go generate ./internal/app/config -->\n"
+)
+
+// TestPageHasEveryKey compares the reference in docs/configuration.md with the types, their
+// comments and the defaults.
+func TestPageHasEveryKey(t *testing.T) {
+	old, err := os.ReadFile(pageFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	intro, is, found := strings.Cut(string(old), pageMark)
+	if !found {
+		t.Fatalf("%s lacks the line\n%s", pageFile, pageMark)
+	}
+	p := &page{comments: comments(t, ".", "../../gateway/settings")}
+	p.section("Top level", "", reflect.ValueOf(*Default()))
+	p.section("TLS", "", reflect.ValueOf(settings.TLS{}))
+	for _, key := range p.missing {
+		t.Errorf("%s has no comment: it is the text for docs/configuration.md", key)
+	}
+	want := p.text.String()
+	if *update {
+		if err := os.WriteFile(pageFile, []byte(intro+pageMark+want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if is != want {
+		t.Error("docs/configuration.md is not up to date: run go generate ./internal/app/config")
+	}
+}
+
+// comments returns the comment of each type, and of each field as Type.Field, on one line.
+func comments(t *testing.T, dirs ...string) map[string]string {
+	t.Helper()
+	all := map[string]string{}
+	for _, dir := range dirs {
+		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range files {
+			f, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments|parser.SkipObjectResolution)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ast.Inspect(f, func(n ast.Node) bool {
+				d, ok := n.(*ast.GenDecl)
+				if !ok || d.Tok != token.TYPE {
+					return true
+				}
+				spec := d.Specs[0].(*ast.TypeSpec)
+				all[spec.Name.Name] = oneLine(d.Doc)
+				if s, ok := spec.Type.(*ast.StructType); ok {
+					for _, field := range s.Fields.List {
+						for _, name := range field.Names {
+							all[spec.Name.Name+"."+name.Name] = oneLine(field.Doc)
+						}
+					}
+				}
+				return false
+			})
+		}
+	}
+	return all
+}
+
+func oneLine(c *ast.CommentGroup) string { return strings.Join(strings.Fields(c.Text()), " ") }
+
+// page writes the reference: a table for each section of the file.
+type page struct {
+	comments map[string]string
+	text     strings.Builder
+	missing  []string
+}
+
+// section writes the table of a struct, then those of its sections.
+func (p *page) section(title, path string, v reflect.Value) {
+	type inner struct {
+		path string
+		v    reflect.Value
+	}
+	var below []inner
+	fmt.Fprintf(&p.text, "\n## %s\n\n", title)
+	if v.Type() == reflect.TypeFor[settings.TLS]() {
+		fmt.Fprintf(&p.text, "%s [gateways.md](gateways.md#tls) has examples.\n\n", p.comments["TLS"])
+	}
+	p.text.WriteString("| key | type | default | meaning |\n|---|---|---|---|\n")
+	for i := range v.NumField() {
+		f := v.Type().Field(i)
+		key := yamlfile.FieldName(f, "yaml")
+		if key == "" {
+			continue
+		}
+		at, kind, set := yamlfile.Join(path, key), "", ""
+		switch x := v.Field(i).Interface().(type) {
+		case settings.TLS:
+			kind = "[section](#tls)"
+		case string:
+			kind = "text"
+		case []string:
+			kind = "list of texts"
+		case time.Duration:
+			kind = "duration"
+		case settings.Size:
+			kind = "size"
+		case int, settings.Amount, settings.Fraction:
+			kind = "number"
+		case bool:
+			kind = "`true` or `false`"
+		case RoleMap:
+			kind = "lists by name"
+		default:
+			kind = "[section](#" + anchor(at) + ")"
+			value := reflect.ValueOf(x)
+			if value.Kind() == reflect.Slice {
+				kind, value = "list of [sections](#"+anchor(at)+")", reflect.Zero(value.Type().Elem())
+			}
+			below = append(below, inner{at, value})
+		}
+		if value := v.Field(i); !value.IsZero() && !strings.Contains(kind, "section") {
+			set = "`" + fmt.Sprint(shown(at, value)) + "`"
+		}
+		text := p.comments[v.Type().Name()+"."+f.Name]
+		if text == "" {
+			p.missing = append(p.missing, at)
+		}
+		fmt.Fprintf(&p.text, "| `%s` | %s | %s | %s |\n", key, kind, set, strings.ReplaceAll(text, "|", `\|`))
+	}
+	for _, s := range below {
+		p.section(s.path, s.path, s.v)
+	}
+}
+
+// anchor returns the link target of a heading.
+func anchor(heading string) string { return strings.ReplaceAll(heading, ".", "") }

@@ -1,0 +1,82 @@
+package config
+
+import (
+	"encoding"
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/lib/yamlfile"
+)
+
+// span formats a duration without zero parts and without days: "24h", "2m30s".
+func span(d time.Duration) string {
+	s := d.String()
+	if strings.HasSuffix(s, "m0s") {
+		s = s[:len(s)-2]
+	}
+	if strings.HasSuffix(s, "h0m") {
+		s = s[:len(s)-2]
+	}
+	return s
+}
+
+// set parses text into a scalar field, or a comma-separated list into a []string.
+func set(v reflect.Value, text string) error {
+	switch p := v.Addr().Interface().(type) {
+	case *string:
+		*p = text
+	case *[]string:
+		*p = nil
+		for _, s := range strings.Split(text, ",") {
+			if s = strings.TrimSpace(s); s != "" {
+				*p = append(*p, s)
+			}
+		}
+	case *time.Duration:
+		d, err := correction.ParseDuration(strings.TrimSpace(text))
+		if err != nil {
+			return fmt.Errorf("%q is not a duration: write 15s, 2m, 1h or 7d", text)
+		}
+		*p = time.Duration(d)
+	case *int:
+		n, err := strconv.ParseUint(strings.TrimSpace(text), 10, 31)
+		if err != nil {
+			return fmt.Errorf("%q is not a whole number of 0 or more", text)
+		}
+		*p = int(n)
+	case *bool:
+		yes, err := strconv.ParseBool(strings.TrimSpace(text))
+		if err != nil {
+			return fmt.Errorf("%q is neither true nor false", text)
+		}
+		*p = yes
+	case encoding.TextUnmarshaler:
+		return p.UnmarshalText([]byte(text))
+	default:
+		return fmt.Errorf("cannot be set with a single value")
+	}
+	return nil
+}
+
+// each calls fn with the path of every value that a variable or a flag can set. It skips lists
+// of sections (upstreams, models).
+func each(v reflect.Value, prefix string, fn func(path string, v reflect.Value)) {
+	for i := range v.NumField() {
+		tag := v.Type().Field(i).Tag.Get("yaml")
+		if tag == "" {
+			continue
+		}
+		f, path := v.Field(i), yamlfile.Join(prefix, tag)
+		switch {
+		case f.Kind() == reflect.Struct:
+			each(f, path, fn)
+		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
+		default:
+			fn(path, f)
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/yamlfile"
+)
+
+// Warnings returns probable mistakes that do not keep the configuration from working.
+func (c *Config) Warnings() []error {
+	k := &checker{c: c}
+	g := &c.Gateway
+	for i := range g.Models {
+		m := &g.Models[i]
+		at := fmt.Sprintf("gateway.models[%d]", i)
+		k.speaks(m, at)
+		for j, v := range m.Versions {
+			if v.Version == m.Version && v.Version != "" {
+				k.fail(fmt.Sprintf("%s.versions[%d].version", at, j), fmt.Sprintf("%q is the version that %s has now: list only others", v.Version, m.Name))
+			}
+		}
+	}
+	return append(k.errs, c.strays...)
+}
+
+// speaks warns if callers of a model cannot use its fallback because that has another API.
+func (k *checker) speaks(m *settings.Model, at string) {
+	g := &k.c.Gateway
+	path, name := at+".fallback", m.Fallback
+	if base := g.Model(m.Base); name == "" && base != nil && base.Fallback != m.Name {
+		path, name = at+".base", base.Fallback
+	}
+	f := g.Model(name)
+	if f == nil {
+		return
+	}
+	switch own, its := g.Speaks(m), g.Speaks(f); {
+	case own == its || own == "" || its == "" || its == "all":
+	case own == "all":
+		k.fail(path, fmt.Sprintf("%s is served on the %s API alone: callers of %s on others are refused while it is stopped", f.Name, its, m.Name))
+	default:
+		k.fail(path, fmt.Sprintf("%s is served on the %s API, and cannot answer callers of %s, which is served on the %s API: they are refused while it is stopped", f.Name, its, m.Name, own))
+	}
+}
+
+// Others are variables named ANDON_… that are not part of the configuration. Commands read
+// them, and callers' clients use ANDON_KEY.
+var Others = []string{"ANDON_CA", "ANDON_CONFIG", "ANDON_KEY", "ANDON_RECEIPT", "ANDON_SERVER", "ANDON_SINK_SECRET", "ANDON_TOKEN"}
+
+// service matches the end of the variables that Kubernetes sets in every container for
+// services: ANDON_GATEWAY_SERVICE_HOST, ANDON_PORT_7070_TCP_ADDR.
+var service = regexp.MustCompile(`_SERVICE_HOST$|_SERVICE_PORT(_[A-Z0-9_]+)?$|_PORT(_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?$`)
+
+// stray adds a warning for each variable named ANDON_… that has no effect. read are the
+// variables that were looked up while the configuration was read.
+func (c *Config) stray(environ []string, read map[string]bool) {
+	var known []string
+	for name := range read {
+		if strings.HasPrefix(name, "ANDON_") {
+			known = append(known, name)
+		}
+	}
+	known = append(known, Others...)
+	slices.Sort(known)
+	var names []string
+	for _, pair := range environ {
+		name, _, _ := strings.Cut(pair, "=")
+		if strings.HasPrefix(name, "ANDON_") && !slices.Contains(known, name) && !service.MatchString(name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		c.strays = append(c.strays, &yamlfile.Fault{Position: yamlfile.Position{File: "environment " + name},
+			Detail: "has no effect: there is no such variable", Near: yamlfile.Near(name, known)})
+	}
+}

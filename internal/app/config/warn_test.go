@@ -1,0 +1,96 @@
+package config
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"andon/internal/lib/words/wordstest"
+)
+
+// TestWarningsNameThePlace checks warnings about mistakes that still work, with their places.
+func TestWarningsNameThePlace(t *testing.T) {
+	const file = `gateway:
+  upstreams:
+    - {name: o, wire: openai, base_url: "https://o.example"}
+    - {name: a, wire: anthropic, base_url: "https://a.example", key: "${ANDON_UPSTREAM_KEY}"}
+    - {name: s, wire: all, base_url: "https://s.example"}
+  models:
+    - {name: gpt, upstream: o, fallback: claude}
+    - {name: gpt-ours, upstream: o, base: gpt}
+    - {name: claude, upstream: a, version: c-1, fallback: any, versions: [{version: c-0}, {version: c-1}]}
+    - {name: any, upstream: s, fallback: mini}
+    - {name: mini, upstream: o}
+`
+	look := env("ANDON_UPSTREAM_KEY", "k", "ANDON_GATEWAY_LISTEN", "127.0.0.1:1")
+	c, err := Load(Options{File: write(t, file), Lookup: look, Environ: []string{"ANDON_GATEWAY_LISTNE=127.0.0.1:2", "ANDON_GATEWAY_LISTEN=127.0.0.1:1", "ANDON_UPSTREAM_KEY=k",
+		"ANDON_SERVER=x", "ANDON_TOKEN=x", "ANDON_KEY=x", "ANDON_GATEWAY_SERVICE_HOST=10.0.0.1", "ANDON_GATEWAY_PORT=tcp://10.0.0.1:80", "ANDON_PORT_7070_TCP_ADDR=10.0.0.1", "PATH=/bin"}})
+	if err == nil {
+		err = c.CheckServe()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{
+		"andon.yaml:7:42: gateway.models[0].fallback: claude is served on the anthropic API, and cannot answer callers of gpt, which is served on the openai API",
+		"andon.yaml:8:43: gateway.models[1].base: claude is served on the anthropic API",
+		`gateway.models[2].versions[1].version: "c-1" is the version that claude has now`,
+		"gateway.models[3].fallback: mini is served on the openai API alone: callers of any on others are refused",
+		"environment ANDON_GATEWAY_LISTNE: ...no such variable...\"ANDON_GATEWAY_LISTEN\"?",
+	}
+	got := c.Warnings()
+	if len(got) != len(want) {
+		t.Fatalf("%v", errors.Join(got...))
+	}
+	for i := range want {
+		if !wordstest.Contains(got[i].Error(), want[i]) {
+			t.Errorf("%s\nwant %s", got[i], want[i])
+		}
+	}
+}
+
+// TestAVariableInAnotherFormIsRefused checks that a variable written in a wrong form is an
+// error that shows the right form.
+func TestAVariableInAnotherFormIsRefused(t *testing.T) {
+	const key = "gateway: {upstreams: [{name: g, key: VALUE}]}\n"
+	for _, tc := range []struct{ text, value, want string }{
+		{key, `"$GEMINI_API_KEY"`, "andon.yaml:1:38: gateway.upstreams[0].key: $GEMINI_API_KEY...as text...${GEMINI_API_KEY}"},
+		{key, `os.environ/GEMINI_API_KEY`, "os.environ/GEMINI_API_KEY...as text...${GEMINI_API_KEY}"},
+		{"model_list: VALUE\n", `[{model_name: a}]`, "andon.yaml:1:1: model_list: ...LiteLLM...andon config import litellm "},
+		{key, `$gemini_key`, "a variable is written ${gemini_key}"},
+		{key, `"${GEMINI_API_KEY"`, "${GEMINI_API_KEY...closing brace...${GEMINI_API_KEY}"},
+		{key, `"${GEMINI-API-KEY}"`, "a variable is written ${NAME}"},
+		{key, `"${A}"`, ""},
+		{key, `"$${A}"`, ""},
+		{key, `"sk-$1"`, ""},
+		{"data: VALUE\n", `$HOME/andon`, "a variable is written ${HOME}"},
+		{"gateway: {listen: VALUE}\n", `"$HOST:8080"`, "a variable is written ${HOST}"},
+		{"control: {token: VALUE}\n", `"$BUS_TOKEN"`, "a variable is written ${BUS_TOKEN}"},
+		{"control: {token: VALUE}\n", `"$ecret-and-${long"`, ""},
+		{"gateway: {detectors: [{policy: VALUE}]}\n", `"$USD"`, ""},
+	} {
+		_, err := Load(Options{File: write(t, strings.Replace(tc.text, "VALUE", tc.value, 1)), Lookup: env("A", "x")})
+		if tc.want == "" && err != nil || tc.want != "" && (err == nil || !wordstest.Contains(err.Error(), tc.want)) {
+			t.Errorf("%s: %v, want %q", tc.value, err, tc.want)
+		}
+	}
+}
+
+// TestCheckFindsWhatStartingRefuses checks that andon config print reports what would keep
+// every way of running from starting.
+func TestCheckFindsWhatStartingRefuses(t *testing.T) {
+	for file, want := range map[string]string{
+		`gateway: {listen: "127.0.0.1:8081"}`:                              "gateway.admin: 127.0.0.1:8081 is the address of gateway.listen as well",
+		`control: {bus_listen: "127.0.0.1:7070", token: 0123456789abcdef}`: "control.bus_listen: 127.0.0.1:7070 is the address of control.listen as well",
+		`gateway: {listen: "0.0.0.0:8080"}`:                                "gateway.tls: gateway.listen 0.0.0.0:8080...other machines",
+		`gateway: {listen: "127.0.0.1:7070"}`:                              "", // the control plane may run elsewhere
+	} {
+		c, err := Load(Options{File: write(t, file)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Check(); want == "" && err != nil || want != "" && (err == nil || !wordstest.Contains(err.Error(), want)) {
+			t.Errorf("%s: %v, want %q", file, err, want)
+		}
+	}
+}

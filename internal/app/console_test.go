@@ -1,0 +1,268 @@
+package app
+
+import (
+	"encoding/base64"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/app/config"
+	"andon/plan"
+)
+
+// pager returns a webhook that passes the links of alerts about triage cases on.
+func pager(t *testing.T) (links chan string, with func(*config.Config)) {
+	links = make(chan string, 16)
+	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		var m struct {
+			Type string
+			Data struct{ Says, Link string }
+		}
+		data, _ := io.ReadAll(r.Body)
+		if err := json.Unmarshal(data, &m, json.MatchCaseInsensitiveNames(true)); err != nil {
+			t.Errorf("%v: %s", err, data)
+		}
+		if strings.Contains(m.Data.Says, "initech") {
+			t.Error("the alert, which leaves the company, names a customer: ", m.Data.Says)
+		}
+		if m.Type == "alert.case" {
+			links <- m.Data.Link
+		}
+	}))
+	t.Cleanup(s.Close)
+	return links, func(c *config.Config) {
+		c.Control.Alerts = []config.Alert{{Name: "pager", URL: s.URL, Secret: "whsec_" + base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 24))), Events: []string{"case"}}}
+	}
+}
+
+// TestAnAlertInTheBrowser is the acceptance test: somebody who has never seen the console gets an alert, opens
+// its link, and presses one button. The caller is refused, and the page shows it. BenchmarkConsoleOnASlowLine
+// measures how long that takes.
+func TestAnAlertInTheBrowser(t *testing.T) {
+	links, with := pager(t)
+	in := install(t, with)
+	for _, how := range []string{withMouse, withKeyboard, onPhone, withoutJS} {
+		t.Run(how, func(t *testing.T) {
+			in.t = t
+			var key struct {
+				ID     string `json:"id"`
+				Secret string `json:"secret"`
+			}
+			in.command(in.a.OperatorToken, "POST", "/keys", `{"org":"initech","user":"`+how+`"}`, &key)
+			other := in.key(`{"org":"initech"}`)
+			in.expect("a call before the alert", 200, key.Secret, "sim-large")
+			b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false), how)
+			in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"`+how+`","title":"A key of initech is misused","text":"1,940 calls in 3 min from 41 countries","subject":{"orgs":["initech"],"keys":["`+key.ID+`"]}}`, nil)
+
+			link := <-links
+			b.open(link)
+			b.reads("1,940 calls in 3 min")
+			b.reads("Block key " + key.ID + " of org initech")
+			b.reads("What it reaches")
+			in.expect("a call before the confirmation", 200, key.Secret, "sim-large")
+			if how == withKeyboard {
+				b.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
+			} else {
+				b.clicks("Block key " + key.ID + " of org initech")
+			}
+			b.reads("In force on")
+			b.reloadsUntil("In force on 1 of 1 gateway after")
+			h, _ := in.expect("a call of the key", 403, key.Secret, "sim-large")
+			b.reloadsUntil(h.Get("Andon-Request-Id"))
+			b.reads("status 403")
+			b.look("stop-done")
+			in.expect("another key of the org", 200, other, "sim-large")
+
+			b.clicks("Undo")
+			b.reads("can do this alone")
+			b.types("#why", "a load test")
+			b.clicks("Undo it")
+			b.reads("It restricts nobody")
+			b.look("undone")
+			in.command(in.a.OperatorToken, "GET", "/points", "", nil) // waits for the gateway
+			in.expect("after the undo", 200, key.Secret, "sim-large")
+		})
+	}
+	t.Run("from any page", func(t *testing.T) {
+		in.t = t
+		b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
+		b.open("/gateways")
+		b.reads("1 gateway on revision")
+		b.do(chromedp.KeyEvent("s"))
+		b.reads("Nothing happens before you confirm")
+		b.clicks("sim-large")
+		b.clicks("Stop model sim-large for everybody")
+		b.clicks("a refusal")
+		b.types("#why", "wrong doses")
+		b.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
+		b.reads("In force on 1 of 1 gateway")
+		in.expect("a call after the stop", 503, in.d.CallerKey, "sim-large")
+	})
+}
+
+// team adds operators under a plan that asks for others, and returns their tokens by name.
+func (in *installation) team(change func(*plan.Plan), roles map[string]string) map[string]string {
+	in.t.Helper()
+	tokens := map[string]string{}
+	for name, role := range map[string]string{"lead-1": "commander", "lead-2": "commander"} {
+		roles[name] = role // those whom the plan needs
+	}
+	for name, role := range roles {
+		var made struct {
+			Token string `json:"token"`
+		}
+		in.command(in.a.OperatorToken, "POST", "/operators", `{"name":"`+name+`","role":"`+role+`"}`, &made)
+		in.command(made.Token, "POST", "/enrol", "", &made)
+		tokens[name] = made.Token
+	}
+	files, err := plan.Example("company", time.Now())
+	if err != nil {
+		in.t.Fatal(err)
+	}
+	folder := fstest.MapFS{}
+	for name, data := range files {
+		folder[name] = &fstest.MapFile{Data: data}
+	}
+	p, err := plan.Load(folder)
+	if err != nil {
+		in.t.Fatal(err)
+	}
+	if change != nil {
+		change(p)
+	}
+	raw, err := p.Canonical()
+	if err != nil {
+		in.t.Fatal(err)
+	}
+	in.command(in.a.OperatorToken, "POST", "/plan", `{"plan":`+string(raw)+`,"replaces":0,"reason":"reviewed"}`, nil)
+	return tokens
+}
+
+// TestUndoInTheBrowser has one person ask for an undo, and another one approve it in a browser of their own.
+// With undo_alone, a person can take back what they have just done.
+func TestUndoInTheBrowser(t *testing.T) {
+	in := install(t)
+	in.team(func(p *plan.Plan) { p.UndoAlone = correction.Duration(10 * time.Minute) }, map[string]string{"oncall-1": "responder", "board-1": "viewer"})
+	open := func(name string) *browser {
+		return person(t, in.a.ControlURL(), in.a.control.LocalLink(name, false))
+	}
+	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"misuse"}`, nil)
+	ann, bea := open("lead-1"), open("lead-2")
+	ann.open("/corrections/c-1")
+	ann.clicks("Undo")
+	ann.reads("who has to agree")
+	ann.reads("lead-2")
+	ann.types("#why", "it was a load test")
+	ann.clicks("Ask them")
+	ann.reads("Your request waits for lead-2")
+	ann.look("undo-waits")
+	in.expect("while it waits", 403, in.d.CallerKey, "sim-small")
+
+	bea.open("/corrections/c-1")
+	bea.clicks("lead-1 has asked to lift it")
+	bea.reads("it was a load test")
+	bea.clicks("Agree")
+	bea.reads("Approved, and carried out")
+	ann.open("/corrections/c-1")
+	ann.reads("It restricts nobody")
+	in.command(in.a.OperatorToken, "GET", "/points", "", nil) // waits for the gateway
+	in.expect("after the approval", 200, in.d.CallerKey, "sim-small")
+
+	oncall := open("oncall-1")
+	oncall.open("/stop?org=acme&reason=misuse")
+	oncall.reads("You can undo it alone for 10m")
+	oncall.clicks("Block org acme")
+	oncall.reads("You can undo it alone until")
+	oncall.clicks("Undo")
+	oncall.types("#why", "the wrong org")
+	oncall.clicks("Undo it")
+	oncall.reads("It restricts nobody")
+
+	viewer := open("board-1")
+	viewer.open("/stop?org=acme&reason=misuse")
+	viewer.reads("This takes")
+	if n := evaluate[int](viewer, "document.querySelectorAll('button.cut:enabled').length"); n > 0 {
+		t.Error("a viewer gets a button that stops")
+	}
+	viewer.look("stop-not-allowed")
+	viewer.open("/ledger")
+	viewer.reads("You are a viewer")
+	viewer.look("denied")
+}
+
+// TestSilenceInTheBrowser stops a gateway, and then the control plane: the pages say so, and go on by themselves
+// when it is back.
+func TestSilenceInTheBrowser(t *testing.T) {
+	f := newFleet(t, "gw-1", "gw-2")
+	f.settled()
+	f.cfg.Control.Listen = strings.TrimPrefix(f.control.ControlURL(), "http://") // also after a restart
+	b := person(t, f.control.ControlURL(), f.control.control.LocalLink(firstOperator, false))
+	b.reads("Nothing runs through Andon yet")
+	b.look("first")
+	b.open("/gateways")
+	b.reads("2 gateways on revision")
+	f.stopGateway("gw-2")
+	b.reads("1 of 2 gateways does not follow") // without a reload
+	b.look("gateway-silent")
+	f.correct(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`)
+	b.open("/corrections/c-1")
+	b.reads("In force on 1 of 2 gateways")
+	b.reads("silent. It may lack this")
+	b.look("correction-silent")
+
+	f.stopControl()
+	evaluate[bool](b, "(() => { const now = Date.now; Date.now = () => now() + 6000; return true })()") // spares the wait
+	tries[bool](b, "the page does not say that the control plane is away", "document.body.innerText.includes('not reached') && document.body.matches('.old') ? [true] : []")
+	b.look("control-away")
+	f.startControl()
+	f.do("POST", "/corrections/c-1/lift", `{"reason":"patched"}`, nil)
+	b.reads("It restricts nobody")
+	tries[bool](b, "the page still looks old", "document.body.matches('.old') ? [] : [true]")
+}
+
+// TestLoginLinks checks that a link logs in one browser, once, and that a program's token makes
+// none.
+func TestLoginLinks(t *testing.T) {
+	in := install(t)
+	opens := func(path string, want int) {
+		t.Helper()
+		client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+		req, err := http.NewRequestWithContext(bounded(t), http.MethodGet, in.a.ControlURL()+path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp, err := client.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if resp.StatusCode != want || (want == http.StatusSeeOther) != (len(resp.Cookies()) == 1) {
+			t.Errorf("%s: %d with %d cookies, want %d", path, resp.StatusCode, len(resp.Cookies()), want)
+		}
+	}
+	var l api.LoginLink
+	in.command(in.a.OperatorToken, "POST", "/session/link", "", &l)
+	opens(l.Path, http.StatusSeeOther)
+	opens(l.Path, http.StatusUnauthorized)
+	opens("/login?link=ol_unknown", http.StatusUnauthorized)
+
+	lasting := in.a.control.LocalLink(firstOperator, true)
+	opens(lasting, http.StatusSeeOther)
+	opens(lasting, http.StatusSeeOther)
+
+	var token api.Token
+	in.command(in.a.OperatorToken, "POST", "/tokens", `{"name":"pager","roles":["responder"],"scopes":["session.*"],"expires_in":"1d"}`, &token)
+	if code, _, text := in.do("POST", in.a.ControlURL()+"/api/v1/session/link", token.Token, ""); code != http.StatusForbidden {
+		t.Errorf("a program's token makes a link: %d %s", code, text)
+	}
+}

@@ -1,0 +1,250 @@
+package app
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"andon/api"
+	"andon/internal/console"
+	"andon/internal/control"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/callers"
+	"andon/internal/domain/people"
+	"andon/internal/lib/bus"
+	"andon/internal/lib/credential"
+	"andon/internal/lib/textfile"
+	"andon/order"
+)
+
+// firstOperator is the name of the operator that a new installation gets.
+const firstOperator = "first"
+
+func (a *App) startControl(ctx context.Context) error {
+	l := a.cfg.Layout()
+	if err := unfinished(l); err != nil {
+		return err
+	}
+	if a.bus == nil { // first, since the gateway needs it even if the control plane fails
+		var err error
+		if a.bus, err = a.startBus(); err != nil {
+			return err
+		}
+		a.stops = append(a.stops, stop{"control plane's bus", func(context.Context) error { a.bus.Close(); return nil }, true})
+	}
+	a.opening.Lock()
+	opened := sync.OnceFunc(a.opening.Unlock)
+	defer opened()
+	if a.server != nil {
+		if err := a.server.Listen(); err != nil {
+			return err
+		}
+	}
+	record, ledgerKey, rekeyed, err := a.openLedger(l)
+	if err != nil {
+		return err
+	}
+	a.onStop("ledger", func(context.Context) error { return record.Close() })
+	trust, err := a.trust()
+	if err != nil {
+		return err
+	}
+	cc := core.Config{
+		Listen: a.cfg.Control.Listen, Bus: a.bus, Log: record, LedgerFile: l.Ledger(), Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(),
+		People: l.People(), OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
+		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
+		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: trust.Emergency, Models: a.models(),
+		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, LedgerKey: ledgerKey, Rekeyed: rekeyed, Logger: a.log,
+	}
+	restored, taken, err := a.restored(l)
+	if err != nil {
+		return err
+	}
+	cc.Probes = a.cfg.Control.Probes.Settings()
+	cc.Restored, cc.Erasures, cc.Revocations = restored, a.cfg.ErasuresFile(), a.cfg.RevocationsFile()
+	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
+	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
+		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {
+			return err
+		}
+	}
+	cc.Webhooks, cc.Thresholds = a.cfg.Control.Webhooks.Keys(), a.cfg.Control.Thresholds.Limits()
+	for _, w := range a.cfg.Control.Witnesses {
+		cc.Witnesses = append(cc.Witnesses, core.OutsideWitness{URL: w.URL, Key: w.Key})
+	}
+	if err := a.controlTLS(&cc); err != nil {
+		return err
+	}
+	if a.parts&Gateway != 0 && a.server != nil && credential.NameValid(a.cfg.Gateway.Name) {
+		cc.Local = a.cfg.Gateway.Name
+	}
+	cc.Pages = func(api http.Handler) (http.Handler, error) {
+		return console.New(console.Config{API: api, Now: time.Now, Log: a.log, Gateway: a.GatewayURL})
+	}
+	c, err := control.New(cc)
+	if err != nil {
+		return err
+	}
+	publishLedgerKey(a.log, l, ledgerKey) // control.New has checked that the ledger leads to it
+	if err := taken(); err != nil {
+		return err
+	}
+	a.control = c
+	a.configureStatusPage()
+	if err := a.makePseudonyms(); err != nil {
+		return err
+	}
+	a.admits.Store(c)
+	opened()
+	if err := a.operator(); err != nil {
+		return err
+	}
+	a.readmit()
+	a.onStop("control plane", c.Stop)
+	if err := inTime(ctx, c.Start); err != nil {
+		return err
+	}
+	return inTime(ctx, a.startReports)
+}
+
+// startBus starts the embedded bus, or connects to the external one.
+func (a *App) startBus() (*bus.Bus, error) {
+	c := &a.cfg.Control
+	if c.Bus != "embedded" {
+		return bus.Dial(c.Bus, "control", c.Token)
+	}
+	o, err := a.busOptions()
+	if err != nil {
+		return nil, err
+	}
+	o.Later = true // a gateway in this process can use the bus even if its port is taken
+	s, err := bus.Embedded(o)
+	if err != nil {
+		return nil, err
+	}
+	a.server = s
+	a.stops = append(a.stops, stop{"bus", func(context.Context) error { s.Close(); return nil }, true})
+	return s.Connect("control")
+}
+
+func (a *App) models() []api.Model {
+	var out []api.Model
+	for _, m := range a.cfg.Gateway.Models {
+		i := api.Model{Name: m.Name, Version: m.Version, Wire: a.cfg.Gateway.Speaks(&m), Fallback: m.Fallback, Upstream: m.Upstream, Base: m.Base, Aliases: m.Aliases}
+		for _, v := range m.Versions {
+			if i.Versions == nil {
+				i.Versions = map[string]string{}
+			}
+			i.Versions[v.Version] = v.Version
+		}
+		out = append(out, i)
+	}
+	return out
+}
+
+// operator creates the first operator, or reads its token from the data folder. If the token is
+// lost, it makes a new one: access to the data folder is access to the installation.
+func (a *App) operator() error {
+	name := a.cfg.Layout().OperatorToken()
+	data, err := os.ReadFile(name)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read operator token: %w", err)
+	}
+	if token := strings.TrimSpace(string(data)); token != "" && a.control.TokenValid(token) {
+		a.OperatorToken = token
+		return nil
+	}
+	if !a.dev && a.control.OperatorRemoved(firstOperator) { // another administrator remains, who can be readmitted
+		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			a.log.Warn("cannot delete the token of the operator who was removed; it no longer works", "file", name, "error", err)
+		}
+		return nil
+	}
+	token, created, err := a.control.EnsureOperator(firstOperator)
+	if err == nil && !created {
+		a.log.Warn("the operator token was lost: made a new one", "file", name)
+		token, err = a.control.ReplaceToken(firstOperator)
+	}
+	if err != nil {
+		return err
+	}
+	a.OperatorToken = token
+	return writePrivate(name, []byte(token+"\n"))
+}
+
+// readmit gives new enrolment tokens to the operators listed in a file in the data folder. This
+// is the way back in when all operators who could approve it have lost their credentials.
+// Operators that could not be readmitted stay in the file, so the next start tries them again,
+// also after a crash. Errors are logged and do not stop the start.
+func (a *App) readmit() {
+	name := a.cfg.Layout().Readmit()
+	data, err := os.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	if err == nil {
+		data, err = textfile.Decode(data)
+	}
+	var left []string
+	for line := range strings.Lines(string(data)) {
+		who := strings.TrimSpace(line)
+		if who == "" || strings.HasPrefix(who, "#") {
+			continue
+		}
+		if err := a.readmitOne(who); err != nil {
+			a.log.Error("cannot readmit an operator", "file", name, "error", err)
+			left = append(left, who+"\n")
+		}
+	}
+	switch {
+	case err != nil:
+	case len(left) == 0:
+		err = os.Remove(name)
+	default:
+		err = writePrivate(name, []byte(strings.Join(left, "")))
+	}
+	if err != nil {
+		a.log.Error("cannot read or update the list of operators to readmit", "file", name, "error", err)
+	}
+}
+
+func (a *App) readmitOne(who string) error {
+	id, token, err := a.control.Readmit(who)
+	if err != nil {
+		return err
+	}
+	file := a.cfg.Layout().Readmitted(id)
+	if err := writePrivate(file, []byte(token+"\n")); err != nil {
+		return err
+	}
+	a.log.Warn("ALARM: an operator was readmitted: give them the enrolment token in the file, then remove the file", "operator", who, "id", id, "file", file)
+	return nil
+}
+
+// callerKey makes sure that organization acme has a caller key, and returns its secret: kept,
+// or a new one if kept is empty or was revoked.
+func (a *App) callerKey(kept string) (string, error) {
+	if kept != "" {
+		err := a.ensureKey(kept)
+		if !errors.Is(err, callers.ErrRevoked) {
+			return kept, err
+		}
+	}
+	made := order.KeyPrefix + rand.Text()
+	return made, a.ensureKey(made)
+}
+
+func (a *App) ensureKey(secret string) error {
+	sum := sha256.Sum256([]byte(secret))
+	_, _, _, err := a.control.EnsureKey(order.Key{Org: "acme", Hash: hex.EncodeToString(sum[:])})
+	return err
+}

@@ -1,0 +1,128 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/sim/mailbox"
+)
+
+// The contact of the plan that answers its mail.
+const (
+	desk     = "initech-desk"
+	deskMail = "desk@initech.example"
+)
+
+var ackLink = regexp.MustCompile(`http://127\.0\.0\.1:\d+/ack/\S+`)
+
+func arrived(d api.NoticeDelivery) bool { return d.State == "sent" || d.State == "answered" }
+
+// tell ends when the customer's contacts have the first notice, and one of them has acknowledged it.
+func (p *play) tell(ctx context.Context) error {
+	var held api.Notice
+	var staff []string
+	if _, err := await(ctx, p, "/notices?incident="+p.incident, "staff are told, and a notice to customers is written", func(l *api.NoticeList) error {
+		staff = told(slices.DeleteFunc(slices.Clone(l.Notices), func(n api.Notice) bool { return n.Audience != "staff" }), "first")
+		i := slices.IndexFunc(l.Notices, func(n api.Notice) bool { return n.Audience == "customers" && n.State == "held" })
+		if i >= 0 {
+			held = l.Notices[i]
+		}
+		return unless(i >= 0 && len(staff) > 0, "%d notices, which %d of the staff have", len(l.Notices), len(staff))
+	}); err != nil {
+		return err
+	}
+	p.say("Staff were told at once: %s.", strings.Join(staff, ", "))
+	p.say("The notice to %s waits for a person. %s releases it.", misuser, commanderName)
+	p.command("notices", "release", held.ID)
+	if _, err := post[api.Notice](ctx, p.commander, "/notices/"+held.ID+"/release", nil); err != nil {
+		return err
+	}
+
+	var mail mailbox.Mail
+	if err := p.until(ctx, "a mail to "+deskMail+" has arrived", func() error {
+		mails := p.mail.Mails()
+		i := slices.IndexFunc(mails, func(m mailbox.Mail) bool { return slices.Contains(m.To, deskMail) })
+		if i >= 0 {
+			mail = mails[i]
+		}
+		return unless(i >= 0, "%d other mails", len(mails))
+	}); err != nil {
+		return err
+	}
+	p.quote("To: " + deskMail + "\nSubject: " + mail.Subject + "\n\n" + strings.TrimSpace(mail.Text))
+	if err := p.acknowledge(ctx, mail); err != nil {
+		return err
+	}
+	n, err := await(ctx, p, "/notices/"+held.ID, "every contact has the notice, and "+desk+" has answered", func(n *api.Notice) error {
+		answered := slices.ContainsFunc(n.Deliveries, func(d api.NoticeDelivery) bool { return d.State == "answered" })
+		return unless(answered && len(told([]api.Notice{*n}, n.Kind)) == n.Recipients, "%+v", n.Deliveries)
+	})
+	if err != nil {
+		return err
+	}
+	p.say("%s follows the link and acknowledges. Andon knows whom to call:", desk)
+	for _, d := range n.Deliveries {
+		if arrived(d) && d.Phone != "" {
+			p.item("%-16s  %-7s  %s, no answer yet: call %s", d.Contact, d.Channel, d.State, d.Phone)
+		} else if arrived(d) {
+			p.item("%-16s  %-7s  %s", d.Contact, d.Channel, d.State)
+		}
+	}
+	p.command("notices", "unanswered")
+	return nil
+}
+
+// acknowledge presses the button behind the link of a mail.
+func (p *play) acknowledge(ctx context.Context, mail mailbox.Mail) error {
+	link := ackLink.FindString(mail.Text)
+	if link == "" {
+		return errors.New("the mail has no link to acknowledge it")
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, link, nil)
+	if err != nil {
+		return err
+	}
+	resp, err := p.admin.HTTP.Do(req)
+	if err != nil {
+		return fmt.Errorf("acknowledge the mail: %w", err)
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode >= 400 {
+		return errors.New("acknowledge the mail: " + resp.Status)
+	}
+	return nil
+}
+
+// told returns the contacts at which a notice of a kind has arrived, sorted.
+func told(notices []api.Notice, kind string) []string {
+	contacts := map[string]bool{}
+	for _, n := range notices {
+		for _, d := range n.Deliveries {
+			if n.Kind == kind && arrived(d) {
+				contacts[d.Contact] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(contacts))
+}
+
+// toldOfTheEnd waits until every contact that got a first notice has the last one.
+func (p *play) toldOfTheEnd(ctx context.Context) error {
+	var first, last []string
+	if _, err := await(ctx, p, "/notices?incident="+p.incident, "everyone who got the first notice has the last one", func(l *api.NoticeList) error {
+		first, last = told(l.Notices, "first"), told(l.Notices, "last")
+		return unless(slices.Equal(first, last), "the first went to %v, the last to %v", first, last)
+	}); err != nil {
+		return err
+	}
+	p.say("All %d contacts who were told of the block are told of its end:", len(first))
+	p.item("%s", strings.Join(last, ", "))
+	return nil
+}

@@ -1,0 +1,229 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/app/config"
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/durable"
+	"andon/order"
+)
+
+// DevFile is the content of dev.json, which tells tools the addresses and tokens of a running
+// `make run`.
+type DevFile struct {
+	Control       string `json:"control"`
+	Gateway       string `json:"gateway"`
+	Admin         string `json:"admin"`
+	Sim           string `json:"sim"`
+	Reports       string `json:"reports"` // the public report form
+	Mails         string `json:"mails"`   // what the simulated mail server has received; "": a real one is configured
+	OperatorToken string `json:"operator_token"`
+	Console       string `json:"console"` // logs in any browser on this machine, as long as `make run` runs
+	CallerKey     string `json:"caller_key"`
+}
+
+// Dev implements `make run`: everything in one process, with a simulated provider, the models
+// sim-large and sim-small, an operator and a caller key. The tokens stay valid when it is
+// started again on the same data folder.
+func Dev(ctx context.Context, cfg *config.Config, out io.Writer) error {
+	forms := lastFormsAddress(cfg.Layout().Dev())
+	defaults := func(cfg *config.Config) error {
+		if !cfg.Given("control.reports.listen") && cfg.Control.Reports.Listen == "" {
+			cfg.Control.Reports.Listen = forms
+		}
+		return devConfig(cfg)
+	}
+	if err := defaults(cfg); err != nil {
+		return err
+	}
+	a, err := New(cfg, Control|Gateway|Sim, logger(slog.LevelWarn))
+	if err != nil {
+		return err
+	}
+	a.check, a.dev = defaults, true
+	var d DevFile
+	a.beforeGateway = func() error {
+		d, err = a.devTokens()
+		return err
+	}
+	return run(ctx, a, out, func() error {
+		if err := a.awaitReady(ctx); err != nil {
+			return err
+		}
+		if err := a.writeDev(&d); err != nil {
+			return err
+		}
+		printDev(a, out, &d)
+		return nil
+	})
+}
+
+// lastFormsAddress returns the address that the public forms had in the last run, so that the links in
+// refusals and notices stay valid. It returns "" if there is none, or if it is in use.
+func lastFormsAddress(devFile string) string {
+	var last DevFile
+	if data, err := os.ReadFile(devFile); err == nil && json.Unmarshal(data, &last) == nil {
+		if port, ok := strings.CutPrefix(last.Reports, "http://127.0.0.1:"); ok {
+			if l, err := net.Listen("tcp", "127.0.0.1:"+port); err == nil && l.Close() == nil {
+				return "127.0.0.1:" + port
+			}
+		}
+	}
+	return ""
+}
+
+// devConfig adds the defaults of `make run` for what the configuration does not set.
+func devConfig(cfg *config.Config) error {
+	if cfg.Sim.Listen == "" {
+		cfg.Sim.Listen = "127.0.0.1:8082"
+	}
+	if !cfg.Given("control.reports.listen") && cfg.Control.Reports.Listen == "" {
+		cfg.Control.Reports.Listen = "127.0.0.1:0" // any free port, so that no second installation fails on it
+	}
+	if !cfg.Given("control.status_page.url") && cfg.Control.StatusPage.URL == "" {
+		cfg.Control.StatusPage.URL = "http://" + config.StatusPageListen
+	}
+	g := &cfg.Gateway
+	if len(g.Upstreams) == 0 && len(g.Models) == 0 {
+		g.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: settings.Simulated}}
+		g.Models = []settings.Model{
+			{Name: "sim-large", Upstream: "sim", Version: "sim-large-1", Versions: []settings.Version{{Version: "sim-large-0"}}, OnStale: "hold", Fallback: "sim-small", Price: settings.Price{InputPerM: "2.50", OutputPerM: "10"}},
+			{Name: "sim-small", Upstream: "sim", Version: "sim-small-1", OnStale: "hold", Price: settings.Price{InputPerM: "0.25", OutputPerM: "1"}},
+		}
+	}
+	if len(g.EmergencyTrust) == 0 {
+		key, err := order.LoadOrCreate(cfg.Layout().EmergencyKey())
+		if err != nil {
+			return err
+		}
+		g.EmergencyTrust = []string{key.Public().String()}
+	}
+	return cfg.CheckServe()
+}
+
+// devTokens reads the tokens of the last run, or makes new ones. It runs before the gateway
+// starts, so that the gateway's first order already contains the caller key.
+func (a *App) devTokens() (DevFile, error) {
+	name := a.cfg.Layout().Dev()
+	var d DevFile
+	data, err := os.ReadFile(name)
+	if err == nil {
+		err = json.Unmarshal(data, &d)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return d, fmt.Errorf("read %s (remove it to get new tokens): %w", name, err)
+	}
+	d.CallerKey, err = a.callerKey(d.CallerKey)
+	return d, err
+}
+
+// awaitReady waits until the gateway enforces the current order and the control plane has its
+// confirmation. Ready alone is not enough: a gateway that ran before is ready with the order it
+// kept, which lacks keys made since. In one process this takes milliseconds. awaitReady does
+// not wait for a gateway that refuses its orders; `andon status` shows that.
+func (a *App) awaitReady(ctx context.Context) error {
+	deadline := time.Now().Add(startBound)
+	for {
+		ready, why := a.gateway.Ready()
+		synced, hope, stands := a.control.Synced(a.cfg.Gateway.Name)
+		switch {
+		case ready && (synced || !hope), ctx.Err() != nil: // not an error if the user ends it during the start
+			return nil
+		case time.Now().After(deadline):
+			return fmt.Errorf("the gateway is not ready after %s: %s", startBound, cmp.Or(why, stands))
+		}
+		time.Sleep(2 * time.Millisecond)
+	}
+}
+
+// writeDev adds the addresses and the operator token to d and writes dev.json.
+func (a *App) writeDev(d *DevFile) error {
+	d.Control, d.Gateway, d.Admin, d.Sim, d.OperatorToken = a.ControlURL(), a.GatewayURL(), a.AdminURL(), a.SimURL(), a.OperatorToken
+	d.Reports, d.Mails = a.ReportsURL(), a.mails
+	d.Console = a.ControlURL() + a.control.LocalLink(firstOperator, true)
+	data, err := json.Marshal(d, jsontext.WithIndent("  "))
+	if err != nil {
+		return fmt.Errorf("write dev.json: %w", err)
+	}
+	return writePrivate(a.cfg.Layout().Dev(), append(data, '\n'))
+}
+
+// writePrivate replaces a file atomically, readable only by its owner.
+func writePrivate(name string, data []byte) error {
+	return durable.WriteFile(name, data, 0o600)
+}
+
+func printDev(a *App, out io.Writer, d *DevFile) {
+	self := os.Args[0]
+	if wd, err := os.Getwd(); err == nil {
+		if rel, err := filepath.Rel(wd, self); err == nil && filepath.IsAbs(self) && !strings.HasPrefix(rel, "..") {
+			self = "./" + rel
+		}
+	}
+	if filepath.Clean(a.cfg.Data) != "andon-data" {
+		self += " --dev " + a.cfg.Data
+	}
+	curl, model := "curl", "MODEL"
+	if all := a.cfg.Gateway.Models; len(all) > 0 {
+		model = all[0].Name
+	}
+	if strings.HasPrefix(d.Gateway, "https:") && a.cfg.Gateway.TLS.Mode == "auto" {
+		curl += " --cacert " + a.cfg.Layout().CA() + ".crt"
+	}
+	statusPage := cmp.Or(a.cfg.Control.StatusPage.URL, "off")
+	if statusPage == "http://"+config.StatusPageListen {
+		statusPage += "  (once you run: andon status-page; another address: control.status_page.url)"
+	}
+	fmt.Fprintf(out, `Andon is running. Its data is in %s.
+
+  console         %s
+                  (logs in the first browser on this machine that opens it)
+  gateway         %s  (OpenAI SDKs: %s/v1)
+  control         %s
+  admin           %s
+  sim             %s
+  report form     %s
+  status page     %s
+  mails           %s
+  operator token  %s
+  caller key      %s
+
+call the model
+  %s %s/v1/chat/completions -H "authorization: Bearer %s" \
+    -H "content-type: application/json" \
+    -d '{"model":"%s","messages":[{"role":"user","content":"hello"}]}'
+stop it
+  %s stop %s --fallback none --reason "trying a stop" --public-reason "a short test"
+see what is in force
+  %s status
+
+Ctrl-C ends it.
+`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), statusPage, cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, model, self, model, self)
+	if slices.ContainsFunc(a.cfg.Gateway.Upstreams, func(u settings.Upstream) bool { return u.BaseURL != settings.Simulated }) {
+		fmt.Fprint(out, "WARNING: the configuration names providers other than the simulator, and the caller key above reaches them.\n")
+	}
+}
+
+// printTrial warns if `andon dev` has used the data folder, since its secrets stay valid.
+func printTrial(cfg *config.Config, out io.Writer) {
+	if _, err := os.Stat(cfg.Layout().Dev()); err == nil {
+		fmt.Fprintf(out, "WARNING   andon dev (make run) has used this data folder, and the caller key and operator token that it printed stay valid here. "+
+			"Set another data folder, or revoke the key (see andon keys) and delete %s and %s; the next start then replaces the token\n", cfg.Layout().Dev(), cfg.Layout().OperatorToken())
+	}
+}

@@ -1,0 +1,79 @@
+package app
+
+import (
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"andon/internal/gateway/settings"
+)
+
+func TestTheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "dev.json")
+	if got := lastFormsAddress(file); got != "" {
+		t.Errorf("in the first run: %q", got)
+	}
+	// A port that is not the test's own could be taken at any moment, so the free one is port 0.
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	for last, want := range map[string]string{l.Addr().String(): "", "127.0.0.1:0": "127.0.0.1:0"} {
+		if err := os.WriteFile(file, []byte(`{"reports":"http://`+last+`"}`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := lastFormsAddress(file); got != want {
+			t.Errorf("after a run on %s: %q", last, got)
+		}
+	}
+}
+
+func TestServeWarnsOfTheFolderOfATrial(t *testing.T) {
+	a := install(t).a
+	file := a.cfg.Layout().Dev()
+	_ = os.Remove(file)
+	for _, trial := range []bool{false, true} {
+		var out strings.Builder
+		if printControl(a, &out); strings.Contains(out.String(), file) != trial {
+			t.Errorf("after a trial: %v: %s", trial, &out)
+		}
+		if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
+	in := install(t)
+	cfg := *in.a.cfg
+	cfg.Gateway.Models = []settings.Model{{Name: "own"}}
+	var out strings.Builder
+	printDev(&App{cfg: &cfg, control: in.a.control}, &out, &DevFile{})
+	in.says(out.String(), `"model":"own"`, "stop own ")
+}
+
+func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
+	in := install(t)
+	for url, want := range map[string]bool{settings.Simulated: false, "https://provider.example/v1": true} {
+		cfg := *in.a.cfg
+		cfg.Gateway.Upstreams = []settings.Upstream{{Name: "one", BaseURL: url}}
+		var out strings.Builder
+		if printDev(&App{cfg: &cfg, control: in.a.control}, &out, &DevFile{}); strings.Contains(out.String(), "WARNING") != want {
+			t.Errorf("%s: %s", url, &out)
+		}
+	}
+}
+
+func TestTheWarningAboutATrialNamesEachFileWithItsSecrets(t *testing.T) {
+	cfg := local(t)
+	if err := os.WriteFile(cfg.Layout().Dev(), []byte("{}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if printTrial(cfg, &out); !strings.Contains(out.String(), cfg.Layout().Dev()) || !strings.Contains(out.String(), cfg.Layout().OperatorToken()) {
+		t.Error(out.String())
+	}
+}

@@ -1,0 +1,109 @@
+package app
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/internal/app/config"
+	"andon/internal/cli"
+	"andon/internal/cli/term"
+	"andon/internal/gateway/settings"
+)
+
+// pageFiles are files that the pages' commands read.
+var pageFiles = map[string]string{
+	"words.txt": "internal only\n", "users.txt": "u-4\nu-5\n", "keys.txt": "k-7\n", "alert.json": `{"score": 0.9}`,
+	"config.yaml": "model_list: [{model_name: gpt-5, litellm_params: {model: openai/gpt-5}}]\n",
+}
+
+// elsewhere are commands that need what this installation does not have.
+var elsewhere = map[string]string{
+	"login":                          "an issuer",
+	"logout":                         "a login",
+	"signing-keys rotate --to agent": "an SSH agent",
+	"signing-keys rotate --to pkcs1": "a PKCS#11 module",
+	"drill restore --config /etc/":   "the package",
+	"control --config andon.yaml":    "an address for the bus",
+	"gateway --config andon.yaml":    "a provider, and a join token",
+}
+
+// absent is how an answer says that what a command names does not exist here.
+var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither|c-3 does not link accounts|c-12 has no expiry|no signal has had the type|open (our-)?plan: no such file|"globex-desk" is not a contact`)
+
+// TestCommandsOfPagesRun runs the commands of each page's code blocks, in their order, against
+// a new installation for each page. A command may fail because what it names does not exist
+// here, or because it needs another role; it must not be invalid. Commands that start a server
+// only read their configuration.
+func TestCommandsOfPagesRun(t *testing.T) {
+	configured := func(context.Context, *config.Config, io.Writer) error { return nil }
+	tool := func(context.Context, string, io.Writer) error { return nil }
+	servers := cli.Daemons{Serve: configured, Control: configured, Gateway: configured, Dev: configured, Sim: tool, Issuer: tool, Muted: OpenMuted,
+		Witness: func(context.Context, string, []string, io.Writer) error { return nil },
+		SMTP:    func(context.Context, string, string, io.Writer) error { return nil },
+		Demo:    func(context.Context, cli.Demo) error { return nil },
+		Sink:    func(context.Context, string, string, io.Writer) error { return nil }}
+	pages := manual(t)
+	done, all := 0, 0
+	for _, page := range slices.Sorted(maps.Keys(pages)) {
+		t.Run(page, func(t *testing.T) { // so that each installation stops before the next starts
+			effective, ran := runPage(t, page, pages[page], servers)
+			done, all = done+effective, all+ran
+		})
+	}
+	t.Logf("%d of %d commands had an effect", done, all)
+	if done < 100 {
+		t.Errorf("only %d of %d commands had an effect", done, all)
+	}
+}
+
+// runPage runs the commands of one page, and returns how many had an effect, of how many.
+func runPage(t *testing.T, page, text string, servers cli.Daemons) (done, all int) {
+	if len(commands(text)) == 0 {
+		return 0, 0
+	}
+	in := install(t, func(c *config.Config) {
+		c.Gateway.Detectors = []settings.Detector{{Name: "guard", Type: "moderation", URL: "http://127.0.0.1:1/v1", Model: "m"}}
+	})
+	in.command(in.a.OperatorToken, "POST", "/operators", `{"name":"lead-1","roles":["commander"]}`, nil)
+	dir := t.TempDir()
+	t.Chdir(dir)
+	for name, text := range pageFiles {
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text = strings.NewReplacer("http://10.0.0.5:8081,http://10.0.0.6:8081", in.a.AdminURL(), "sha256:DIGEST", "sha256:"+strings.Repeat("0a", 32),
+		"2026-11-26T09:30:00Z", time.Now().UTC().Format(time.RFC3339), "/backups/andon-$(date +%F)", dir+"/backup", "/backups/andon-2030-01-31", dir+"/backup",
+		" big big-2026-10-01 ", " sim-large sim-large-0 ", " big previous ", " sim-large previous ").Replace(text)
+	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": in.a.OperatorToken, "ANDON_DATA": in.a.cfg.Data, "ANTHROPIC_API_KEY": "a key"}
+	for _, c := range commands(text) {
+		line := strings.Join(c.args, " ")
+		if !c.whole || c.args[0] == "watch" || slices.ContainsFunc(slices.Collect(maps.Keys(elsewhere)), func(begin string) bool { return strings.HasPrefix(line, begin) }) {
+			continue
+		}
+		if strings.HasPrefix(line, "emergency send") && !strings.Contains(line, in.a.AdminURL()) {
+			t.Fatalf("%s: andon %s would reach another machine", page, line)
+		}
+		var out bytes.Buffer
+		code := cli.Main(bounded(t), cli.Env{Args: c.args, Stdin: strings.NewReader(strings.Repeat("a password for one test\n", 2)), Stdout: &out, Stderr: &out, Now: time.Now, Daemons: servers,
+			Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
+		all++
+		switch code {
+		case term.ExitDone, term.ExitPending:
+			done++
+		case term.ExitUsage:
+			if !absent.MatchString(out.String()) {
+				t.Errorf("%s: andon %s: %s", page, line, out.String())
+			}
+		}
+	}
+	return done, all
+}

@@ -1,0 +1,198 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"slices"
+
+	"andon/internal/app/config"
+	"andon/internal/gateway"
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/bus"
+	"andon/internal/lib/credential"
+	"andon/order"
+)
+
+func (a *App) startGateway(ctx context.Context) error {
+	if a.parts&Control == 0 {
+		if err := a.membership().joinNow(ctx); err != nil {
+			return err
+		}
+	}
+	gc, err := a.gatewayConfig()
+	if err != nil {
+		return err
+	}
+	own := a.cfg.Gateway.Name
+	name := "gateway " + own
+	var b *bus.Bus
+	switch {
+	case a.server != nil && credential.NameValid(own):
+		b, err = a.server.ConnectAs(name, own)
+	case a.server != nil:
+		b, err = a.server.Connect(name)
+	case a.joined != nil:
+		b, err = bus.DialAs(a.cfg.Gateway.Bus, name, own, a.joined.Client())
+	case a.parts&Control != 0:
+		b, err = bus.Dial(a.cfg.Control.Bus, name, a.cfg.Control.Token)
+	case a.cfg.Gateway.CA != "":
+		var pool func() *x509.CertPool // the file may change, since the installation's authority can be replaced
+		if pool, err = credential.WatchPool(a.cfg.Gateway.CA, a.alarm("gateway.ca")); err != nil {
+			return fmt.Errorf("gateway.ca: %w", err)
+		}
+		believed := func() credential.Trusted { p := pool(); return credential.Trusted{CA: p, Others: p} }
+		b, err = bus.DialTLS(a.cfg.Gateway.Bus, name, a.cfg.Control.Token, credential.ClientOf(believed, nil, nil))
+	default:
+		b, err = bus.Dial(a.cfg.Gateway.Bus, name, a.cfg.Control.Token)
+	}
+	if err != nil {
+		return err
+	}
+	gc.Bus = b
+	a.onStop("gateway's bus", func(context.Context) error { b.Close(); return nil })
+	g, err := gateway.New(*gc)
+	if err != nil {
+		return err
+	}
+	if err := g.Start(ctx); err != nil {
+		return err
+	}
+	a.gateway = g
+	a.onStop("gateway", g.Stop)
+	if a.joined != nil {
+		renewing, stop := context.WithCancel(context.WithoutCancel(ctx))
+		ended := make(chan struct{})
+		go func() { // renews the certificate before it expires
+			defer close(ended)
+			a.membership().keepJoined(renewing)
+		}()
+		a.onStop("gateway's certificate", func(context.Context) error { stop(); <-ended; return nil })
+	}
+	return nil
+}
+
+// gatewayConfig returns the gateway's configuration: its settings, and what depends on the
+// other parts of this process.
+func (a *App) gatewayConfig() (*gateway.Config, error) {
+	for _, path := range a.cfg.Unset() {
+		a.log.Warn("a key is empty, so no credential is sent: set its variable, or remove the key from the configuration if none is needed", "key", path, "at", a.cfg.Source(path))
+	}
+	c := &a.cfg.Gateway
+	trust, err := a.trust()
+	if err != nil {
+		return nil, err
+	}
+	gc := &gateway.Config{Gateway: a.withLinks(*c), Data: a.cfg.Layout().Gateway(c.Name),
+		SharedSecret: a.cfg.Control.Token, Pseudonyms: a.pseudonyms, Trust: trust, Logger: a.log}
+	if a.missing != nil && a.ca == nil {
+		// Otherwise it would use other pseudonyms than with the control plane, and drop its records.
+		if _, err := os.Stat(a.cfg.Layout().CA()); err == nil {
+			if _, err := a.authority(); err != nil {
+				a.log.Warn("the authority for certificates cannot be read: until the next start, users are recorded under other pseudonyms", "error", err)
+			}
+		}
+	}
+	if gc.SharedSecret == "" && a.ca != nil { // the same secret that joining gateways get
+		if gc.SharedSecret, err = a.ca.Derive("pseudonyms"); err != nil {
+			return nil, err
+		}
+	}
+	if gc.TLS, err = a.serverTLS("gateway.tls", &c.TLS, c.Listen, a.own()); err != nil {
+		return nil, err
+	}
+	if gc.TLS != nil {
+		credential.Older(gc.TLS)
+	}
+	if gc.AdminTLS, err = a.serverTLS("gateway.admin_tls", &c.AdminTLS, c.Admin, a.own()); err != nil {
+		return nil, err
+	}
+	gc.Upstreams, gc.Authorities, err = a.providers(a.cfg)
+	return gc, err
+}
+
+// makePseudonyms makes the installation's pseudonyms, which are those of a gateway beside the
+// control plane. Without a shared secret there are none, and each gateway has its own.
+func (a *App) makePseudonyms() error {
+	trust, err := a.trust()
+	secret := cmp.Or(a.cfg.Gateway.PseudonymKey, a.cfg.Control.Token)
+	if err == nil && secret == "" && a.ca != nil {
+		secret, err = a.ca.Derive("pseudonyms")
+	}
+	if err == nil && secret != "" {
+		a.pseudonyms = gateway.Pseudonyms([]byte(secret), trust)
+		a.control.UsePseudonyms(a.pseudonyms)
+	}
+	return err
+}
+
+// providers returns the upstreams of a configuration, with the address of the simulated provider,
+// and the authorities that are accepted at each.
+func (a *App) providers(c *config.Config) ([]settings.Upstream, map[string]*x509.CertPool, error) {
+	all, authorities := slices.Clone(c.Gateway.Upstreams), map[string]*x509.CertPool{}
+	for i := range all {
+		u, at := &all[i], fmt.Sprintf("gateway.upstreams[%d]", i)
+		simulated := u.BaseURL == settings.Simulated
+		if simulated {
+			if a.sim == nil {
+				return nil, nil, c.Fault(at+".base_url", settings.Simulated+" means the simulated provider of this process, which does not run: set sim.listen, and start again")
+			}
+			u.BaseURL = a.sim.URL()
+		}
+		switch {
+		case u.CA != "":
+			pool, err := credential.ReadPool(u.CA)
+			if err != nil {
+				return nil, nil, c.Fault(at+".ca", err.Error())
+			}
+			authorities[u.Name] = pool
+		case simulated && a.cfg.Sim.TLS.Mode == "auto":
+			ca, err := a.authority()
+			if err != nil {
+				return nil, nil, err
+			}
+			authorities[u.Name] = ca.Pool()
+		}
+	}
+	return all, authorities, nil
+}
+
+// trust returns the keys whose orders this process accepts: that of its own control plane, and
+// those in the configuration.
+func (a *App) trust() (order.Trust, error) {
+	var t order.Trust
+	switch {
+	case a.control != nil:
+		t.Control = append(t.Control, a.control.Anchor())
+	case a.missing != nil:
+		k, err := a.keptAnchor()
+		if err != nil {
+			return t, err
+		}
+		t.Control = append(t.Control, k)
+	}
+	if a.parts&Gateway != 0 {
+		control, err := publicKeys("gateway.trust", a.cfg.Gateway.Trust)
+		if err != nil {
+			return t, err
+		}
+		t.Control = append(t.Control, control...)
+	}
+	var err error
+	t.Emergency, err = publicKeys("gateway.emergency_trust", a.cfg.Gateway.EmergencyTrust)
+	return t, err
+}
+
+func publicKeys(path string, texts []string) ([]order.PublicKey, error) {
+	var out []order.PublicKey
+	for i, text := range texts {
+		k, err := order.ParsePublicKey(text)
+		if err != nil {
+			return nil, fmt.Errorf("%s[%d]: %w", path, i, err)
+		}
+		out = append(out, k)
+	}
+	return out, nil
+}

@@ -1,0 +1,36 @@
+package history
+
+import (
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/recovery/afteraction"
+	"andon/ledger"
+	"andon/playbook"
+)
+
+func TestSummariesNameWhatTheyCount(t *testing.T) {
+	for want, e := range map[string]ledger.Entry{
+		"op-2: lift (forbidden)":   {Type: new(afteraction.Refused).Type(), Body: []byte(`{"commands":[{"by":"op-2","command":"lift","code":"forbidden"}]}`)},
+		"n-1: 1 reached, 2 failed": {Type: new(notice.Settled).Type(), Body: []byte(`{"totals":{"n-1":{"sent":1,"failed":2}}}`)},
+	} {
+		var l line
+		if l.addDetails(state.New(), e); !strings.Contains(l.Text, want) {
+			t.Errorf("%q is missing in %q", want, l.Text)
+		}
+	}
+}
+
+func TestAContainmentThatStaysSaysSo(t *testing.T) {
+	for _, then := range []string{"stay", playbook.Lapse} {
+		h := &History{state: state.New(), lines: []line{{LogEntry: api.LogEntry{Type: entry.TypeCreated, Text: "c-1 in force until 2026-11-21T14:00:00Z: block"}}}}
+		h.state.Playbook.Runs = map[string]*playbook.Run{"r-1": {Gap: &playbook.Gap{Then: then, Corrections: []string{"c-1"}}}}
+		if h.explainContainments(); strings.Contains(h.lines[0].Text, "r-1 is decided") == (then == playbook.Lapse) {
+			t.Errorf("%s: %s", then, h.lines[0].Text)
+		}
+	}
+}

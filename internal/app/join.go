@@ -1,0 +1,258 @@
+package app
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/gateway/record"
+	"andon/internal/lib/credential"
+)
+
+// membership joins a control plane, and renews the certificate of a gateway that has joined.
+type membership struct{ *App }
+
+func (a *App) membership() membership { return membership{a} }
+
+// Times for a gateway that joins a control plane.
+const (
+	joinTime   = 15 * time.Second // for one request
+	joinAgain  = 500 * time.Millisecond
+	renewLook  = time.Minute         // between checks; short, since the clock may jump and the authority may be replaced
+	renewAlarm = 14 * 24 * time.Hour // how long before a certificate expires failed renewals raise an alarm
+)
+
+// joinNow makes sure that the gateway has its own credentials, if it has a join token or has
+// joined before. If a new token fails, the gateway keeps using the credentials it has: a bad
+// token must not stop it from enforcing.
+func (a membership) joinNow(ctx context.Context) error {
+	c := &a.cfg.Gateway
+	name := a.cfg.JoinedAs()
+	var token credential.Token
+	if c.Join != "" {
+		var err error
+		if token, err = credential.ParseToken(c.Join); err != nil {
+			return fmt.Errorf("gateway.join: %w", err)
+		}
+		if a.cfg.Given("gateway.name") && c.Name != token.Gateway {
+			return fmt.Errorf("gateway.join: the token is for gateway %s, but gateway.name is %s: remove gateway.name, or make a token for that name", token.Gateway, c.Name)
+		}
+		name = token.Gateway
+	}
+	if name == "" {
+		return nil
+	}
+	c.Name = name
+	dir := a.cfg.Layout().Gateway(name)
+	j, err := credential.OpenJoined(dir)
+	missing := errors.Is(err, fs.ErrNotExist)
+	if c.Join != "" && (missing || err == nil && !j.By(token)) {
+		fresh, joinErr := a.join(ctx, dir, token)
+		switch {
+		case joinErr == nil:
+			j, err = fresh, nil
+		case missing:
+			return joinErr
+		default:
+			a.log.Error("cannot join with the new token: using the previous credential", "error", joinErr)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	a.joined = j
+	a.take(j.Grant())
+	return nil
+}
+
+// take applies the grant's values to settings that the configuration leaves out, and adds its
+// keys to the trusted ones.
+func (a membership) take(g credential.Grant) {
+	c := &a.cfg.Gateway
+	if c.Bus == "" {
+		c.Bus = g.Bus
+	}
+	if lease, err := time.ParseDuration(g.Lease); err == nil && lease > 0 && !a.cfg.Given("gateway.lease") {
+		c.Lease = lease
+	}
+	c.Trust = append(c.Trust, g.Trust...)
+	c.EmergencyTrust = append(c.EmergencyTrust, g.EmergencyTrust...)
+	if c.PseudonymKey == "" {
+		c.PseudonymKey = g.PseudonymKey
+		if len(g.Pseudonyms) > 0 {
+			a.pseudonyms = record.PseudonymsOf(g.Pseudonyms)
+		}
+	}
+}
+
+// join exchanges a join token for credentials. It retries while the control plane cannot be
+// reached, until ctx ends. A refusal is final.
+func (a membership) join(ctx context.Context, dir string, t credential.Token) (*credential.Joined, error) {
+	key, err := credential.OpenKey(dir)
+	if err != nil {
+		return nil, err
+	}
+	request, err := credential.NewRequest(key)
+	if err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(map[string]string{"gateway": t.Gateway, "secret": t.Secret, "request": request})
+	if err != nil {
+		return nil, fmt.Errorf("join: %w", err)
+	}
+	var vouched []*x509.Certificate
+	dial := credential.Trusted{Pin: t.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
+	for {
+		var g credential.Grant
+		err := callControl(ctx, t.Control, "/api/v1/join", dial, body, &g)
+		if err == nil {
+			j, err := credential.Keep(dir, g, key, t, vouched)
+			if err == nil {
+				a.log.Info("joined the control plane", "gateway", g.Gateway, "credential", g.Credential, "control", g.Control, "bus", g.Bus)
+			}
+			return j, err
+		}
+		var op *net.OpError
+		if !errors.As(err, &op) || op.Op != "dial" {
+			return nil, fmt.Errorf("join %s: %w", t.Control, err)
+		}
+		a.log.Warn("cannot reach the control plane to join: trying again", "error", err)
+		select {
+		case <-ctx.Done():
+			return nil, fmt.Errorf("join %s: %w", t.Control, err)
+		case <-time.After(joinAgain):
+		}
+	}
+}
+
+// keepJoined renews the gateway's certificate before it expires, or when the installation's
+// authority is replaced. It returns when ctx ends.
+func (a membership) keepJoined(ctx context.Context) {
+	said := ""
+	for {
+		cert, _ := a.joined.Certificate() // never fails after joining
+		due := !time.Now().Before(credential.RenewAt(cert.Leaf))
+		moves, err := a.followAuthorities(ctx)
+		if due || moves {
+			if err = a.renew(ctx); err == nil {
+				a.followAuthorities(ctx) // confirms to the control plane that the new certificate works
+			}
+		}
+		left := time.Until(cert.Leaf.NotAfter)
+		switch {
+		case ctx.Err() != nil:
+			return
+		case err == nil:
+			said = ""
+		case due && left < renewAlarm:
+			a.log.Error("ALARM: this gateway's certificate expires soon and cannot be renewed", "ends", cert.Leaf.NotAfter, "error", err)
+		case refusesUs(err):
+			if said != err.Error() {
+				a.log.Error("ALARM: this gateway can no longer connect to its control plane: it keeps enforcing its last order", "error", err)
+			}
+			said = err.Error()
+		case said != err.Error(): // log each error once: an old or unreachable control plane would repeat it every minute
+			a.log.Warn("cannot ask the control plane for certificates: trying again", "ends", cert.Leaf.NotAfter, "error", err)
+			said = err.Error()
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(renewLook):
+		}
+	}
+}
+
+// followAuthorities fetches the list of authorities that may sign the control plane's certificate, and keeps
+// it. moves reports whether the gateway can get a certificate from another authority than its
+// current one.
+func (a membership) followAuthorities(ctx context.Context) (moves bool, err error) {
+	var now struct {
+		Authorities string `json:"authorities"`
+		Issuer      string `json:"issuer"`
+	}
+	if err := callControl(ctx, a.joined.Grant().Control, "/api/v1/join/authorities", a.joined.Client(), []byte("{}"), &now); err != nil {
+		return false, a.withAdvice(fmt.Errorf("ask for authorities: %w", err))
+	}
+	if err := a.joined.Learn(now.Authorities); err != nil {
+		return false, err
+	}
+	return now.Issuer != a.joined.Issuer() && slices.Contains(a.joined.Knows(), now.Issuer), nil
+}
+
+func (a membership) renew(ctx context.Context) error {
+	g := a.joined.Grant()
+	body, err := json.Marshal(map[string][]string{"knows": a.joined.Knows()})
+	if err != nil {
+		return fmt.Errorf("renew certificate: %w", err)
+	}
+	if err := callControl(ctx, g.Control, "/api/v1/join/renew", a.joined.Client(), body, &g); err != nil {
+		return a.withAdvice(fmt.Errorf("renew certificate: %w", err))
+	}
+	if err := a.joined.Renewed(g); err != nil {
+		return err
+	}
+	a.log.Info("the certificate of this gateway was renewed", "credential", g.Credential, "authority", a.joined.Issuer())
+	return nil
+}
+
+// refusesUs reports whether the gateway or the control plane rejected the other's certificate.
+// Retrying does not fix that.
+func refusesUs(err error) bool {
+	var op *net.OpError
+	return errors.Is(err, credential.ErrAuthority) || errors.As(err, &op) && op.Op == "remote error"
+}
+
+// withAdvice adds advice to an error that means that the gateway cannot connect any more.
+func (a membership) withAdvice(err error) error {
+	if !refusesUs(err) {
+		return err
+	}
+	name := a.joined.Grant().Gateway
+	return fmt.Errorf("%w; the installation's certificate authority was replaced while this gateway was away, or another installation answers: let it join again with what this prints: andon join-token add --gateway %s", err, name)
+}
+
+// callControl sends one request and decodes the answer into out. It does not follow redirects.
+func callControl(ctx context.Context, base, path string, c *tls.Config, body []byte, out any) error {
+	ctx, cancel := context.WithTimeout(ctx, joinTime)
+	defer cancel()
+	tr := &http.Transport{TLSClientConfig: c, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: 5 * time.Second}).DialContext}
+	client := &http.Client{Transport: tr, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	data, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	if err != nil {
+		return fmt.Errorf("read answer: %w", err)
+	}
+	if resp.StatusCode/100 != 2 {
+		var p struct{ Code, Detail string }
+		if json.Unmarshal(data, &p, json.MatchCaseInsensitiveNames(true)) == nil && p.Detail != "" {
+			return fmt.Errorf("%s (%s)", p.Detail, p.Code)
+		}
+		return fmt.Errorf("the answer was %s", resp.Status)
+	}
+	if kind := resp.Header.Get("Content-Type"); !strings.HasPrefix(kind, "application/json") {
+		return fmt.Errorf("the answer is %q, not JSON", kind)
+	}
+	return json.Unmarshal(data, out)
+}

@@ -1,0 +1,70 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"golang.org/x/net/netutil"
+
+	"andon/internal/console/reportform"
+	"andon/internal/lib/credential"
+)
+
+// maxReporters bounds the connections to the report form, which shares the process and its file
+// descriptors with the control plane.
+const maxReporters = 512
+
+// startReports serves the public forms for reports and appeals, if they have an address.
+func (a *App) startReports(ctx context.Context) error {
+	c := &a.cfg.Control.Reports
+	if c.Listen == "" {
+		return nil
+	}
+	form, err := reportform.New(reportform.Config{Desk: a.control.Reports(), Appeals: a.control.Appeals(), Name: c.Name, Notice: c.Notice, Source: a.control.Source, Now: time.Now, Log: a.log})
+	if err != nil {
+		return err
+	}
+	protected, err := a.serverTLS("control.reports.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl})
+	if err != nil {
+		return err
+	}
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.Listen)
+	if err != nil {
+		return fmt.Errorf("start report form: %w", err)
+	}
+	server := &http.Server{Handler: form, TLSConfig: protected, MaxHeaderBytes: 16 << 10,
+		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 20 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 5 * time.Second,
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelWarn)} // its messages have the addresses of reporters
+	served := make(chan struct{})
+	go func() {
+		defer close(served)
+		serve := server.Serve
+		if protected != nil {
+			serve = func(l net.Listener) error { return server.ServeTLS(l, "", "") }
+		}
+		if err := serve(netutil.LimitListener(l, maxReporters)); !errors.Is(err, http.ErrServerClosed) {
+			a.log.Error("the report form has ended", "error", err)
+		}
+	}()
+	a.reports = url(protected != nil, l.Addr().String())
+	a.configureStatusPage() // the address for appeals may be this one
+	a.onStop("report form", func(ctx context.Context) error {
+		// A reporter's open connection must not delay the stop of the control plane.
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		if server.Shutdown(ctx) != nil {
+			server.Close()
+		}
+		<-served
+		return nil
+	})
+	return nil
+}
+
+// ReportsURL is the address of the public report form; "" if this process has none.
+func (a *App) ReportsURL() string { return a.reports }

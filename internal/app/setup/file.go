@@ -1,0 +1,183 @@
+package setup
+
+//go:generate go test -vet=off -run TestExampleIsFromTheTemplate -update .
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"andon/internal/gateway/settings"
+)
+
+// File is an andon.yaml to be written. Without upstreams it has the simulated provider, so that
+// it starts as it is.
+type File struct {
+	Data      string   // the data folder; "": the default
+	Gateway   string   // the name of a gateway that joins a control plane; "": the file is for the whole installation
+	Variables string   // the file from which the service reads environment variables; "": none
+	Notes     []string // comments at the top
+	Upstreams []settings.Upstream
+	Models    []settings.Model
+}
+
+// New returns a file with these providers, and a few of their models.
+func New(providers []Provider) *File {
+	f := &File{}
+	for _, p := range providers {
+		f.Upstreams = append(f.Upstreams, p.upstream())
+		for _, name := range p.Models {
+			f.Models = append(f.Models, settings.Model{Name: name, Upstream: p.Name})
+		}
+	}
+	return f
+}
+
+// Packaged returns the /etc/andon/andon.yaml that packages install. It has the simulated
+// provider.
+func Packaged() *File {
+	return &File{Data: "/var/lib/andon/data", Variables: "/etc/andon/environment"}
+}
+
+// ProviderNames returns the names of the file's upstreams.
+func (f *File) ProviderNames() []string {
+	names := []string{}
+	for _, u := range f.Upstreams {
+		names = append(names, u.Name)
+	}
+	return names
+}
+
+// String returns the text of the file.
+func (f *File) String() string {
+	var b strings.Builder
+	b.WriteString(head)
+	if f.Variables != "" {
+		fmt.Fprintf(&b, "#\n# ${NAME} is a variable. The service reads them from %s.\n", f.Variables)
+		fmt.Fprintf(&b, "# To reload the service: sudo --user=andon andon config reload --data %s\n", f.Data)
+	}
+	for _, n := range f.Notes {
+		b.WriteString("#\n# " + strings.ReplaceAll(n, "\n", "\n# ") + "\n")
+	}
+	fmt.Fprintf(&b, "\ndata: %-28s # the ledger, keys and the last orders: keep it, and back it up\n", scalar(or(f.Data, "./andon-data")))
+	simulated := len(f.Upstreams) == 0
+	if f.Gateway == "" {
+		b.WriteString(control)
+		if simulated {
+			b.WriteString(simulator)
+		}
+	}
+	f.gateway(&b, simulated)
+	return b.String()
+}
+
+func (f *File) gateway(b *strings.Builder, simulated bool) {
+	fmt.Fprintf(b, "\ngateway:\n  name: %-26s # unique among the gateways of one control plane\n", scalar(or(f.Gateway, "gw-1")))
+	b.WriteString(listeners)
+	if f.Gateway != "" {
+		b.WriteString(joined)
+	}
+	b.WriteString(optional)
+	b.WriteString("\n  # Providers, or any server with the API of one.\n" + upstreams)
+	ups, models := f.Upstreams, f.Models
+	if simulated {
+		ups = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: settings.Simulated}}
+		models = []settings.Model{{Name: "sim-large", Upstream: "sim", Fallback: "sim-small"}, {Name: "sim-small", Upstream: "sim"}}
+	}
+	for i := range ups {
+		b.WriteString(flow("", upstreamFields(&ups[i])))
+	}
+	for _, p := range Providers[:3] {
+		if !f.has(p.Name) {
+			u := p.upstream()
+			b.WriteString(flow("# ", upstreamFields(&u)))
+		}
+	}
+	b.WriteString("\n  # The models that callers can use. Add those that you use: other names are refused.\n" + modelNotes)
+	for i := range models {
+		b.WriteString(flow("", modelFields(&models[i])))
+	}
+	for _, p := range Providers[:3] {
+		if !f.has(p.Name) {
+			b.WriteString(flow("# ", modelFields(&settings.Model{Name: p.Models[0], Upstream: p.Name})))
+		}
+	}
+	b.WriteString(detectors)
+}
+
+func (f *File) has(upstream string) bool {
+	for _, u := range f.Upstreams {
+		if u.Name == upstream {
+			return true
+		}
+	}
+	return false
+}
+
+// field is one key with its value.
+type field struct{ key, value string }
+
+func upstreamFields(u *settings.Upstream) []field {
+	out := []field{{"name", scalar(u.Name)}, {"wire", u.Wire}, {"base_url", quote(u.BaseURL)}}
+	for _, f := range []field{{"key", u.Key}, {"key_header", u.KeyHeader}} {
+		if f.value != "" {
+			out = append(out, field{f.key, quote(f.value)})
+		}
+	}
+	if u.AnswerWithin > 0 {
+		out = append(out, field{"answer_within", strconv.FormatInt(int64(u.AnswerWithin.Seconds()), 10) + "s"})
+	}
+	return out
+}
+
+func modelFields(m *settings.Model) []field {
+	out := []field{{"name", scalar(m.Name)}, {"upstream", scalar(m.Upstream)}}
+	for _, f := range []field{{"upstream_model", m.UpstreamModel}, {"base", m.Base}, {"fallback", m.Fallback}} {
+		if f.value != "" {
+			out = append(out, field{f.key, scalar(f.value)})
+		}
+	}
+	if len(m.Aliases) > 0 {
+		var names []string
+		for _, a := range m.Aliases {
+			names = append(names, scalar(a))
+		}
+		out = append(out, field{"aliases", "[" + strings.Join(names, ", ") + "]"})
+	}
+	if m.Price.InputPerM != "" {
+		out = append(out, field{"price", fmt.Sprintf("{input_per_m: %s, output_per_m: %s}", m.Price.InputPerM, m.Price.OutputPerM)})
+	}
+	return out
+}
+
+// flow writes one item of a list on one line.
+func flow(comment string, fields []field) string {
+	var parts []string
+	for _, f := range fields {
+		parts = append(parts, f.key+": "+f.value)
+	}
+	return "    " + comment + "- {" + strings.Join(parts, ", ") + "}\n"
+}
+
+var plain = regexp.MustCompile(`^[A-Za-z./][A-Za-z0-9_./-]*$`)
+
+var reserved = regexp.MustCompile(`(?i)^(true|false|null|yes|no|on|off|y|n)$`)
+
+// scalar writes a text as YAML, in quotes if it needs them.
+func scalar(s string) string {
+	if plain.MatchString(s) && !reserved.MatchString(s) {
+		return s
+	}
+	return quote(s)
+}
+
+// quote writes a text in quotes. Variables in it stay variables.
+func quote(s string) string { return strconv.Quote(s) }
+
+func or(s, otherwise string) string {
+	if s == "" {
+		return otherwise
+	}
+	return s
+}

@@ -1,0 +1,120 @@
+package setup
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/words/wordstest"
+)
+
+const proxyConfig = `model_list:
+  - model_name: gpt-4o
+    litellm_params:
+      model: azure/gpt-4o-eu
+      api_base: https://acme-eu.openai.azure.com/
+      api_key: os.environ/AZURE_API_KEY_EU
+      api_version: "2024-02-01"
+      rpm: 6
+    model_info: {input_cost_per_token: 2.5e-06, output_cost_per_token: 0.00001}
+  - model_name: gpt-4o
+    litellm_params: {model: azure/gpt-4o-ca, api_base: "https://acme-ca.openai.azure.com/openai/deployments/gpt-4o-ca", api_key: sk-in-clear}
+  - model_name: claude
+    litellm_params: {model: anthropic/claude-sonnet-4-5, api_key: os.environ/ANTHROPIC_API_KEY}
+  - model_name: gpt-5-mini
+    litellm_params:
+      model: gpt-5-mini
+  - model_name: llama
+    litellm_params: {model: ollama/llama3.1}
+  - model_name: own
+    litellm_params: {model: openai/acme/own, api_base: os.environ/OWN_BASE, api_key: none}
+  - model_name: titan
+    litellm_params: {model: bedrock/amazon.titan, aws_region_name: us-east-1}
+  - model_name: "groq/*"
+    litellm_params: {model: "groq/*"}
+litellm_settings:
+  drop_params: true
+  fallbacks: [{claude: [gpt-4o]}]
+router_settings:
+  routing_strategy: simple-shuffle
+  model_group_alias: {gpt-4: gpt-4o, lost: nothing}
+  fallbacks:
+    - gpt-4o: [claude, gpt-5-mini]
+general_settings:
+  master_key: sk-1234
+`
+
+func TestALiteLLMConfigurationIsConverted(t *testing.T) {
+	f, variables, err := FromLiteLLM("config.yaml", []byte(proxyConfig))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := f.String()
+	for _, secret := range []string{"sk-in-clear", "sk-1234"} {
+		if strings.Contains(text, secret) {
+			t.Errorf("the file has the secret %s", secret)
+		}
+	}
+	if want := []string{"AZURE_API_KEY_EU", "AZURE_API_KEY", "ANTHROPIC_API_KEY", "OPENAI_API_KEY", "OWN_BASE", "OPENAI_API_KEY_2"}; !slices.Equal(variables, want) {
+		t.Errorf("variables %v", variables)
+	}
+	text = strings.Replace(text, "${OWN_BASE}", "http://127.0.0.1:8000/v1", 1) // the test's variables are no addresses
+	c := load(t, text, variables...)
+	if err := c.CheckServe(); err != nil {
+		t.Errorf("%v\n%s", err, text)
+	}
+	g := &c.Gateway
+	for name, want := range map[string]settings.Model{
+		"gpt-4o":     {Upstream: "acme-eu", UpstreamModel: "gpt-4o-eu", Fallback: "claude", Aliases: []string{"gpt-4"}, Price: settings.Price{InputPerM: "2.5", OutputPerM: "10"}},
+		"gpt-4o-2":   {Upstream: "acme-ca", UpstreamModel: "gpt-4o-ca", Base: "gpt-4o"},
+		"claude":     {Upstream: "anthropic", UpstreamModel: "claude-sonnet-4-5"},
+		"gpt-5-mini": {Upstream: "openai"},
+		"llama":      {Upstream: "ollama", UpstreamModel: "llama3.1"},
+		"own":        {Upstream: "openai-2", UpstreamModel: "acme/own"},
+	} {
+		m := g.Model(name)
+		if m == nil {
+			t.Errorf("%s is missing", name)
+			continue
+		}
+		if m.Upstream != want.Upstream || m.UpstreamModel != want.UpstreamModel || m.Fallback != want.Fallback || m.Base != want.Base || !slices.Equal(m.Aliases, want.Aliases) || m.Price != want.Price {
+			t.Errorf("%s is %+v", name, *m)
+		}
+	}
+	if len(g.Models) != 6 {
+		t.Errorf("%d models", len(g.Models))
+	}
+	for _, note := range []string{
+		"line 8: model_list[0].litellm_params.rpm: has no equivalent here",
+		"line 10: model_list[1]: calls are not spread over several deployments: gpt-4o has the first, and this one is gpt-4o-2",
+		"line 11: model_list[1].litellm_params.api_key: ...not copied...AZURE_API_KEY",
+		"titan is left out: there is no upstream for bedrock",
+		"stands for many models",
+		"litellm_settings.drop_params: has no equivalent here",
+		"the fallbacks would form a circle: gpt-4o is left out",
+		"a model has one fallback: gpt-5-mini is left out",
+		"router_settings.model_group_alias.lost: there is no model nothing",
+		"general_settings.master_key: callers get keys of their own",
+	} {
+		if !wordstest.Contains(text, note) {
+			t.Errorf("no note %q", note)
+		}
+	}
+	if t.Failed() {
+		t.Log(text)
+	}
+}
+
+func TestOtherFilesAreNotConverted(t *testing.T) {
+	for text, says := range map[string]string{
+		"gateway: {}\n":         "has no model_list",
+		"model_list: [\n":       "config.yaml:1:13: ",
+		"model_list:\n\t- a: b": "config.yaml:2:1: a tab in the indentation",
+		"model_list: [{model_name: a, litellm_params: {model: bedrock/a}}]": "no model of config.yaml can be converted:\nline 1: ",
+	} {
+		if _, _, err := FromLiteLLM("config.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}

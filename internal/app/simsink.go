@@ -1,0 +1,35 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"time"
+
+	"andon/internal/sim/sink"
+)
+
+// RunSimSink runs a simulated receiver of webhooks until ctx ends. If secret is empty, it makes
+// one and prints it, and accepts notices whatever their signature.
+func RunSimSink(ctx context.Context, listen, secret string, out io.Writer) error {
+	made := secret == ""
+	if made {
+		secret = sink.NewSecret()
+	}
+	s, err := sink.New(secret, time.Now)
+	if err != nil {
+		return err
+	}
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", listen)
+	if err != nil {
+		return fmt.Errorf("start sink: %w", err)
+	}
+	fmt.Fprintf(out, "sink      http://%s  what it got: http://%s/_sink/requests\na control plane alerts it with\n  control:\n    alerts: [{url: \"http://%s/\", secret: %q}]\n", l.Addr(), l.Addr(), l.Addr(), secret)
+	fmt.Fprintf(out, "a contact of the plan gets notices here with one of\n  {kind: webhook, address: \"http://%s/\"}\n  {kind: chat, address: \"http://%[1]s%[2]s\"}\n  {kind: pagerduty, address: \"http://%[1]s%[3]s\", secret: NAME}\n",
+		l.Addr(), sink.SlackPath, sink.PagerDutyPath)
+	s.AnyNotice = made
+	srv := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10}
+	return serveUntil(ctx, "sink", srv, l)
+}

@@ -1,0 +1,202 @@
+package app
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/credential"
+	"andon/internal/lib/durable"
+	"andon/ledger"
+	"andon/order"
+)
+
+// A process that runs both the control plane and a gateway serves callers even if its control
+// plane cannot start. The gateway enforces the last order that it kept, as a separate gateway
+// would. Meanwhile the process keeps trying to start the control plane, and the control plane's
+// address answers with the reason.
+
+// tryControlEvery is how long to wait before trying again to start the control plane.
+const tryControlEvery = 10 * time.Second
+
+// missing describes a control plane that did not start.
+type missing struct {
+	why    error
+	tls    *tls.Config  // nil: it answers in plaintext
+	server *http.Server // answers in place of the control plane; nil: its address is not available
+}
+
+// startOrGoOn starts the control plane. A failure is not an error if the gateway in this
+// process has kept an order that it can enforce.
+func (a *App) startOrGoOn(ctx context.Context) error {
+	begun := len(a.stops)
+	err := a.startControl(ctx)
+	if err == nil {
+		a.keepAnchor()
+		return nil
+	}
+	if errors.Is(err, ledger.ErrInUse) || a.parts&Gateway == 0 || a.beforeGateway != nil || a.bus == nil || ctx.Err() != nil || !a.hasOrder() {
+		return err
+	}
+	a.undo(ctx, begun)
+	err = a.explain(err)
+	a.log.Error("ALARM: the control plane does not start, so it accepts no commands. The gateway keeps enforcing its last order. Trying to start the control plane again", "error", err)
+	a.standIn(err)
+	return nil
+}
+
+// undo stops what a failed start of the control plane has started, except its bus, which the
+// gateway uses.
+func (a *App) undo(ctx context.Context, begun int) {
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
+	defer cancel()
+	kept := a.stops[:begun:begun]
+	for i := len(a.stops) - 1; i >= begun; i-- {
+		if s := a.stops[i]; s.bus {
+			kept = append(kept, s)
+		} else if err := s.fn(stopping); err != nil {
+			a.log.Warn("cannot stop a part after a failed start", "part", s.name, "error", err)
+		}
+	}
+	a.stops, a.control = kept, nil
+	a.admits.Store(nil)
+}
+
+// hasOrder reports whether the gateway has an order from an earlier run.
+func (a *App) hasOrder() bool {
+	for _, name := range []string{"state.json", "state.copy.json", "tail.log"} {
+		if s, err := os.Stat(filepath.Join(a.cfg.Layout().Gateway(a.cfg.Gateway.Name), name)); err == nil && s.Size() > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// until waits until ctx ends. Meanwhile it reloads the configuration when asked, and tries again
+// to start the control plane if it did not start.
+func (a *App) until(ctx context.Context, every time.Duration) {
+	for {
+		var again <-chan time.Time
+		if a.missing != nil {
+			again = time.After(every)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case r := <-a.reloads:
+			done, err := a.reload(ctx, r.variables)
+			r.answer <- reloaded{done, err}
+		case <-a.hangups:
+			if _, err := a.reload(ctx, nil); err != nil {
+				a.log.Error("the configuration was not reloaded, and nothing has changed", "error", err)
+			}
+		case <-again:
+			a.tryControl(ctx)
+		}
+	}
+}
+
+// tryControl tries again to start the control plane.
+func (a *App) tryControl(ctx context.Context) {
+	a.missing.close()
+	before := a.missing.why.Error()
+	a.missing = nil
+	begun := len(a.stops)
+	err := a.startControl(ctx)
+	if err == nil {
+		a.keepAnchor()
+		a.log.Warn("the control plane has started", "listen", a.ControlURL())
+		a.announce() // a full disk has kept it from that
+		return
+	}
+	a.undo(ctx, begun)
+	if err = a.explain(err); err.Error() != before && ctx.Err() == nil {
+		a.log.Error("the control plane still does not start: trying again", "error", err)
+	}
+	a.standIn(err)
+}
+
+// standIn answers at the control plane's address with the reason why it does not run. It uses the
+// control plane's certificate, and plaintext if the failure is in the certificates.
+func (a *App) standIn(why error) {
+	c := &a.cfg.Control
+	a.missing = &missing{why: why}
+	if secure, err := a.serverTLS("control.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl}); err == nil {
+		a.missing.tls = secure
+	}
+	a.missing.answer(c.Listen)
+}
+
+func (m *missing) answer(address string) {
+	l, err := net.Listen("tcp", address)
+	if err != nil {
+		return
+	}
+	if m.tls != nil {
+		l = tls.NewListener(l, m.tls)
+	}
+	body, err := json.Marshal(struct {
+		Type   string `json:"type"`
+		Title  string `json:"title"`
+		Status int    `json:"status"`
+		Detail string `json:"detail"`
+		Code   string `json:"code"`
+		Retry  bool   `json:"retry"`
+	}{"urn:andon:problem:unavailable", "Not available now", http.StatusServiceUnavailable,
+		"the control plane does not start: " + strings.ToValidUTF8(m.why.Error(), "?") + ". Its gateway keeps enforcing its last order, and emergency orders work.", "unavailable", true})
+	if err != nil {
+		l.Close()
+		return
+	}
+	m.server = &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.Header().Set("Retry-After", "10")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		w.Write(append(body, '\n'))
+	})}
+	go m.server.Serve(l) // returns when close is called
+}
+
+func (m *missing) close() {
+	if m != nil && m.server != nil {
+		m.server.Close()
+	}
+}
+
+// keepAnchor stores the key from which the gateway can verify the chain of keys to the one that
+// signs now. The gateway needs it to start without the control plane.
+func (a *App) keepAnchor() {
+	if a.parts&Gateway == 0 {
+		return
+	}
+	name, text := a.cfg.Layout().Anchor(), a.control.Anchor().String()+"\n"
+	if old, err := os.ReadFile(name); err == nil && string(old) == text {
+		return
+	}
+	if err := durable.WriteFile(name, []byte(text), 0o600); err != nil {
+		a.log.Warn("cannot prepare for a start without the control plane", "error", err)
+	}
+}
+
+// keptAnchor returns the key that keepAnchor stored, or the configured order key if there is
+// none.
+func (a *App) keptAnchor() (order.PublicKey, error) {
+	text, err := os.ReadFile(a.cfg.Layout().Anchor())
+	if err == nil {
+		return order.ParsePublicKey(strings.TrimSpace(string(text)))
+	}
+	s, err := a.openSigner(a.cfg.Control.OrderKey, false)
+	if err != nil {
+		return order.PublicKey{}, fmt.Errorf("find the key that signs orders: %w", err)
+	}
+	return s.Public(), nil
+}

@@ -1,0 +1,121 @@
+package access
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// registeredApp is an application, and the gateways that do not have it yet.
+type registeredApp struct {
+	api.App
+	Pending []string `json:"pending,omitempty"`
+}
+
+func (c *command) appsCmd() *cobra.Command {
+	return term.Group("apps", "Applications and their declared use cases", c.appsRegisterCmd(), c.appsListCmd(), c.appsRemoveCmd())
+}
+
+func (c *command) appsRegisterCmd() *cobra.Command {
+	var uses []string
+	var reason, wait string
+	cmd := &cobra.Command{
+		Use: "register NAME --use-case NODE", Short: "Declare the use cases of an application, for every key with the attribute app=NAME",
+		Example: `  andon apps register reader --use-case medical --reason "as agreed with acme"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return term.Usagef(term.Usage(cmd), "give exactly one application")
+			}
+			if len(uses) == 0 {
+				return term.Usagef("--use-case medical", "--use-case is required: what the application is used for")
+			}
+			cl, limit, err := c.Waiter(wait)
+			if err != nil {
+				return err
+			}
+			sent := time.Now()
+			var a registeredApp
+			if err := cl.Do(cmd.Context(), http.MethodPut, "/apps/"+url.PathEscape(args[0]), nil, map[string]any{"use_cases": uses, "reason": reason}, &a); err != nil {
+				return err
+			}
+			if c.Output != "json" {
+				c.Printf("%s  %s  %s\n", a.Name, strings.Join(a.UseCases, " "), term.Plural(int64(a.Keys), "key"))
+				c.unknownUses(a.UseCases)
+			}
+			a.Pending, err = c.Everywhere(cmd.Context(), cl, a.Name, sent, limit)
+			if c.Output == "json" {
+				return errors.Join(c.JSON(a), err)
+			}
+			c.Printf("undo: andon apps remove %s\n", a.Name)
+			return err
+		},
+	}
+	cmd.Flags().StringSliceVar(&uses, "use-case", nil, "use cases of the application (required); andon use-cases lists them")
+	term.AddReason(cmd, &reason)
+	term.AddWait(cmd, &wait)
+	return cmd
+}
+
+func (c *command) appsListCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the registered applications", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return term.List(c.Command, cmd, "/apps", "apps", "", []string{"NAME", "USE CASES", "KEYS", "REGISTERED BY"}, func(a *registeredApp) []string {
+				return []string{a.Name, strings.Join(a.UseCases, " "), strconv.Itoa(a.Keys), c.Person(a.RegisteredBy)}
+			})
+		},
+	}
+}
+
+func (c *command) appsRemoveCmd() *cobra.Command {
+	var reason, wait string
+	cmd := &cobra.Command{
+		Use: "remove NAME", Short: "Remove the registration of an application; its keys stay valid",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return term.Usagef("the names are in: andon apps ls", "give exactly one application")
+			}
+			cl, limit, err := c.Waiter(wait)
+			if err != nil {
+				return err
+			}
+			sent := time.Now()
+			if err := cl.Do(cmd.Context(), http.MethodDelete, "/apps/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, nil, nil); err != nil {
+				return err
+			}
+			if c.Output != "json" {
+				c.Printf("%s removed\n", args[0])
+			}
+			pending, err := c.Everywhere(cmd.Context(), cl, "the removal of "+args[0], sent, limit)
+			if c.Output == "json" {
+				return errors.Join(c.JSON(struct {
+					Name    string   `json:"name"`
+					State   string   `json:"state"`
+					Pending []string `json:"pending,omitempty"`
+				}{args[0], "removed", pending}), err)
+			}
+			return err
+		},
+	}
+	term.AddReason(cmd, &reason)
+	term.AddWait(cmd, &wait)
+	return cmd
+}
+
+// unknownUses warns about declared use cases that are not in the taxonomy.
+func (c *command) unknownUses(uses []string) {
+	for _, u := range uses {
+		if !correction.KnownUse(u) {
+			c.Printf("warning: %q is not in the taxonomy: only a prohibition of this name, or of a parent of it, applies to it (andon use-cases)\n", u)
+		}
+	}
+}

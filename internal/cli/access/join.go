@@ -1,0 +1,91 @@
+package access
+
+import (
+	"net"
+	"net/http"
+	"net/url"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+func (c trustCommand) joinCmds() []*cobra.Command {
+	return []*cobra.Command{term.Group("join-token", "One-time tokens with which gateways join", c.joinAddCmd(), c.joinListCmd(), c.joinRevokeCmd())}
+}
+
+func (c trustCommand) joinAddCmd() *cobra.Command {
+	var gateway, control, expires string
+	var hosts []string
+	cmd := &cobra.Command{
+		Use: "add --gateway NAME", Short: "Create a one-time join token for a gateway; it is shown once",
+		Example: "  andon join-token add --gateway gw-2 --expires 1h --host gw2.example.com\n  andon gateway --join TOKEN",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if gateway == "" {
+				return term.Usagef("--gateway gw-2", "--gateway is required: the gateway that may join")
+			}
+			ask := map[string]any{"gateway": gateway, "for": expires}
+			if control != "" {
+				ask["control"] = control
+			}
+			if len(hosts) > 0 {
+				ask["hosts"] = hosts
+			}
+			return term.Send(c.Command, cmd, http.MethodPost, "/join-tokens", ask, func(t *api.JoinToken) error {
+				c.Printf("%s  for %s, expires %s; control plane %s\n%s\nthe token is not shown again; anyone who has it can join as this gateway: keep it secret\n", t.ID, t.Gateway, term.Until(t.ExpiresAt, c.Now()), t.Control, t.Token)
+				if t.Replaces != "" {
+					c.Printf("%s already has a credential (%s), which ends when this token is used\n", t.Gateway, t.Replaces)
+				}
+				if onlyLocal(t.Control) {
+					c.Printf("warning: this token works only on the control plane's machine. For another machine, create one with --control https://HOST:PORT, or set control.url\n")
+				}
+				c.Printf("next, on the machine of %s: andon gateway --join %s\nundo: andon join-token revoke %s\n", t.Gateway, t.Token, t.ID)
+				return nil
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&gateway, "gateway", "", "`name` of the gateway (required)")
+	f.StringVar(&expires, "expires", "1h", "how long the token is valid: 1m to 7d")
+	f.StringVar(&control, "control", "", "https://host:port at which the gateway reaches the control plane (default: control.url, or the address that you use)")
+	f.StringSliceVar(&hosts, "host", nil, "host names and addresses for the certificate that the gateway shows to callers")
+	return cmd
+}
+
+// onlyLocal reports whether an address leads each machine to itself.
+func onlyLocal(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(u.Hostname())
+	return u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+}
+
+func (c trustCommand) joinListCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "ls", Aliases: []string{"list"}, Short: "List the join tokens, without their secrets", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return term.List(c.Command, cmd, "/join-tokens", "tokens", "", []string{"ID", "GATEWAY", "STATE", "ENDS", "MADE", "BY", "CREDENTIAL"}, func(t *api.JoinToken) []string {
+				return []string{t.ID, t.Gateway, t.State, term.Until(t.ExpiresAt, c.Now()), term.Until(t.CreatedAt, c.Now()), c.Person(t.CreatedBy), t.Used}
+			})
+		},
+	}
+}
+
+func (c trustCommand) joinRevokeCmd() *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use: "revoke ID", Short: "Revoke an unused join token", Args: term.Exactly(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Send(c.Command, cmd, http.MethodDelete, "/join-tokens/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, func(t *api.JoinToken) error {
+				c.Printf("%s  for %s  %s\n", t.ID, t.Gateway, t.State)
+				return nil
+			})
+		},
+	}
+	term.AddReason(cmd, &reason)
+	return cmd
+}

@@ -1,0 +1,289 @@
+package access
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+// loginFor is how long a log-in may take.
+const loginFor = 10 * time.Minute
+
+func (c *command) loginCmd() *cobra.Command {
+	var name string
+	var browser, web bool
+	cmd := &cobra.Command{
+		Use: "login [NAME]", Short: "Log in with single sign-on (OIDC), or with your name and a password", Args: cobra.MaximumNArgs(1),
+		Long: `Log in. Without a name you log in at the control plane's OpenID Connect issuer: with a
+code, in a browser on any machine, if the issuer supports that; else, or with --browser,
+in a browser on this machine. With a name you are asked for the password, which is not
+shown; without a terminal it is read from stdin.
+
+The session is saved for this server address and this user only, with the certificate of
+--ca. Later commands use it, and this server unless another one is named. andon logout ends
+it; andon sessions ls lists your other sessions.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if web {
+				return c.webLogin(cmd.Context())
+			}
+			if len(args) == 1 {
+				name = args[0]
+			}
+			cl, err := c.Reach()
+			if err != nil {
+				return err
+			}
+			s, err := c.logIn(cmd.Context(), cl, name, browser, false)
+			if err != nil {
+				return err
+			}
+			return c.loggedIn(cl, s)
+		},
+	}
+	cmd.Flags().StringVar(&name, "name", "", "the local account's name")
+	cmd.Flags().BoolVar(&browser, "browser", false, "use a browser on this machine")
+	cmd.Flags().BoolVar(&web, "web", false, "print a link that logs a browser in to the web console as you")
+	return cmd
+}
+
+// webLogin prints a link that logs one browser in, with the credential in use.
+func (c *command) webLogin(ctx context.Context) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	var l api.LoginLink
+	if err := cl.Do(ctx, http.MethodPost, "/session/link", nil, nil, &l); err != nil {
+		return err
+	}
+	l.Path = cl.Base + l.Path
+	if c.Output == "json" {
+		return c.JSON(l)
+	}
+	c.Printf("%s\nit logs in the first browser that opens it, as you, and ends %s\n", l.Path, term.Until(l.ExpiresAt, c.Now()))
+	return nil
+}
+
+// loggedIn saves a session and prints it. It ends the session that it replaces.
+func (c *command) loggedIn(cl *term.Client, s api.Session) error {
+	old, _ := c.KeptLogin(cl.Base)
+	k := term.KeptLogin{Server: cl.Base, Name: s.Name, Session: s.ID, Method: s.Method, Token: s.Token, Device: s.Device, ExpiresAt: s.ExpiresAt, Authority: cl.Authority}
+	if k.Device == "" {
+		k.Device = old.Device
+	}
+	file, err := c.KeepLogin(k)
+	if err != nil {
+		return err
+	}
+	if old.Token != "" {
+		before := *cl
+		before.Token = old.Token
+		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+		_ = before.Do(ctx, http.MethodDelete, "/session", nil, nil, nil) // it may have ended already
+	}
+	if c.Output == "json" {
+		s.Token, s.Device = "", ""
+		return c.JSON(s)
+	}
+	c.Printf("logged in as %s (%s): %s\nends %s, or %s if it is not used; saved in %s\nundo: andon logout\n",
+		s.Name, s.Operator, term.Dash(strings.Join(s.Roles, ", ")), term.Until(s.ExpiresAt, c.Now()), term.Until(s.IdleUntil, c.Now()), file)
+	return nil
+}
+
+// logIn begins a session.
+func (c *command) logIn(ctx context.Context, cl *term.Client, name string, browser, fresh bool) (api.Session, error) {
+	cl.Token = "" // a log-in sends no credential
+	if name != "" {
+		secret, err := c.Secrets("password of " + name + ": ")
+		if err != nil {
+			return api.Session{}, err
+		}
+		kept, _ := c.KeptLogin(cl.Base)
+		var s api.Session
+		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"name": name, "password": secret[0], "device": kept.Device}, &s)
+	}
+	var i api.Issuer
+	if err := cl.Do(ctx, http.MethodGet, "/oidc", nil, nil, &i); err != nil {
+		return api.Session{}, err
+	}
+	switch {
+	case !i.Enabled:
+		return api.Session{}, term.Usagef("with your name: andon login --help", "%s has no issuer", cl.Base)
+	case !i.Reachable:
+		return api.Session{}, term.WithHint(fmt.Errorf("the issuer %s cannot be reached by the control plane", i.Issuer), "use a local account, or its token: andon login --help")
+	}
+	waiting, cancel := context.WithTimeout(ctx, loginFor)
+	defer cancel()
+	if i.Device && !browser {
+		return c.byDevice(waiting, cl, fresh)
+	}
+	return c.byBrowser(waiting, cl, fresh)
+}
+
+// byDevice logs in with a code that the user enters in a browser on any machine (RFC 8628).
+func (c *command) byDevice(ctx context.Context, cl *term.Client, fresh bool) (api.Session, error) {
+	var d api.Device
+	if err := cl.Do(ctx, http.MethodPost, "/oidc/device", nil, map[string]bool{"fresh": fresh}, &d); err != nil {
+		return api.Session{}, err
+	}
+	fmt.Fprintf(term.Clean(c.Stderr), "open %s and enter %s\n", d.URL, d.UserCode)
+	if d.Complete != "" {
+		fmt.Fprintf(term.Clean(c.Stderr), "or open %s and check that it shows the same code\n", d.Complete)
+	}
+	poll := *cl
+	poll.Late = nil // waiting is expected here
+	for {
+		var s api.Session
+		if err := poll.Do(ctx, http.MethodPost, "/oidc/device/token", nil, map[string]string{"handle": d.Handle}, &s); err != nil {
+			return s, err
+		}
+		if s.Token != "" {
+			return s, nil
+		}
+	}
+}
+
+// byBrowser logs in with a browser on this machine and waits for its redirect on a local
+// port. The grant in the redirect is useless without the verifier, which stays in this process.
+func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (api.Session, error) {
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return api.Session{}, fmt.Errorf("wait for the browser: %w", err)
+	}
+	verifier, state := rand.Text()+rand.Text(), rand.Text()
+	sum := sha256.Sum256([]byte(verifier))
+	q := url.Values{"port": {strconv.Itoa(l.Addr().(*net.TCPAddr).Port)}, "state": {state}, "challenge": {base64.RawURLEncoding.EncodeToString(sum[:])}}
+	if fresh {
+		q.Set("fresh", "true")
+	}
+	came := make(chan url.Values, 1)
+	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, MaxHeaderBytes: 64 << 10, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		got := r.URL.Query()
+		if r.URL.Path != "/" || got.Get("state") != state {
+			http.NotFound(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		w.Header().Set("Connection", "close")
+		_, _ = io.WriteString(w, "done; go back to the terminal\n")
+		select {
+		case came <- got:
+		default: // it was answered already
+		}
+	})}
+	served := make(chan struct{})
+	go func() { // else the browser cannot connect
+		defer close(served)
+		_ = server.Serve(l)
+	}()
+	defer func() {
+		stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+		defer cancel()
+		if server.Shutdown(stopping) != nil {
+			_ = server.Close()
+		}
+		<-served
+	}()
+	fmt.Fprintf(term.Clean(c.Stderr), "open in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Base, q.Encode())
+	select {
+	case <-ctx.Done():
+		return api.Session{}, errors.New("the log-in was not completed in time; run andon login again")
+	case got := <-came:
+		if code := got.Get("error"); code != "" {
+			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: term.Shorten(code, 64), Detail: term.Shorten(got.Get("detail"), 300), Hint: "run andon login again"}
+		}
+		var s api.Session
+		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"grant": got.Get("grant"), "verifier": verifier}, &s)
+	}
+}
+
+func (c *command) logoutCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "logout", Short: "End the session that andon login began", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cl, err := c.Reach()
+			if err != nil {
+				return err
+			}
+			kept, err := c.KeptLogin(cl.Base)
+			if err != nil {
+				return err
+			}
+			if kept.Token == "" {
+				return term.Usagef("your sessions are in: andon sessions ls", "no saved session for %s", cl.Base)
+			}
+			cl.Token = kept.Token
+			err = cl.Do(cmd.Context(), http.MethodDelete, "/session", nil, nil, nil)
+			if p := (*term.Problem)(nil); err != nil && !(errors.As(err, &p) && p.Status == http.StatusUnauthorized) {
+				return err // the session may still be valid: keep it, so that logout can be repeated
+			}
+			kept.Token, kept.Session = "", ""
+			if _, err := c.KeepLogin(kept); err != nil {
+				return err
+			}
+			if c.Output == "json" {
+				return c.JSON(map[string]string{"server": cl.Base, "state": "logged_out"})
+			}
+			c.Printf("logged out of %s\n", cl.Base)
+			return nil
+		},
+	}
+}
+
+func (c *command) stepUpCmd() *cobra.Command {
+	var browser bool
+	cmd := &cobra.Command{
+		Use: "step-up", Short: "Authenticate again, for commands that cannot be undone; valid for five minutes", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			var me api.Operator
+			if err := cl.Do(cmd.Context(), http.MethodGet, "/whoami", nil, nil, &me); err != nil {
+				return err
+			}
+			if me.Kind == "session" && me.Method == "oidc" {
+				s, err := c.logIn(cmd.Context(), cl, "", browser, true)
+				if err != nil {
+					return err
+				}
+				return c.loggedIn(cl, s)
+			}
+			if len(me.Factors) == 0 {
+				return term.Usagef("andon operators passwd", "%s has no password; a token alone is not enough to step up", me.Name)
+			}
+			secret, err := c.Secrets("password of " + me.Name + ": ")
+			if err != nil {
+				return err
+			}
+			var v api.SteppedUp
+			if err := cl.Do(cmd.Context(), http.MethodPost, "/step-up", nil, map[string]string{"password": secret[0]}, &v); err != nil {
+				return err
+			}
+			if c.Output == "json" {
+				return c.JSON(v)
+			}
+			c.Printf("%s stepped up; it ends %s\n", me.Name, term.Until(v.Until, c.Now()))
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&browser, "browser", false, "use a browser on this machine")
+	return cmd
+}

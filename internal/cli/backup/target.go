@@ -1,0 +1,67 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"andon/internal/app/config"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+// backupTarget checks that file can take a backup of a data folder: it must be a file name in an
+// existing folder outside of the data folder.
+func backupTarget(data, file string) error {
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return term.Usagef("andon backup "+filepath.Join(file, "andon.tar"), "%s is a folder: name a file in it", file)
+	}
+	dir := filepath.Dir(file)
+	real, err := filepath.EvalSymlinks(dir)
+	if err == nil {
+		real, err = filepath.Abs(real)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return term.WithHint(fmt.Errorf("the folder %s does not exist", dir), "mkdir -p "+dir)
+	}
+	if err != nil {
+		return unwritable(dir, err)
+	}
+	own, err := os.Stat(data)
+	if err != nil {
+		return err
+	}
+	for ; ; real = filepath.Dir(real) {
+		if info, err := os.Stat(real); err == nil && os.SameFile(info, own) {
+			return term.Usagef("use a file outside of it, preferably on another disk", "%s is in the data folder %s, which is being backed up", file, data)
+		}
+		if real == filepath.Dir(real) {
+			return nil
+		}
+	}
+}
+
+// unwritable returns an error for a folder that a backup cannot be written to. Unlike owned, it
+// does not suggest to run the command as the user that Andon runs as.
+func unwritable(dir string, err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return term.WithHint(fmt.Errorf("no permission to write into %s", dir), "name a file in a folder that the user of this command can write to, outside of the data folder")
+	}
+	return err
+}
+
+// noLedger returns the error for a folder without a ledger. It suggests a data folder directly in
+// it: the first by name, so that data comes before data.old.
+func noLedger(dir, file string, err error) error {
+	err = fmt.Errorf("%s has no ledger: --data names the data folder of the control plane: %w", dir, err)
+	entries, _ := os.ReadDir(dir) // without them there is no suggestion
+	for _, e := range entries {
+		below := filepath.Join(dir, e.Name())
+		if _, missing := os.Stat(config.LayoutOf(below).Ledger()); missing == nil {
+			return term.WithHint(err, words.Command("backup", file, "--data", below))
+		}
+	}
+	return err
+}

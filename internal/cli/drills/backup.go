@@ -1,0 +1,88 @@
+package drills
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"andon/internal/cli/backup"
+	"andon/internal/cli/term"
+	"andon/plan"
+)
+
+const mutedCopy = `
+The copy is muted: it has no bus, sends no alerts, notices or probes, and is removed afterwards. The running control plane
+compares the copy's root and corrections with its own ledger, and records the result.`
+
+func (c *command) backupCmd() *cobra.Command {
+	return c.copyCmd(plan.DrillBackup, &cobra.Command{
+		Use: "backup", Short: "Take a backup, restore it into a muted copy, and compare", Args: cobra.NoArgs, Example: "  andon drill backup",
+		Long: "Take a backup of the data folder, restore it into a temporary folder, and load a control plane from it." + mutedCopy,
+	})
+}
+
+func (c *command) restoreCmd() *cobra.Command {
+	return c.copyCmd(plan.DrillRestore, &cobra.Command{
+		Use: "restore FILE", Short: "Restore one of your backups into a muted copy, and compare", Args: term.Exactly(1), Example: "  andon drill restore /backups/andon-2030-01-31.tar",
+		Long: "Restore a file from andon backup into a temporary folder, and load a control plane from it." + mutedCopy,
+	})
+}
+
+// copyCmd completes a command that restores a copy: from the file in its argument, or from a new backup.
+func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
+	var file, data, scratch string
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		conf, err := c.Installation(file, data)
+		if err != nil {
+			return err
+		}
+		source, needed, hint := conf.Data, conf.Layout().Ledger(), "run it on the control plane's machine, and name the data folder with --data"
+		if len(args) > 0 {
+			source, needed, hint = args[0], args[0], "name the file of a backup, or take a new one: andon drill backup"
+		}
+		f, err := os.Open(needed)
+		if err != nil { // a mistake in the command is no failed drill
+			return term.WithHint(err, hint)
+		}
+		f.Close()
+		r, err := c.begin(cmd.Context(), what, source)
+		if err != nil {
+			return err
+		}
+		dir, err := os.MkdirTemp(scratch, "andon-drill-") // only its owner can read it: it gets private keys
+		if err != nil {
+			return term.WithHint(err, "name a folder with room for two copies of the data folder: --scratch DIR")
+		}
+		defer os.RemoveAll(dir)
+		conf.Data = filepath.Join(dir, "copy")
+		if c.restore(cmd.Context(), r, source, dir, conf.Data) {
+			held, err := c.Daemons.Muted(cmd.Context(), conf)
+			if r.check("control plane loaded", term.Entries(held.Entries)+" verified", err) {
+				r.Copy = &held
+			}
+		}
+		return c.record(cmd.Context(), r)
+	}
+	f := cmd.Flags()
+	f.StringVar(&file, "config", "", "configuration `file` that names the data folder and the keys (default: ./andon.yaml if it exists, ANDON_CONFIG)")
+	f.StringVar(&data, "data", "", term.DataHelp)
+	f.StringVar(&scratch, "scratch", "", "`folder` for the temporary copy (default: TMPDIR)")
+	term.MustNotBeEmpty(cmd, "config", "data")
+	return cmd
+}
+
+// restore restores a backup into the folder to, and reports whether that has worked. source is the backup's
+// file, or for a drill of the backup the data folder.
+func (c *command) restore(ctx context.Context, r *result, source, scratch, to string) bool {
+	file := source
+	if r.What == plan.DrillBackup {
+		file = filepath.Join(scratch, "backup.tar")
+		if size, err := backup.Backup(ctx, c.Command, source, file); !r.check("backup written", size, err) {
+			return false
+		}
+	}
+	taken, err := backup.Unpack(ctx, c.Command, file, to)
+	return r.check("restored", "as of "+taken.UTC().Format("2006-01-02 15:04 UTC"), err)
+}

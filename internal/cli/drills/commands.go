@@ -1,0 +1,169 @@
+// Package drills has the command andon drill: the time to halt, tabletop exercises, and drills of a
+// backup, a restore, the loss of a machine and a fallback.
+//
+// Each of them ends with an entry in the ledger, prints the same object with -o json, and exits with 1
+// unless it has passed.
+package drills
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/domain/preparation/drill"
+	"andon/plan"
+)
+
+// command is one command of this package.
+type command struct{ *term.Command }
+
+// Commands are the commands of this package, each in its group of andon --help.
+func Commands(t *term.Command) []*cobra.Command {
+	c := &command{t}
+	cmd := c.haltCmd()
+	cmd.AddCommand(c.lsCmd(), c.showCmd(), c.endCmd(), c.tabletopCmd(), c.backupCmd(), c.restoreCmd(), c.machineCmd(), c.fallbackCmd())
+	return term.In(term.Preparation, cmd)
+}
+
+func (c *command) lsCmd() *cobra.Command {
+	var what string
+	var limit int
+	cmd := &cobra.Command{
+		Use: "ls", Short: "List drills, the newest first, and when the next ones are due", Args: cobra.NoArgs, Example: "  andon drill ls --what halt",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			q := url.Values{"limit": {strconv.Itoa(limit)}}
+			if what != "" {
+				q.Set("what", what)
+			}
+			return term.Show(c.Command, cmd, "/drills?"+q.Encode(), func(v *api.DrillList) error { c.printList(v); return nil })
+		},
+	}
+	cmd.Flags().StringVar(&what, "what", "", "only this kind: "+strings.Join(plan.DrillKinds, ", "))
+	cmd.Flags().IntVar(&limit, "limit", 50, "how many, at most 500")
+	return cmd
+}
+
+func (c *command) showCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "show ID", Short: "Show a drill with all its rows, compared with the previous one", Args: term.Exactly(1), Example: "  andon drill show dr-3",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Show(c.Command, cmd, "/drills/"+url.PathEscape(args[0]), func(v *api.Drill) error { c.print(v, true); return nil })
+		},
+	}
+}
+
+func (c *command) endCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "end ID", Short: "End a tabletop exercise now and score it, or abort a halt drill", Args: term.Exactly(1), Example: "  andon drill end dr-3",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Send(c.Command, cmd, http.MethodPost, "/drills/"+url.PathEscape(args[0])+"/end", nil, func(v *api.Drill) error { c.print(v, false); return nil })
+		},
+	}
+}
+
+// answer is a drill, and the JSON that it came as: a newer control plane may send more fields.
+type answer struct {
+	api.Drill
+	raw jsontext.Value
+}
+
+func (c *command) ask(ctx context.Context, method, path string, body any) (*answer, error) {
+	cl, err := c.Client()
+	if err != nil {
+		return nil, err
+	}
+	a := &answer{}
+	if err := cl.Do(ctx, method, path, nil, body, &a.raw); err != nil {
+		return nil, err
+	}
+	return a, term.Unmarshal(a.raw, &a.Drill)
+}
+
+// follow asks for a drill until it has ended, and passes each answer to seen.
+func (c *command) follow(ctx context.Context, a *answer, pace time.Duration, seen func(*api.Drill)) (*answer, error) {
+	for id := a.ID; ; {
+		if seen(&a.Drill); a.State != drill.Running {
+			return a, nil
+		}
+		err := pause(ctx, pace)
+		if err == nil {
+			a, err = c.ask(ctx, http.MethodGet, "/drills/"+id, nil)
+		}
+		if err != nil {
+			return nil, term.WithHint(err, "the drill does not depend on this command: andon drill show "+id+", or andon drill end "+id)
+		}
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// conclude prints a drill that has ended, and returns an error unless it has passed.
+func (c *command) conclude(a *answer) error {
+	if c.Output != "json" {
+		c.print(&a.Drill, false)
+	} else if err := c.JSON(a.raw); err != nil {
+		return err
+	}
+	if a.State != drill.Passed {
+		return term.Exits(term.ExitFailed, "the drill has not passed")
+	}
+	return nil
+}
+
+// say prints what a drill is doing, unless the output is JSON.
+func (c *command) say(format string, args ...any) {
+	if c.Output != "json" {
+		c.Printf(format+"\n", args...)
+	}
+}
+
+// result collects the checks of a drill that runs on this machine.
+type result struct {
+	api.DrillResult
+	began time.Time
+}
+
+// begin makes sure that the result can be recorded, before the drill does anything.
+func (c *command) begin(ctx context.Context, what, subject string) (*result, error) {
+	_, err := c.ask(ctx, http.MethodGet, "/drills?limit=1", nil)
+	return &result{api.DrillResult{What: what, Subject: line(subject)}, time.Now()}, err
+}
+
+func line(text string) string { return term.Shorten(term.Tidy(text), 240) }
+
+// check adds a check that has passed with detail, or has failed with err. It reports which.
+func (r *result) check(name, detail string, err error) bool {
+	if err != nil {
+		detail = err.Error()
+	}
+	r.Checks = append(r.Checks, api.DrillCheck{Name: name, Passed: err == nil, Detail: line(detail)})
+	return err == nil
+}
+
+// record writes a result to the ledger, and concludes.
+func (c *command) record(ctx context.Context, r *result) error {
+	r.TookMS = drill.MS(time.Since(r.began))
+	a, err := c.ask(ctx, http.MethodPost, "/drills/results", r.DrillResult)
+	if err != nil {
+		if c.Output != "json" {
+			c.printChecks(r.Checks)
+		}
+		return term.WithHint(err, "the drill is not in the ledger")
+	}
+	return c.conclude(a)
+}

@@ -1,0 +1,229 @@
+package drills
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	apiclient "andon/api/client"
+	"andon/internal/app/config"
+	"andon/internal/cli/term"
+	"andon/internal/wire"
+	"andon/internal/wire/sample"
+	"andon/plan"
+)
+
+// Limits of a fallback drill.
+const (
+	maxCalls     = 10_000
+	maxParallel  = 256
+	answerTokens = 16
+	callTime     = time.Minute
+)
+
+// load is a number of real calls to one model.
+type load struct {
+	gateway, key    string
+	calls, parallel int
+	request         sample.Request
+	http            *http.Client
+
+	mu     sync.Mutex
+	took   []time.Duration // of those that the model has answered
+	usage  wire.Usage
+	failed error // the first
+}
+
+func (c *command) fallbackCmd() *cobra.Command {
+	l := &load{}
+	var yes bool
+	cmd := &cobra.Command{
+		Use: "fallback MODEL", Short: "Measure how many calls a fallback model carries, with real calls", Args: term.Exactly(1),
+		Long: `Send short, real calls to a model that answers while others are stopped, and compare its rate with the capacity in the plan.
+The calls go through a gateway to the provider, with the caller's key in ANDON_CALLER_KEY. They count in its limits and cost
+money; the result says how much. Under make run, gateway and key are found without flags.`,
+		Example: "  andon drill fallback sim-small --calls 200",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			model := args[0]
+			if l.calls < 1 || l.calls > maxCalls || l.parallel < 1 || l.parallel > maxParallel {
+				return term.Usagef("--calls 200 --parallel 16", "--calls is 1 to %d, and --parallel 1 to %d", maxCalls, maxParallel)
+			}
+			l.parallel = min(l.parallel, l.calls)
+			if err := c.prepare(cmd, l, model); err != nil {
+				return err
+			}
+			c.say("this makes %s to %s through %s, %d at a time, each with up to %d output tokens", term.Plural(int64(l.calls), "real call"), model, l.gateway, l.parallel, answerTokens)
+			if !yes && (!c.Interactive || !c.Confirm("Go on?")) {
+				return errors.New("no call was made; --yes skips the question")
+			}
+			r, err := c.begin(cmd.Context(), plan.DrillFallback, model)
+			if err != nil {
+				return err
+			}
+			l.run(cmd.Context())
+			l.judge(r, time.Since(r.began), c.capacity(cmd, model))
+			r.check("cost", c.cost(model, l.usage), nil)
+			return c.record(cmd.Context(), r)
+		},
+	}
+	f := cmd.Flags()
+	f.IntVar(&l.calls, "calls", 200, "number of calls")
+	f.IntVar(&l.parallel, "parallel", 16, "how many run at the same time")
+	f.StringVar(&l.gateway, "gateway", "", "`URL` of a gateway (default: that of make run)")
+	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	return cmd
+}
+
+// prepare finds gateway, key and request.
+func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
+	var list api.ModelList
+	if err := c.Fetch(cmd, "/models", &list); err != nil {
+		return err
+	}
+	made := false
+	if i := slices.IndexFunc(list.Models, func(m api.Model) bool { return m.Name == model }); i >= 0 {
+		for _, name := range sample.Wires(list.Models[i].Wire) {
+			if !made {
+				l.request, made = sample.Make(name, sample.Spec{Model: model, Text: "Answer with one word: ready.", MaxTokens: answerTokens})
+			}
+		}
+	}
+	if !made {
+		return term.Usagef("list the models with their fallbacks: andon models", "no connected gateway serves a model %q", model)
+	}
+	var dev struct {
+		Gateway string `json:"gateway"`
+		Key     string `json:"caller_key"`
+	}
+	if dir, err := c.DataDir(""); err == nil && l.gateway == "" { // that key goes to no other address
+		data, _ := os.ReadFile(config.LayoutOf(dir).Dev()) // only make run has it
+		_ = json.Unmarshal(data, &dev)
+	}
+	if l.gateway, l.key = strings.TrimSuffix(cmp.Or(l.gateway, dev.Gateway), "/"), cmp.Or(c.Getenv("ANDON_CALLER_KEY"), dev.Key); l.gateway == "" {
+		return term.Usagef("andon drill fallback "+model+" --gateway http://10.0.0.5:8080", "--gateway is required, and a caller's key in ANDON_CALLER_KEY")
+	}
+	pool, err := c.Authorities()
+	l.http = term.SecuredGateway(apiclient.HTTP(), pool)
+	return err
+}
+
+func (l *load) run(ctx context.Context) {
+	var begun atomic.Int64
+	var wg sync.WaitGroup
+	for range l.parallel {
+		wg.Go(func() {
+			for begun.Add(1) <= int64(l.calls) && ctx.Err() == nil {
+				began := time.Now()
+				usage, err := l.call(ctx)
+				l.mu.Lock()
+				if l.usage.Input, l.usage.Output = l.usage.Input+usage.Input, l.usage.Output+usage.Output; err == nil {
+					l.took = append(l.took, time.Since(began))
+				}
+				l.failed = cmp.Or(l.failed, err)
+				l.mu.Unlock()
+			}
+		})
+	}
+	wg.Wait()
+}
+
+func (l *load) call(ctx context.Context) (wire.Usage, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTime)
+	defer cancel()
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, l.gateway+l.request.Path, strings.NewReader(l.request.Body))
+	if err != nil {
+		return wire.Usage{}, err
+	}
+	for name, value := range l.request.Header {
+		r.Header.Set(name, value)
+	}
+	if r.Header.Set("Content-Type", "application/json"); l.key != "" {
+		r.Header.Set("Authorization", "Bearer "+l.key)
+	}
+	resp, err := l.http.Do(r)
+	if err != nil {
+		return wire.Usage{}, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	switch {
+	case resp.StatusCode != http.StatusOK:
+		err = fmt.Errorf("status %d: %s", resp.StatusCode, term.Shorten(errorMessage(body), 150))
+	case resp.Header.Get("Andon-Fallback-From") != "":
+		err = errors.New("it is stopped, and another model has answered")
+	}
+	return sample.Usage(l.request.Path, body), err
+}
+
+// errorMessage returns the message of an error, which every wire has in the same place, or else the whole body.
+func errorMessage(body []byte) string {
+	var v struct {
+		Error struct {
+			Message string `json:"message"`
+		} `json:"error"`
+	}
+	_ = json.Unmarshal(body, &v) // a proxy may answer in another form
+	return cmp.Or(v.Error.Message, string(body))
+}
+
+// judge adds the checks. capacity is that of the plan, in calls a second; 0 if it has none.
+func (l *load) judge(r *result, took time.Duration, capacity float64) {
+	if len(l.took) < l.calls {
+		l.failed = fmt.Errorf("%d of %d; the first failure: %v", len(l.took), l.calls, l.failed)
+	}
+	if r.check("calls answered", fmt.Sprintf("%d of %d", len(l.took), l.calls), l.failed); len(l.took) == 0 {
+		return
+	}
+	slices.Sort(l.took)
+	rate := float64(len(l.took)) / took.Seconds()
+	detail := fmt.Sprintf("%.1f calls a second with %d at a time; median %s, slowest %s", rate, l.parallel, term.Span(l.took[len(l.took)/2]), term.Span(l.took[len(l.took)-1]))
+	var err error
+	if capacity > 0 {
+		detail += fmt.Sprintf("; the plan says %g", capacity)
+	}
+	if rate < capacity {
+		err = errors.New(detail + ", so raise --parallel or lower its capacity")
+	}
+	r.check("capacity", detail, err)
+}
+
+// capacity returns what the plan in force expects of a fallback model; 0 if it says nothing.
+func (c *command) capacity(cmd *cobra.Command, model string) (most float64) {
+	var v api.PlanVersion
+	if c.Fetch(cmd, "/plan", &v) != nil || v.Plan == nil {
+		return 0
+	}
+	for _, f := range v.Plan.Fallbacks {
+		if f.Model == model {
+			most = max(most, f.Capacity)
+		}
+	}
+	return most
+}
+
+// cost says what the calls have used, in dollars if the configuration on this machine has the model's price.
+func (c *command) cost(model string, u wire.Usage) string {
+	text := term.Number(u.Input) + " input and " + term.Number(u.Output) + " output tokens"
+	if conf, err := c.Installation("", ""); err == nil {
+		for _, m := range conf.Gateway.Models {
+			in, priced := m.Price.InputPerM.Dollars()
+			if out, _ := m.Price.OutputPerM.Dollars(); m.Name == model && priced {
+				return fmt.Sprintf("%s, %.4f US dollars", text, (float64(u.Input)*in+float64(u.Output)*out)/1e6)
+			}
+		}
+	}
+	return text + "; the configuration here has no price"
+}

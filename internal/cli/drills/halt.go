@@ -1,0 +1,102 @@
+package drills
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/app/config"
+	"andon/internal/cli/term"
+	"andon/internal/domain/preparation/drill"
+	"andon/order"
+)
+
+func (c *command) haltCmd() *cobra.Command {
+	var key string
+	var to []string
+	cmd := &cobra.Command{
+		Use: "drill", Short: "Measure the time to halt on every gateway; hold other drills", Args: term.NoneBelow, Annotations: map[string]string{term.Acts: "true"},
+		Long: `Measure how long every gateway takes to halt a caller, on every wire, with a block, a filter, a limit and a stop.
+The orders are real, but reach only the drill's own caller, of the reserved org andon-drill. The simulated provider inside
+each gateway answers its calls, so no provider is called. The result goes into the ledger, and is compared with the last one.
+
+With an emergency key, the drill also measures an emergency order. The key of make run is found without a flag.`,
+		Example: "  andon drill\n  andon drill --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			emergency, err := c.emergency(key, to)
+			if err != nil {
+				return err
+			}
+			a, err := c.halt(cmd.Context(), emergency)
+			if p := (*term.Problem)(nil); key == "" && to == nil && errors.As(err, &p) && strings.HasPrefix(p.Field, "emergency") {
+				a, err = c.halt(cmd.Context(), nil) // the key that was found is not of use here
+			}
+			if err != nil {
+				return err
+			}
+			return c.conclude(a)
+		},
+	}
+	cmd.Flags().StringVar(&key, "emergency-key", "", "`file` of an emergency key: also measure an emergency order")
+	cmd.Flags().StringSliceVar(&to, "to", nil, "gateways for the emergency order, each NAME=URL of its admin listener (default: the one in the control plane's process)")
+	return cmd
+}
+
+// halt runs a halt drill to its end.
+func (c *command) halt(ctx context.Context, emergency *api.DrillEmergency) (*answer, error) {
+	a, err := c.ask(ctx, http.MethodPost, "/drills", api.NewDrill{Emergency: emergency})
+	if err != nil {
+		return nil, err
+	}
+	return c.follow(ctx, a, 100*time.Millisecond, func(*api.Drill) {})
+}
+
+// emergency signs the emergency order of a drill. It returns nil if no flag asks for one and the data
+// folder has no key.
+func (c *command) emergency(key string, to []string) (*api.DrillEmergency, error) {
+	const example = "andon drill --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081"
+	x, asked := &api.DrillEmergency{}, key != "" || to != nil
+	for _, text := range to {
+		name, address, ok := strings.Cut(text, "=")
+		if !ok || name == "" {
+			return nil, term.Usagef(example, "--to %q is not NAME=URL", text)
+		}
+		x.To = append(x.To, api.DrillAdmin{Gateway: name, URL: address})
+	}
+	if cl, err := c.Client(); err != nil {
+		return nil, err
+	} else if here, _ := c.Here(); to == nil && here.Admin != "" && here.Control == cl.Base { // without a data folder there is no default
+		x.To = []api.DrillAdmin{{URL: here.Admin}}
+	}
+	if dir, err := c.DataDir(""); key == "" && err == nil {
+		key = config.LayoutOf(dir).EmergencyKey()
+	}
+	_, err := os.Stat(key) // LoadOrCreate would create a key that no gateway trusts
+	switch {
+	case !asked && (err != nil || x.To == nil):
+		return nil, nil
+	case err != nil:
+		return nil, term.WithHint(fmt.Errorf("read the emergency key: %w", err), example)
+	case x.To == nil:
+		return nil, term.Usagef(example, "--to is required: the gateways that get the emergency order")
+	}
+	signer, err := order.LoadOrCreate(key)
+	if err != nil {
+		return nil, err
+	}
+	e, err := order.NewEmergency("a drill", c.Now(), drill.Lasts, drill.Correction(drill.Emergency, "emergency-"+strings.ToLower(rand.Text()[:8]), c.Now()))
+	if err != nil {
+		return nil, err
+	}
+	signed, err := order.Sign(e, signer)
+	x.Order = string(signed)
+	return x, err
+}

@@ -1,0 +1,269 @@
+package drills
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/app/config"
+	"andon/internal/app/running"
+	"andon/internal/cli/term"
+	"andon/internal/domain/preparation/drill"
+	"andon/plan"
+)
+
+// controlName stands for the control plane. No gateway can have that name.
+const controlName = "control"
+
+// lookPace is the time between two looks at the gateways.
+const lookPace = 200 * time.Millisecond
+
+// loss is a drill in which one process ends.
+type loss struct {
+	*command
+	*result
+	name    string
+	control bool                 // the process runs the control plane
+	before  map[string]api.Point // the gateways that were connected
+	others  map[string]bool      // those of other processes that have lost their lease or refused an order since
+}
+
+func (c *command) machineCmd() *cobra.Command {
+	var data, wait string
+	var byHand, yes bool
+	cmd := &cobra.Command{
+		Use: "machine NAME", Short: "End the process of a gateway or of the control plane, and check its return", Args: term.Exactly(1),
+		Long: `End a process as a crash would, and check that it comes back without a loss. NAME is a gateway, or control.
+This is real: the calls that run through that process end. Andon does not start it again; your service manager does, or you do.
+
+The process is looked for in the data folder on this machine. With --by-hand you end it yourself, on any machine.
+A halt drill runs before and after.`,
+		Example: "  andon drill machine gw-2\n  andon drill machine control --by-hand --wait 10m",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			patience, err := term.Lasting("--wait", wait)
+			if err != nil {
+				return err
+			}
+			l := &loss{command: c, name: args[0], before: map[string]api.Point{}, others: map[string]bool{}}
+			if err := l.survey(cmd.Context()); err != nil {
+				return err
+			}
+			var p *running.Process
+			if !byHand {
+				if p, err = l.process(data); err != nil {
+					return err
+				}
+				c.say("this ends process %d (%s) at once, with the calls that run through it", p.PID, p.Runs)
+				if !yes && (!c.Interactive || !c.Confirm("End it?")) {
+					return errors.New("nothing was ended; --yes skips the question")
+				}
+			}
+			return l.run(cmd.Context(), p, time.Duration(patience))
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&data, "data", "", term.DataHelp)
+	f.StringVar(&wait, "wait", "5m", "how long to wait for the loss, and again for the return")
+	f.BoolVar(&byHand, "by-hand", false, "end nothing: wait until you have ended the process, or its machine")
+	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	term.MustNotBeEmpty(cmd, "data")
+	return cmd
+}
+
+// points returns the gateways by name. It finds the control plane anew, which may have another port now.
+func (l *loss) points(ctx context.Context) (map[string]api.Point, error) {
+	cl, err := l.Client()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	cl.Late = nil
+	var list api.PointList
+	err = cl.Do(ctx, http.MethodGet, "/points", nil, nil, &list)
+	out := map[string]api.Point{}
+	for _, p := range list.Points {
+		out[p.Name] = p
+	}
+	return out, err
+}
+
+// survey notes the gateways that are connected.
+func (l *loss) survey(ctx context.Context) error {
+	all, err := l.points(ctx)
+	if err != nil {
+		return err
+	}
+	for name, p := range all {
+		if follows(p) {
+			l.before[name] = p
+		}
+	}
+	p, connected := l.before[l.name]
+	if !connected && l.name != controlName {
+		return term.Usagef("name "+term.Either(append(slices.Sorted(maps.Keys(l.before)), controlName)), "%q is no gateway that is connected", l.name)
+	}
+	l.control = l.name == controlName || p.Credential == "local"
+	return nil
+}
+
+func follows(p api.Point) bool { return p.State == "synced" || p.State == "sent" }
+
+// process finds the process on this machine.
+func (l *loss) process(data string) (*running.Process, error) {
+	dir, err := l.DataDir(data)
+	if err != nil {
+		return nil, err
+	}
+	layout := config.LayoutOf(dir)
+	if !l.control {
+		layout = config.LayoutOf(layout.Gateway(l.name))
+	}
+	p, err := running.Read(layout.Running())
+	if cl, _ := l.Client(); err == nil && l.control && cl != nil && p.Control != cl.Base {
+		err = fmt.Errorf("its control plane is at %s, not at %s", p.Control, cl.Base)
+	}
+	if err != nil {
+		return nil, term.WithHint(fmt.Errorf("%s does not run in %s: %w", l.name, dir, err), "name its data folder with --data, or end it yourself: andon drill machine "+l.name+" --by-hand")
+	}
+	return &p, nil
+}
+
+// run holds the drill. p is nil if the operator ends the process.
+func (l *loss) run(ctx context.Context, p *running.Process, patience time.Duration) (err error) {
+	first, err := l.halt(ctx, nil) // it does not start during a severe incident
+	if err != nil {
+		return err
+	}
+	if l.say("before: %s, %s", first.ID, first.Summary); first.State == drill.Aborted {
+		return errors.New("nothing was ended, since the halt drill was aborted")
+	}
+	if l.result, err = l.begin(ctx, plan.DrillMachine, l.name); err != nil {
+		return err
+	}
+	if l.result.Copy, err = l.checkpoint(ctx); err != nil {
+		return err
+	}
+	if p == nil {
+		l.say("end %s now, or its machine", l.name)
+	} else if err := p.Kill(ctx); err != nil {
+		return term.WithHint(err, "end it yourself: andon drill machine "+l.name+" --by-hand")
+	}
+	if !l.control || p == nil {
+		took, err := l.await(ctx, patience, l.lost)
+		if err != nil && p == nil {
+			return fmt.Errorf("%s was not ended: %w", l.name, err)
+		}
+		detail := "after " + term.Span(took)
+		if p == nil { // when it was ended is not known, so times count from now
+			detail, l.began = "it was ended by hand", time.Now()
+		}
+		if !l.check("loss noticed", detail, err) {
+			return l.record(ctx, l.result)
+		}
+	}
+	l.say("%s has ended; waiting up to %s until it is started again", l.name, term.Span(patience))
+	_, err = l.await(ctx, patience, l.back)
+	if l.check("back", "enforces the newest order after "+term.Span(time.Since(l.began)), err) {
+		l.checkHalt(ctx)
+	}
+	if !l.control && len(l.before) > 1 {
+		l.check("other gateways", "kept their leases", l.troubled())
+	}
+	return l.record(ctx, l.result)
+}
+
+// checkpoint returns the size and the root of the ledger.
+func (l *loss) checkpoint(ctx context.Context) (*api.DrillCopy, error) {
+	var text strings.Builder
+	if err := l.Command.Copy(ctx, "/ledger/checkpoint", &text); err != nil {
+		return nil, err
+	}
+	if lines := strings.Split(text.String(), "\n"); len(lines) > 2 {
+		if size, err := strconv.ParseUint(lines[1], 10, 64); err == nil {
+			return &api.DrillCopy{Entries: size, Root: lines[2]}, nil
+		}
+	}
+	return nil, errors.New("the ledger's checkpoint cannot be read")
+}
+
+// await looks at the gateways until there is nothing left to wait for, and returns how long that took. now
+// is nil while the control plane does not answer.
+func (l *loss) await(ctx context.Context, patience time.Duration, left func(now map[string]api.Point) string) (time.Duration, error) {
+	for began := time.Now(); ; {
+		now, err := l.points(ctx)
+		if err != nil {
+			now = nil
+		}
+		for name := range l.before {
+			if now != nil && name != l.name && !follows(now[name]) {
+				l.others[name] = true
+			}
+		}
+		what := left(now)
+		if what == "" && ctx.Err() == nil {
+			return time.Since(began), nil
+		}
+		if time.Since(began) > patience {
+			return 0, fmt.Errorf("%s after %s", what, term.Span(patience))
+		}
+		if err := pause(ctx, lookPace); err != nil {
+			return 0, err
+		}
+	}
+}
+
+// lost says why the process does not count as ended yet; "" if it does.
+func (l *loss) lost(now map[string]api.Point) string {
+	p := now[l.name]
+	if l.control && now == nil || l.name != controlName && now != nil && (p.State == "stale" || p.Boot != l.before[l.name].Boot) {
+		return ""
+	}
+	return "it still counts as running"
+}
+
+// back says what has not come back yet; "" if everything has.
+func (l *loss) back(now map[string]api.Point) string {
+	if now == nil {
+		return "the control plane does not answer"
+	}
+	for _, name := range slices.Sorted(maps.Keys(l.before)) {
+		if p := now[name]; (l.control || name == l.name) && (p.State != "synced" || p.LastSeen.IsZero()) {
+			return name + " does not enforce the newest order"
+		}
+	}
+	return ""
+}
+
+func (l *loss) checkHalt(ctx context.Context) {
+	a, err := l.halt(ctx, nil)
+	if err != nil {
+		l.check("halts again", "", err)
+		return
+	}
+	if a.State == drill.Aborted {
+		err = errors.New(a.ID + " was " + a.Summary)
+	}
+	for _, g := range a.Gateways {
+		if (g.Name == l.name || l.control) && g.HaltMS == nil && g.PreviousMS != nil {
+			err = fmt.Errorf("%s did not halt in %s", g.Name, a.ID)
+		}
+	}
+	l.check("halts again", a.ID+": "+a.Summary, err)
+}
+
+func (l *loss) troubled() error {
+	if len(l.others) > 0 {
+		return errors.New(strings.Join(slices.Sorted(maps.Keys(l.others)), ", ") + " did not follow orders meanwhile")
+	}
+	return nil
+}

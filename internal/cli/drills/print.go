@@ -1,0 +1,180 @@
+package drills
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/domain/preparation/drill"
+	"andon/plan"
+)
+
+func (c *command) printList(v *api.DrillList) {
+	rows := [][]string{{"ID", "WHAT", "STATE", "STARTED", "BY", "RESULT"}}
+	for _, d := range v.Drills {
+		rows = append(rows, []string{d.ID, d.What, d.State, c.Clock(d.StartedAt), c.Person(d.By), c.Cut(d.Summary, 80)})
+	}
+	if len(v.Drills) == 0 {
+		c.Printf("no drills; measure the time to halt: andon drill\n")
+	} else {
+		term.Table(c.Stdout, rows)
+	}
+	if v.Next != "" {
+		c.Printf("there are earlier ones; raise --limit\n")
+	}
+	for _, d := range v.Schedule {
+		if !d.Due.IsZero() {
+			c.Printf("next %s drill: due %s, team %s\n", d.What, term.Until(d.Due, c.Now()), d.Owner)
+		}
+	}
+}
+
+// print prints a drill. Without all, a halt drill has a line for each gateway instead of each wire.
+func (c *command) print(v *api.Drill, all bool) {
+	c.Printf("%s  %s  %s  %s by %s\n", v.ID, strings.TrimSpace(v.What+" "+v.Subject), v.State, c.Clock(v.StartedAt), c.Person(v.By))
+	switch {
+	case v.Tabletop != nil:
+		c.printTabletop(v.Tabletop, all)
+	case len(v.Gateways) > 0:
+		c.printGateways(v, all)
+	}
+	c.printChecks(v.Checks)
+	if v.State == drill.Running {
+		return
+	}
+	c.Printf("\n%s", v.Summary)
+	switch {
+	case v.State == drill.Aborted || v.Previous == "":
+	case slices.ContainsFunc(v.Gateways, func(g api.DrillGateway) bool { return g.PreviousMS == nil }): // that drill has measured other gateways
+	case v.PreviousWorst != nil && v.State == drill.Passed:
+		c.Printf("; %s in %s", drill.Span(*v.PreviousWorst), v.Previous)
+	case v.Tabletop != nil && v.Tabletop.PreviousPoints != nil:
+		c.Printf("; %d in %s", *v.Tabletop.PreviousPoints, v.Previous)
+	case v.What != plan.DrillHalt && v.State == drill.Passed:
+		c.Printf("; %s took %s", v.Previous, drill.Span(v.PreviousTookMS))
+	}
+	c.Printf("\nledger entry %d", v.Entry)
+	if !all && len(v.Gateways) > 0 {
+		c.Printf("; each wire: andon drill show %s", v.ID)
+	}
+	c.Printf("\n")
+	if v.What == plan.DrillHalt && len(v.Gateways) > 0 {
+		c.Printf("its orders have raised the revision; they reached only the drill's own caller\n")
+	}
+}
+
+func (c *command) printChecks(checks []api.DrillCheck) {
+	for _, k := range checks {
+		c.Printf("  %-6s  %s: %s\n", map[bool]string{true: "ok", false: "FAILED"}[k.Passed], k.Name, k.Detail)
+	}
+}
+
+func span(ms *float64) string {
+	if ms == nil {
+		return "-"
+	}
+	return drill.Span(*ms)
+}
+
+func (c *command) printGateways(v *api.Drill, all bool) {
+	kinds := drill.KindsOf(v.Gateways)
+	table := [][]string{strings.Fields(strings.ToUpper("gateway wire " + strings.Join(kinds, " ") + " slowest before"))}
+	var notes []string
+	var overBus, withoutEmergency int64 // of the gateways that have a time
+	for _, g := range v.Gateways {
+		if slices.ContainsFunc(g.Rows, func(r api.DrillRow) bool { return r.HaltMS != nil }) {
+			if g.Via == "itself" {
+				overBus++
+			}
+			if len(drill.KindsOf([]api.DrillGateway{g})) < len(kinds) {
+				withoutEmergency++
+			}
+		}
+		for _, l := range drill.Lines(&g, kinds, all) {
+			cells := []string{g.Name, l.Wire}
+			for _, cell := range l.Cells {
+				cells = append(cells, cell.String())
+			}
+			table = append(table, append(cells, span(l.HaltMS), span(l.PreviousMS)))
+		}
+		notes = append(notes, drill.Notes(&g)...)
+	}
+	if !all {
+		for i := range table {
+			table[i] = slices.Delete(table[i], 1, 2)
+		}
+	}
+	c.Printf("\n")
+	term.Table(c.Stdout, table)
+	for _, note := range notes {
+		c.Printf("! %s\n", note)
+	}
+	if overBus > 0 {
+		c.Printf("the times of %s include a trip over the bus; to call gateways directly, set control.probes.points\n", term.Plural(overBus, "gateway"))
+	}
+	if withoutEmergency > 0 {
+		c.Printf("%s got no emergency order; to include one, name its admin listener with --to NAME=URL\n", term.Plural(withoutEmergency, "gateway"))
+	}
+}
+
+func (c *command) injectLine(x *api.TabletopInject) string {
+	line := "to all: " + x.Text
+	switch {
+	case x.Case != "":
+		line = "signal: " + x.Text + "; andon cases show " + x.Case
+	case x.Who != "":
+		line = "to " + c.Person(x.Who) + " (" + x.To + "): " + x.Text
+	case x.To != "":
+		line = "to the " + x.To + ", a role that no operator has: " + x.Text
+	}
+	return fmt.Sprintf("%7s  %s", drill.Clock(x.AfterMS), line)
+}
+
+func (c *command) printTabletop(t *api.Tabletop, all bool) {
+	for i := range t.Injects {
+		if all {
+			c.Printf("%s\n", c.injectLine(&t.Injects[i]))
+		}
+	}
+	rows := [][]string{{"POINTS", "OF", "MET", "DEADLINE", "WHAT"}}
+	for _, x := range t.Score {
+		got, met, within := 0, "-", "-"
+		if x.Counts {
+			got = x.Points
+		}
+		if x.AfterMS != nil {
+			met = drill.Clock(*x.AfterMS)
+		}
+		if x.WithinMS > 0 {
+			within = drill.Clock(x.WithinMS)
+		}
+		rows = append(rows, []string{strconv.Itoa(got), strconv.Itoa(x.Points), met, within, x.Name})
+	}
+	if c.Printf("\n"); len(t.Score) > 0 {
+		term.Table(c.Stdout, rows)
+		c.Printf("\n")
+	}
+	first := "none"
+	if t.FirstDecision != nil {
+		first = "at " + drill.Clock(*t.FirstDecision)
+	}
+	var people, detours, reached []string
+	for _, p := range t.People {
+		people = append(people, c.Person(p.ID)+" from "+drill.Clock(p.FirstMS))
+	}
+	for _, x := range t.Detours {
+		detours = append(detours, fmt.Sprintf("%s of %s at %s (%s)", x.Command, c.Person(x.By), drill.Clock(x.AfterMS), x.Code))
+	}
+	for _, x := range t.Injects {
+		if x.To != "" {
+			reached = append(reached, fmt.Sprintf("%s at %s: %s", x.To, drill.Clock(x.AfterMS), map[bool]string{true: "reached", false: "not reached"}[x.Reached]))
+		}
+	}
+	for _, l := range [][2]string{{"first decision", first}, {"incidents", strings.Join(t.Incidents, ", ")}, {"took part", strings.Join(people, ", ")},
+		{"messages", strings.Join(reached, "; ")}, {"refused", strings.Join(detours, "; ")}} {
+		c.Printf("%-15s %s\n", l[0], term.Dash(l[1]))
+	}
+}

@@ -1,0 +1,251 @@
+package emergency
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	apiclient "andon/api/client"
+	"andon/internal/cli/term"
+	"andon/internal/lib/textfile"
+	"andon/order"
+)
+
+func (c *command) emergencySendCmd() *cobra.Command {
+	var to []string
+	cmd := &cobra.Command{
+		Use: "send ORDER --to http://GATEWAY_ADMIN[,…]", Short: "Send a signed order directly to gateways",
+		Example: "  andon emergency send order.json --to http://10.0.0.5:8081,http://10.0.0.6:8081",
+		Args:    term.Exactly(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			data, err := readInput(args[0], c.Stdin)
+			if err != nil {
+				return err
+			}
+			if err := isEmergency(args[0], data); err != nil {
+				return err
+			}
+			if len(to) == 0 {
+				d, err := c.Here()
+				if err != nil {
+					return err
+				}
+				if d.Admin == "" {
+					return term.Usagef("--to http://127.0.0.1:8081", "--to is required: the gateways")
+				}
+				to = []string{d.Admin}
+			}
+			return c.emergencySend(cmd.Context(), data, to)
+		},
+	}
+	cmd.Flags().StringSliceVar(&to, "to", nil, "addresses of the gateways' admin listeners")
+	return cmd
+}
+
+// isEmergency checks, before anything is sent, that data is an emergency order. It does not verify
+// the signature: the gateways do.
+func isEmergency(name string, data []byte) error {
+	var envelope struct {
+		Type string `json:"payloadType"`
+	}
+	err := json.Unmarshal(data, &envelope)
+	if term.EndsEarly(err) {
+		return term.Usagef("copy it again, or sign it again: andon emergency sign --help", "%s is incomplete: it is cut off", name)
+	}
+	if err != nil || envelope.Type != order.TypeEmergency {
+		return term.Usagef("to sign one: andon emergency sign --help", "%s is not a signed emergency order", name)
+	}
+	return nil
+}
+
+// sendResult is the answer of one gateway.
+type sendResult struct {
+	Gateway     string   `json:"gateway"`
+	ID          string   `json:"id,omitempty"`
+	Corrections []string `json:"corrections,omitempty"`
+	Cut         int64    `json:"cut"`
+	TookMS      float64  `json:"took_ms"`
+	Kept        bool     `json:"kept"`                     // it survives a restart of that gateway
+	Unknown     []string `json:"unknown_models,omitempty"` // names in the order that the gateway does not know
+	Instead     []struct {
+		Model string `json:"model"`
+		By    string `json:"by"`
+	} `json:"instead,omitempty"` // callers of Model get an answer from By
+	Warnings []string `json:"warnings,omitempty"`
+	Error    string   `json:"error,omitempty"`
+	Code     string   `json:"code,omitempty"` // of the error: bad_signature, malformed, expired, adopted, id_in_use
+	status   int
+}
+
+// emergencySend sends the order to all gateways concurrently, so that one that hangs does not delay
+// the others.
+func (c *command) emergencySend(ctx context.Context, data []byte, to []string) error {
+	pool, err := c.Authorities()
+	if err != nil {
+		return err
+	}
+	h := term.SecuredGateway(apiclient.HTTP(), pool)
+	results := make([]sendResult, len(to))
+	done := make(chan int)
+	for i, addr := range to {
+		go func() {
+			results[i] = post(ctx, h, data, addr)
+			done <- i
+		}()
+	}
+	for range to {
+		if i := <-done; c.Output != "json" {
+			c.printSendResult(&results[i])
+		}
+	}
+	if c.Output == "json" {
+		if err := c.JSON(results); err != nil {
+			return err
+		}
+	} else if i := slices.IndexFunc(results, func(r sendResult) bool { return len(r.Corrections) > 0 }); i >= 0 {
+		c.Printf("to undo it, once it is in the ledger: andon lift %s\n", strings.Join(results[i].Corrections, " "))
+	}
+	if err := c.reportNotAccepted(results); err != nil {
+		return err
+	}
+	if names := unknownToAll(results); len(names) > 0 {
+		return term.Exits(term.ExitFailed, "no gateway serves a model named "+term.Either(names)+", so the order has no effect for that name. For any other name it is in force")
+	}
+	return nil
+}
+
+// unknownToAll returns the models of an order that none of the gateways serves.
+func unknownToAll(results []sendResult) (names []string) {
+	for i, r := range results {
+		if i == 0 {
+			names = slices.Clone(r.Unknown)
+		}
+		names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(r.Unknown, name) })
+	}
+	return names
+}
+
+func (c *command) printSendResult(r *sendResult) {
+	switch {
+	case r.Error != "" && r.status == 0:
+		c.Printf("%s  NOT REACHED  %s\n", r.Gateway, r.Error)
+	case r.Error != "":
+		c.Printf("%s  refused  %s\n", r.Gateway, r.Error)
+	default:
+		c.Printf("%s  enforcing  %s  cut %d  after %s\n", r.Gateway, r.ID, r.Cut, term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
+		if len(r.Unknown) > 0 {
+			c.Printf("  NO EFFECT for the name %s: this gateway has no model, version or alias of that name\n", strings.Join(r.Unknown, ", "))
+		}
+		for _, i := range r.Instead {
+			c.Printf("  callers of %s get %s instead%s; an order signed with --fallback none refuses them\n", i.Model, i.By, term.UnlessRefused)
+		}
+		for _, w := range r.Warnings {
+			c.Printf("  warning: %s\n", w)
+		}
+		if !r.Kept {
+			c.Printf("  NOT saved on its disk: it is lost at a restart; send it again\n")
+		}
+	}
+}
+
+// reportNotAccepted says what to do about gateways that did not accept the order, and returns the
+// command's error; nil if all accepted it.
+func (c *command) reportNotAccepted(results []sendResult) error {
+	failed, untrusted, adopted := 0, 0, 0
+	for _, r := range results {
+		if r.Error != "" {
+			failed++
+		}
+		if r.status == http.StatusForbidden {
+			untrusted++
+		}
+		if r.Code == "adopted" {
+			adopted++
+		}
+	}
+	if failed == 0 {
+		return nil
+	}
+	if c.Output != "json" {
+		next := "send it again, or copy it there as DATA/gateway/NAME/drop/stop.json"
+		switch failed {
+		case adopted:
+			next = "the order is already in the ledger and is managed there: andon status. To apply it again after a lift, sign a new order"
+		case untrusted:
+			next = "sign it with a key that is in their gateway.emergency_trust"
+		}
+		c.Printf("%d of %d gateways did NOT accept the order; %s\n", failed, len(results), next)
+	}
+	code := term.ExitFailed
+	if untrusted == failed {
+		code = term.ExitRefused // they do not trust the key
+	}
+	return term.Exits(code, fmt.Sprintf("%d of %d gateways did not accept the order", failed, len(results)))
+}
+
+func post(ctx context.Context, h *http.Client, data []byte, addr string) sendResult {
+	r := sendResult{Gateway: addr}
+	if !strings.Contains(addr, "://") {
+		addr = "http://" + addr
+	}
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	begun := time.Now()
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimRight(addr, "/")+"/emergency", bytes.NewReader(data))
+	if err != nil {
+		r.Error = err.Error()
+		return r
+	}
+	req.Header.Set("Content-Type", "application/json")
+	resp, err := h.Do(req)
+	if err != nil {
+		r.Error = err.Error()
+		return r
+	}
+	defer resp.Body.Close()
+	r.TookMS = float64(time.Since(begun).Microseconds()) / 1000
+	r.status = resp.StatusCode
+	if resp.StatusCode/100 != 2 {
+		p := apiclient.ReadProblem(resp)
+		r.Error, r.Code = p.Error(), p.Code
+		return r
+	}
+	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
+	if err == nil {
+		at, took := r.Gateway, r.TookMS // keep the address and the time measured here
+		err = json.Unmarshal(body, &r)
+		r.Gateway, r.TookMS = at, took
+	}
+	if err != nil {
+		r.Error = "the answer could not be read: " + err.Error()
+	}
+	return r
+}
+
+// readInput reads a file, or stdin for "-".
+func readInput(name string, stdin io.Reader) ([]byte, error) {
+	var data []byte
+	var err error
+	if name == "-" {
+		data, err = io.ReadAll(io.LimitReader(stdin, 16<<20))
+	} else {
+		data, err = os.ReadFile(filepath.Clean(name))
+	}
+	if err == nil {
+		data, err = textfile.Decode(data)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read order: %w", err)
+	}
+	return data, nil
+}

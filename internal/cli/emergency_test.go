@@ -1,0 +1,236 @@
+package cli
+
+import (
+	"encoding/base64"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/domain/preparation/drill"
+	"andon/order"
+)
+
+func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
+	dir := t.TempDir()
+	key, file := filepath.Join(dir, "e.key"), filepath.Join(dir, "order.json")
+	run := func(args ...string) result { return runWith(t, term.Env{Args: append([]string{"emergency"}, args...)}) }
+
+	run("keygen", "-f", key).want(t, 0, "public key:  andon-ed25519:", "emergency_trust")
+	run("keygen", "-f", key).want(t, 1, "never overwritten")
+	if fi, err := os.Stat(key); err != nil || fi.Mode().Perm() != 0o600 {
+		t.Fatalf("key file: %v %v", fi, err)
+	}
+	signer, err := order.LoadOrCreate(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	trust := order.Trust{Emergency: []order.PublicKey{signer.Public()}}
+	open := func() order.Emergency {
+		t.Helper()
+		data, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e, err := order.OpenEmergency(data, trust)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return e
+	}
+
+	run("sign", "--key", key, "--stop", "L3", "--model", "sim-large", "--reason", "out of control", "--valid", "2h", "--for", "1d", "-f", file).
+		want(t, 0, "stop L3: model sim-large", "andon emergency send "+file)
+	e := open()
+	if c := e.Corrections[0]; len(correction.WithoutOlder(e.Corrections)) != 1 || c.Params.Level != "L3" || c.Scope.Models[0] != "sim-large" || c.Reason != "out of control" || c.ExpiresAt.Sub(noon).Hours() != 24 {
+		t.Errorf("signed %+v", c)
+	}
+	if got := e.NotAfter.Sub(e.IssuedAt).Hours(); got != 2 {
+		t.Errorf("accepted for %v hours, want 2", got)
+	}
+	run("sign", "--key", key, "--kind", "access", "--params", `{"mode":"block"}`, "--org", "acme", "--key-id", "k-1", "--reason", "r", "-f", file).want(t, 0, "block: key k-1 of org acme")
+	if c := open().Corrections[0]; c.Params.Mode != "block" || c.Scope.Keys[0] != "k-1" {
+		t.Errorf("signed %+v", c)
+	}
+	run("sign", "--key", key, "--kind", "rate", "--params", `{"metric":"requests","limit":5,"window":"1m"}`, "--all", "--reason", "r", "-f", file).want(t, 0, "limit requests <=5/1m: everything")
+	run("sign", "--key", key, "--stop", "L3", "--model", "big", "--version", "2026-11-01", "--reason", "r", "-f", file).
+		want(t, 0, "stop L3: model big, version 2026-11-01", "callers get the fallback; --fallback none")
+	if c := open().Corrections[0]; c.Scope.String() != "model big-2026-11-01" {
+		t.Errorf("signed %+v", c.Scope)
+	}
+	// Gateways of every release have to read it: alternatives of an except are one expression.
+	run("sign", "--key", key, "--stop", "L3", "--all", "--except", "org=clinic", "--except", "tier=gold", "--except", "user=vip", "--reason", "r", "-f", file).
+		want(t, 0, "warning: ...no exceptions by user")
+	if c := open().Corrections[0]; c.Needs != nil || c.Except == nil || c.Except.Or != nil || c.Except.When != `(org in ["clinic"]) || (tier in ["gold"])` {
+		t.Errorf("signed %+v except %+v", c, c.Except)
+	}
+	run("sign", "--key", key, "--disable", "tools", "--all", "--reason", "r").want(t, 0, "payloadType")
+	runWith(t, term.Env{Args: []string{"emergency", "sign", "--key", key, "--correction", "-", "-f", file},
+		Stdin: strings.NewReader(`{"kind":"stop","params":{"level":"L4"},"scope":{"all":true},"reason":"r"}`)}).want(t, 0, "everything")
+
+	for _, tc := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{[]string{"--stop", "L3", "--model", "x", "--reason", "r"}, 2, "the key that signs"},
+		{[]string{"--key", key, "--model", "x", "--reason", "r"}, 2, "exactly one of these"},
+		{[]string{"--key", key, "--stop", "L3", "--block", "--model", "x", "--reason", "r"}, 2, "not 2"},
+		{[]string{"--key", key, "--stop", "L3", "--reason", "r"}, 2, "the scope is missing"},
+		{[]string{"--key", key, "--stop", "L3", "--model", "x"}, 2, "--reason is required"},
+		{[]string{"--key", key, "--stop", "L9", "--model", "x", "--reason", "r"}, 2, "L9"},
+		{[]string{"--key", key, "--stop", "L3", "--model", "x", "--reason", "r", "--valid", "40d"}, 2, "not_after"},
+		{[]string{"--key", filepath.Join(dir, "none"), "--stop", "L3", "--model", "x", "--reason", "r"}, 1, "no such file"},
+		{[]string{"--key", key, "--kind", "access", "--params", "{", "--model", "x", "--reason", "r"}, 2, "not a JSON object"},
+		{[]string{"--key", key, "--kind", "access", "--params", `{"mood":"block"}`, "--model", "x", "--reason", "r"}, 2, "mood"},
+	} {
+		run(append([]string{"sign"}, tc.args...)...).want(t, tc.code, tc.want)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "none")); err == nil {
+		t.Error("sign made a key that nobody trusts")
+	}
+}
+
+func TestEmergencySendReachesEveryGatewayThatAnswers(t *testing.T) {
+	const signed = `{"payloadType":"application/vnd.andon.emergency+json","payload":"","signatures":[]}` + "\n"
+	var got atomic.Int64
+	serve := func(status int, body string) string {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			data, _ := io.ReadAll(r.Body)
+			if r.URL.Path == "/emergency" && string(data) == signed {
+				got.Add(1)
+			}
+			w.WriteHeader(status)
+			io.WriteString(w, body)
+		}))
+		t.Cleanup(s.Close)
+		return s.URL
+	}
+	good := serve(200, `{"id":"e-1","corrections":["e-1-1"],"cut":4,"kept":true}`)
+	full := serve(200, `{"id":"e-1","corrections":["e-1-1"],"cut":0,"kept":false}`)
+	bad := serve(403, `{"status":403,"detail":"signed by a key that is not trusted here"}`)
+	dead := "http://127.0.0.1:1"
+	file := filepath.Join(t.TempDir(), "order.json")
+	if err := os.WriteFile(file, []byte(signed), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run := func(to ...string) result {
+		return runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", strings.Join(to, ",")}})
+	}
+	run(good).want(t, 0, good+"  enforcing  e-1  cut 4", `andon lift e-1-1`)
+	run(serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 1, "already taken over", "the order is already in the ledger", "sign a new order")
+	run(full).want(t, 0, "NOT saved on its disk")
+	run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"unknown_models":["bgi"],"instead":[{"model":"big","by":"small"}],"warnings":["no key was issued to org \"ACME\""]}`)).
+		want(t, 1, "name bgi: ...no model", "callers of big get small instead", `warning: no key was issued to org "ACME"`)
+	run(bad).want(t, 3, "not trusted here", "1 of 1 gateways did NOT accept the order; sign it with a key")
+	run(dead, bad, good).want(t, 1, good+"  enforcing", bad+"  refused", dead+"  NOT REACHED", "2 of 3 gateways did NOT accept the order")
+	if got.Load() != 7 {
+		t.Errorf("%d orders arrived, want 7", got.Load())
+	}
+	runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", good, "-o", "json"}}).want(t, 0, `"cut":4`)
+
+	// A file that is not an order is not sent, and not reported as untrusted.
+	if err := os.WriteFile(file, []byte("data: ./x\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run(good).want(t, 2, "is not a signed emergency order", "andon emergency sign")
+	if got.Load() != 8 {
+		t.Errorf("%d orders arrived, want 8", got.Load())
+	}
+}
+
+// releasedInEmergencies are the members, at any depth, that gateways of release 4d5ee7b accept in an
+// emergency order. This list never changes.
+var releasedInEmergencies = strings.Fields(`id issued_at not_after by corrections
+	kind params scope except mode share starts_at review_by expires_at reason public_reason legal_order incident fallback applied_at links acknowledged
+	linked metric limit window per on_exceed disable clamp filter pin use_case basis action acknowledge_by detector threshold level drain
+	direction patterns regexps exact on_error
+	all models versions surfaces orgs users keys tiers ips countries attributes tools use_cases lists when unknown`)
+
+// laterMembersOf returns the members of a signed order that are not in releasedInEmergencies.
+func laterMembersOf(t *testing.T, signed []byte) (later []string) {
+	t.Helper()
+	var envelope struct {
+		Payload string `json:"payload"`
+	}
+	if err := json.Unmarshal(signed, &envelope); err != nil {
+		t.Fatal(err)
+	}
+	var payload any
+	if text, err := base64.StdEncoding.DecodeString(envelope.Payload); err != nil || json.Unmarshal(text, &payload) != nil {
+		t.Fatalf("the payload of %s cannot be read: %v", signed, err)
+	}
+	var visit func(any)
+	visit = func(v any) {
+		switch v := v.(type) {
+		case []any:
+			for _, item := range v {
+				visit(item)
+			}
+		case map[string]any:
+			for name, value := range v {
+				if !slices.Contains(releasedInEmergencies, name) {
+					later = append(later, name)
+				}
+				visit(value)
+			}
+		}
+	}
+	visit(payload)
+	return later
+}
+
+// Nothing adapts an emergency order on its way: a later member is left out or refused when it is signed.
+func TestEmergencyOrdersHaveOnlyReleasedMembers(t *testing.T) {
+	key := filepath.Join(t.TempDir(), "e.key")
+	signer, err := order.LoadOrCreate(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const model = `"scope":{"models":["m"]},`
+	for members, want := range map[string]struct {
+		code int
+		says string
+	}{
+		model + `"ticket":"https://tickets.example/7"`:                  {0, "do not carry the ticket"},
+		model + `"except":{"orgs":["acme"],"or":[{"orgs":["globex"]}]}`: {0, ""},
+		model + `"pseudonym_key":"k-1"`:                                 {0, ""},
+		model + `"needs":["except.or"]`:                                 {2, "needs"},
+		model + `"returned":[{"stage":"s","scope":{"orgs":["acme"]}}]`:  {2, ""},
+		model + `"reached_sessions":[{"org":"acme","id":"s-1"}]`:        {2, "reached_sessions"},
+		model + `"reached_more":true`:                                   {2, "reached_"},
+		model + `"except":{"sessions":["s-1"]}`:                         {2, "session"},
+		`"scope":{"orgs":["acme"],"sessions":["s-1"]}`:                  {2, "session"},
+		`"scope":{"orgs":["acme"],"or":[{"orgs":["globex"]}]}`:          {2, "or"},
+	} {
+		t.Run(members, func(t *testing.T) {
+			r := runWith(t, term.Env{Args: []string{"emergency", "sign", "--key", key, "--correction", "-"},
+				Stdin: strings.NewReader(`{"kind":"access","params":{"mode":"block"},"reason":"r",` + members + `}`)})
+			if r.want(t, want.code, want.says); want.code == 0 {
+				if later := laterMembersOf(t, []byte(r.out)); later != nil {
+					t.Errorf("older gateways reject the order for %v", later)
+				}
+			}
+		})
+	}
+	for _, kind := range []string{drill.Emergency, drill.Block, drill.Filter, drill.Limit} {
+		// The control plane orders a drill's correction as it is.
+		signed, err := order.Sign(order.Emergency{Corrections: []correction.Correction{drill.Correction(kind, "u", time.Now())}}, signer)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if later := laterMembersOf(t, signed); later != nil {
+			t.Errorf("older gateways reject the correction of the drill %s for %v", kind, later)
+		}
+	}
+}

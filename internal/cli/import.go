@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"andon/internal/app/setup"
+	"andon/internal/cli/term"
+)
+
+func (c *command) importLiteLLMCmd() *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use: "litellm FILE", Short: "Convert the configuration of LiteLLM's proxy", Args: term.Exactly(1),
+		Long: `Convert the configuration of LiteLLM's proxy: models, providers, aliases, fallbacks and
+prices. Keys are not copied: the new file names environment variables. Its first lines say
+line by line what was not converted. Callers keep using OpenAI's API, with keys of andon
+keys create. An existing file is not overwritten.`,
+		Example: "  andon config import litellm config.yaml",
+		RunE: func(_ *cobra.Command, args []string) error {
+			data, err := os.ReadFile(args[0])
+			if err != nil {
+				return err
+			}
+			f, variables, err := setup.FromLiteLLM(args[0], data)
+			if err != nil {
+				return term.Usagef("", "%v", err)
+			}
+			if err := c.writeConfig(file, f); err != nil || file == "-" {
+				return err
+			}
+			if c.Output == "json" {
+				return c.JSON(map[string]any{"file": file, "providers": f.ProviderNames(), "models": len(f.Models), "variables": variables, "notes": f.Notes})
+			}
+			c.Printf("%s has %s of %s\n", file, term.Plural(int64(len(f.Models)), "model"), strings.Join(f.ProviderNames(), ", "))
+			for _, n := range f.Notes[1:] {
+				c.Printf("%s\n", n)
+			}
+			for _, name := range variables {
+				if c.Getenv(name) == "" {
+					c.Printf("set %s before the start\n", name)
+				}
+			}
+			c.Printf("next: check the models, then %s%s\n", "andon serve", named(file))
+			return nil
+		},
+	}
+	cmd.Flags().StringVarP(&file, "file", "f", "andon.yaml", "`file` to write; - prints it")
+	return cmd
+}

@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"andon/internal/cli/term"
+)
+
+func listAnswer(points string) string {
+	return `{"name":"banned","dimension":"users","entries":2,"bytes":97,"digest":"ab00000000000000000000000000000000000000000000000000000000000000","revision":7,"since":"2026-11-20T11:00:00Z","by":"op-1","action":"loaded","reason":"report\u001b[31m","source_sha256":"cd","entry":9,"corrections":["c-1"],"points":[` + points + `]}`
+}
+
+const (
+	gwHeld    = `{"name":"gw-1","state":"held","digest":"ab00000000000000000000000000000000000000000000000000000000000000"}`
+	gwLoading = `{"name":"gw-1","state":"loading","percent":40}`
+	gwOld     = `{"name":"gw-1","state":"old","percent":40,"digest":"aa00000000000000000000000000000000000000000000000000000000000000","error":"no answer"}`
+	gwStale   = `{"name":"gw-2","state":"unknown","stale":true}`
+)
+
+func listFile(t *testing.T) string {
+	t.Helper()
+	name := filepath.Join(t.TempDir(), "banned.txt")
+	if err := os.WriteFile(name, []byte("alice\nbob\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
+}
+
+func TestListLoadWaitsForEveryGateway(t *testing.T) {
+	f := newFake(t).on("PUT /lists/banned", 201, listAnswer(gwLoading+","+gwStale)).
+		on("GET /lists/banned", 200, listAnswer(gwLoading+","+gwStale)).on("GET /lists/banned", 200, listAnswer(gwHeld+","+gwStale))
+	f.run(t, "list", "load", "banned", listFile(t), "--dimension", "users", "--reason", "report").
+		want(t, 0, "banned  2 entries of users  revision 7", "gw-1  holds it", "gw-2  has not reported yet (last report; its lease has run out)")
+	sent := f.sent("PUT /lists/banned")
+	if len(sent) != 1 || sent[0].header.Get("Content-Type") != "text/plain; charset=utf-8" || sent[0].header.Get("Content-Length") != "10" {
+		t.Errorf("%+v", sent)
+	}
+	f.run(t, "list", "load", "banned", listFile(t), "--reason", "report", "-o", "json").want(t, 0, `"digest":"ab00000000000000000000000000000000000000000000000000000000000000"`, `"state":"held"`)
+	r := runWith(t, term.Env{Args: []string{"list", "load", "banned", "-", "--reason", "r", "--server", f.URL, "--token", token}, Stdin: strings.NewReader("alice\n")})
+	r.want(t, 0, "holds it")
+}
+
+func TestListLoadThatIsNotHeldInTime(t *testing.T) {
+	f := newFake(t).on("PUT /lists/banned", 200, listAnswer(gwOld)).on("GET /lists/banned", 200, listAnswer(gwOld))
+	args := []string{"list", "load", "banned", listFile(t), "--reason", "report", "--wait"}
+	f.run(t, append(args, "50ms")...).want(t, 4, "gw-1  still uses the version before, 40 % fetched: no answer", "not yet everywhere after 50 ms")
+	f.run(t, append(args, "0")...).want(t, 0, "not waited for")
+	f.run(t, append(args, "50ms", "-o", "json")...).want(t, 4, `"pending":["gw-1 still uses`)
+	f = newFake(t).on("PUT /lists/banned", 200, listAnswer(""))
+	f.run(t, append(args, "50ms")...).want(t, 4, "no gateway is connected")
+	f = newFake(t).on("PUT /lists/banned", 200, listAnswer(gwOld)).on("GET /lists/banned", 200, strings.Replace(listAnswer(gwOld), `"ab0`, `"ff0`, 1))
+	f.run(t, append(args, "5s")...).want(t, 1, "changed by another operator")
+}
+
+func TestListErrors(t *testing.T) {
+	f := newFake(t).on("PUT /lists/banned", 422, `{"status":422,"code":"invalid_field","field":"body","detail":"line 3: it is not valid UTF-8"}`).
+		on("DELETE /lists/banned", 409, `{"status":409,"code":"list_in_use","detail":"1 corrections name banned (c-1); lift them first"}`)
+	f.run(t, "list", "load", "banned", listFile(t), "--reason", "r").want(t, 2, "line 3")
+	f.run(t, "list", "load", "banned").want(t, 2, "2 arguments needed")
+	f.run(t, "list", "load", "banned", "/does/not/exist", "--reason", "r").want(t, 2, "no such file")
+	f.run(t, "list", "load", "banned", t.TempDir(), "--reason", "r").want(t, 2, "is not a file")
+	f.run(t, "list", "rm", "banned", "--reason", "r").want(t, 1, "lift them first")
+	f.run(t, "list", "add", "banned", "--reason", "r").want(t, 2, "entries to add")
+	f.run(t, "list", "remove", "banned", "-x9Qk", "--reason", "r").want(t, 2, "-x9Qk", "then --")
+	f.run(t, "list", "lod").want(t, 2, "andon list load")
+	if got := f.sent("PUT /lists/banned"); len(got) != 1 {
+		t.Errorf("sent %d", len(got))
+	}
+}
+
+func TestListLoadSaysWhatItTookAndChanged(t *testing.T) {
+	loaded := strings.Replace(listAnswer(gwHeld), `"points"`, `"load":{"added":5,"removed":998,"column":"user_id","first":"u-1","last":"u-7"},"warnings":[{"code":"list_back","detail":"u-2 is back"}],"points"`, 1)
+	shrinks := `{"status":409,"code":"list_shrinks","detail":"banned has 1000 entries, and the new text lacks 998 of them","hint":"andon list load --yes"}`
+	f := newFake(t).on("PUT /lists/banned", 409, shrinks).on("PUT /lists/banned", 200, loaded).on("GET /lists/banned", 200, listAnswer(gwHeld))
+	args := []string{"list", "load", "banned", listFile(t), "--reason", "r"}
+	f.run(t, args...).want(t, 1, "lacks 998 of them", "--yes")
+	f.run(t, append(args, "--yes", "--column", "user_id", "--keep-removed")...).want(t, 0, "+5 −998, 2 now", "column user_id: first u-1, last u-7", "warning: u-2 is back")
+	sent := f.sent("PUT /lists/banned")
+	if first, second := sent[0].query, sent[1].query; first.Get("confirm") != "" || first.Get("format") != "auto" || second.Get("confirm") != "true" || second.Get("column") != "user_id" || second.Get("keep_removed") != "true" {
+		t.Errorf("%v %v", first, second)
+	}
+	f.run(t, append(args, "--lines", "--column", "2")...).want(t, 2, "takes each line whole")
+}
+
+func TestListHas(t *testing.T) {
+	f := newFake(t).on("POST /lists/banned/has", 200, `{"name":"banned","entries":[{"entry":"u-5","listed":true}]}`).
+		on("POST /lists/banned/has", 200, `{"name":"banned","entries":[{"entry":"u-5","listed":true},{"entry":"u-6","listed":false}]}`)
+	f.run(t, "list", "has", "banned", "u-5").want(t, 0, "u-5  is on banned")
+	f.run(t, "list", "has", "banned", "u-5", "u-6").want(t, 1, "u-6  is not on banned")
+	f.run(t, "list", "has", "banned").want(t, 2, "entry to look for")
+}
+
+func TestListShowAndEdit(t *testing.T) {
+	added := strings.Replace(listAnswer(gwHeld), `"action":"loaded"`, `"action":"added","changed":1`, 1)
+	f := newFake(t).on("GET /lists", 200, `{"revision":7,"lists":[`+listAnswer(gwHeld+","+gwStale)+`]}`).on("GET /lists/banned", 200, listAnswer(gwOld)).
+		on("POST /lists/banned/add", 200, added).on("POST /lists/banned/remove", 200, strings.Replace(added, "added", "removed", 1)).on("DELETE /lists/banned", 204, "")
+	f.run(t, "list", "ls").want(t, 0, "NAME    DIMENSION  ENTRIES  BYTES  HELD  CHANGED", "banned  users      2        97     1/2   60 min ago  c-1")
+	f.run(t, "list", "ls", "-o", "json").want(t, 0, `[{"name":"banned"`)
+	r := f.run(t, "list", "show", "banned")
+	r.want(t, 0, "2 entries of users, 97 bytes", "digest   ab", "source   cd", "last change: loaded 60 min ago by op-1, revision 7, ledger entry 9", "named by c-1", "gw-1  still uses the version before")
+	if strings.Contains(r.out, "\x1b") {
+		t.Error("a reason can steer the terminal")
+	}
+	f.run(t, "list", "show", "banned", "-o", "json").want(t, 0, `"state":"old"`)
+	f.run(t, "list", "show", "other").want(t, 1, "nothing here")
+	f.run(t, "list", "add", "banned", "carol", "dave", "--reason", "r").want(t, 0, "1 entry added", "gw-1  holds it")
+	if got := f.sent("POST /lists/banned/add")[0].body; len(got["entries"].([]any)) != 2 || got["reason"] != "r" {
+		t.Errorf("sent %v", got)
+	}
+	f.run(t, "list", "remove", "banned", "carol", "--reason", "r").want(t, 0, "1 entry removed")
+	f.run(t, "list", "rm", "banned", "--reason", "r").want(t, 0, "banned  removed")
+	newFake(t).on("GET /lists", 200, `{"lists":[]}`).run(t, "list", "ls").want(t, 0, "no list is loaded")
+}
+
+func TestCorrectionsReachLists(t *testing.T) {
+	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
+	f.run(t, "block", "--list", "banned", "--except-list", "clinics", "--reason", "r").want(t, 0, "block", "banned", "clinics")
+	f.run(t, "block", "list=banned", "--except", "list=clinics", "--reason", "r").want(t, 0, "banned", "clinics")
+	for _, r := range f.sent("POST /corrections") {
+		scope, except := r.body["scope"].(map[string]any), r.body["except"].(map[string]any)
+		if scope["lists"].([]any)[0] != "banned" || except["lists"].([]any)[0] != "clinics" {
+			t.Errorf("sent %v", r.body)
+		}
+	}
+}
+
+func TestListEditWarnsOfAFileName(t *testing.T) {
+	for _, verb := range []string{"add", "remove"} {
+		f := newFake(t).on("POST /lists/banned/"+verb, 200, listAnswer(gwHeld))
+		for entry, warns := range map[string]bool{listFile(t): true, "u-1": false, t.TempDir(): false} {
+			r := f.run(t, "list", verb, "banned", entry, "--reason", "r")
+			if r.want(t, 0); strings.Contains(fmt.Sprint(r), "andon list load banned") != warns {
+				t.Errorf("%s %s: %v", verb, entry, r)
+			}
+		}
+	}
+}

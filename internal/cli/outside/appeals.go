@@ -1,0 +1,240 @@
+package outside
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/domain/recovery/appeal"
+	"andon/order"
+)
+
+func (c *command) appealsCmd() *cobra.Command {
+	cmd := term.Group("appeals", "Appeals of restricted callers", c.appealListCmd(), c.appealShowCmd(),
+		c.decideCmd("uphold", appeal.Upheld, "Decide that the restriction was right", `--reason "the key is still being misused"`),
+		c.decideCmd("overturn", appeal.Overturned, "Decide that the restriction was wrong, and get the exception that removes it", `--reason "a nightly job, not misuse" --answer "We are sorry."`),
+		c.outcomesCmd(), c.appealEraseCmd())
+	cmd.Long = "Appeals that restricted callers have sent from the appeal_url of a refusal. A decision changes no\ncorrection, and a later one replaces it."
+	return cmd
+}
+
+func (c *command) appealListCmd() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "ls", Aliases: []string{"list"}, Short: "List appeals, newest first", Args: cobra.NoArgs,
+		Example: "  andon appeals ls --status waiting",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			q := url.Values{}
+			for _, name := range []string{"status", "correction", "after", "limit"} {
+				if value := cmd.Flag(name).Value.String(); value != "" {
+					q.Set(name, value)
+				}
+			}
+			return term.List(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "no appeals", []string{"ID", "RECEIVED", "STATUS", "ABOUT", "CALLER"}, func(v *api.Appeal) []string {
+				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), appealStatus(v), cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.String("status", "", "only in this status: waiting, upheld or overturned")
+	f.String("correction", "", "only about this correction")
+	f.String("after", "", "continue after this appeal")
+	f.String("limit", "", "at most this many (default 50)")
+	return cmd
+}
+
+// appealStatus is the status of an appeal, and says if its caller is restricted although it was overturned.
+func appealStatus(v *api.Appeal) string {
+	if len(v.Remedies) > 0 {
+		return v.Status + ", still restricted"
+	}
+	return v.Status
+}
+
+// outcome says what became of the request of an appeal that is about no correction.
+func outcome(v *api.Appeal) string {
+	if v.Lookup != appeal.Served || v.Call == nil || v.Call.Action == order.ActionShadow {
+		return v.Lookup
+	}
+	text := strings.ReplaceAll(term.Action(v.Call.Action), "_", " ")
+	if appeal.NotServed(v) {
+		text += ", not by a correction"
+	}
+	return text
+}
+
+// cause says why the request of an appeal was not served, as far as its gateway still knows.
+func (c *command) cause(cmd *cobra.Command, call *api.AppealedCall) string {
+	var r api.Request
+	if c.Fetch(cmd, "/requests/"+url.PathEscape(call.Request), &r) != nil || len(r.Decisions) == 0 {
+		return "not known now; ask its gateway with andon explain " + call.Request
+	}
+	switch d := &r.Decisions[0]; {
+	case d.Detail != "":
+		return c.Cut(d.Detail, 600)
+	case d.Action == order.OutcomeFailed:
+		return "the provider failed, or broke off"
+	}
+	return "not recorded"
+}
+
+// caller names who made a request.
+func caller(call *api.AppealedCall) string {
+	if call == nil {
+		return ""
+	}
+	var parts []string
+	for _, p := range [][2]string{{"org", call.Org}, {"key", call.Key}, {"user", call.User}} {
+		if p[1] != "" {
+			parts = append(parts, p[0]+" "+p[1])
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (c *command) appealShowCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "show ID", Short: "Show an appeal, and what happened to its request", Args: term.Exactly(1),
+		Example: "  andon appeals show ap-482019375561",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Show(c.Command, cmd, "/appeals/"+url.PathEscape(args[0]), func(v *api.Appeal) error {
+				c.printAppeal(cmd, v)
+				return nil
+			})
+		},
+	}
+}
+
+var lookups = map[string]string{
+	appeal.Pending: "its gateway has not answered yet", appeal.Unknown: "no gateway remembers it", appeal.Served: "no correction affected it",
+}
+
+func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
+	c.Printf("%s  %s  received %s (%s)\n", v.ID, v.Status, v.ReceivedAt.Format(time.RFC3339), term.Until(v.ReceivedAt, c.Now()))
+	if call := v.Call; call != nil {
+		c.row("request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+term.Until(call.At, c.Now()))
+		c.row("its caller", cmp.Or(caller(call), "not identified")+" (the appellant may be another person)")
+	} else {
+		c.row("request", v.Request)
+	}
+	c.row("look-up", lookups[v.Lookup])
+	if appeal.NotServed(v) {
+		c.row("cause", c.cause(cmd, v.Call))
+		if v.Call.Key != "" && v.Call.Action != order.OutcomeFailed {
+			c.row("its key", "if "+v.Call.Key+" was revoked or has expired, the caller needs a new one: andon keys create --help")
+		}
+	}
+	c.row("about", strings.Join(v.Corrections, ", "))
+	if d := v.Decision; d != nil {
+		c.row("decided", "by "+c.Person(d.By)+" "+term.Until(d.At, c.Now())+": "+d.Reason)
+		c.row("answer", term.Tidy(d.Answer))
+	}
+	c.row("erased", strings.Join(v.Erased, ", "))
+	if v.Text != "" || v.Contact != "" {
+		c.Printf("the appellant wrote (not verified):\n")
+	}
+	if v.Contact != "" {
+		c.quote("contact: " + v.Contact)
+	}
+	if v.Text != "" {
+		c.quote(v.Text)
+	}
+	if c.printRemedies(v); v.Status == appeal.Waiting {
+		if len(v.Corrections) > 0 {
+			c.Printf("the restriction: andon corrections %s\nif it was wrong: andon appeals overturn %s\n", v.Corrections[0], v.ID)
+		}
+		c.Printf("if it was right: andon appeals uphold %s\n", v.ID)
+	}
+}
+
+func (c *command) printRemedies(v *api.Appeal) {
+	for _, r := range v.Remedies {
+		if r.Approval != "" {
+			c.Printf("the caller is still restricted; %s\n  this waits for approval: andon approvals show %s\n", r.Says, r.Approval)
+			continue
+		}
+		c.Printf("the caller is still restricted; %s:\n  %s\n", r.Says, r.Command)
+	}
+}
+
+func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command {
+	x := api.AppealDecision{Outcome: outcome}
+	cmd := &cobra.Command{
+		Use: verb + " ID --reason TEXT", Short: short, Args: term.Exactly(1),
+		Example: "  andon appeals " + verb + " ap-482019375561 " + example,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := c.Need(&x.Reason, "--reason", "what you found"); err != nil {
+				return err
+			}
+			return term.Send(c.Command, cmd, http.MethodPost, "/appeals/"+url.PathEscape(args[0])+"/decide", x, func(v *api.Appeal) error {
+				c.Printf("%s  %s  %s\n", v.ID, v.Status, strings.Join(v.Corrections, ", "))
+				for _, o := range v.Origins {
+					c.row("counts for", o.Kind+" "+o.Name)
+				}
+				if c.printRemedies(v); outcome == appeal.Overturned && v.Call == nil {
+					c.Printf("no exception is proposed, since the caller of the request is not known: andon except --help\n")
+				}
+				return nil
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&x.Reason, "reason", "", "why, for operators and the ledger (required)")
+	f.StringVar(&x.Answer, "answer", "", "what the appellant reads; name no caller in it")
+	f.StringVar(&x.Correction, "correction", "", "the correction that it is about (default: all that affected the request)")
+	return cmd
+}
+
+func (c *command) outcomesCmd() *cobra.Command {
+	var since string
+	cmd := &cobra.Command{
+		Use: "outcomes", Aliases: []string{"stats"}, Short: "Count wrong restrictions for each detector and trigger", Args: cobra.NoArgs,
+		Example: "  andon appeals outcomes --since 30d",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			path := "/appeals/outcomes"
+			if since != "" {
+				at, err := term.Past("--since", since, c.Now())
+				if err != nil {
+					return err
+				}
+				path += "?since=" + url.QueryEscape(at.Format(time.RFC3339))
+			}
+			return term.Show(c.Command, cmd, path, func(v *api.AppealOutcomes) error {
+				c.Printf("%d overturned, %d upheld, %d waiting\n", v.Overturned, v.Upheld, v.Waiting)
+				rows := [][]string{{"KIND", "NAME", "OVERTURNED", "UPHELD"}}
+				for _, o := range v.Origins {
+					rows = append(rows, []string{o.Kind, o.Name, strconv.Itoa(o.Overturned), strconv.Itoa(o.Upheld)})
+				}
+				if len(rows) > 1 {
+					term.Table(c.Stdout, rows)
+				}
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&since, "since", "", "only those decided since then, such as 30d (default: all)")
+	return cmd
+}
+
+func (c *command) appealEraseCmd() *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use: "erase ID --reason TEXT", Short: "Erase the text and the contact of an appeal permanently", Args: term.Exactly(1),
+		Long:    "Erase the text and the contact of an appeal, each as andon ledger erase does. Its outcome stays.\nThis cannot be undone.",
+		Example: `  andon appeals erase ap-482019375561 --reason "asked for by the appellant"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := c.Need(&reason, "--reason", "asked for by the appellant"); err != nil {
+				return err
+			}
+			return term.EraseSubmitted(cmd.Context(), c.Command, "/appeals", args[0], reason, false)
+		},
+	}
+	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	return cmd
+}

@@ -1,0 +1,192 @@
+package prepare
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+func (c *command) alertCmds() []*cobra.Command {
+	cmd := term.Group("alerts", "Alert endpoints, which receive alarms and every hard stop", c.alertsListCmd(), c.alertsTestCmd())
+	cmd.Long = "Configure endpoints in control.alerts (url, secret, events). Andon sends them Standard Webhooks 1.0 messages, in order and\nat least once, also after a crash. To try it, start a receiver: andon sim sink"
+	return []*cobra.Command{cmd, c.onCallCmd()}
+}
+
+func (c *command) alertsListCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the endpoints with their delivery state", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return term.List(c.Command, cmd, "/alerts", "alerts", "no alerts are sent: no endpoint is configured (control.alerts)", []string{"NAME", "STATE", "WAITING", "LAST DELIVERED", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
+				last, waiting, events := "-", fmt.Sprint(e.Waiting), strings.Join(e.Events, " ")
+				if e.Last != nil {
+					last = fmt.Sprintf("entry %d, %s", e.Last.Entry, term.Until(e.Last.At, c.Now()))
+				}
+				if e.More {
+					waiting += "+"
+				}
+				if len(e.Events) >= 9 {
+					events = "all"
+				}
+				note := e.Error
+				if e.State == "failing" {
+					note = fmt.Sprintf("since %s, next %s: %s", term.Until(e.Failing, c.Now()), term.Until(e.Next, c.Now()), e.Error)
+				}
+				return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 200)}
+			})
+		},
+	}
+}
+
+func (c *command) alertsTestCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "test NAME", Short: "Send a test alert to an endpoint and show the result", Args: term.Exactly(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			var got api.AlertTest
+			if err := cl.Do(cmd.Context(), http.MethodPost, "/alerts/"+url.PathEscape(args[0])+"/test", nil, nil, &got); err != nil {
+				return err
+			}
+			if c.Output == "json" {
+				err = c.JSON(got)
+			} else if got.Delivered {
+				c.Printf("%s  accepted the test (HTTP %d) after %s; check that the people on call received it\n", got.Name, got.Status, term.Span(time.Duration(got.TookMS*float64(time.Millisecond))))
+				if got.Enabled {
+					c.Printf("it was disabled and is enabled again\n")
+				}
+			} else {
+				c.Printf("%s  did NOT accept the test: %s\n", got.Name, got.Error)
+			}
+			if err == nil && !got.Delivered {
+				return term.Exits(term.ExitFailed, got.Error)
+			}
+			return err
+		},
+	}
+}
+
+func (c *command) onCallCmd() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "on-call", Short: "Show who is on call now and next, and gaps in the rosters", Args: term.NoneBelow,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return term.Show(c.Command, cmd, "/on-call", func(o *api.OnCall) error {
+				c.printOnCall(o)
+				return nil
+			})
+		},
+	}
+	cmd.AddCommand(c.onCallTakeCmd())
+	return cmd
+}
+
+func (c *command) onCallTakeCmd() *cobra.Command {
+	var b api.TakeShift
+	var lasts string
+	cmd := &cobra.Command{
+		Use: "take COLLEAGUE", Short: "Take over the shift of a colleague who is on call now", Args: term.Exactly(1),
+		Long:    "You are on call in the colleague's place until the shift ends, or with --for in later shifts too. You need the role that\nthe roster asks for. The colleague takes over again with the same command.",
+		Example: "  andon on-call take lead-1 --reason \"ill\"",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			b.From = args[0]
+			if lasts != "" {
+				var err error
+				if b.For, err = term.Lasting("--for", lasts); err != nil {
+					return err
+				}
+			}
+			return term.Send(c.Command, cmd, http.MethodPost, "/on-call/take", &b, func(o *api.OnCall) error {
+				c.printOnCall(o)
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&b.Roster, "roster", "", "only on this roster (default: on all)")
+	cmd.Flags().StringVar(&lasts, "for", "", "how long, such as 3d (default: until the shift ends)")
+	cmd.Flags().StringVar(&b.Reason, "reason", "", "why")
+	return cmd
+}
+
+// channels returns how to reach contacts: "desk: phone +49 30 1234, email desk@acme.example".
+func channels(all []api.Channel) string {
+	text, last := "", ""
+	for _, x := range all {
+		switch {
+		case text == "":
+			text = x.Contact + ": "
+		case x.Contact != last:
+			text += "; " + x.Contact + ": "
+		default:
+			text += ", "
+		}
+		text, last = text+x.Kind+" "+x.Address, x.Contact
+	}
+	return text
+}
+
+func (c *command) printOnCall(o *api.OnCall) {
+	switch {
+	case o.Plan == 0:
+		c.Printf("no plan is in force, so there are no rosters: andon plan init plan, then andon plan apply plan --reason \"first plan\"\n")
+		return
+	case len(o.Rosters) == 0:
+		c.Printf("the plan in force has no rosters\n")
+		return
+	}
+	now := c.Now()
+	rows := [][]string{{"ROSTER", "ROLE", "ON CALL", "UNTIL", "THEN"}}
+	for _, r := range o.Rosters {
+		on, change := strings.Join(r.OnCall, ", "), "-"
+		if on == "" {
+			on = "NO ONE"
+		}
+		if !r.Until.IsZero() {
+			change = r.Until.UTC().Format("Mon 15:04 UTC") + " (" + term.Until(r.Until, now) + ")"
+		}
+		then := strings.Join(r.Then, ", ")
+		if then == "" && !r.Until.IsZero() {
+			then = "no one"
+		}
+		if r.Trouble != "" {
+			on, change, then = "?", "-", r.Trouble
+		}
+		rows = append(rows, []string{r.Name, string(r.Role), c.Cut(on, 30), change, c.Cut(then, 30)})
+	}
+	term.Table(c.Stdout, rows)
+	for _, r := range o.Rosters {
+		for _, x := range r.Taken {
+			why := ""
+			if x.Reason != "" {
+				why = ": " + x.Reason
+			}
+			c.Printf("%s: %s instead of %s until %s%s\n", r.Name, x.By, x.From, x.Until.UTC().Format("Mon 15:04 UTC"), why)
+		}
+	}
+	for _, r := range o.Rosters {
+		if len(r.Reach) > 0 {
+			c.Printf("call for %s: %s\n", r.Name, channels(r.Reach))
+		}
+	}
+	for _, g := range o.Gaps {
+		c.Printf("GAP  %s\n", words.Gap(g.Whom, g.From, g.To, g.Now, now))
+	}
+	for _, p := range o.People {
+		where := "on roster " + p.Roster
+		if p.Now {
+			where = "ON CALL NOW on " + p.Roster
+		}
+		c.Printf("%s (%s) %s\n", p.Name, where, p.Trouble)
+	}
+	if len(o.Gaps) > 0 {
+		c.Printf("to close a gap: change the rosters of the plan, then andon plan apply\n")
+	}
+}

@@ -1,0 +1,400 @@
+package prepare
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/plan"
+)
+
+func (c *command) planCmds() []*cobra.Command {
+	return []*cobra.Command{term.Group("plan", "The plan: threats, playbooks, authority rules, people", c.planInitCmd(), c.planDiffCmd(), c.planApplyCmd(),
+		c.planShowCmd(), c.planVersionsCmd(), c.planSchemaCmd(), c.planCheckCmd(), c.planWaiveCmd(), c.planUnwaiveCmd(), c.planWaiversCmd())}
+}
+
+func (c *command) planInitCmd() *cobra.Command {
+	var example string
+	cmd := &cobra.Command{
+		Use: "init DIR", Short: "Write a complete example plan, with the schema for editors", Args: term.Exactly(1),
+		Long: `Write a complete example plan into a folder; adapt it to your organisation. The
+example company is a small company that buys models; frontier develops frontier
+models. Existing files are never overwritten.`,
+		Example: "  andon plan init plan\n  andon plan init --example frontier plan",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !slices.Contains(plan.Examples, example) {
+				return term.Usagef("--example company, or --example frontier", "unknown example %q", example)
+			}
+			files, err := plan.Example(example, c.Now())
+			if err != nil {
+				return err
+			}
+			dir := args[0]
+			var names []string
+			for name := range files {
+				names = append(names, name)
+			}
+			slices.Sort(names)
+			if err := vacant(dir); err != nil {
+				return err
+			}
+			if err := os.MkdirAll(dir, 0o755); err != nil {
+				return fmt.Errorf("make %s: %w", dir, err)
+			}
+			for _, name := range names {
+				if err := term.WriteNew(filepath.Join(dir, name), files[name]); err != nil {
+					return fmt.Errorf("write the example: %w", err)
+				}
+			}
+			if c.Output == "json" {
+				return c.JSON(map[string]any{"dir": dir, "example": example, "files": names})
+			}
+			for _, name := range names {
+				c.Printf("%s\n", filepath.Join(dir, name))
+			}
+			c.Printf("\nthis is an example, with dates relative to today: adapt it\nnext: andon plan diff %s, then andon plan apply %s --reason \"first plan\"\n", dir, dir)
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&example, "example", "company", "company, or frontier")
+	return cmd
+}
+
+// vacant returns an error if a folder already has a plan: two plans in one folder would be
+// read as one.
+func vacant(dir string) error {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("look into %s: %w", dir, err)
+	}
+	for _, e := range entries {
+		if ext := strings.ToLower(filepath.Ext(e.Name())); ext == ".yaml" || ext == ".yml" || e.Name() == plan.SchemaFile {
+			return term.WithHint(fmt.Errorf("%s already exists; nothing was written", filepath.Join(dir, e.Name())), "name a folder without YAML files")
+		}
+	}
+	return nil
+}
+
+// loadPlan reads the plan in a folder. It prints the faults of the plan with their positions;
+// the error then only sets the exit code.
+func (c *command) loadPlan(dir string) (*plan.Plan, error) {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, term.Usagef("to write an example: andon plan init "+dir, "open the plan's folder: %v", err)
+	}
+	defer root.Close()
+	p, err := plan.Load(root.FS())
+	if err == nil {
+		err = p.ValidateNew()
+	}
+	var faults plan.Faults
+	switch {
+	case err == nil:
+		return p, nil
+	case !errors.As(err, &faults):
+		return nil, term.Usagef("to write an example: andon plan init "+dir, "%s: %v", dir, err)
+	}
+	for i := range faults { // relative to the current folder, as editors expect
+		if faults[i].File != "" {
+			faults[i].File = filepath.Join(dir, filepath.FromSlash(faults[i].File))
+		}
+	}
+	n := term.Plural(int64(len(faults)), "fault")
+	if c.Output == "json" {
+		b, err := json.Marshal(map[string]any{"error": map[string]any{"code": "plan_faulty", "detail": n + " in " + dir}, "faults": faults, "exit": term.ExitUsage}, json.Deterministic(true))
+		if err != nil {
+			return nil, err
+		}
+		fmt.Fprintf(c.Stderr, "%s\n", b)
+		return nil, term.Exits(term.ExitUsage, n)
+	}
+	w := term.Clean(c.Stderr)
+	for i := range faults {
+		fmt.Fprintf(w, "%s\n", faults[i].Error())
+	}
+	fmt.Fprintf(w, "andon: %s in %s; nothing was done\n", n, dir)
+	return nil, term.Exits(term.ExitUsage, n)
+}
+
+// planInForce returns the plan version in force; nil if there is none.
+func (c *command) planInForce(cmd *cobra.Command, cl *term.Client) (*api.PlanVersion, error) {
+	var v api.PlanVersion
+	err := cl.Do(cmd.Context(), http.MethodGet, "/plan", nil, nil, &v)
+	var p *term.Problem
+	if errors.As(err, &p) && p.Code == "no_plan" {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &v, nil
+}
+
+// compared returns the changes from the plan in force to p, and the version in force. It
+// ignores addresses if the caller may not see those of the plan in force.
+func compared(old *api.PlanVersion, p *plan.Plan) (changes []plan.Change, replaces int) {
+	if old == nil {
+		return plan.Diff(nil, p), 0
+	}
+	if old.Addresses != "shown" {
+		p = p.WithoutAddresses()
+	}
+	return plan.Diff(old.Plan, p), old.Version
+}
+
+func (c *command) planDiffCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "diff [DIR]", Short: "Compare a plan's folder with the plan in force", Args: cobra.MaximumNArgs(1),
+		Long: `Compare a plan's folder (default: plan) with the plan in force, by meaning and not by
+text: + is added, - is removed, ~ is changed. Changes that require, monitor or cover less
+than before are marked LOOSENS; "acts" is the combined effect of the authority rules.`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			dir := "plan"
+			if len(args) == 1 {
+				dir = args[0]
+			}
+			p, err := c.loadPlan(dir)
+			if err != nil {
+				return err
+			}
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			old, err := c.planInForce(cmd, cl)
+			if err != nil {
+				return err
+			}
+			changes, replaces := compared(old, p)
+			proposesOnly := old != nil && old.ProposesOnly
+			if c.Output == "json" {
+				if changes == nil {
+					changes = []plan.Change{}
+				}
+				return c.JSON(map[string]any{"replaces": replaces, "changes": changes, "automatic": p.Automatic(), "proposes_only": proposesOnly})
+			}
+			c.printChanges(changes, replaces, proposesOnly)
+			if c.printAutomatic(old, p) || len(changes) > 0 {
+				c.Printf("\nput it in force: andon plan apply %s --replaces %d\n", dir, replaces)
+			}
+			return nil
+		},
+	}
+}
+
+// printChanges prints the changes to the version in force; see api.PlanVersion for proposesOnly.
+func (c *command) printChanges(changes []plan.Change, replaces int, proposesOnly bool) {
+	switch {
+	case replaces == 0:
+		c.Printf("no plan is in force; all of it is new:\n")
+	case len(changes) > 0:
+	case proposesOnly:
+		c.Printf("version %d has the same content, but an earlier release applied it, so its triggers only propose; applying it again lets them act\n", replaces)
+		return
+	default:
+		c.Printf("no changes: version %d is the same\n", replaces)
+		return
+	}
+	loosens := 0
+	for i := range changes {
+		c.printChange(&changes[i])
+		if changes[i].Loosens != "" {
+			loosens++
+		}
+	}
+	if replaces > 0 {
+		c.Printf("\n%s to version %d; %d of them loosen\n", term.Plural(int64(len(changes)), "change"), replaces, loosens)
+	}
+}
+
+func (c *command) printChange(ch *plan.Change) {
+	sign := map[string]string{plan.Added: "+", plan.Removed: "-", plan.Changed: "~"}[ch.What]
+	what := ch.Section
+	if ch.Name != "" {
+		what += " " + ch.Name
+	}
+	if ch.Field != "" {
+		what += ": " + ch.Field
+	}
+	switch {
+	case ch.Old != "" && ch.New != "":
+		what += "  " + ch.Old + " → " + ch.New
+	case ch.New != "":
+		what += "  " + ch.New
+	case ch.Old != "":
+		what += "  was " + ch.Old
+	}
+	c.Printf("%s %s\n", sign, what)
+	if ch.Loosens != "" {
+		c.Printf("    LOOSENS: %s\n", ch.Loosens)
+	}
+}
+
+func (c *command) planApplyCmd() *cobra.Command {
+	var reason string
+	var replaces, version int
+	var yes, glass bool
+	cmd := &cobra.Command{
+		Use: "apply DIR --reason TEXT", Short: "Put a plan in force, as a signed version in the ledger",
+		Long: `Put a plan in force. The ledger records the whole plan as a new version, with who
+applied it and why. If the authority rules in force require it, others have to approve
+first. Corrections that are in force do not change.
+
+--replaces names the version that you compared the plan with; if another version was
+applied since, nothing is done. --version puts an earlier version in force again.`,
+		Example: "  andon plan apply plan --reason \"quarterly review\"\n  andon plan apply --version 3 --reason \"version 4 left out the night roster\"",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			again := cmd.Flags().Changed("version")
+			if again == (len(args) == 1) {
+				return term.Usagef(term.Usage(cmd), "give a plan's folder, or an earlier version (--version 3)")
+			}
+			if err := c.Need(&reason, "--reason", "quarterly review"); err != nil {
+				return err
+			}
+			var p *plan.Plan
+			var err error
+			if !again {
+				if p, err = c.loadPlan(args[0]); err != nil {
+					return err
+				}
+			}
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			if again {
+				var v api.PlanVersion
+				if err := cl.Do(cmd.Context(), http.MethodGet, "/plan/versions/"+strconv.Itoa(version), nil, nil, &v); err != nil {
+					return err
+				}
+				if p = v.Plan; v.Addresses != "shown" && v.Addresses != "none" {
+					return fmt.Errorf("the addresses of contacts in version %d are %s; apply it from its files", version, v.Addresses)
+				}
+			}
+			old, err := c.planInForce(cmd, cl)
+			if err != nil {
+				return err
+			}
+			changes, seen := compared(old, p)
+			if !cmd.Flags().Changed("replaces") {
+				replaces = seen
+			}
+			if c.Output != "json" {
+				c.printChanges(changes, seen, old != nil && old.ProposesOnly)
+				differs := c.printAutomatic(old, p) || len(changes) > 0
+				if c.Interactive && !yes && differs && !c.Confirm("put it in force?") {
+					c.Printf("nothing was done\n")
+					return term.Exits(term.ExitFailed, "not confirmed")
+				}
+			}
+			return c.sendPlan(cmd, cl, p, replaces, reason, glass)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&reason, "reason", "", "why (required)")
+	f.IntVar(&replaces, "replaces", 0, "version that you compared the plan with (default: the one in force now)")
+	f.IntVar(&version, "version", 0, "earlier version to put in force again")
+	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
+	term.AddBreakGlass(cmd, &glass)
+	return cmd
+}
+
+func (c *command) sendPlan(cmd *cobra.Command, cl *term.Client, p *plan.Plan, replaces int, reason string, glass bool) error {
+	canonical, err := p.Canonical()
+	if err != nil {
+		return err
+	}
+	body := map[string]any{"plan": jsontext.Value(canonical), "replaces": replaces, "reason": reason, "files": p.FilesDigest()}
+	var raw jsontext.Value
+	if err := cl.Do(cmd.Context(), http.MethodPost, "/plan"+term.BreakGlassQuery(glass), nil, body, &raw); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(raw)
+	}
+	var v api.PlanVersion
+	if err := json.Unmarshal(raw, &v); err != nil {
+		return fmt.Errorf("read the version: %w", err)
+	}
+	if v.Unchanged {
+		c.Printf("version %d, which is in force, is the same; nothing was written\n", v.Version)
+		return nil
+	}
+	c.Printf("\nversion %d is in force  %s\n", v.Version, v.Digest)
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s: %s\n", w.Field, w.Detail)
+	}
+	if v.Version > 1 {
+		c.Printf("undo: andon plan apply --version %d\n", v.Version-1)
+	}
+	return nil
+}
+
+func (c *command) planVersionsCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "versions", Short: "List the versions of the plan, newest first", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			all := []jsontext.Value{}
+			query := url.Values{"limit": {"200"}}
+			for {
+				var page struct {
+					Versions []jsontext.Value `json:"versions"`
+					Next     int              `json:"next"`
+				}
+				if err := cl.Do(cmd.Context(), http.MethodGet, "/plan/versions?"+query.Encode(), nil, nil, &page); err != nil {
+					return err
+				}
+				all = append(all, page.Versions...)
+				if page.Next == 0 {
+					break
+				}
+				query.Set("before", strconv.Itoa(page.Next))
+			}
+			if c.Output == "json" {
+				return c.JSON(all)
+			}
+			rows := [][]string{{"VERSION", "APPLIED", "BY", "DIGEST", "REASON"}}
+			for _, raw := range all {
+				var v api.PlanVersion
+				if err := json.Unmarshal(raw, &v); err != nil {
+					return fmt.Errorf("read a version: %w", err)
+				}
+				rows = append(rows, []string{strconv.Itoa(v.Version), term.Until(v.AppliedAt, c.Now()), c.Person(v.AppliedBy), c.Cut(v.Digest, 13), c.Cut(v.Reason, 60)})
+			}
+			term.Table(c.Stdout, rows)
+			return nil
+		},
+	}
+}
+
+func (c *command) planSchemaCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "schema", Short: "Print the JSON Schema of a plan's files, for editors", Args: cobra.NoArgs,
+		Long: "Print the JSON Schema of a plan's files. Editors with the YAML language server use it\nif the first line of a file is: # yaml-language-server: $schema=" + plan.SchemaFile,
+		RunE: func(*cobra.Command, []string) error {
+			_, err := c.Stdout.Write(plan.Schema())
+			return err
+		},
+	}
+}

@@ -1,0 +1,114 @@
+package prepare
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+func (c *command) termsCmds() []*cobra.Command {
+	return []*cobra.Command{c.dependantsCmd(), c.policyCmd()}
+}
+
+func (c *command) dependantsCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "dependants", Short: "List dependent systems, their models, and the corrections that affect them now", Args: term.NoneBelow,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return term.List(c.Command, cmd, "/dependants", "dependants", "no plan is in force, or it has no dependants: andon plan show", []string{"NAME", "CRITICALITY", "MODELS", "FALLBACK", "KEYS", "NOW", "TELL"}, func(d *api.PlannedDependant) []string {
+				fallback := "none"
+				if d.Fallback != "" {
+					fallback = d.Fallback
+				}
+				if d.HoldDown {
+					fallback += " first"
+				}
+				tell := strings.Join(d.Contacts, " ")
+				if len(d.Reach) > 0 {
+					tell = channels(d.Reach)
+				}
+				return []string{c.Cut(d.Name, 24), d.Criticality, c.Cut(strings.Join(d.Models, " "), 24), fallback, strconv.Itoa(d.Keys), dependantNow(d), tell}
+			})
+		},
+	}
+}
+
+// dependantNow says how a dependent system is served.
+func dependantNow(d *api.PlannedDependant) string {
+	first := func(ids []string) string { return strings.Join(ids[:min(len(ids), 3)], " ") }
+	now := "served"
+	if len(d.Corrections) > 0 {
+		now = first(d.Corrections)
+	}
+	if d.OnFallback {
+		now = "on fallback, " + now
+	} else if len(d.Corrections) > 0 {
+		now = "restricted by " + now
+	}
+	if len(d.PartlyReturned) > 0 {
+		now += "; " + first(d.PartlyReturned) + " given back in part"
+	}
+	if len(d.Returned) > 0 {
+		now += "; " + first(d.Returned) + " given back"
+		if slices.ContainsFunc(d.Returned, func(id string) bool { return slices.Contains(d.Corrections, id) }) {
+			now += " with a rate limit"
+		}
+		now += ", not lifted yet"
+	}
+	return now
+}
+
+func (c *command) policyCmd() *cobra.Command {
+	var key string
+	cmd := &cobra.Command{
+		Use: "policy", Short: "Show the correction policy for customers, or the terms of one customer", Args: term.NoneBelow,
+		Long: "Show what callers can expect when corrections are applied; with --key, the terms, fallbacks and notice periods of\nthat customer. It uses the public API for customers, so it needs no operator token.",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cl, err := c.Nameless()
+			if err != nil {
+				return err
+			}
+			cl.Token = key
+			var got api.CorrectionPolicy
+			if err := cl.Do(cmd.Context(), http.MethodGet, "/correction-policy", nil, nil, &got); err != nil {
+				return err
+			}
+			if c.Output == "json" {
+				return c.JSON(got)
+			}
+			kinds := got.Kinds
+			if got.Yours != nil && len(got.Yours.Kinds) > 0 {
+				kinds = got.Yours.Kinds
+			}
+			rows := [][]string{{"CORRECTION", "STATUS", "TERMS", "WHAT", "UNDONE"}}
+			for _, k := range kinds {
+				word := k.Word
+				if k.Notice > 0 {
+					word += " " + k.Notice.String()
+				}
+				rows = append(rows, []string{strings.TrimSpace(strings.Join(correction.Kind(k.Kind).Commands(), ", ") + " " + k.Level), strconv.Itoa(k.Status), word, c.Cut(k.Summary, 44), c.Cut(k.Reversible, 30)})
+			}
+			term.Table(c.Stdout, rows)
+			if got.Yours != nil {
+				if got.Yours.Terms == "" {
+					c.Printf("%s: the plan has no terms for it\n", got.Yours.Org)
+				} else {
+					c.Printf("%s: terms %s (%s)\n", got.Yours.Org, got.Yours.Terms, got.Yours.Source)
+				}
+				for _, d := range got.Yours.Dependants {
+					c.Printf("  %s: %s, fallback %s %s\n", d.Name, strings.Join(d.Models, " "), d.Fallback, d.Differs)
+				}
+			}
+			c.Printf("%s\n", got.GoodFaith)
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&key, "key", "", "a caller's key, to show the terms of that customer")
+	return cmd
+}

@@ -1,0 +1,191 @@
+package prepare
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+func (c *command) triggerCmds() []*cobra.Command {
+	list := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List the triggers of the plan, with their states and last firings", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
+	}
+	show := &cobra.Command{
+		Use: "show NAME", Short: "Show what a trigger knows, and its firings with the time of each step", Args: cobra.ExactArgs(1),
+		Example: "  andon triggers show provider-fails",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Show(c.Command, cmd, "/triggers/"+url.PathEscape(args[0]), func(t *api.Trigger) error { return c.printTrigger(cmd.Context(), t) })
+		},
+	}
+	cmd := &cobra.Command{
+		Use: "triggers", Short: "The triggers of the plan: what they count, when they fired, and when they would have", Args: term.NoneBelow,
+		Long:    "Triggers are declared in the plan, under triggers. When one fires, it opens an incident, and may apply the temporary containment\nthat the plan has authorised.",
+		Example: "  andon triggers\n  andon triggers show provider-fails\n  andon triggers test --since 7d",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
+	}
+	cmd.AddCommand(list, show, c.triggerSubjectsCmd(), c.triggerTestCmd())
+	return []*cobra.Command{cmd}
+}
+
+func (c *command) listTriggers(cmd *cobra.Command) error {
+	return term.List(c.Command, cmd, "/triggers", "triggers", "no plan with triggers is in force; to begin with an example: andon plan init plan", []string{"NAME", "STATE", "FIRES AT", "FIRED", "LAST", "THEN"}, func(t *api.Trigger) []string {
+		last := "-"
+		if len(t.Latest) > 0 {
+			f := &t.Latest[0]
+			last = term.Until(f.At, c.Now()) + ", " + f.Subject + ", " + f.Incident
+		}
+		var states []string
+		for _, s := range t.States {
+			if s.State != api.TriggerFilling || t.State != api.TriggerWaiting {
+				states = append(states, s.State)
+			}
+		}
+		return []string{t.Name, strings.Join(slices.Compact(states), ", "), c.Cut(t.Condition, 90), fmt.Sprint(t.Fired), c.Cut(last, 60), c.Cut(t.Does(), 160)}
+	})
+}
+
+func (c *command) printTrigger(ctx context.Context, t *api.Trigger) error {
+	c.Printf("%s  %s\n", t.Name, t.State)
+	rows := [][]string{{"  fires at", t.Condition}, {"  then", t.Does()}, {"  owner", term.Dash(t.Owner)}}
+	for _, s := range t.States {
+		if s.Detail != "" {
+			rows = append(rows, []string{"  " + s.State, s.Detail})
+		}
+	}
+	for _, flaw := range t.Flaws {
+		rows = append(rows, []string{"  warning", flaw})
+	}
+	if len(t.Chart.Values) > 0 {
+		rows = append(rows, []string{"  last " + t.Window.String(), sparkline(t.Chart.Values) + "  " + t.Counted()})
+	}
+	if t.Skipped > 0 {
+		rows = append(rows, []string{"  skipped", words.Plural(t.Skipped, "signal") + " without a value for per, distinct, sum or when"})
+	}
+	term.Table(term.Clean(c.Stdout), append(rows, []string{"  fired", words.Plural(int64(t.Fired), "time") + verdicts(t.Verdicts)}))
+	proposals := 0
+	for i := range t.Latest {
+		f := &t.Latest[i]
+		c.Printf("\n%s  %s\n", c.Clock(f.At), firingLine(f))
+		c.Printf("  seen %s, %s\n", f.Times.Seen.In(c.Now().Location()).Format("15:04:05.00"), f.Times)
+		switch {
+		case f.Run != "":
+			c.Printf("  applied as %s: %s\n", f.Run, words.Command("runs", "show", f.Run))
+		case f.Why != "":
+			c.Printf("  not applied, since %s\n", f.Why)
+		}
+		if f.Command != "" {
+			c.Printf("  proposes: %s\n", f.Command)
+			if proposals++; proposals <= previewed {
+				c.printReach(ctx, f)
+			}
+		}
+		if f.List != "" {
+			c.Printf("  list them: %s\n", f.List)
+		}
+	}
+	return nil
+}
+
+// sparkline draws numbers as a line of bars. Only 0 is a dot.
+func sparkline(values []int64) string {
+	bars, most := []rune("▁▂▃▄▅▆▇█"), float64(slices.Max(values))
+	var b strings.Builder
+	for _, n := range values {
+		if n == 0 {
+			b.WriteRune('·')
+		} else {
+			b.WriteRune(bars[int(float64(n)/most*float64(len(bars)-1))])
+		}
+	}
+	return b.String()
+}
+
+func verdicts(v api.TriggerVerdicts) string {
+	if v == (api.TriggerVerdicts{}) {
+		return ""
+	}
+	return ": " + v.String()
+}
+
+func firingLine(f *api.TriggerFiring) string {
+	parts := []string{f.Subject, f.Counted()}
+	if f.Late {
+		parts = append(parts, "late")
+	}
+	if f.Incident != "" {
+		parts = append(parts, f.Incident)
+	}
+	if f.Closing != "" {
+		parts = append(parts, "closed as "+f.Closing)
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (c *command) triggerSubjectsCmd() *cobra.Command {
+	since := "24h"
+	cmd := &cobra.Command{
+		Use: "subjects NAME", Short: "Print the users, keys, orgs or models for which a trigger has fired, one a line", Args: cobra.ExactArgs(1),
+		Long:    "Print the users, keys, orgs or models for which a trigger has fired, one a line, as andon list load reads them.\nExercises, and incidents that were closed as false alarms, are left out.",
+		Example: "  andon triggers subjects key-is-unusual --since 2h",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path := "/triggers/" + url.PathEscape(args[0]) + "/subjects?" + url.Values{"since": {since}, "limit": {"1000000"}}.Encode()
+			return term.Show(c.Command, cmd, path, func(v *api.TriggerSubjects) error {
+				for _, s := range v.Subjects {
+					c.Printf("%s\n", s.Name)
+				}
+				if v.Total == 0 {
+					fmt.Fprintf(c.Stderr, "it has not fired for a user, key, org or model within %s\n", since)
+				} else if v.Total > len(v.Subjects) {
+					return fmt.Errorf("these are the first %d of %d; give a shorter time with --since", len(v.Subjects), v.Total)
+				}
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&since, "since", since, "how far to look back, such as 7d or 12h")
+	return cmd
+}
+
+// printAutomatic prints what the triggers of a plan will apply without a person, and reports whether that differs from what they do
+// now. old is the plan in force, or nil.
+func (c *command) printAutomatic(old *api.PlanVersion, p *plan.Plan) (differs bool) {
+	var before []string
+	if old != nil && !old.ProposesOnly {
+		for _, a := range old.Plan.Automatic() {
+			before = append(before, fmt.Sprint(a))
+		}
+	}
+	all := p.Automatic()
+	if len(all) > 0 {
+		c.Printf("\nwith this plan in force, without a person:\n")
+	}
+	for _, a := range all {
+		note, then := "", "then it ends"
+		if !slices.Contains(before, fmt.Sprint(a)) {
+			note, differs = " (NEW)", true
+		}
+		if a.Stays {
+			then = "then it stays until an operator decides"
+		}
+		c.Printf("  %s%s: at %s, applies %s for %s; %s\n", a.Trigger, note, a.Condition, a.Playbook, a.For, then)
+		for _, k := range a.Corrections {
+			c.Printf("    %s\n", k)
+		}
+	}
+	for i := range p.Triggers {
+		for _, flaw := range p.TriggerFlaws(&p.Triggers[i]) {
+			c.Printf("warning: trigger %s: %s\n", p.Triggers[i].Name, flaw)
+		}
+	}
+	return differs
+}

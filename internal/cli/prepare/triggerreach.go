@@ -1,0 +1,66 @@
+package prepare
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"andon/api"
+	"andon/internal/lib/words"
+)
+
+// previewed is for how many proposals of a trigger the gateways are asked.
+const previewed = 3
+
+// printReach prints whom the playbook that a firing proposes would affect: its temporary containment, or else the
+// corrections of its steps.
+func (c *command) printReach(ctx context.Context, f *api.TriggerFiring) {
+	var v api.Simulation
+	cl, err := c.Client()
+	if err == nil {
+		err = cl.Do(ctx, http.MethodPost, "/playbooks/"+url.PathEscape(f.Playbook)+"/simulate", nil, api.NewSimulation{Vars: f.Vars, Incident: f.Incident}, &v)
+	}
+	switch {
+	case err != nil:
+		c.Printf("  its reach is not known: %v\n", err)
+	case v.StopGap != nil:
+		for i, what := range v.StopGap.What {
+			c.Printf("    %s: %s\n", what, reach(&v.StopGap.Corrections[i]))
+		}
+	default:
+		for _, s := range v.Steps {
+			if s.Effect != nil {
+				c.Printf("    %s: %s\n", s.What, reach(s.Effect))
+			}
+		}
+	}
+}
+
+func reach(e *api.SimulatedCorrection) string {
+	p := e.Preview
+	if p == nil && e.Refused != "" {
+		return "would be refused: " + e.Refused
+	}
+	if p == nil || p.Requests == nil || p.ShareOfTraffic == nil {
+		return "reach not measured"
+	}
+	text := "reach not known"
+	if p.Known(p.Requests) {
+		text = fmt.Sprintf("reaches %s, %.1f %% of traffic", p.Qualify(p.Requests, words.Plural(*p.Requests, "recorded request")), 100**p.ShareOfTraffic)
+	}
+	if p.Users != nil && *p.Users > 0 {
+		text += ", " + words.Plural(*p.Users, "user")
+	}
+	if p.LiveStreams != nil && *p.LiveStreams > 0 {
+		text += ", " + words.Plural(*p.LiveStreams, "running stream")
+	}
+	if why := p.LeftOut(); why != "" {
+		text += "; " + why
+	}
+	if p.Partial() && len(p.Unknown) > 0 {
+		text += "; not known: " + strings.Join(p.Unknown, "; ")
+	}
+	return text
+}

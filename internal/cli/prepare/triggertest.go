@@ -1,0 +1,103 @@
+package prepare
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+func (c *command) triggerTestCmd() *cobra.Command {
+	body, dir := api.NewTriggerTest{Since: "30d"}, ""
+	cmd := &cobra.Command{
+		Use: "test [NAME …]", Short: "Show when triggers would have fired, by the signals that are stored; default: all of the plan", Args: cobra.ArbitraryArgs,
+		Long: `Count the stored signals again, and show when triggers would have fired, how the incidents of
+that time were closed, and whom the temporary containment of their playbooks would have
+restricted. Nothing is changed.`,
+		Example: "  andon triggers test --since 7d\n  andon triggers test provider-fails\n  andon triggers test --plan plan",
+		RunE: func(cmd *cobra.Command, names []string) error {
+			if body.Triggers = names; dir != "" {
+				p, err := c.loadPlan(dir)
+				if err != nil {
+					return err
+				}
+				if body.Plan, err = p.Canonical(); err != nil {
+					return err
+				}
+			}
+			return term.Send(c.Command, cmd, http.MethodPost, "/triggers/test", body, func(v *api.TriggerTests) error {
+				if len(v.Tests) == 0 {
+					c.Printf("the plan has no triggers\n")
+				}
+				shown := 10
+				if len(v.Tests) == 1 {
+					shown = len(v.Tests[0].Firings)
+				}
+				for i := range v.Tests {
+					c.printTriggerTest(&v.Tests[i], shown)
+				}
+				c.printNotCovered(v.Tests)
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&body.Since, "since", body.Since, "how far to look back, such as 7d or 12h")
+	cmd.Flags().StringVar(&dir, "plan", "", "folder of a plan whose triggers are tested (default: the plan in force)")
+	return cmd
+}
+
+// printTriggerTest prints a test with so many of its firings.
+func (c *command) printTriggerTest(t *api.TriggerTest, shown int) {
+	if t.Signals == 0 && t.Total == 0 {
+		c.Printf("%s  cannot tell: no signal of its type is stored\n", t.Trigger)
+	} else {
+		c.Printf("%s  %s, %s counted%s\n", t.Trigger, words.Plural(int64(t.Total), "firing"), words.Plural(int64(t.Signals), "signal"), verdicts(t.Verdicts))
+	}
+	for _, flaw := range t.Flaws {
+		c.Printf("  warning: %s\n", flaw)
+	}
+	if t.Noisy {
+		c.Printf("  warning: more than one false alarm a week; raise its count, or narrow it with where\n")
+	}
+	shown = min(shown, len(t.Firings))
+	for i := range t.Firings[:shown] {
+		c.Printf("  %s  %s\n", c.Clock(t.Firings[i].At), firingLine(&t.Firings[i]))
+	}
+	if more := t.Total - shown; more > 0 {
+		c.Printf("  and %d more\n", more)
+	}
+	switch {
+	case t.Applied > 0:
+		c.Printf("  its containment would have been applied %s, %d for a false alarm, to:\n", words.Plural(int64(t.Applied), "time"), t.Wrongly)
+		for _, scope := range t.WouldHit[:min(len(t.WouldHit), max(shown, 10))] {
+			c.Printf("    %s\n", scope)
+		}
+	case t.Total > 0 && t.Why != "":
+		c.Printf("  it could not have applied anything: %s\n", t.Why)
+	}
+}
+
+// printNotCovered prints each period for which signals are missing once, with the triggers that it affects.
+func (c *command) printNotCovered(tests []api.TriggerTest) {
+	var lines []string
+	affected := map[string][]string{}
+	for i := range tests {
+		for _, n := range tests[i].NotCovered {
+			line := c.Clock(n.From) + " to " + c.Clock(n.To) + ": " + n.Why
+			if !slices.Contains(lines, line) {
+				lines = append(lines, line)
+			}
+			affected[line] = append(affected[line], tests[i].Trigger)
+		}
+	}
+	for _, line := range lines {
+		if len(affected[line]) < len(tests) {
+			line += " (" + few(affected[line]) + ")"
+		}
+		c.Printf("not covered: %s\n", line)
+	}
+}

@@ -1,0 +1,189 @@
+package record
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"time"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"andon/api"
+	"andon/internal/app/config"
+	"andon/internal/cli/term"
+	"andon/ledger"
+)
+
+// elsewhere reports whether the ledger has to be read from the control plane: no data folder is
+// given, and --server names another one or this machine has none with a ledger. With only
+// ANDON_SERVER set, a ledger here can still be read while its control plane is down; a note says so.
+func (c *command) elsewhere(data string) bool {
+	if data != "" {
+		return false
+	}
+	other, flag := term.OtherServer(c.Command)
+	if flag {
+		return true
+	}
+	dir, err := c.DataDir("")
+	if err != nil {
+		return false
+	}
+	if _, err = os.Stat(config.LayoutOf(dir).Ledger()); err == nil && other != "" {
+		fmt.Fprintf(c.Stderr, "note: this reads the ledger in %s; for that of ANDON_SERVER, add --server %s\n", dir, other)
+	}
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// verifyThere reads the ledger from the control plane and verifies it here.
+func (c *command) verifyThere(ctx context.Context, key string, a *assurance) error {
+	var v note.Verifier
+	var err error
+	if key != "" {
+		v, err = ledger.ReadVerifier(key)
+	} else {
+		v, err = c.keyFromThere(ctx)
+	}
+	if err != nil {
+		return term.IfMissing(err, term.WhereKey)
+	}
+	in, err := c.Download(ctx, "/ledger/export")
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	if err := c.verifyExport(ctx, in, v, a); err != nil || key != "" || c.Output == "json" {
+		return err
+	}
+	c.Printf("note: the public key came from the control plane, too; with --public-key FILE the ledger is checked with one that you kept\n")
+	return nil
+}
+
+func (c *command) keyFromThere(ctx context.Context) (note.Verifier, error) {
+	cl, err := c.Client()
+	if err != nil {
+		return nil, err
+	}
+	var l api.Ledger
+	if err := cl.Do(ctx, http.MethodGet, "/ledger", nil, nil, &l); err != nil {
+		return nil, err
+	}
+	v, err := note.NewVerifier(l.Key)
+	if err != nil {
+		return nil, fmt.Errorf("read the ledger's public key: %w", err)
+	}
+	return v, nil
+}
+
+// proofHead begins the files of andon ledger prove.
+const proofHead = "c2sp.org/tlog-proof@"
+
+// verifyExport verifies an export of the whole ledger, or of an incident.
+func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier, a *assurance) error {
+	o, err := a.options()
+	if err != nil {
+		return err
+	}
+	in := bufio.NewReader(r)
+	if head, _ := in.Peek(2); string(head) == "\x1f\x8b" && c.Output != "json" {
+		defer c.Printf("  %s is compressed with gzip: decompress it with gunzip, and give the result\n", cmp.Or(a.export, "the answer"))
+	} else if how := converted(in); how != "" && c.Output != "json" {
+		defer c.Printf("  %s has %s, which no export has: an editor, a shell or a transfer has converted it. Use the file as it was written, byte for byte\n", a.export, how)
+	}
+	if head, _ := in.Peek(len(proofHead)); string(head) == proofHead {
+		return term.Usagef("a verifier of the C2SP format tlog-proof, or write a file that this command reads: andon ledger export -f ledger.jsonl",
+			"%s is the proof of one entry, not an export; it was not checked", a.export)
+	}
+	if ledger.IsExtract(in) {
+		if err := a.refuseForExtract(); err != nil {
+			return err
+		}
+		if a.extractKey != "" { // an extract has no changes of keys to follow
+			if v, err = ledger.ReadVerifier(a.extractKey); err != nil {
+				return err
+			}
+		}
+		return c.verifyExtract(ctx, in, v)
+	}
+	var done func()
+	o.Progress, done = c.progress()
+	var last time.Time
+	o.Each = func(e ledger.Entry) error { last = e.At; return nil }
+	report, err := ledger.VerifyExport(ctx, in, v, o)
+	done()
+	if err == nil && a.export != "" {
+		report.Notes = append(report.Notes, endsAt(last, o.Trusted != nil))
+	}
+	var bad *ledger.Fault
+	if err != nil && !errors.As(err, &bad) {
+		return err
+	}
+	if bad != nil {
+		bad.Detail += term.KeyAdvice(bad)
+	}
+	err = c.verified(&report, bad)
+	if bad != nil && bad.Kind == ledger.FaultTruncated && c.Output != "json" {
+		c.Printf("  %s is incomplete: copy it again, or export it again: andon ledger export -f NEW-FILE\n", cmp.Or(a.export, "the answer"))
+	}
+	return err
+}
+
+// endsAt says what an export whose last entry is of that time does not prove.
+func endsAt(last time.Time, withCheckpoint bool) string {
+	text := "nothing is missing up to the last entry, of " + last.UTC().Format(time.RFC3339) + ". The ledger may have later ones: "
+	if withCheckpoint {
+		return text + "the checkpoint rules that out only until the time when it was taken"
+	}
+	return text + "only a recent checkpoint from another source shows that (--checkpoint)"
+}
+
+// converted says what shows that a file was saved again as text; "" if nothing does.
+func converted(in *bufio.Reader) string {
+	head, _ := in.Peek(in.Size()) // a short file has less
+	switch {
+	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")), bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
+		return "a byte-order mark"
+	case bytes.Contains(head, []byte("}\r\n")):
+		return "CRLF line ends"
+	}
+	return ""
+}
+
+func (c *command) verifyExtract(ctx context.Context, r io.Reader, v note.Verifier) error {
+	x, err := ledger.VerifyExtract(ctx, r, v)
+	var bad *ledger.Fault
+	if err != nil && !errors.As(err, &bad) {
+		return err
+	}
+	if bad != nil {
+		bad.Detail += term.KeyAdvice(bad)
+	}
+	if c.Output == "json" {
+		out := map[string]any{"sound": bad == nil, "about": x.About, "about_checked": false, "entries": x.Entries, "size": x.Size}
+		if bad != nil {
+			out["fault"], out["detail"] = string(bad.Kind), bad.Detail
+		}
+		if err := c.JSON(out); err != nil {
+			return err
+		}
+	}
+	if bad != nil {
+		if c.Output != "json" {
+			c.Printf("NOT SOUND: %s\n", bad.Error())
+		}
+		return term.Exits(term.ExitFailed, bad.Error())
+	}
+	if c.Output != "json" {
+		c.Printf("sound: %s, each in the ledger of %s, signed by %s\n", term.Entries(uint64(x.Entries)), term.Entries(x.Size), v.Name())
+		c.Printf("note: the first line says that they are about %q; it is not signed, and was not checked\n", x.About)
+		c.Printf("note: only the whole ledger shows whether an entry was left out\n")
+	}
+	return nil
+}

@@ -1,0 +1,201 @@
+package record
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	apiclient "andon/api/client"
+	"andon/internal/cli/restrict"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+// whatOf describes what was recovered, and when it begins or ends.
+func whatOf(r *api.Recovered, now time.Time) string {
+	text := r.Says
+	if !r.StartsAt.IsZero() {
+		text += "; it begins " + term.Until(r.StartsAt, now)
+	}
+	if r.Ended {
+		text += "; it had ended after the backup"
+	}
+	return text
+}
+
+func (c *command) recoveredCmds() []*cobra.Command {
+	return []*cobra.Command{
+		c.recoveredCmd("adopt", "Keep a correction that was recovered after a restore; without an id: list them",
+			`  andon adopt c-7 --reason "still needed"`),
+		c.recoveredCmd("drop", "End a correction that was recovered after a restore, as andon lift does",
+			`  andon drop c-7 --reason "was lifted after the backup"`),
+	}
+}
+
+func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
+	var reason, wait string
+	var glass bool
+	cmd := &cobra.Command{
+		Use: verb + " [ID…]", Short: short, Example: example,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return term.Show(c.Command, cmd, "/recovered", c.printRecovered)
+			}
+			cl, limit, err := c.Waiter(wait)
+			if err != nil {
+				return err
+			}
+			sent := time.Now()
+			var late error
+			done := []api.Recovered{}
+			for _, id := range args {
+				path := "/recovered/" + url.PathEscape(id) + "/" + verb
+				if verb == "drop" {
+					path += term.BreakGlassQuery(glass)
+				}
+				var r api.Recovered
+				if err := cl.Do(cmd.Context(), http.MethodPost, path, nil, map[string]any{"reason": reason}, &r); err != nil {
+					if w := (*apiclient.Waiting)(nil); errors.As(err, &w) { // the others may need no approval
+						late = c.Waited(w)
+						continue
+					}
+					return err
+				}
+				done = append(done, r)
+				if c.Output != "json" {
+					c.Printf("%s  %s  %s\n", r.ID, map[string]string{"adopt": "adopted", "drop": "dropped"}[verb], r.Says)
+					c.printBeside(&r)
+				}
+			}
+			if verb == "drop" && len(done) > 0 {
+				late = errors.Join(late, c.awaitDropped(cmd.Context(), cl, done, sent, limit))
+			}
+			if c.Output == "json" {
+				return errors.Join(c.JSON(done), late)
+			}
+			return late
+		},
+	}
+	term.AddReason(cmd, &reason)
+	if verb == "drop" {
+		term.AddBreakGlass(cmd, &glass)
+		term.AddWait(cmd, &wait)
+	}
+	return cmd
+}
+
+// awaitDropped waits until the gateways have what was dropped, and the content of its lists.
+func (c *command) awaitDropped(ctx context.Context, cl *term.Client, done []api.Recovered, sent time.Time, wait time.Duration) error {
+	if _, err := c.Everywhere(ctx, cl, "the drop", sent, wait); err != nil {
+		return err
+	}
+	t := *c.Command
+	if t.Output == "json" { // the output is the dropped items alone
+		t.Stdout = io.Discard
+	}
+	var late error
+	for _, r := range done {
+		if name, ok := strings.CutPrefix(r.ID, "list:"); ok {
+			late = errors.Join(late, restrict.AwaitList(ctx, &t, cl, name, wait))
+		}
+	}
+	return late
+}
+
+// nextSteps are the commands for several items at once. Each has the same effect on all of its
+// items; the first two lead back to the state before the restore.
+var nextSteps = []struct {
+	says, verb string
+	fits       func(*api.Recovered) bool
+}{
+	{"to keep what was added or changed after the backup", "adopt", func(r *api.Recovered) bool { return !r.Ended && r.StandIn == "" }},
+	{"to end again what had ended after the backup", "drop", func(r *api.Recovered) bool { return r.Ended }},
+	{"instead, to undo what was added or changed", "drop", func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
+	{"instead, to let the revoked keys work again", "drop", func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
+	{"instead, to keep in force what had ended", "adopt", func(r *api.Recovered) bool { return r.Ended }},
+}
+
+func (c *command) printRecovered(l *api.RecoveredList) error {
+	if !l.RestoredAt.IsZero() && c.Now().Before(l.RestoredAt.Add(restoredShown)) {
+		if l.NothingNewer || l.Heard != "" && !l.Newer {
+			w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
+			says, _ := w.Says()
+			c.Printf("%s\n", says)
+		}
+		if len(l.Awaited) > 0 {
+			c.Printf("%s\n", words.Awaited(l.Awaited))
+		}
+		for _, r := range l.RolesLost {
+			says, do := words.RolesLost(r.Name, r.Had, r.Has)
+			c.Printf("%s: %s\n", says, do)
+		}
+	}
+	if len(l.Recovered)+len(l.Kept)+len(l.Undone) == 0 {
+		c.Printf("no recovered corrections are left to review\n")
+		return nil
+	}
+	rows := [][]string{{"ID", "WHAT", "FROM", "RECOVERED"}}
+	for _, r := range l.Recovered {
+		rows = append(rows, []string{r.ID, whatOf(r, c.Now()), r.Gateway, term.Until(r.At, c.Now())})
+	}
+	if len(l.Recovered) > 0 {
+		term.Table(c.Stdout, rows)
+		c.Printf("each is in force, unless a start time is shown\n")
+	}
+	for _, next := range nextSteps {
+		args := []string{next.verb}
+		for _, r := range l.Recovered {
+			if next.fits(r) && (next.verb != "drop" || r.Approval == "") {
+				args = append(args, r.ID)
+			}
+		}
+		if len(args) > 1 {
+			c.Printf("%s: %s\n", next.says, term.QuoteAll(args))
+		}
+	}
+	for _, r := range l.Recovered {
+		if r.Approval != "" {
+			c.Printf("a request to end %s waits for approval: andon approvals show %s\n", r.ID, r.Approval)
+		}
+		if r.StandIn != "" {
+			c.Printf("%s: %s\n", r.StandIn, term.QuoteAll([]string{"drop", r.ID}))
+		}
+		c.printBeside(r)
+	}
+	for _, u := range l.Undone {
+		for _, link := range u.Links {
+			says, do := words.Unlinked(u.ID, link)
+			c.Printf("%s: %s\n", says, do)
+		}
+		if len(u.Users) > 0 {
+			says, do := words.TakenOut(u.ID, u.Users)
+			c.Printf("%s: %s\n", says, do)
+		}
+		for _, who := range u.Acknowledged {
+			says, do := words.Acknowledged(u.ID, who)
+			c.Printf("%s: %s\n", says, do)
+		}
+	}
+	for _, k := range l.Kept {
+		c.Printf("gateway %s enforces %s, which the ledger does not have yet\n", k.Gateway, strings.Join(k.Corrections, ", "))
+	}
+	return nil
+}
+
+// printBeside says how to end the backup's form of a recovered correction.
+func (c *command) printBeside(r *api.Recovered) {
+	if r.Beside != "" {
+		says, do := words.Beside(r.ID, r.Beside)
+		c.Printf("%s: %s\n", says, do)
+	}
+}
+
+// restoredShown is how long andon status shows that the ledger was restored from a backup.
+const restoredShown = 7 * 24 * time.Hour

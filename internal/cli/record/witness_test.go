@@ -1,0 +1,45 @@
+package record
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+func TestProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for interactive, want := range map[bool]string{false: "5 of 10 entries, 50 %\n", true: "\r5 of 10 entries, 50 %"} {
+			var out bytes.Buffer
+			c := &command{&term.Command{}}
+			c.Stderr, c.Interactive = &out, interactive
+			step, end := c.progress()
+			step(1, 10) // under two seconds: nobody needs to know
+			if out.Len() > 0 {
+				t.Errorf("said %q at once", out.String())
+			}
+			time.Sleep(2100 * time.Millisecond)
+			step(5, 10)
+			step(6, 10) // not every one of them
+			end()
+			if got := out.String(); !strings.HasPrefix(got, want) || strings.Contains(got, "6 of 10") || strings.HasSuffix(got, "\r") != interactive {
+				t.Errorf("interactive %v: %q", interactive, got)
+			}
+		}
+	})
+}
+
+// After a restore a witness can have cosigned more entries than the ledger has.
+func TestAWitnessThatIsAhead(t *testing.T) {
+	var out bytes.Buffer
+	c := &command{&term.Command{}}
+	c.Stdout, c.Now = &out, time.Now
+	err := c.printWitnesses(&api.Witnesses{Size: 10, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 14}, {Name: "gw-2", Size: 10}}})
+	if err != nil || !strings.Contains(out.String(), "4 ahead") || strings.Count(out.String(), "ahead") != 1 {
+		t.Error(err, out.String())
+	}
+}

@@ -1,0 +1,73 @@
+package cli
+
+import (
+	_ "embed"
+	"slices"
+	"strings"
+	"testing"
+
+	"andon/internal/cli/term"
+)
+
+//go:embed testdata/released-commands.txt
+var releasedCommands string
+
+// TestTheReleasedCommandsStand checks that every command, alias and flag of the first release still
+// exists and takes the same kind of value.
+func TestTheReleasedCommandsStand(t *testing.T) {
+	andon := root(&term.Command{})
+	n := 0
+	for line := range strings.Lines(releasedCommands) {
+		if line[0] == '#' {
+			continue
+		}
+		n++
+		words := strings.Fields(line)
+		at := slices.IndexFunc(words, func(w string) bool { return strings.HasPrefix(w, "--") || strings.HasPrefix(w, "alias:") })
+		if at < 0 {
+			at = len(words)
+		}
+		name := strings.Join(words[:at], " ")
+		c, rest, err := andon.Find(words[1:at]) // by an alias, too
+		if err != nil || len(rest) > 0 {
+			t.Errorf("%s is gone", name)
+			continue
+		}
+		for _, w := range words[at:] {
+			if alias, ok := strings.CutPrefix(w, "alias:"); ok {
+				if !slices.Contains(c.Aliases, alias) {
+					t.Errorf("%s: the alias %s is gone", name, alias)
+				}
+				continue
+			}
+			part := strings.Split(strings.TrimPrefix(w, "--"), ":")
+			f := c.Flags().Lookup(part[0])
+			if f == nil {
+				f = c.PersistentFlags().Lookup(part[0])
+			}
+			switch {
+			case f == nil:
+				t.Errorf("%s: --%s is gone", name, part[0])
+			case kindOfFlag(part[1]) != kindOfFlag(f.Value.Type()):
+				t.Errorf("%s: --%s took %s, and takes %s", name, part[0], part[1], f.Value.Type())
+			case len(part) > 2 && "-"+f.Shorthand != part[2]:
+				t.Errorf("%s: %s for --%s is gone", name, part[2], part[0])
+			}
+		}
+	}
+	if n < 200 {
+		t.Errorf("only %d commands were compared", n)
+	}
+}
+
+// kindOfFlag returns the kind of value of a flag type. A share counts as a number; both types of text
+// lists are the same kind, since both can be repeated.
+func kindOfFlag(typ string) string {
+	switch typ {
+	case "share":
+		return "float64"
+	case "stringSlice":
+		return "stringArray"
+	}
+	return typ
+}

@@ -1,0 +1,55 @@
+package respond
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// printContainment prints what is in force for the incident of a case, and how to go further. It
+// only adds to the case, so an incident that cannot be read is left out.
+func (c signalCommand) printContainment(ctx context.Context, incidentID string) {
+	var v api.Incident
+	cl, err := c.Client()
+	if incidentID == "" || err != nil || cl.Do(ctx, http.MethodGet, "/incidents/"+url.PathEscape(incidentID), nil, nil, &v) != nil {
+		return
+	}
+	for _, x := range v.Corrections {
+		if x.State == "active" {
+			c.Printf("in force for %s: %s %s\n", v.ID, x.ID, x.Says)
+		}
+	}
+	for i, block := range blockCommands(&v) {
+		c.Printf("%s: %s\n", []string{"or block", "and"}[min(i, 1)], block)
+	}
+}
+
+// blockCommands returns the commands that together block the keys or users of an incident that is not contained
+// yet or has begun again, if its corrections only limit or filter, or name keys that were not issued. Without any
+// correction, its next step says what to do.
+func blockCommands(v *api.Incident) (out []string) {
+	if v.Kind == incident.Exercise || v.Status == incident.StatusClosed || v.Status.Contained() && v.Again == "" {
+		return nil
+	}
+	limited := false
+	for _, x := range v.Corrections {
+		if x.State != "active" {
+			continue
+		}
+		if kind := correction.Kind(x.Kind); x.Warning == "" && (kind == correction.Access || kind == correction.Stop) {
+			return nil
+		}
+		limited = true
+	}
+	for _, who := range v.About() {
+		if args := who.BlockArgs(); limited && args != nil {
+			out = append(out, term.QuoteAll(append(append([]string{"block"}, args...), "--incident", v.ID, "--reason", v.Title)))
+		}
+	}
+	return out
+}

@@ -1,0 +1,408 @@
+package respond
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
+)
+
+func (c decisionCommand) decisionCmds() []*cobra.Command {
+	cmd := term.Group("decide", "Decisions: compare options, choose one before a deadline, record why",
+		c.decisionOpenCmd(), c.decisionListCmd(), c.decisionShowCmd(), c.decisionCompareCmd(), c.decisionDoCmd(), c.dissentCmd(), c.criteriaCmd())
+	cmd.Aliases = []string{"decision", "decisions"}
+	cmd.Long = `A decision compares the options for a question: what each option restricts and for whom, how fast it takes effect, how
+it is undone, and which approvals it needs. Doing nothing is always an option, and is recorded in the same way. If no one
+decides before the deadline, the default option applies, provided that it changes nothing or tightens without a hard stop.
+Otherwise an alarm is raised.`
+	return []*cobra.Command{cmd}
+}
+
+// maxOptionsFile is the largest file of options, in bytes; the control plane accepts less.
+const maxOptionsFile = 1 << 20
+
+// optionsFrom reads the body of a decision from a file, or from standard input for "-". It is a
+// list of options, or an object as in the API.
+func (c decisionCommand) optionsFrom(name string) (map[string]jsontext.Value, error) {
+	from := c.Stdin
+	if name != "-" {
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, fmt.Errorf("read options: %w", err)
+		}
+		defer f.Close()
+		from = f
+	}
+	data, err := io.ReadAll(io.LimitReader(from, maxOptionsFile+1))
+	if err != nil {
+		return nil, fmt.Errorf("read options: %w", err)
+	}
+	if len(data) > maxOptionsFile {
+		return nil, term.Usagef("refer to a list by name instead of including its entries (andon list)", "%s is larger than 1 MiB", name)
+	}
+	if data, err = textfile.Decode(data); err != nil {
+		return nil, fmt.Errorf("read %s: %w", name, err)
+	}
+	body := map[string]jsontext.Value{}
+	if jsontext.Value(data).Kind() == '[' {
+		if v := jsontext.Value(data); v.IsValid() {
+			body["options"] = v
+			return body, nil
+		}
+	}
+	if err := json.Unmarshal(data, &body); err != nil {
+		return nil, term.Usagef(`[{"title":"limit","apply":[{"kind":"rate",…}]}, {"title":"lift","lift":["c-1"]}]`, "%s is not a list of options or an object that contains one: %v", name, err)
+	}
+	return body, nil
+}
+
+func (c decisionCommand) decisionOpenCmd() *cobra.Command {
+	var threat, inc, options, within, standing, known, missing, waiting string
+	var models, values []string
+	cmd := &cobra.Command{
+		Use: "open [QUESTION] [--threat THREAT] [model=NAME | key=ID | …] [--options FILE]", Short: "Open a decision, with the proposed steps against a threat, your own options, or both", Args: cobra.ArbitraryArgs,
+		Long: `Open a decision. This applies nothing. --threat adds the corrections that andon propose shows as options, narrowest first;
+for a threat of the plan it also adds the steps of its playbooks. --options reads a list of options as JSON ("-": standard
+input), each with a title and what it does: "apply" (corrections), "lift" (ids), "restore" ({"before": "c-1"}) or "playbook"
+({"name": …, "step": …}).`,
+		Example: `  andon decide open --threat tool_misuse --model sim-large --incident i-3
+  andon decide open --threat account_misuse key=k-2
+  andon decide open "does the stop stay over the week-end?" --options options.json --within 4h --default "keep it"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			scope := correction.Scope{Models: models}
+			question, err := questionAndScope(args, &scope)
+			if err != nil {
+				return err
+			}
+			body := map[string]any{}
+			if options != "" {
+				read, err := c.optionsFrom(options)
+				if err != nil {
+					return err
+				}
+				for k, v := range read {
+					body[k] = v
+				}
+			}
+			if options == "" && threat == "" {
+				return term.Usagef("andon decide open --help", "--threat or --options is required: the options to choose from")
+			}
+			if threat != "" {
+				body["case"] = map[string]any{"threat": threat, "scope": scope}
+				vars, err := pairs("var", values)
+				if err != nil {
+					return err
+				}
+				if vars != nil {
+					body["vars"] = vars
+				}
+			} else if term.Given(&scope) || len(values) > 0 {
+				return term.Usagef("--threat THREAT", "--model, --var and arguments such as key=k-2 need --threat")
+			}
+			for k, v := range map[string]string{"question": question, "incident": inc, "default": standing, "known": known, "missing": missing, "cost_of_waiting": waiting} {
+				if v != "" {
+					body[k] = v
+				}
+			}
+			if _, given := body["deadline"]; cmd.Flags().Changed("within") || body["within"] == nil && !given {
+				body["within"] = within
+			}
+			return c.decisionSent(cmd, "/decisions", body, func(d *api.DecisionRecord) string { return "" })
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&threat, "threat", "", "use the proposed corrections against this threat as options (see andon propose)")
+	f.StringSliceVar(&models, "model", nil, "models that the threat concerns (default: all, or those of the threat in the plan)")
+	f.StringArrayVar(&values, "var", nil, "variable for the playbooks against the threat, NAME=VALUE")
+	f.StringVar(&options, "options", "", "file with options as JSON; - reads standard input")
+	f.StringVar(&inc, "incident", "", "incident that it belongs to")
+	f.StringVar(&within, "within", "1h", "time until the deadline, 1m to 30d")
+	f.StringVar(&standing, "default", "", "title of the option that applies if no one decides in time (default: do nothing)")
+	f.StringVar(&known, "known", "", "what is known")
+	f.StringVar(&missing, "missing", "", "what is not known but would matter")
+	f.StringVar(&waiting, "cost-of-waiting", "", "what it costs to wait")
+	return cmd
+}
+
+// questionAndScope adds the arguments such as key=k-2 to scope, and returns the one that is left.
+func questionAndScope(args []string, scope *correction.Scope) (question string, err error) {
+	for _, arg := range args {
+		if name, _, pair := strings.Cut(arg, "="); pair && !strings.Contains(name, " ") {
+			if ok, err := term.Pair(arg, scope); err != nil {
+				return "", err
+			} else if ok {
+				continue
+			}
+		}
+		if question != "" {
+			return "", term.Usagef(`andon decide open "does the stop stay?" --options options.json`, "give one question, in quotes")
+		}
+		question = arg
+	}
+	return question, nil
+}
+
+// decisionSent sends a command about a decision and prints the decision.
+func (c decisionCommand) decisionSent(cmd *cobra.Command, path string, body any, after func(*api.DecisionRecord) string) error {
+	method := http.MethodPost
+	if body == nil {
+		method = http.MethodGet
+	}
+	return term.Send(c.Command, cmd, method, path, body, func(d *api.DecisionRecord) error {
+		if err := c.printQuestion(d); err != nil {
+			return err
+		}
+		if text := after(d); text != "" {
+			c.Printf("%s\n", text)
+		}
+		return nil
+	})
+}
+
+func decisionPath(id, rest string) string { return "/decisions/" + url.PathEscape(id) + rest }
+
+func (c decisionCommand) decisionShowCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "show ID", Short: "Show a decision: its options or, once decided, the outcome", Args: term.Exactly(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.decisionSent(cmd, decisionPath(args[0], ""), nil, func(*api.DecisionRecord) string { return "" })
+		},
+	}
+}
+
+func (c decisionCommand) decisionCompareCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "compare ID", Short: "Compare the options again, with current traffic, speed, terms and authority rules", Args: term.Exactly(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.decisionSent(cmd, decisionPath(args[0], "/compare"), map[string]any{}, func(*api.DecisionRecord) string { return "" })
+		},
+	}
+}
+
+// optionNumber parses the number of an option or of a criterion of a decision.
+func optionNumber(decision, what, text string) (int, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 {
+		return 0, term.Usagef("1 for the first; they are in: "+words.Command("decide", "show", decision), "%q is not the number of %s", text, what)
+	}
+	return n, nil
+}
+
+// chosenOption returns the number of the option of a decision that text names, by number or by title.
+func (c decisionCommand) chosenOption(cmd *cobra.Command, decision, text string) (int, error) {
+	if _, err := strconv.Atoi(text); err == nil {
+		return optionNumber(decision, "an option", text)
+	}
+	var d api.DecisionRecord
+	if err := c.Fetch(cmd, decisionPath(decision, ""), &d); err != nil {
+		return 0, err
+	}
+	var all []string
+	var found []int
+	for i := range d.Options {
+		o := &d.Options[i]
+		if all = append(all, fmt.Sprintf("%d %q", o.N, o.Title)); o.Title == text {
+			found = append(found, o.N)
+		}
+	}
+	if len(found) != 1 {
+		return 0, term.Usagef("one of: "+strings.Join(all, ", "), "%q is not the number or the title of exactly one option of %s", text, decision)
+	}
+	return found[0], nil
+}
+
+func (c decisionCommand) decisionDoCmd() *cobra.Command {
+	var reason, narrower, broader, review, wait string
+	var criteria []string
+	var glass bool
+	var ev term.EvidenceFlags
+	cmd := &cobra.Command{
+		Use: "do ID [OPTION] --reason TEXT", Short: "Choose an option and carry it out at once", Args: cobra.RangeArgs(1, 2),
+		Long: `Choose an option by its number or title. The decision and its changes are recorded in one transaction: all of them or none.
+Changes that tighten take effect at once; changes that loosen wait for the approvals that they need. Decisions of
+playbook runs are made with the same command, by the id that andon decide ls shows: r-3.2 is the second step of run r-3,
+and r-3 is its temporary containment (stop-gap).`,
+		Example: `  andon decide do d-1 2 --reason "stops the leak" --not-broader "three orgs depend on it" --criterion "no leak for a day" --review 4h
+  andon decide do d-1 1 --reason "a false alarm: the log shows our own test"
+  andon decide do r-3.2 2 --reason "still three orgs an hour"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			option := ""
+			if len(args) == 2 {
+				option = args[1]
+			} else if c.Interactive {
+				if err := c.decisionSent(cmd, decisionPath(args[0], ""), nil, func(*api.DecisionRecord) string { return "" }); err != nil {
+					return err
+				}
+			}
+			if err := c.Need(&option, "option", "its number"); err != nil {
+				return err
+			}
+			n, err := c.chosenOption(cmd, args[0], option)
+			if err != nil {
+				return err
+			}
+			if err := c.Need(&reason, "--reason", "why this one"); err != nil {
+				return err
+			}
+			limit, err := term.Waiting(wait)
+			if err != nil {
+				return err
+			}
+			body := map[string]any{"option": n, "rationale": reason}
+			if narrower != "" {
+				body["why_not_narrower"] = narrower
+			}
+			if broader != "" {
+				body["why_not_broader"] = broader
+			}
+			if len(criteria) > 0 {
+				body["criteria"] = criteria
+			}
+			if review != "" {
+				in, at, err := term.Instant("--review", review, c.Now())
+				if err != nil {
+					return err
+				}
+				if body["review_in"] = in; in == 0 {
+					delete(body, "review_in")
+					body["review_by"] = at
+				}
+			}
+			return c.decide(cmd, decisionPath(args[0], "/decide"+ev.Query(term.BreakGlassQuery(glass))), body, limit)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&reason, "reason", "", "why this option (required)")
+	f.StringVar(&narrower, "not-narrower", "", "why a narrower option is not enough")
+	f.StringVar(&broader, "not-broader", "", "why a broader option is not needed")
+	f.StringArrayVar(&criteria, "criterion", nil, "condition that must be met before the correction is lifted; repeatable")
+	f.StringVar(&review, "review", "", "when to review it: such as 30m or \"tomorrow 12:00\"")
+	term.AddBreakGlass(cmd, &glass)
+	ev.Add(cmd)
+	term.AddWait(cmd, &wait)
+	return cmd
+}
+
+// decide sends a choice and waits until the corrections that it applied are enforced.
+func (c decisionCommand) decide(cmd *cobra.Command, path string, body any, limit time.Duration) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	sent := time.Now()
+	var raw jsontext.Value
+	if err := cl.Do(cmd.Context(), http.MethodPost, path, nil, body, &raw); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(raw)
+	}
+	var d api.DecisionRecord
+	if err := json.Unmarshal(raw, &d); err != nil {
+		return fmt.Errorf("read the decision: %w", err)
+	}
+	if err := c.printQuestion(&d); err != nil {
+		return err
+	}
+	if d.Decided == nil { // a temporary containment was extended
+		return nil
+	}
+	var late error
+	for _, a := range d.Decided.Applied {
+		err := c.Settle(cmd.Context(), cl, a.ID, sent, limit, term.Outcome{What: term.Tidy(a.Says), Undo: "andon lift " + a.ID, Together: true})
+		if err != nil && term.ExitCode(err) != term.ExitPending {
+			return err
+		}
+		if err != nil {
+			late = err
+		}
+	}
+	return late
+}
+
+func (c decisionCommand) dissentCmd() *cobra.Command {
+	var prefer int
+	cmd := &cobra.Command{
+		Use: "dissent ID [TEXT]", Short: "Record your dissent, before or after a decision; it is kept permanently", Args: cobra.RangeArgs(1, 2),
+		Example: `  andon decide dissent d-1 "it reaches nobody who does this" --prefer 3`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			text := strings.Join(args[1:], "")
+			if err := c.Need(&text, "TEXT", "what you would do instead"); err != nil {
+				return err
+			}
+			body := map[string]any{"text": text}
+			if prefer != 0 {
+				body["prefer"] = prefer
+			}
+			return c.decisionSent(cmd, decisionPath(args[0], "/dissent"), body, func(d *api.DecisionRecord) string {
+				return fmt.Sprintf("recorded in ledger entry %d", d.Dissents[len(d.Dissents)-1].Entry)
+			})
+		},
+	}
+	cmd.Flags().IntVar(&prefer, "prefer", 0, "`number` of the option that you prefer")
+	return cmd
+}
+
+func (c decisionCommand) criteriaCmd() *cobra.Command {
+	var evidence string
+	var unmet bool
+	cmd := &cobra.Command{
+		Use: "criteria ID [NUMBER --evidence TEXT]", Short: "List the conditions for lifting, or mark one as met, with evidence", Args: cobra.RangeArgs(1, 2),
+		Example: `  andon decide criteria d-1
+  andon decide criteria d-1 2 --evidence "probe 17 passed on all three gateways"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				return c.showCriteria(cmd, args[0])
+			}
+			n, err := optionNumber(args[0], "a criterion", args[1])
+			if err != nil {
+				return err
+			}
+			if err := c.Need(&evidence, "--evidence", "how it is known"); err != nil {
+				return err
+			}
+			body := map[string]any{"criterion": n, "evidence": evidence}
+			if unmet {
+				body["unmet"] = true
+			}
+			return c.decisionSent(cmd, decisionPath(args[0], "/criteria"), body, func(d *api.DecisionRecord) string {
+				if unmet {
+					return ""
+				}
+				return fmt.Sprintf(`undo: andon decide criteria %s %d --unmet`, d.ID, n)
+			})
+		},
+	}
+	cmd.Flags().StringVar(&evidence, "evidence", "", "what shows it (required with a number)")
+	cmd.Flags().BoolVar(&unmet, "unmet", false, "mark the condition as not met")
+	return cmd
+}
+
+func (c decisionCommand) showCriteria(cmd *cobra.Command, id string) error {
+	var d api.DecisionRecord
+	if err := c.Fetch(cmd, decisionPath(id, ""), &d); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]any{"id": d.ID, "criteria": d.Criteria})
+	}
+	if len(d.Criteria) == 0 {
+		c.Printf("%s has no conditions for lifting\n", d.ID)
+	}
+	c.printCriteria(&d)
+	return nil
+}

@@ -1,0 +1,432 @@
+package respond
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/incident"
+)
+
+func (c decisionCommand) decisionListCmd() *cobra.Command {
+	var state, inc string
+	cmd := &cobra.Command{
+		Use: "ls", Aliases: []string{"list"}, Short: "List decisions, newest first, and those that playbook runs need", Args: term.NoneBelow,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			q := url.Values{}
+			for k, v := range map[string]string{"state": state, "incident": inc} {
+				if v != "" {
+					q.Set(k, v)
+				}
+			}
+			path := "/decisions"
+			if len(q) > 0 {
+				path += "?" + q.Encode()
+			}
+			return term.Show(c.Command, cmd, path, c.printDecisions)
+		},
+	}
+	cmd.Flags().StringVar(&state, "state", "", strings.Join(incident.DecisionStates, ", "))
+	cmd.Flags().StringVar(&inc, "incident", "", "only of this incident")
+	return cmd
+}
+
+func (c decisionCommand) printDecisions(list *api.DecisionList) error {
+	if len(list.Decisions)+len(list.Choices) == 0 {
+		c.Printf("no decisions\nto open one: andon decide open --help\n")
+		return nil
+	}
+	if len(list.Decisions) > 0 {
+		rows := [][]string{{"ID", "STATE", "INCIDENT", "QUESTION", "WHAT", "WHEN"}}
+		for _, d := range list.Decisions {
+			state, what, when := d.State, "else "+d.Default, term.Until(d.Deadline, c.Now())
+			switch {
+			case d.State != incident.DecisionOpen:
+				what, when = d.Chosen+" ("+c.Person(d.By)+")", term.Until(d.At, c.Now())
+			case d.Approval != "":
+				what = "waits for " + d.Approval
+			case d.Overdue:
+				state = "OVERDUE"
+			}
+			rows = append(rows, []string{d.ID, state, or(d.Incident, "-"), c.Titled(d.Question, 40, d.Exercise), c.Cut(what, 32), when})
+		}
+		term.Table(c.Stdout, rows)
+	}
+	if list.After != "" {
+		c.Printf("there are more, older than %s\n", list.After)
+	}
+	for i, x := range list.Choices {
+		if i == 0 {
+			c.Printf("decisions for playbook runs:\n")
+		}
+		late := ""
+		if x.Late {
+			late = "  OVERDUE"
+		}
+		what := x.Run + " " + x.Step
+		if x.Step == "" {
+			what = "stop-gap " + x.Run
+		}
+		var options []string
+		for n, o := range x.Options {
+			options = append(options, strconv.Itoa(n+1)+" "+o)
+		}
+		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon decide do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), or(x.Default, "none"), term.Until(x.Due, c.Now()), late, x.ID)
+	}
+	return nil
+}
+
+func or(s, without string) string {
+	if s == "" {
+		return without
+	}
+	return s
+}
+
+// printQuestion prints a decision: the deadline, the options with what each needs, and the
+// command to decide; or, once it is decided, the outcome.
+func (c decisionCommand) printQuestion(d *api.DecisionRecord) error {
+	state := strings.ToUpper(d.State)
+	if d.Overdue != "" {
+		state = "OVERDUE"
+	}
+	if d.Exercise {
+		state += "  EXERCISE"
+	}
+	c.Wrapped(term.Tidy(d.ID)+"  "+state+"  ", "  ", d.Question)
+	row := func(name, text string) {
+		if text != "" {
+			c.Wrapped(fmt.Sprintf("%-11s", name), "           ", text)
+		}
+	}
+	if d.Incident != "" {
+		text := d.Incident + ", TLP:" + string(d.TLP)
+		if d.Restricted {
+			text += ", need to know"
+		}
+		row("incident", text)
+	}
+	if d.Step != "" {
+		row("asked by", d.Run+", step "+d.Step)
+	} else if d.Run != "" {
+		row("asked by", d.Run+", a stop-gap")
+	}
+	if d.State == incident.DecisionOpen {
+		then := "then the default applies: " + optionTitle(d, d.Default)
+		switch {
+		case d.Run != "" && d.Default == 0:
+			then = "then it stays open, overdue, until an operator decides"
+		case d.Overdue != "":
+			then = "the deadline has passed, and the default (" + optionTitle(d, d.Default) + ") was not carried out: " + d.Overdue
+		case d.Manual != "":
+			then = "then an alarm is raised and it stays open: the default (" + optionTitle(d, d.Default) + ") needs an operator, for " + d.Manual
+		}
+		row("clock", term.Until(d.Deadline, c.Now())+" ("+d.Deadline.UTC().Format(time.RFC3339)+"); "+then)
+		if d.Approval != "" {
+			row("waits", "an option was chosen and needs approval: andon approvals show "+d.Approval)
+		}
+		row("known", d.Known)
+		row("missing", d.Missing)
+		row("waiting", d.Waiting)
+	} else {
+		c.printMade(d, row)
+	}
+	c.printAround(d, row)
+	if len(d.Options) > 0 && len(d.Options[0].Seen.Takes.Rules) > 0 {
+		c.Printf("as seen %s:\n", term.Until(d.Options[0].Seen.At, c.Now()))
+	}
+	c.printOptions(d)
+	for _, x := range d.Dissents {
+		when := ""
+		if x.After {
+			when = ", after it was decided"
+		}
+		if x.Prefer > 0 {
+			when += ", for option " + strconv.Itoa(x.Prefer)
+		}
+		row("dissent", c.Person(x.By)+when+": "+x.Text)
+	}
+	c.printCriteria(d)
+	for _, n := range d.Notes {
+		row("lacks", n)
+	}
+	if d.State == incident.DecisionOpen {
+		c.Printf("decide%s: andon decide do %s\n", c.By(context.Background(), authority.Decide), d.ID)
+	}
+	return nil
+}
+
+// printAround prints what is in force on the same matter, and the other open decisions about it.
+func (c decisionCommand) printAround(d *api.DecisionRecord, row func(name, text string)) {
+	open, now := d.State == incident.DecisionOpen, d.Now
+	if !open { // today's corrections would read as the basis of the decision
+		now = nil
+	}
+	for i, x := range now {
+		name := ""
+		if i == 0 {
+			name = "in force"
+		}
+		row(name, x.ID+" "+x.Says)
+	}
+	if open && len(now) == 0 && len(d.Outcomes) > 0 {
+		row("in force", "nothing on this matter")
+	}
+	for _, x := range d.Others {
+		row("also open", x.ID+" "+x.Question+": andon decide show "+x.ID)
+	}
+	for _, x := range d.Outcomes {
+		if d.Decided != nil {
+			row("no effect", "while "+term.Either(x.Under)+" is in force: andon lift "+strings.Join(x.Under, " "))
+		}
+	}
+}
+
+// printOutcome prints what an option changes about what is in force.
+func (c decisionCommand) printOutcome(x *api.DecisionOutcome) {
+	line := func(text string, list []string) {
+		if len(list) > 0 {
+			c.Wrapped("  ", "    ", text+strings.Join(list, ", "))
+		}
+	}
+	line("+ ", x.Adds)
+	line("- ends ", x.Ends)
+	line("= in force already: ", x.Already)
+	line("! has no effect while these stops are in force: ", x.Under)
+}
+
+func optionTitle(d *api.DecisionRecord, n int) string {
+	if n < 1 || n > len(d.Options) {
+		return "?"
+	}
+	return d.Options[n-1].Title
+}
+
+// printMade prints who decided, under which rule, and the result.
+func (c decisionCommand) printMade(d *api.DecisionRecord, row func(name, text string)) {
+	m := d.Decided
+	if m == nil {
+		return
+	}
+	how := ""
+	switch {
+	case m.Auto && (m.Option != d.Default || m.At.Before(d.Deadline)): // its incident was closed
+		how = ", without a decision by an operator"
+	case m.Auto:
+		how = ", the default, since no one decided by " + d.Deadline.UTC().Format(time.RFC3339)
+	case m.Glass:
+		how = ", with break-glass"
+	}
+	text := fmt.Sprintf("option %d, %s, by %s %s%s", m.Option, optionTitle(d, m.Option), c.Person(m.By), term.Until(m.At, c.Now()), how)
+	if d.Run == "" && len(m.Takes.Rules) > 0 {
+		text += fmt.Sprintf(" (entry %d; rule %s)", m.Entry, strings.Join(m.Takes.Rules, ", "))
+	}
+	row("decided", text)
+	row("because", m.Rationale)
+	row("narrower", m.NotNarrower)
+	row("broader", m.NotBroader)
+	row("known", m.Known)
+	row("missing", m.Missing)
+	for _, a := range m.Applied {
+		row("applied", a.ID+" "+a.State+": "+a.Says+" (as it is now)")
+	}
+	if len(m.Lifted) > 0 {
+		row("lifted", strings.Join(m.Lifted, ", "))
+	}
+	if !m.ReviewBy.IsZero() {
+		row("review", term.Until(m.ReviewBy, c.Now()))
+	}
+}
+
+// printChoices prints the options of a decision in a playbook run, and the steps that follow each.
+func (c decisionCommand) printChoices(d *api.DecisionRecord) {
+	for _, o := range d.Options {
+		mark := " "
+		if d.Decided != nil && d.Decided.Option == o.N {
+			mark = "<"
+		} else if d.Decided == nil && d.Default == o.N {
+			mark = "*"
+		}
+		then := ""
+		if len(o.Then) > 0 {
+			then = "  then: " + strings.Join(o.Then, "; ")
+		}
+		c.Wrapped(fmt.Sprintf("%2d%s ", o.N, mark), "    ", o.Title+then)
+	}
+}
+
+// printOptions prints a table of the options, then the details of each.
+func (c decisionCommand) printOptions(d *api.DecisionRecord) {
+	if d.Run != "" {
+		c.printChoices(d)
+		return
+	}
+	rows := [][]string{{"", "OPTION", "NARROWNESS", "TRAFFIC", "USERS", "RUNNING", "SERVED/MIN", "IN EFFECT p50/p99", "TAKES"}}
+	for i := range d.Options {
+		o := &d.Options[i]
+		mark := strconv.Itoa(o.N)
+		if d.Decided != nil && d.Decided.Option == o.N {
+			mark += " <"
+		} else if d.Decided == nil && d.Default == o.N {
+			mark += " *"
+		}
+		rows = append(rows, optionRow(mark, o))
+	}
+	term.Table(c.Stdout, rows)
+	if d.Decided == nil {
+		c.Printf("* the default\n")
+	}
+	c.Wrapped("", "", "NARROWNESS: 1 takes the least away, 15 the most. TAKES: how many other operators have to approve first, or to ratify (confirm) afterwards")
+	for i := range d.Options {
+		o := &d.Options[i]
+		if !o.Nothing() && (d.Decided == nil || d.Decided.Option == o.N) { // once decided, the table is enough for the other options
+			c.printOption(d, o)
+		}
+	}
+}
+
+// optionRow returns an option's row in the table of printOptions.
+func optionRow(mark string, o *api.DecisionOptionSeen) []string {
+	s := &o.Seen
+	title, narrowness := term.Shorten(term.Tidy(o.Title), 30), "takes nothing"
+	if s.Narrowness > 0 {
+		narrowness = strconv.Itoa(s.Narrowness) + " of 15"
+	}
+	b := broadest(s)
+	if b == nil {
+		return []string{mark, title, narrowness, "-", "-", "-", "-", "-", takesWords(&s.Takes)}
+	}
+	served, speed := ifKnown(s.PerMinute, rateWords), "not measured"
+	if b.Speed != nil {
+		speed = term.Span(time.Duration(b.Speed.P50*float64(time.Millisecond))) + "/" + term.Span(time.Duration(b.Speed.P99*float64(time.Millisecond)))
+	}
+	if len(o.Lift) > 0 && len(o.Apply) == 0 || o.Restore != nil {
+		narrowness, served, speed = "gives back", "-", "-"
+	}
+	users := b.Reach.Users
+	if users != nil && *users == 0 && len(b.Reach.Unknown) > 0 { // only those that records show were counted
+		users = nil
+	}
+	if b.Reach.Share != nil && !b.Reach.Known() && served != "-" {
+		served = "not known"
+	}
+	return []string{mark, title, narrowness, b.Reach.Qualify(ifKnown(b.Reach.Share, term.Percent)), ifKnown(users, term.Number), ifKnown(b.Reach.Streams, term.Number), served, speed, takesWords(&s.Takes)}
+}
+
+// ifKnown formats a figure that may be missing.
+func ifKnown[T any](figure *T, format func(T) string) string {
+	if figure == nil {
+		return "not known"
+	}
+	return format(*figure)
+}
+
+// printOption prints what an option does, and what it takes to choose it.
+func (c decisionCommand) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) {
+	line := func(text string) { c.Wrapped("  ", "    ", text) }
+	c.Printf("%d  %s\n", o.N, term.Shorten(term.Tidy(o.Title), 100))
+	for i := range d.Outcomes {
+		if d.Outcomes[i].N == o.N && d.Decided == nil {
+			c.printOutcome(&d.Outcomes[i])
+		}
+	}
+	for i := range o.Seen.Each {
+		for _, text := range effectLines(&o.Seen.Each[i]) {
+			line(text)
+		}
+	}
+	if o.Why != "" {
+		line("why it is enough: " + o.Why)
+	}
+	if o.LeavesOpen != "" {
+		line("does not cover: " + o.LeavesOpen)
+	}
+	line(takesLine(&o.Seen.Takes))
+	if o.Seen.Unfit != "" {
+		line("! cannot be carried out: " + o.Seen.Unfit)
+	}
+}
+
+// effectLines describes one correction of an option.
+func effectLines(e *incident.Effect) []string {
+	back := "; to undo it: "
+	if strings.HasPrefix(e.Reversible, "at once") {
+		back = "; lifting gives back all "
+	}
+	lines := []string{e.Says + "; fallback " + e.Fallback + back + e.Reversible}
+	for _, text := range slices.Concat(e.Terms, e.HoldDown, e.Warnings) {
+		lines = append(lines, "! "+text)
+	}
+	if len(e.Reach.Dependants) > 0 {
+		lines = append(lines, "dependants: "+strings.Join(e.Reach.Dependants, ", "))
+	}
+	if len(e.Reach.Unknown) > 0 {
+		lines = append(lines, "not known ("+e.Reach.Basis+"): "+strings.Join(e.Reach.Unknown, ", "))
+	}
+	return lines
+}
+
+// takesLine names the roles, approvals and ratifications that an option needs.
+func takesLine(t *incident.Takes) string {
+	text := "needs role " + term.Either(authority.SetOf(t.Roles...).Names()) + " (rule " + strings.Join(t.Rules, ", ") + ")"
+	if len(t.Roles) == 0 {
+		text = "NO ONE may do this: the rules " + strings.Join(t.Rules, ", ") + " allow no role"
+	}
+	if t.Approvals > 0 {
+		text += fmt.Sprintf("; %d of %s have to approve first, within %s", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
+	}
+	if t.Ratify > 0 {
+		text += fmt.Sprintf("; %s must ratify it afterwards", term.Plural(int64(t.Ratify), "other"))
+	}
+	return text
+}
+
+// broadest returns the correction of an option that restricts most.
+func broadest(s *incident.Comparison) (out *incident.Effect) {
+	for i := range s.Each {
+		if out == nil || s.Each[i].Narrowness > out.Narrowness {
+			out = &s.Each[i]
+		}
+	}
+	return out
+}
+
+// takesWords returns the approvals that an option needs, for a table column.
+func takesWords(t *incident.Takes) string {
+	switch {
+	case len(t.Roles) == 0:
+		return "NO ONE may"
+	case t.Approvals > 0:
+		return strconv.Itoa(t.Approvals) + " approve first"
+	case t.Ratify > 0:
+		return strconv.Itoa(t.Ratify) + " ratify"
+	}
+	return "one person"
+}
+
+func (c decisionCommand) printCriteria(d *api.DecisionRecord) {
+	for i, k := range d.Criteria {
+		mark, text := "[ ]", k.Text
+		if !k.MetAt.IsZero() {
+			mark, text = "[x]", k.Text+" ("+c.Person(k.By)+" "+term.Until(k.MetAt, c.Now())+": "+k.Evidence+")"
+		}
+		c.Wrapped(fmt.Sprintf("%-11s%s %d  ", "lift if", mark, i+1), "                  ", text)
+	}
+}
+
+// rateWords formats a rate per minute.
+func rateWords(n float64) string {
+	if n < 10 {
+		return strconv.FormatFloat(n, 'f', 1, 64)
+	}
+	return term.Number(int64(n + 0.5))
+}

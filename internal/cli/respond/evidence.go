@@ -1,0 +1,383 @@
+package respond
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/app/config"
+	"andon/internal/cli/term"
+	"andon/ledger"
+)
+
+// maxEvidenceFile is the largest evidence document, in bytes.
+const maxEvidenceFile = 64 << 20
+
+func erasureWords(x *api.RetentionErasure) string {
+	return fmt.Sprintf("erased under retention %s (kept %s, plan version %d: %s) on %s", x.Class, x.Keep, x.Version, x.Basis, x.At.UTC().Format(time.RFC3339))
+}
+
+func (c evidenceCommand) evidenceCmds() []*cobra.Command {
+	return []*cobra.Command{term.Group("evidence", "Sealed snapshots of models and settings before a change",
+		c.evidenceTakeCmd(), c.evidenceListCmd(), c.evidenceShowCmd(), c.evidenceGetCmd(), c.evidenceVerifyCmd())}
+}
+
+func (c evidenceCommand) evidenceTakeCmd() *cobra.Command {
+	var body struct {
+		Incident string   `json:"incident,omitempty"`
+		Models   []string `json:"models,omitempty"`
+		Prompts  *bool    `json:"system_prompts,omitempty"`
+		Reason   string   `json:"reason"`
+	}
+	var without bool
+	cmd := &cobra.Command{
+		Use: "take [--incident ID] [--model NAME]", Short: "Take a snapshot of the current state and seal it in the ledger", Args: cobra.NoArgs,
+		Long: `Take a snapshot of the current state and seal it in the ledger: models and versions as served,
+corrections in force and how they were compiled, filters, limits and their usage, calls in
+flight, recent refusals, and the system prompts that callers used recently. For corrections of
+an incident that alter the system, Andon takes a snapshot by itself.`,
+		Example: `  andon evidence take --incident i-7 --reason "before the rollback"`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if without {
+				body.Prompts = new(bool)
+			}
+			return term.Send(c.Command, cmd, http.MethodPost, "/evidence", body, func(v *api.EvidenceView) error {
+				c.printEvidence(v, "to save it: andon evidence get %s; the sealed document stays with the ledger\n")
+				return nil
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&body.Incident, "incident", "", "incident that it belongs to; only operators who may see the incident see the snapshot")
+	f.StringSliceVar(&body.Models, "model", nil, "`models` (default: those of the incident, else all)")
+	f.BoolVar(&without, "without-prompts", false, "leave out the system prompts that callers have used")
+	term.AddReason(cmd, &body.Reason)
+	return cmd
+}
+
+func (c evidenceCommand) evidenceListCmd() *cobra.Command {
+	var incident, state string
+	cmd := &cobra.Command{
+		Use: "ls", Short: "List evidence that was taken, is due, was skipped or was missed", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			q := url.Values{"limit": {"500"}}
+			if incident != "" {
+				q.Set("incident", incident)
+			}
+			if state != "" {
+				q.Set("state", state)
+			}
+			rows := [][]string{{"ID", "STATE", "AT", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
+			for {
+				var page struct {
+					Evidence []jsontext.Value `json:"evidence"`
+					After    string           `json:"after"`
+				}
+				if err := c.Fetch(cmd, "/evidence?"+q.Encode(), &page); err != nil {
+					return err
+				}
+				for _, raw := range page.Evidence {
+					if c.Output == "json" {
+						if err := c.JSON(raw); err != nil {
+							return err
+						}
+						continue
+					}
+					var v api.EvidenceView
+					if err := term.Unmarshal(raw, &v); err != nil {
+						return err
+					}
+					rows = append(rows, c.evidenceRow(&v))
+				}
+				if page.After == "" {
+					break
+				}
+				q.Set("after", page.After)
+			}
+			switch {
+			case c.Output == "json":
+			case len(rows) == 1:
+				c.Printf("no evidence\n")
+			default:
+				term.Table(c.Stdout, rows)
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&incident, "incident", "", "only of this incident")
+	cmd.Flags().StringVar(&state, "state", "", "only in this state: due, sealed, skipped or missed")
+	return cmd
+}
+
+func (c evidenceCommand) evidenceRow(v *api.EvidenceView) []string {
+	models, points, size, state := strings.Join(v.Models, " "), "", "", v.State
+	if models == "" {
+		models = "all"
+	}
+	if v.State == "sealed" {
+		points, size = fmt.Sprintf("%d/%d", v.Answered, v.Asked), strconv.FormatInt(v.Size, 10)
+		switch v.Stored {
+		case "intact":
+		case "erased":
+			state = "erased"
+		default:
+			state = "LOST"
+		}
+	}
+	return []string{v.ID, state, c.Clock(v.At), v.Incident, c.Cut(models, 20), points, size, c.Cut(v.Reason, 36)}
+}
+
+func (c evidenceCommand) evidenceShowCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "show ID", Short: "Show one snapshot: what was sealed, and what is missing", Args: term.Exactly(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Show(c.Command, cmd, "/evidence/"+url.PathEscape(args[0]), func(v *api.EvidenceView) error {
+				c.printEvidence(v, "")
+				return nil
+			})
+		},
+	}
+}
+
+// printEvidence prints one snapshot. If it is sealed, next follows, formatted with its id.
+func (c evidenceCommand) printEvidence(v *api.EvidenceView, next string) {
+	of := "all models"
+	if len(v.Models) > 0 {
+		of = strings.Join(v.Models, ", ")
+	}
+	if v.Incident != "" {
+		of += ", incident " + v.Incident
+	}
+	c.Printf("%s  %s  %s\n  of %s, by %s\n  %s\n", v.ID, v.State, v.At.UTC().Format(time.RFC3339), of, c.Person(v.By), v.Reason)
+	if v.Before > 0 {
+		c.Printf("  state before revision %d (%s)\n", v.Before, strings.Join(v.Corrections, ", "))
+	}
+	if !v.Ends.IsZero() {
+		c.Printf("  before the scheduled end of %s at %s\n", strings.Join(v.Corrections, ", "), v.Ends.UTC().Format(time.RFC3339))
+	}
+	if v.State != "sealed" {
+		return
+	}
+	c.Printf("  %d bytes, SHA-256 %s, entry %d\n  %d of %d gateways answered\n", v.Size, v.SHA256, v.Entry, v.Answered, v.Asked)
+	for _, m := range v.Missing {
+		point := m.Point
+		if point == "" {
+			point = "control"
+		}
+		c.Printf("  missing: %s: %s: %s\n", point, m.What, m.Why)
+	}
+	if v.Redacted != nil {
+		c.Printf("  system prompts %s\n", erasureWords(v.Redacted))
+	}
+	if v.Erased != nil {
+		c.Printf("  %s\n", erasureWords(v.Erased))
+		return
+	}
+	if v.Stored != "intact" {
+		c.Printf("  THE DOCUMENT IS MISSING OR CHANGED on the disk: restore it from a backup\n")
+	}
+	if next != "" {
+		c.Printf(next, v.ID)
+	}
+}
+
+func (c evidenceCommand) evidenceGetCmd() *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use: "get ID [-f FILE]", Short: "Save a document and its proof to new files", Args: term.Exactly(1),
+		Long: "Save a document and, as FILE.proof, the ledger entry that sealed it with its proof. The document can contain the\nsystem prompts of callers, so only you can read the saved files.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if file == "" {
+				file = args[0] + ".json"
+			}
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			path := "/evidence/" + url.PathEscape(args[0])
+			var proof jsontext.Value
+			if err := cl.Do(cmd.Context(), http.MethodGet, path+"/proof", nil, nil, &proof); err != nil {
+				return err
+			}
+			resp, err := cl.Send(cmd.Context(), http.MethodGet, path+"/content", nil, nil)
+			if err != nil {
+				return err
+			}
+			defer resp.Body.Close()
+			data, err := readDocument(resp.Body)
+			if err != nil {
+				return fmt.Errorf("get evidence: %w", err)
+			}
+			if err := checkEvidence(data, proof, nil); err != nil {
+				return fmt.Errorf("get evidence: nothing was saved: %w", err)
+			}
+			for _, f := range []struct {
+				name string
+				data []byte
+			}{{file, data}, {file + ".proof", proof}} {
+				if err := writePrivateNew(f.name, f.data); errors.Is(err, fs.ErrExist) {
+					return term.Usagef("-f ANOTHER", "%s already exists and is not overwritten", f.name)
+				} else if err != nil {
+					return fmt.Errorf("get evidence: %w", err)
+				}
+			}
+			if c.Output == "json" {
+				return c.JSON(map[string]any{"file": file, "proof": file + ".proof", "size": len(data)})
+			}
+			c.Printf("%s  %d bytes\n%s.proof\nto check them on any machine: andon evidence verify --help\n", file, len(data), file)
+			return nil
+		},
+	}
+	cmd.Flags().StringVarP(&file, "file", "f", "", "new `file` to write (default ID.json)")
+	return cmd
+}
+
+func writePrivateNew(name string, data []byte) error {
+	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = out.Write(data)
+	return errors.Join(err, out.Close())
+}
+
+func readDocument(r io.Reader) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, maxEvidenceFile+1))
+	if err == nil && len(data) > maxEvidenceFile {
+		err = fmt.Errorf("it is larger than %d bytes", maxEvidenceFile)
+	}
+	return data, err
+}
+
+func (c evidenceCommand) evidenceVerifyCmd() *cobra.Command {
+	var proof, key, data string
+	cmd := &cobra.Command{
+		Use: "verify FILE [--proof FILE.proof] [--public-key FILE]", Short: "Check a document against the ledger, offline", Args: term.Exactly(1),
+		Long: `Check offline that a document is the one that was sealed: its SHA-256 matches the ledger entry,
+and the entry is in the ledger that the key signed.`,
+		Example: `  andon evidence verify e-1.json --public-key ledger.pub`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if proof == "" {
+				proof = args[0] + ".proof"
+			}
+			if key == "" {
+				dir, err := c.DataDir(data)
+				if err != nil {
+					return err
+				}
+				key = term.CurrentKey(config.LayoutOf(dir))
+			}
+			return c.evidenceVerify(args[0], proof, key)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&proof, "proof", "", "`file` with the proof, from andon evidence get (default: FILE.proof)")
+	f.StringVar(&key, "public-key", "", "`file` of the ledger's public key (default: that of the data folder)")
+	f.StringVar(&data, "data", "", term.DataHelp)
+	return cmd
+}
+
+func (c evidenceCommand) evidenceVerify(file, proof, key string) error {
+	read := func(name string) ([]byte, error) {
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer f.Close()
+		return readDocument(f)
+	}
+	content, err := read(file)
+	if err != nil {
+		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon evidence get --help")
+	}
+	p, err := read(proof)
+	if err != nil {
+		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon evidence get --help")
+	}
+	v, err := ledger.ReadVerifier(key)
+	if err != nil {
+		return term.IfMissing(err, term.WhereKey)
+	}
+	if err := json.Unmarshal(p, new(jsontext.Value)); term.EndsEarly(err) {
+		return term.Incomplete(proof, "it is cut off", "write the document and its proof again: andon evidence get --help")
+	}
+	var sealed sealedText
+	if err := checkEvidence(content, p, &sealed); err != nil {
+		return c.unsound(file, err)
+	}
+	if err := ledger.VerifyProof([]byte(sealed.entry), []byte(sealed.proof), v); err != nil {
+		return c.unsound(file, fmt.Errorf("%w%s", err, term.KeyAdvice(err)))
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]any{"sound": true, "id": sealed.ID, "sha256": sealed.SHA256, "entry": sealed.seq, "signed_by": v.Name()})
+	}
+	c.Printf("sound: %s is evidence %s, sealed by entry %d of the ledger signed by %s\nSHA-256 %s\n", file, sealed.ID, sealed.seq, v.Name(), sealed.SHA256)
+	return nil
+}
+
+func (c evidenceCommand) unsound(file string, err error) error {
+	if c.Output == "json" {
+		if jerr := c.JSON(map[string]any{"sound": false, "detail": err.Error()}); jerr != nil {
+			return jerr
+		}
+	} else {
+		c.Printf("NOT SOUND: %s: %s\n", file, err)
+	}
+	return term.Exits(term.ExitFailed, "verify evidence: "+err.Error())
+}
+
+// sealedText is the body of the ledger entry that sealed a document, with the entry and its proof.
+type sealedText struct {
+	ID           string `json:"id"`
+	SHA256       string `json:"sha256"`
+	Size         int64  `json:"size"`
+	seq          uint64
+	entry, proof string
+}
+
+// checkEvidence compares a document with the entry in its proof file. It does not check that
+// the entry is in the ledger.
+func checkEvidence(content, beside []byte, out *sealedText) error {
+	var p struct {
+		ID    string `json:"id"`
+		Entry string `json:"entry"`
+		Proof string `json:"proof"`
+	}
+	if err := json.Unmarshal(beside, &p); err != nil || p.Entry == "" {
+		return errors.New("the proof cannot be read: it is not one of andon evidence get")
+	}
+	var e struct {
+		Seq  uint64     `json:"seq"`
+		Type string     `json:"type"`
+		Body sealedText `json:"body"`
+	}
+	if err := json.Unmarshal([]byte(p.Entry), &e); err != nil || e.Type != "evidence.sealed" && e.Type != "evidence.redacted" {
+		return errors.New("the entry in the proof file does not seal evidence")
+	}
+	sum := sha256.Sum256(content)
+	if digest := hex.EncodeToString(sum[:]); digest != e.Body.SHA256 || int64(len(content)) != e.Body.Size {
+		if int64(len(content)) < e.Body.Size {
+			return fmt.Errorf("the document is incomplete or was changed: it has %d bytes, and entry %d sealed %d; get it again: andon evidence get %s -f NEW-FILE", len(content), e.Seq, e.Body.Size, e.Body.ID)
+		}
+		return fmt.Errorf("the document has %d bytes and SHA-256 %s; entry %d sealed %d bytes with %s", len(content), digest, e.Seq, e.Body.Size, e.Body.SHA256)
+	}
+	if out != nil {
+		*out = e.Body
+		out.seq, out.entry, out.proof = e.Seq, p.Entry, p.Proof
+	}
+	return nil
+}

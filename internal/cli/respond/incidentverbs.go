@@ -1,0 +1,452 @@
+package respond
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// recordVerb describes a command that changes an incident or a triage case with a POST request.
+type recordVerb struct {
+	use, short, long, example string
+	args                      []string // arguments after the id: fields of the body
+	path                      string
+	flags                     []recordFlag
+	undo                      func(id string, next []incident.Status, args []string) string // returns the command that undoes it; "" if there is none
+}
+
+// recordFlag is a flag that sets a field of the body.
+type recordFlag struct {
+	name, field, help string
+	read              func(text string) (any, error) // nil: the text itself
+	many, yes         bool
+	needed            bool // of a reason: if the control plane asks for one, a person has to give it
+}
+
+var (
+	textFlag   = recordFlag{name: "text", field: "text", help: "explanation"}
+	reasonFlag = recordFlag{name: "reason", field: "reason", help: "why"}
+)
+
+var incidentVerbs = []recordVerb{
+	{use: "note ID [TEXT]", short: "Add a note", args: []string{"text"}, path: "notes", example: `  andon incident note i-7 "the caller uses two keys" --ref c-5
+  andon incident note i-7 "the provider called" --at "yesterday 18:40"
+  andon incident note i-7 "the reporter is …" --personal`,
+		flags: []recordFlag{{name: "at", field: "happened_at", help: "when it happened, such as 20m ago or 14:05 (default: now); the timeline shows it there"}, {name: "ref", field: "refs", help: "source: c-5, a-1, a URL", many: true}, {name: "personal", field: "personal", help: "it has personal data: store it separately, so that it can be erased", yes: true}}},
+	{use: "status ID STATUS", short: "Change the status: investigating, contained, recovering, resolved", args: []string{"to"}, path: "status", flags: []recordFlag{reasonFlag},
+		undo: func(id string, next []incident.Status, _ []string) string {
+			if !slices.Contains(next, incident.StatusInvestigating) {
+				return ""
+			}
+			return "andon incident status " + id + " investigating"
+		}},
+	{use: "severity ID [SEVERITY]", short: "Add facts of harm, or set the severity", args: []string{"?severity"}, path: "severity", example: "  andon incident severity i-7 --harm rights:suspected\n  andon incident severity i-7 2",
+		flags: []recordFlag{{name: "harm", field: "harm", help: "fact, `HARM[:known|suspected|ruled_out]`: " + strings.Join(harmNames(), ", "), many: true}, {name: "reason", field: "reason", help: "why; required to lower the severity", needed: true}}},
+	{use: "role ID ROLE OPERATOR", short: "Assign a role, or hand over command", args: []string{"role", "operator"}, path: "roles", example: "  andon incident role i-7 commander lead-1 --text \"two keys blocked; see h-1\"",
+		flags: []recordFlag{{name: "end", field: "end", help: "end the role", yes: true}, {name: "text", field: "text", help: "handover notes"}}},
+	{use: "hypothesis ID [TEXT]", short: "Add a hypothesis, or change one (--change h-1)", args: []string{"?text"}, path: "hypotheses",
+		flags: []recordFlag{{name: "change", field: "id", help: "`hypothesis` to change"}, {name: "confidence", field: "confidence", help: "0 to 1", read: readNumber}, {name: "status", field: "status", help: "open, confirmed, refuted or set_aside"},
+			{name: "for", field: "for", help: "evidence for it", many: true, read: readEvidence}, {name: "against", field: "against", help: "evidence against it", many: true, read: readEvidence}, reasonFlag}},
+	{use: "time ID NAME [VALUE]", short: "Record when something happened, as precisely as it is known", long: "Record when something happened. NAME is one of\n  " + term.WrapWords(incident.TimeNames) + "\nWrite VALUE as precisely as it is known: 2026, 2026-11, 2026-11-26, 2026-11-26T14Z, 2026-11-26T14:05Z,\nor as in other commands: 14:05, \"yesterday 18:40\", \"20m ago\".", args: []string{"name", "?value"}, path: "times",
+		example: "  andon incident time i-7 started_at \"yesterday 18:40\" --reason \"first wrong answer in the logs\"\n  andon incident time i-7 ended_at --status unknown --reason \"logs were lost\"",
+		flags:   []recordFlag{{name: "status", field: "status", help: "known, estimated or unknown"}, {name: "precision", field: "precision", help: "year to second (default: as VALUE is written)"}, reasonFlag}},
+	{use: "task ID [TEXT]", short: "Add a task, or change one (--change k-1 --status done)", args: []string{"?text"}, path: "tasks",
+		flags: []recordFlag{{name: "change", field: "id", help: "`task` to change"}, {name: "owner", field: "owner", help: "operator, by name or id, or a team of the plan"}, {name: "due", field: "due", help: "when, such as 2h or \"tomorrow 12:00\""},
+			{name: "status", field: "status", help: "open, done or dropped"}, reasonFlag}},
+	{use: "describe ID", short: "Correct the title, or add corrections that were made before", path: "describe", example: "  andon incident describe i-7 --correction c-5",
+		flags: []recordFlag{{name: "title", field: "title", help: "one line"}, {name: "correction", field: "corrections", help: "`corrections` that belong to it from now on", many: true}}},
+	{use: "near-miss ID PATTERN", short: "Record that it caused no harm, and what prevented it", args: []string{"pattern"}, path: "near-miss", flags: []recordFlag{{name: "barrier", field: "barrier", help: "what prevented the harm"}, textFlag}},
+	{use: "mark ID TLP", short: "Restrict who may see it: TLP label, and who needs to know", args: []string{"tlp"}, path: "marking", example: "  andon incident mark i-7 RED --operator lead-1,ann",
+		flags: []recordFlag{{name: "operator", field: "operators", help: "`operators` who need to know, by name or id", many: true}, {name: "team", field: "teams", help: "teams that need to know", many: true}, {name: "role", field: "roles", help: "roles that need to know", many: true},
+			{name: "entry", field: "entry", help: "mark only this `entry` of the timeline", read: readEntry}, {name: "reason", field: "reason", help: "why; required to make it visible to more people", needed: true}}},
+	{use: "merge ID INTO", short: "Merge an incident into another; both keep their history", args: []string{"into"}, path: "merge", flags: []recordFlag{reasonFlag, {name: "confirm", field: "confirm", help: "merge even if some people can then no longer see it", yes: true}},
+		undo: func(id string, _ []incident.Status, a []string) string {
+			return "andon incident reopen " + id + "; " + a[0] + " keeps its severity"
+		}},
+	{use: "reopen ID", short: "Reopen a closed incident, or separate a merged one again", path: "reopen", flags: []recordFlag{reasonFlag, {name: "commander", field: "commander", help: "operator who leads, by name or id (default: you)"}}},
+}
+
+var caseVerbs = []recordVerb{
+	{use: "take ID SIGNAL…", short: "Add signals to the case", args: []string{"signals…"}, path: "signals"},
+	{use: "assess ID [TEXT]", short: "Record your assessment; the case is then triaged", args: []string{"text"}, path: "assess",
+		flags: []recordFlag{{name: "severity", field: "severity", help: "SEV-1 to SEV-4", read: readSeverity}, {name: "owner", field: "owner", help: "operator, by name or id"}}},
+	{use: "close ID REASON", short: "Close the case, with a reason: " + strings.Join(incident.CaseClosings, ", "), args: []string{"reason"}, path: "close",
+		flags: []recordFlag{textFlag, {name: "of", field: "of", help: "the `case` that it duplicates"}},
+		undo:  func(id string, _ []incident.Status, _ []string) string { return "andon cases reopen " + id }},
+	{use: "reopen ID", short: "Reopen a closed case", path: "reopen", flags: []recordFlag{reasonFlag}},
+	{use: "join ID INCIDENT", short: "Add the case to an incident", args: []string{"incident"}, path: "join", flags: []recordFlag{reasonFlag}},
+}
+
+func readNumber(s string) (any, error) {
+	f, err := strconv.ParseFloat(s, 64)
+	if err != nil {
+		return nil, fmt.Errorf("%q is not a number", s)
+	}
+	return f, nil
+}
+
+func readEntry(s string) (any, error) {
+	n, err := strconv.ParseUint(s, 10, 64)
+	if err != nil {
+		return nil, fmt.Errorf("%q is not the number of an entry", s)
+	}
+	return n, nil
+}
+
+func readSeverity(s string) (any, error) { return severityFlag(s), nil }
+
+// readEvidence parses "TEXT" or "REF: TEXT", where REF has no spaces.
+func readEvidence(s string) (any, error) {
+	if ref, text, ok := strings.Cut(s, ": "); ok && !strings.Contains(ref, " ") {
+		return map[string]string{"ref": ref, "text": text}, nil
+	}
+	return map[string]string{"text": s}, nil
+}
+
+// severityFlag returns SEV-2 for 2 and sev-2.
+func severityFlag(s string) string {
+	s = strings.ToUpper(s)
+	if len(s) == 1 && s >= "1" && s <= "4" {
+		return "SEV-" + s
+	}
+	return s
+}
+
+func harmNames() []string {
+	out := make([]string, len(incident.Harms))
+	for i, h := range incident.Harms {
+		out[i] = string(h)
+	}
+	return out
+}
+
+// harmWords maps words that people use for harm to its kinds.
+var harmWords = map[string]string{"money": "serious_property", "financial": "serious_property", "fraud": "serious_property", "property": "serious_property", "damage": "serious_property",
+	"health": "serious_health", "injury": "serious_health", "privacy": "rights", "data": "rights", "leak": "rights", "discrimination": "rights", "environment": "serious_environment",
+	"infrastructure": "critical_infrastructure", "weights": "weight_exfiltration", "theft": "weight_exfiltration", "deception": "deceptive_subversion", "minor": "limited_harm", "small": "limited_harm", "none": "near_miss"}
+
+// harmFlag parses facts such as "rights:suspected" and "death".
+func harmFlag(values []string) ([]incident.Fact, error) {
+	var out []incident.Fact
+	for _, v := range values {
+		written, status, _ := strings.Cut(v, ":")
+		harm := strings.ReplaceAll(strings.ToLower(written), "-", "_")
+		if incident.HarmOf[incident.Harm(harm)] == "" {
+			hint := "the kinds of harm are in: andon incident severity --help"
+			if meant := cmp.Or(harmWords[harm], correction.Nearest(harm, harmNames())); meant != "" {
+				hint = "--harm " + meant
+				if status != "" {
+					hint += ":" + status
+				}
+			}
+			return nil, term.Usagef(hint, "unknown harm %s; use one of %s", written, strings.Join(harmNames(), ", "))
+		}
+		out = append(out, incident.Fact{Harm: incident.Harm(harm), Status: status})
+	}
+	return out, nil
+}
+
+// recordCmd returns the command for v.
+func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
+	r := &recordCall{c: c, verb: v, noun: name, below: below, values: make([]recordValue, len(v.flags))}
+	cmd := &cobra.Command{Use: v.use, Short: v.short, Long: v.long, Example: v.example, RunE: r.run}
+	for i, f := range v.flags {
+		switch value := &r.values[i]; {
+		case f.yes:
+			cmd.Flags().BoolVar(&value.yes, f.name, false, f.help)
+		case f.many:
+			cmd.Flags().StringArrayVar(&value.list, f.name, nil, f.help)
+		default:
+			cmd.Flags().StringVar(&value.text, f.name, "", f.help)
+		}
+		switch f.name {
+		case "owner", "due", "operator", "team", "role": // an empty value removes it
+			term.EmptyMeans(cmd, f.name)
+		}
+	}
+	return cmd
+}
+
+// recordCall is a recordVerb with the values of its flags.
+type recordCall struct {
+	c           *command
+	verb        *recordVerb
+	noun, below string // the command above it, and the path of its records in the API
+	values      []recordValue
+}
+
+// recordValue is the value of a recordFlag, in the field of the flag's type.
+type recordValue struct {
+	text string
+	list []string
+	yes  bool
+}
+
+// timeFlags are the flags that take a time as people write it.
+var timeFlags = map[string]func(flag, text string, now time.Time) (time.Time, error){"due": term.Future, "at": term.Past}
+
+// run sends the request. If the control plane asks for a reason, it sends it again with one.
+func (r *recordCall) run(cmd *cobra.Command, args []string) error {
+	c, v := r.c, r.verb
+	if n := len(args); c.Interactive && n > 0 && n == len(v.args) && v.args[n-1] == "text" {
+		args = append(args, "")
+		if err := c.Need(&args[n], "TEXT", "in your words"); err != nil {
+			return err
+		}
+	}
+	body, err := r.body(cmd, args)
+	if err != nil {
+		return err
+	}
+	err = r.send(cmd, args, body)
+	at := slices.IndexFunc(v.flags, func(f recordFlag) bool { return f.name == "reason" })
+	if p := (*term.Problem)(nil); at < 0 || body["reason"] != nil || !errors.As(err, &p) || p.Where() != "reason" {
+		return err
+	}
+	reason := ""
+	if !v.flags[at].needed {
+		reason = term.NoReason // it has to have one
+	} else if err := c.Need(&reason, "--reason", "why"); err != nil {
+		return err
+	}
+	body["reason"] = reason
+	return r.send(cmd, args, body)
+}
+
+func (r *recordCall) body(cmd *cobra.Command, args []string) (map[string]any, error) {
+	body, err := r.verb.arguments(cmd, args)
+	if err != nil {
+		return nil, err
+	}
+	for i, f := range r.verb.flags {
+		if !cmd.Flags().Changed(f.name) {
+			continue
+		}
+		value := r.values[i]
+		if read := timeFlags[f.name]; read != nil && value.text != "" {
+			at, err := read("--"+f.name, value.text, r.c.Now())
+			if err != nil {
+				return nil, err
+			}
+			value.text = at.Format(time.RFC3339)
+		}
+		if err := f.put(body, value.text, value.list, value.yes); err != nil {
+			return nil, err
+		}
+	}
+	switch r.verb.path {
+	case "marking":
+		return markingBody(body), nil
+	case "times":
+		return body, r.c.readTime(args, body)
+	}
+	return body, nil
+}
+
+func (r *recordCall) send(cmd *cobra.Command, args []string, body map[string]any) error {
+	path := r.below + url.PathEscape(args[0]) + "/" + r.verb.path
+	undo := func(id string, next []incident.Status) string {
+		if r.verb.undo == nil {
+			return ""
+		}
+		return r.verb.undo(id, next, args[1:])
+	}
+	if r.noun == "cases" {
+		return r.c.signals().caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
+	}
+	return r.c.incidentAct(cmd, http.MethodPost, path, body, func(in *api.Incident) string { return undo(in.ID, in.Next) })
+}
+
+// readTime accepts the time of an incident's milestone in the forms that other commands take, and its
+// name without "_at".
+func (c *command) readTime(args []string, body map[string]any) error {
+	name, _ := body["name"].(string)
+	if slices.Contains(incident.TimeNames, name+"_at") {
+		body["name"] = name + "_at"
+	}
+	text, _ := body["value"].(string)
+	if _, _, err := incident.ParseTime(text); text == "" || err == nil {
+		return nil
+	}
+	at, err := term.Past("VALUE", text, c.Now())
+	if err != nil {
+		return term.Usagef(term.QuoteAll([]string{"incident", "time", args[0], name, "yesterday 18:40"})+", or 2026-11-26, or 2026-11-26T14:05Z", "%q is not a time", text)
+	}
+	switch local := at.In(c.Now().Location()); {
+	case local.Format("15:04:05") == "00:00:00": // only a day was given
+		body["value"] = local.Format("2006-01-02")
+	case strings.Count(text, ":") == 2:
+		body["value"] = at.Format(time.RFC3339)
+	default:
+		body["value"] = at.Format("2006-01-02T15:04Z")
+	}
+	return nil
+}
+
+// arguments parses the arguments after the id. A field with "?" is optional; one with "…" takes
+// all remaining arguments.
+func (v *recordVerb) arguments(cmd *cobra.Command, args []string) (map[string]any, error) {
+	least, most := 1, 1+len(v.args)
+	for _, a := range v.args {
+		if !strings.HasPrefix(a, "?") {
+			least++
+		}
+		if strings.HasSuffix(a, "…") {
+			most = 1 << 10
+		}
+	}
+	if len(args) < least || len(args) > most {
+		return nil, term.Usagef(term.Usage(cmd), "%s needed, %d given", term.Plural(int64(least), "argument"), len(args))
+	}
+	body := map[string]any{}
+	for i, field := range v.args {
+		if i+1 >= len(args) {
+			break
+		}
+		field = strings.TrimPrefix(field, "?")
+		switch {
+		case strings.HasSuffix(field, "…"):
+			body[strings.TrimSuffix(field, "…")] = args[i+1:]
+		case field == "severity":
+			body[field] = severityFlag(args[i+1])
+		case field == "tlp":
+			body[field] = strings.TrimPrefix(strings.ToUpper(args[i+1]), "TLP:")
+		default:
+			body[field] = args[i+1]
+		}
+	}
+	return body, nil
+}
+
+// put sets the field of a flag in the body.
+func (f *recordFlag) put(body map[string]any, text string, list []string, yes bool) error {
+	read := f.read
+	if read == nil {
+		read = func(s string) (any, error) { return s, nil }
+	}
+	switch {
+	case f.yes:
+		body[f.field] = yes
+	case f.field == "harm":
+		facts, err := harmFlag(list)
+		if err != nil {
+			return err
+		}
+		body[f.field] = facts
+	case f.many:
+		var out []any
+		for _, s := range list {
+			if f.read == nil && f.field != "refs" {
+				for _, one := range strings.Split(s, ",") {
+					out = append(out, one)
+				}
+				continue
+			}
+			x, err := read(s)
+			if err != nil {
+				return term.Usagef("", "--%s: %v", f.name, err)
+			}
+			out = append(out, x)
+		}
+		body[f.field] = out
+	default:
+		x, err := read(text)
+		if err != nil {
+			return term.Usagef("", "--%s: %v", f.name, err)
+		}
+		body[f.field] = x
+	}
+	return nil
+}
+
+// markingBody puts the marking together.
+func markingBody(flat map[string]any) map[string]any {
+	need, marking, body := map[string]any{}, map[string]any{"tlp": flat["tlp"]}, map[string]any{}
+	for name, v := range flat {
+		switch name {
+		case "operators", "teams", "roles":
+			need[name] = v
+		case "tlp":
+		default:
+			body[name] = v
+		}
+	}
+	if len(need) > 0 {
+		marking["need_to_know"] = need
+	}
+	body["marking"] = marking
+	return body
+}
+
+// markFlags are the flags that restrict who may see an incident.
+type markFlags struct {
+	tlp                     string
+	operators, teams, roles []string
+}
+
+func (m *markFlags) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&m.tlp, "tlp", "", "RED, AMBER+STRICT, AMBER (default), GREEN or CLEAR")
+	f.StringSliceVar(&m.operators, "need-operator", nil, "`ids` of operators who need to know; for all others the incident does not exist")
+	f.StringSliceVar(&m.teams, "need-team", nil, "`teams` that need to know")
+	f.StringSliceVar(&m.roles, "need-role", nil, "`roles` that need to know")
+}
+
+func (m *markFlags) marking() (*incident.Marking, error) {
+	if m.tlp == "" && len(m.operators)+len(m.teams)+len(m.roles) == 0 {
+		return nil, nil
+	}
+	out := &incident.Marking{TLP: incident.TLP(strings.TrimPrefix(strings.ToUpper(m.tlp), "TLP:"))}
+	if out.TLP != "" && !slices.Contains(incident.TLPs, out.TLP) {
+		return nil, term.Usagef("--tlp AMBER", "unknown TLP label %s; use RED, AMBER+STRICT, AMBER, GREEN or CLEAR", m.tlp)
+	}
+	if len(m.operators)+len(m.teams)+len(m.roles) > 0 {
+		out.Need = &incident.Need{Operators: m.operators, Teams: m.teams, Roles: m.roles}
+	}
+	return out, nil
+}
+
+// incidentAct sends a command about an incident and prints the result, the next step and how to
+// undo it.
+func (c *command) incidentAct(cmd *cobra.Command, method, path string, body any, undo func(*api.Incident) string) error {
+	return term.Send(c.Command, cmd, method, path, body, func(v *api.Incident) error {
+		if x, ok := body.(map[string]any); ok && x["to"] != nil && x["to"] != string(v.Status) { // it had passed this status
+			undo = func(*api.Incident) string { return "" }
+		}
+		return c.printIncidentAct(v, undo)
+	})
+}
+
+func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) string) error {
+	lead := ""
+	if v.Lead != "" {
+		lead = ", led by " + c.Person(v.Lead)
+	}
+	c.Printf("%s  %s  %s  %s%s\n", v.ID, v.Status, severityText(v), c.Titled(v.Title, 2*incident.MaxTitle, v.Kind == incident.Exercise), lead)
+	for _, w := range v.Warnings {
+		c.Printf("check: %s\n", w)
+	}
+	c.PrintNext(v.NextStep)
+	if v.ReviewCompletedBy != "" {
+		c.Printf("check: %s has completed its review, which lists later changes: andon after-action show %s\n", v.ReviewCompletedBy, v.ID)
+	} else if (v.Status == incident.StatusContained || v.Status == incident.StatusClosed && v.Closing == incident.CloseResolved) && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
+		c.Printf("its review is drafted: andon after-action show %s\n", v.ID)
+	}
+	if u := undo(v); u != "" {
+		c.Printf("undo: %s\n", u)
+	}
+	return nil
+}

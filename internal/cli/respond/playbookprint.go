@@ -1,0 +1,296 @@
+package respond
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+// printRun prints a run.
+func (c *command) printRun(r *api.Run) error {
+	now := c.Now()
+	c.printRunHead(r, now)
+	states := map[string]string{}
+	var inForce []string
+	for _, k := range r.Corrections {
+		states[k.ID] = k.State
+		if runInForce(k) {
+			inForce = append(inForce, k.ID)
+		}
+	}
+	var rows [][]string
+	for i := range r.Steps {
+		s := &r.Steps[i]
+		mark, where := c.stepProgress(s, states[s.Correction], now)
+		rows = append(rows, []string{mark, c.Cut(s.Name, 24), c.Cut(s.What, 40), c.Cut(where, 46)})
+	}
+	if len(rows) > 0 {
+		term.Table(c.Stdout, rows)
+	}
+	if r.StopGap != nil {
+		c.printDecision(r, now)
+	}
+	c.printRunCorrections(r, now)
+	for _, w := range r.Warnings {
+		c.Printf("warning: %s\n", w.Detail)
+	}
+	for _, e := range r.Exit {
+		mark, by := "[ ]", ""
+		if !e.MetAt.IsZero() {
+			mark, by = "[x]", "  "+term.Until(e.MetAt, now)+": "+e.Evidence
+		}
+		c.Printf("%s exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
+	}
+	for _, k := range r.Corrections {
+		if left := term.ToRatify(k.Ratification, k.ID, now); left != "" && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
+			c.Printf("%s is %s\n", k.ID, left)
+		}
+	}
+	c.printPending(r.Pending, r)
+	if r.State == "running" {
+		c.Printf("to stop its steps: %s (what is in force stays; andon lift ends it)\n", term.QuoteAll([]string{"runs", "pause", r.ID}))
+	}
+	if (r.State == "aborted" || r.State == "ended") && len(inForce) > 0 {
+		c.Printf("still in force: %s; to end one: andon lift %s\n", strings.Join(inForce, ", "), inForce[0])
+	}
+	return nil
+}
+
+// printRunHead prints the lines above a run's steps.
+func (c *command) printRunHead(r *api.Run, now time.Time) {
+	what := r.Playbook
+	if r.StopGap != nil {
+		what = "temporary containment of " + what
+	}
+	c.Printf("%s  %s  %s  started %s by %s", r.ID, what, r.State, term.Until(r.StartedAt, now), c.Person(r.By))
+	if r.Incident != "" {
+		c.Printf("  %s", r.Incident)
+	}
+	if r.From != "" {
+		c.Printf("  after %s", r.From)
+	}
+	if r.Exercise {
+		c.Printf("  EXERCISE")
+	}
+	c.Printf("\n%s\n", r.Reason)
+	if r.Note != "" {
+		c.Printf("%s: %s\n", r.State, r.Note)
+	}
+	if r.Changed {
+		c.Printf("the plan has changed or removed this playbook since; this run continues with the old text\n")
+	}
+}
+
+// stepProgress returns a step's check box and how far the step is. correctionState is that of the
+// correction which the step made, if any.
+func (c *command) stepProgress(s *api.RunStepState, correctionState string, now time.Time) (mark, where string) {
+	switch s.State {
+	case "done":
+		where = "by " + c.Person(s.By)
+		if s.Auto {
+			where = "by itself"
+		}
+		if s.Choice != "" {
+			where = s.Choice + ", " + where
+		}
+		if s.Correction != "" {
+			where = s.Correction + " " + correctionState + ", " + where
+		}
+		if s.Evidence != "" {
+			where = s.Evidence + ", " + where
+		}
+		return "[x]", where + " " + term.Until(s.SettledAt, now)
+	case "skipped":
+		return "[-]", "skipped: " + s.Note
+	case "passed over":
+		return "[-]", "not needed"
+	case "failed":
+		return "[!]", s.Note
+	case "waiting":
+		return "[ ]", "after " + strings.Join(s.Before, ", ")
+	case "ready":
+		return readyProgress(s, now)
+	}
+	return "[ ]", s.State
+}
+
+// readyProgress is stepProgress for a step whose turn it is.
+func readyProgress(s *api.RunStepState, now time.Time) (mark, where string) {
+	mark, where = "[>]", "waits for "+s.Who
+	switch {
+	case s.Kind == "evidence" && s.Held != "":
+		mark, where = "[!]", "not taken: "+s.Held
+	case s.Kind == "evidence":
+		where = "is being taken"
+	case s.Held != "":
+		mark, where = "[!]", "held: "+s.Held
+	}
+	if !s.Due.IsZero() {
+		where += ", " + term.Until(s.Due, now)
+	}
+	if s.Default != "" {
+		where += ": " + s.Default
+	}
+	return mark, where
+}
+
+// printRunCorrections prints what the corrections of a run do, when they end, and their warnings.
+func (c *command) printRunCorrections(r *api.Run, now time.Time) {
+	for _, k := range r.Corrections {
+		ends := ""
+		if runInForce(k) && !k.ExpiresAt.IsZero() {
+			ends = "  ends " + term.Until(k.ExpiresAt, now)
+			if g := r.StopGap; g != nil && g.Choice == "" && g.Then != "lapse" && k.ExpiresAt.Equal(g.ExpiresAt) {
+				ends = "\n    stays until it is decided; only if the control plane is down, it ends " + term.Until(k.ExpiresAt, now) + " (refusals name this end, notices say \"until further notice\")"
+			}
+		}
+		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), ends)
+		for _, w := range k.Warnings {
+			c.Printf("warning: %s\n", w.Detail)
+		}
+	}
+}
+
+func runInForce(k api.RunCorrection) bool { return k.State == "active" || k.State == "scheduled" }
+
+// printDecision prints the decision about a temporary containment.
+func (c *command) printDecision(r *api.Run, now time.Time) {
+	over := len(r.Corrections) > 0 && !slices.ContainsFunc(r.Corrections, runInForce)
+	g := r.StopGap
+	switch due := term.Until(g.DecideBy, now); {
+	case g.Choice != "":
+		c.Printf("decided: %s\n", g.Choice)
+	case over: // nothing is left to decide
+	case g.Overdue:
+		c.Printf("OVERDUE: a decision was due %s; it stays in force until an operator decides\n", due)
+	case g.Then == "lapse":
+		c.Printf("decision due %s; if no one decides, it ends %s\n", due, term.Until(g.ExpiresAt, now))
+	default:
+		c.Printf("decision due %s; if no one decides, it stays in force and an alarm is raised\n", due)
+	}
+	if g.Next != "" {
+		c.Printf("replaced by %s\n", g.Next)
+	}
+}
+
+// printPending lists what operators have to do, with the commands. r is the run that is shown;
+// nil in a list of runs.
+func (c *command) printPending(list []api.RunPending, r *api.Run) {
+	for i := range list {
+		p := &list[i]
+		var choices []string
+		if r != nil {
+			choices = choicesOf(r, p)
+		}
+		when := ""
+		if !p.Due.IsZero() {
+			when = " (" + term.Until(p.Due, c.Now()) + ")"
+			if p.Late {
+				when = " (late: " + term.Until(p.Due, c.Now()) + ")"
+			}
+		}
+		c.Printf("next%s: %s\n      %s\n", when, c.Titled(p.What, 100, p.Exercise && r == nil), words.RunStep(p.Do, p.Run, p.Step, choices...))
+	}
+}
+
+// choicesOf returns what an operator can choose from: the options of a decision, or the exit
+// criterion that is next.
+func choicesOf(r *api.Run, p *api.RunPending) []string {
+	switch p.Do {
+	case "met":
+		for _, e := range r.Exit {
+			if e.MetAt.IsZero() {
+				return []string{strconv.Itoa(e.N)}
+			}
+		}
+	case "decide":
+		for _, s := range r.Steps {
+			if s.Name == p.Step {
+				return s.Options
+			}
+		}
+		if r.StopGap != nil {
+			return r.StopGap.Options
+		}
+	}
+	return nil
+}
+
+// printSimulation prints the result of a simulated playbook.
+func (c *command) printSimulation(v *api.Simulation) error {
+	leftOut := ""
+	reach := func(e *api.SimulatedCorrection) string {
+		switch {
+		case e == nil:
+			return "-"
+		case e.Refused != "":
+			return "REFUSED"
+		case e.Preview == nil || e.Preview.ShareOfTraffic == nil:
+			return "not measured"
+		}
+		leftOut = cmp.Or(leftOut, e.Preview.LeftOut())
+		out := e.Preview.Qualify(e.Preview.Requests, fmt.Sprintf("%.1f %% of traffic", 100**e.Preview.ShareOfTraffic))
+		if n := e.Preview.LiveStreams; n != nil && *n > 0 {
+			out += ", " + term.Plural(*n, "stream")
+		}
+		return out
+	}
+	if g := v.StopGap; g != nil {
+		c.Printf("temporary containment, for %s:\n", g.For)
+		for i, w := range g.What {
+			c.Printf("  %s  (%s)\n", c.Cut(w, 70), reach(&g.Corrections[i]))
+		}
+	}
+	rows := [][]string{{"", "STEP", "WHAT", "AT +", "WHO", "REACH"}}
+	for i := range v.Steps {
+		s := &v.Steps[i]
+		mark, at := " ", term.Span(s.Earliest.Sub(v.Start))
+		if s.Critical {
+			mark = "*"
+		}
+		if s.State != "done" {
+			at = "not needed"
+		}
+		rows = append(rows, []string{mark, c.Cut(s.Step, 20), c.Cut(s.What, 38), at, c.Cut(s.Who, 20), reach(s.Effect)})
+	}
+	if len(v.Steps) > 0 {
+		term.Table(c.Stdout, rows)
+		c.Printf("done after %s if everyone acts at once, after %s if all time limits are used up; * marks the critical path\n", term.Span(v.Earliest.Sub(v.Start)), term.Span(v.Latest.Sub(v.Start)))
+	}
+	if leftOut != "" {
+		c.Printf("%s\n", leftOut)
+	}
+	c.printSimulatedWarnings(v)
+	for _, r := range v.Refused {
+		c.Printf("would be refused: %s\n", r)
+	}
+	c.Printf("nothing was applied\n")
+	return nil
+}
+
+// printSimulatedWarnings prints what may be a mistake in the corrections of a simulated playbook.
+func (c *command) printSimulatedWarnings(v *api.Simulation) {
+	warn := func(where string, e *api.SimulatedCorrection) {
+		if e == nil || e.Preview == nil {
+			return
+		}
+		for _, w := range e.Preview.Warnings {
+			c.Printf("warning: %s: %s\n", where, w.Detail)
+		}
+	}
+	if g := v.StopGap; g != nil {
+		for i := range g.Corrections {
+			warn("temporary containment", &g.Corrections[i])
+		}
+	}
+	for i := range v.Steps {
+		warn("step "+v.Steps[i].Step, v.Steps[i].Effect)
+	}
+}

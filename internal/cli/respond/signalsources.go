@@ -1,0 +1,146 @@
+package respond
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+)
+
+// sinceFlag adds --since. The function that it returns gives its value as the API takes it; "" if it is not set.
+func (c signalCommand) sinceFlag(cmd *cobra.Command, help string) func() (string, error) {
+	text := cmd.Flags().String("since", "", help)
+	return func() (string, error) {
+		if *text == "" {
+			return "", nil
+		}
+		t, err := term.Past("--since", *text, c.Now())
+		return t.UTC().Format(time.RFC3339), err
+	}
+}
+
+// countedSince returns a command that shows the answer of a route that counts signals since a time.
+func countedSince[T any](c *command, cmd *cobra.Command, path string, show func(*T) error) *cobra.Command {
+	since := c.signals().sinceFlag(cmd, "count signals from this `time` on, such as 2h or yesterday (default: 30d)")
+	cmd.Args = cobra.NoArgs
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		from, err := since()
+		if err != nil {
+			return err
+		}
+		if from != "" {
+			from = "?since=" + url.QueryEscape(from)
+		}
+		return term.Show(c.Command, cmd, path+from, show)
+	}
+	return cmd
+}
+
+func (c signalCommand) signalTypesCmd() *cobra.Command {
+	return countedSince(c.command, &cobra.Command{Use: "types", Short: "List the types of signals: who sends each, what it holds, and how many came"}, "/signals/types", func(v *api.SignalTypeList) error {
+		for _, t := range v.Types {
+			seen := "none received"
+			if t.Count > 0 {
+				seen = fmt.Sprintf("%d received, last %s", t.Count, term.Until(t.LastAt, c.Now()))
+			}
+			c.Printf("%-21s %s\n", t.Name, seen)
+			says := cmp.Or(t.Says, "declared by the plan")
+			if t.Known == "unknown" {
+				if says = "not built in, and not declared under signals in the plan"; t.Nearest != "" {
+					says += "; did you mean " + t.Nearest + "?"
+				}
+			}
+			for _, part := range [][2]string{{"from", t.Sender}, {"fields", strings.Join(t.Fields, ", ")}, {"amounts", strings.Join(t.Amounts, ", ")}, {"triggers", strings.Join(t.Triggers, ", ")}} {
+				if part[1] != "" {
+					says += "; " + part[0] + ": " + part[1]
+				}
+			}
+			c.Wrapped("    ", "    ", says)
+		}
+		return nil
+	})
+}
+
+func (c signalCommand) signalSourcesCmd() *cobra.Command {
+	return countedSince(c.command, &cobra.Command{Use: "sources", Short: "Show who sends signals, how late they come, and what gateways have lost"}, "/signals/sources", func(v *api.SignalSources) error {
+		number := func(n int64) string { return strconv.FormatInt(n, 10) }
+		var warnings []string
+		rows := [][]string{{"SOURCE", "TYPE", "COUNT", "LAST", "LATE"}}
+		for _, s := range v.Sources {
+			rows = append(rows, []string{c.Cut(s.Source, 24), c.Cut(s.Type, 24), number(s.Count), term.Until(s.LastAt, c.Now()), lateness(&s)})
+			if s.Warning != "" {
+				warnings = append(warnings, s.Source+" ("+s.Type+"): "+s.Warning)
+			}
+		}
+		if len(v.Sources) == 0 {
+			c.Printf("no signals since %s\n", c.Clock(v.Since))
+		} else {
+			term.Table(c.Stdout, rows)
+		}
+		rows = [][]string{{"GATEWAY", "STATE", "COMPLETE UP TO", "LOST", "UNNAMED"}}
+		for _, g := range v.Gateways {
+			rows = append(rows, []string{g.Name, g.State, term.Until(g.Complete, c.Now()), number(g.Lost), number(g.Unnamed)})
+			if g.Warning != "" {
+				warnings = append(warnings, g.Name+": "+g.Warning)
+			}
+		}
+		if len(v.Gateways) > 0 {
+			c.Printf("\n")
+			term.Table(c.Stdout, rows)
+		}
+		c.Printf("\nthe signal log begins at %s\n", c.Clock(v.LogSince))
+		for _, g := range v.Gaps {
+			c.Printf("gap: %s, %s from %s: %s\n", cmp.Or(g.Gateway, "signal log"), words.Span(g.To.Sub(g.From)), c.Clock(g.From), missing(&g))
+		}
+		for _, text := range warnings {
+			c.Printf("warning: %s\n", text)
+		}
+		return nil
+	})
+}
+
+// lateness returns the largest delay of a source's signals, or how far ahead they were dated.
+func lateness(s *api.SignalSource) string {
+	switch {
+	case s.MaxLateMS >= 1000:
+		return "up to " + words.Span(time.Duration(s.MaxLateMS)*time.Millisecond)
+	case s.MinLateMS <= -1000:
+		return words.Span(time.Duration(-s.MinLateMS)*time.Millisecond) + " ahead"
+	}
+	return "-"
+}
+
+// missing says what a gap lacks, and why.
+func missing(g *api.SignalGap) string {
+	var parts []string
+	kind := cmp.Or(g.Type, "signals")
+	if g.Lost > 0 {
+		parts = append(parts, fmt.Sprintf("%d %s lost", g.Lost, kind))
+	}
+	if g.Unnamed > 0 {
+		parts = append(parts, fmt.Sprintf("%d %s counted without their callers", g.Unnamed, kind))
+	}
+	return cmp.Or(strings.Join(parts, ", "), kind+" may be missing") + " (" + g.Cause + ")"
+}
+
+// about returns whom a signal is about, the narrowest first: "user ~01…", "key k-1", "org acme".
+func about(v *api.Signal) (parts []string) {
+	x := &v.Subject
+	for _, of := range []struct {
+		name   string
+		values []string
+	}{{"user", x.Users}, {"key", x.Keys}, {"org", x.Orgs}, {"model", x.Models}, {"session", x.Sessions}, {"network", x.Networks}} {
+		if len(of.values) > 0 {
+			parts = append(parts, of.name+" "+strings.Join(of.values, ", "))
+		}
+	}
+	return parts
+}

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"andon/internal/app/running"
+	"andon/internal/cli/term"
+)
+
+func TestABackupInTheWrongPlaceGetsAHint(t *testing.T) {
+	f, dir := newFake(t), t.TempDir()
+	f.run(t, "restore", "b1.tar").want(t, 2, "try: andon restore-backup b1.tar")
+	file := filepath.Join(dir, "b1.tar.gz")
+	if err := os.WriteFile(file, []byte("\x1f\x8b\x08\x00"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f.run(t, "restore-backup", file, "--data", filepath.Join(dir, "data")).want(t, 1, "gunzip")
+}
+
+// After a restore, no drop is advised that an open request would refuse, and the alarm of a
+// gateway names the restore.
+func TestAdviceAfterARestoreFitsTheRestore(t *testing.T) {
+	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
+		on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","error":"two histories","split_view":"two histories"}]}`).
+		on("GET /recovered", 200, `{"restored_at":"2026-11-20T11:00:00Z","recovered":[{"kind":"correction","id":"c-2","ended":true,"approval":"a-1"}]}`)
+	for _, verb := range []string{"status", "adopt"} {
+		if r := f.run(t, verb); strings.Contains(r.out, "drop c-2") || !strings.Contains(r.out, "a-1") {
+			t.Errorf("%s: %s", verb, r.out)
+		}
+	}
+	f.run(t, "status").want(t, 0, "gw-1 has an alarm that the restore")
+}
+
+func TestAReloadThatNeedsARestartDoesNotDenyTheChange(t *testing.T) {
+	var out strings.Builder
+	c := command{&term.Command{Env: term.Env{Stdout: &out}}}
+	c.printReloaded("andon", running.Reloaded{Restart: []string{"gateway.surface"}})
+	if strings.Contains(out.String(), "no setting has changed") || !strings.Contains(out.String(), "gateway.surface") {
+		t.Error(out.String())
+	}
+}

@@ -1,0 +1,136 @@
+package restrict
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/order"
+)
+
+// receipt says that an acknowledgement is in the ledger.
+type receipt struct {
+	order.Receipt
+	Pending []string `json:"pending,omitempty"` // gateways that do not have it yet
+}
+
+func (c *command) acknowledgementsCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "acknowledgements [ID]", Short: "Who has acknowledged a use, and who has not", Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return c.listHaving(cmd, correction.Use, func(p *correction.Params) bool { return !p.AcknowledgeBy.IsZero() })
+			}
+			return term.Show(c.Command, cmd, "/corrections/"+url.PathEscape(args[0])+"/acknowledgements", func(v *api.Acknowledgements) error {
+				c.Printf("%s  %s  by %s (%s)\n", v.Correction, v.UseCase, v.By.UTC().Format(time.RFC3339), term.Until(v.By, c.Now()))
+				rows := [][]string{{"WHO", "STATE", "WHEN", "RECEIPT", "ENTRY", "STATEMENT"}}
+				for _, a := range v.Acknowledged {
+					who, said := a.Org, a.Statement
+					if who == "" {
+						who = "key " + a.Key
+					}
+					if a.By != "" {
+						said = "on behalf, by " + c.Person(a.By) + ": " + said
+					}
+					rows = append(rows, []string{who, "acknowledged", term.Until(a.At, c.Now()), a.ID, strconv.FormatUint(a.Entry, 10), c.Cut(said, 60)})
+				}
+				for _, m := range v.Missing {
+					who, why := m.Org, []string{}
+					if who == "" {
+						who = "key " + strings.Join(m.Keys, " ")
+					} else if len(m.Keys) > 0 {
+						why = append(why, "keys "+strings.Join(m.Keys, " "))
+					}
+					if m.Requests > 0 {
+						why = append(why, term.Plural(m.Requests, "recorded request"))
+					}
+					rows = append(rows, []string{who, "missing", "-", "-", "-", strings.Join(why, ", ")})
+				}
+				term.Table(c.Stdout, rows)
+				for _, n := range v.Notes {
+					c.Printf("note: %s\n", n)
+				}
+				return nil
+			})
+		},
+	}
+}
+
+func (c *command) acknowledgeCmd() *cobra.Command {
+	var org, key, reason, wait string
+	cmd := &cobra.Command{
+		Use: "acknowledge ID --org NAME --reason TEXT", Short: "Record that a customer has acknowledged a use, on their behalf", Args: term.Exactly(1),
+		Example: `  andon acknowledge c-5 --org acme --reason "letter of 20 November"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if (org == "") == (key == "") {
+				return term.Usagef("--org acme, or --key k-1 for a key without an org", "it is missing who has acknowledged")
+			}
+			if err := c.Need(&reason, "--reason", "a letter of 20 November"); err != nil {
+				return err
+			}
+			body := map[string]string{"reason": reason}
+			if org != "" {
+				body["org"] = org
+			} else {
+				body["key"] = key
+			}
+			cl, limit, err := c.Waiter(wait)
+			if err != nil {
+				return err
+			}
+			sent := time.Now()
+			var r receipt
+			if err := cl.Do(cmd.Context(), http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/acknowledge", nil, body, &r); err != nil {
+				return err
+			}
+			if c.Output != "json" {
+				c.Printf("%s  %s acknowledged by %s%s  entry %d\n", r.ID, r.Correction, r.Org, r.Key, r.Entry)
+			}
+			r.Pending, err = c.Everywhere(cmd.Context(), cl, r.ID, sent, limit)
+			if c.Output == "json" {
+				return errors.Join(c.JSON(r), err)
+			}
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&org, "org", "", "organisation that has acknowledged")
+	cmd.Flags().StringVar(&key, "key", "", "id of a key without an organisation")
+	cmd.Flags().StringVar(&reason, "reason", "", "how it was given (required)")
+	term.AddWait(cmd, &wait)
+	return cmd
+}
+
+// useCasesCmd prints the taxonomy of this program.
+func (c *command) useCasesCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "use-cases [NODE]", Short: "The taxonomy of uses", Args: cobra.MaximumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			nodes := []correction.Node{}
+			for _, n := range correction.Taxonomy() {
+				if len(args) == 0 || n.ID == args[0] || strings.HasPrefix(n.ID, args[0]+"/") {
+					nodes = append(nodes, n)
+				}
+			}
+			if len(nodes) == 0 {
+				return term.Usagef("andon use-cases", "%q is not in the taxonomy", args[0])
+			}
+			if c.Output == "json" {
+				return c.JSON(nodes)
+			}
+			rows := [][]string{{"USE", "TITLE", "WHAT IT IS"}}
+			for _, n := range nodes {
+				rows = append(rows, []string{n.ID, n.Title, n.Definition})
+			}
+			term.Table(c.Stdout, rows)
+			return nil
+		},
+	}
+}

@@ -1,0 +1,246 @@
+package restrict
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/spf13/cobra"
+
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// commandLine is the command that applies a correction, quoted for a shell. ok is
+// false where no command says exactly that.
+func (c *command) commandLine(want *correction.Correction) (line string, ok bool) {
+	args, ok := arguments(want)
+	if !ok || !c.says(args, want) {
+		return "", false
+	}
+	return term.QuoteAll(args), true
+}
+
+// says reads a command the way it will be read, and compares what it would apply.
+func (c *command) says(args []string, want *correction.Correction) bool {
+	make, ok := map[string]func() *verb{"stop": stopVerb, "block": blockVerb, "allow-only": allowOnlyVerb, "limit": limitVerb, "disable": disableVerb,
+		"clamp": clampVerb, "prohibit": prohibitVerb, "filter": filterVerb, "pin": pinVerb}[args[0]]
+	if !ok {
+		return false
+	}
+	v := make()
+	var o options
+	cmd := &cobra.Command{}
+	o.add(cmd)
+	if v.flags != nil {
+		v.flags(cmd)
+	}
+	if cmd.ParseFlags(args[1:]) != nil {
+		return false
+	}
+	d, err := c.draft(v, &o, cmd.Flags().Args())
+	if err != nil {
+		return false
+	}
+	text, err := json.Marshal(d)
+	if err != nil {
+		return false
+	}
+	got, err := correction.Parse(text)
+	if err != nil {
+		return false
+	}
+	a, err := json.Marshal(got, json.Deterministic(true))
+	if err != nil {
+		return false
+	}
+	b, err := json.Marshal(want, json.Deterministic(true))
+	return err == nil && string(a) == string(b)
+}
+
+// arguments are those of the command that applies a correction, if one can.
+func arguments(c *correction.Correction) (args []string, ok bool) {
+	switch p := &c.Params; c.Kind {
+	case correction.Stop:
+		args = []string{"stop", "--level", p.Level}
+	case correction.Access:
+		args = accessArgs(p)
+	case correction.Use:
+		args = useArgs(p)
+	case correction.Rate:
+		args = rateArgs(p)
+	case correction.Capability:
+		args = capabilityArgs(p, c.Scope.Models)
+	}
+	if args == nil {
+		return nil, false
+	}
+	scope := c.Scope
+	if c.Params.Pin != "" {
+		scope.Models = nil
+	}
+	args = append(args, scopeArgs(&scope)...)
+	args = withFlag(args, "--incident", c.Incident)
+	return append(args, "--reason", c.Reason), true
+}
+
+func accessArgs(p *correction.Params) []string {
+	args := []string{strings.ReplaceAll(p.Mode, "_", "-")}
+	if len(p.Linked) > 0 {
+		args = append(args, "--linked", csv(p.Linked))
+	}
+	return args
+}
+
+// useArgs returns nil if no command can express p.
+func useArgs(p *correction.Params) []string {
+	if !plainArgs(p.UseCase) {
+		return nil
+	}
+	args := []string{"prohibit", p.UseCase}
+	if p.Basis == "inferred" {
+		args = append(args, "--basis", "inferred", "--detector", p.Detector)
+	}
+	if p.Threshold != 0 {
+		args = append(args, "--threshold", decimal(p.Threshold))
+	}
+	if !p.AcknowledgeBy.IsZero() {
+		args = append(args, "--acknowledge-by", p.AcknowledgeBy.UTC().Format(time.RFC3339Nano))
+	}
+	return args
+}
+
+func rateArgs(p *correction.Params) []string {
+	value := strconv.FormatInt(*p.Limit, 10)
+	if p.Window > 0 {
+		value += "/" + p.Window.String()
+	}
+	return withFlag([]string{"limit", "--" + strings.ReplaceAll(p.Metric, "_", "-"), value}, "--per", p.Per)
+}
+
+// capabilityArgs returns nil if no command can express p for these models.
+func capabilityArgs(p *correction.Params, models []string) []string {
+	switch {
+	case len(p.Disable) > 0:
+		if plainArgs(p.Disable...) {
+			return append([]string{"disable"}, p.Disable...)
+		}
+	case len(p.Clamp) > 0:
+		args := []string{"clamp"}
+		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+			args = append(args, name+"="+decimal(p.Clamp[name]))
+		}
+		return args
+	case p.Pin != "":
+		if len(models) == 1 && plainArgs(models[0], p.Pin) {
+			return []string{"pin", models[0], p.Pin}
+		}
+	case p.Filter != nil:
+		return filterArgs(p.Filter)
+	}
+	return nil
+}
+
+func filterArgs(f *correction.Filter) []string {
+	args := []string{"filter", "--direction", f.Direction}
+	if f.Detector != correction.DetectorPatterns {
+		args = append(args, "--detector", f.Detector)
+	}
+	for _, text := range f.Patterns {
+		args = append(args, "--pattern", text)
+	}
+	for _, text := range f.Regexps {
+		args = append(args, "--regexp", text)
+	}
+	if f.Exact {
+		args = append(args, "--exact")
+	}
+	if f.Threshold != 0 {
+		args = append(args, "--threshold", decimal(f.Threshold))
+	}
+	args = withFlag(args, "--on-error", f.OnError)
+	return append(args, "--action", f.Action)
+}
+
+// withFlag appends a flag, unless its value is empty.
+func withFlag(args []string, flag, value string) []string {
+	if value == "" {
+		return args
+	}
+	return append(args, flag, value)
+}
+
+// plainArgs reports whether each value can stand as an argument of its own.
+func plainArgs(values ...string) bool {
+	return !slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, "=, \t\n") || strings.HasPrefix(v, "-") })
+}
+
+func decimal(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
+
+// scopeArgs writes a scope as flags.
+func scopeArgs(s *correction.Scope) (a []string) {
+	for _, d := range term.Dimensions {
+		if values := *d.Field(s); len(values) > 0 {
+			a = append(a, "--"+d.Flag, csv(values))
+		}
+	}
+	if s.When != "" {
+		a = append(a, "--when", s.When)
+	}
+	if s.Unknown != "" {
+		a = append(a, "--unknown", s.Unknown)
+	}
+	if s.All {
+		a = append(a, "--all")
+	}
+	return a
+}
+
+// commandLine is the command that applies a proposal by its number.
+func (s *situation) commandLine(rank int) string {
+	a := []string{"propose", s.Threat}
+	scope := s.Scope
+	scope.Tools = slices.Concat(s.Tools, scope.Tools)
+	if s.UseCase != "" {
+		scope.UseCases = []string{s.UseCase}
+	}
+	a = append(a, scopeArgs(&scope)...)
+	for _, f := range []struct{ flag, value string }{{"detector", s.Detector}, {"good-version", s.Version}, {"trusted", csv(s.Trusted)}, {"linked", csv(s.Linked)}, {"incident", s.Incident}} {
+		if f.value != "" {
+			a = append(a, "--"+f.flag, f.value)
+		}
+	}
+	for _, text := range s.Patterns {
+		a = append(a, "--pattern", text)
+	}
+	reason := s.Reason
+	if reason == "" {
+		reason = "…"
+	}
+	return term.QuoteAll(append(a, "--apply", strconv.Itoa(rank), "--reason", reason))
+}
+
+// csv writes values the way a flag that takes several reads them.
+func csv(values []string) string {
+	out := make([]string, len(values))
+	for i, v := range values {
+		if strings.ContainsAny(v, ",\"\n\r") {
+			v = `"` + strings.ReplaceAll(v, `"`, `""`) + `"`
+		}
+		out[i] = v
+	}
+	return strings.Join(out, ",")
+}
+
+// asParams turns parameters into the form in which they go over the wire.
+func asParams(p *correction.Params) (term.Params, error) {
+	text, err := json.Marshal(p)
+	if err != nil {
+		return nil, err
+	}
+	var out term.Params
+	return out, json.Unmarshal(text, &out)
+}

@@ -1,0 +1,25 @@
+// Package restrict has the commands that apply, change and lift corrections, show what a
+// correction would do before it is applied, and edit the lists that corrections name.
+package restrict
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"andon/internal/cli/term"
+)
+
+// command is one command of this package.
+type command struct{ *term.Command }
+
+// Commands are the commands of this package, each in its group of andon --help.
+func Commands(t *term.Command) []*cobra.Command {
+	c := &command{t}
+	return slices.Concat(
+		term.In(term.Corrections, c.correctionVerbs()...),
+		term.In(term.InForce, c.proposeCmd(), c.kindsCmd(), c.worksCmd(), c.holdsCmd(), c.releaseCmd(), c.rejectCmd()),
+		term.In(term.Callers, c.listCmd(), c.linksCmd(), c.acknowledgementsCmd(), c.useCasesCmd()),
+		term.In(term.Incidents, restorer{t}.restoreCmds()...),
+	)
+}

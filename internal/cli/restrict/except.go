@@ -1,0 +1,134 @@
+package restrict
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	apiclient "andon/api/client"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+func (c *command) exceptCmd() *cobra.Command {
+	var reason, wait string
+	var glass, preview, fromScope bool
+	var evidence term.EvidenceFlags
+	cmd := &cobra.Command{
+		Use: "except ID org=NAME…", Short: "Spare callers in a correction that stays in force for all others",
+		Long: `Spare callers in a correction that stays in force for all others. Several conditions have to
+hold together. It needs the same approvals as a lift.
+
+An exception spares only users whom a key or a trusted proxy confirms. --from-scope takes users out
+of a scope that names several, which also serves those whom only the request names.`,
+		Example: `  andon except c-12 org=acme --reason "their key was replaced"
+  andon except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var spared correction.Scope
+			for i, a := range args[min(1, len(args)):] {
+				if ok, err := term.Pair(a, &spared); err != nil {
+					return err
+				} else if !ok {
+					return term.Unnamed(args[1:], i, "org", "user", "key")
+				}
+			}
+			if len(args) < 2 {
+				return term.Usagef(term.Usage(cmd), "a correction and the callers to spare are needed")
+			}
+			body := map[string]any{"except": &spared}
+			if fromScope { // earlier control planes do not know the member
+				body["from_scope"] = true
+			}
+			if preview {
+				return c.previewChange(cmd.Context(), args[:1], "except", glass, body)
+			}
+			return c.change(cmd.Context(), args[:1], "except"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, body)
+		},
+	}
+	cmd.Flags().BoolVar(&fromScope, "from-scope", false, "take the users out of a scope that names several, instead of adding an exception")
+	term.AddReason(cmd, &reason)
+	term.AddBreakGlass(cmd, &glass)
+	evidence.Add(cmd)
+	addPreview(cmd, &preview)
+	term.AddWait(cmd, &wait)
+	return cmd
+}
+
+// liftAll lifts corrections. Several are one command, so that what needs approval is one request.
+func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wait string, atOnce bool) error {
+	body := map[string]any{"reason": reason}
+	if atOnce { // earlier control planes do not know the member
+		body["at_once"] = true
+	}
+	if len(ids) == 1 {
+		return c.change(ctx, ids, action, reason, wait, body)
+	}
+	cl, limit, err := c.Waiter(wait)
+	if err != nil {
+		return err
+	}
+	var stand, ended []string
+	for _, id := range ids {
+		var v api.Correction
+		if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v); err != nil {
+			return c.change(ctx, ids, action, reason, wait, body) // which says what is wrong with it
+		}
+		if term.IsInForce(&v) {
+			stand = append(stand, id)
+		} else {
+			ended = append(ended, id+"  not in force: nothing to lift ("+v.State+")\n")
+		}
+	}
+	if len(stand) < 2 {
+		return c.change(ctx, ids, action, reason, wait, body)
+	}
+	if c.Output != "json" {
+		c.Printf("%s", strings.Join(ended, ""))
+	}
+	sent := time.Now()
+	all := maps.Clone(body)
+	all["also"] = stand[1:]
+	var answer api.Correction
+	err = cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(stand[0])+"/"+action, nil, all, &answer)
+	var asked *apiclient.Waiting
+	var refused *term.Problem
+	switch {
+	case errors.As(err, &refused) && refused.Code == "unknown_field": // a control plane of an earlier release
+		return c.change(ctx, ids, action, reason, wait, body)
+	case err != nil && !errors.As(err, &asked):
+		return err
+	}
+	var late error
+	var lifted []api.Correction
+	var incidents []string
+	for _, id := range stand {
+		var v api.Correction
+		if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v); err != nil {
+			return err
+		}
+		if term.IsInForce(&v) { // it waits for approval
+			continue
+		}
+		lifted, incidents = append(lifted, v), append(incidents, v.Incident)
+		o := term.Outcome{What: term.Words(&v.Correction), Warn: answer.Warnings}
+		answer.Warnings = nil // they are printed once
+		if err := c.Settle(ctx, cl, id, sent, limit, o); err != nil {
+			if late = err; term.ExitCode(err) != term.ExitPending {
+				return err
+			}
+		}
+	}
+	if asked != nil {
+		late = c.Waited(asked)
+	}
+	c.Remaining(ctx, cl, lifted)
+	c.Next(ctx, incidents...)
+	return late
+}

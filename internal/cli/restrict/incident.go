@@ -1,0 +1,37 @@
+package restrict
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// offerIncident prints how to add a new correction to the open incident about one of its keys or users.
+// Until then, the incident's pages stay open and its way back leaves the correction out. The correction
+// is in force already, so nothing is said if incidents cannot be read.
+func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Correction) {
+	scope := &v.Scope
+	if c.Output == "json" || v.Incident != "" || v.Mode == correction.Shadow || len(scope.Keys)+len(scope.Users) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	var open api.IncidentList
+	if cl.Do(ctx, http.MethodGet, "/incidents?open=true", nil, nil, &open) != nil {
+		return
+	}
+	shared := func(a, b []string) bool {
+		return slices.ContainsFunc(a, func(x string) bool { return slices.Contains(b, x) })
+	}
+	for i := range open.Incidents {
+		if in := &open.Incidents[i]; shared(in.Subject.Keys, scope.Keys) || shared(folded(in.Subject.Users), folded(scope.Users)) {
+			c.Printf("if this is for %s (%s): %s\n", in.ID, c.Cut(in.Title, 60), term.QuoteAll([]string{"incident", "describe", in.ID, "--correction", v.ID}))
+			return
+		}
+	}
+}

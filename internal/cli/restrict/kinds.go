@@ -1,0 +1,137 @@
+package restrict
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// kindsCmd prints the closed catalogue of this program. It asks nobody: what a
+// correction may say is fixed when the program is built. Only what was measured the
+// control plane knows.
+func (c *command) kindsCmd() *cobra.Command {
+	var measured bool
+	cmd := &cobra.Command{
+		Use: "kinds", Short: "The kinds of corrections, with their parameters", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if measured {
+				return c.measured(cmd.Context())
+			}
+			list := correction.Catalogue()
+			if c.Output == "json" {
+				return c.JSON(list)
+			}
+			for i, k := range list {
+				if i > 0 {
+					c.Printf("\n")
+				}
+				c.printKind(&k)
+			}
+			c.Printf("\nrank: how much it restricts, 1 least and 15 most; wires: the APIs that have it; effect: the first of these that keeps the meaning of the request\n")
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&measured, "measured", false, "how long each took until every gateway enforced it")
+	return cmd
+}
+
+func (c *command) measured(ctx context.Context) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	var list api.KindList
+	if err := cl.Do(ctx, http.MethodGet, "/kinds", nil, nil, &list); err != nil {
+		return err
+	}
+	if c.Output == "json" {
+		return c.JSON(list.Kinds)
+	}
+	ms := func(n float64) string { return term.Span(time.Duration(n * float64(time.Millisecond))) }
+	rows := [][]string{{"KIND", "RANK", "LAST", "P50", "P99", "MEASURED", "WHEN"}}
+	row := func(name, rank string, m *api.Measured) {
+		if m == nil {
+			rows = append(rows, []string{name, rank, "-", "-", "-", "never", "-"})
+			return
+		}
+		rows = append(rows, []string{name, rank, ms(m.Last), ms(m.P50), ms(m.P99), term.Plural(int64(m.Count), "time"), term.Until(m.At, c.Now())})
+	}
+	for _, k := range list.Kinds {
+		row(strings.Join(k.Kind.Commands(), ", "), strconv.Itoa(k.Narrowness), k.Measured)
+		for _, m := range k.Classes {
+			row("  "+strings.TrimPrefix(m.Class, string(k.Kind)+"."), "", &m.Measured)
+		}
+	}
+	term.Table(c.Stdout, rows)
+	c.Printf("\ntime from the saved command until the last connected gateway enforced it; p50 and p99 of the last 100\n")
+	return nil
+}
+
+func (c *command) printKind(k *correction.KindInfo) {
+	c.Printf("%s  %s\n", strings.Join(k.Kind.Commands(), ", "), k.Summary)
+	c.Printf("  in the API and in plans: kind %s\n  rank %d; a refusal has status %d; lifting gives back %s\n\n", k.Kind, k.Narrowness, k.Status, k.Reversible)
+	rows := [][]string{{"  PARAMETER", "TYPE", "WHAT IT SAYS", ""}}
+	for _, p := range k.Params {
+		rows = append(rows, []string{"  " + p.Name, p.Type, p.Summary, paramBounds(&p)})
+	}
+	term.Table(c.Stdout, rows)
+	if len(k.Levels) > 0 {
+		rows = [][]string{{"  LEVEL", "RANK", "WHAT IT DOES", "LIFTING GIVES BACK"}}
+		for _, v := range k.Levels {
+			rows = append(rows, []string{"  " + v.Name, strconv.Itoa(v.Narrowness), v.Summary, v.Reversible})
+		}
+		c.Printf("\n")
+		term.Table(c.Stdout, rows)
+	}
+	for _, group := range []struct {
+		name   string
+		values []correction.ValueInfo
+	}{{"  FEATURE", k.Features}, {"  CLAMP", k.Clamps}} {
+		if len(group.values) == 0 {
+			continue
+		}
+		rows = [][]string{{group.name, "WIRES", "EFFECT", "WHAT IT IS", ""}}
+		for _, v := range group.values {
+			rows = append(rows, []string{"  " + v.Name, strings.Join(v.Wires, " "), strings.Join(v.Effects, " or "), v.Summary, v.Bounds})
+		}
+		c.Printf("\n")
+		term.Table(c.Stdout, rows)
+	}
+}
+
+// manyAllowed is how many words a row of the table can still hold; more stand in
+// a table of their own.
+const manyAllowed = 8
+
+func paramBounds(p *correction.ParamInfo) string {
+	var parts []string
+	if p.Required {
+		parts = append(parts, "required")
+	}
+	if p.Narrowness != 0 {
+		parts = append(parts, "rank "+strconv.Itoa(p.Narrowness))
+	}
+	if n := len(p.Allowed); n > manyAllowed {
+		parts = append(parts, "of those below")
+	} else if n > 0 {
+		parts = append(parts, strings.Join(p.Allowed, " | "))
+	}
+	if p.Default != "" {
+		parts = append(parts, "default "+p.Default)
+	}
+	if p.Bounds != "" {
+		parts = append(parts, p.Bounds)
+	}
+	if p.Status != 0 {
+		parts = append(parts, "a refusal has status "+strconv.Itoa(p.Status))
+	}
+	return strings.Join(parts, "; ")
+}

@@ -1,0 +1,133 @@
+package restrict
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// mostExplained limits the callers of which one lift says what still refuses them.
+const mostExplained = 20
+
+// folded returns users in the form in which gateways compare them.
+func folded(users []string) (out []string) {
+	for _, u := range users {
+		out = append(out, correction.FoldUser(u))
+	}
+	return out
+}
+
+// callersOf returns a query of /explain for each combination of the users, keys and orgs of a scope.
+func callersOf(s *correction.Scope) []url.Values {
+	if len(s.Users)+len(s.Keys)+len(s.Orgs) == 0 {
+		return nil
+	}
+	all := []url.Values{{}}
+	for name, values := range map[string][]string{"user": s.Users, "key": s.Keys, "org": s.Orgs} {
+		var next []url.Values
+		for _, v := range values {
+			for _, q := range all {
+				q = maps.Clone(q)
+				q.Set(name, v)
+				next = append(next, q)
+			}
+		}
+		if next != nil {
+			all = next
+		}
+	}
+	slices.SortFunc(all, func(a, b url.Values) int { return strings.Compare(a.Encode(), b.Encode()) })
+	return all
+}
+
+// byPseudonym returns, by the id of a correction, the named users whom it reaches by a pseudonym in its
+// scope. Only the control plane can tell. A correction with links is left out, since it also reaches
+// users whom it does not name.
+func byPseudonym(ctx context.Context, cl *term.Client, all []api.Correction, named *correction.Scope) map[string][]string {
+	if len(named.Users) == 0 || !slices.ContainsFunc(all, func(v api.Correction) bool { return v.NamesPseudonym() }) {
+		return nil
+	}
+	out := map[string][]string{}
+	for _, q := range callersOf(named) {
+		var e api.Explanation
+		user := q.Get("user")
+		if correction.IsPseudonym(user) || cl.Do(ctx, http.MethodGet, "/explain?"+q.Encode(), nil, nil, &e) != nil {
+			continue // stillRefused says what is left
+		}
+		for _, v := range e.Corrections {
+			if v.NamesPseudonym() && len(v.Params.Linked) == 0 && !slices.Contains(folded(v.Scope.Users), correction.FoldUser(user)) {
+				out[v.ID] = append(out[v.ID], user)
+			}
+		}
+	}
+	return out
+}
+
+// withNames adds to the users of a scope those that it is known to have by pseudonym. It drops the
+// pseudonyms if none of them can be that of another user. Both arguments are folded.
+func withNames(scope, masked []string) []string {
+	masked = slices.Compact(slices.Sorted(slices.Values(masked)))
+	plain := slices.DeleteFunc(slices.Clone(scope), correction.IsPseudonym)
+	if len(scope)-len(plain) <= len(masked) {
+		scope = plain
+	}
+	return slices.Concat(scope, masked)
+}
+
+// stillRefused prints which corrections refuse the callers that a lift names, or may, other than those to lift.
+func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lifted []string) {
+	callers := callersOf(named)
+	cl, err := c.Client()
+	if err != nil {
+		return
+	}
+	out := term.Clean(c.Stderr)
+	for i, q := range callers {
+		if i == mostExplained {
+			fmt.Fprintf(out, "warning: not checked whether %s are still refused: ask andon explain for each\n", term.Plural(int64(len(callers)-i), "more caller"))
+			return
+		}
+		var who []string
+		for _, name := range slices.Sorted(maps.Keys(q)) {
+			who = append(who, name+"="+q.Get(name))
+		}
+		explain := c.Again(term.QuoteAll(append([]string{"explain"}, who...)))
+		var e api.Explanation
+		if err := cl.Do(ctx, http.MethodGet, "/explain?"+q.Encode(), nil, nil, &e); err != nil {
+			fmt.Fprintf(out, "warning: could not check what still refuses %s: %s\n", strings.Join(who, " "), explain)
+			continue
+		}
+		for _, line := range refusals(&e, lifted) {
+			fmt.Fprintf(out, "warning: %s: %s; see: %s\n", strings.Join(who, " "), line, explain)
+		}
+	}
+}
+
+// refusals says which corrections of an explanation refuse the caller or may, and what it cannot tell.
+func refusals(e *api.Explanation, skip []string) (lines []string) {
+	for i := range e.Corrections {
+		v := &e.Corrections[i]
+		what := v.ID + " (" + v.Does() + " of " + v.Reaches() + ")"
+		switch {
+		case slices.Contains(skip, v.ID):
+		case slices.ContainsFunc(e.Models, func(m api.ExplainedModel) bool { return slices.Contains(m.Refuse, v.ID) }):
+			lines = append(lines, "still refused by "+what)
+		case (v.Kind == correction.Access || v.Kind == correction.Stop) && slices.ContainsFunc(e.Depends, func(d api.Depending) bool { return d.ID == v.ID }):
+			lines = append(lines, "some requests may still be refused by "+what)
+		}
+	}
+	for _, n := range e.Notes {
+		if strings.Contains(n, "pseudonym") || strings.Contains(n, "refuse") { // the others say how the caller was completed
+			lines = append(lines, n)
+		}
+	}
+	return lines
+}

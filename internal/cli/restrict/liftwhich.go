@@ -1,0 +1,206 @@
+package restrict
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// which says which corrections in force to lift, other than by their ids.
+type which struct {
+	all, mine, yes bool
+	named          correction.Scope // the conditions among the arguments; ids sets it
+}
+
+func (w *which) add(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&w.mine, "mine", false, "all corrections in force that you have made")
+	cmd.Flags().BoolVar(&w.all, "all", false, "all corrections in force")
+	cmd.Flags().BoolVar(&w.yes, "yes", false, "with --mine, --all or a condition: ask nothing")
+}
+
+// ids returns the corrections that the arguments name: by id, by what they reach, by who made
+// them, or all. It prints what it has found, and asks before others' corrections end with it.
+// None is an error.
+func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([]string, error) {
+	named := &w.named
+	var ids []string
+	for _, a := range args {
+		ok, err := term.Pair(a, named)
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			ids = append(ids, a)
+		}
+	}
+	by := term.Given(named)
+	if !w.all && !w.mine && !by {
+		return ids, nil
+	}
+	if len(ids) > 0 {
+		return nil, term.Usagef("andon lift "+ids[0]+", then the others", "give ids, or say which: not both")
+	}
+	cl, err := c.Client()
+	if err != nil {
+		return nil, err
+	}
+	var me api.Operator
+	if err := cl.Do(ctx, http.MethodGet, "/whoami", nil, nil, &me); err != nil {
+		return nil, err
+	}
+	var list api.CorrectionList
+	if err := cl.Do(ctx, http.MethodGet, "/corrections?state=active&state=scheduled", nil, nil, &list); err != nil {
+		return nil, err
+	}
+	found, stay := c.matching(ctx, cl, slices.DeleteFunc(slices.Clone(list.Corrections), func(v api.Correction) bool {
+		return v.With != "" || w.mine && v.CreatedBy != me.ID
+	}), named)
+	others := false
+	rows := [][]string{{"ID", "WHAT", "BY", "REASON"}}
+	for _, v := range found {
+		ids = append(ids, v.ID)
+		others = others || v.CreatedBy != me.ID
+		rows = append(rows, []string{v.ID, v.Does() + " of " + c.Cut(v.Reaches(), 60), c.Person(v.CreatedBy), c.Cut(v.Reason, 40)})
+	}
+	if len(ids) == 0 && !by {
+		c.Printf("nothing of this is in force\n")
+		return nil, term.Exits(term.ExitDone, "")
+	}
+	if len(ids) == 0 {
+		c.stillRefused(ctx, named, nil)
+		hint := listHint(ctx, cl, list.Corrections, named.Users)
+		if len(stay) > 0 {
+			return nil, term.Usagef(hint+strings.Join(stay, "; "), "nothing was lifted: each correction that matches also reaches others")
+		}
+		return nil, term.Usagef(hint+"what is in force is in: andon corrections", "no correction in force matches")
+	}
+	if c.Output != "json" {
+		term.Table(c.Stdout, rows)
+	}
+	if ask && others && !c.Interactive && !w.yes && (w.all || w.mine) && c.Output != "json" {
+		return nil, term.Usagef("andon lift --all --yes, or andon lift --mine", "some of these are of others: without a terminal, --yes has to say that you mean them, too")
+	}
+	if ask && others && c.Interactive && !w.yes && c.Output != "json" && !c.Confirm("These end, also those of others. Go on?") {
+		c.Printf("nothing was done\n")
+		return nil, term.Exits(term.ExitFailed, "not confirmed")
+	}
+	return ids, nil
+}
+
+// matching returns the corrections that name what the conditions do, and nothing further. It prints those
+// that also reach others; stay has a command for each of them.
+func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Correction, named *correction.Scope) (found []*api.Correction, stay []string) {
+	masked := byPseudonym(ctx, cl, all, named)
+	for i := range all {
+		v := &all[i]
+		scope, want := v.Scope, *named
+		if v.Params.Mode != "allow_only" { // which admits a user only as written
+			scope.Users, want.Users = folded(scope.Users), folded(want.Users)
+		}
+		if users := masked[v.ID]; len(users) > 0 {
+			scope.Users = withNames(scope.Users, folded(users))
+		}
+		switch {
+		case !names(&scope, &want):
+		case reachesMore(&scope, &want):
+			do := freeing(v, &scope, named)
+			fmt.Fprintf(term.Clean(c.Stderr), "%s stays: it also reaches others: %s; %s\n", v.ID, v.Reaches(), c.Again(do))
+			stay = append(stay, do)
+		default:
+			found = append(found, v)
+		}
+	}
+	return found, stay
+}
+
+// freeing says how to end a correction for the named callers alone, or else for all. scope is its
+// scope with the users as matching compares them.
+func freeing(v *api.Correction, scope, named *correction.Scope) string {
+	rest := *named
+	rest.Users, rest.Keys, rest.Orgs = nil, nil, nil
+	args := []string{"except", v.ID}
+	switch {
+	case v.Params.Mode == "allow_only" || term.Given(&rest), len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
+		return "to end it for all: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "why"})
+	case len(named.Users) > 0:
+		in := slices.DeleteFunc(slices.Clone(named.Users), func(u string) bool { return !slices.Contains(scope.Users, correction.FoldUser(u)) })
+		args = append(args, "user="+strings.Join(in, ","), "--from-scope")
+	}
+	if len(named.Orgs) > 0 {
+		args = append(args, "org="+strings.Join(named.Orgs, ","))
+	}
+	if len(named.Keys) > 0 {
+		args = append(args, "key="+strings.Join(named.Keys, ","))
+	}
+	return "to end it only for these callers: " + term.QuoteAll(append(args, "--reason", "why"))
+}
+
+// liftsOf returns the commands that lift the corrections whose scope has a value, each followed by "; ".
+func liftsOf(ctx context.Context, cl *term.Client, value string) (hint string) {
+	var list api.CorrectionList
+	if cl.Do(ctx, http.MethodGet, "/corrections?state=active&state=scheduled", nil, nil, &list) != nil {
+		return ""
+	}
+	for _, d := range term.Dimensions {
+		if slices.ContainsFunc(list.Corrections, func(v api.Correction) bool { return slices.Contains(*d.Field(&v.Scope), value) }) {
+			hint += term.QuoteAll([]string{"lift", d.Flag + "=" + value}) + "; "
+		}
+	}
+	return hint
+}
+
+// listHint returns the commands that take users off the lists by which corrections restrict them.
+func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users []string) (hint string) {
+	var lists []string
+	for i := range all {
+		if v := &all[i]; len(users) > 0 && v.Params.Mode != "allow_only" {
+			lists = append(lists, v.Scope.Lists...)
+		}
+	}
+	slices.Sort(lists)
+	for _, name := range slices.Compact(lists) {
+		var l api.List
+		var a api.ListAnswer
+		if cl.Do(ctx, http.MethodGet, listPath(name), nil, nil, &l) != nil || l.Dimension != "users" ||
+			cl.Do(ctx, http.MethodPost, listPath(name)+"/has", nil, api.ListAsk{Entries: users}, &a) != nil {
+			continue // it only adds to the answer
+		}
+		for _, e := range a.Entries {
+			if e.Listed {
+				hint += e.Entry + " is on the list " + name + ": " + term.QuoteAll([]string{"list", "remove", name, e.Entry, "--stay-off", "--reason", "why"}) + "; "
+			} else if e.Note != "" && !correction.IsPseudonym(e.Entry) {
+				hint += "the list " + name + " may have " + e.Entry + " by pseudonym or in another spelling: " + term.QuoteAll([]string{"explain", "user=" + e.Entry}) + "; "
+			}
+		}
+	}
+	return hint
+}
+
+// names reports whether a scope names at least one of the values in each dimension of want.
+func names(scope, want *correction.Scope) bool {
+	for _, d := range term.Dimensions {
+		if values := *d.Field(want); len(values) > 0 && !slices.ContainsFunc(*d.Field(scope), func(v string) bool { return slices.Contains(values, v) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// reachesMore reports whether a scope names further values in a dimension of want, so that
+// lifting it would free others, too.
+func reachesMore(scope, want *correction.Scope) bool {
+	for _, d := range term.Dimensions {
+		if values := *d.Field(want); len(values) > 0 && slices.ContainsFunc(*d.Field(scope), func(v string) bool { return !slices.Contains(values, v) }) {
+			return true
+		}
+	}
+	return false
+}

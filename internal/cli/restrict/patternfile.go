@@ -1,0 +1,102 @@
+package restrict
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"unicode"
+
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/lib/textfile"
+)
+
+// maxPatternFile bounds a file of patterns, in bytes: what a filter may hold in
+// UTF-16, and line ends.
+const maxPatternFile = correction.MaxPatterns * 2 * (correction.MaxPatternBytes + 2)
+
+// readPatterns reads texts from a file, one on each line. Lines end with \n, \r\n or
+// \r. White space around a text is no part of it: nobody sees it in an editor. Empty
+// lines say nothing. A text in quotes is taken as spreadsheets write a cell, and a file
+// with several columns is refused: its lines would be found nowhere.
+func readPatterns(name string) ([]string, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, term.Usagef("a file of literal texts, one on each line", "%v", err)
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, maxPatternFile+1))
+	if err != nil {
+		return nil, fmt.Errorf("read patterns: %w", err)
+	}
+	if len(data) > maxPatternFile {
+		return nil, term.Usagef(fmt.Sprintf("at most %d texts of at most %d bytes each, one on each line", correction.MaxPatterns, correction.MaxPatternBytes), "%s is too large to be a file of patterns", name)
+	}
+	data, err = textfile.Decode(data)
+	if bad, ok := errors.AsType[*textfile.Error](err); ok {
+		return nil, term.Usagef(bad.Fix, "%s, line %d: %s", name, bad.Line, bad.Cause)
+	} else if err != nil {
+		return nil, fmt.Errorf("read patterns: %w", err)
+	}
+	var out []string
+	columns := map[string]bool{} // that lines have, by their separators; "": one alone
+	text := strings.ReplaceAll(strings.ReplaceAll(string(data), "\r\n", "\n"), "\r", "\n")
+	for i, line := range strings.Split(text, "\n") {
+		line = strings.TrimFunc(line, unseen)
+		if len(line) > correction.MaxPatternBytes {
+			return nil, term.Usagef("shorter texts, one on each line", "%s, line %d: the text has %d bytes; at most %d are allowed", name, i+1, len(line), correction.MaxPatternBytes)
+		}
+		if line != "" {
+			line, separators := cell(line)
+			columns[separators] = true
+			out = append(out, line)
+		}
+	}
+	if len(columns) == 1 && !columns[""] {
+		return nil, term.Usagef(`a file with one text on each line; one that has such a character in it stands between quotes, or in --pattern`,
+			"%s looks like a table with several columns: the first line is %q", name, term.Shorten(out[0], 80))
+	}
+	if len(out) > 1 && slices.Contains(columnNames, strings.ToLower(out[0])) {
+		return nil, term.Usagef("remove the first line if it is the name of a column; if not, give the text with --pattern "+out[0], "%s begins with %q: calls with this word would match", name, out[0])
+	}
+	if len(out) == 0 {
+		return nil, term.Usagef("one text on each line", "%s holds no pattern", name)
+	}
+	return out, nil
+}
+
+// columnNames are names under which spreadsheets have texts to look for.
+var columnNames = []string{"text", "texts", "pattern", "patterns", "phrase", "phrases", "keyword", "keywords", "term", "terms", "word", "words", "string", "strings"}
+
+// unseen says whether r shows nothing at an end of a line: white space, or a
+// byte-order mark or a zero-width space that a copied text brought along.
+func unseen(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' || r == '\u200b' }
+
+// cell is what a line holds: the text between quotes, with each quote in it written
+// twice, or the line as it stands. separators are those that may part it into cells: a
+// tab, or a semicolon or a comma before anything but white space.
+func cell(line string) (text, separators string) {
+	quoted, end := false, 0
+	for i := 0; i < len(line); i++ {
+		switch c := line[i]; {
+		case c == '"' && (quoted || i == 0 || strings.IndexByte(",;\t", line[i-1]) >= 0):
+			if quoted && i+1 < len(line) && line[i+1] == '"' {
+				i++
+				continue
+			}
+			if quoted = !quoted; !quoted && end == 0 {
+				end = i
+			}
+		case quoted:
+		case c == '\t', (c == ';' || c == ',') && (i+1 == len(line) || !unseen(rune(line[i+1]))):
+			separators += string(c)
+		}
+	}
+	if end == len(line)-1 && end > 0 {
+		return strings.ReplaceAll(line[1:end], `""`, `"`), ""
+	}
+	return line, separators
+}

@@ -1,0 +1,152 @@
+package restrict
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// ScopeFlags are the flags of one command that say what it reaches.
+type ScopeFlags struct {
+	reach, spare correction.Scope
+	apps         []string // short for --attribute app=NAME
+	except       []string // --except org=acme,tier=gold: all of one hold together
+}
+
+// Add makes the flags; keyFlag is the name of the one for ids of caller keys.
+func (f *ScopeFlags) Add(cmd *cobra.Command, keyFlag string) {
+	fs := cmd.Flags()
+	for _, d := range term.Dimensions {
+		name := d.Flag
+		if name == "key" {
+			name = keyFlag
+		}
+		fs.StringSliceVar(d.Field(&f.reach), name, nil, "reaches these "+d.Help)
+		fs.StringSliceVar(d.Field(&f.spare), "except-"+name, nil, "")
+		_ = fs.MarkHidden("except-" + name)
+	}
+	fs.StringSliceVar(&f.apps, term.App, nil, "reaches these applications: short for --attribute app=NAME")
+	fs.StringVar(&f.reach.When, "when", "", "CEL expression over the request")
+	fs.StringVar(&f.spare.When, "except-when", "", "")
+	_ = fs.MarkHidden("except-when")
+	term.MustNotBeEmpty(cmd, "when", "except-when")
+	fs.BoolVar(&f.reach.All, "all", false, "reaches everything")
+	fs.StringVar(&f.reach.Unknown, "unknown", "", "requests of which a value is unknown: exclude (default) or include")
+	fs.StringArrayVar(&f.except, "except", nil, "callers to spare, such as org=acme; repeat it to spare more. org=acme,tier=gold spares callers that match both")
+}
+
+// reached is what the flags reach.
+func (f *ScopeFlags) reached() *correction.Scope {
+	f.reach.Attributes, f.apps = append(f.reach.Attributes, term.Apps(f.apps)...), nil
+	return &f.reach
+}
+
+// Scopes returns what is reached and what is spared (nil: nobody).
+func (f *ScopeFlags) Scopes() (correction.Scope, *correction.Scope, error) {
+	f.reached()
+	if !term.Given(&f.reach) && !f.reach.All {
+		return f.reach, nil, term.Usagef("model=NAME, org=NAME, user=NAME, key=ID, --when … or --all", "the scope is missing: what the command applies to")
+	}
+	if term.Given(&f.reach) && f.reach.All {
+		return f.reach, nil, term.Usagef("--all alone, or the conditions alone", "--all contradicts the other conditions")
+	}
+	except, err := f.spared()
+	return f.reach, except, err
+}
+
+// spared is what the flags spare: each --except and each of its kin is an
+// alternative. Those that name one dimension alone are one list.
+func (f *ScopeFlags) spared() (*correction.Scope, error) {
+	var all []correction.Scope
+	for _, d := range term.Dimensions {
+		for _, v := range *d.Field(&f.spare) {
+			var one correction.Scope
+			*d.Field(&one) = []string{v}
+			all = append(all, one)
+		}
+	}
+	if f.spare.When != "" {
+		all = append(all, correction.Scope{When: f.spare.When})
+	}
+	for _, text := range f.except {
+		one, err := together(text)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one)
+	}
+	var except *correction.Scope
+	for _, one := range all {
+		switch same := joined(except, &one); {
+		case same != nil:
+			*same = append(*same, *only(&one)...)
+		case except == nil:
+			except = &one
+		default:
+			except.Or = append(except.Or, one)
+		}
+	}
+	return except, nil
+}
+
+// together reads conditions that all have to hold: "org=acme,globex,tier=gold".
+func together(text string) (one correction.Scope, err error) {
+	var parts []string
+	for _, p := range strings.Split(text, ",") {
+		if strings.Contains(p, "=") || len(parts) == 0 {
+			parts = append(parts, p)
+		} else {
+			parts[len(parts)-1] += "," + p // another value of the same
+		}
+	}
+	for _, p := range parts {
+		ok, err := term.Pair(strings.TrimSpace(p), &one)
+		if err != nil {
+			return one, err
+		}
+		if !ok {
+			return one, term.Usagef("--except org=acme", "--except %q does not say what it names", text)
+		}
+	}
+	return one, nil
+}
+
+// joined is the list of an except's alternative that asks for the same dimension
+// alone as one does; nil if there is none.
+func joined(except, one *correction.Scope) *[]string {
+	for _, a := range except.Alternatives() {
+		for _, d := range term.Dimensions {
+			if only(one) == d.Field(one) && only(a) == d.Field(a) && (d.Flag != "attribute" || oneName(slices.Concat(*only(a), *only(one)))) {
+				return d.Field(a)
+			}
+		}
+	}
+	return nil
+}
+
+// oneName tells whether attributes are all of one name: a scope that spares asks
+// for each name that it lists.
+func oneName(attributes []string) bool {
+	first, _, _ := strings.Cut(attributes[0], "=")
+	return !slices.ContainsFunc(attributes, func(a string) bool { name, _, _ := strings.Cut(a, "="); return name != first })
+}
+
+// only is the list of a scope's one condition; nil if it has others.
+func only(s *correction.Scope) (list *[]string) {
+	if s.When != "" {
+		return nil
+	}
+	for _, d := range term.Dimensions {
+		if l := d.Field(s); len(*l) > 0 {
+			if list != nil {
+				return nil
+			}
+			list = l
+		}
+	}
+	return list
+}

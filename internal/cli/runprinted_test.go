@@ -1,0 +1,312 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"andon/internal/cli/term"
+)
+
+// TestPrintedCommandsRun plays incidents by several people. Whatever command is printed to one of
+// them has to run as it was printed.
+func TestPrintedCommandsRun(t *testing.T) {
+	t.Chdir(t.TempDir())
+	p := &printedRuns{real: newReal(t), ran: map[string]bool{}}
+	p.stop()
+	p.full = true
+	p.start()
+	for _, op := range [][2]string{{"bea", "responder"}, {"cem", "commander"}, {"dan", "approver"}, {"eva", "auditor"}, {"finn", "administrator"}, {"gil", "commander"}} {
+		out := p.as("ann", "operators", "add", op[0], "--role", op[1])
+		p.tokens[op[0]] = tokenIn(out.out)
+		out = p.as(op[0], "operators", "enrol")
+		p.tokens[op[0]] = tokenIn(out.out)
+		p.as(op[0], "operators", "passwd")
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "users.txt"), []byte("eve\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for step := range strings.Lines(strings.ReplaceAll(strings.TrimSpace(nights), "FOLDER", dir)) {
+		who, line, _ := strings.Cut(step, ": ")
+		who, fails := strings.CutSuffix(who, "!")
+		if got := p.as(who, shellWords(line)...); (got.code != 0 && got.code != 4) != fails {
+			t.Errorf("%s: exit code %d\n%s%s", step, got.code, got.out, got.err)
+		}
+	}
+	if t.Logf("%d printed commands were run", len(p.ran)); len(p.ran) < 50 {
+		t.Error("too few: the test does not find the commands in the output")
+	}
+}
+
+// nights are commands, each after the name of who runs it, with a ! if it fails. FOLDER is an empty
+// folder.
+const nights = `
+bea: status
+bea: stop sim-large --reason "leaks data"
+bea: status
+bea: corrections
+bea: corrections c-1
+cem: status
+dan: status
+eva: status
+finn: status
+cem: ratify c-1
+cem: pulls
+cem: review v-1 justified
+bea: block org=acme --for 1h --reason "many keys"
+bea: extend c-2 --for 2h
+cem: share c-2 0.5
+bea: propose
+bea: propose tool_misuse model=sim-large
+bea: limit --requests 10/min --per user --all --reason load
+cem: lift c-3
+cem: restore --before c-1 --yes
+bea: signal send "odd answers" --type drift --source monitor --model sim-large
+bea: cases ls
+bea: cases show t-1
+bea: cases assess t-1 "real"
+bea: incident open --case t-1
+bea: incident open "something is wrong"
+bea: incident close i-2 false_positive
+bea: incident ls
+bea: incident show i-1
+bea: incident severity i-1 --harm limited_harm:suspected
+bea: stop sim-large --incident i-1 --reason "odd answers"
+bea: incident show i-1
+bea: incident status i-1 investigating
+bea: incident status i-1 contained
+bea: incident note i-1 "the caller is bob" --personal
+bea: incident timeline i-1
+bea: status
+cem: status
+cem: lift c-4
+cem: incident status i-1 recovering
+cem: incident status i-1 resolved
+cem: incident close i-1 resolved --text "a new version"
+cem: incident reopen i-1 --reason "again"
+bea: decide open --threat tool_misuse --model sim-large
+bea: decide ls
+bea: decide show d-1
+cem: decide do d-1 1 --reason "a test"
+cem: decide show d-1
+bea: concern raise --topic process --text "nobody answers"
+eva: status
+eva: concern ls
+eva: concern show k-1
+ann: keys create --org acme --user bob
+ann: keys ls
+ann!: list add banned bob
+ann: list load banned FOLDER/users.txt --dimension users
+ann: list add banned bob
+ann: list ls
+ann: list show banned
+bea: block --list banned --reason abuse
+ann!: plan check
+ann!: plan show
+ann: plan init FOLDER/plan
+ann!: plan check FOLDER/plan
+ann: plan diff FOLDER/plan
+ann: plan apply FOLDER/plan --reason "first plan"
+ann: plan show
+ann!: plan check
+ann: status
+bea: status
+bea: on-call
+bea: playbook ls
+ann: approvals
+ann: alerts ls
+ann: signing-keys ls
+ann!: operators roles bea --role responder,approver
+ann: operators rm gil
+ann: evidence take
+ann: evidence ls
+ann: custody open sim-small --reason theft --legal-basis "order 7"
+ann: custody show case-1
+ann: status
+ann: log
+ann: retention
+ann: runs ls
+ann: holds
+ann: models
+ann: kinds
+ann: points
+`
+
+var tokenLine = regexp.MustCompile(`(?m)^op_\S+$`)
+
+func tokenIn(out string) string { return tokenLine.FindString(out) }
+
+// printedRuns runs each command that another one printed, as the person who saw it, on a copy of
+// the control plane.
+type printedRuns struct {
+	*real
+	ran map[string]bool // without numbers
+}
+
+var digits = regexp.MustCompile(`[0-9]+`)
+
+func (p *printedRuns) as(who string, args ...string) result {
+	p.t.Helper()
+	out := p.real.person(who, nil, args...)
+	still := ""
+	for _, chain := range commandsIn(out.out + out.err) {
+		shape := ""
+		for _, one := range chain {
+			shape += digits.ReplaceAllString(strings.Join(one.words, " "), "N") + "; "
+		}
+		if p.ran[shape] {
+			continue
+		}
+		p.ran[shape] = true
+		if still == "" { // nothing may write while the files are copied
+			still = p.t.TempDir()
+			p.stop()
+			copyFolder(p.t, p.dir, still)
+			p.start()
+		}
+		copied := p.from(still)
+		for _, one := range chain {
+			by := []string{who}
+			if one.others {
+				by = slices.Collect(maps.Keys(p.tokens))
+			}
+			var got result
+			if !slices.ContainsFunc(by, func(who string) bool {
+				got = copied.person(who, one.env, one.words...)
+				return got.code == 0 || got.code == 4 || strings.Contains(got.out, "not done yet: this needs approval")
+			}) {
+				p.t.Errorf("andon %s printed this to %s: andon %s\n  exit code %d: %s%s", strings.Join(args, " "), who, strings.Join(one.words, " "), got.code, got.out, got.err)
+			}
+		}
+		copied.stop()
+	}
+	return out
+}
+
+// person runs a command as somebody at a terminal.
+func (r *real) person(who string, env map[string]string, args ...string) result {
+	r.t.Helper()
+	all := map[string]string{"ANDON_SERVER": "http://" + r.c.Addr(), "ANDON_TOKEN": r.tokens[who], "HOME": filepath.Join(r.dir, who)}
+	maps.Copy(all, env)
+	if cmd, _, err := root(&term.Command{}).Find(args); err == nil && cmd.Flags().Lookup("wait") != nil && !slices.Contains(args, "--help") {
+		args = append(slices.Clone(args), "--wait", "0") // there are no gateways
+	}
+	var out, errs bytes.Buffer
+	code := Main(context.Background(), term.Env{Args: args, Stdin: &typist{seen: &errs}, Stdout: &out, Stderr: &errs, Interactive: true, Now: r.now, Lookup: func(name string) (string, bool) { v, ok := all[name]; return v, ok }})
+	return result{code, out.String(), errs.String()}
+}
+
+// typist answers the questions of a command.
+type typist struct {
+	seen   *bytes.Buffer
+	answer string
+}
+
+func (a *typist) Read(p []byte) (int, error) {
+	if a.answer == "" {
+		question := strings.TrimSuffix(a.seen.String(), "): ")
+		question = question[strings.LastIndexAny(question, "\n(")+1:]
+		a.answer = "correct horse battery staple\n"
+		for asked, answer := range map[string]string{"[y/N]": "y", "such as sim-large": "sim-large", "number": "1", "responder": "responder", "SHA-256": "sha256:" + strings.Repeat("ab", 32), "weights": "weights"} {
+			if strings.Contains(question, asked) {
+				a.answer = answer + "\n"
+			}
+		}
+	}
+	n := copy(p, a.answer)
+	a.answer = a.answer[n:]
+	return n, nil
+}
+
+// call is a command in an output.
+type call struct {
+	words  []string
+	env    map[string]string // that precede it: ANDON_TOKEN=… andon …
+	others bool              // the text says that others have to run it
+}
+
+var (
+	assigned  = regexp.MustCompile(`(ANDON_[A-Z]+)=(\S+) $`)
+	forOthers = regexp.MustCompile(`needs the role|operators other than|another operator|they run`)
+)
+
+// commandsIn returns the commands in an output. Those with "then" in between belong together.
+func commandsIn(out string) (all [][]call) {
+	for line := range strings.Lines(out) {
+		if strings.HasPrefix(strings.TrimSpace(line), "usage: ") {
+			continue
+		}
+		last := 0
+		for _, at := range called.FindAllStringSubmatchIndex(line, -1) {
+			one, before := call{env: map[string]string{}, words: shellWords(line[at[4]:])}, line[last:at[3]]
+			if set := assigned.FindStringSubmatch(before); set != nil {
+				one.env[set[1]] = set[2]
+			}
+			one.others = forOthers.MatchString(before)
+			if last > 0 && strings.HasSuffix(strings.TrimSpace(before), ", then") {
+				all[len(all)-1] = append(all[len(all)-1], one)
+			} else {
+				all = append(all, []call{one})
+			}
+			last = at[4]
+		}
+	}
+	return all
+}
+
+// shellWords splits a command line as a shell does. The command ends with a word that punctuation
+// follows.
+func shellWords(line string) (words []string) {
+	var word strings.Builder
+	quote, open := rune(0), false
+	for _, r := range strings.TrimSpace(line) + " " {
+		switch {
+		case quote != 0 && r == quote:
+			quote = 0
+		case quote != 0:
+			word.WriteRune(r)
+		case r == '\'' || r == '"':
+			quote, open = r, true
+		case r != ' ':
+			word.WriteRune(r)
+			open = true
+		case open:
+			text := word.String()
+			if strings.HasPrefix(text, "(") { // a remark
+				return words
+			}
+			plain := strings.TrimRight(text, ",;:.)")
+			words = append(words, plain)
+			if plain != text {
+				return words
+			}
+			word.Reset()
+			open = false
+		}
+	}
+	return words
+}
+
+// from starts a control plane with a copy of the files in dir. The caller stops it.
+func (r *real) from(dir string) *real {
+	r.t.Helper()
+	c := &real{t: r.t, dir: r.t.TempDir(), tokens: r.tokens, signer: r.signer, key: r.key, vkey: r.vkey, full: true}
+	c.ahead.Store(r.ahead.Load())
+	copyFolder(r.t, dir, c.dir)
+	c.start()
+	return c
+}
+
+func copyFolder(t *testing.T, from, to string) {
+	t.Helper()
+	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
+		t.Fatal(err)
+	}
+}

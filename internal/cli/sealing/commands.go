@@ -1,0 +1,17 @@
+// Package sealing has the commands for sealing and destroying a model's weights.
+package sealing
+
+import (
+	"github.com/spf13/cobra"
+
+	"andon/internal/cli/term"
+)
+
+// command is one command of this package.
+type command struct{ *term.Command }
+
+// Commands are the commands of this package, each in its group of andon --help.
+func Commands(t *term.Command) []*cobra.Command {
+	c := &command{t}
+	return term.In(term.Ledger, c.custodyCmd())
+}

@@ -1,0 +1,199 @@
+package status
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+// callerQuery are the parameters of an explanation, with the conditions that name a caller.
+var callerQuery = []struct {
+	name   string
+	values func(*correction.Scope) []string
+	many   bool
+}{
+	{"org", func(s *correction.Scope) []string { return s.Orgs }, false}, {"user", func(s *correction.Scope) []string { return s.Users }, false},
+	{"key", func(s *correction.Scope) []string { return s.Keys }, false}, {"tier", func(s *correction.Scope) []string { return s.Tiers }, false},
+	{"surface", func(s *correction.Scope) []string { return s.Surfaces }, false}, {"ip", func(s *correction.Scope) []string { return s.IPs }, false},
+	{"country", func(s *correction.Scope) []string { return s.Countries }, false}, {"attribute", func(s *correction.Scope) []string { return s.Attributes }, true},
+	{"session", func(s *correction.Scope) []string { return s.Sessions }, false},
+	{"use_case", func(s *correction.Scope) []string { return s.UseCases }, true}, {"model", func(s *correction.Scope) []string { return s.Models }, true},
+}
+
+// callerAmong reads the conditions that name a caller.
+func (c *command) callerAmong(args []string) (who correction.Scope, err error) {
+	for _, a := range args {
+		if name, is := strings.CutPrefix(a, "user="); is && strings.Contains(strings.Trim(name, ", "), ",") { // a caller has one user
+			fmt.Fprintf(term.Clean(c.Stderr), "warning: %q is taken as one name; for several users, ask for each\n", name)
+			who.Users = append(who.Users, name)
+			continue
+		}
+		ok, err := term.Pair(a, &who)
+		if err != nil {
+			return who, err
+		}
+		if !ok { // a model, as in other commands
+			who.Models = append(who.Models, a)
+		}
+	}
+	return who, nil
+}
+
+// explainCaller says what holds a caller, by the conditions that name one.
+func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
+	who, err := c.callerAmong(args)
+	if err != nil {
+		return err
+	}
+	if len(who.Tools)+len(who.Lists)+len(who.Versions) > 0 {
+		return term.Usagef("andon explain user=mallory", "a tool, list or version does not name a caller")
+	}
+	q := url.Values{}
+	for _, p := range callerQuery {
+		values := p.values(&who)
+		if len(values) > 1 && !p.many {
+			return term.Usagef("andon explain "+p.name+"="+values[0], "%d values for %s: a caller has one; ask for each", len(values), p.name)
+		}
+		for _, v := range values {
+			q.Add(p.name, v)
+		}
+	}
+	return term.Show(c.Command, cmd, "/explain?"+q.Encode(), func(e *api.Explanation) error {
+		c.Printf("%s\n", callerWords(&e.Caller))
+		for _, n := range e.Notes {
+			c.Printf("note: %s\n", n)
+		}
+		rows := [][]string{{"MODEL", "NOW", "BECAUSE OF"}}
+		for i := range e.Models {
+			now, ids := outcomeOf(e, &e.Models[i])
+			rows = append(rows, []string{modelWords(e.Models, i), now, term.Dash(strings.Join(ids, " "))})
+		}
+		term.Table(c.Stdout, rows)
+		if ids := besideRefusal(e.Models); len(ids) > 0 {
+			c.Printf("%s: %s\n", besideWords(e.Models), strings.Join(ids, " "))
+		}
+		for _, d := range e.Depends {
+			if inStages(e.Corrections, d.ID) {
+				c.Printf("%s is suspended for some calls by a restoration in stages: whether it applies depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+				continue
+			}
+			c.Printf("%s may hold them, too: it depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+		}
+		if len(e.Corrections) > 0 {
+			c.Printf("\n")
+			c.printCorrections(c.Stdout, e.Corrections)
+		}
+		return nil
+	})
+}
+
+// modelWords says which requests the entry at index i is about.
+func modelWords(models []api.ExplainedModel, i int) string {
+	switch {
+	case models[i].KnownSessions:
+		return models[i].Model + ", known sessions"
+	case i+1 < len(models) && models[i+1].KnownSessions:
+		return models[i].Model + ", new sessions"
+	}
+	return models[i].Model
+}
+
+// outcomeOf says what becomes of a caller's requests to a model, and which corrections cause that.
+func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []string) {
+	now = map[string]string{"restricted": "served, but some requests are changed or refused", "fallback": m.By + " answers instead"}[m.Outcome]
+	if now == "" {
+		now = m.Outcome
+	}
+	ids = m.Refuse
+	if len(ids) == 0 {
+		ids = slices.Clone(m.Change)
+	}
+	if m.Outcome == "refused" {
+		return now, ids
+	}
+	var on []string
+	staged := false
+	for _, d := range e.Depends {
+		if slices.Contains(m.Depends, d.ID) && (m.Outcome == "served" || mayRefuse(e.Corrections, d.ID)) {
+			ids, on, staged = append(slices.Clip(ids), d.ID), append(on, d.On...), staged || inStages(e.Corrections, d.ID)
+		}
+	}
+	depends := "depends on the caller"
+	if on = slices.Compact(slices.Sorted(slices.Values(on))); len(on) == 0 && !staged {
+		return now, ids
+	} else if len(on) <= 2 && !staged {
+		depends = "depends on the " + strings.Join(dimensionWords(on), " and the ")
+	}
+	if m.Outcome == "fallback" {
+		return now + ", or refused: " + depends, ids
+	}
+	return depends, ids
+}
+
+// mayRefuse reports whether a correction refuses all calls that it reaches, and does not only limit or change them.
+func mayRefuse(all []api.Correction, id string) bool {
+	return slices.ContainsFunc(all, func(v api.Correction) bool {
+		return v.ID == id && v.Kind != correction.Capability && v.Kind != correction.Rate
+	})
+}
+
+// besideRefusal returns the limits, filters and the like that reach a caller only at models which
+// other corrections refuse.
+func besideRefusal(models []api.ExplainedModel) (ids []string) {
+	for _, m := range models {
+		for _, id := range m.Change {
+			named := func(o api.ExplainedModel) bool { return len(o.Refuse) == 0 && slices.Contains(o.Change, id) }
+			if !slices.Contains(ids, id) && !slices.ContainsFunc(models, named) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	return ids
+}
+
+// besideWords introduces the corrections that besideRefusal returns.
+func besideWords(models []api.ExplainedModel) string {
+	if slices.ContainsFunc(models, func(m api.ExplainedModel) bool { return m.Outcome == "refused" }) {
+		return "not a cause of the refusal, but applied to requests that are served"
+	}
+	return "also in force for the model or its fallback"
+}
+
+// inStages reports whether a restoration has given a correction back to some callers.
+func inStages(all []api.Correction, id string) bool {
+	return slices.ContainsFunc(all, func(v api.Correction) bool { return v.ID == id && len(v.Returned) > 0 })
+}
+
+// callerWords says who a caller is.
+func callerWords(w *api.ExplainedCaller) string {
+	var parts []string
+	for _, p := range [][2]string{{"user", w.User}, {"org", w.Org}, {"key", w.Key}, {"session", w.Session}, {"tier", w.Tier}, {"surface", w.Surface}, {"address", w.IP}, {"country", w.Country},
+		{"attributes", strings.Join(w.Attributes, " ")}, {"uses", strings.Join(w.UseCases, " ")}} {
+		if p[1] != "" {
+			parts = append(parts, p[0]+" "+p[1])
+		}
+	}
+	if len(parts) == 0 {
+		return "any caller"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// dimensionWords names dimensions of a scope in the singular.
+func dimensionWords(names []string) (out []string) {
+	for _, name := range names {
+		word := map[string]string{"countries": "country", "ips": "address", "use_cases": "use that a request declares", "tools": "tools that a request offers"}[name]
+		if word == "" {
+			word = strings.TrimSuffix(name, "s")
+		}
+		out = append(out, word)
+	}
+	return out
+}

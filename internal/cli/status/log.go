@@ -1,0 +1,70 @@
+package status
+
+import (
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+func (c *command) logCmd() *cobra.Command {
+	var by, kind, since, words string
+	limit := 50
+	cmd := &cobra.Command{
+		Use: "log", Short: "Who did what, the newest first", Args: term.NoneBelow,
+		Example: `  andon log --since 12h
+  andon log --by ann --type correction`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := c.Operator(cmd.Context(), "--by", by); err != nil {
+				return err
+			}
+			q := url.Values{"limit": {strconv.Itoa(limit)}}
+			for name, value := range map[string]string{"actor": by, "type": kind, "q": words} {
+				if value != "" {
+					q.Set(name, value)
+				}
+			}
+			if since != "" {
+				at, err := term.Past("--since", since, c.Now())
+				if err != nil {
+					return err
+				}
+				q.Set("since", at.UTC().Format(time.RFC3339))
+			}
+			return term.Show(c.Command, cmd, "/log?"+q.Encode(), func(l *api.Log) error {
+				if len(l.Entries) == 0 {
+					c.Printf("nothing was done\n")
+					return nil
+				}
+				rows := [][]string{{"ENTRY", "WHEN", "WHO", "INCIDENT", "WHAT"}}
+				for _, e := range l.Entries {
+					who, what := e.Name, e.Text
+					if who == "" {
+						who = e.Actor
+					}
+					if what == "" {
+						what = e.Type + " (you may not see what it says)"
+					}
+					rows = append(rows, []string{strconv.FormatUint(e.Seq, 10), e.At.In(c.Now().Location()).Format("2006-01-02 15:04:05"), who, term.Dash(strings.Join(e.Incidents, " ")), c.Cut(what, 160)})
+				}
+				term.Table(c.Stdout, rows)
+				if l.Next != "" {
+					c.Printf("there is more: --limit N, up to 500\n")
+				}
+				return nil
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&by, "by", "", "only what this operator did, by name or id")
+	f.StringVar(&kind, "type", "", "only entries of this type, such as correction or correction.lifted")
+	f.StringVarP(&words, "search", "q", "", "only entries that contain these `words`")
+	f.StringVar(&since, "since", "", "only events since this time, such as 12h or \"yesterday 18:00\"")
+	f.IntVar(&limit, "limit", limit, "how many, up to 500")
+	return cmd
+}

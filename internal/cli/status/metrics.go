@@ -1,0 +1,137 @@
+package status
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+var metricNames = []string{"detect", "triage", "decide", "effect", "verify", "restore", "exposure"}
+
+func (c *command) metricsCmd() *cobra.Command {
+	var since string
+	var exercises bool
+	cmd := &cobra.Command{
+		Use: "metrics [NAME]", Short: "Show how fast and how well incidents were handled", Args: cobra.ArbitraryArgs, ValidArgs: metricNames,
+		Long: `Show the times to detect, triage, decide, take effect, verify and restore, the exposure, and wrong
+restrictions. They are computed from the ledger. With a name, show its definition and its largest
+values: ` + term.Either(metricNames) + ".",
+		Example: "  andon metrics --since 30d\n  andon metrics triage\n  andon metrics --exercises",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && (args[0] == "ls" || args[0] == "show") {
+				args = args[1:]
+			}
+			if len(args) > 1 || len(args) == 1 && !slices.Contains(metricNames, args[0]) {
+				return term.Usagef("andon metrics triage", "%q is not a metric; there are %s", strings.Join(args, " "), strings.Join(metricNames, ", "))
+			}
+			path := "/metrics"
+			if since != "" {
+				at, err := term.Past("--since", since, c.Now())
+				if err != nil {
+					return err
+				}
+				path += "?since=" + url.QueryEscape(at.Format(time.RFC3339))
+			}
+			return term.Show(c.Command, cmd, path, func(v *api.Metrics) error {
+				set, head, again := &v.Real, "real incidents", []string{"metrics"}
+				if exercises {
+					set, head, again = &v.Exercises, "exercises", append(again, "--exercises")
+				}
+				if !v.Since.IsZero() {
+					head, again = head+" since "+v.Since.Format(time.RFC3339), append(again, "--since", since)
+				}
+				c.Printf("%s\n", head)
+				for i := range set.Distributions {
+					if d := &set.Distributions[i]; len(args) == 1 && d.Name == args[0] {
+						c.printMetric(d)
+						return nil
+					}
+				}
+				c.printMetrics(set)
+				c.Printf("definition and largest values: %s\n", term.QuoteAll(slices.Insert(again, 1, "detect")))
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&since, "since", "", "only what began since then, such as 30d or 2026-11-01 (default: everything)")
+	cmd.Flags().BoolVar(&exercises, "exercises", false, "show exercises instead of real incidents; JSON always has both")
+	return cmd
+}
+
+// inUnit formats a value of a distribution.
+func inUnit(d *api.Distribution, v *float64) string {
+	switch {
+	case v == nil:
+		return "-"
+	case d.Unit == "seconds":
+		return inSeconds(*v)
+	}
+	return term.Number(int64(*v))
+}
+
+func inSeconds(s float64) string {
+	if s == 0 {
+		return "0 s"
+	}
+	return term.Span(time.Duration(min(s, 1e9) * float64(time.Second)))
+}
+
+const ownThreshold = "detect: if an incident's threat had a detect_within, OVER counts by that instead of THRESHOLD"
+
+var metricHead = []string{"METRIC", "PER", "COUNT", "P50", "P90", "P99", "MAX", "THRESHOLD", "OVER", "PENDING", "UNKNOWN"}
+
+func metricRow(d *api.Distribution) []string {
+	pending := strconv.Itoa(d.Pending)
+	if d.Overdue > 0 {
+		pending += fmt.Sprintf(" (%d overdue)", d.Overdue)
+	}
+	return []string{d.Name, d.Per, strconv.Itoa(d.Count), inUnit(d, d.P50), inUnit(d, d.P90), inUnit(d, d.P99), inUnit(d, d.Max),
+		inUnit(d, &d.Threshold), strconv.Itoa(d.Over), pending, strconv.Itoa(d.Unknown)}
+}
+
+func (c *command) printMetrics(set *api.MetricSet) {
+	rows := [][]string{metricHead}
+	for i := range set.Distributions {
+		rows = append(rows, metricRow(&set.Distributions[i]))
+	}
+	term.Table(c.Stdout, rows)
+	c.Printf("verify is what gateways report, not the verdict of probes; exposure is in requests\n")
+	c.Printf("%s\n", ownThreshold)
+	w := &set.Wrong
+	c.Printf("wrong restrictions: %d of %d judged", w.Wrong, w.Judged)
+	if w.Share != nil && *w.Share > w.Threshold {
+		c.Printf(", over the threshold of %.0f %%", 100*w.Threshold)
+	}
+	c.Printf("; %d not judged\n", w.All-w.Judged)
+	if w.Wrong > 0 {
+		c.Printf("  %s: in force for %s in total, %d applied by a trigger\n", strings.Join(w.Latest, ", "), inSeconds(w.Seconds), w.Automatic)
+	}
+}
+
+func (c *command) printMetric(d *api.Distribution) {
+	c.Wrapped(d.Name+": ", "  ", d.Says)
+	term.Table(c.Stdout, [][]string{metricHead, metricRow(d)})
+	if d.Name == "detect" {
+		c.Printf("%s\n", ownThreshold)
+	}
+	if len(d.Worst) == 0 {
+		return
+	}
+	rows := [][]string{{"LARGEST", "VALUE", "THRESHOLD", "NOTE"}}
+	for _, x := range d.Worst {
+		if x.Pending {
+			x.Note = "pending"
+		}
+		rows = append(rows, []string{x.ID, inUnit(d, &x.Value), inUnit(d, &x.Threshold), term.Dash(x.Note)})
+	}
+	c.Printf("\n")
+	term.Table(c.Stdout, rows)
+}

@@ -1,0 +1,185 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/domain/execution/probe"
+	"andon/internal/domain/execution/probe/verdict"
+)
+
+// mostProbed is how many corrections andon probe takes if none is named.
+const mostProbed = 20
+
+// probed is the JSON output of andon probe.
+type probed struct {
+	Corrections []probedCorrection  `json:"corrections"`
+	Surfaces    []api.VerifiedPoint `json:"surfaces"`
+}
+
+type probedCorrection struct {
+	ID       string       `json:"id"`
+	Verified api.Verified `json:"verified"`
+}
+
+func (c *command) probeCmd() *cobra.Command {
+	var from sender
+	var here bool
+	cmd := &cobra.Command{
+		Use: "probe [ID…]", Short: "Check that corrections work, with calls through every gateway",
+		Long: `Sends calls as a caller that a correction restricts and as its neighbours, and shows the verdict for each gateway and API.
+The calls reach no provider and count nowhere. Without ids it probes the newest corrections in force.
+
+The control plane sends them. With --from-here or --url this machine does, and sees what callers on its network see;
+that verdict is only printed. The exit code is 1 unless every verdict is effective.`,
+		Example: `  andon probe c-12
+  andon probe --from-here
+  andon probe c-12 --url https://api.example.com`,
+		RunE: func(cmd *cobra.Command, ids []string) error {
+			if u, err := url.Parse(from.url); from.url != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
+				return term.Usagef("--url https://api.example.com", "--url: %q is not the root of a gateway", from.url)
+			}
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			one := func(ctx context.Context, id string) (v api.Verified, err error) {
+				err = cl.Do(ctx, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/probe", nil, struct{}{}, &v)
+				return v, err
+			}
+			if here || from.url != "" {
+				if err := from.open(c, cl); err != nil {
+					return err
+				}
+				defer from.client.CloseIdleConnections()
+				one = from.probe
+			}
+			return c.probe(cmd, ids, one)
+		},
+	}
+	cmd.Flags().BoolVar(&here, "from-here", false, "send the calls from this machine, to the addresses of each gateway")
+	cmd.Flags().StringVar(&from.url, "url", "", "send the calls from this machine to this `address`, such as the public one of a surface")
+	return cmd
+}
+
+func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Context, string) (api.Verified, error)) error {
+	named := len(ids) > 0
+	var list api.CorrectionList
+	if !named {
+		if err := c.Fetch(cmd, "/corrections?state=active&order=newest&brief=true&limit="+strconv.Itoa(mostProbed), &list); err != nil {
+			return err
+		}
+		for _, v := range slices.Backward(list.Corrections) {
+			ids = append(ids, v.ID)
+		}
+	}
+	out, effective := probed{Corrections: []probedCorrection{}}, true
+	for _, id := range ids {
+		v, err := one(cmd.Context(), id)
+		if p := (*term.Problem)(nil); !named && errors.As(err, &p) && p.Code == "not_in_force" {
+			continue
+		} else if err != nil {
+			return err
+		}
+		out.Corrections, effective = append(out.Corrections, probedCorrection{id, v}), effective && v.State == verdict.Effective
+		if c.Output != "json" {
+			if len(out.Corrections) > 1 {
+				c.Printf("\n")
+			}
+			c.printVerified(id, &v)
+		}
+	}
+	var found api.Probes
+	if err := c.Fetch(cmd, "/probes", &found); err != nil {
+		return err
+	}
+	out.Surfaces = found.Surfaces
+	if len(ids) == 0 {
+		effective = !slices.ContainsFunc(found.Surfaces, func(p api.VerifiedPoint) bool { return p.State != verdict.Effective })
+	}
+	switch {
+	case c.Output == "json":
+		if err := c.JSON(out); err != nil {
+			return err
+		}
+	case len(ids) == 0:
+		c.Printf("no correction is in force: there is nothing to probe\n")
+		c.printProbed(found.Surfaces)
+	case list.Next != "":
+		c.Printf("these are the newest %d; the verdicts of the others are in: andon corrections\n", mostProbed)
+	}
+	if !effective {
+		return term.Exits(term.ExitFailed, "not every verdict is effective")
+	}
+	return nil
+}
+
+func (c *command) printVerified(id string, v *api.Verified) {
+	c.Printf("%s  %s\n", id, verifiedWords(v, time.Time{}))
+	c.printProbed(v.Points)
+	if i := slices.IndexFunc(v.Points, func(p api.VerifiedPoint) bool { return p.Via == "itself" && p.State == verdict.Effective }); i >= 0 {
+		c.Printf("a gateway that calls itself proves less. %s: %s\n", v.Points[i].Name, v.Points[i].Why)
+	}
+	if v.Next != nil {
+		c.Printf("next: %s: %s\n", v.Next.Says, v.Next.Command)
+	}
+}
+
+func (c *command) printProbed(points []api.VerifiedPoint) {
+	rows := [][]string{{"WHERE", "API", "VIA", "VERDICT", "IN SCOPE", "NEIGHBOURS"}}
+	for _, p := range points {
+		if p.Affected == "" {
+			p.Affected = p.Why
+		}
+		if p.Via == probe.ViaPublic {
+			p.Name = "surface " + p.Name
+		}
+		rows = append(rows, []string{p.Name, term.Dash(p.Wire), term.Dash(p.Via), verdict.Words(p.State), p.Affected, term.Dash(p.Neighbour)})
+	}
+	if len(points) > 0 {
+		term.Table(c.Stdout, rows)
+	}
+}
+
+// verifiedWords says a verdict in one line, with its age unless now is zero.
+func verifiedWords(v *api.Verified, now time.Time) string {
+	text := term.Verdict(v.State)
+	if v.State == verdict.Effective && v.Gateways > 0 {
+		text += " on " + strconv.Itoa(v.Effective) + " of " + term.Plural(int64(v.Gateways), "gateway")
+	}
+	if !now.IsZero() && !v.At.IsZero() {
+		text += ", probed " + term.Until(v.At, now)
+	}
+	if v.Why != "" {
+		text += ": " + v.Why
+	}
+	if v.Warning != "" {
+		text += "; warning: " + v.Warning
+	}
+	return text
+}
+
+// verdictCell returns a verdict for a table. One that failed is in capitals.
+func verdictCell(v *api.Verified, over bool) string {
+	switch {
+	case v == nil:
+		return "-"
+	case over:
+		return "was " + term.Verdict(v.State)
+	case v.Why == verdict.NoIssuedKey:
+		return strings.ToUpper(v.Caveat())
+	case v.Warning != "":
+		return term.Verdict(v.State) + ", but " + strings.ToUpper(v.Caveat())
+	}
+	return term.Verdict(v.State)
+}

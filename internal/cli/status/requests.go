@@ -1,0 +1,232 @@
+package status
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/order"
+)
+
+func (c *command) requestsCmd() *cobra.Command {
+	var model, org, outcome, correction, since string
+	var oldest, callers, answered bool
+	var like likeFlags
+	limit := 50
+	cmd := &cobra.Command{
+		Use: "requests [WHO]", Short: "Requests that have ended, the newest first, and who made them",
+		Long: `Requests that have ended, the newest first, as the gateways have recorded them: without
+prompts and answers, and with pseudonyms instead of users. WHO is a key, a user's
+pseudonym or name, or the id of one request. A look-up by name is recorded in the ledger.
+As in corrections, key=k-17, user=u-17, org=acme and model=sim-large can be written, too.
+
+With --like, it lists the callers that have something in common with a request, a signal
+or an incident: a filter's match, passages of a prompt, tools, the network, an attribute
+of the account, or a use. --make-list turns them into a named list, which one block reaches.`,
+		Example: `  andon requests k-17 --outcome not_served
+  andon requests --correction c-1 --callers
+  andon requests --like i-7 --by prompt,network --since 24h
+  andon requests --like i-7 --make-list campaign --reason "accounts of one campaign"`,
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			args, err := whoAmong(cmd, args)
+			if err != nil {
+				return err
+			}
+			related, err := like.asked(cmd, args)
+			if err != nil {
+				return err
+			}
+			q := url.Values{"limit": {strconv.Itoa(limit)}}
+			for name, value := range map[string]string{"model": model, "org": org, "outcome": strings.ReplaceAll(outcome, " ", "_"), "correction": correction, "who": strings.Join(args, "")} {
+				if value != "" {
+					q.Set(name, value)
+				}
+			}
+			if answered && model == "" {
+				return term.Usagef("--model sim-small --answered", "--answered needs --model")
+			} else if answered {
+				q.Set("answered", "true")
+			}
+			if oldest {
+				q.Set("order", "oldest")
+			}
+			if since != "" {
+				at, err := term.Past("--since", since, c.Now())
+				if err != nil {
+					return err
+				}
+				q.Set("since", at.UTC().Format(time.RFC3339))
+			}
+			if related {
+				if like.Org, like.Since = org, q.Get("since"); cmd.Flags().Changed("limit") {
+					like.Limit = limit
+				}
+				return c.searchLike(cmd, &like, since)
+			}
+			return term.Show(c.Command, cmd, "/requests?"+q.Encode(), func(l *api.RequestList) error {
+				if callers {
+					c.printCallers(l)
+				} else {
+					c.printRequests(l)
+				}
+				if model != "" && !answered && len(l.Requests) == 0 {
+					c.Printf("--model means the model that was called; add --answered for calls that it answered as a fallback\n")
+				}
+				c.printMissing(l.Missing, l.Lost)
+				return nil
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&model, "model", "", "only those that called this model")
+	f.BoolVar(&answered, "answered", false, "with --model: go by the model that answered, also as a fallback or through a fine-tune")
+	f.StringVar(&org, "org", "", "only of this organisation")
+	f.StringVar(&outcome, "outcome", "", "only "+term.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
+	f.StringVar(&correction, "correction", "", "only those that this correction affected, or would have in shadow mode")
+	f.StringVar(&since, "since", "", "only those that ended since this time, such as 2h or \"yesterday 18:00\" (with --like, default: 7d)")
+	f.BoolVar(&oldest, "oldest", false, "the oldest first")
+	f.BoolVar(&callers, "callers", false, "list who made them")
+	f.IntVar(&limit, "limit", limit, "how many, up to 500")
+	like.add(cmd)
+	return cmd
+}
+
+// whoAmong reads arguments that are written as for corrections: org=acme and model=sim-large set
+// their flags, and key=k-2 and user=u-17 are WHO. It returns WHO, if that is given.
+func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
+	for _, arg := range args {
+		name, value, isPair := strings.Cut(arg, "=")
+		if !isPair || !term.IsDimension(name) { // the name of a user can have this sign
+			who = append(who, arg)
+			continue
+		}
+		switch name = strings.TrimSuffix(strings.ToLower(name), "s"); {
+		case value == "" || strings.Contains(value, ","):
+			return nil, term.Usagef(name+"=VALUE", "%q has to name one value", arg)
+		case name == "key" || name == "user":
+			who = append(who, value)
+		case name != "org" && name != "model":
+			return nil, term.Usagef("key=ID, user=NAME, org=NAME or model=NAME", "requests cannot be looked up by %q", arg)
+		case cmd.Flags().Changed(name):
+			return nil, term.Usagef("", "the %s is given twice", name)
+		default:
+			if err := cmd.Flags().Set(name, value); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if len(who) > 1 {
+		return nil, term.Usagef("andon requests k-17", "one key, user or request at most")
+	}
+	return who, nil
+}
+
+func (c *command) printRequests(l *api.RequestList) {
+	if len(l.Requests) == 0 {
+		c.printNone("no such request is recorded", l.Missing)
+		return
+	}
+	rows := [][]string{{"WHEN", "OUTCOME", "MODEL", "ORG", "KEY", "USER", "WHY", "REQUEST"}}
+	for i := range l.Requests {
+		r := &l.Requests[i]
+		rows = append(rows, []string{r.At.Local().Format("2006-01-02 15:04:05"), ended(r), c.Cut(r.Model, 40), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User), term.Dash(why(r)), r.ID})
+	}
+	term.Table(c.Stdout, rows)
+	if l.Next != "" {
+		c.Printf("%d of %s; --limit N shows more, up to 500\n", len(l.Requests), term.Number(l.Total))
+	}
+	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
+	c.PrintNext(term.QuoteAll([]string{"explain", l.Requests[max(affected, 0)].ID}))
+	c.Printf("who else: %s\n", term.QuoteAll([]string{"requests", "--like", l.Requests[max(affected, 0)].ID}))
+	c.blockBusiest(l)
+}
+
+// ended says how a request ended, with its HTTP status.
+func ended(r *order.RecordedRequest) string {
+	text := strings.ReplaceAll(r.Outcome, "_", " ")
+	if r.ServedBy != "" {
+		text += " " + r.ServedBy
+	}
+	if r.Status != 0 {
+		text += " " + strconv.Itoa(r.Status)
+	}
+	return text
+}
+
+// why names what caused the outcome of a request.
+func why(r *order.RecordedRequest) string {
+	text := cmp.Or(strings.Join(r.Corrections, " "), r.Code)
+	if len(r.Shadows) > 0 {
+		text = strings.TrimSpace(text + " (shadow: " + strings.Join(r.Shadows, " ") + ")")
+	}
+	return text
+}
+
+func (c *command) printCallers(l *api.RequestList) {
+	if len(l.Callers) == 0 {
+		c.printNone("no such request is recorded", l.Missing)
+		return
+	}
+	rows := [][]string{{"REQUESTS", "NOT SERVED", "LAST", "ORG", "KEY", "USER"}}
+	for _, r := range l.Callers {
+		rows = append(rows, []string{term.Number(r.Requests), term.Number(r.NotServed), term.Until(r.Last, c.Now()), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User)})
+	}
+	term.Table(c.Stdout, rows)
+	if more := l.CallerCount - int64(len(l.Callers)); more > 0 {
+		c.Printf("and %s\n", term.Plural(more, "other caller"))
+	}
+	c.blockBusiest(l)
+}
+
+// blockBusiest prints the command that shows what it would mean to block the caller with the most
+// requests: its user if it has one, since many users can share a key.
+func (c *command) blockBusiest(l *api.RequestList) {
+	if len(l.Callers) == 0 || l.Callers[0].Key+l.Callers[0].User == "" {
+		return
+	}
+	who := &l.Callers[0]
+	args := []string{"block", "key=" + who.Key}
+	if who.User != "" {
+		if args[1] = "user=" + order.Pseudonym(who.User); who.Org != "" {
+			args = append(args, "org="+who.Org)
+		}
+	}
+	c.Printf("what blocking its busiest caller would do: %s\n", term.QuoteAll(append(args, "--preview")))
+}
+
+// printNone says that an answer is empty. It says none only if no gateway's requests are missing.
+func (c *command) printNone(none string, missing []api.MissingRecord) {
+	if len(missing) > 0 {
+		none = "nothing to show, but the records are incomplete, so there may have been requests"
+	}
+	c.Printf("%s\n", none)
+}
+
+// mostMissing limits the gateways that a command names as missing.
+const mostMissing = 10
+
+// printMissing says which gateways' requests an answer lacks.
+func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
+	for i, m := range missing {
+		if i == mostMissing {
+			c.Printf("! and without requests of %s; all are in: -o json\n", term.Plural(int64(len(missing)-i), "other gateway"))
+			break
+		}
+		what := "all requests"
+		if !m.Until.IsZero() {
+			what = "those before " + m.Until.Local().Format("2006-01-02 15:04:05")
+		}
+		c.Printf("! without %s of %s: %s\n", what, m.Gateway, m.Why)
+	}
+	if lost > 0 {
+		c.Printf("! gateways could not record %s\n", term.Plural(lost, "request"))
+	}
+}

@@ -1,0 +1,184 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/plan"
+)
+
+// shownTodos is how many of a kind are printed.
+const shownTodos = 5
+
+// outlook is what waits for people, and who they are.
+type outlook struct {
+	Waiting []api.WaitingItem `json:"waiting"`
+	OnCall  []string          `json:"on_call"`          // "safety ann, bea"
+	Unread  []string          `json:"unread,omitempty"` // what could not be read, and why
+	Hidden  []string          `json:"hidden,omitempty"` // what the role may not read
+	Drills  []plan.DrillDue   `json:"drills,omitempty"`
+
+	Restorations []api.Restoration `json:"restorations,omitempty"`
+}
+
+// status is all that the control plane says at once.
+type status struct {
+	overview
+	outlook
+	At        time.Time      `json:"at,omitzero"`
+	Incidents jsontext.Value `json:"incidents,omitzero"` // open ones with their next step, for programs
+	Rosters   jsontext.Value `json:"rosters,omitzero"`
+	Next      string         `json:"next,omitempty"` // there are more corrections
+}
+
+// olderControl is said by status where the control plane does not say what waits.
+const olderControl = "what waits for people and who is on call: the control plane runs an earlier release; update it. Until then: andon approvals, andon incident ls, andon on-call"
+
+// status asks for the overview. A control plane of an earlier release has none: it is
+// asked for its gateways and for what is in force.
+func (c *command) status(ctx context.Context, cl *term.Client) (*status, error) {
+	s := &status{}
+	err := cl.Do(ctx, http.MethodGet, "/overview", nil, nil, s)
+	if err == nil && s.Next != "" {
+		var rest api.CorrectionList
+		rest, err = cl.Corrections(ctx, false, s.Next)
+		s.Corrections, s.Next = append(s.Corrections, rest.Corrections...), ""
+		return s, err
+	}
+	if p := (*term.Problem)(nil); !errors.As(err, &p) || p.Status != http.StatusNotFound {
+		return s, err
+	}
+	o, err := c.overview(ctx, cl)
+	if err != nil {
+		return nil, err
+	}
+	return &status{overview: *o, outlook: outlook{Waiting: []api.WaitingItem{}, OnCall: []string{}, Unread: []string{olderControl}}}, nil
+}
+
+// printLook prints it, and nothing where there is nothing.
+func (c *command) printLook(o *outlook) {
+	count, printed := map[string]int{}, false
+	for _, t := range o.Waiting {
+		count[t.Kind]++
+	}
+	shown := map[string]int{}
+	for _, t := range summed(o.Waiting) {
+		if shown[t.Kind]++; shown[t.Kind] > shownTodos {
+			if shown[t.Kind] == shownTodos+1 {
+				c.Printf("  and %d more (%s)\n", count[t.Kind]-shownTodos, allOf[t.Kind])
+			}
+			continue
+		}
+		mark := "  "
+		switch {
+		case t.Late:
+			mark = "! "
+		case t.Yours:
+			mark = "* "
+		}
+		line := mark + c.Cut(t.Says, 150)
+		line += whom(&t)
+		switch {
+		case t.Due.IsZero():
+		case t.Kind == "hold":
+			line += ", refused " + term.Until(t.Due, c.Now())
+		default:
+			line += ", due " + term.Until(t.Due, c.Now())
+		}
+		if t.Do != "" {
+			line += ": " + t.Do
+		}
+		if t.Or != "" {
+			line += ", or " + t.Or
+		}
+		c.Printf("%s\n", line)
+		printed = true
+	}
+	for _, r := range o.Restorations {
+		if r.State == "running" || r.State == "waiting" { // the others are among what waits
+			c.Printf("  %s is %s, %s; next: %s\n", r.ID, r.State, c.Cut(r.Says, 150), c.Cut(r.Next.Says, 150))
+			printed = true
+		}
+	}
+	if len(o.OnCall) > 0 {
+		c.Printf("  on call: %s\n", strings.Join(o.OnCall, "; "))
+		printed = true
+	}
+	if len(o.Drills) > 0 && o.Drills[0].Last != nil { // the halt drill
+		c.Printf("  halt drill: %s\n", c.Cut(o.Drills[0].Text(), 150))
+		printed = true
+	}
+	if len(o.Hidden) > 0 {
+		c.Printf("  not shown, since your role may not read them: %s\n", strings.Join(o.Hidden, ", "))
+		printed = true
+	}
+	for _, u := range o.Unread {
+		c.Printf("! could not read %s\n", c.Cut(u, 200))
+		printed = true
+	}
+	if printed {
+		c.Printf("\n")
+	}
+}
+
+// whom says whom an item waits for, unless its text does, and how to reach them.
+func whom(t *api.WaitingItem) (text string) {
+	role := strings.TrimPrefix(strings.TrimPrefix(t.For, "a "), "an ")
+	if t.For != "" && t.Kind == "on-call" { // "for" would read as on call for them
+		text = "; " + t.For + " can fix this"
+	} else if t.For != "" && !strings.Contains(t.Says, role) {
+		text = ", for " + t.For
+	}
+	var reach []string
+	for _, ch := range t.Call {
+		reach = append(reach, ch.Contact+" "+ch.Address)
+	}
+	if reach != nil {
+		text += " (" + strings.Join(reach, ", ") + ")"
+	}
+	return text
+}
+
+// summed puts one line in the place of several reviews: what they are about is done, and
+// none of them can change it.
+func summed(all []api.WaitingItem) (out []api.WaitingItem) {
+	var reviews []api.WaitingItem
+	for _, t := range all {
+		if t.Kind == "review" {
+			reviews = append(reviews, t)
+		} else {
+			out = append(out, t)
+		}
+	}
+	if len(reviews) < 2 {
+		return append(out, reviews...)
+	}
+	sum, late := api.WaitingItem{Kind: "review", Do: allOf["review"]}, 0
+	for _, t := range reviews {
+		sum.Yours = sum.Yours || t.Yours
+		if t.Late {
+			late++
+		}
+	}
+	sum.Says = fmt.Sprintf("%d earlier stops and uses of break-glass are to be reviewed", len(reviews))
+	if late > 0 {
+		sum.Says += fmt.Sprintf(", %d of them overdue", late)
+	}
+	return append(out, sum)
+}
+
+// allOf is the command that lists all of a kind.
+var allOf = map[string]string{
+	"probe": "andon corrections", "restored": "andon adopt", "hold": "andon holds", "custody": "andon custody ls", "triage": "andon cases", "concern": "andon concern ls",
+	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incident ls", "ratification": "andon corrections", "review": "andon pulls", "run": "andon runs", "decision": "andon decisions",
+	"incident": "andon incident ls", "gateway": "andon gateways", "on-call": "andon on-call", "plan": "andon plan show", "alerts": "andon alerts ls", "authority": "andon ca show",
+	"after-action": "andon after-action ls", "restoration": "andon restorations ls", "drill": "andon drill ls", "appeal": "andon appeals ls", "legal-order": "andon legal-orders ls", "notice": "andon notices ls", "mute": "andon mutes", "detector": "andon signal outcomes",
+}

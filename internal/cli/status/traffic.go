@@ -1,0 +1,99 @@
+package status
+
+import (
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/order"
+)
+
+// chartWidth is the number of whole slots in a chart, of one character each, at most.
+const chartWidth = 60
+
+func (c *command) trafficCmd() *cobra.Command {
+	since := "1h"
+	cmd := &cobra.Command{
+		Use: "traffic [MODEL]", Short: "How many requests were served, refused, cut or failed, over time", Args: cobra.MaximumNArgs(1),
+		Example: `  andon traffic sim-large --since 6h`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			at, err := term.Past("--since", since, c.Now())
+			if err != nil {
+				return err
+			}
+			q := url.Values{"since": {at.UTC().Format(time.RFC3339)}, "slot": {strconv.Itoa(slotFor(c.Now().Sub(at)))}}
+			if len(args) > 0 {
+				model := strings.TrimPrefix(args[0], "model=")
+				if name, _, isPair := strings.Cut(model, "="); isPair && term.IsDimension(name) {
+					return term.Usagef(term.QuoteAll([]string{"requests", args[0]}), "traffic is counted by model, not by %s", name)
+				}
+				q.Set("model", model)
+			}
+			return term.Show(c.Command, cmd, "/traffic?"+q.Encode(), func(t *api.Traffic) error {
+				c.printTraffic(t)
+				c.printMissing(t.Missing, t.Lost)
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&since, "since", since, "from when on, such as 6h or \"yesterday 18:00\"")
+	return cmd
+}
+
+// slotFor returns a length for slots, in seconds, so that a chart of the period has at most
+// chartWidth of them, if they are at most an hour long.
+func slotFor(period time.Duration) int {
+	if period <= chartWidth*10*time.Second {
+		return 10
+	}
+	minutes := (period + chartWidth*time.Minute - 1) / (chartWidth * time.Minute)
+	return 60 * min(int(minutes), 60)
+}
+
+func (c *command) printTraffic(t *api.Traffic) {
+	if len(t.Models) == 0 {
+		c.printNone("no request has ended since "+t.Since.Local().Format("2006-01-02 15:04:05"), t.Missing)
+		return
+	}
+	c.Printf("from %s to %s, a character for each %s\n", t.Since.Local().Format("2006-01-02 15:04:05"), t.Until.Local().Format("15:04:05"), term.Span(time.Duration(t.Slot)*time.Second))
+	worst := ""
+	for i := range t.Models {
+		m := &t.Models[i]
+		c.Printf("\n%s\n", c.Cut(m.Model, 40))
+		most := int64(1)
+		for _, o := range order.Outcomes {
+			most = max(most, slices.Max(append(slices.Clone(*m.Of(o)), 0)))
+		}
+		for _, o := range order.Outcomes {
+			if n := m.Sum(o); n > 0 {
+				c.Printf("  %-11s  %9s  %s\n", strings.ReplaceAll(o, "_", " "), term.Number(n), bars(*m.Of(o), most))
+			}
+		}
+		if worst == "" && m.Sum(order.OutcomeRefused, order.OutcomeCut, order.OutcomeFailed) > 0 {
+			worst = m.Model
+		}
+	}
+	if worst != "" {
+		c.Printf("\n")
+		c.PrintNext(term.QuoteAll([]string{"requests", "--model", worst, "--outcome", "not_served"}))
+	}
+}
+
+// bars draws each number as one character, as high as its part of most. Only 0 is blank.
+func bars(list []int64, most int64) string {
+	var b strings.Builder
+	for _, n := range list {
+		if n == 0 {
+			b.WriteByte(' ')
+			continue
+		}
+		b.WriteRune('▁' + rune((8*n-1)/most))
+	}
+	return strings.TrimRight(b.String(), " ")
+}

@@ -1,0 +1,113 @@
+package status
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	apiclient "andon/api/client"
+	"andon/internal/cli/term"
+)
+
+func (c *command) watchCmd() *cobra.Command {
+	var from string
+	cmd := &cobra.Command{
+		Use: "watch", Short: "What happens, as it happens; Ctrl-C ends it", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			cl, err := c.Client()
+			if err != nil {
+				return err
+			}
+			return c.watch(cmd.Context(), cl, from)
+		},
+	}
+	cmd.Flags().StringVar(&from, "from", "", "id of the last event already seen")
+	return cmd
+}
+
+// watch follows the events until Ctrl-C, or an answer that is a refusal.
+func (c *command) watch(ctx context.Context, cl *term.Client, last string) error {
+	v := &watchView{c: c, cl: cl, states: map[string]string{}}
+	if c.Terminal && c.Output != "json" {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		go v.refresh(ctx)
+	}
+	return cl.Events(ctx, last, func(e apiclient.Event) error { return v.show(ctx, e) }, func(err error) {
+		fmt.Fprintf(term.Clean(c.Stderr), "andon: connection lost, trying again: %v\n", err)
+	})
+}
+
+// watchView shows events: a line each, or below a table that is kept fresh.
+type watchView struct {
+	c  *command
+	cl *term.Client
+
+	states map[string]string // of each point, as last told; only show uses it
+
+	mu    sync.Mutex // events and the passing of time both draw
+	lines []string
+}
+
+const keptLines = 12
+
+func (v *watchView) show(ctx context.Context, e apiclient.Event) error {
+	if v.c.Output == "json" {
+		_, err := fmt.Fprintf(v.c.Stdout, "%s\n", bytes.ReplaceAll(e.Data, []byte("\n"), []byte(" ")))
+		return err
+	}
+	line := v.line(e)
+	if line == "" {
+		return nil
+	}
+	if !v.c.Terminal {
+		v.c.Printf("%s\n", line)
+		return nil
+	}
+	v.mu.Lock()
+	if v.lines = append(v.lines, line); len(v.lines) > keptLines {
+		v.lines = v.lines[1:]
+	}
+	v.mu.Unlock()
+	v.draw(ctx)
+	return nil
+}
+
+// refresh draws now and then, since leases run and gateways fall silent without
+// an event.
+func (v *watchView) refresh(ctx context.Context) {
+	t := time.NewTicker(2 * time.Second)
+	defer t.Stop()
+	for {
+		v.draw(ctx)
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.C:
+		}
+	}
+}
+
+// draw repaints the terminal with the state of things and the last events.
+func (v *watchView) draw(ctx context.Context) {
+	if !v.c.Terminal || v.c.Output == "json" {
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	var b bytes.Buffer
+	if o, err := v.c.overview(ctx, v.cl); err == nil {
+		v.c.printOverview(&b, o)
+	} else {
+		fmt.Fprintf(term.Clean(&b), "%v\n", err)
+	}
+	b.WriteString("\n")
+	for _, l := range v.lines {
+		fmt.Fprintln(term.Clean(&b), l)
+	}
+	fmt.Fprintf(v.c.Stdout, "\x1b[H\x1b[2J%s", b.Bytes())
+}

@@ -1,0 +1,307 @@
+// Package term has the code that all commands of andon share: the global flags, the connection to the
+// control plane, output as text or JSON, errors with their exit codes, waiting until a change
+// is in effect, and how corrections are put into words.
+//
+// Text from users, models and other operators is printed with its control characters replaced,
+// so that it cannot manipulate the terminal.
+package term
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"andon/api"
+	"andon/internal/app/config"
+)
+
+// Env is the environment of a command.
+type Env struct {
+	Args           []string
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+	Lookup         func(string) (string, bool) // environment variables
+	Environ        []string                    // the same as a list of name=value
+	Now            func() time.Time
+	Terminal       bool // stdout is a terminal: colour and refreshed views are welcome
+	Interactive    bool // the user can answer questions
+	Version        string
+	Commit         string // that the program was built from; "" if only the build information may have it
+	Daemons        Daemons
+}
+
+// Daemons are the functions that start the servers. Each runs until ctx ends, and then shuts down
+// gracefully. Out is for messages to the user, not for logs.
+type Daemons struct {
+	Serve   func(ctx context.Context, c *config.Config, out io.Writer) error
+	Control func(ctx context.Context, c *config.Config, out io.Writer) error
+	Gateway func(ctx context.Context, c *config.Config, out io.Writer) error
+	Dev     func(ctx context.Context, c *config.Config, out io.Writer) error
+	Sim     func(ctx context.Context, listen string, out io.Writer) error
+	Issuer  func(ctx context.Context, listen string, out io.Writer) error
+	Witness func(ctx context.Context, listen string, logs []string, out io.Writer) error
+	SMTP    func(ctx context.Context, listen, http string, out io.Writer) error
+	Sink    func(ctx context.Context, listen, secret string, out io.Writer) error
+
+	// Demo plays one incident, and returns when that is over.
+	Demo func(ctx context.Context, d Demo) error
+
+	// Muted loads a control plane from a copy of a data folder without starting it, and returns at once.
+	Muted func(ctx context.Context, c *config.Config) (api.DrillCopy, error)
+}
+
+// Demo is what andon demo gets from its process. It converts to demo.Options, which explains the fields.
+type Demo struct {
+	In                      io.Reader
+	Out                     io.Writer
+	Pause, Terminal, Colour bool
+}
+
+// Command has the environment and the global flags, which all commands share.
+type Command struct {
+	Env
+	server, token, dev, Output string
+	ca                         string
+	started                    bool              // the arguments were valid
+	lines                      *bufio.Reader     // buffers stdin after the first secret was read
+	asked                      *Client           // the last client that was created
+	names                      map[string]string // of operators, by id; nil until they are loaded
+	root                       *cobra.Command
+	again                      *[2][]string // the result of repeated
+}
+
+// The groups of commands in andon --help.
+const (
+	Corrections = "correct"
+	InForce     = "look"
+	Callers     = "callers"
+	Incidents   = "incident"
+	Preparation = "prepare"
+	Ledger      = "record"
+	Running     = "run"
+)
+
+// In puts commands into a group of andon --help.
+func In(group string, cmds ...*cobra.Command) []*cobra.Command {
+	for _, cmd := range cmds {
+		cmd.GroupID = group
+	}
+	return cmds
+}
+
+// Root returns the command andon, with the global flags and with cmds as subcommands.
+func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
+	root := &cobra.Command{
+		Use:           "andon",
+		Short:         "Restrict, degrade or stop a deployed model, everywhere at once",
+		SilenceUsage:  true,
+		SilenceErrors: true,
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			if c.Output != "text" && c.Output != "json" {
+				return Usagef("use -o text or -o json", "unknown output %q", c.Output)
+			}
+			if slices.ContainsFunc(args, func(a string) bool { return strings.TrimSpace(a) == "" }) {
+				return Usagef(Usage(cmd), "an argument is empty")
+			}
+			c.started = true
+			return nil
+		},
+		Args: NoneBelow,
+	}
+	root.CompletionOptions.HiddenDefaultCmd = true
+	root.SetHelpCommandGroupID(Running)
+	root.AddGroup(
+		&cobra.Group{ID: Corrections, Title: "Corrections:"},
+		&cobra.Group{ID: InForce, Title: "What is in force:"},
+		&cobra.Group{ID: Callers, Title: "Callers, models and gateways:"},
+		&cobra.Group{ID: Incidents, Title: "Incidents and decisions:"},
+		&cobra.Group{ID: Preparation, Title: "Preparation and people:"},
+		&cobra.Group{ID: Ledger, Title: "Ledger and emergencies:"},
+		&cobra.Group{ID: Running, Title: "Running Andon:"},
+	)
+	f := root.PersistentFlags()
+	f.StringVar(&c.server, "server", "", "address of the control plane (ANDON_SERVER)")
+	f.StringVar(&c.token, "token", "", "operator token (ANDON_TOKEN)")
+	f.StringVar(&c.ca, "ca", "", "`file` with the CA certificate of the control plane (ANDON_CA)")
+	f.StringVar(&c.dev, "dev", "", "data `folder` of an Andon on this machine: take address and token from it; offline commands use its data")
+	f.StringVarP(&c.Output, "output", "o", "text", "text or json")
+	_ = f.SetAnnotation("dev", restricting, []string{"true"}) // it would be another installation
+	root.SetFlagErrorFunc(c.wrongFlag)
+	root.AddCommand(cmds...)
+	nameEmpty(root)
+	explainArguments(root)
+	readIDs(c, root)
+	addNouns(c, root)
+	addFirstPage(c, root)
+	addShow(c, root)
+	spellFlags(root, nil)
+	c.root = root
+	return root
+}
+
+// Run runs the command that the arguments name, prints its error, and returns its exit code.
+func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
+	if c.verb() == "" && slices.ContainsFunc(c.Args, func(a string) bool { return a == "--config" || strings.HasPrefix(a, "--config=") }) {
+		c.Args = append([]string{"serve"}, c.Args...) // as other gateways are started
+	}
+	root.SetArgs(append([]string{}, c.Args...)) // not nil, for which cobra reads os.Args
+	root.SetIn(c.Stdin)
+	root.SetOut(c.Stdout)
+	root.SetErr(c.Stderr)
+	return c.end(root.ExecuteContext(ctx))
+}
+
+// wrongFlag explains an error of the flag parser and names the flags that may be meant.
+func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
+	if wantsJSON(c) { // the parser stops at the invalid flag
+		c.Output = "json"
+	}
+	if name := c.verb(); !cmd.HasParent() && name != "" { // an unknown command has no flags: report the command
+		return unknownCommand(cmd, name)
+	}
+	if plain := flagError(err); plain != nil {
+		return plain
+	}
+	hint := cmd.CommandPath() + " --help"
+	if name, unknown := strings.CutPrefix(err.Error(), "unknown flag: --"); unknown {
+		if IsDimension(name) && strings.Contains(cmd.Long+cmd.Example, " "+name+"=") { // the command takes it as an argument
+			hint = name + "=" + cmp.Or(valueOf(c.Args, "--"+name), "VALUE")
+		} else if like := likeFlags(cmd, name); len(like) > 0 {
+			hint = strings.Join(like, ", or ")
+		}
+	}
+	if strings.HasPrefix(err.Error(), "unknown shorthand flag") && strings.Contains(cmd.Use, " ") { // the command takes arguments
+		return Usagef(hint, "%v; for an argument that begins with -, give the flags first, then --, then the argument", err)
+	}
+	return Usagef(hint, "%v", err)
+}
+
+// valueOf returns the value that was typed for a flag; "" if there is none.
+func valueOf(args []string, flag string) string {
+	for i, arg := range args {
+		if value, ok := strings.CutPrefix(arg, flag+"="); ok {
+			return value
+		}
+		if arg == flag && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
+			return args[i+1]
+		}
+	}
+	return ""
+}
+
+// Exactly requires n arguments; its error shows the usage line.
+func Exactly(n int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) == n {
+			return nil
+		}
+		return Usagef(Usage(cmd), "%s needed, %d given", Plural(int64(n), "argument"), len(args))
+	}
+}
+
+// explainArguments makes commands that take no arguments answer one as NoneBelow does. Cobra's own
+// check calls it an unknown command.
+func explainArguments(cmd *cobra.Command) {
+	if check := cmd.Args; check != nil {
+		cmd.Args = func(cmd *cobra.Command, args []string) error {
+			err := check(cmd, args)
+			if u := (*UsageError)(nil); err != nil && !errors.As(err, &u) && strings.HasPrefix(err.Error(), "unknown command") {
+				return NoneBelow(cmd, args)
+			}
+			return err
+		}
+	}
+	for _, sub := range cmd.Commands() {
+		explainArguments(sub)
+	}
+}
+
+// NoneBelow allows no arguments. Its error suggests subcommands with a similar name.
+func NoneBelow(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) == 0:
+		return nil
+	case cmd.CommandPath() == "andon gateway": // it starts one
+		return Usagef("andon gateways", "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
+	case !cmd.HasAvailableSubCommands(): // it cannot be a misspelt subcommand
+		return Usagef(Usage(cmd), "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
+	}
+	return unknownCommand(cmd, args[0])
+}
+
+// likeFlags returns the flags of a command that an unknown name probably means: those that begin
+// with it, contain it as a word, or are spelt almost like it. Global flags come last.
+func likeFlags(cmd *cobra.Command, name string) (like []string) {
+	for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
+		all := &cobra.Command{SuggestionsMinimumDistance: mistakes(name)}
+		flags.VisitAll(func(f *pflag.Flag) {
+			if widens(f.Name) || mistakes(f.Name) < mistakes(name) && !strings.HasPrefix(name, f.Name) { // --type does not mean --tlp
+				return
+			}
+			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: strings.Split(f.Name, "-"), Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
+		})
+		for _, f := range all.SuggestionsFor(name) {
+			if !slices.Contains(like, "--"+f) { // cobra repeats one that matches in two ways
+				like = append(like, "--"+f)
+			}
+		}
+		if like != nil {
+			break
+		}
+	}
+	return like
+}
+
+// verb returns the first argument that is not a flag or the value of one.
+func (c *Command) verb() string {
+	for i := 0; i < len(c.Args); i++ {
+		switch a := c.Args[i]; {
+		case a == "--server" || a == "--token" || a == "--ca" || a == "--dev" || a == "--output" || a == "-o" || a == "--config" || a == "--set":
+			i++
+		case !strings.HasPrefix(a, "-"):
+			return a
+		}
+	}
+	return ""
+}
+
+// wantsJSON reports whether the arguments contain -o json.
+func wantsJSON(c *Command) bool {
+	for i, a := range c.Args {
+		switch {
+		case a == "-ojson" || a == "-o=json" || a == "--output=json":
+			return true
+		case (a == "-o" || a == "--output") && i+1 < len(c.Args) && c.Args[i+1] == "json":
+			return true
+		}
+	}
+	return false
+}
+
+// Group returns a command that only has subcommands.
+func Group(use, short string, subs ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: use, Short: short,
+		Args: NoneBelow,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(subs...)
+	return cmd
+}
+
+// The exit codes of every command.
+const (
+	ExitDone    = 0
+	ExitFailed  = 1
+	ExitUsage   = 2
+	ExitRefused = 3 // by the authority rules
+	ExitPending = 4 // applied, but not yet enforced everywhere
+)

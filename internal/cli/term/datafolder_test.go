@@ -1,0 +1,82 @@
+package term
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"andon/internal/app/setup"
+)
+
+func TestADrillFindsTheControlPlaneOfItsDataFolder(t *testing.T) {
+	data := t.TempDir()
+	if err := os.WriteFile(filepath.Join(data, "running.json"), []byte(`{"control":"http://127.0.0.1:1"}`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := &Command{Env: Env{Args: []string{"drill", "restore", "b.tar", "--data", data}, Lookup: func(string) (string, bool) { return "", false }}}
+	if h, err := c.Here(); err != nil || h.Control != "http://127.0.0.1:1" {
+		t.Errorf("%+v, %v", h, err)
+	}
+}
+
+func TestErrorsNameTheDataFolderOfAPackage(t *testing.T) {
+	t.Chdir(t.TempDir())
+	data := setup.Packaged().Data
+	defer func() { statPath = os.Stat }()
+	hints := func(installed error) map[string]string {
+		statPath = func(path string) (fs.FileInfo, error) {
+			if filepath.IsAbs(path) {
+				return nil, installed
+			}
+			return os.Stat(path)
+		}
+		c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+		c.root = &cobra.Command{Use: "backup"}
+		c.root.Flags().String("data", "", "")
+		of := func(_ any, err error) string { return err.(*UsageError).Hint }
+		all := map[string]string{
+			"no folder": folderHint(c, &fs.PathError{Op: "stat", Path: "andon-data/ledger.db", Err: fs.ErrNotExist}),
+			"no server": of(c.Client()),
+			"no config": of(c.Installation("missing.yaml", "")),
+		}
+		c.server = "http://127.0.0.1:1"
+		all["no token"] = of(c.Client())
+		if installed == fs.ErrPermission {
+			all["closed"] = folderHint(c, &fs.PathError{Op: "open", Path: data + "/operator.token", Err: fs.ErrPermission})
+		}
+		if hint := folderHint(c, &fs.PathError{Op: "open", Path: "other.tar", Err: fs.ErrNotExist}); hint != "" {
+			t.Errorf("another file: %s", hint)
+		}
+		return all
+	}
+	for what, hint := range hints(fs.ErrPermission) {
+		if !strings.Contains(hint, data) || !strings.Contains(hint, "--user=andon") {
+			t.Errorf("%s: %q", what, hint)
+		}
+	}
+	for what, hint := range hints(fs.ErrNotExist) {
+		if strings.Contains(hint, data) {
+			t.Errorf("%s, without a package: %q", what, hint)
+		}
+	}
+}
+
+func TestAClosedWorkingFolderIsNoDataFolder(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.MkdirAll("andon-data/running.json", 0o700); err != nil { // reading it fails
+		t.Fatal(err)
+	}
+	statPath = func(string) (fs.FileInfo, error) { return nil, fs.ErrPermission }
+	defer func() { statPath = os.Stat }()
+	c := &Command{Env: Env{Lookup: func(string) (string, bool) { return "", false }}}
+	if _, err := c.Here(); err != nil {
+		t.Error(err)
+	}
+	if hint := folderHint(c, &fs.PathError{Op: "stat", Path: "andon-data/ledger.db", Err: fs.ErrPermission}); !strings.Contains(hint, "--data") || strings.Contains(hint, "chown") {
+		t.Error(hint)
+	}
+}

@@ -1,0 +1,204 @@
+package term
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"andon/internal/app/config"
+)
+
+// EndsEarly reports whether err means that the input is truncated.
+func EndsEarly(err error) bool { return errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) }
+
+// Incomplete returns an error for a truncated file that Andon wrote. do is the hint.
+func Incomplete(file, why, do string) error {
+	return WithHint(fmt.Errorf("%s is incomplete: %s", file, why), do)
+}
+
+// IfMissing adds a hint to an error that says that a file does not exist. from says how to get the
+// file. Other errors are returned as they are.
+func IfMissing(err error, from string) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return WithHint(err, "another path; "+from)
+	}
+	return err
+}
+
+// folderHint returns a hint if err says that this user may not use a file of the data folder, or that
+// the data folder is missing while a package has one; else "".
+func folderHint(c *Command, err error) string {
+	var file *fs.PathError
+	if !errors.As(err, &file) {
+		return ""
+	}
+	denied := errors.Is(err, fs.ErrPermission)
+	if denied && outOfReach(file.Path) {
+		return "this user may not enter the working folder: use absolute paths, and name the data folder (with the packages: --data " + packagedData + ")"
+	}
+	if denied && partOf(packagedData, file.Path) != "" {
+		return packagedData + " belongs to the service's user: run it with sudo --user=andon. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R andon: " + packagedHome
+	}
+	conf, unknown := c.Installation(valueOf(c.Args, "--config"), valueOf(c.Args, "--data"))
+	if unknown != nil {
+		return ""
+	}
+	part := partOf(conf.Data, file.Path)
+	if denied && part != "" {
+		return "run it as the user that Andon runs as. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R USER: " + part
+	}
+	if _, gone := statPath(conf.Data); part != "" && errors.Is(gone, fs.ErrNotExist) && packaged() && takesData(c) {
+		return OrPackagedData("there is no data folder " + conf.Data)
+	}
+	return ""
+}
+
+// takesData reports whether the command has the flag --data.
+func takesData(c *Command) bool {
+	if c.root == nil {
+		return false
+	}
+	cmd, _, err := c.root.Find(c.Args)
+	return err == nil && cmd.Flags().Lookup("data") != nil
+}
+
+// partOf returns the data folder if a path is in it, the path if it is a file beside it such as
+// data.erasures, and else "".
+func partOf(dir, path string) string {
+	dir, path = filepath.Clean(dir), filepath.Clean(path)
+	switch {
+	case strings.HasPrefix(path, dir+"."):
+		return path
+	case path == dir, strings.HasPrefix(path, dir+string(filepath.Separator)):
+		return dir
+	}
+	return ""
+}
+
+// Size returns a number of bytes in kB or MB.
+func Size(n int64) string {
+	if n < 1e6 {
+		return fmt.Sprintf("%d kB", (n+999)/1000)
+	}
+	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
+}
+
+// WhereKey says how to get the ledger's public key, for IfMissing.
+const WhereKey = "the key is ledger.pub in the control plane's data folder"
+
+// ifExists adds the fix to the error about a file that is not overwritten.
+func ifExists(err error) error {
+	if errors.Is(err, fs.ErrExist) {
+		return WithHint(err, "another file name, or remove the file first: Andon does not overwrite it")
+	}
+	return err
+}
+
+// WriteNew writes a new file. It is an error if the file exists.
+func WriteNew(name string, data []byte) error {
+	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return ifExists(err)
+	}
+	_, err = out.Write(data)
+	if closed := out.Close(); err == nil {
+		err = closed
+	}
+	return err
+}
+
+// Save writes a new private file, or to standard output if the name is "" or "-". It leaves no
+// incomplete file.
+func (c *Command) Save(name string, write func(w io.Writer) error) error {
+	if name == "" || name == "-" {
+		return write(c.Stdout)
+	}
+	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return ifExists(fmt.Errorf("write export: %w", err))
+	}
+	if err = errors.Join(write(out), out.Close()); err != nil {
+		return errors.Join(err, os.Remove(name))
+	}
+	if c.Output == "json" {
+		return c.JSON(map[string]any{"file": name})
+	}
+	c.Printf("exported: %s\n", name)
+	return nil
+}
+
+// Download returns the answer to a GET, however long it is.
+func (c *Command) Download(ctx context.Context, path string) (io.ReadCloser, error) {
+	cl, err := c.Client()
+	if err != nil {
+		return nil, err
+	}
+	cl.HTTP.Timeout = 0
+	resp, err := cl.Send(ctx, http.MethodGet, path, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	return resp.Body, nil
+}
+
+// Copy writes the answer to a GET, however long it is.
+func (c *Command) Copy(ctx context.Context, path string, w io.Writer) error {
+	body, err := c.Download(ctx, path)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	if _, err := io.Copy(w, body); err != nil {
+		return fmt.Errorf("read the export (it is incomplete): %w", err)
+	}
+	return nil
+}
+
+// DataHelp is the help of --data; DataDefault describes its default.
+const (
+	DataHelp    = "data folder " + DataDefault
+	DataDefault = "(default: that of --dev, ANDON_DATA or andon.yaml, else ./andon-data)"
+)
+
+// Installation reads the configuration of this machine: that of --config, as given in file, or the
+// one that andon serve would use here. data replaces its data folder; "" means that of --dev, if
+// given. Environment variables that only the servers need, such as provider keys, may be missing.
+func (c *Command) Installation(file, data string) (*config.Config, error) {
+	o := config.Options{File: file, Flags: map[string]string{}, Names: map[string]string{}, Lookup: func(name string) (string, bool) {
+		if v, ok := c.Lookup(name); ok || strings.HasPrefix(name, "ANDON_") {
+			return v, ok
+		}
+		return "${" + name + "}", true
+	}}
+	if data = cmp.Or(data, c.dev); data != "" {
+		o.Flags["data"], o.Names["data"] = data, "--data"
+	}
+	conf, err := config.Load(o)
+	if err == nil && data == "" && strings.Contains(conf.Data, "${") {
+		err = fmt.Errorf("the data folder is %s, but that variable is not set", conf.Data)
+	}
+	if err != nil {
+		return nil, Usagef(OrPackagedData("--data FOLDER names the data folder"), "%v", err)
+	}
+	return conf, nil
+}
+
+// DataDir returns the data folder that a command works on: --data, as given, or --dev, or
+// ANDON_DATA, or that of the configuration.
+func (c *Command) DataDir(data string) (string, error) {
+	if dir := cmp.Or(data, c.dev, c.Getenv("ANDON_DATA")); dir != "" {
+		return dir, nil
+	}
+	conf, err := c.Installation("", "")
+	if err != nil {
+		return "", err
+	}
+	return conf.Data, nil
+}

@@ -1,0 +1,35 @@
+package term
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"strings"
+
+	"andon/internal/app/config"
+)
+
+// CurrentKey returns the file of the ledger's current public key. A data folder of an earlier
+// release has only the first key.
+func CurrentKey(l config.Layout) string { return fileOr(l.LedgerPublic(), l.LedgerKey()+".pub") }
+
+// FirstKey returns the file of the ledger's first public key, which verifies whole ledgers of any
+// age. If there is none, as with a key in an agent or token, it returns that of the current key.
+func FirstKey(l config.Layout) string { return fileOr(l.LedgerKey()+".pub", l.LedgerPublic()) }
+
+func fileOr(name, other string) string {
+	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
+		return other
+	}
+	return name
+}
+
+// KeyAdvice returns what to add to the text of err if it says that another key than the given one
+// has signed, and otherwise "".
+func KeyAdvice(err error) string {
+	if !strings.Contains(err.Error(), "not signed by the trusted key") { // a ledger.Fault keeps only the text of its cause
+		return ""
+	}
+	return ". The ledger's key may have been replaced: the current one is ledger.pub in the control plane's data folder; " +
+		"an older file needs the key that signed it, ledger.key.pub or keys/NAME.pub"
+}

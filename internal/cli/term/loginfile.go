@@ -1,0 +1,197 @@
+package term
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"golang.org/x/term"
+
+	"andon/internal/lib/durable"
+)
+
+// KeptLogin is the login that andon login saves for one control plane, in a file that only its owner
+// can read. The token is used only for the address that issued it.
+type KeptLogin struct {
+	Server    string    `json:"server"`
+	Name      string    `json:"name"`
+	Session   string    `json:"session,omitempty"`
+	Method    string    `json:"method,omitempty"`
+	Token     string    `json:"token,omitempty"` // "" after a logout, which keeps the device
+	Device    string    `json:"device,omitempty"`
+	ExpiresAt time.Time `json:"expires_at,omitzero"`
+	Authority string    `json:"authority,omitempty"` // the certificates in PEM that the server's has to come from; "": the system's
+}
+
+// loginFile returns the file for the login at an address; "" if neither HOME nor XDG_CONFIG_HOME is
+// set.
+func (c *Command) loginFile(base string) string {
+	dir := c.Getenv("XDG_CONFIG_HOME")
+	if dir == "" && runtime.GOOS == "windows" {
+		dir = c.Getenv("APPDATA")
+	}
+	if home := c.Getenv("HOME"); dir == "" && home != "" {
+		dir = filepath.Join(home, ".config")
+	}
+	if dir == "" {
+		return ""
+	}
+	host := strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' || r == '.' || r == '-' {
+			return r
+		}
+		return '_'
+	}, strings.ToLower(strings.TrimPrefix(strings.TrimPrefix(base, "https://"), "http://")))
+	sum := sha256.Sum256([]byte(base))
+	return filepath.Join(dir, "andon", "logins", Shorten(host, 60)+"-"+hex.EncodeToString(sum[:4])+".json")
+}
+
+// lastFile has the address of the last login, in the folder of the logins.
+const lastFile = "last.json"
+
+type lastLogin struct {
+	Server string `json:"server"`
+}
+
+// readLastLogin returns the address of the last login; "" if there is none.
+func readLastLogin(c *Command) string {
+	var last lastLogin
+	name := c.loginFile("")
+	if name == "" {
+		return ""
+	}
+	data, err := os.ReadFile(filepath.Join(filepath.Dir(name), lastFile))
+	if err != nil || json.Unmarshal(data, &last) != nil {
+		return ""
+	}
+	return last.Server
+}
+
+// KeptLogin reads the saved login for an address. It is not an error if there is none.
+func (c *Command) KeptLogin(base string) (KeptLogin, error) {
+	var k KeptLogin
+	name := c.loginFile(base)
+	if name == "" {
+		return k, nil
+	}
+	info, err := os.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return k, nil
+	}
+	var data []byte
+	if err == nil {
+		if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
+			return k, WithHint(fmt.Errorf("other users can read %s, so its token is not used", name), "chmod 600 "+name+", then end what others may have read: andon sessions revoke")
+		}
+		data, err = os.ReadFile(name)
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &k)
+	}
+	if err != nil {
+		return k, WithHint(fmt.Errorf("read the saved login %s: %w", name, err), "remove the file, then andon login")
+	}
+	if k.Server != base {
+		return KeptLogin{}, nil
+	}
+	return k, nil
+}
+
+// loginAt is KeptLogin for an address that may lack its scheme.
+func loginAt(c *Command, base string) (KeptLogin, error) {
+	base = strings.TrimRight(base, "/")
+	if strings.Contains(base, "://") {
+		return c.KeptLogin(base)
+	}
+	k, err := c.KeptLogin("https://" + base)
+	if err != nil || k.Server != "" {
+		return k, err
+	}
+	return c.KeptLogin("http://" + base)
+}
+
+// KeepLogin saves a login atomically and returns the name of the file.
+func (c *Command) KeepLogin(k KeptLogin) (string, error) {
+	name := c.loginFile(k.Server)
+	if name == "" {
+		return "", WithHint(errors.New("there is no folder to save the login in"), "set HOME or XDG_CONFIG_HOME")
+	}
+	data, err := json.Marshal(k)
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(name), 0o700)
+	}
+	if err != nil {
+		return "", fmt.Errorf("save the login: %w", err)
+	}
+	last, err := json.Marshal(lastLogin{k.Server})
+	if err == nil {
+		err = durable.WriteFile(name, append(data, '\n'), 0o600)
+	}
+	if err == nil {
+		err = durable.WriteFile(filepath.Join(filepath.Dir(name), lastFile), append(last, '\n'), 0o600)
+	}
+	if err != nil {
+		return "", fmt.Errorf("save the login: %w", err)
+	}
+	return name, nil
+}
+
+// Secrets asks for secrets without showing them. Without a terminal it reads one line of stdin for
+// each.
+func (c *Command) Secrets(questions ...string) ([]string, error) {
+	out := make([]string, 0, len(questions))
+	if f, ok := c.Stdin.(*os.File); ok && c.Interactive && term.IsTerminal(int(f.Fd())) {
+		for _, q := range questions {
+			fmt.Fprint(Clean(c.Stderr), q)
+			b, err := term.ReadPassword(int(f.Fd()))
+			fmt.Fprintln(c.Stderr)
+			if err != nil {
+				return nil, fmt.Errorf("read from the terminal: %w", err)
+			}
+			out = append(out, string(b))
+		}
+		return out, nil
+	}
+	if c.lines == nil {
+		c.lines = bufio.NewReaderSize(c.Stdin, 4096)
+	}
+	for _, q := range questions {
+		text, err := c.lines.ReadString('\n')
+		if text = strings.TrimRight(text, "\r\n"); text == "" {
+			if err == nil {
+				err = errors.New("the line is empty")
+			}
+			return nil, Usagef("write it to stdin, one line for each", "%s: %v", strings.TrimSuffix(q, ": "), err)
+		}
+		out = append(out, text)
+	}
+	return out, nil
+}
+
+// FurtherSecret returns the line of stdin after those that Secrets has read; "" if there is
+// none, or if stdin is a terminal. It waits only briefly, since the writer may keep a pipe open.
+func FurtherSecret(c *Command) string {
+	if f, ok := c.Stdin.(*os.File); c.lines == nil || ok && term.IsTerminal(int(f.Fd())) {
+		return ""
+	}
+	line := make(chan string, 1)
+	go func() {
+		text, _ := c.lines.ReadString('\n')
+		line <- strings.TrimRight(text, "\r\n")
+	}()
+	select {
+	case text := <-line:
+		return text
+	case <-time.After(500 * time.Millisecond):
+		return ""
+	}
+}

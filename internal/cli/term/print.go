@@ -1,0 +1,109 @@
+package term
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+	"time"
+	"unicode/utf8"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
+)
+
+// Clean returns a writer that replaces control characters, so that reasons, names and model output
+// cannot manipulate the terminal or reorder the visible text.
+func Clean(w io.Writer) io.Writer { return cleaner{w} }
+
+type cleaner struct{ w io.Writer }
+
+// Write replaces control characters and bidirectional overrides. Since fmt passes whole texts, a
+// character is never split between two calls.
+func (c cleaner) Write(p []byte) (int, error) {
+	out := make([]byte, 0, len(p))
+	for b := p; len(b) > 0; {
+		r, n := utf8.DecodeRune(b)
+		b = b[n:]
+		if words.Misleads(r) {
+			r = utf8.RuneError
+		}
+		out = utf8.AppendRune(out, r)
+	}
+	if _, err := c.w.Write(out); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// Printf prints one piece of text for people. Commands in it reach the same control plane as this one.
+func (c *Command) Printf(format string, args ...any) {
+	fmt.Fprint(Clean(c.Stdout), c.Again(c.lacking(fmt.Sprintf(format, args...))))
+}
+
+// JSON prints a value as JSON.
+func (c *Command) JSON(v any) error {
+	opts := []json.Options{json.Deterministic(true)}
+	if c.Terminal {
+		opts = append(opts, jsontext.WithIndent("  "))
+	}
+	b, err := json.Marshal(v, opts...)
+	if err != nil {
+		return fmt.Errorf("write output: %w", err)
+	}
+	_, err = fmt.Fprintf(c.Stdout, "%s\n", b)
+	return err
+}
+
+// Table prints rows in columns. The first row is the heading.
+func Table(w io.Writer, rows [][]string) {
+	tw := tabwriter.NewWriter(Clean(w), 0, 4, 2, ' ', 0)
+	for _, r := range rows {
+		for i, cell := range r {
+			r[i] = strings.NewReplacer("\t", " ", "\n", " ").Replace(cell)
+		}
+		fmt.Fprintln(tw, strings.TrimRight(strings.Join(r, "\t"), "\t "))
+	}
+	_ = tw.Flush()
+}
+
+// Shorten cuts a text to at most n characters.
+func Shorten(s string, n int) string {
+	if utf8.RuneCountInString(s) <= n {
+		return s
+	}
+	r := []rune(s)
+	return string(r[:n-1]) + "…"
+}
+
+// Cut shortens a text for a table on a terminal. Output to a file or pipe is not cut, since the
+// reader could not get the rest.
+func (c *Command) Cut(s string, n int) string {
+	if !c.Terminal {
+		return s
+	}
+	return Shorten(s, n)
+}
+
+// Titled is Cut for the title of something that may belong to an exercise, and then says so.
+func (c *Command) Titled(s string, n int, exercise bool) string {
+	const mark = "[exercise] "
+	if exercise {
+		return mark + c.Cut(s, n-len(mark))
+	}
+	return c.Cut(s, n)
+}
+
+// Plural writes "1 stream", "2 streams".
+func Plural(n int64, one string) string { return words.Plural(n, one) }
+
+// Span formats a time span for people: 3.2 ms, 41 s, 2 h 5 min, 3 d.
+func Span(d time.Duration) string { return words.Span(d) }
+
+// Until formats the time between now and t: "in 5 min", "2 h ago".
+func Until(t, now time.Time) string { return words.Until(t, now) }
+
+// Clock formats a time for a table, in the zone in which commands read times: "11-26 14:05:30".
+func (c *Command) Clock(t time.Time) string { return t.In(c.Now().Location()).Format("01-02 15:04:05") }

@@ -1,0 +1,163 @@
+package term
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// kind is something that an id can stand for.
+type kind struct{ name, command string }
+
+// kinds are those of each prefix, with the commands that show one.
+var kinds = map[string][]kind{
+	"a-": {{"approval", "approvals"}}, "c-": {{"correction", "corrections"}}, "case-": {{"custody case", "custody"}}, "d-": {{"decision", "decide"}},
+	"e-": {{"evidence", "evidence"}}, "g-": {{"signal", "signal"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
+	"n-": {{"notice", "notices"}}, "op-": {{"operator", "operators"}}, "rp-": {{"report", "reports"}}, "r-": {{"playbook run", "runs"}}, "s-": {{"signal", "signal"}, {"session", "sessions"}},
+	"rs-": {{"restoration", "restorations"}}, "dr-": {{"drill", "drill"}}, "t-": {{"triage case", "cases"}, {"API token", "tokens"}}, "v-": {{"review", "pulls"}},
+}
+
+var anyID = regexp.MustCompile(`^([a-z]+-)[0-9][0-9a-z-]*$`)
+
+// addShow adds andon show ID, which also works without the word show: andon c-12.
+func addShow(c *Command, root *cobra.Command) {
+	cmd := &cobra.Command{
+		Use: "show ID", Short: "Show what an id stands for: a correction, incident, key, approval, …", GroupID: InForce, Args: Exactly(1),
+		Long: `Show what an id stands for, whatever it is. Some kinds share their ids: k-1 can be a key, a
+concern and a task. Then all of them are shown. The word show can be left out.`,
+		Example: "  andon show k-1",
+		RunE:    func(cmd *cobra.Command, args []string) error { return showAny(c, cmd.Context(), root, args[0]) },
+	}
+	root.AddCommand(cmd)
+	first := root.RunE
+	root.Args = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 1 && kinds[prefixOf(args[0])] != nil {
+			return nil
+		}
+		return NoneBelow(cmd, args)
+	}
+	root.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 1 {
+			return showAny(c, cmd.Context(), root, args[0])
+		}
+		return first(cmd, args)
+	}
+}
+
+// prefixOf returns the prefix of an id; "" if text is none.
+func prefixOf(text string) string {
+	if at := anyID.FindStringSubmatch(strings.ToLower(text)); at != nil {
+		return at[1]
+	}
+	return ""
+}
+
+// showAny shows everything that has an id, each with its kind.
+func showAny(c *Command, ctx context.Context, root *cobra.Command, id string) error {
+	id = strings.ToLower(id)
+	all := kinds[prefixOf(id)]
+	if strings.HasPrefix(id, "r-") && strings.Count(id, "-") == 2 { // as gateways number them
+		all = []kind{{"request", "explain"}}
+	}
+	if all == nil {
+		return Usagef("andon show c-12", "%q is not an id", id)
+	}
+	found := map[string]jsontext.Value{}
+	var denied error
+	for _, k := range all {
+		text, err := c.shown(ctx, root, k, id)
+		switch p := (*Problem)(nil); {
+		case errors.As(err, &p) && p.Status == http.StatusForbidden:
+			denied = err
+		case errors.As(err, &p) && p.Status == http.StatusNotFound:
+		case err != nil:
+			return err
+		case len(text) > 0:
+			if c.Output != "json" {
+				if len(found) > 0 {
+					c.Printf("\n")
+				}
+				c.Printf("%s %s\n", k.name, id)
+				_, _ = c.Stdout.Write(text)
+			}
+			found[k.name] = jsontext.Value(text)
+		}
+	}
+	switch {
+	case len(found) > 0 && c.Output == "json":
+		return c.JSON(found)
+	case len(found) > 0:
+		return nil
+	case denied != nil:
+		return denied
+	}
+	var names []string
+	for _, k := range all {
+		names = append(names, k.name)
+	}
+	return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "there is no " + Either(names) + " " + id}
+}
+
+// shown returns what the command of a kind prints about an id.
+func (c *Command) shown(ctx context.Context, root *cobra.Command, k kind, id string) ([]byte, error) {
+	var out bytes.Buffer
+	stdout := c.Stdout
+	c.Stdout = &out
+	defer func() { c.Stdout = stdout }()
+	if k.command == "" {
+		err := showTasks(c, ctx, id)
+		return out.Bytes(), err
+	}
+	cmd, _, err := root.Find([]string{k.command})
+	if err != nil {
+		return nil, err
+	}
+	cmd.SetContext(ctx)
+	args := []string{"show", id}
+	if k.command == "explain" {
+		args = args[1:]
+	}
+	err = cmd.RunE(cmd, args)
+	return out.Bytes(), err
+}
+
+// showTasks prints the tasks with an id: each incident counts its own.
+func showTasks(c *Command, ctx context.Context, id string) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	var list api.TaskList
+	err = cl.Do(ctx, http.MethodGet, "/tasks?id="+url.QueryEscape(id), nil, nil, &list)
+	if p := (*Problem)(nil); errors.As(err, &p) && p.Code == "invalid_query" { // an earlier control plane, which only lists open tasks
+		err = cl.Do(ctx, http.MethodGet, "/tasks", nil, nil, &list)
+	}
+	if err != nil {
+		return err
+	}
+	list.Tasks = slices.DeleteFunc(list.Tasks, func(t api.Task) bool { return t.ID != id })
+	if c.Output == "json" && len(list.Tasks) > 0 {
+		return c.JSON(list.Tasks)
+	}
+	for _, t := range list.Tasks {
+		due := ""
+		if t.Status != "" && t.Status != incident.TaskOpen {
+			due = ", " + string(t.Status)
+		} else if !t.Due.IsZero() {
+			due = ", due " + Until(t.Due, c.Now())
+		}
+		c.Printf("%s of %s  %s%s\n", t.ID, t.Incident, t.Text, due)
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package term
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"andon/internal/lib/words"
+)
+
+// Either joins names: "a, b or c".
+func Either(names []string) string { return words.Either(names) }
+
+// Tidy replaces control characters in a text and puts it on one line.
+func Tidy(text string) string {
+	var b strings.Builder
+	fmt.Fprint(Clean(&b), strings.NewReplacer("\n", " ", "\t", " ").Replace(text))
+	return b.String()
+}
+
+// Number formats 1204331 as 1,204,331.
+func Number(n int64) string { return words.Number(n) }
+
+// Percent formats a share of 1. It rounds only 0 to 0 % and only 1 to 100 %.
+func Percent(share float64) string {
+	switch p := 100 * share; {
+	case p > 0 && p < 0.1:
+		return "<0.1 %"
+	case p > 99.9 && p < 100:
+		return ">99.9 %"
+	case p == 0 || p == 100:
+		return strconv.FormatFloat(p, 'f', 0, 64) + " %"
+	default:
+		return strconv.FormatFloat(p, 'f', 1, 64) + " %"
+	}
+}
+
+// QuoteAll formats a command of andon for a POSIX shell.
+func QuoteAll(args []string) string { return words.Command(args...) }
+
+func Because(reason string) string {
+	if reason == "" {
+		return ""
+	}
+	return " (" + reason + ")"
+}
+
+func Dash[S ~string](s S) string {
+	if s == "" {
+		return "-"
+	}
+	return string(s)
+}
+
+func Entries(n uint64) string {
+	if n == 1 {
+		return "1 entry"
+	}
+	return strconv.FormatUint(n, 10) + " entries"
+}
+
+// WrapWords joins words and wraps the lines for a help text.
+func WrapWords(words []string) string {
+	var b strings.Builder
+	width := 0
+	for i, w := range words {
+		if i > 0 {
+			b.WriteByte(',')
+			if width+len(w) > 76 {
+				b.WriteString("\n ")
+				width = 0
+			}
+			b.WriteByte(' ')
+		}
+		b.WriteString(w)
+		width += len(w) + 2
+	}
+	return b.String()
+}
+
+// lineWidth is the width of wrapped lines, in characters.
+const lineWidth = 118
+
+// Wrapped prints a text in lines of at most lineWidth characters: the first line after
+// prefix, the others after indent.
+func (c *Command) Wrapped(prefix, indent, text string) {
+	line := []rune(prefix)
+	begin := len(line)
+	for _, word := range strings.Fields(Tidy(text)) {
+		w := []rune(word)
+		for len(line)+1+len(w) > lineWidth {
+			if len(line) > begin { // the rest of the word goes on the next line
+				c.Printf("%s\n", strings.TrimRight(string(line), " "))
+				line, begin = []rune(indent), len([]rune(indent))
+				continue
+			}
+			n := lineWidth - len(line)
+			c.Printf("%s\n", string(append(line, w[:n]...)))
+			line, w = []rune(indent), w[n:]
+		}
+		if len(line) > begin {
+			line = append(line, ' ')
+		}
+		line = append(line, w...)
+	}
+	c.Printf("%s\n", strings.TrimRight(string(line), " "))
+}

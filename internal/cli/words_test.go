@@ -1,0 +1,191 @@
+package cli
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	apiclient "andon/api/client"
+	"andon/internal/cli/term"
+)
+
+// one returns a fake with one correction that gw-1 enforces.
+func one(t *testing.T, state, rest string) *fake {
+	return newFake(t).
+		on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"`+state+`"}`).
+		on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r","state":"`+state+`","revision":7,`+rest+`
+			"effect":{"desired":1,"enforcing":1,"points":[{"name":"gw-1","state":"synced","revision":7}]},"time_to_effect_ms":3.2}`)
+}
+
+func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
+	f := one(t, "active", `"mode":"shadow",`)
+	r := f.run(t, "stop", "sim-large", "--shadow", "--reason", "r")
+	r.want(t, 0, "c-1  active  stop L3 (shadow): model sim-large", "counting on every...3.2 ms...does not refuse")
+	if strings.Contains(r.out, "in effect") {
+		t.Error("a shadow is said to be in effect")
+	}
+	f = one(t, "scheduled", `"starts_at":"2026-11-20T12:10:00Z",`)
+	r = f.run(t, "stop", "sim-large", "--start", "10m", "--reason", "r")
+	r.want(t, 0, "sent to every connected gateway after 3.2 ms; it begins in 10 min")
+	if strings.Contains(r.out, "in effect") {
+		t.Error("what is scheduled is said to be in effect")
+	}
+}
+
+func TestAStopSaysWhatCallersGetInstead(t *testing.T) {
+	models := `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`
+	const instead = "callers of sim-large get sim-small instead; --fallback none refuses them"
+	one(t, "active", "").on("GET /models", 200, models).run(t, "stop", "sim-large", "--reason", "r").want(t, 0, instead)
+	for _, args := range [][]string{{"sim-large", "--fallback", "none"}, {"sim-large", "sim-small"}, {"--all"}} {
+		r := one(t, "active", "").on("GET /models", 200, models).run(t, append([]string{"stop", "--reason", "r"}, args...)...)
+		if r.want(t, 0); strings.Contains(r.out, "instead") {
+			t.Errorf("%v: %s", args, r.out)
+		}
+	}
+}
+
+func TestACommandSaysWhichModelsItTookTheNamesFor(t *testing.T) {
+	answer := `"named":[{"name":"best","model":"big"},{"name":"big-1","model":"big","version":"big-1"},{"name":"ft:big:acme::x","model":"big","version":"ft:big:acme::x"}],
+		"instead":[{"model":"big","by":"mid"},{"model":"odd"}]`
+	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active",`+answer+`}`).
+		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.0032Z")).
+		on("POST /corrections/preview", 200, `{"substituted":12,`+answer+`}`)
+	want := []string{"best is big\n", "big-1 is a version of big\n", "ft:big:acme::x is a fine-tune of big\n"}
+	f.run(t, "stop", "best", "--reason", "r").want(t, 0, append(want, "callers of big get mid instead; --fallback none refuses them")...)
+	f.run(t, "stop", "best", "--preview").want(t, 0, append(want, "another model  12", "callers of big get mid instead")...)
+	for answer, want := range map[string]string{
+		`{"model":"big","versions":["big-2"],"by":"mid"}`:       "callers of version big-2 of big get mid instead",
+		`{"model":"big-med","by":"mid","fallback_of":"big"}`:    "callers of big-med get mid (the fallback of big) instead",
+		`{"model":"big","by":"mid","apis":["openai","gemini"]}`: "callers of big get mid on the openai and gemini API instead",
+	} {
+		newFake(t).on("POST /corrections/preview", 200, `{"instead":[`+answer+`]}`).run(t, "stop", "best", "--preview").want(t, 0, want)
+	}
+	r := f.run(t, "stop", "best", "--reason", "r", "-o", "json")
+	r.want(t, 0, `"named"`, `"instead"`)
+}
+
+func TestALiftSaysWhatElseHolds(t *testing.T) {
+	f := one(t, "lifted", "").
+		on("POST /corrections/c-1/lift", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"state":"lifted"}`).
+		on("GET /corrections", 200, `{"corrections":[
+			{"id":"c-2","state":"active","kind":"stop","params":{"level":"L2"},"scope":{"models":["sim-large"]}},
+			{"id":"c-3","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]}},
+			{"id":"c-4","state":"lifted","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}},
+			{"id":"c-5","state":"active","mode":"shadow","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}},
+			{"id":"c-7","state":"active","kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]}},
+			{"id":"c-8","state":"scheduled","starts_at":"2099-01-01T00:00:00Z","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}},
+			{"id":"c-9","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"returned":[{"stage":"s","scope":{"all":true}}]},
+			{"id":"c-6","state":"active","kind":"rate","params":{"metric":"requests","limit":5,"window":"1m","per":"key"},"scope":{"all":true}}]}`)
+	r := f.run(t, "lift", "c-1", "--reason", "patched")
+	r.want(t, 0, "c-1  lifted  stop L3: model sim-large", "lifted on every connected gateway after 3.2 ms",
+		"not yet in force there: c-8", "suspended there: c-9", "still in force there: c-2  stop L2: model sim-large", "still in force there: c-6  limit requests <=5/1m per key: everything")
+	for _, id := range []string{"c-3", "c-4", "c-5", "c-7"} {
+		if strings.Contains(r.out, id) {
+			t.Errorf("%s is said to hold", id)
+		}
+	}
+}
+
+func TestVerbsThatTheControlPlaneDoesNotKnowYet(t *testing.T) {
+	f := newFake(t).on("POST /corrections", 400, `{"code":"unknown_field","status":400,"detail":"unknown field \"pin\"","field":"params.pin","allowed":["disable","clamp"]}`)
+	f.run(t, "pin", "sim-large", "v1", "--reason", "r").want(t, 2, "cannot pin yet; nothing was done")
+}
+
+func TestTheFieldIsTheSubject(t *testing.T) {
+	f := newFake(t).on("POST /corrections", 422, `{"code":"invalid_field","status":422,"detail":"is in the past; give a later time","field":"expires_at"}`)
+	f.run(t, "stop", "x", "--reason", "r").want(t, 2, "andon: expires_at is in the past; give a later time\n")
+}
+
+func TestTheControlPlaneIsAway(t *testing.T) {
+	away := func(args ...string) result {
+		return runWith(t, term.Env{Args: append(args, "--server", "http://127.0.0.1:1", "--token", token)})
+	}
+	away("stop", "x", "--reason", "r").want(t, 1, "reach the control plane", "try: gateways keep enforcing their last order", "andon emergency sign")
+	away("status", "-o", "json").want(t, 1, `"code":"unreached"`, "andon emergency sign")
+
+	// The connection breaks during the request: it may have been applied.
+	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer s.Close()
+	runWith(t, term.Env{Args: []string{"stop", "x", "--reason", "r", "--server", s.URL, "--token", token}}).
+		want(t, 1, "it is unknown whether this was applied")
+}
+
+func TestTheAddressOfAGateway(t *testing.T) {
+	newFake(t).run(t, "status").want(t, 1, "control plane?...gateway")
+}
+
+func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
+	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
+		on("GET /points", 200, `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"]},{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"]}]}`)
+	for _, verb := range []string{"status", "points"} {
+		f.run(t, verb).want(t, 0, "EMERGENCY ORDER e-1 is obeyed by gw-1, gw-2, and is not in the ledger", "gateway.emergency_trust of the control plane too")
+	}
+}
+
+func TestWordsOfTheWholeToolkit(t *testing.T) {
+	for want, text := range map[string]string{
+		`block and accounts with the same org or device: user eve`:                     `{"kind":"access","params":{"mode":"block","linked":["org","device"]},"scope":{"users":["eve"]}}`,
+		`prohibit legal/advice to be acknowledged by 2026-12-01T12:00:00Z: everything`: `{"kind":"use","params":{"use_case":"legal/advice","action":"acknowledge","acknowledge_by":"2026-12-01T12:00:00Z"},"scope":{"all":true}}`,
+		`prohibit weapons inferred by guard: everything`:                               `{"kind":"use","params":{"use_case":"weapons","basis":"inferred","detector":"guard"},"scope":{"all":true}}`,
+		`filter input and output by 2 patterns, redact: everything`:                    `{"kind":"capability","params":{"filter":{"direction":"both","detector":"patterns","patterns":["secret words"],"regexps":["x+y"],"action":"redact"}},"scope":{"all":true}}`,
+		`filter output by detector guard from 0.9 on, cut: everything`:                 `{"kind":"capability","params":{"filter":{"direction":"output","detector":"guard","threshold":0.9,"action":"cut"}},"scope":{"all":true}}`,
+		`pin to version v1: model m`:                                                   `{"kind":"capability","params":{"pin":"v1"},"scope":{"models":["m"]}}`,
+		`disable mcp, tool:shell: everything`:                                          `{"kind":"capability","params":{"disable":["mcp","tool:shell"]},"scope":{"all":true}}`,
+		`clamp session_spend<=0.5 temperature<=1: country DE or unknown`:               `{"kind":"capability","params":{"clamp":{"temperature":1,"session_spend":0.5}},"scope":{"countries":["DE"],"unknown":"include"}}`,
+	} {
+		var v api.Correction
+		if err := json.Unmarshal([]byte(text), &v); err != nil {
+			t.Fatal(err)
+		}
+		if got := term.Words(&v.Correction); got != want {
+			t.Errorf("%s\nreads %s\nwant  %s", text, got, want)
+		}
+	}
+}
+
+// While the control plane is only slow, the message neither says that it is down nor guesses a cause.
+func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
+	for _, there := range []bool{true, false} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/healthz" && there {
+				return
+			}
+			select {
+			case <-time.After(apiclient.LateAfter + 1500*time.Millisecond):
+			case <-r.Context().Done():
+			}
+			io.WriteString(w, `{"revision":1,"points":[]}`)
+		}))
+		var said lockedText
+		Main(t.Context(), term.Env{Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
+			Lookup: func(string) (string, bool) { return "", false }})
+		s.Close()
+		if text := said.String(); strings.Contains(text, "emergency sign") == there || strings.Contains(text, "is up") != there || strings.Contains(text, "gateway") {
+			t.Errorf("there %v: %q", there, text)
+		}
+	}
+}
+
+type lockedText struct {
+	mu sync.Mutex
+	b  strings.Builder
+}
+
+func (l *lockedText) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.b.Write(p)
+}
+
+func (l *lockedText) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.b.String()
+}

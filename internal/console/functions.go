@@ -1,0 +1,146 @@
+package console
+
+import (
+	"html/template"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/appeal"
+	"andon/internal/lib/words"
+)
+
+// shortest is how many characters of a long text a row shows.
+const shortest = 200
+
+// more are functions like those of functions, for the pages about incidents, gateways and lists.
+func (s *site) more() template.FuncMap {
+	return template.FuncMap{
+		"since":      func(t time.Time) string { return words.Span(s.Now().Sub(t)) },
+		"left":       func(t time.Time) string { return words.Span(t.Sub(s.Now())) },
+		"lasted":     func(from, to time.Time) string { return words.Span(to.Sub(from)) },
+		"overdue":    func(t time.Time) bool { return past(t, s.Now()) },
+		"near":       func(t time.Time) bool { return !t.IsZero() && t.Sub(s.Now()) < time.Hour },
+		"command":    words.Command,
+		"both":       both,
+		"anyOf":      words.Either,
+		"few":        few,
+		"short":      short,
+		"scrolls":    scrolls,
+		"oneOf":      oneOf,
+		"people":     func(names []string) []string { return append([]string{""}, names...) },
+		"sum":        func(a, b int) int { return a + b },
+		"minus":      func(a, b int) int { return a - b },
+		"next":       func(i int) int { return i + 1 },
+		"rate":       rate,
+		"inPercent":  func(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) },
+		"event":      func(name string) string { return strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " ") },
+		"harms":      func() []incident.Harm { return incident.Harms },
+		"hypotheses": func() []string { return []string{"open", "confirmed", "refuted", "set_aside"} },
+		"stopFor":    stopFor,
+		"nextOf":     nextOf,
+		"standsOut":  suggestions,
+		"entries":    func(p *page, all []api.TimelineEntry) entries { return entries{p, all} },
+		"cover":      coverOf,
+		"followers":  followers,
+		"first":      first,
+		"follows":    func(p api.Point) bool { return follows(&p) },
+		"worst":      worst,
+		"genuine":    genuine,
+		"alarming": func(i api.IncidentRow) bool {
+			return urgent(i.Severity) && i.Kind != incident.Exercise && i.ClosedAt.IsZero()
+		},
+		"synced":   func(all []api.Point) int { return coverOf(all).Count["synced"] },
+		"served":   served,
+		"unserved": func(v api.Appeal) bool { return appeal.NotServed(&v) },
+		"newestOf": newestOf,
+		"names": func(all []api.Point) []string {
+			out := make([]string, len(all))
+			for i := range all {
+				out[i] = all[i].Name
+			}
+			return out
+		},
+	}
+}
+
+// entries is a part of a timeline, for a page that knows the names of operators.
+type entries struct {
+	Page    *page
+	Entries []api.TimelineEntry
+}
+
+func plural(n int, one string) string { return words.Plural(int64(n), one) }
+
+// both joins names: "ann, bea and cem".
+func both(names []string) string {
+	if len(names) < 2 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
+}
+
+// few returns the first names of a list, and how many there are besides.
+func few(names []string) string {
+	if len(names) <= 4 {
+		return both(names)
+	}
+	return strings.Join(names[:3], ", ") + " and " + number(int64(len(names)-3)) + " others"
+}
+
+// short cuts a long text.
+func short(text string) string {
+	if r := []rune(text); len(r) > shortest {
+		return string(r[:shortest]) + "…"
+	}
+	return text
+}
+
+// scrolls reports whether a text is so long that it gets a part of the page that scrolls. People who
+// use a keyboard have to reach that.
+func scrolls(text string) bool { return len(text) > 600 || strings.Count(text, "\n") > 8 }
+
+// rate writes how many of something there are a minute.
+func rate(n float64) string {
+	if n > 0 && n < 10 {
+		return strconv.FormatFloat(n, 'f', 1, 64)
+	}
+	return number(int64(n + .5))
+}
+
+// stopFor returns the page on which what an incident is about can be restricted.
+func stopFor(i api.IncidentRow) string {
+	s := proposedScope(i.About())
+	return stopAbout(url.Values{"incident": {i.ID}, "reason": {i.Title}}, s.Models, s.Orgs, s.Users, s.Keys)
+}
+
+// first returns the first name of a list, quoted for a shell, or a placeholder.
+func first(names []string) string {
+	if len(names) == 0 {
+		return "MODEL"
+	}
+	return strings.TrimPrefix(words.Command(names[0]), "andon ")
+}
+
+// newestOf returns a list of corrections with the newest first.
+func newestOf(all []api.Correction) []api.Correction {
+	out := slices.Clone(all)
+	slices.Reverse(out)
+	return out
+}
+
+// served returns the models that gateways serve.
+func served(all []api.Point) []string {
+	names := map[string]bool{}
+	for i := range all {
+		for _, name := range all[i].Models {
+			names[name] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}

@@ -1,0 +1,133 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/lib/words"
+)
+
+// gatewaysData is all gateways, with how long each took to enforce the last order about a correction.
+type gatewaysData struct {
+	api.PointList
+	Measured string             // id of that correction; "": there is none
+	Took     map[string]float64 // milliseconds, by gateway; 0: not seen
+}
+
+// lastChanged returns the correction that an order has changed last; nil if there is none. Only such
+// orders are timed, not those about keys or lists. revision is the one in force.
+func lastChanged(v *visit, revision uint64) (*api.Correction, error) {
+	newest, err := get[api.CorrectionList](v, "/corrections?order=newest&limit=1")
+	if err != nil || len(newest.Corrections) == 0 {
+		return nil, err
+	}
+	last := &newest.Corrections[0]
+	if last.Revision >= revision {
+		return last, nil
+	}
+	// An older one may have been changed since. Expiry does not count: gateways need no order for it.
+	since, err := get[api.CorrectionList](v, "/corrections?order=newest&brief=true&limit=100&state=scheduled&state=active&state=lifted&changed_after="+strconv.FormatUint(last.Revision, 10))
+	if err != nil || len(since.Corrections) == 0 {
+		return last, err
+	}
+	id := slices.MaxFunc(since.Corrections, func(a, b api.Correction) int { return cmp.Compare(a.Revision, b.Revision) }).ID
+	return get[*api.Correction](v, "/corrections/"+url.PathEscape(id))
+}
+
+func (v *visit) gateways() error {
+	list, err := get[api.PointList](v, "/points")
+	if err != nil {
+		return err
+	}
+	// those in trouble first, then by name
+	slices.SortFunc(list.Points, func(a, b api.Point) int {
+		if follows(&a) != follows(&b) {
+			if follows(&b) {
+				return -1
+			}
+			return 1
+		}
+		return strings.Compare(a.Name, b.Name)
+	})
+	d := &gatewaysData{PointList: list, Took: map[string]float64{}}
+	last, err := lastChanged(v, list.Revision)
+	if err != nil {
+		return err
+	}
+	if last != nil {
+		d.Measured = last.ID
+		for _, p := range last.Effect.Points {
+			if p.Revision >= last.Revision {
+				d.Took[p.Name] = p.AfterMS
+			}
+		}
+	}
+	return v.show("gateways", "gateways", "Gateways", d)
+}
+
+// gatewayData is a gateway with the corrections that it lacks.
+type gatewayData struct {
+	api.Point
+	Desired uint64 // revision that it should enforce
+	Lacks   []api.Correction
+	More    bool // it lacks further ones
+
+	Stale map[string][]string // if it is silent: its models by their on_stale setting; "" if that is not known
+}
+
+func (v *visit) gateway() error {
+	o, err := v.counts()
+	if err != nil {
+		return err
+	}
+	name := v.r.PathValue("name")
+	at := slices.IndexFunc(o.Points, func(p api.Point) bool { return p.Name == name })
+	if at < 0 {
+		return problem("not_found", "there is no gateway "+api.Short(name))
+	}
+	d := &gatewayData{Point: o.Points[at], Desired: o.Revision}
+	newer, err := get[api.CorrectionList](v, "/corrections?state=active&order=newest&brief=true&limit=20&changed_after="+strconv.FormatUint(d.Revision, 10))
+	if err != nil {
+		return err
+	}
+	d.More = newer.Next != ""
+	for _, c := range newer.Corrections {
+		if c.Mode != correction.Shadow {
+			d.Lacks = append(d.Lacks, c)
+		}
+	}
+	title := name
+	if d.State == "stale" {
+		title += " is silent"
+		if d.Stale, err = bySetting(v, d.Models); err != nil {
+			return err
+		}
+	}
+	return v.around(200, "gateway", "gateways", title, o, d)
+}
+
+// bySetting groups the models of a gateway by their on_stale setting.
+func bySetting(v *visit, names []string) (map[string][]string, error) {
+	list, err := get[api.ModelList](v, "/models")
+	by := map[string][]string{}
+	for _, m := range list.Models {
+		if m.OnStale == "mixed" { // which one this gateway has is not known
+			m.OnStale = ""
+		}
+		if slices.Contains(names, m.Name) {
+			by[m.OnStale] = append(by[m.OnStale], m.Name)
+		}
+	}
+	return by, err
+}
+
+// Behind returns how many orders the gateway has not enforced yet.
+func (d *gatewayData) Behind() int { return int(d.Desired - min(d.Desired, d.Revision)) }
+
+// Remove returns the command that takes the gateway off the list.
+func (d *gatewayData) Remove() string { return words.Command("gateways", "remove", d.Name) }

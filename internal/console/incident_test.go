@@ -1,0 +1,118 @@
+package console
+
+import (
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
+	stages "andon/recovery/stage"
+)
+
+// TestAnIncidentLeadsToWhatWaits checks that an operator needs no terminal and no address to go on from an incident.
+func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
+	for command, want := range map[string]string{
+		"andon stop sim-large --incident i-7 --reason doses": `b go" href="/stop?incident=i-7&amp;model=sim-large&amp;reason=Wrong`,
+		"andon approve a-3":                            `href="/approvals/a-3"`,
+		"andon lift c-1 c-2 --reason resolved":         `href="/corrections/c-1/lift"`,
+		"andon restore c-1 --reason resolved":          `href="/corrections/c-1/restore"`,
+		"andon restorations show rs-2":                 `href="/restorations/rs-2"`,
+		"andon models":                                 `b go" href="/stop?incident=i-7`,
+		"andon decide show d-1":                        `href="/decisions/d-1"`,
+		"andon playbook stop-gap pull --incident i-7":  `href="/playbooks/pull?do=stop-gap&amp;incident=i-7"`,
+		"andon incident severity i-7 SEV-1":            ` open id="do-severity"`,
+		"andon incident describe i-7 --correction c-1": ` open id="do-title"`,
+		"andon incident close i-7 resolved":            ` open id="do-close"`,
+	} {
+		row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night,
+			Subject: incident.Subject{Models: []string{"sim-large"}}, NextStep: "once it is fixed: " + command, NextCommand: command}
+		report := api.Signal{ID: "s-1"}
+		report.Type = "report.public"
+		a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row, Cases: []string{"t-4"}}, "/incidents/i-7/timeline": api.TimelinePage{},
+			"/decisions": api.DecisionList{}, "/evidence": api.EvidenceList{}, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/operators": api.OperatorList{},
+			"/cases/t-4": api.TriageCase{ID: "t-4", Signals: []api.Signal{report}}, "/notices": api.NoticeList{Notices: []api.Notice{{ID: "n-3", State: "held"}}}}
+		page := a.markup(t, "/incidents/i-7")
+		for _, part := range []string{want, "once it is fixed", `class="b" href="/stop?incident=i-7`, `href="/notices/n-3"`, `href="/reports?case=t-4"`} {
+			if !strings.Contains(page, part) {
+				t.Errorf("before %q the page lacks %s", command, part)
+			}
+		}
+	}
+}
+
+func TestANextStepHasACommandOnlyIfNoPageDoesTheSame(t *testing.T) {
+	for line, want := range map[string]string{
+		"contain it: andon stop m --incident i-7 --reason 'a: b'":                                           "contain it",
+		"contain it: stop one of these models, with --incident i-7: andon models":                           "contain it",
+		"andon incident status i-7 contained":                                                               "set the status to contained",
+		"a commander: give access back in stages (andon restore c-1 --preview), or at once: andon lift c-1": "a commander: give access back in stages, or at once: lift c-1",
+		"c-1 is ineffective: andon block key=k-1":                                                           "c-1 is ineffective: andon block key=k-1",
+		"c-1 is ineffective: andon gateways":                                                                "c-1 is ineffective: andon gateways",
+	} {
+		row := item{WaitingItem: api.WaitingItem{Kind: "incident", Says: "i-7", Effect: "i-7; next: " + line}}
+		if got := nextOf(api.IncidentRow{NextStep: line}).Line(); got != want || row.More() != "next: "+want {
+			t.Errorf("%q and %q, want %q", got, row.More(), want)
+		}
+	}
+}
+
+func TestNoticesCountTheAnswersThatNoLongerWait(t *testing.T) {
+	last := api.Notice{ID: "n-2", Kind: "last", State: "sent", Recipients: 3}
+	last.Totals.Sent = 2
+	a := answers{"/overview": silentFleet(), "/notices/unanswered": api.UnansweredList{}, "/notices": api.NoticeList{Notices: []api.Notice{last}}}
+	if page := a.markup(t, "/notices"); !strings.Contains(page, "2 did not answer") || strings.Contains(page, "Not answered") {
+		t.Error(page)
+	}
+}
+
+func TestRestrictingAgainSaysWhoKeepsAccess(t *testing.T) {
+	d := restorationData{Restoration: api.Restoration{Step: 2, StillRefusing: []string{"c-2"}}}
+	for _, org := range []string{"acme", "globex"} {
+		d.Steps = append(d.Steps, api.RestorationStage{Stage: stages.Stage{Who: &correction.Scope{Orgs: []string{org}}, Share: new(1.0)}})
+	}
+	if got := d.Headline(); !strings.Contains(got, "acme") || !strings.Contains(got, "globex") || !strings.Contains(got, "another correction") {
+		t.Error(got)
+	}
+	if got := d.Leaves(2); !strings.Contains(got, "org acme") || !strings.Contains(got, "org globex") {
+		t.Error(got)
+	}
+}
+
+func TestPiecesOfEvidenceCanBeToldApart(t *testing.T) {
+	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night}
+	sealed := api.EvidenceList{Evidence: []api.EvidenceView{{Evidence: api.Evidence{ID: "e-1", Before: 5, SealedAt: night}}, {Evidence: api.Evidence{ID: "e-2", At: night, SealedAt: night}}}}
+	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
+		"/evidence": sealed, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{}, "/operators": api.OperatorList{}}
+	if page := a.markup(t, "/incidents/i-7"); !strings.Contains(page, "e-1: what was in force before revision 5") || !strings.Contains(page, "e-2: what was in force at ") {
+		t.Error(page)
+	}
+}
+
+func TestARemovedOperatorIsNotOffered(t *testing.T) {
+	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night}
+	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
+		"/evidence": api.EvidenceList{}, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{},
+		"/operators": api.OperatorList{Operators: []api.NamedOperator{{ID: "op-2", Name: "lead-1"}, {ID: "op-3", Name: "desk-1", RemovedAt: night}}}}
+	if page := a.markup(t, "/incidents/i-7"); !strings.Contains(page, "lead-1") || strings.Contains(page, "desk-1") {
+		t.Error(page)
+	}
+}
+
+func TestAQuestionGetsNoFullStop(t *testing.T) {
+	p := problem("invalid_field", "did you mean oncall-1?")
+	alone := explained(p)
+	p.Allowed = []string{"ann"}
+	if alone != p.Detail || explained(p) != p.Detail+" Possible: ann." {
+		t.Error(alone, explained(p))
+	}
+}
+
+func TestAConflictListsStepsOrValues(t *testing.T) {
+	for field, want := range map[string]string{"": "First: ", "reason": "First: ", "to": "Possible: "} {
+		p := problem("out_of_order", "not now")
+		if p.Status, p.Field, p.Allowed = 409, field, []string{"x"}; !strings.Contains(explained(p), want) {
+			t.Error(field, explained(p))
+		}
+	}
+}

@@ -1,0 +1,224 @@
+package console
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// mine returns what waits for the reader.
+func mine(all []api.WaitingItem) []api.WaitingItem {
+	return slices.DeleteFunc(slices.Clone(all), func(t api.WaitingItem) bool { return !t.Yours })
+}
+
+// others returns what waits for another operator, or cannot be done here.
+func others(all []api.WaitingItem) []api.WaitingItem {
+	return slices.DeleteFunc(slices.Clone(all), func(t api.WaitingItem) bool { return t.Yours })
+}
+
+// place returns the page on which an item can be resolved; "" if only its command does that.
+func place(t api.WaitingItem) string {
+	switch t.Kind {
+	case "approval", "answer":
+		return "/approvals/" + t.ID
+	case "incident":
+		return "/incidents/" + t.ID
+	case "task": // its id counts within the incident, which the route names
+		return strings.TrimPrefix(t.Route, "GET /api/v1") + "#tasks"
+	case "decision":
+		return "/decisions/" + t.ID
+	case "run":
+		return "/runs/" + t.ID
+	case "gateway":
+		return "/gateways/" + t.ID
+	case "probe":
+		if at, is := strings.CutPrefix(t.Route, "GET /api/v1/corrections/"); is {
+			return "/corrections/" + at
+		}
+		return "/plan"
+	case "lapsed":
+		return "/corrections/" + t.ID
+	case "ratification":
+		if t.Yours && strings.HasSuffix(t.Route, "/ratify") {
+			return "/corrections/" + t.ID + "/ratify"
+		}
+		return "/corrections/" + t.ID
+	case "notice":
+		if strings.HasSuffix(t.Route, "/release") {
+			return "/notices/" + t.ID
+		}
+		return "/notices"
+	case "appeal":
+		return "/appeals#" + t.ID
+	case "hold":
+		return "/holds"
+	case "after-action":
+		return "/after-actions/" + t.ID
+	case "review":
+		return "/reviews"
+	case "triage":
+		return "/stop?case=" + url.QueryEscape(t.ID)
+	case "mute", "detector":
+		return "/triage"
+	case "plan", "on-call":
+		return "/plan"
+	case "restoration":
+		return "/restorations/" + t.ID
+	case "drill":
+		return strings.TrimSuffix("/drills/"+t.ID, "/")
+	case "ledger":
+		return "/ledger"
+	}
+	return ""
+}
+
+// item is a row about something that waits.
+type item struct {
+	api.WaitingItem
+	First bool // it is the next thing to do
+	Place string
+}
+
+// Act says what its button leads to.
+func (t item) Act() string {
+	if t.Kind == "triage" {
+		return "Answer it"
+	}
+	return "Look"
+}
+
+// Line returns the item's first line, without a command that its button makes needless.
+func (t item) Line() string { return strings.TrimSuffix(t.Says, " (its text: andon holds)") }
+
+// More returns what the item says besides its first line, without repeating that.
+func (t item) More() string {
+	if _, then, ok := strings.Cut(t.Effect, " is held. "); ok && t.Kind == "hold" {
+		return then
+	}
+	says := strings.TrimPrefix(t.Says, "EXERCISE: ")
+	if _, line, ok := strings.Cut(t.Effect, says+"; next: "); ok && t.Kind == "incident" {
+		return "next: " + nextOf(api.IncidentRow{NextStep: line}).Line()
+	}
+	_, subject, _ := strings.Cut(says, ": ") // after "d-1 needs a decision"
+	more, ok := strings.CutPrefix(t.Effect, says)
+	if !ok {
+		more = strings.TrimPrefix(more, subject)
+	}
+	return strings.TrimLeft(more, ";,. ")
+}
+
+// Reach returns how to reach those whom the item waits for.
+func (t item) Reach() (out []string) {
+	for _, c := range t.Call {
+		way := c.Kind + " " + c.Address
+		if c.Contact != t.For {
+			way = c.Contact + ", " + way
+		}
+		if !slices.Contains(out, way) {
+			out = append(out, way)
+		}
+	}
+	return out
+}
+
+// worst returns the first of the open incidents, the worst first and exercises last.
+func worst(all []api.OpenIncident) []api.OpenIncident {
+	out := slices.Clone(all)
+	slices.SortStableFunc(out, func(a, b api.OpenIncident) int {
+		drill := func(i api.OpenIncident) int { return strings.Compare(string(i.Kind), string(incident.Real)) } // "exercise" comes before "incident"
+		return cmp.Or(cmp.Compare(drill(b), drill(a)), strings.Compare(string(a.Severity), string(b.Severity)))
+	})
+	return out[:min(len(out), listed)]
+}
+
+// genuine returns how many incidents are open, without the listed exercises.
+func genuine(o *api.Overview) int {
+	n := o.MoreIncidents
+	for i := range o.Incidents {
+		if o.Incidents[i].Kind != incident.Exercise {
+			n++
+		}
+	}
+	return n
+}
+
+// Yours returns how many things wait for the reader.
+func (p *page) Yours() int {
+	if p.Overview == nil {
+		return 0
+	}
+	return len(mine(p.Overview.Waiting)) + p.Overview.MoreYours
+}
+
+// overviewData is the one thing to know first. It is empty if nothing deviates.
+type overviewData struct {
+	Incident *api.OpenIncident // an urgent one
+	Decision *api.WaitingItem  // that is due first
+	Says     string            // what else is wrong
+	More     string
+	Stop     *api.Correction // the newest listed stop that refuses calls
+	Open     int             // incidents, without exercises
+
+	NoIncidents     bool // the reader may not read incidents
+	IncidentsUnread bool // reading them has failed
+}
+
+func (v *visit) overview() error {
+	o, err := v.summary()
+	if err != nil {
+		return err
+	}
+	if first, err := v.first(o); err != nil || first != nil {
+		if err != nil {
+			return err
+		}
+		return v.around(http.StatusOK, "first", "overview", "Set up", o, first)
+	}
+	return v.around(http.StatusOK, "overview", "overview", "Overview", o, headline(o))
+}
+
+func headline(o *api.Overview) (d overviewData) {
+	d.NoIncidents = slices.Contains(o.Hidden, "incidents")
+	d.IncidentsUnread = slices.ContainsFunc(o.Unread, func(u string) bool { return strings.HasPrefix(u, "incidents:") })
+	if all := worst(o.Incidents); len(all) > 0 && all[0].Kind != incident.Exercise && urgent(all[0].Severity) {
+		d.Incident = &all[0]
+	}
+	for i := range o.Waiting {
+		if t := &o.Waiting[i]; t.Kind == "decision" && !t.Due.IsZero() && (d.Decision == nil || t.Due.Before(d.Decision.Due)) {
+			d.Decision = t
+		}
+	}
+	if d.Incident != nil {
+		return d
+	}
+	d.Open = genuine(o)
+	for i := range o.Corrections {
+		c := &o.Corrections[i]
+		if c.State == "active" && c.Level() > 0 && c.Mode != correction.Shadow && !c.Exercise && c.With == "" && (d.Stop == nil || c.AppliedAt.After(d.Stop.AppliedAt)) {
+			d.Stop = c
+		}
+	}
+	if n := silent(o.Points); n > 0 {
+		d.Says, d.More = followers(n, len(o.Points)), "What they serve is decided by the settings of their models until they are back."
+	} else if at := slices.IndexFunc(o.Waiting, func(t api.WaitingItem) bool { return t.Late }); at >= 0 {
+		d.Says = o.Waiting[at].Says
+	} else if o.Trouble != "" {
+		d.Says = "the control plane needs attention"
+	}
+	return d
+}
+
+// followers says how many gateways do not follow: "1 of 12 gateways does not follow".
+func followers(missing, all int) string {
+	verb := " do not follow"
+	if missing == 1 {
+		verb = " does not follow"
+	}
+	return number(int64(missing)) + " of " + plural(all, "gateway") + verb
+}

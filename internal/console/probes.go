@@ -1,0 +1,70 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/domain/execution/probe"
+	"andon/internal/domain/execution/probe/verdict"
+)
+
+// probed is the verdict of probes about a gateway's wires on which the same came back, or about a surface.
+type probed struct {
+	api.VerifiedPoint
+	Wires []string
+}
+
+// Surface reports whether it is about a surface's public address.
+func (p probed) Surface() bool { return p.Via == probe.ViaPublic }
+
+// mostEffective is for how many gateways the page of a correction says what came back, if it was right.
+const mostEffective = 3
+
+// Probed returns the verdicts whose details are shown: all that are not effective, and some that are.
+func (d *correctionData) Probed() (all []probed) {
+	if d.Verified == nil {
+		return nil
+	}
+	effective := 0
+	for _, p := range d.Verified.Points {
+		if n := len(all) - 1; n >= 0 && all[n].Name == p.Name && all[n].State == p.State && all[n].Affected == p.Affected && all[n].Neighbour == p.Neighbour {
+			all[n].Wires = append(all[n].Wires, p.Wire)
+			continue
+		}
+		if p.State == verdict.Effective {
+			if effective++; effective > mostEffective {
+				break
+			}
+		}
+		all = append(all, probed{p, slices.DeleteFunc([]string{p.Wire}, func(w string) bool { return w == "" })})
+	}
+	return all
+}
+
+// VerdictAt returns the worst verdict about a gateway; "" if it has none.
+func (d *correctionData) VerdictAt(gateway string) string {
+	if d.Verified != nil {
+		for _, p := range d.Verified.Points { // the worst first
+			if p.Name == gateway && p.Via != probe.ViaPublic {
+				return p.State
+			}
+		}
+	}
+	return ""
+}
+
+// AwaitsProbes reports whether the first verdict is about to come, so that the page is read again soon.
+func (d *correctionData) AwaitsProbes() bool {
+	return d.State == "active" && d.Verified != nil && len(d.History) > 0 && d.now.Sub(d.History[len(d.History)-1].At) < time.Minute &&
+		slices.ContainsFunc(d.Verified.Points, func(p api.VerifiedPoint) bool { return p.At.IsZero() })
+}
+
+func postProbe(v *visit) error {
+	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
+	if _, err := post[api.Verified](v, at+"/probe", struct{}{}); err != nil {
+		return err
+	}
+	return v.goTo(at)
+}

@@ -1,0 +1,119 @@
+package console
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/lib/words"
+)
+
+// restoreData is the question before all corrections return to an earlier state.
+type restoreData struct {
+	Before   string // a correction or an incident; "" if Revision says which state
+	Revision *uint64
+	Would    *api.Restored // nil if no state was chosen yet
+	Seen     string        // identifies what Would says
+	Takes    api.AuthorityAnswer
+	Reason   string
+	Wrong    string
+	Command  string
+}
+
+// Loosens reports whether any caller would get anything back.
+func (d *restoreData) Loosens() bool { return len(d.Would.Lift)+len(d.Would.Change) > 0 }
+
+// Changes returns how many corrections would change.
+func (d *restoreData) Changes() int {
+	return len(d.Would.Lift) + len(d.Would.Reinstate) + len(d.Would.Change)
+}
+
+// earlier reads which state is asked for.
+func earlier(q url.Values) *restoreData {
+	d := &restoreData{Before: strings.TrimSpace(q.Get("before")), Reason: strings.TrimSpace(q.Get("reason"))}
+	if n, err := strconv.ParseUint(q.Get("revision"), 10, 64); err == nil && d.Before == "" {
+		d.Revision = &n
+	}
+	return d
+}
+
+func (d *restoreData) ask(preview bool) api.Restore {
+	return api.Restore{Before: d.Before, Revision: d.Revision, Reason: d.Reason, Preview: preview}
+}
+
+func (v *visit) restore() error { return showRestore(v, earlier(v.r.URL.Query())) }
+
+func showRestore(v *visit, d *restoreData) error {
+	if d.Before == "" && d.Revision == nil {
+		return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
+	}
+	would, err := post[api.Restored](v, "/restore", d.ask(true))
+	if p := correctable(err); p != nil {
+		d.Wrong = explained(p)
+		return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
+	} else if err != nil {
+		return err
+	}
+	d.Would, d.Seen = &would, seenRestore(&would)
+	act := authority.Loosen
+	if !d.Loosens() {
+		act = authority.Tighten
+	}
+	if d.Takes, err = post[api.AuthorityAnswer](v, "/authority/ask", api.AuthorityQuestion{Act: act}); err != nil {
+		return err
+	}
+	state := []string{"--before", d.Before}
+	if d.Revision != nil {
+		state = []string{"--revision", strconv.FormatUint(*d.Revision, 10)}
+	}
+	d.Command = words.Command(append([]string{"restore", "--preview"}, state...)...)
+	return v.show("restore", "corrections", "Go back to an earlier state", d)
+}
+
+// seenRestore identifies what a restoration would change.
+func seenRestore(r *api.Restored) string {
+	text, err := json.Marshal([]any{r.ToRevision, r.Lift, r.Reinstate, r.Change, r.Digest})
+	if err != nil {
+		panic("console: encode a restoration: " + err.Error()) // it came from the API as JSON
+	}
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:])
+}
+
+// postRestore restores the state, if that still changes what the reader saw.
+func postRestore(v *visit) error {
+	if err := v.r.ParseForm(); err != nil {
+		return problem("invalid_field", "the form could not be read")
+	}
+	d := earlier(v.r.PostForm)
+	if d.Reason == "" {
+		d.Wrong = "Say why: it is written into the ledger."
+		return showRestore(v, d)
+	}
+	would, err := post[api.Restored](v, "/restore", d.ask(true))
+	if err == nil && seenRestore(&would) != v.r.PostForm.Get("seen") {
+		d.Wrong = "What this changes is not what you saw. Nothing was done. Look again, then confirm."
+		return showRestore(v, d)
+	}
+	if err == nil {
+		_, err = post[api.Restored](v, "/restore", d.ask(false))
+	}
+	if p := correctable(err); p != nil {
+		d.Wrong = "Nothing was done: " + explained(p)
+		return showRestore(v, d)
+	} else if err != nil {
+		return err
+	}
+	for _, changed := range [][]api.RestoreLine{would.Lift, would.Reinstate, would.Change} {
+		if len(changed) > 0 { // one order changes all: where one is in effect, all are
+			return v.goTo("/corrections/" + changed[0].ID)
+		}
+	}
+	return v.goTo("/corrections")
+}

@@ -1,0 +1,310 @@
+package control
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/plan"
+)
+
+func (w *world) afterAction(id string) (v api.AfterAction) {
+	w.t.Helper()
+	w.ok(200, "GET", "/after-actions/"+id, "", &v)
+	return v
+}
+
+func (w *world) exported(id, format string) string {
+	w.t.Helper()
+	resp := w.do("GET", apiRoot+"/after-actions/"+id+"/export?format="+format, "", nil)
+	data, err := io.ReadAll(resp.Body)
+	if must(w.t, err); resp.StatusCode != 200 {
+		w.t.Fatalf("%d %s", resp.StatusCode, data)
+	}
+	return string(data)
+}
+
+// TestAnAfterActionReview follows a review from the incident's first signal to the next incident.
+func TestAnAfterActionReview(t *testing.T) {
+	w := clocked(t)
+	tok := w.rules(house[4:], nil)
+	w.ok(201, "POST", "/signals", `{"type":"mailbox.report","source":"desk","title":"odd answers"}`, nil)
+	w.clock.advance(2 * time.Hour)
+	w.open(`{"title":"leak","cases":["t-1"],"severity":"SEV-2","subject":{"models":["sim-large"],"orgs":["acme"]}}`)
+	w.bad(404, "not_found", "POST", "/corrections/c-9/lift", `{"reason":"r"}`)
+	must(t, w.c.reviews.WriteRefusals(t.Context()))
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"1h","incident":"i-1","reason":"r"}`)
+	const at = "/after-actions/i-1"
+	if v := w.afterAction("c-1"); v.ID != "i-1" || v.State != "pending" || len(w.waiting("after-action")) > 0 {
+		t.Errorf("before containment: %s", jsonText(v))
+	}
+	w.bad(409, "out_of_order", "POST", at+"/complete", `{}`)
+
+	w.step("i-1/status", `{"to":"contained"}`)
+	v := w.afterAction("i-1")
+	if v.State != "draft" || v.Due.Sub(w.clock.Now()) < 4*24*time.Hour || len(w.waiting("after-action")) != 1 || len(v.Refused) != 1 || len(v.Refused[0].Entries) != 1 ||
+		!strings.Contains(v.Delays[0].WaitedFor, "t-1") || !strings.Contains(v.Plan.YAML, "threats:") || len(v.Plan.Problems) > 0 {
+		t.Errorf("at containment: %s", jsonText(v))
+	}
+	w.clock.advance(1500 * time.Millisecond)
+	if in := w.step("i-1/status", `{"to":"resolved"}`); !strings.Contains(strings.Join(in.Warnings, "\n"), "in force: c-1") {
+		t.Errorf("resolved while c-1 is in force: %q", in.Warnings)
+	}
+	if all := w.afterAction("i-1").Durations; math.Mod(*all[len(all)-1].Seconds, 1) == 0 {
+		t.Errorf("the end is cut to seconds: %s", jsonText(all))
+	}
+	w.step("i-1/close", `{"reason":"resolved","owners":{"c-1":"ann"}}`) // the review does not stand in its way
+	w.bad(409, "out_of_order", "POST", at+"/complete", `{}`)
+	w.bad(422, "invalid_field", "POST", at+"/complete", `{"waive":"no time"}`)
+
+	due := `"due":"` + w.clock.Now().Add(24*time.Hour).Format(time.RFC3339) + `"`
+	for _, body := range []string{`"owner":"nobody"`, `"owner":"vie"`, `"evidence":"plan:2"`, `"evidence":"dr-1"`, `"evidence":"javascript:alert(1)"`, `"due":"2020-01-01T00:00:00Z"`} {
+		w.bad(422, "invalid_field", "POST", at+"/actions", `{"text":"t",`+body+`}`)
+	}
+	w.ok(200, "POST", at+"/actions", `{"text":"an idea"}`, nil)
+	w.ok(200, "POST", at+"/findings", `{"origins":["misuse"],"surprised":"s","went_well":"w","plan":"next week"}`, nil)
+	const safe = `"reason":"r","hazards":{"teaches_attack":false,"still_open":false,"identifies":false}}`
+	w.bad(422, "invalid_field", "POST", at+"/disclosure", `{"decision":"public","text":"Acme was blocked.",`+safe)
+	w.fails("forbidden", tok["res"], "POST", at+"/disclosure", `{"decision":"withheld","reason":"r"}`)
+	if w.ok(200, "POST", at+"/disclosure", `{"decision":"public","text":"A customer was blocked.",`+safe, &v); !slices.Equal(v.Missing, []string{"actions"}) {
+		t.Errorf("an idea is no action: %v", v.Missing)
+	}
+	w.ok(200, "POST", at+"/actions", `{"text":"read the mailbox","owner":"res",`+due+`}`, nil)
+	w.ok(200, "POST", at+"/complete", `{}`, nil)
+	w.bad(409, "out_of_order", "POST", at+"/findings", `{"surprised":"later"}`)
+	w.restart()
+	if v = w.afterAction("i-1"); v.State != "complete" || v.OpenActions != 1 || len(v.Ideas) != 1 || len(w.waiting("after-action")) > 0 || !strings.HasPrefix(w.exported("i-1", "patch"), "--- /dev/null") {
+		t.Errorf("when complete: %s", jsonText(v))
+	}
+
+	w.clock.advance(48 * time.Hour)
+	w.ok(201, "POST", "/signals", `{"type":"mailbox.report","source":"desk","title":"again"}`, nil)
+	w.open(`{"title":"again","cases":["t-2"],"severity":"SEV-3","subject":{"models":["sim-large"]}}`)
+	w.ok(200, "POST", "/after-actions/i-2/findings", `{"origins":["misuse"]}`, &v)
+	if len(v.Reasons) > 0 || len(v.Recurs) != 1 || len(v.Recurs[0].Actions) != 1 || !v.Recurs[0].Actions[0].Late || len(w.waiting("after-action")) != 1 {
+		t.Errorf("the next incident: %s", jsonText(v))
+	}
+	var causes api.CauseList
+	if w.ok(200, "GET", "/after-actions/causes", "", &causes); fmt.Sprint(causes.Causes[0]) != "{origin misuse [i-1 i-2] 1}" {
+		t.Error(causes)
+	}
+	w.good(tok["res"], "POST", at+"/actions", `{"id":"ac-2","status":"done","evidence":"plan:1"}`, nil)
+	if left := w.waiting("after-action"); len(left) > 0 {
+		t.Error(left)
+	}
+}
+
+func TestAReviewKnowsUsersWhoLeftTheScope(t *testing.T) {
+	w := clocked(t)
+	w.open(`{"title":"misuse","severity":"SEV-2"}`)
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["dora","emil"]},"incident":"i-1","reason":"r"}`)
+	w.ok(200, "POST", "/corrections/c-1/except", `{"except":{"users":["dora"]},"from_scope":true,"reason":"r"}`, nil)
+	w.step("i-1/status", `{"to":"contained"}`)
+	const safe = `"reason":"r","hazards":{"teaches_attack":false,"still_open":false,"identifies":false}}`
+	w.bad(422, "invalid_field", "POST", "/after-actions/i-1/disclosure", `{"decision":"public","text":"Dora was blocked.",`+safe)
+	w.ok(200, "POST", "/after-actions/i-1/disclosure", `{"decision":"public","text":"A user was blocked.",`+safe, nil)
+}
+
+func TestAnAfterActionReviewKeepsNeedToKnow(t *testing.T) {
+	w := clocked(t)
+	bea, beaToken := w.outsider("bea", "commander")
+	_, outside := w.outsider("cy", "commander")
+	need := `"marking":{"tlp":"RED","need_to_know":{"operators":["` + bea + `"]}}`
+	w.token = beaToken
+	w.open(`{"title":"zanzibar","severity":"SEV-1","subject":{"threats":["leak"]},` + need + `}`)
+	w.ok(200, "POST", "/after-actions/i-1/findings", `{"origins":["slip"]}`, nil)
+	action := `{"text":"zanzibar","due":"` + w.clock.Now().Add(time.Hour).Format(time.RFC3339) + `","owner":`
+	w.bad(422, "invalid_field", "POST", "/after-actions/i-1/actions", action+`"cy"}`)
+	w.ok(200, "POST", "/after-actions/i-1/actions", action+`"me"}`, nil)
+	w.open(`{"title":"known to all","severity":"SEV-1","subject":{"threats":["leak"]}}`)
+	w.step("i-2/notes", `{"text":"zanzibar",`+need+`}`)
+	w.step("i-2/notes", `{"text":"zanzibar","personal":true}`)
+	if v := w.afterAction("i-2"); strings.Count(jsonText(v.Timeline), "zanzibar") != 2 || v.TLP != "RED" || len(v.Recurs) != 1 {
+		t.Errorf("who may know: %s", jsonText(v))
+	}
+	for _, format := range []string{"markdown", "html", "json"} {
+		if text := w.exported("i-2", format); strings.Contains(text, "zanzibar") || !strings.Contains(text, "known to all") {
+			t.Errorf("%s: %s", format, text)
+		}
+	}
+	w.token = outside
+	for _, path := range []string{"/i-1", "/i-1/export"} {
+		w.bad(404, "not_found", "GET", "/after-actions"+path, "")
+	}
+	w.bad(404, "not_found", "POST", "/after-actions/i-1/findings", `{"origins":["slip"]}`)
+	for path, personal := range map[string]int{"": 0, "/actions": 0, "/causes": 0, "/i-2": 1} {
+		if text := w.text(200, "/after-actions"+path); strings.Count(text, "zanzibar") != personal || strings.Contains(text, "i-1") {
+			t.Errorf("%s: %s", path, text)
+		}
+	}
+}
+
+// TestRemindersGoToTheOwnerAndThenToACommander follows a stop without an incident that is left alone.
+func TestRemindersGoToTheOwnerAndThenToACommander(t *testing.T) {
+	all := newReceived(t, "all", "overdue")
+	w := timed(t, all)
+	ann := w.token
+	w.member("com", "commander")
+	w.token = w.member("res", "responder")
+	seen := 0
+	after := func(d time.Duration, want ...string) {
+		t.Helper()
+		w.clock.advance(d)
+		for _, text := range want {
+			for !slices.ContainsFunc(all.wait(t, seen), func(got string) bool { return strings.Contains(got, text) }) {
+				seen++
+			}
+		}
+	}
+	w.create(stopLarge)
+	after(24*time.Hour+time.Minute, "the review of c-1 is overdue: is it still needed? (owner: res)")
+	after(time.Hour, "still overdue: correction c-1 (escalated to com)")
+	w.bad(422, "invalid_field", "POST", "/corrections/c-1/extend", `{"review_in":"30d"}`)
+	w.ok(200, "POST", "/corrections/c-1/extend", `{"review_in":"30d","reason":"the fix comes next month"}`, nil)
+	after(0, "over: c-1 was extended by res")
+	if text := jsonText(w.afterAction("v-1").Timeline); !strings.Contains(text, "res: c-1 extended, next review by 2099-12-27") {
+		t.Error(text)
+	}
+	w.good(ann, "POST", "/reviews/v-1", `{"finding":"justified"}`, nil)
+	after(7*24*time.Hour, "the after-action review of c-1 is overdue (owner: res)")
+	after(time.Hour, "still overdue: the after-action review of c-1 (escalated to com)")
+}
+
+func TestALongCorrectionHasAReviewDate(t *testing.T) {
+	w := clocked(t)
+	block := func(lasts string) api.Correction {
+		return w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"` + lasts + `","reason":"r"}`)
+	}
+	inAWeek := func(v api.Correction) bool { return v.ReviewBy.Sub(w.clock.Now()).Round(time.Hour) == 7*24*time.Hour }
+	if long, short := block("90d"), block("7d"); !inAWeek(long) || !short.ReviewBy.IsZero() {
+		t.Error(long.ReviewBy, short.ReviewBy)
+	}
+	if w.ok(200, "POST", "/corrections/c-2/extend", `{"for":"90d","reason":"r"}`, nil); !inAWeek(w.get("c-2")) {
+		t.Error(w.get("c-2").ReviewBy)
+	}
+}
+
+func TestARefusedCommandNamesTheOtherOpenIncidents(t *testing.T) {
+	w := clocked(t)
+	refuse := func() {
+		w.clock.advance(time.Minute)
+		w.bad(404, "not_found", "POST", "/corrections/c-9/lift", `{"reason":"r"}`)
+		w.clock.advance(time.Minute)
+	}
+	w.open(`{"title":"leak","severity":"SEV-2"}`)
+	refuse()
+	w.open(`{"title":"wrong doses","severity":"SEV-2"}`)
+	refuse()
+	w.step("i-2/close", `{"reason":"false_positive"}`)
+	refuse()
+	all := w.afterAction("i-1").Refused
+	if len(all) != 3 || strings.Contains(all[0].Text+all[2].Text, "i-2") || !strings.Contains(all[1].Text, "i-2") {
+		t.Error(jsonText(all))
+	}
+}
+
+func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
+	w := clocked(t)
+	tok := w.rules(house[4:], nil)
+	w.open(`{"title":"leak","severity":"SEV-2"}`)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"r"}`)
+	soon(t, "the effect is measured", func() bool { return len(w.entriesOf(entry.TypeMeasured)) > 0 }) // else that entry could follow the completion
+	w.step("i-1/status", `{"to":"contained"}`)
+	const at = "/after-actions/i-1"
+	w.ok(200, "POST", at+"/findings", `{"origins":["misuse"],"surprised":"s","went_well":"w","plan":"p","no_actions":"none"}`, nil)
+	w.ok(200, "POST", at+"/disclosure", `{"decision":"withheld","reason":"r"}`, nil)
+	var v api.AfterAction
+	if w.ok(200, "POST", at+"/complete", `{}`, &v); len(v.Changed) > 0 || !strings.Contains(jsonText(v.Decisions), "v-1") || strings.Contains(w.exported("i-1", "markdown"), "CHANGED") {
+		t.Fatal(jsonText(v))
+	}
+
+	var in api.Incident
+	w.good(tok["res"], "POST", "/incidents/i-1/times", `{"name":"started_at","value":"`+w.clock.Now().Add(-time.Hour).Format(time.RFC3339)+`","reason":"logs"}`, &in)
+	w.good(tok["res"], "POST", "/reviews/v-1", `{"finding":"not_justified","statement":"a test"}`, nil)
+	w.good(tok["res"], "POST", at+"/actions", `{"text":"an idea"}`, nil)
+	w.restart()
+	v = w.afterAction("i-1")
+	changed := jsonText(v.Changed)
+	if v.State != "complete" || in.ReviewCompletedBy != v.CompletedBy || !slices.Contains(v.ChangedBy, "res") || !strings.Contains(changed, "started_at") ||
+		!strings.Contains(changed, "c-1 not justified") || !strings.Contains(changed, "ac-1") || !strings.Contains(jsonText(v.Decisions), "res found") {
+		t.Error(jsonText(v))
+	}
+	listedAsChanged := func() bool {
+		var list api.AfterActionList
+		w.ok(200, "GET", "/after-actions", "", &list)
+		return list.Reviews[0].HasChanged
+	}
+	if !listedAsChanged() {
+		t.Error("the list does not say that it has changed")
+	}
+	for _, format := range []string{"markdown", "html"} {
+		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); strings.Contains(head, "items are filled") || !strings.Contains(head, "CHANGED SINCE") || !strings.Contains(head, "started") {
+			t.Error(head)
+		}
+	}
+	w.ok(200, "POST", at+"/complete", `{}`, nil)
+	if v = w.afterAction("i-1"); len(v.Changed) > 0 || listedAsChanged() {
+		t.Error("completed again:", v.Changed)
+	}
+}
+
+func TestAReviewSaysThatACorrectionEndedUnratified(t *testing.T) {
+	w := clocked(t)
+	w.rules(house, nil)
+	w.open(`{"title":"leak","severity":"SEV-2"}`)
+	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"r","expires_at":"` + w.clock.Now().Add(time.Minute).Format(time.RFC3339) + `"}`)
+	for _, ended := range []bool{false, true} {
+		if got := jsonText(w.afterAction("i-1").Decisions); strings.Contains(got, "c-1 ended unratified") != ended {
+			t.Error(got)
+		}
+		w.clock.advance(5 * time.Minute)
+	}
+}
+
+func TestAnIncidentIsJudgedByThePlanOfItsTime(t *testing.T) {
+	w := clocked(t)
+	w.rules(house[4:], nil)
+	happens := func(n string) {
+		w.ok(201, "POST", "/signals", `{"type":"mailbox.report","source":"desk","title":"odd answers `+n+`"}`, nil)
+		w.clock.advance(2 * time.Hour)
+		w.open(`{"title":"leak","cases":["t-` + n + `"],"severity":"SEV-3"}`)
+		w.step("i-"+n+"/severity", `{"severity":"SEV-2"}`)
+		w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"1h","incident":"i-` + n + `","reason":"r"}`)
+		w.step("i-"+n+"/status", `{"to":"contained"}`)
+		w.clock.advance(48 * time.Hour)
+	}
+	happens("1")
+	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
+		p.Authority, p.Limits, p.Dependants[0].HoldDown = house[4:], nil, false
+		for _, name := range []string{"after-i-1", "another"} {
+			x := p.Threats[1]
+			x.Name, x.Detect, x.Indicators = name, correction.Duration(24*time.Hour), []plan.Indicator{{Name: "mail", Signal: "mailbox.report"}}
+			p.Threats = append(p.Threats, x)
+		}
+	}), 1)
+	happens("2")
+	w.restart()
+	var m api.Metrics
+	w.ok(200, "GET", "/metrics", "", &m)
+	limits := map[string]float64{}
+	for _, x := range m.Real.Distributions[0].Worst {
+		limits[x.ID] = x.Threshold / 3600
+	}
+	if limits["i-1"] != 1 || limits["i-2"] != 24 || m.Real.Distributions[0].Over != 1 || w.triageCase("t-1").Detection != nil {
+		t.Errorf("%s", jsonText(m.Real.Distributions[0]))
+	}
+	first, second := w.afterAction("i-1"), w.afterAction("i-2")
+	if len(first.Threats) > 0 || len(second.Threats) != 2 || len(second.Recurs) != 1 || strings.Contains(second.Recurs[0].Same, "same threat") {
+		t.Error(first.Threats, second.Threats, second.Recurs)
+	}
+	if said := jsonText(first.Summary); !strings.Contains(said, "was SEV-3") || !strings.Contains(said, "from SEV-3 to SEV-2") {
+		t.Error(said)
+	}
+}

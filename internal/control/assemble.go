@@ -1,0 +1,95 @@
+package control
+
+import (
+	"cmp"
+
+	"andon/internal/control/core"
+	"andon/internal/control/execution/approvals"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/decide"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/execution/notices"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/execution/probes"
+	"andon/internal/control/execution/runs"
+	"andon/internal/control/execution/sealing"
+	"andon/internal/control/execution/sessions"
+	"andon/internal/control/execution/statuspages"
+	"andon/internal/control/monitoring/alerts"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/intake"
+	"andon/internal/control/monitoring/monitors"
+	"andon/internal/control/monitoring/paging"
+	"andon/internal/control/monitoring/reports"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/monitoring/triggers"
+	"andon/internal/control/platform/audit"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/platform/traffic"
+	"andon/internal/control/platform/trust"
+	"andon/internal/control/preparation/drills"
+	"andon/internal/control/preparation/readiness"
+	"andon/internal/control/records/evidence"
+	"andon/internal/control/records/reconcile"
+	"andon/internal/control/records/retention"
+	"andon/internal/control/recovery/afteractions"
+	"andon/internal/control/recovery/appeals"
+	"andon/internal/control/recovery/evaluations"
+	"andon/internal/control/recovery/measures"
+	"andon/internal/control/recovery/restorations"
+)
+
+// assemble creates the services of a control plane, before the ledger is read. Each gets
+// the services that it uses.
+func assemble(cfg core.Config) (*Control, error) {
+	cfg.Hearing = cmp.Or(cfg.Hearing, reconcile.HearingTime)
+	k, err := core.New(cfg)
+	if err != nil {
+		return nil, err
+	}
+	c := &Control{Core: k}
+	c.operators = operators.New(k)
+	c.audit = audit.New(k)
+	c.fleet = fleet.New(k, c.audit)
+	c.signals = signallog.New(k, c.fleet)
+	c.traffic = traffic.New(k, c.fleet)
+	c.namedlist = namedlist.New(k, c.fleet, c.traffic)
+	c.trust = trust.New(k, c.fleet, c.operators)
+	c.fleet.OrderKey = c.trust.OrderKey
+	c.sessions = sessions.New(k)
+	c.monitors = monitors.New(k, c.fleet)
+	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
+	c.callers = callers.New(k, c.fleet, c.preview)
+	c.correct = correct.New(k, c.callers, c.fleet, c.namedlist, c.preview)
+	c.readiness = readiness.New(k, c.fleet, c.trust)
+	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
+	c.intake = intake.New(k, c.casework, c.operators)
+	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
+	c.appeals = appeals.New(k, c.fleet, c.namedlist)
+	c.statusPages = statuspages.New(k, c.callers, c.preview)
+	c.measures = measures.New(k, c.traffic)
+	c.probes = probes.New(k, c.fleet)
+	c.drills = drills.New(k, c.fleet, c.probes, c.preview, c.casework.Inbox)
+	c.evaluations = evaluations.New(k, c.fleet, c.probes, c.casework)
+	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
+	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
+	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
+	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
+	c.evidence = evidence.New(k, c.fleet, c.trust)
+	c.retention = retention.New(k, c.casework, c.evidence)
+	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
+	c.reviews = afteractions.New(k, c.casework)
+	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.preview, c.retention)
+	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
+	c.restorations.Eval = c.evaluations.Gate
+	c.alerts = alerts.New(k, c.fleet, c.operators)
+	c.notices = notices.New(k, c.alerts, c.preview)
+	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
+	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
+	c.preview.AllWarnings = c.correct.Warnings
+	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
+	c.paging = paging.New(k, c.casework.Inbox.Counts)
+	return c, nil
+}

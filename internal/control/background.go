@@ -1,0 +1,71 @@
+package control
+
+import (
+	"context"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/execution/runs"
+	"andon/internal/control/state"
+)
+
+const (
+	recordPace = 250 * time.Millisecond
+)
+
+// recordInBackground regularly writes to the ledger what no request waits for: effects,
+// gateways and expiries. It also notices leases that have run out.
+func (c *Control) recordInBackground() {
+	tick := time.NewTicker(recordPace)
+	defer tick.Stop()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	for {
+		select {
+		case <-c.Stopping:
+			return
+		case <-tick.C:
+		case <-c.Wake:
+		}
+		c.recordOnce(ctx)
+	}
+}
+
+// recordOnce is one round of recordInBackground.
+func (c *Control) recordOnce(ctx context.Context) {
+	c.Guard.Do("leases", c.fleet.WatchLeases)
+	c.Guard.Do("steps of playbooks", func() { c.runs.TakeSteps(ctx) })
+	c.Guard.Do("defaults of decisions", func() { c.decide.TakeDefaults(ctx) })
+	c.Guard.Do("requests for approval", func() { c.approvals.EndStale(ctx) })
+	c.Guard.Do("names in requests for approval", c.namedlist.ForgetNames)
+	c.Guard.Do("the file of revocations", c.reconcile.RetryRevocations)
+	c.Guard.Do("reminders", func() { c.alerts.Remind(ctx) })
+	if c.Cfg.Now().Before(c.RecordAfter) || !c.anythingToRecord() {
+		return
+	}
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return c.record(s), nil })
+	if err != nil {
+		c.RecordAfter = c.Cfg.Now().Add(runs.RecordRest) // do not try a full disk four times a second
+		return
+	}
+	c.Lock()
+	defer c.Unlock()
+	c.fleet.Forget()
+}
+
+func (c *Control) anythingToRecord() bool {
+	c.Command.Lock()
+	defer c.Command.Unlock()
+	return c.Broken == nil && len(c.record(c.State)) > 0
+}
+
+// record drafts what is due. The caller runs a command, so the state has no other writer.
+func (c *Control) record(s *state.State) []core.Draft {
+	c.RLock()
+	defer c.RUnlock()
+	var out []core.Draft
+	for _, clock := range c.Clocks {
+		c.Guard.Do("a background check", func() { out = append(out, clock(s, c.EarliestNow())...) }) // an error in one does not keep the others from running
+	}
+	return out
+}

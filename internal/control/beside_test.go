@@ -1,0 +1,99 @@
+package control
+
+import (
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/lib/words/wordstest"
+	"andon/order"
+	"andon/plan"
+)
+
+// A command warns about callers that it refuses only in combination with other corrections
+// in force, and about values that no caller has.
+func TestACommandWarnsOfCallersThatItRefusesUnasked(t *testing.T) {
+	w := newWorld(t, func(c *core.Config) { c.Models = nil })
+	w.gate("gw-1", true).beatNames(order.ModelNames{Name: "big", Fallback: "mid"}, order.ModelNames{Name: "mid"}, order.ModelNames{Name: "small"})
+	for _, key := range []string{`{"org":"acme","tier":"free","attributes":["region=eu"]}`, `{"org":"globex","tier":"gold","attributes":["region=us"]}`} {
+		w.ok(201, "POST", "/keys", key, nil)
+	}
+	// says creates a correction and compares its warnings with those of its preview.
+	says := func(body, want string) (id string) {
+		t.Helper()
+		body = `{` + body + `,"reason":"r"}`
+		var p api.Preview
+		w.ok(200, "POST", "/corrections/preview", body, &p)
+		v := w.create(body)
+		for _, list := range [][]api.Warning{p.Warnings, v.Warnings} {
+			var all []string
+			for _, x := range list {
+				if x.Code == "unknown_caller" || x.Code == "fallback_refused" || x.Code == "allow_only" {
+					all = append(all, x.Detail)
+				}
+			}
+			if have := strings.Join(all, "; "); have != want && (want == "" || !wordstest.Contains(have, want)) {
+				t.Errorf("%s: %q, want %q", body, have, want)
+			}
+		}
+		return v.ID
+	}
+	lift := func(ids ...string) {
+		for _, id := range ids {
+			w.ok(200, "POST", "/corrections/"+id+"/lift", `{"reason":"r"}`, nil)
+		}
+	}
+	const stop, only, block = `"kind":"stop","params":{"level":"L3"},`, `"kind":"access","params":{"mode":"allow_only"},`, `"kind":"access","params":{"mode":"block"},`
+	big := says(stop+`"scope":{"models":["big"]}`, "")
+	lift(says(stop+`"scope":{"models":["small"]}`, ""))
+	mid := says(stop+`"scope":{"models":["mid"]}`, "callers of big who get answers from mid now are refused")
+	lift(big, says(stop+`"scope":{"models":["small"]},"fallback":"mid"`, "callers of small are refused: mid, the fallback, is refused itself"), mid)
+
+	// So do callers whom a stop reaches that spares others, but not those of another org.
+	some := says(stop+`"scope":{"models":["big"],"orgs":["globex"]}`, "")
+	lift(says(stop+`"scope":{"models":["mid"]}`, "callers of big (org globex) who get answers from mid now are refused"), says(stop+`"scope":{"models":["mid"],"orgs":["acme"]}`, ""), some)
+
+	// The fallback refuses some callers.
+	at := says(block+`"scope":{"models":["mid"],"orgs":["acme"]}`, "")
+	lift(says(stop+`"scope":{"models":["big"]}`, "callers of big get answers from mid, except some: "+at+" refuses it to org acme. They are refused"))
+	lift(says(stop+`"scope":{"models":["big"],"orgs":["globex"]}`, ""), says(stop+`"scope":{"models":["small"]}`, ""), at)
+	at = says(only+`"scope":{"models":["mid"],"orgs":["acme"]}`, "")
+	lift(says(block+`"scope":{"models":["big"],"tiers":["free"]},"fallback":"mid"`, at+" refuses it to everyone except org acme. They are refused"), at)
+
+	acme := says(only+`"scope":{"orgs":["acme"]}`, "")
+	lift(says(only+`"scope":{"orgs":["globex"]}`, acme+" allows only org acme...both...refused"))
+	lift(says(only+`"scope":{"orgs":["acme"],"tiers":["free"]}`, ""), acme) // the other correction allows all of these callers, too
+	one := says(only+`"scope":{"orgs":["acme"],"models":["big"]}`, "")
+	lift(says(only+`"scope":{"orgs":["globex"],"models":["small"]}`, ""), one)
+
+	says(block+`"scope":{"attributes":["region=EU"]}`, `no key...attribute "region=EU"..."region=eu"...trusted proxy`)
+	says(block+`"scope":{"tiers":["Free"]}`, `no key was issued with tier "Free" (keys have "free")`)
+	says(block+`"scope":{"attributes":["region=asia"]}`, `(keys have "region=eu", "region=us")`)
+	says(block+`"scope":{"tiers":["free"],"attributes":["region=eu"]}`, "")
+	says(only+`"scope":{"orgs":["acmee"]}`, `no key was issued to org "acmee" (keys have "acme", "globex"): this refuses every caller`)
+}
+
+// TestWhoLosesTheFallback: with a hold-down list, stopping the model that serves instead of another
+// one names whom it hits, in the preview and in the answer.
+func TestWhoLosesTheFallback(t *testing.T) {
+	w := newWorld(t, nil)
+	w.gate("gw-1", true)
+	w.applyPlan(examplePlan(t, func(p *plan.Plan) { p.Authority, p.Limits = nil, nil }), 0)
+	splitStop(w, "")
+	held := w.get("c-2")
+	const stopSmall = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`
+	var p api.Preview
+	w.ok(200, "POST", "/corrections/preview", stopSmall, &p)
+	for how, list := range map[string][]api.Warning{"preview": p.Warnings, "answer": w.create(stopSmall).Warnings} {
+		var all []string
+		for _, x := range list {
+			if x.Code == "fallback_refused" {
+				all = append(all, x.Detail)
+			}
+		}
+		if text := strings.Join(all, "; "); len(all) == 0 || !strings.Contains(text, "callers of sim-large (org "+held.Scope.Orgs[0]+", dependent system ") || !strings.Contains(text, "who get answers from sim-small now are refused") {
+			t.Errorf("%s: %q", how, text)
+		}
+	}
+}

@@ -1,0 +1,254 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/records/reconcile"
+	"andon/internal/lib/guard"
+	"andon/ledger"
+	"andon/order"
+)
+
+// New reads the whole ledger. The control plane is then ready for commands, but accepts
+// none before Start. It returns an error if the ledger has something that this version
+// cannot read.
+func New(cfg core.Config) (*Control, error) {
+	c, err := assemble(cfg)
+	if err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	c.modules = c.allModules()
+	for _, m := range c.modules {
+		if m.Clock != nil {
+			c.Clocks = append(c.Clocks, m.Clock)
+		}
+	}
+	c.Actions, c.Current = joinedActions(c.modules)
+	c.described = sync.OnceValue(func() []byte { return describe(c.modules) })
+	c.Hooks = core.Hooks{
+		StillMay: c.operators.StillMay, Heard: c.reconcile.HeardGateways, Hear: c.reconcile.HearGateways, Evidence: c.evidence.WithEvidence, CanSign: c.trust.CanSign, Settle: c.fleet.Settle, Signer: c.trust.ActiveSigner,
+		Issue: func(o *order.Order, durable time.Time) {
+			c.fleet.TrackOrder(o, durable)
+			c.fleet.Publish(o)
+		},
+		Follow: func(e ledger.Entry) {
+			c.trust.SwitchKeyLocked(e)
+			c.trust.ApplyCAChange(e)
+			c.triggers.Follow(e)
+		},
+		Written: func(entries []ledger.Entry) {
+			c.reconcile.NoteErasures(entries)
+			c.reconcile.NoteRevocations(entries)
+			c.evidence.EvidenceDue()
+		},
+	}
+	c.Guard = guard.New(c.Log, func() { go c.releaseReadLock() })
+	if err := c.readAll(context.Background()); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	if err := c.trust.OpenSigner(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	c.trust.TrustCAs()
+	c.recall()
+	c.State.Triage().Restore(c.casework.Inbox.Counts)
+	c.signals.ReserveIDs(cfg.Restored)
+	if err := c.reconcile.ReserveIDs(cfg.Restored); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	if err := c.trust.RecordRekeying(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	c.reconcile.OpenRevocations(context.Background())
+	if err := c.casework.OpenFiles(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	c.casework.DropFiles()
+	if err := c.evidence.OpenEvidence(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	c.retention.DropDocuments()
+	c.evidence.SweepEvidence()
+	if err := c.namedlist.OpenStore(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	if err := c.operators.OpenLogins(operators.KnownActions(core.Table(c.modules))); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	if err := c.audit.OpenWitnesses(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	if err := c.alerts.OpenAlerts(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	if err := c.notices.Open(); err != nil {
+		return nil, fmt.Errorf("new control plane: %w", err)
+	}
+	c.reconcile.OpenErasures(context.Background())
+	if c.Cfg.Pages != nil {
+		if c.pages, err = c.Cfg.Pages(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) })); err != nil {
+			return nil, fmt.Errorf("new control plane: %w", err)
+		}
+	}
+	c.handler = c.routes()
+	return c, nil
+}
+
+// readAll applies the ledger's entries that the state does not have yet.
+func (c *Control) readAll(ctx context.Context) error {
+	return c.Cfg.Log.Read(ctx, c.State.Size, c.Cfg.Log.Size(), func(e ledger.Entry) error {
+		if _, err := c.State.Fold(e); err != nil {
+			return fmt.Errorf("read ledger entry %d (%s): %w", e.Seq, e.Type, err)
+		}
+		c.reconcile.ReplayRevocation(e)
+		return nil
+	})
+}
+
+// recall restores, after a restart, what was only in memory: gateways in the ledger are
+// listed until they reconnect or are removed, and missing measurements of effects continue.
+func (c *Control) recall() {
+	c.trust.SignLastLocked() // no lock is needed yet
+	for name, d := range c.State.Points {
+		// Its lease may have been issued just before the last process ended.
+		c.fleet.Points[name] = &fleet.Point{Gateway: name, PointBody: *d, Known: true, Lease: c.Started.Add(c.Cfg.Lease + fleet.LeaseSlack)}
+		if fleet.Revoked(c.Core, name) {
+			fleet.NoLeaseAfter(c.fleet, name, c.State.Join.Credentials[name].Revoked)
+		}
+	}
+	c.fleet.Arrange()
+	for _, r := range c.State.List {
+		if r.Measured == nil && r.Revision > 0 {
+			c.fleet.Track(r, true)
+		}
+	}
+}
+
+// Start listens, answers gateways, and sends them the last order. It returns once the API
+// is reachable.
+func (c *Control) Start(ctx context.Context) error {
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.Cfg.Listen)
+	if err != nil {
+		return fmt.Errorf("start control plane: %w", err)
+	}
+	c.Listener = l
+	if err := c.join(ctx); err != nil {
+		l.Close()
+		c.leave()
+		return fmt.Errorf("start control plane: %w", err)
+	}
+	c.reconcile.Listening.Store(time.Now().UnixNano())
+	c.server = &http.Server{
+		Handler:           c.handler,
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       time.Minute,
+		WriteTimeout:      time.Minute, // event streams set a deadline for each write
+		IdleTimeout:       2 * time.Minute,
+		MaxHeaderBytes:    64 << 10,
+		ErrorLog:          slog.NewLogLogger(c.Log.Handler(), slog.LevelWarn),
+	}
+	c.Service("API", func() {
+		serve := c.server.Serve
+		if c.Cfg.TLS != nil {
+			c.server.TLSConfig = c.Cfg.TLS
+			serve = func(l net.Listener) error { return c.server.ServeTLS(l, "", "") }
+		}
+		if err := serve(l); !errors.Is(err, http.ErrServerClosed) {
+			c.Log.Error("control API ended", "error", err)
+		}
+	})
+	c.Service("background work", c.recordInBackground) // records effects, and takes expired corrections out of the order
+	for _, m := range c.modules {
+		for _, j := range m.Jobs {
+			c.Service(j.Name, j.Run)
+		}
+	}
+	if c.Cfg.Restored != "" {
+		c.Service("restore", func() { c.reconcile.WarnOfMissing(reconcile.NewerTime, time.Second) })
+	}
+	for _, w := range c.audit.Outside {
+		c.Service("outside witness", func() { c.audit.Submit(w) })
+	}
+	for _, e := range c.alerts.Alerts.Ends {
+		c.Service("alerts", func() { c.alerts.Deliver(e) })
+	}
+	c.RLock()
+	revision, entries := c.State.Revision, c.State.Size
+	c.RUnlock()
+	c.Log.Info("control plane started", "listen", c.Addr(), "revision", revision, "ledger_entries", entries, "key", c.trust.OrderKey().String())
+	return nil
+}
+
+// Synced reports whether a gateway enforces the newest order. If not, why describes its
+// state, and hope reports whether it may still get there.
+func (c *Control) Synced(point string) (synced, hope bool, why string) {
+	c.RLock()
+	defer c.RUnlock()
+	p, now := c.fleet.Points[point], c.Cfg.Now()
+	if p == nil || p.Seen.IsZero() {
+		return false, true, "the control plane does not know it"
+	}
+	state := p.State(now, c.State.Revision)
+	why = fmt.Sprintf("%s, revision %d of %d", state, p.Revision, c.State.Revision)
+	if text := p.Trouble(now); text != "" {
+		why += ": " + text
+	}
+	return state == fleet.PointSynced, state != fleet.PointRefused, why
+}
+
+// Handler returns the HTTP API, for callers with their own listener.
+func (c *Control) Handler() http.Handler { return c.handler }
+
+// Stop ends what Start began. Running commands are completed, and event streams end; ctx
+// bounds the wait for other running requests. It does not close the bus or the ledger.
+func (c *Control) Stop(ctx context.Context) error {
+	first := false
+	c.stopOnce.Do(func() { first = true; close(c.Stopping) })
+	if !first {
+		return nil
+	}
+	var err error
+	if c.server != nil {
+		if err = c.server.Shutdown(ctx); err != nil {
+			err = errors.Join(fmt.Errorf("stop control plane: %w", err), c.server.Close())
+		}
+	}
+	c.leave()
+	c.Running.Wait()
+	c.Command.Lock() // wait for the running command
+	defer c.Command.Unlock()
+	if kerr := c.operators.Logins.Close(c.Cfg.Now()); kerr != nil {
+		c.Log.Warn("the last use of sessions could not be stored; they end earlier", "error", kerr)
+	}
+	return errors.Join(err, c.signals.Close())
+}
+
+func (c *Control) leave() {
+	for _, stop := range c.stops {
+		stop()
+	}
+	c.stops = nil
+}
+
+func (c *Control) getOpenAPI(cl *core.Call) error {
+	cl.W.Header().Set("Cache-Control", "max-age=300")
+	cl.W.Header().Set("Content-Type", "application/json")
+	_, err := cl.W.Write(c.described())
+	if err != nil {
+		return nil // the client has disconnected
+	}
+	return nil
+}

@@ -1,0 +1,337 @@
+package core
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+// Question describes a correction as a question to the authority rules.
+func Question(s *state.State, act authority.Act, cor *correction.Correction, share *float64) authority.Question {
+	severity := SeverityOfIncident(s, cor.Incident)
+	if act == authority.Loosen { // neither a lowered severity nor another incident makes lifting easier
+		var worst incident.Severity
+		for _, id := range []string{cor.Incident, s.Book().IncidentOf(cor.ID)} {
+			if in := s.Book().Root(id); in != nil {
+				for _, one := range []incident.Severity{in.Severity, in.Lowered} {
+					if one.Worse(worst) {
+						worst = one
+					}
+				}
+			}
+		}
+		severity = slices.Index(incident.Severities, worst) + 1
+	}
+	return authority.Question{Act: act, Kind: string(cor.Kind), Level: cor.Params.Level, Share: share,
+		Severity: severity, TermsForbid: act == authority.Tighten && termsForbid(s, cor), Shadow: cor.Mode == correction.Shadow}
+}
+
+// Ask decides questions together, by the rules of the plan in force. Corrections in shadow mode
+// need no approvals.
+func Ask(s *state.State, qs ...authority.Question) authority.Answer {
+	if qs = enforced(qs); len(qs) == 0 {
+		return authority.Ask(nil, false, authority.Question{Act: authority.Tighten})
+	}
+	p := Planned(s)
+	if p == nil {
+		return authority.AskAll(nil, false, qs...)
+	}
+	return authority.AskAll(p.Authority, true, qs...)
+}
+
+// enforced leaves out questions about corrections in shadow mode.
+func enforced(qs []authority.Question) []authority.Question {
+	return slices.DeleteFunc(slices.Clone(qs), func(q authority.Question) bool { return q.Shadow })
+}
+
+// AskMore returns what satisfies an earlier answer and the rules in force.
+func AskMore(s *state.State, earlier authority.Answer, qs ...authority.Question) authority.Answer {
+	qs = enforced(qs)
+	p := Planned(s)
+	if p == nil {
+		return authority.AskMore(earlier, nil, false, qs...)
+	}
+	return authority.AskMore(earlier, p.Authority, true, qs...)
+}
+
+const orBreakGlass = "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
+
+// Require is Ask, and an error if op may not do it.
+func Require(s *state.State, op *state.Operator, qs ...authority.Question) (authority.Answer, error) {
+	a, q := Ask(s, qs...), qs[0]
+	if MayBy(s, &a, op) {
+		return a, nil
+	}
+	has := op.Roles
+	if a.May(has) { // the token has a role that its operator no longer has
+		has = s.Operators[op.ID].Roles
+	}
+	names := authority.SetOf(a.Roles...).Names()
+	p := api.NewProblem("not_authorised", fmt.Sprintf("to %s needs the role %s (rule %s); you have %s", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
+	p.Allowed, p.Hint = names, "ask an operator who has it"
+	if breakGlassAllows(q.Act) {
+		p.Hint += orBreakGlass
+	}
+	if len(names) == 0 {
+		p.Detail = fmt.Sprintf("no operator may %s: the rules %s together leave no role", actWords(q), strings.Join(a.Rules, ", "))
+	}
+	return a, p
+}
+
+var actsInWords = map[authority.Act]string{
+	authority.Irreversible: "do what cannot be undone", authority.ApplyPlan: "put a plan in force or waive a finding", authority.Decide: "decide",
+	authority.Unmask: "see or erase personal data", authority.Staff: "give an operator a role", authority.Rekey: "change keys",
+}
+
+// actWords returns a question as part of a sentence.
+func actWords(q authority.Question) string {
+	what := cmp.Or(actsInWords[q.Act], string(q.Act))
+	if q.Kind != "" {
+		what += " by " + q.Kind
+		if q.Act == authority.Loosen {
+			what = "loosen a correction of kind " + q.Kind
+		}
+		if q.Level != "" {
+			what += " " + q.Level
+		}
+	}
+	return what
+}
+
+// Rule applies the authority rules to a new correction. It returns the ratification that
+// other operators have to give afterwards, nil if none, or an error if op may not apply it.
+func (c *Core) Rule(s *state.State, op *state.Operator, cor *correction.Correction, share *float64, now time.Time) (*entry.Ratification, error) {
+	a, err := Require(s, op, Question(s, authority.Tighten, cor, share))
+	if err != nil {
+		return nil, err
+	}
+	return Ruled(a, share, now), WithinLimits(s, op, cor, now)
+}
+
+// Ruled returns an answer as the ledger stores it; nil if no approvals are needed.
+func Ruled(a authority.Answer, share *float64, now time.Time) *entry.Ratification {
+	if a.Approvals == 0 {
+		return nil
+	}
+	return &entry.Ratification{Rules: a.Rules, Approvals: a.Approvals, Approvers: a.Approvers, Until: now.Add(time.Duration(a.Within)), Then: a.Then, Share: share}
+}
+
+// WithinLimits returns an error if op has applied so many corrections that others have to
+// ratify some first. It counts only corrections that are in force and not older than the
+// limit's period: others have nothing to look at in the rest, or were never told that they
+// have to. Those in shadow mode do not count.
+func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction, now time.Time) error {
+	p := Planned(s)
+	if p == nil || cor.Mode == correction.Shadow {
+		return nil
+	}
+	for _, l := range p.Limits {
+		if !authority.Fits(l.Kinds, string(cor.Kind), cor.Params.Level) {
+			continue
+		}
+		n, one := 0, ""
+		for i := len(s.List) - 1; i >= 0 && s.List[i].Created().After(now.Add(-time.Duration(l.Per))); i-- {
+			r := s.List[i]
+			if r.Created().Before(s.Plan.Limited[l.Name]) {
+				break
+			}
+			if st := r.StateAt(now); st != "active" && st != "scheduled" {
+				continue
+			}
+			if r.With == "" && r.Mode != correction.Shadow && r.CreatedBy == op.ID && authority.Fits(l.Kinds, string(r.Kind), r.Params.Level) && !r.SeenByOthers() {
+				n, one = n+1, r.ID
+			}
+		}
+		if n >= l.Count {
+			p := api.NewProblem("limit_reached", fmt.Sprintf("%d such corrections that you have made within %s are in force, and no other operator has ratified them (limit %s)", n, l.Per, l.Name))
+			p.Hint = "another operator can apply it, or ratify yours (andon ratify " + one + "); if none can be reached: --break-glass, which sends an alert and is reviewed"
+			return p
+		}
+	}
+	return nil
+}
+
+// Planned is the plan in force; nil if there is none.
+func Planned(s *state.State) *plan.Plan { return s.Plan.Current }
+
+// MaxCanAnswer is the largest number of people listed as able to approve a request.
+const MaxCanAnswer = 20
+
+// AllowOnly is the access mode that restricts everything except what the scope names.
+const AllowOnly = "allow_only"
+
+// How many requests for approval may be open, in total and per operator. The second keeps
+// one operator from using up the first.
+const (
+	maxOpenActs = 1000
+	MaxOwnActs  = 100
+)
+
+type Action func(s *state.State, op *state.Operator, what jsontext.Value, now time.Time) ([]Draft, error)
+
+// Wanted is a command that may need approvals.
+type Wanted struct {
+	Question  authority.Question
+	Questions []authority.Question // instead of Question, if several are decided together
+	Do        string
+	Subject   string
+	Subjects  []string // all, if there are several; Subject is the first
+	Says      string
+	What      any
+	Reason    string
+	Glass     bool    // break-glass: without waiting for approvals
+	Tightens  bool    // applies at once, since it allows no call that was refused before
+	Alone     bool    // the requester needs no others and no role; see MayUndoAlone
+	Before    []Draft // entries of the same command that need no approvals
+	evidence  api.EvidenceWish
+
+	// Independent reports whether this command and an open request of the same Do and subject,
+	// given by its payload, can be approved in any order. If nil, only one can wait at a time.
+	Independent func(other jsontext.Value) bool
+}
+
+// conflictsWith reports whether an open request has to end before this one can be made.
+func (w *Wanted) conflictsWith(p *state.PendingAct) bool {
+	same := p.Do == w.Do && (p.Concerns(w.Subject) || slices.ContainsFunc(w.Subjects, p.Concerns))
+	return same && (w.Independent == nil || !w.Independent(p.What))
+}
+
+// PendingError means that a command now waits for approvals: it has not failed, but nothing
+// has changed yet, except what Done says. The API answers 202.
+type PendingError struct {
+	ID   string
+	Done string // what was done at once, as a clause: "2 entries were added"
+
+	Warnings []api.Warning
+}
+
+func (w *PendingError) Error() string { return "others have to agree: " + w.ID }
+
+// Act runs a command that may need approvals. If it does, the error is a *PendingError.
+func (c *Core) Act(ctx context.Context, op *state.Operator, want func(s *state.State) (Wanted, error)) error {
+	id := ""
+	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]Draft, error) {
+		id = ""
+		w, err := want(s)
+		if err != nil {
+			return nil, err
+		}
+		w.evidence = EvidenceOptions(ctx)
+		var drafts []Draft
+		drafts, id, err = c.DraftAct(s, op, w, now)
+		if err != nil {
+			return nil, err
+		}
+		return append(slices.Clip(w.Before), drafts...), nil
+	})
+	if err == nil && id != "" {
+		return &PendingError{ID: id}
+	}
+	return err
+}
+
+// DraftAct drafts a command's entries. If the command needs approvals, it drafts the
+// request for them instead, and id is that request's.
+func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.Time) (drafts []Draft, id string, err error) {
+	what := jsontext.Value(Body(w.What))
+	if drafts, err = c.Actions[w.Do](s, op, what, now); err != nil || len(drafts) == 0 {
+		return nil, "", err // impossible whatever others approve, or already done
+	}
+	if w.Alone {
+		return drafts, "", nil
+	}
+	if w.Questions == nil {
+		w.Questions = []authority.Question{w.Question}
+	}
+	w.Question = w.Questions[0]
+	a, err := Require(s, op, w.Questions...)
+	if !w.Tightens && (err == nil && a.Approvals > 0 || w.Glass) {
+		if err := op.Enrolled(); err != nil {
+			return nil, "", err // the operator who created this account could approve in its name
+		}
+	}
+	if w.Glass && (err != nil || a.Approvals > 0) {
+		g, err := BreakGlass(s, op, &w, a, now)
+		return append(drafts, g...), "", err
+	}
+	if err != nil {
+		if p := api.AsProblem(err); !api.TakesBreakGlass(w.Question.Act, w.Do) {
+			p.Hint = strings.TrimSuffix(p.Hint, orBreakGlass)
+			err = p
+		}
+		return nil, "", err
+	}
+	if a.Approvals == 0 || w.Tightens {
+		return drafts, "", nil
+	}
+	open, own := 0, 0
+	for _, other := range s.Open[state.OpenApproval].IDs() {
+		p := s.Authority.Acts[other]
+		if p.By == op.ID {
+			own++
+		}
+		if open++; w.conflictsWith(p) {
+			asker := cmp.Or(s.Operators[p.By].Name, p.By)
+			who := asker
+			if p.By == op.ID {
+				who = "you"
+			}
+			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended; to ask for something else, %s can run andon approvals withdraw %[2]s --reason why",
+				p.Says, p.ID, asker, who))
+			x.Hint = "andon approvals show " + p.ID
+			return nil, "", x
+		}
+	}
+	if own >= MaxOwnActs {
+		return nil, "", api.NewProblem("approval_open", fmt.Sprintf("%d of your requests wait for approval; withdraw some first", own))
+	}
+	if open >= maxOpenActs {
+		return nil, "", api.NewProblem("approval_open", fmt.Sprintf("%d requests wait for approval; answer some first", open))
+	}
+	id = "a-" + strconv.Itoa(s.Authority.ActNumbers.Number(len(s.Authority.ActList)+1))
+	b := entry.AskedBody{ID: id, Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Subjects: w.Subjects, Says: w.Says, What: what, Reason: w.Reason,
+		Takes: a, Until: now.Add(time.Duration(a.Within)), Questions: enforced(w.Questions)}
+	if w.evidence.Take != "" {
+		b.Evidence = &w.evidence
+	}
+	return []Draft{{entry.TypeAsked, b}}, id, nil
+}
+
+// BreakGlass reads ?break_glass=true: the command is to run without the approvals it needs.
+// The caller has to confirm who they are (see StepUp).
+func (cl *Call) BreakGlass() (bool, error) {
+	glass, err := cl.Flag("break_glass", "true")
+	if err == nil && glass {
+		err = cl.StepUp("break the glass")
+	}
+	return glass, err
+}
+
+// Flag reads a query parameter that is either set to yes or left out.
+func (cl *Call) Flag(name, yes string) (bool, error) {
+	switch v := cl.R.URL.Query().Get(name); v {
+	case "", "false":
+		return false, nil
+	case yes:
+		return true, nil
+	default:
+		p := api.NewProblem("invalid_query", strconv.Quote(api.Short(v))+": must be "+yes)
+		p.Field, p.Allowed = name, []string{yes}
+		return false, p
+	}
+}

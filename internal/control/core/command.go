@@ -1,0 +1,259 @@
+package core
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/ledger"
+	"andon/order"
+)
+
+// Draft is an entry that a command wants to write.
+type Draft struct {
+	Kind string
+	Body any
+}
+
+// Hooks are functions of other packages that each command calls. control.New sets them;
+// commit and take show when each is called and which locks are held.
+type Hooks struct {
+	StillMay func(ctx context.Context, s *state.State, actor string) error     // error if the caller has lost the right to the command
+	Heard    func([]Draft) bool                                                // whether gateways have reported what a restored ledger lacks
+	Hear     func(context.Context)                                             // waits for those reports; no lock is held
+	Evidence func(ctx context.Context, s *state.State, drafts []Draft) []Draft // adds entries for evidence that these entries require
+	CanSign  func([]ledger.Entry) error                                        // error if the resulting order cannot be signed
+	Issue    func(o *order.Order, durable time.Time)                           // sends the order to the gateways; mu is held
+	Follow   func(ledger.Entry)                                                // applies changed keys and CAs; mu is held
+	Written  func([]ledger.Entry)                                              // stores erasures outside of the ledger, and starts collecting evidence
+	Settle   func(ctx context.Context, before uint64)                          // waits for gateways if the caller asked for it; no lock is held
+	Signer   func() order.Signer                                               // signs orders
+}
+
+// Signer returns the signer of orders.
+func (c *Core) Signer() order.Signer { return c.Hooks.Signer() }
+
+// MaxConflicts bounds how often a command is decided again because another process appended
+// to the ledger. Only one control plane writes to a ledger, so even once is rare.
+const MaxConflicts = 8
+
+// Execute runs one command: decide returns the entries to write for the current state; they
+// are written durably and applied to the state, and the new order is published. decide may
+// run again if the state turns out to be old, so it must have no side effects. No drafts
+// mean that there is nothing to do. On error nothing has changed.
+//
+// If ctx asks for it, Execute returns only once gateways enforce the command (see WaitKey),
+// or once it is decided, without writing anything (see Try).
+func (c *Core) Execute(ctx context.Context, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
+	before := c.RevisionNow()
+	entries, err := c.commit(ctx, actor, decide)
+	if err == nil {
+		c.Hooks.Settle(ctx, before)
+	}
+	return entries, err
+}
+
+// commit is Execute without waiting for gateways.
+func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
+	c.Command.Lock()
+	defer c.Command.Unlock()
+	select {
+	case <-c.Stopping:
+		return nil, api.NewProblem("unavailable", "the control plane is stopping; nothing was changed")
+	default:
+	}
+	heard := false // whether gateways were asked what a restored ledger lacks
+	for try := 0; ; try++ {
+		if c.Broken != nil {
+			return nil, api.NewProblem("unavailable", "the control plane failed to apply a ledger entry and accepts no more commands until it is restarted; its log says why")
+		}
+		// The state has no other writer now, so it can be read without mu.
+		now := c.Cfg.Now().UTC().Round(0)
+		if now.Before(c.State.Last) {
+			now = c.State.Last // the clock went back; times in the ledger never do
+		}
+		if err := c.Hooks.StillMay(ctx, c.State, actor); err != nil {
+			return nil, err
+		}
+		drafts, err := decide(c.State, now)
+		if err != nil || len(drafts) == 0 {
+			return nil, err
+		}
+		if t, ok := ctx.Value(trialKey{}).(*Trial); ok {
+			t.Drafts = drafts
+			return nil, nil
+		}
+		if !heard && !c.Hooks.Heard(drafts) {
+			heard = true
+			c.Command.Unlock()
+			c.Hooks.Hear(ctx)
+			c.Command.Lock()
+			continue // decide again: the state may have changed
+		}
+		drafts = c.Hooks.Evidence(ctx, c.State, drafts)
+		entries := make([]ledger.Entry, len(drafts))
+		for i, d := range drafts {
+			entries[i] = d.Entry()
+			entries[i].Seq, entries[i].At, entries[i].Actor = c.State.Size+uint64(i), now, actor
+		}
+		if err := c.Hooks.CanSign(entries); err != nil {
+			return nil, err
+		}
+		_, err = c.Cfg.Log.Append(ctx, c.State.Size, entries...)
+		if err == nil || errors.Is(err, ledger.ErrFull) {
+			c.Unwritten.Store(err != nil)
+		}
+		switch {
+		case err == nil:
+			defer c.Hooks.Written(entries)
+			return entries, c.take(entries)
+		case errors.Is(err, ledger.ErrConflict) && try < MaxConflicts:
+			if err := c.CatchUp(ctx); err != nil {
+				return nil, err
+			}
+		default:
+			c.Log.Error("ledger refused a command; nothing was changed", "type", drafts[0].Kind, "actor", actor, "error", err)
+			return nil, fmt.Errorf("%w: %w", api.ErrLedger, err)
+		}
+	}
+}
+
+// take applies durable entries to the state, publishes the orders, and notifies watchers.
+func (c *Core) take(entries []ledger.Entry) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	durable := c.Cfg.Now()
+	for _, e := range entries {
+		o, err := c.State.Fold(e)
+		if err != nil {
+			// The entry is durable but cannot be applied: a bug. Accept no more commands.
+			c.Broken = fmt.Errorf("fold entry %d (%s): %w", e.Seq, e.Type, err)
+			c.Sound("the control plane failed to apply a ledger entry and accepts no more commands until it is restarted; gateways get no lease", "error", c.Broken)
+			return c.Broken
+		}
+		// The entry is applied. A failure in what follows must not keep the next one from
+		// being applied.
+		c.Guard.Do("publishing an order", func() {
+			if o != nil {
+				c.Hooks.Issue(o, durable)
+			}
+		})
+		c.Guard.Do("what follows an entry", func() {
+			c.Hooks.Follow(e)
+			if c.Hub.Count() > 0 {
+				c.Hub.Send(EntryMessage(c.State, e))
+			}
+			for _, a := range c.State.Alerts(e) {
+				c.alert(e, a)
+			}
+		})
+	}
+	return nil
+}
+
+// CatchUp applies entries that another process appended.
+func (c *Core) CatchUp(ctx context.Context) error {
+	var entries []ledger.Entry
+	err := c.Cfg.Log.Read(ctx, c.State.Size, c.Cfg.Log.Size(), func(e ledger.Entry) error {
+		entries = append(entries, e)
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("%w: read appended entries: %w", api.ErrLedger, err)
+	}
+	c.Log.Warn("another process appended to the ledger", "entries", len(entries))
+	return c.take(entries)
+}
+
+// System is the actor of entries that the control plane writes on its own.
+const System = state.System
+
+// Body encodes an entry's body. It panics if that fails, which only a programming error can
+// cause: bodies are plain data. Invalid UTF-8 is replaced by U+FFFD.
+func Body(v any) jsontext.Value {
+	b, err := json.Marshal(v, json.Deterministic(true), jsontext.AllowInvalidUTF8(true))
+	if err != nil {
+		panic("control: encode entry: " + err.Error())
+	}
+	return b
+}
+
+// Background runs f in a goroutine. Stop waits for it.
+func (c *Core) Background(doing string, f func()) {
+	c.Running.Go(func() { c.Guard.Do(doing, f) })
+}
+
+// Service runs f in a goroutine until it returns. After a panic it starts f again, unless
+// the control plane is stopping.
+func (c *Core) Service(doing string, f func()) {
+	c.Running.Go(func() { c.Guard.Keep(c.Stopping, doing, f) })
+}
+
+// RecordTime returns the current time, but never one before the last ledger entry. Waivers
+// end by it. The caller holds mu or runs a command.
+func (c *Core) RecordTime(s *state.State) time.Time {
+	now := c.Cfg.Now().UTC().Round(0)
+	if now.Before(s.Last) {
+		return s.Last
+	}
+	return now
+}
+
+// ErasedUnder names the retention rules under which personal values were erased; "" if they
+// were not erased, or by hand. The caller must not hold mu.
+func (c *Core) ErasedUnder(commitments ...string) string {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	var said []string
+	for _, n := range commitments {
+		if words := c.State.Retention.Under[n].Words(); words != "" && !slices.Contains(said, words) {
+			said = append(said, words)
+		}
+	}
+	return strings.Join(said, "; ")
+}
+
+// Private is the body of a draft with personal values. They are written durably with its
+// entry but outside of the Merkle tree; the body only has their commitments, and the state
+// never sees the values. See ledger.Commit.
+type Private struct {
+	Body   any
+	Values map[string][]byte // sealed, by commitment
+}
+
+// Entry returns the draft as a ledger entry.
+func (d Draft) Entry() ledger.Entry {
+	if p, ok := d.Body.(Private); ok {
+		return ledger.Entry{Type: d.Kind, Body: Body(p.Body), Personal: p.Values}
+	}
+	switch b := d.Body.(type) {
+	case entry.CreatedBody:
+		b.Correction = WithNeeds(b.Correction)
+		d.Body = b
+	case entry.AdoptedBody:
+		b.Corrections = slices.Clone(b.Corrections)
+		for i := range b.Corrections {
+			b.Corrections[i] = WithNeeds(b.Corrections[i])
+		}
+		d.Body = b
+	}
+	return ledger.Entry{Type: d.Kind, Body: Body(d.Body)}
+}
+
+// Personal returns the text of a commitment, or "" and whether it was erased.
+func (c *Core) Personal(ctx context.Context, commitment string) (text string, erased bool, err error) {
+	data, err := c.Cfg.Log.Personal(ctx, commitment)
+	if errors.Is(err, ledger.ErrErased) {
+		return "", true, nil
+	}
+	return string(data), false, err
+}

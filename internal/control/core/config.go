@@ -1,0 +1,223 @@
+package core
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"andon/api"
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/execution/delivery/egress"
+	"andon/internal/domain/people"
+	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/bus"
+	"andon/ledger"
+	"andon/order"
+)
+
+// AlertEndpoint is a URL that alerts are sent to, as Standard Webhooks 1.0.
+type AlertEndpoint struct {
+	Name   string   // unique; "": the host of URL
+	URL    string   // https://…, or http:// on a loopback address
+	Secret string   // whsec_ and 24 to 64 bytes in base64; signs each alert
+	Events []string // of state.AlertEvents; none: all
+}
+
+// Label returns the endpoint's name, or the host of its URL.
+func (e *AlertEndpoint) Label() string {
+	if e.Name != "" {
+		return e.Name
+	}
+	u, err := url.Parse(e.URL)
+	if err != nil {
+		return ""
+	}
+	return u.Host
+}
+
+// Address returns the endpoint's URL, checked. Plain HTTP is allowed on loopback addresses
+// only.
+func (e *AlertEndpoint) Address() (*url.URL, error) {
+	u, err := url.Parse(e.URL)
+	switch {
+	case err != nil || u.Host == "" || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https":
+		return nil, errors.New("must be https://, a host and a path; or http:// on a loopback address")
+	case u.User != nil:
+		return nil, errors.New("must not contain credentials: requests are signed with secret")
+	case u.Fragment != "":
+		return nil, errors.New("a fragment has no meaning here")
+	case u.Scheme == "http" && !Loopback(u.Hostname()):
+		return nil, errors.New("http:// is only allowed on a loopback address; use https://")
+	}
+	if a, err := netip.ParseAddr(u.Hostname()); err == nil && NeverSent(a) {
+		return nil, fmt.Errorf("%s is refused: link-local, multicast and unspecified addresses are not allowed", a)
+	}
+	return u, nil
+}
+
+// NeverSent reports whether an address is refused as a destination: cloud metadata services
+// answer on link-local addresses, and no single intended host on the others.
+func NeverSent(a netip.Addr) bool { return egress.Never(a) }
+
+// Key returns the secret's bytes.
+func (e *AlertEndpoint) Key() ([]byte, error) { return WebhookKey(e.Secret) }
+
+// WebhookKey returns the bytes of a secret of Standard Webhooks.
+func WebhookKey(secret string) ([]byte, error) { return channel.Key(secret) }
+
+// Config configures a control plane.
+type Config struct {
+	Listen string     // address of the HTTP API, default 127.0.0.1:7070; port 0 picks one
+	Bus    *bus.Bus   // to the gateways; nil: there are none. Its owner closes it, after Stop
+	Log    ledger.Log // required. Its owner closes it, after Stop
+	Lists  string     // folder for the contents of named lists; "": named lists are disabled
+
+	LedgerFile    string // the database behind Log; "": the ledger cannot be verified on request
+	Attachments   string // folder for files attached to incidents; "": disabled
+	Evidence      string // folder for evidence; "": disabled
+	Signals       string // folder for what gateways report; "": a restart forgets it
+	MarkKey       string // file for the key of prompts' fingerprints; "": each start makes another
+	AgentSessions string // file for the sessions of agents; "": a restart forgets them
+	Erasures      string // file outside of the data folder that lists what was erased; "": only gateways know it
+	Revocations   string // file outside of the data folder that lists what access has ended; "": none
+	Restored      string // why the ledger may lack entries, such as a restored backup; "": it is complete
+
+	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
+
+	// Signer signs orders, states and leases until it is replaced by another key. If nil,
+	// it is opened at Source. The ledger knows which key is in use, and where a key is that
+	// replaced it.
+	Signer     order.Signer
+	Source     string                                                 // of the first key; also where a key that has moved is looked for
+	OpenSigner func(source string, create bool) (order.Signer, error) // opens keys, and may create one in a file; nil: Signer cannot be replaced
+	Emergency  []order.PublicKey                                      // whose emergency orders are accepted
+
+	// Models that are served. Corrections may name these and those that gateways report.
+	// While no model is known, any name is accepted: a stop must not fail because a list is
+	// missing.
+	Models []api.Model
+
+	TLS         *tls.Config // of the API; nil: plaintext
+	ClientCerts bool        // operators need a client certificate that TLS verifies
+
+	Joining *Joining // nil: gateways can connect only with the shared token
+	Local   string   // name of the gateway in this process; "": none, or it connects over the bus
+
+	People   string         // private file for password hashes, on a persistent disk; "": passwords are lost on restart
+	OIDC     *OIDC          // identity provider for log-in; nil: none
+	Sessions people.Span    // how long sessions last; default people.DefaultSpan
+	StepUp   string         // StepUpFactor (default) or StepUpAlways
+	Proxies  []netip.Prefix // whose X-Forwarded-For and X-Forwarded-Proto are trusted
+
+	Hashing people.Params // of passwords; default people.Standard
+
+	Lease     time.Duration       // how long a gateway counts as current after a heartbeat; default 15s
+	Rekeyed   *ledger.RekeyedBody // set if LedgerKey has changed; written to the ledger once
+	LedgerKey string              // the ledger's public key, for verifiers; optional, but without it gateways cosign nothing
+
+	Pseudonyms Pseudonyms // of the installation; optional. Gateways may have others: ask fleet.Service.Pseudonyms
+
+	Witnesses []OutsideWitness // external witnesses that cosign the ledger's checkpoints; optional
+
+	// Pages returns the handler for every path that is not the API's. It can ask the API in
+	// this process. nil: there are only the API's paths.
+	Pages func(api http.Handler) (http.Handler, error)
+
+	Alerts    []AlertEndpoint // receive alarms and hard stops; optional
+	AlertFile string          // how far each endpoint has received alerts, on a persistent disk; "": each starts at now
+	URL       string          // base of links in alerts; "": the address it listens on
+
+	Notices Notices
+
+	Webhooks   map[string][][]byte // keys that sign the webhooks of providers, by provider; none: they are refused
+	Thresholds measure.Thresholds  // of the metrics; default measure.DefaultThresholds
+
+	Probes Probes // the zero value: probes are sent on request only, and each gateway calls itself
+
+	AlertRetry time.Duration // default alertRetry
+	Hearing    time.Duration // default HearingTime
+
+	Now        func() time.Time      // default time.Now
+	Logger     *slog.Logger          // default: silent
+	Registerer prometheus.Registerer // in addition to the control plane's own GET /metrics; optional
+}
+
+// Addr returns the address of the API, host:port; "" before Start.
+func (c *Core) Addr() string {
+	if c.Listener == nil {
+		return ""
+	}
+	return c.Listener.Addr().String()
+}
+
+// WakeBackground wakes the background loop.
+func (c *Core) WakeBackground() {
+	select {
+	case c.Wake <- struct{}{}:
+	default:
+	}
+}
+
+// EarliestNow returns the earliest time that it can be now. Corrections end by it, so that a wall
+// clock that jumps ahead does not end one early: the monotonic clock does not jump.
+func (c *Core) EarliestNow() time.Time {
+	now := c.Cfg.Now()
+	mono := c.Started.Round(0).Add(now.Sub(c.Started))
+	if now = now.Round(0); mono.Before(now) {
+		return mono.UTC()
+	}
+	return now.UTC()
+}
+
+func UTC(t time.Time) time.Time {
+	if t.IsZero() {
+		return t
+	}
+	return t.UTC()
+}
+
+// ModelDecidedAs returns the name that corrections match for m: its base model's, if it has
+// one.
+func ModelDecidedAs(m *api.Model) string {
+	if m.Base != "" {
+		return m.Base
+	}
+	return m.Name
+}
+
+// OIDC configures an identity provider whose users may log in.
+type OIDC struct {
+	Issuer       string // its URL, exactly as in its tokens
+	ClientID     string
+	ClientSecret string              // "": a public client
+	RedirectURL  string              // of GET /api/v1/oidc/callback, as browsers reach it and as registered with the issuer
+	RoleClaim    string              // the claim with the user's roles, in the ID token or else from UserInfo; dots reach into objects: realm_access.roles
+	Roles        map[string][]string // value of the claim → roles in Andon
+	Scopes       []string            // requested in addition to openid
+	StepUpACR    string              // authentication class that a step-up needs; "": any recent log-in
+}
+
+func Loopback(host string) bool {
+	ip := net.ParseIP(host)
+	return host == "localhost" || ip != nil && ip.IsLoopback()
+}
+
+// Bounds of what gateways can make the control plane store.
+const (
+	MaxPoints    = 10_000
+	MaxPointName = 128
+)
+
+// OutsideWitness is an external witness (C2SP tlog-witness).
+type OutsideWitness struct {
+	URL string // its submission prefix
+	Key string // its public key, in the format of C2SP tlog-cosignature
+}

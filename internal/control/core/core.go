@@ -1,0 +1,49 @@
+// Package core has what all parts of the control plane share: the configuration, the only
+// way to write to the ledger (Core.Execute), the lock on the state, requests and routes of
+// the API, alarms, and commands that need approvals.
+//
+// A command that was answered with success is durable in the ledger. One that was answered
+// with an error has changed nothing, unless the error says that its outcome is unknown. All
+// methods are safe for concurrent use unless they say otherwise.
+package core
+
+import (
+	"log/slog"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/control/state"
+	"andon/internal/lib/guard"
+)
+
+// Core is what all parts of a control plane share. Its fields are set before the first
+// command and read-only afterwards, unless they say otherwise.
+type Core struct {
+	Cfg         Config
+	Log         *slog.Logger
+	Guard       *guard.Guard
+	Metrics     *metrics
+	Started     time.Time
+	Command     sync.Mutex   // held while a command runs; taken before mu
+	mu          sync.RWMutex // guards the fields below
+	State       *state.State // changed only while Command is held as well
+	Broken      error        // set if the state could not apply a durable entry: no more commands
+	Last        []byte       // the last signed order
+	Unwritten   atomic.Bool  // the last command could not be written: the disk is full
+	Priority    Priority
+	Hub         *hub
+	Listener    net.Listener
+	Wake        chan struct{}
+	Stopping    chan struct{}
+	Running     sync.WaitGroup
+	Complaints  complaints
+	raised      raised
+	unended     Derived[[]*state.Record]
+	Hooks       Hooks
+	Actions     map[string]Action  // commands that approvals carry out, by name
+	Current     map[string]Current // by the same name
+	Clocks      []Clock            // write entries that are due by time; called while Command is held
+	RecordAfter time.Time          // the background loop writes nothing before; used only by that loop
+}

@@ -1,0 +1,48 @@
+package core
+
+import (
+	"errors"
+	"log/slog"
+	"time"
+
+	"andon/internal/control/state"
+)
+
+// New checks the configuration, sets defaults, and returns a Core that has not read the
+// ledger yet. The caller sets Hooks, Guard, Metrics, Actions and Clocks before the first
+// command.
+func New(cfg Config) (*Core, error) {
+	if cfg.Log == nil {
+		return nil, errors.New("a ledger is missing")
+	}
+	if cfg.Listen == "" {
+		cfg.Listen = "127.0.0.1:7070"
+	}
+	if cfg.Lease <= 0 {
+		cfg.Lease = 15 * time.Second
+	}
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	return &Core{
+		Cfg: cfg, Log: cfg.Logger, Started: cfg.Now(), State: state.New(), Hub: NewHub(),
+		Wake: make(chan struct{}, 1), Stopping: make(chan struct{}),
+	}, nil
+}
+
+// RLock locks the state, and what other packages know of gateways, for reading. Release it
+// within milliseconds: a stop waits for it.
+func (c *Core) RLock() { c.mu.RLock() }
+
+// RUnlock undoes one RLock.
+func (c *Core) RUnlock() { c.mu.RUnlock() }
+
+// Lock locks for changing what other packages know of gateways. Only commands change the
+// state itself.
+func (c *Core) Lock() { c.mu.Lock() }
+
+// Unlock undoes Lock.
+func (c *Core) Unlock() { c.mu.Unlock() }

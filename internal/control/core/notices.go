@@ -1,0 +1,17 @@
+package core
+
+import (
+	"net/netip"
+
+	"andon/internal/domain/execution/delivery/channel"
+)
+
+// Notices configures the messages to the contacts of the plan.
+type Notices struct {
+	Dir     string            // folder for recipients and results; "": no notice is written
+	URL     string            // base of the links that acknowledge a notice; "": that of the API
+	Private []netip.Prefix    // private networks that addresses of the plan may lead to
+	Mail    *channel.SMTP     // nil: no mail is sent
+	Secrets map[string]string // by the names that channels of the plan give
+	Paused  bool              // nothing is sent
+}

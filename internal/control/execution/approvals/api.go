@@ -1,0 +1,259 @@
+package approvals
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+// actView returns a request for approval as the API shows it to an operator; to may be nil.
+// The caller holds mu.
+func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.PendingAct {
+	v := api.PendingAct{ID: p.ID, Act: p.Act, Do: p.Do, Subject: p.Subject, Subjects: p.Subjects, Says: p.Says, Reason: p.Reason, AskedBy: p.By, AskedAt: p.At, Until: p.Until,
+		State: p.State, Overdue: p.Overdue, EndedAt: p.Ended, Why: p.Why, Takes: p.Takes, Evidence: p.Evidence, Answers: []api.Answer{}, CanAnswer: []string{}, Revision: p.Revision, Corrections: p.Corrections}
+	for _, id := range casework.IncidentsOf(s, p) {
+		v.Exercise = v.Exercise || s.InExercise(id)
+		if to == nil || fleet.Knows(s, to, id) {
+			v.Incidents = append(v.Incidents, id)
+		}
+	}
+	v.Exercise = v.Exercise && !slices.ContainsFunc(subjectsOf(p), func(id string) bool { // one real correction makes it real
+		return s.Corrections[id] != nil && !s.InExercise(s.Book().IncidentOf(id))
+	})
+	answered, takes := map[string]bool{}, takesNow(s, p)
+	v.Takes = takes
+	asks, kin := p.Consent(takes), s.RelationshipsInAct(p)
+	for _, a := range p.Answers {
+		a.Counts, a.Note = asks.WhyNot(s.Operators[a.By].Person()) == "", kin[a.By]
+		answered[a.By] = true
+		v.Answers = append(v.Answers, a)
+		if a.Counts && a.Yes {
+			v.Counted++
+		}
+	}
+	if p.State != state.ActOpen {
+		return v
+	}
+	for _, id := range s.OperatorList {
+		op := s.Operators[id]
+		if answered[id] || asks.WhyNot(op.Person()) != "" {
+			continue
+		}
+		names := &v.CanAnswer
+		if op.First {
+			names = &v.ToEnrol
+		}
+		if len(*names) < core.MaxCanAnswer {
+			*names = append(*names, op.Name)
+		}
+	}
+	if to != nil {
+		if why := asks.WhyNot(s.Operators[to.ID].Person()); why != "" {
+			v.YourWord = "you cannot answer: " + whyNotYou(asks, why)
+		}
+	}
+	return v
+}
+
+func (c *Service) getApprovals(cl *core.Call) error {
+	want := cl.Query().Get("state")
+	out := api.ApprovalList{Approvals: []api.PendingAct{}}
+	c.RLock()
+	ids := c.State.Authority.ActList
+	if want == state.ActOpen {
+		ids = c.State.Open[state.OpenApproval].IDs()
+	} else if want != "" {
+		ids = c.byState.Of(c.State, actsByState)[want]
+	}
+	for _, id := range slices.Backward(ids) {
+		if p := c.State.Authority.Acts[id]; (want == "" || p.State == want) && casework.SeesAct(c.State, cl.Op, p) {
+			out.Approvals = append(out.Approvals, actView(c.State, p, cl.Op))
+		}
+		if len(out.Approvals) == maxShown {
+			break
+		}
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, out)
+}
+
+// actsByState returns the ids of all requests for approval, oldest first, by their state.
+func actsByState(s *state.State) map[string][]string {
+	by := map[string][]string{}
+	for _, id := range s.Authority.ActList {
+		st := s.Authority.Acts[id].State
+		by[st] = append(by[st], id)
+	}
+	return by
+}
+
+func (c *Service) showAct(id string, to *state.Operator) (api.PendingAct, error) {
+	c.Lock() // computing the effect may complete its measurement
+	defer c.Unlock()
+	p := c.State.Authority.Acts[id]
+	if p == nil || !casework.SeesAct(c.State, to, p) {
+		return api.PendingAct{}, api.NewProblem("not_found", "there is no request for approval "+strconv.Quote(api.Short(id)))
+	}
+	v := actView(c.State, p, to)
+	c.outcome(p, &v)
+	return v, nil
+}
+
+func (c *Service) getApproval(cl *core.Call) error {
+	v, err := c.Show(cl, cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// answerAct answers a request for approval: approve, decline or withdraw. reasoned checks
+// the reason.
+func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, do func(ctx context.Context, op *state.Operator, id, reason string) error) error {
+	x, err := core.Decode[api.Approve](cl)
+	if err != nil {
+		return err
+	}
+	if err := reasoned(x.Reason); err != nil {
+		return err
+	}
+	if err := do(cl.R.Context(), cl.Op, cl.R.PathValue("id"), x.Reason); err != nil {
+		return err
+	}
+	c.namedlist.ClearStore() // it may have been the last use of a list's content
+	v, err := c.showAct(cl.R.PathValue("id"), cl.Op)
+	if err != nil {
+		return err
+	}
+	c.addResults(cl.R.Context(), cl.Op, &v)
+	if len(v.Corrections) == 1 {
+		cl.W.Header().Set("Location", "/api/v1/corrections/"+v.Corrections[0])
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) postApprove(cl *core.Call) error {
+	reasoned := api.ReasonFits
+	c.RLock()
+	if p := c.State.Authority.Acts[cl.R.PathValue("id")]; p != nil && (&api.PendingAct{Act: p.Act, Do: p.Do}).Final() {
+		reasoned = api.ReasonGiven
+	}
+	loosened := loosens(c.State.Authority.Acts[cl.R.PathValue("id")])
+	c.RUnlock()
+	c.fleet.Probes.Before(cl.R.Context(), loosened...)
+	return c.answerAct(cl, reasoned, c.approve)
+}
+
+// loosens returns the corrections that an open request for approval would loosen. p may be nil.
+func loosens(p *state.PendingAct) []string {
+	if p == nil || p.State != state.ActOpen || p.Act != authority.Loosen {
+		return nil
+	}
+	return subjectsOf(p)
+}
+
+// subjectsOf returns the ids of what a request for approval is about.
+func subjectsOf(p *state.PendingAct) []string {
+	switch {
+	case p.Do == "restore":
+		b, _ := api.Read[entry.RestoredBody](p.What) // it was checked when it was asked for
+		return b.Corrections()
+	case len(p.Subjects) > 0:
+		return p.Subjects
+	}
+	return []string{p.Subject}
+}
+
+func (c *Service) postDecline(cl *core.Call) error {
+	return c.answerAct(cl, api.ReasonGiven, c.decline)
+}
+
+func (c *Service) postWithdraw(cl *core.Call) error {
+	return c.answerAct(cl, api.ReasonGiven, c.withdrawAct)
+}
+
+// Waiting answers a command that was accepted but needs approvals.
+func (c *Service) Waiting(cl *core.Call, w *core.PendingError) error {
+	v, err := c.Show(cl, w.ID)
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Location", "/api/v1/approvals/"+w.ID)
+	return cl.Reply(http.StatusAccepted, api.Waiting{Approval: v, Done: w.Done, Warnings: w.Warnings})
+}
+
+// Show returns a request for approval with what it would change now. The caller holds no lock.
+func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
+	v, err := c.showAct(id, cl.Op)
+	if err != nil {
+		return v, err
+	}
+	changes, begun := c.changes(cl.R.Context(), cl.Op, id)
+	v.Changes, v.Warnings = changes, preview.EachWarning(begun, func(cor *correction.Correction) []api.Warning {
+		return c.preview.AllWarnings(cl.R.Context(), cl.Op, cor, nil)
+	})
+	c.addResults(cl.R.Context(), cl.Op, &v)
+	return v, nil
+}
+
+func (c *Service) getAuthority(cl *core.Call) error {
+	v := api.Authority{GoodFaith: authority.GoodFaith, Rules: []authority.Rule{}, Limits: []authority.Limit{}}
+	c.RLock()
+	if p := core.Planned(c.State); p != nil {
+		v.Planned = true
+		v.Rules, v.Limits, v.UndoAlone = append(v.Rules, p.Authority...), append(v.Limits, p.Limits...), p.UndoAlone
+	}
+	c.RUnlock()
+	if !v.Planned {
+		v.Rules = authority.BuiltInRules()
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// postAsk returns what an act would need by the rules. It changes nothing.
+func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
+	if !slices.Contains(authority.Acts, b.Act) {
+		return api.BadField("act", strconv.Quote(api.Short(string(b.Act)))+" is not an act", authority.ActNames()...)
+	}
+	kinds := []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop)}
+	if b.Kind != "" && !slices.Contains(kinds, b.Kind) {
+		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of correction", kinds...)
+	}
+	if b.Severity < 0 || b.Severity > 4 {
+		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a severity", "1", "2", "3", "4")
+	}
+	out := api.AuthorityAnswer{People: []string{}, Others: []string{}}
+	c.RLock()
+	out.Takes = core.Ask(c.State, authority.Question{Act: b.Act, Kind: b.Kind, Level: b.Level, Share: b.Share, Severity: b.Severity, TermsForbid: b.TermsForbid})
+	if p := core.Planned(c.State); p != nil && b.Act == authority.Loosen {
+		out.UndoAlone = p.UndoAlone
+	}
+	for _, id := range c.State.OperatorList {
+		op := c.State.Operators[id]
+		if op.Active() && out.Takes.May(op.Roles) && len(out.People) < core.MaxCanAnswer {
+			out.People = append(out.People, op.Name)
+		}
+		if op.Active() && op.ID != cl.Op.ID && op.Roles.Meets(authority.SetOf(out.Takes.Approvers...)) && len(out.Others) < core.MaxCanAnswer {
+			out.Others = append(out.Others, op.Name)
+		}
+	}
+	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && b.Act == authority.Tighten {
+		if err := core.WithinLimits(c.State, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
+			p := api.AsProblem(err)
+			out.You, out.Why = false, p.Detail+"; "+p.Hint
+		}
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, out)
+}

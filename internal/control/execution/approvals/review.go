@@ -1,0 +1,131 @@
+package approvals
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+)
+
+// Findings of a review.
+var findings = []string{"justified", "not_justified"}
+
+// dueReviews drafts entries for reviews that became overdue.
+func dueReviews(s *state.State, early time.Time) []core.Draft {
+	var out []core.Draft
+	for _, id := range s.Open[state.OpenReview].Due(early) {
+		out = append(out, core.Draft{Kind: entry.TypeReviewDue, Body: entry.ReviewDueBody{ID: id}})
+	}
+	return out
+}
+
+// getReviews lists all hard stops and uses of break-glass. Every operator may see them.
+func (c *Service) getReviews(cl *core.Call) error {
+	want, limit := cl.Query().Get("state"), cl.Query().Number("limit", maxShown)
+	out := api.ReviewList{GoodFaith: authority.GoodFaith, Reviews: []api.Review{}}
+	c.RLock()
+	ids := c.State.Authority.Reviewed
+	if want == "open" {
+		ids = c.State.Open[state.OpenReview].IDs()
+	}
+	for _, id := range slices.Backward(ids) {
+		v := c.State.Authority.Reviews[id]
+		if want == "" || (want == "open") == (v.Finding == "") {
+			shown := *v
+			shown.NoReviewer = v.Finding == "" && !state.HasReviewer(c.State, v)
+			shown.Says += narrowed(c.State, v, c.EarliestNow())
+			out.Reviews = append(out.Reviews, shown)
+		}
+		if len(out.Reviews) == limit {
+			break
+		}
+	}
+	if at := c.State.Restored.Reserved; !at.IsZero() {
+		out.Lost = "the ledger was restored from a backup or a copy (noticed on " + at.Format(time.DateOnly) + "): reviews, findings and uses of break-glass between that and the restore are lost, and so are hard stops that no gateway held any more"
+		out.Recovered = recoveredStops(c.State)
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, out)
+}
+
+// narrowed names the exceptions and the share of a reviewed stop, which the review's own text leaves out.
+func narrowed(s *state.State, v *api.Review, now time.Time) string {
+	r := s.Corrections[v.Subject]
+	if v.Of != "pull" || r == nil {
+		return ""
+	}
+	if is := preview.WithDependants(s, r, now); is.Except != nil || is.Share > 0 && is.Share < 1 {
+		return " (after all changes: " + is.Reaches() + ")"
+	}
+	return ""
+}
+
+// recoveredStops returns the hard stops that the ledger knows only from gateways, newest first.
+// They get no review: their author is unknown, and could conclude it.
+func recoveredStops(s *state.State) (out []api.RecoveredStop) {
+	for key := range s.Restored.AsOf {
+		id, ok := strings.CutPrefix(key, state.RecoveredCorrection+" ")
+		if r := s.Corrections[id]; ok && r != nil && r.History[0].Action == "recovered" && state.HardStop(&r.Correction) {
+			out = append(out, api.RecoveredStop{Correction: id, Says: state.CorrectionFully(&r.Correction), At: r.Created()})
+		}
+	}
+	slices.SortFunc(out, func(a, b api.RecoveredStop) int {
+		return cmp.Or(b.At.Compare(a.At), len(b.Correction)-len(a.Correction), strings.Compare(b.Correction, a.Correction))
+	})
+	return out[:min(len(out), maxShown)]
+}
+
+// maxShown is how many requests or reviews an answer has, newest first.
+const maxShown = 500
+
+// postReview concludes a review. Operators cannot review their own actions.
+func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
+	if !slices.Contains(findings, b.Finding) {
+		return api.BadField("finding", strconv.Quote(api.Short(b.Finding))+" is not a finding", findings...)
+	}
+	if len(b.Statement) > api.MaxReason {
+		return api.BadField("statement", fmt.Sprintf("has %d bytes; at most %d", len(b.Statement), api.MaxReason))
+	}
+	id := cl.R.PathValue("id")
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		v := s.Authority.Reviews[id]
+		switch {
+		case v == nil:
+			return nil, api.NewProblem("not_found", "there is no review "+strconv.Quote(api.Short(id)))
+		case v.Finding != "":
+			return nil, api.NewProblem("approval_closed", fmt.Sprintf("%s was concluded by %s: %s", v.ID, v.ReviewedBy, v.Finding))
+		}
+		others := state.ReviewBy(s, v)
+		switch why := s.WhyNot(cl.Op, others); why {
+		case "":
+		case authority.Asked:
+			if !state.HasReviewer(s, v) {
+				return nil, api.NewProblem("not_independent", "you cannot review your own action, and no other operator can; "+v.ID+" stays without a review")
+			}
+			return nil, api.NewProblem("not_independent", "you cannot review your own action; another operator has to")
+		default:
+			return nil, api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot review it; an operator who already had an account then has to", others.Words(why)))
+		}
+		if err := cl.Op.OwnHand(); err != nil {
+			return nil, err
+		}
+		return []core.Draft{{Kind: entry.TypeReviewed, Body: entry.ReviewedBody{ID: id, Finding: b.Finding, Statement: b.Statement}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := *c.State.Authority.Reviews[id]
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}

@@ -1,0 +1,31 @@
+package approvals
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+// AuthorityClock ends corrections and requests that were not ratified or approved in time,
+// or raises an alarm if the rules let them stay open.
+func (c *Service) AuthorityClock(s *state.State, early time.Time) []core.Draft {
+	var out []core.Draft
+	for _, id := range s.Open[state.OpenRatification].Due(early) {
+		r := s.Corrections[id]
+		if fleet.Leads(s, r) != r {
+			continue
+		}
+		if fleet.Lapses(s, r) && r.StateAt(early) != "expired" && s.InCustody(r.ID, "lifted") == nil {
+			out = append(out, correct.DraftLifted(s, r, fmt.Sprintf(state.Unratified+": %d of %d, by rule %s", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", ")), early)...)
+			continue
+		}
+		out = append(out, core.Draft{Kind: entry.TypeOverdue, Body: entry.OverdueBody{ID: r.ID}})
+	}
+	return append(append(out, lapsedActs(s, early)...), dueReviews(s, early)...)
+}

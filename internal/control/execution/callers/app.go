@@ -1,0 +1,189 @@
+package callers
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/state"
+)
+
+// maxApps is how many applications can be registered.
+const maxApps = 10_000
+
+func (c *Service) getApps(cl *core.Call) error {
+	c.RLock()
+	list := api.AppList{Apps: []api.App{}}
+	for _, a := range c.State.Apps {
+		list.Apps = append(list.Apps, appViewOf(c.State, a))
+	}
+	c.RUnlock()
+	slices.SortFunc(list.Apps, func(a, b api.App) int { return strings.Compare(a.Name, b.Name) })
+	return cl.Reply(http.StatusOK, list)
+}
+
+func appViewOf(s *state.State, a *state.AppRecord) api.App {
+	v := api.App{Name: a.Name, UseCases: a.UseCases, RegisteredAt: a.At, RegisteredBy: a.By}
+	for _, k := range s.KeyList {
+		if k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+a.Name) {
+			v.Keys++
+		}
+	}
+	return v
+}
+
+// putApp registers an application.
+func (c *Service) putApp(cl *core.Call, spec api.NewApp) error {
+	name := cl.R.PathValue("name")
+	if err := api.CheckLine("name", name, MaxKeyText-len(state.AppAttribute)); err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(spec.Reason); err != nil {
+		return err
+	}
+	if len(spec.UseCases) == 0 {
+		return api.BadField("use_cases", "missing: the application's use cases")
+	}
+	checked, err := newKeyKey(api.NewKey{Org: "-", UseCases: spec.UseCases}, c.Cfg.Now())
+	if err != nil {
+		return err
+	}
+	what := appWhat{Put: &entry.AppBody{Name: name, UseCases: checked.UseCases, Reason: spec.Reason}}
+	if err := c.changeApp(cl, name, spec.Reason, what); err != nil {
+		return err
+	}
+	c.RLock()
+	v := appViewOf(c.State, c.State.Apps[name])
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}
+
+// deleteApp removes the registration of an application. Its keys stay.
+func (c *Service) deleteApp(cl *core.Call) error {
+	name, reason := cl.R.PathValue("name"), cl.R.URL.Query().Get("reason")
+	if err := api.ReasonGiven(reason); err != nil {
+		return err
+	}
+	if err := c.changeApp(cl, name, reason, appWhat{Remove: &entry.RemovedAppBody{Name: name, Reason: reason}}); err != nil {
+		return err
+	}
+	cl.W.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+// appWhat is a change of an application. Exactly one field is set.
+type appWhat struct {
+	Put    *entry.AppBody        `json:"put,omitempty"`
+	Remove *entry.RemovedAppBody `json:"remove,omitempty"`
+}
+
+// changeApp registers an application or removes its registration. If that could let calls
+// through which a correction refuses by their use case, it needs the same approvals as a
+// lift.
+func (c *Service) changeApp(cl *core.Call, name, reason string, what appWhat) error {
+	id := ""
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
+		id = ""
+		rs := appLoosens(s, name, what.Put)
+		if len(rs) == 0 {
+			return draftApp(s, what)
+		}
+		drafts, id, err = c.DraftAct(s, cl.Op, core.Wanted{Questions: namedlist.Loosening(s, rs), Do: "app", Subject: "application " + name,
+			Says: "change what the application " + api.Short(name) + " is for, by which " + rs[0].ID + " tells calls apart", What: what, Reason: reason}, now)
+		return drafts, err
+	})
+	if err == nil && id != "" {
+		return &core.PendingError{ID: id}
+	}
+	return err
+}
+
+// doApp carries out an approved change.
+func (c *Service) doApp(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[appWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	return draftApp(s, b)
+}
+
+func draftApp(s *state.State, what appWhat) ([]core.Draft, error) {
+	if what.Put == nil {
+		if s.Apps[what.Remove.Name] == nil {
+			return nil, api.NewProblem("not_found", "there is no application "+strconv.Quote(api.Short(what.Remove.Name)))
+		}
+		return []core.Draft{{Kind: entry.TypeAppRemoved, Body: *what.Remove}}, nil
+	}
+	name := what.Put.Name
+	if s.Apps[name] == nil && len(s.Apps) >= maxApps {
+		return nil, api.NewProblem("too_many_apps", "at most "+strconv.Itoa(maxApps)+" applications can be registered; remove some")
+	}
+	more := 0
+	for _, k := range s.KeyList {
+		if k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+name) {
+			more += state.EncodedSize(what.Put.UseCases)
+		}
+	}
+	return []core.Draft{{Kind: entry.TypeApp, Body: *what.Put}}, namedlist.CheckOrderSize(s, more)
+}
+
+// appLoosens returns the corrections in force that could let a call through after a change
+// of an application; next is nil if it is removed.
+func appLoosens(s *state.State, name string, next *entry.AppBody) (out []*state.Record) {
+	var was, is []string
+	if old := s.Apps[name]; old != nil {
+		was = old.UseCases
+	}
+	if next != nil {
+		is = next.UseCases
+	}
+	misses := func(a, b []string) bool {
+		return slices.ContainsFunc(a, func(u string) bool { return !slices.Contains(b, u) })
+	}
+	less, more := misses(was, is), misses(is, was)
+	if !less && !more || !slices.ContainsFunc(s.KeyList, func(k *state.KeyRecord) bool {
+		return k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+name)
+	}) {
+		return nil
+	}
+	for _, r := range s.List {
+		if r.Gone != "" {
+			continue
+		}
+		sc := &r.Scope
+		named, only := len(sc.UseCases) > 0, r.Params.Mode == core.AllowOnly
+		told := strings.Contains(sc.When, "use_cases")
+		holds := named && !only || r.Params.UseCase != ""
+		spares := named && only
+		for _, ex := range r.Except.Alternatives() {
+			told = told || strings.Contains(ex.When, "use_cases")
+			spares = spares || len(ex.UseCases) > 0
+		}
+		if told || less && holds || more && spares {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// unlinkWhat is the payload of a removed link.
+type unlinkWhat struct {
+	ID   string     `json:"id"`
+	Link api.Unlink `json:"link"`
+}
+
+func (c *Service) doUnlink(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[unlinkWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	return c.draftUnlink(s, b.ID, b.Link)
+}

@@ -1,0 +1,134 @@
+package callers
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// holdGone is how long a held request is shown after the last message about it.
+const holdGone = 6 * time.Second
+
+// maxHolds is how many held requests the control plane stores.
+const maxHolds = 10_000
+
+// heldCall is a request that waits at a gateway for an operator's decision.
+type heldCall struct {
+	order.Hold
+	Heard  time.Time // when its gateway last reported it
+	Closed bool      // it was decided, or has ended; kept for a while, since an older report may still arrive
+}
+
+// holds are the requests that wait for a person. They are only kept in memory: gateways
+// repeat them while they wait, and their content is not stored.
+type holds struct {
+	mu  sync.Mutex
+	all map[string]*heldCall
+}
+
+func (c *Service) onHold(m bus.Msg) {
+	var h order.Hold
+	if err := json.Unmarshal(m.Data, &h); err != nil || h.ID == "" || len(h.ID) > 200 || len(h.Excerpt) > 4096 {
+		c.Log.Warn("a held call cannot be read", "error", err)
+		return
+	}
+	if !c.Speaks(m, order.SubjectHold, h.Gateway) {
+		return
+	}
+	c.holds.mu.Lock()
+	defer c.holds.mu.Unlock()
+	if c.holds.all == nil {
+		c.holds.all = map[string]*heldCall{}
+	}
+	if known := c.holds.all[h.ID]; known != nil && known.Gateway != h.Gateway {
+		return
+	} else if known != nil {
+		known.Heard, known.Closed = c.Cfg.Now(), known.Closed || h.Over()
+		return
+	}
+	c.holds.sweepLocked(c.Cfg.Now())
+	if len(c.holds.all) < maxHolds && !h.Over() {
+		c.holds.all[h.ID] = &heldCall{Hold: h, Heard: c.Cfg.Now()}
+		c.Log.Info("a request waits for an operator", "hold", h.ID, "correction", h.Correction, "until", h.Until)
+	}
+}
+
+func (h *holds) sweepLocked(now time.Time) {
+	for id, one := range h.all {
+		if now.Sub(one.Heard) > holdGone {
+			delete(h.all, id)
+		}
+	}
+}
+
+func (c *Service) getHolds(cl *core.Call) error {
+	list := api.HoldList{Holds: []order.Hold{}}
+	c.holds.mu.Lock()
+	c.holds.sweepLocked(c.Cfg.Now())
+	for _, h := range c.holds.all {
+		if !h.Closed {
+			list.Holds = append(list.Holds, h.Hold)
+		}
+	}
+	c.holds.mu.Unlock()
+	slices.SortFunc(list.Holds, func(a, b order.Hold) int {
+		if d := a.Since.Compare(b.Since); d != 0 {
+			return d
+		}
+		return strings.Compare(a.ID, b.ID)
+	})
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) postRelease(cl *core.Call, b api.Lift) error { return c.decideHold(cl, b, true) }
+func (c *Service) postReject(cl *core.Call, b api.Lift) error  { return c.decideHold(cl, b, false) }
+
+// decideHold records a person's decision about a held request, and then sends it to the
+// gateway.
+func (c *Service) decideHold(cl *core.Call, b api.Lift, let bool) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	c.holds.mu.Lock()
+	c.holds.sweepLocked(c.Cfg.Now())
+	h := c.holds.all[id]
+	waits := h != nil && !h.Closed
+	if waits {
+		h.Closed = true // the first decision counts
+	}
+	c.holds.mu.Unlock()
+	if !waits {
+		return api.NewProblem("not_found", "no request with this id is waiting: it was decided, ended by a correction, or timed out, the filter was lifted, or the caller disconnected")
+	}
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: entry.TypeHold, Body: entry.HoldBody{ID: id, Gateway: h.Gateway, RequestID: h.RequestID, Correction: h.Correction, Direction: h.Direction,
+			Let: let, Reason: b.Reason}}}, nil
+	})
+	if err == nil {
+		var signed []byte
+		signed, err = order.Sign(order.Release{Hold: id, Gateway: h.Gateway, Let: let, By: cl.Op.ID, At: c.Cfg.Now().UTC()}, c.Signer())
+		if err == nil {
+			err = c.Cfg.Bus.Publish(order.SubjectRelease, signed)
+		}
+	}
+	if err != nil {
+		c.holds.mu.Lock()
+		h.Closed, c.holds.all[id] = false, h // it still waits
+		c.holds.mu.Unlock()
+		return err
+	}
+	cl.W.WriteHeader(http.StatusNoContent)
+	return nil
+}

@@ -1,0 +1,101 @@
+package callers
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// worksTime bounds how long gateways may take to list their background jobs.
+const worksTime = 2 * time.Second
+
+func (c *Service) getWorks(cl *core.Call) error {
+	q := cl.R.URL.Query()
+	ask := order.WorksAsk{Model: q.Get("model"), State: q.Get("state"), Kind: q.Get("kind"), Org: q.Get("org"), Correction: q.Get("correction"), Limit: 100}
+	for name, v := range q {
+		if !slices.Contains([]string{"model", "state", "kind", "org", "correction", "limit"}, name) || len(v) > 1 {
+			p := api.NewProblem("invalid_field", "allowed query parameters are model, state, kind, org, correction and limit, each once")
+			p.Field = api.Short(name)
+			return p
+		}
+		if err := api.CheckLine(name, v[0], 512); err != nil {
+			return err
+		}
+	}
+	if states := []string{order.WorkRunning, order.WorkCancelling, order.WorkCancelled, order.WorkEnded, order.WorkKept}; ask.State != "" && !slices.Contains(states, ask.State) {
+		return api.BadField("state", "unknown state "+strconv.Quote(api.Short(ask.State)), states...)
+	}
+	if text := q.Get("limit"); text != "" {
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 1 || n > order.MaxWorks {
+			p := api.NewProblem("invalid_field", fmt.Sprintf("limit must be 1 to %d", order.MaxWorks))
+			p.Field = "limit"
+			return p
+		}
+		ask.Limit = n
+	}
+	ask.Model = c.fleet.ModelNames().ModelMeant(ask.Model)
+	data, err := json.Marshal(ask)
+	if err != nil {
+		return err
+	}
+	list := api.WorkList{Points: c.fleet.LivePoints(), States: map[string]int{}, Stops: map[string]int{}, Works: []order.Work{}}
+	for _, answer := range c.fleet.GatherWithin(cl.R.Context(), worksTime, order.SubjectWorks, data, list.Points) {
+		var a order.WorksAnswer
+		if err := json.Unmarshal(answer, &a); err != nil {
+			c.Log.Warn("a gateway's list of background jobs cannot be read", "error", err)
+			continue
+		}
+		if list.Answered == 0 || a.Revision < list.Revision {
+			list.Revision = a.Revision
+		}
+		list.Answered++
+		list.Total += a.Total
+		for s, n := range a.States {
+			list.States[s] += n
+		}
+		for s, n := range a.Stops {
+			list.Stops[s] += n
+		}
+		list.Works = append(list.Works, a.Works...)
+	}
+	slices.SortFunc(list.Works, func(a, b order.Work) int {
+		if d := b.Created.Compare(a.Created); d != 0 {
+			return d
+		}
+		return strings.Compare(a.ID, b.ID)
+	})
+	list.Works = list.Works[:min(len(list.Works), ask.Limit)]
+	return cl.Reply(http.StatusOK, list)
+}
+
+// WorksEvent reports changes of background jobs to watchers.
+type WorksEvent struct {
+	At   time.Time `json:"at"`
+	Type string    `json:"type"`
+	order.WorkChanges
+}
+
+// onWorks sends changes of background jobs to watchers. Nothing is stored: GET /works has
+// the current state.
+func (c *Service) onWorks(m bus.Msg) {
+	var w order.WorkChanges
+	if err := json.Unmarshal(m.Data, &w); err != nil || len(w.Works) > order.MaxWorks {
+		c.Log.Warn("a change of background jobs cannot be read", "error", err)
+		return
+	}
+	if !c.Speaks(m, order.SubjectWorkChanged, w.Gateway) {
+		return
+	}
+	c.Hub.Send(core.Message{Name: "works", Data: WorksEvent{c.Cfg.Now().UTC().Round(0), "works", w}})
+}

@@ -1,0 +1,247 @@
+package callers
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+// ActiveCorrection returns a correction that is still in force or scheduled, and can be changed.
+func ActiveCorrection(s *state.State, id string, now time.Time) (*state.Record, error) {
+	r := s.Corrections[id]
+	if r == nil {
+		return nil, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
+	}
+	switch st := r.StateAt(now); st {
+	case "lifted", "expired":
+		at := r.Changed
+		if r.Gone == "" {
+			at = r.ExpiresAt
+		}
+		return nil, api.NewProblem("not_in_force", fmt.Sprintf("%s was %s at %s; create a new correction if it is needed again", id, st, at.Format(time.RFC3339)))
+	}
+	return r, nil
+}
+
+const KeyPrefix = order.KeyPrefix
+
+// Bounds of a key's data.
+const (
+	MaxKeyText       = 256 // bytes
+	maxKeyAttributes = 64
+	maxKeyUseCases   = 32
+)
+
+// newKeyKey validates a request and returns a key without id and hash.
+func newKeyKey(k api.NewKey, now time.Time) (order.Key, error) {
+	if k.Org == "" {
+		return order.Key{}, api.BadField("org", "missing: the organisation that the key belongs to")
+	}
+	if order.ReservedOrg(k.Org) {
+		return order.Key{}, api.BadField("org", k.Org+" is reserved for Andon's own calls; give another name")
+	}
+	for _, f := range []struct{ name, value string }{{"org", k.Org}, {"user", k.User}, {"tier", k.Tier}, {"surface", k.Surface}} {
+		if err := api.CheckLine(f.name, f.value, MaxKeyText); err != nil {
+			return order.Key{}, err
+		}
+	}
+	if len(k.Attributes) > maxKeyAttributes {
+		return order.Key{}, api.BadField("attributes", fmt.Sprintf("at most %d", maxKeyAttributes))
+	}
+	for i, a := range k.Attributes {
+		field := fmt.Sprintf("attributes[%d]", i)
+		if err := api.CheckLine(field, a, MaxKeyText); err != nil {
+			return order.Key{}, err
+		}
+		if name, value, ok := strings.Cut(a, "="); !ok || name == "" || value == "" {
+			return order.Key{}, api.BadField(field, "is not name=value")
+		}
+	}
+	if len(k.UseCases) > maxKeyUseCases {
+		return order.Key{}, api.BadField("use_cases", fmt.Sprintf("at most %d", maxKeyUseCases))
+	}
+	for i, u := range k.UseCases {
+		field := fmt.Sprintf("use_cases[%d]", i)
+		if u == "" {
+			return order.Key{}, api.BadField(field, "is empty")
+		}
+		if err := api.CheckLine(field, u, MaxKeyText); err != nil {
+			return order.Key{}, err
+		}
+	}
+	switch {
+	case k.For < 0:
+		return order.Key{}, api.BadField("for", "is not a time span above zero")
+	case k.For > 0 && !k.ExpiresAt.IsZero():
+		return order.Key{}, api.BadField("for", "is another way to write expires_at; give one of the two")
+	case k.For > 0:
+		k.ExpiresAt = now.Add(time.Duration(k.For))
+	}
+	if !k.ExpiresAt.IsZero() && !k.ExpiresAt.After(now) {
+		return order.Key{}, api.BadField("expires_at", "is in the past; give a later time, or leave it out")
+	}
+	sorted := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+	return order.Key{Org: k.Org, User: k.User, Tier: k.Tier, Surface: k.Surface, Attributes: sorted(k.Attributes), UseCases: sorted(k.UseCases), ExpiresAt: core.UTC(k.ExpiresAt)}, nil
+}
+
+// createKey creates a caller's key. Only this answer contains the secret.
+func (c *Service) createKey(ctx context.Context, op *state.Operator, spec api.NewKey) (id, text string, err error) {
+	if err := op.May("key.create"); err != nil {
+		return "", "", err
+	}
+	text, hash := operators.Secret(KeyPrefix)
+	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		k, err := newKeyKey(spec, now)
+		if err != nil {
+			return nil, err
+		}
+		k.ID, k.Hash = "k-"+strconv.Itoa(s.NKeys+1), hash
+		id = k.ID
+		linked, weight := Keyed(s, k)
+		return append([]core.Draft{{Kind: entry.TypeKey, Body: entry.KeyBody{Key: k}}}, linked...), namedlist.CheckOrderSize(s, state.EncodedSize(k)+weight)
+	})
+	return id, text, err
+}
+
+// revokeKey revokes a caller's key.
+func (c *Service) revokeKey(ctx context.Context, op *state.Operator, id, reason string) error {
+	if err := op.May("key.revoke"); err != nil {
+		return err
+	}
+	if len(reason) > api.MaxReason {
+		return api.BadField("reason", fmt.Sprintf("has %d bytes; at most %d", len(reason), api.MaxReason))
+	}
+	_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		k := s.Keys[id]
+		if k == nil {
+			return nil, api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(id)))
+		}
+		if !k.RevokedAt.IsZero() {
+			return nil, nil // already revoked
+		}
+		return []core.Draft{{Kind: entry.TypeRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, nil
+	})
+	return err
+}
+
+// ErrRevoked means that the key with the requested hash was revoked permanently.
+var ErrRevoked = errors.New("the key was revoked")
+
+// EnsureKey returns a valid key with the data in spec, and creates it if there is none. If
+// it creates one, created is true, and text is its secret, which is stored nowhere else;
+// otherwise text is "".
+//
+// ID and Hash of spec must be empty, or Hash may be that of a secret that the caller has
+// stored. Then only the key with this hash is returned, text is always "", and if that key
+// was revoked, the error is ErrRevoked.
+func (c *Service) EnsureKey(spec order.Key) (key order.Key, text string, created bool, err error) {
+	kept := spec.Hash
+	if sum, err := hex.DecodeString(kept); kept != "" && (err != nil || len(sum) != sha256.Size) {
+		return order.Key{}, "", false, fmt.Errorf("ensure key: hash is not a SHA-256 in hex")
+	}
+	hash := kept
+	if kept == "" {
+		text, hash = operators.Secret(KeyPrefix)
+	}
+	_, err = c.Execute(context.Background(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		want, err := newKeyKey(api.NewKey{Org: spec.Org, User: spec.User, Tier: spec.Tier, Surface: spec.Surface, Attributes: spec.Attributes, UseCases: spec.UseCases, ExpiresAt: spec.ExpiresAt, For: 0}, now)
+		if err != nil {
+			return nil, err
+		}
+		created = false
+		for _, k := range s.KeyList {
+			if !k.RevokedAt.IsZero() || kept != "" && k.Hash != kept || kept == "" && !sameCaller(k.Key, want) {
+				continue
+			}
+			key = k.Key
+			return nil, nil
+		}
+		if s.KeyHashes[hash] { // a second entry with this hash would be refused
+			return nil, ErrRevoked
+		}
+		want.ID, want.Hash = "k-"+strconv.Itoa(s.NKeys+1), hash
+		key, created = want, true
+		linked, weight := Keyed(s, want)
+		return append([]core.Draft{{Kind: entry.TypeKey, Body: entry.KeyBody{Key: want}}}, linked...), namedlist.CheckOrderSize(s, state.EncodedSize(want)+weight)
+	})
+	if err != nil || !created {
+		text = ""
+	}
+	if err != nil {
+		return order.Key{}, "", false, fmt.Errorf("ensure key: %w", err)
+	}
+	return key, text, created, nil
+}
+
+// sameCaller reports whether two keys have the same data about their caller.
+func sameCaller(a, b order.Key) bool {
+	return a.Org == b.Org && a.User == b.User && a.Tier == b.Tier && a.Surface == b.Surface && a.ExpiresAt.Equal(b.ExpiresAt) &&
+		slices.Equal(a.Attributes, b.Attributes) && slices.Equal(a.UseCases, b.UseCases)
+}
+
+// showKey returns a key, and where its last change is enforced.
+func (c *Service) showKey(id string) api.Key {
+	c.RLock()
+	defer c.RUnlock()
+	k := c.State.Keys[id]
+	v := namedlist.ViewKey(k)
+	effect := c.fleet.EffectOf(k.Revision, c.Cfg.Now(), func(*fleet.Point, *api.PointEffect) {})
+	v.Effect = &effect
+	return v
+}
+
+func (c *Service) getKey(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	c.RLock()
+	there := c.State.Keys[id] != nil
+	c.RUnlock()
+	if !there {
+		return api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(id)))
+	}
+	return cl.Reply(http.StatusOK, c.showKey(id))
+}
+
+func (c *Service) postKey(cl *core.Call, spec api.NewKey) error {
+	id, text, err := c.createKey(cl.R.Context(), cl.Op, spec)
+	if err != nil {
+		return err
+	}
+	v := c.showKey(id)
+	v.Secret = text
+	cl.W.Header().Set("Location", "/api/v1/keys/"+id)
+	return cl.Reply(http.StatusCreated, v)
+}
+
+func (c *Service) getKeys(cl *core.Call) error {
+	list := api.KeyList{Keys: []api.Key{}}
+	c.RLock()
+	for _, k := range c.State.KeyList {
+		list.Keys = append(list.Keys, namedlist.ViewKey(k))
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) deleteKey(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	if err := c.revokeKey(cl.R.Context(), cl.Op, id, cl.R.URL.Query().Get("reason")); err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, c.showKey(id))
+}

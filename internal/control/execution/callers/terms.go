@@ -1,0 +1,311 @@
+package callers
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/plan"
+)
+
+// HoldWarnings describes what happens to dependent systems on the hold-down list. by has
+// the ids of the stops that give them their fallback, once they exist; unheld means that
+// they get none.
+func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
+	var out []api.Warning
+	for _, h := range preview.HoldDown(s, cor) {
+		text := fmt.Sprintf("%s (%s) goes over to %s first", h.Name, h.Criticality, h.Model)
+		switch {
+		case unheld:
+			text = fmt.Sprintf("%s (%s) depends on the model and does not get its fallback first: overridden", h.Name, h.Criticality)
+		case h.Why != "":
+			text = fmt.Sprintf("%s (%s) depends on the model and gets no fallback: %s", h.Name, h.Criticality, h.Why)
+		case len(by) > 0:
+			text += ", by " + strings.Join(by, ", ")
+		}
+		if !unheld {
+			text += preview.HeldButRefused(names, s, cor, &h, now)
+		}
+		if len(h.Contacts) > 0 {
+			text += "; contact: " + strings.Join(h.Contacts, ", ")
+		}
+		out = append(out, api.Warning{Code: "hold_down", Field: "fallback", Detail: text})
+	}
+	return out
+}
+
+// SplitForFallbackFirst splits a stop. Dependent systems on the hold-down list get stops of their
+// own with their fallback, which are applied first; the rest of the stop excepts them. No
+// caller is restricted less than by the original stop at any time.
+func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest correction.Correction, first []correction.Correction) {
+	rest = cor
+	var orgs []string
+	for _, h := range preview.HoldDown(s, &cor) {
+		if h.Model == "" || slices.ContainsFunc(h.Orgs, func(o string) bool { return slices.Contains(orgs, o) }) {
+			continue
+		}
+		one := cor
+		one.Scope.Orgs, one.Except, one.Fallback = h.Orgs, nil, h.Model
+		one.Reason = cor.Reason + " (dependent system " + h.Name + " on the hold-down list)"
+		if len(one.Reason) > api.MaxReason {
+			one.Reason = cor.Reason
+		}
+		first = append(first, one)
+		orgs = append(orgs, h.Orgs...)
+	}
+	if len(first) == 0 || cor.Level() == 4 { // L4 has no exceptions: of two stops, the earlier one's fallback is used
+		return rest, first
+	}
+	except := correction.Scope{}
+	if cor.Except != nil {
+		except.Orgs = slices.Clone(cor.Except.Orgs)
+	}
+	except.Orgs = append(except.Orgs, orgs...)
+	slices.Sort(except.Orgs)
+	except.Orgs = slices.Compact(except.Orgs)
+	rest.Except = &except
+	return rest, first
+}
+
+// CreatedIn counts the corrections that drafts create.
+func CreatedIn(drafts []core.Draft) (n int) {
+	for _, d := range drafts {
+		if d.Kind == entry.TypeCreated {
+			n++
+		}
+	}
+	return n
+}
+
+// CorrectionID returns the id of a new correction if before others are created first.
+func CorrectionID(s *state.State, before int) string {
+	return "c-" + strconv.Itoa(s.NCorrections+1+before)
+}
+
+// HeldFit reports whether the separate stops for dependent systems are valid. If one is
+// not, the stop is not split.
+func (c *Service) HeldFit(held []correction.Correction, now time.Time) bool {
+	for _, one := range held {
+		one.ID, one.AppliedAt = "", time.Time{}
+		if _, err := c.preview.Check(one, now); err != nil {
+			c.Log.Warn("a dependent system does not get its fallback first", "orgs", one.Scope.Orgs, "error", err)
+			return false
+		}
+	}
+	return len(held) > 0
+}
+
+// getDependants lists the dependent systems and the corrections that affect them now.
+func (c *Service) getDependants(cl *core.Call) error {
+	list := api.DependantList{Dependants: []api.PlannedDependant{}}
+	list.Dependants = append(list.Dependants, c.dependants()...)
+	contacts := c.Contacts(cl.R.Context(), cl.Op)
+	for i := range list.Dependants {
+		list.Dependants[i].Reach = contacts.Reach(list.Dependants[i].Contacts...)
+	}
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) dependants() (out []api.PlannedDependant) {
+	names := c.fleet.ModelNames()
+	c.RLock()
+	defer c.RUnlock()
+	s, now := c.State, c.EarliestNow()
+	p := core.Planned(s)
+	if p == nil {
+		return nil
+	}
+	for i := range p.Dependants {
+		d := &p.Dependants[i]
+		v := api.PlannedDependant{Name: d.Name, Orgs: d.Orgs, Models: d.Models, Criticality: d.Criticality, HoldDown: d.HoldDown, Notice: d.Notice,
+			Contacts: d.Contacts, ReceiverTested: d.ReceiverTestedAt, Corrections: []string{}}
+		if f := p.Fallback(d.Fallback); f != nil {
+			v.Fallback = f.Model
+		}
+		for _, k := range s.KeyList {
+			if k.RevokedAt.IsZero() && slices.Contains(d.Orgs, k.Org) {
+				v.Keys++
+			}
+		}
+		for _, r := range s.List {
+			if st := r.StateAt(now); st != "active" || r.Mode == correction.Shadow || len(v.Corrections) == maxCorrectionsShown {
+				continue
+			}
+			touches := len(r.Scope.Models) == 0
+			for _, m := range r.Scope.Models {
+				if known := p.Model(m); known != nil && slices.Contains(d.Models, known.Name) {
+					touches = true
+				}
+			}
+			if orgs := slices.DeleteFunc(slices.Clone(d.Orgs), func(org string) bool { return !touches || !reaches(s, &r.Correction, org) }); len(orgs) > 0 {
+				addReaching(&v, &r.Correction, r.BackTo(orgs...))
+			}
+		}
+		if v.OnFallback {
+			addOnFallback(&v, names, s, now)
+		}
+		out = append(out, v)
+	}
+	return out
+}
+
+// reaches reports whether a correction reaches callers of an org: by its scope, or because the org or
+// one of its keys is linked to the subjects of a block.
+func reaches(s *state.State, cor *correction.Correction, org string) bool {
+	if core.Reaches(s, cor, org) {
+		return true
+	}
+	if len(cor.Links) == 0 || !core.ReachesByLink(cor, org) {
+		return false
+	}
+	linked := func(link string) bool { return slices.Contains(cor.Links, link) }
+	for _, k := range s.KeyList {
+		if k.Org == org && k.RevokedAt.IsZero() && slices.ContainsFunc(k.Attributes, linked) {
+			return true
+		}
+	}
+	return linked("org=" + org)
+}
+
+// addOnFallback adds the corrections that refuse a dependent system's calls to its fallback. The system
+// is not on its fallback if one refuses them all, or refuses all calls to its models without a fallback.
+func addOnFallback(v *api.PlannedDependant, names *fleet.ModelNames, s *state.State, now time.Time) {
+	callsTo := func(models ...string) *preview.Callers {
+		return preview.CallersReached(names, &correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Orgs: v.Orgs, Models: models}})
+	}
+	asked, instead := callsTo(v.Models...), callsTo(v.Fallback)
+	for _, r := range s.Unended {
+		if r.StateAt(now) != "active" || r.Kind == correction.Stop && r.Level() < 2 {
+			continue
+		}
+		refused := instead.RefusedBy(&r.Correction)
+		if refused != preview.Nobody && !slices.Contains(v.Corrections, r.ID) && len(v.Corrections) < maxCorrectionsShown {
+			v.Corrections = append(v.Corrections, r.ID)
+		}
+		if refused == preview.All || !preview.OffersFallback(&r.Correction) && asked.RefusedBy(&r.Correction) == preview.All {
+			v.OnFallback = false
+		}
+	}
+}
+
+// addReaching adds a correction in force whose scope has a dependent system.
+func addReaching(v *api.PlannedDependant, cor *correction.Correction, back correction.Back) {
+	if back != correction.BackToAll {
+		v.Corrections = append(v.Corrections, cor.ID)
+	}
+	switch back {
+	case correction.BackToAll, correction.BackCapped:
+		v.Returned = append(v.Returned, cor.ID)
+		return
+	case correction.BackToSome:
+		v.PartlyReturned = append(v.PartlyReturned, cor.ID)
+	}
+	v.OnFallback = v.OnFallback || cor.Level() >= 2 && v.Fallback != "" && cor.Fallback == v.Fallback
+}
+
+const maxCorrectionsShown = 50
+
+// policyKinds returns the kinds of corrections, with one item for each level of a stop.
+func policyKinds() []api.PolicyKind {
+	var out []api.PolicyKind
+	for _, k := range correction.Catalogue() {
+		if k.Kind != correction.Stop {
+			out = append(out, api.PolicyKind{Kind: string(k.Kind), Summary: k.Summary, Status: k.Status, Reversible: k.Reversible})
+			continue
+		}
+		for _, l := range k.Levels {
+			c := correction.Correction{Kind: k.Kind, Params: correction.Params{Level: l.Name}}
+			out = append(out, api.PolicyKind{Kind: string(k.Kind), Level: l.Name, Summary: l.Summary, Status: c.Status(), Reversible: l.Reversible})
+		}
+	}
+	return out
+}
+
+// Policy returns the public part of the correction policy.
+func (c *Service) Policy() api.CorrectionPolicy {
+	v := api.CorrectionPolicy{Kinds: policyKinds(), GoodFaith: "Reports in good faith have no negative consequences: POST /api/v1/concerns",
+		Refusal: api.PolicyRefusal{Code: "andon_correction", Fields: []string{"correction_id", "kind", "scope", "reason", "review_by", "fallback", "notice_url", "appeal_url"},
+			Stream: "a stream that is cut off ends with the provider's own error event, never by just closing the connection"},
+		Headers: []string{"andon-revision", "andon-request-id", "andon-fallback-from", "andon-model", "andon-corrections"}}
+	c.RLock()
+	defer c.RUnlock()
+	if p := core.Planned(c.State); p != nil {
+		v.Org, v.Version, v.ReviewBy = p.Org, c.State.Plan.Version(), p.ReviewBy
+	}
+	return v
+}
+
+// getPolicy answers anyone. With a caller's key, the answer includes what applies to that
+// caller.
+func (c *Service) getPolicy(cl *core.Call) error {
+	v := c.Policy()
+	if err := c.policyFor(cl.R.Header.Get("Authorization"), &v); err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// policyFor fills in what the plan says about the caller.
+func (c *Service) policyFor(authorization string, v *api.CorrectionPolicy) error {
+	scheme, secret, _ := strings.Cut(authorization, " ")
+	c.RLock()
+	defer c.RUnlock()
+	if scheme != "" {
+		org, ok := c.callerOrg(secret)
+		if !strings.EqualFold(scheme, "Bearer") || !ok {
+			return api.NewProblem("unknown_caller", "the key is not a valid caller's key; leave it out for the public part")
+		}
+		v.Yours = c.yours(core.Planned(c.State), org)
+	}
+	return nil
+}
+
+// callerOrg returns the org of a caller's valid key.
+func (c *Service) callerOrg(secret string) (string, bool) {
+	sum := sha256.Sum256([]byte(strings.TrimSpace(secret)))
+	hash := hex.EncodeToString(sum[:])
+	if !c.State.KeyHashes[hash] {
+		return "", false
+	}
+	now := c.Cfg.Now()
+	for _, k := range c.State.KeyList {
+		if k.Hash == hash {
+			return k.Org, k.RevokedAt.IsZero() && (k.ExpiresAt.IsZero() || now.Before(k.ExpiresAt))
+		}
+	}
+	return "", false
+}
+
+// yours returns what the plan says about an org.
+func (c *Service) yours(p *plan.Plan, org string) *api.PolicyYours {
+	y := &api.PolicyYours{Org: org, Kinds: []api.PolicyKind{}, Dependants: []api.PolicyDependant{}}
+	t := p.TermsOf(org)
+	if t != nil {
+		y.Terms, y.Source = t.Name, t.Source
+		for _, k := range policyKinds() {
+			clause := t.Says(correction.Kind(k.Kind), k.Level)
+			k.Word, k.Notice, k.Section = clause.Word, clause.Notice, clause.Section
+			y.Kinds = append(y.Kinds, k)
+		}
+	}
+	for _, d := range p.DependantsOf(nil, []string{org}) {
+		one := api.PolicyDependant{Name: d.Name, Models: d.Models, HoldDown: d.HoldDown, Notice: d.Notice}
+		if f := p.Fallback(d.Fallback); f != nil {
+			one.Fallback, one.Differs = f.Model, f.Differences
+		}
+		y.Dependants = append(y.Dependants, one)
+	}
+	return y
+}

@@ -1,0 +1,247 @@
+package correct
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+func (c *Service) PostCorrection(cl *core.Call) error {
+	defer c.Priority.Begin()()
+	cor, hash, err := cl.DecodeCorrection(c.preview.SpanStart())
+	if err != nil {
+		return err
+	}
+	idem, err := cl.Idempotency(hash)
+	if err != nil {
+		return err
+	}
+	unheld, err := cl.Flag("hold_down", "override")
+	if err != nil {
+		return err
+	}
+	unhad, err := cl.Flag("unknown_version", "accept")
+	if err != nil {
+		return err
+	}
+	glass, err := cl.BreakGlass()
+	if err != nil {
+		return err
+	}
+	ctx, err := EvidenceOptions(cl, c)
+	if err != nil {
+		return err
+	}
+	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad})
+	if err != nil {
+		return err
+	}
+	id := made.ID
+	named, err := c.fleet.NameModels(&cor)
+	if err != nil {
+		c.Log.Debug("a model's name became unknown after the correction was accepted", "correction", id, "error", err)
+	}
+	v, err := c.fleet.ShowCorrection(cl.Op, id)
+	if err != nil {
+		return err
+	}
+	if made.Replayed {
+		cl.W.Header().Set("Idempotency-Replayed", "true")
+	}
+	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
+	v.Named, v.Instead = named, c.preview.WithRefusers(&cor, id, c.preview.Instead(&cor))
+	v.Warnings = slices.Concat(cl.PastedWarnings(), c.preview.ReplacedWarnings(id), c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}))
+	if made.Already != nil {
+		v.Warnings = append([]api.Warning{*made.Already}, without(v.Warnings, "duplicate")...)
+	}
+	cl.W.Header().Set("Location", "/api/v1/corrections/"+id)
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// correctionsMost is the largest page. Clients continue until the answer has no next.
+const correctionsMost = 500
+
+func (c *Service) getCorrections(cl *core.Call) error {
+	q := cl.Query()
+	l := listing{
+		states: q.Values["state"], kind: q.Get("kind"), words: strings.Fields(strings.ToLower(q.Get("q"))), // state may be repeated
+		limit: q.Number("limit", 0), newest: q.Get("order") == "newest", lapsed: q.Get("lapsed") == "true",
+		due: q.Get("due") == "true", changedAfter: q.Seq("changed_after"),
+		answer: api.CorrectionList{Corrections: []api.Correction{}},
+	}
+	var err error
+	if l.brief, err = cl.Flag("brief", "true"); err != nil {
+		return err
+	}
+	if !c.startListing(&l, q) {
+		return core.BadQuery("after", "there is no correction "+strconv.Quote(api.Short(q.Get("after"))))
+	}
+	for c.listMore(cl.Op, &l) { // releases the lock in between, so that others do not wait long
+	}
+	return cl.Reply(http.StatusOK, l.answer)
+}
+
+// listing is a request for a list of corrections, and how far it has been answered.
+type listing struct {
+	states, words              []string
+	kind                       string
+	changedAfter               *uint64
+	limit                      int
+	newest, lapsed, due, brief bool
+
+	all    []*state.Record // the candidates, oldest first
+	from   int             // how many of them are done, in the order of the answer
+	answer api.CorrectionList
+}
+
+// startListing chooses the candidates. It returns false if the parameter "after" names no correction.
+func (c *Service) startListing(l *listing, q core.Query) bool {
+	c.RLock()
+	defer c.RUnlock()
+	l.all = c.State.List
+	switch {
+	case q.Has("after"): // which may have ended since
+		at := slices.IndexFunc(l.all, func(r *state.Record) bool { return r.ID == q.Get("after") })
+		if l.from = at + 1; l.newest {
+			l.from = len(l.all) - at
+		}
+		return at >= 0
+	case l.lapsed:
+		l.all = c.lapsed.Of(c.State, lapsedOnes)
+	case len(l.states) > 0 && !slices.ContainsFunc(l.states, func(s string) bool { return s != "active" && s != "scheduled" }):
+		l.all = c.Unended()
+	}
+	return true
+}
+
+// listMore looks at up to correctionsMost candidates, and reports whether the answer needs more.
+func (c *Service) listMore(op *state.Operator, l *listing) bool {
+	c.Lock()
+	defer c.Unlock()
+	now := c.Cfg.Now()
+	early, effect := c.EarliestNow(), c.fleet.Tally(now)
+	l.answer.Revision = c.State.Revision
+	for end := min(len(l.all), l.from+correctionsMost); l.from < end; l.from++ {
+		r := l.all[l.from]
+		if l.newest {
+			r = l.all[len(l.all)-1-l.from]
+		}
+		if !l.asksFor(c.State, r, early, now) {
+			continue
+		}
+		var v api.Correction
+		if l.brief {
+			v = c.fleet.ViewWith(op, r, effect)
+		} else {
+			v = c.fleet.ViewFor(op, r)
+		}
+		if !c.mentions(&v, l.words) {
+			continue
+		}
+		if l.limit > 0 && len(l.answer.Corrections) == l.limit {
+			l.answer.Next = l.answer.Corrections[l.limit-1].ID
+			return false
+		}
+		l.answer.Corrections = append(l.answer.Corrections, v)
+	}
+	return l.from < len(l.all)
+}
+
+// asksFor reports whether r meets every condition but the words, which need its view.
+func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time) bool {
+	switch {
+	case l.lapsed && (r.Changed.Before(early.Add(-24*time.Hour)) || !r.Lapsed()),
+		len(l.states) > 0 && !slices.Contains(l.states, r.StateAt(early)),
+		l.kind != "" && string(r.Kind) != l.kind,
+		l.changedAfter != nil && r.Revision <= *l.changedAfter,
+		l.due && !isDue(s, r, now):
+		return false
+	}
+	return true
+}
+
+// lapsedOnes returns the corrections that have ended because they were not ratified.
+func lapsedOnes(s *state.State) []*state.Record {
+	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return r.Gone == "" || !r.Lapsed() })
+}
+
+// isDue reports whether a correction waits for its ratification or its review.
+func isDue(s *state.State, r *state.Record, now time.Time) bool {
+	return r.Gone == "" && (fleet.Leads(s, r).Ratification.Pending() || !r.ReviewBy.IsZero() && now.After(r.ReviewBy))
+}
+
+// mentions reports whether a correction, as its reader sees it, contains all words, which are in
+// lower case. Its users count in any spelling. The caller holds mu.
+func (c *Service) mentions(v *api.Correction, words []string) bool {
+	if len(words) == 0 {
+		return true
+	}
+	text := strings.ToLower(strings.Join([]string{v.ID, v.Does(), v.Reaches(), v.Reason, v.Incident, c.State.NameOf(v.CreatedBy)}, "\n"))
+	return !slices.ContainsFunc(words, func(w string) bool {
+		f := correction.FoldUser(w)
+		return !strings.Contains(text, w) && (f == "" || !slices.ContainsFunc(v.Scope.Users, func(u string) bool { return strings.Contains(correction.FoldUser(u), f) }))
+	})
+}
+
+func (c *Service) getCorrection(cl *core.Call) error {
+	v, err := c.fleet.ShowCorrection(cl.Op, cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	if (v.State == "active" || v.State == "scheduled") && v.Params.Mode != core.AllowOnly {
+		for _, name := range v.Scope.Lists {
+			v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
+		}
+	}
+	if v.State == "active" || v.State == "scheduled" {
+		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&v.Correction)...)
+		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&v.Correction)...)
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
+	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.LiftCorrections, glass bool) error {
+		ids := append([]string{id}, x.Also...)
+		if err := c.mayLiftAtOnce(ids); err != nil && !x.AtOnce {
+			return err
+		}
+		c.fleet.Probes.Before(ctx, x.Also...)
+		return c.LiftAll(ctx, cl.Op, ids, x.Reason, glass)
+	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
+		return liftedUsersWarnings(c, append([]string{id}, x.Also...))
+	})
+}
+
+// loosening returns a change that may need approvals. It reads from the request whether to break the
+// glass, and which evidence to take first.
+func loosening[T any](c *Service, cl *core.Call, do func(ctx context.Context, id string, x T, glass bool) error) func(context.Context, *state.Operator, string, T) error {
+	return func(_ context.Context, _ *state.Operator, id string, x T) error {
+		glass, err := cl.BreakGlass()
+		if err != nil {
+			return err
+		}
+		ctx, err := EvidenceOptions(cl, c)
+		if err != nil {
+			return err
+		}
+		c.fleet.Probes.Before(ctx, id)
+		return do(ctx, id, x, glass)
+	}
+}
+
+func (c *Service) postExtend(cl *core.Call, x api.Extend) error {
+	return fleet.ChangeOne(c.fleet, cl, x, c.Extend)
+}
+func (c *Service) postRatify(cl *core.Call, x api.Ratify) error {
+	return fleet.ChangeOne(c.fleet, cl, x, c.Ratify)
+}

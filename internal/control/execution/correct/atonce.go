@@ -1,0 +1,124 @@
+package correct
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+// atOnce is within which time two operators do the same without knowing of each other.
+const atOnce = time.Minute
+
+// doneAlready returns a correction that another operator has just made, and that does everything
+// that a new one would; nil if there is none. One that reaches others, lasts longer or belongs to
+// another incident is never the same; nor is a narrower one, which has to stay if the other is lifted.
+func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) *state.Record {
+	var recent []*state.Record
+	first := sort.Search(len(s.List), func(i int) bool { return now.Sub(s.List[i].Created()) <= atOnce })
+	for _, r := range slices.Backward(s.List[first:]) {
+		if r.Kind == cor.Kind && r.CreatedBy != op.ID && r.With == "" && r.StateAt(c.EarliestNow()) == "active" {
+			recent = append(recent, r)
+		}
+	}
+	if recent == nil {
+		return nil
+	}
+	cor, err := c.preview.Check(cor, now)
+	if err != nil || CheckIncident(s, op, &cor) != nil {
+		return nil // the command will return the error
+	}
+	models := c.fleet.Models()
+	rule := core.Ask(s, core.Question(s, authority.Tighten, &cor, how.Share))
+	for _, r := range recent {
+		switch is := preview.WithDependants(s, r, now); {
+		case !core.UndoAlone(s, s.Operators[r.CreatedBy], r).IsZero(): // the other operator could end it without asking this one
+		case r.Ratification.Pending() && fleet.Lapses(s, r) && (rule.Approvals == 0 || rule.Then != authority.Lapse): // the new one would stay
+		case how.unheld && len(r.Held) > 0: // dependent systems have their fallbacks
+		case sameIncident(s, r, cor.Incident) && saysAsMuch(&is, &cor) && doesAsMuch(models, is, cor, now):
+			return r
+		}
+	}
+	return nil
+}
+
+// sameIncident reports whether a correction belongs to an incident; "" stands for any.
+func sameIncident(s *state.State, r *state.Record, id string) bool {
+	in := s.Book().Root(id)
+	return id == "" || in != nil && s.Book().Root(s.Book().IncidentOf(r.ID)) == in
+}
+
+// saysAsMuch reports whether a correction in force is reviewed as soon as a new one, and has the texts
+// that the new one has for callers and other systems.
+func saysAsMuch(is, cor *correction.Correction) bool {
+	has := func(is, text string) bool { return text == "" || text == is }
+	return (cor.ReviewBy.IsZero() || !is.ReviewBy.IsZero() && !cor.ReviewBy.Before(is.ReviewBy.Add(-atOnce))) &&
+		has(is.PublicReason, cor.PublicReason) && has(is.LegalOrder, cor.LegalOrder) && has(is.Ticket, cor.Ticket)
+}
+
+// doesAsMuch is preview.DoesAlready for two commands that were given at about the same time. The first
+// may end a little earlier, be a harder stop, and allow no fallback where the second names none.
+func doesAsMuch(models map[string]api.Model, is, cor correction.Correction, now time.Time) bool {
+	if !is.ExpiresAt.IsZero() {
+		is.ExpiresAt = is.ExpiresAt.Add(atOnce)
+	}
+	if is.Fallback == correction.NoFallback && cor.Fallback == "" {
+		cor.Fallback = is.Fallback
+	}
+	if cor.Level() >= 2 && is.Level() >= 3 && is.Level() >= cor.Level() {
+		cor.Params = is.Params
+	}
+	// A model's own fallback can change, so it is not the same as a named one.
+	return is.Fallback == cor.Fallback && !cor.StartsAt.After(now) && preview.DoesAlready(models, is, cor, now)
+}
+
+// alreadyWarning says that a correction does what a new one would, which was not made.
+func alreadyWarning(s *state.State, r *state.Record, now time.Time) api.Warning {
+	return api.Warning{Code: "already", Detail: fmt.Sprintf("%s does this already, made by %s %d s ago; nothing was added", r.ID, s.NameOf(r.CreatedBy), max(1, int(now.Sub(r.Created()).Seconds())))}
+}
+
+// foldedText returns the text of a scope, the same for all spellings of its users.
+func foldedText(s correction.Scope) string {
+	users := make([]string, len(s.Users))
+	for i, u := range s.Users {
+		users[i] = correction.FoldUser(u)
+	}
+	slices.Sort(users)
+	s.Users = slices.Compact(users)
+	return s.String()
+}
+
+// duplicateWarnings names the first other correction in force that does what a new one does. id is ""
+// if that does not exist yet. The caller must not hold mu.
+func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.Warning {
+	models, now := c.fleet.Models(), c.EarliestNow()
+	c.RLock()
+	defer c.RUnlock()
+	made := c.State.Corrections[id]
+	if made != nil {
+		cor = preview.WithDependants(c.State, made, now)
+	}
+	cor.ExpiresAt = time.Time{}
+	scope := foldedText(cor.Scope)
+	for _, r := range c.State.List {
+		if r == made {
+			break
+		}
+		if r.Kind != cor.Kind || r.With != "" || r.StateAt(now) != "active" || foldedText(r.Scope) != scope {
+			continue
+		}
+		is := preview.WithDependants(c.State, r, now)
+		if is.ExpiresAt = cor.ExpiresAt; preview.DoesAlready(models, is, cor, now) { // however long each lasts
+			return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("%s, made by %s, does the same; lifting one leaves the other in force", r.ID, c.State.NameOf(r.CreatedBy))}}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,59 @@
+package correct
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+)
+
+// getByModel says for each model how many corrections restrict it, and lists the first of them.
+func (c *Service) getByModel(cl *core.Call) error {
+	q := cl.Query()
+	limit, models := q.Number("limit", 10), c.fleet.Models()
+	list := api.RestrictedModels{Models: []api.RestrictedModel{}}
+	c.Lock() // a view may complete a measurement
+	early, effect := c.EarliestNow(), c.fleet.Tally(c.Cfg.Now())
+	var enforced []*state.Record
+	for _, r := range slices.Backward(c.Unended()) {
+		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
+			enforced = append(enforced, r)
+		}
+	}
+	slices.SortStableFunc(enforced, func(a, b *state.Record) int { return cmp.Compare(stopsFirst(a), stopsFirst(b)) })
+	for _, name := range slices.Sorted(maps.Keys(models)) {
+		if q.Has("model") && q.Get("model") != name {
+			continue
+		}
+		m, base := api.RestrictedModel{Model: name}, models[name].Base
+		for _, r := range enforced {
+			if named := r.Scope.Models; len(named) > 0 && !slices.Contains(named, name) && (base == "" || !slices.Contains(named, base)) {
+				continue
+			}
+			if m.Total++; m.Total <= limit {
+				m.Corrections = append(m.Corrections, c.fleet.ViewWith(cl.Op, r, effect))
+			}
+		}
+		if m.Total > 0 {
+			list.Models = append(list.Models, m)
+		}
+	}
+	c.Unlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// stopsFirst ranks a correction: stops, then others that name their models, then the rest.
+func stopsFirst(r *state.Record) int {
+	switch {
+	case r.Kind == correction.Stop:
+		return 0
+	case len(r.Scope.Models) > 0:
+		return 1
+	}
+	return 2
+}

@@ -1,0 +1,247 @@
+package correct
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+func standingOf(cor *correction.Correction) api.Standing {
+	return api.Standing{Share: preview.SharedOf(cor), ExpiresAt: cor.ExpiresAt, ReviewBy: cor.ReviewBy}
+}
+
+// postChangePreview previews a change of a correction. It runs the command's own code, see
+// core.Core.Try.
+func (c *Service) postChangePreview(cl *core.Call) error {
+	glass, noGlass, err := cl.BreakGlassFor()
+	if err != nil {
+		return err
+	}
+	ask, err := core.Decode[api.ChangeAsk](cl)
+	if err != nil {
+		return err
+	}
+	const reason = "preview" // required, but not stored
+	id := cl.R.PathValue("id")
+	run, ok := map[string]func(ctx context.Context) error{
+		"lift": func(ctx context.Context) error {
+			return c.LiftAll(ctx, cl.Op, append([]string{id}, ask.Also...), reason, glass)
+		},
+		"extend": func(ctx context.Context) error {
+			return c.Extend(ctx, cl.Op, id, api.Extend{Reason: reason, ExpiresAt: ask.ExpiresAt, For: ask.For, ReviewBy: ask.ReviewBy})
+		},
+		"share": func(ctx context.Context) error {
+			return c.setShare(ctx, cl.Op, id, api.NewShare{Share: ask.Share, Reason: reason}, glass)
+		},
+		"except": func(ctx context.Context) error {
+			return c.Except(ctx, cl.Op, id, api.NewExcept{Except: *ask.Except, Reason: reason, FromScope: ask.FromScope}, glass)
+		},
+		"ratify": func(ctx context.Context) error {
+			return c.Ratify(ctx, cl.Op, id, api.Ratify{Reason: reason})
+		},
+	}[ask.Do]
+	switch {
+	case !ok:
+		return api.BadField("do", fmt.Sprintf("%q is not a change of a correction", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify")
+	case (ask.Do == "except") != (ask.Except != nil):
+		return api.BadField("except", "says whom to spare; it belongs to except, and to no other change")
+	case len(ask.Also) > 0 && ask.Do != "lift":
+		return api.BadField("also", "belongs to lift, and to no other change")
+	}
+	c.RLock()
+	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
+	if err != nil {
+		c.RUnlock()
+		return err
+	}
+	v := api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.EarliestNow()), Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
+	parts := []correction.Correction{r.Correction}
+	for _, one := range MadeWith(c.State, r, c.EarliestNow()) {
+		v.With, parts = append(v.With, one.ID), append(parts, one.Correction)
+	}
+	whole := asAsked(c.State, r)
+	c.RUnlock()
+
+	t := &core.Trial{}
+	v.Command = c.TryInto(cl.R.Context(), t, cl.Op, func(ctx context.Context) error {
+		if noGlass != nil {
+			return noGlass
+		}
+		return run(ctx)
+	})
+	given := ask.Except
+	err = c.lists.WithLookups(cl.R.Context(), func(k *namedlist.Lookups) (err error) {
+		ask.Except = given // changes replaces it
+		v.Changes, err = c.changes(cl, k, id, &ask)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if ask.Do != "lift" {
+		next := v.Now
+		for _, d := range t.Drafts {
+			if b, ok := d.Body.(entry.ChangedBody); ok && b.ID == id {
+				next = afterChange(&b, next)
+			}
+		}
+		if ask.Do == "share" {
+			next.Share = ask.Share // even if it needs approval first
+		}
+		v.Next = &next
+	}
+	if v.Now.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
+		return err
+	}
+	qualifyReach(c, cl, ask, &v, whole)
+	if v.Command.Outcome == core.WouldRefuse || ask.Do != "except" && (ask.Do != "share" || v.Next.Share == v.Now.Share) {
+		return cl.Reply(http.StatusOK, v)
+	}
+	change := func(cor *correction.Correction) {
+		if cor.Share = cmp.Or(ask.Share, cor.Share); ask.FromScope && ask.Except != nil {
+			cor.Scope.Users = correction.UsersWithout(cor.Scope.Users, ask.Except.Users)
+		} else if ask.Except != nil {
+			cor.Except, _ = preview.AddExcept(cor.Except, ask.Except)
+		}
+	}
+	change(&whole)
+	for i := range parts {
+		change(&parts[i])
+	}
+	if v.Next.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// changes returns what a lift or an exception changes for callers and, for a ratification, what
+// happens if nobody ratifies the correction in time.
+func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *api.ChangeAsk) (out []api.ActChange, err error) {
+	var more *correction.Scope
+	if ask.Do == "except" {
+		if ask.FromScope {
+			more, err = c.usersInScope(id, *ask.Except)
+		} else {
+			more, err = c.exception(id, *ask.Except)
+		}
+		if err != nil {
+			return nil, nil // the command says why
+		}
+		ask.Except = more
+	}
+	names := c.fleet.ModelNames()
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		var drafts []core.Draft
+		r := s.Corrections[id]
+		if r == nil || r.Gone != "" {
+			return nil, nil
+		}
+		switch lead := fleet.Leads(s, r); {
+		case ask.Do == "lift":
+			drafts = DraftLifted(s, r, "preview", c.EarliestNow())
+		case ask.Do == "except":
+			drafts, _ = c.doExcept(s, cl.Op, jsontext.Value(core.Body(exceptWhat{id, more, "preview", ask.FromScope})), now) // the command returns the error
+		case ask.Do == "ratify" && lead.Ratification.Pending() && fleet.Lapses(s, lead):
+			drafts = DraftLifted(s, lead, "preview", c.EarliestNow())
+		}
+		own := len(drafts)
+		for _, other := range ask.Also {
+			if o, err := callers.ActiveCorrection(s, other, c.EarliestNow()); err == nil {
+				drafts = append(drafts, NotYetLifted(drafts, DraftLifted(s, o, "preview", c.EarliestNow()))...)
+			}
+		}
+		out = slices.DeleteFunc(Changes(names, k, s, cl.Op, drafts, c.EarliestNow()), func(x api.ActChange) bool { // the others have their own previews
+			return slices.ContainsFunc(drafts[own:], func(d core.Draft) bool {
+				b, ok := d.Body.(entry.ChangedBody)
+				return ok && b.ID == x.Subject
+			})
+		})
+		out = append(out, stricterAfter(c, s, id, ask, drafts)...)
+		return nil, nil
+	})
+	return out, err
+}
+
+// stricterAfter names the gateways that would enforce a stricter form after a change. drafts are those of
+// an exception or a lift.
+func stricterAfter(c *Service, s *state.State, id string, ask *api.ChangeAsk, drafts []core.Draft) []api.ActChange {
+	if ask.Do == "share" || ask.Do == "extend" {
+		drafts = []core.Draft{{Body: entry.ChangedBody{ID: id, Share: ask.Share}}}
+	}
+	return StricterForms(StandInWarnings(c.fleet, s, drafts))
+}
+
+// afterChange returns a correction's values after the change.
+func afterChange(b *entry.ChangedBody, v api.Standing) api.Standing {
+	if !b.ExpiresAt.IsZero() {
+		v.ExpiresAt = b.ExpiresAt
+	}
+	if !b.ReviewBy.IsZero() {
+		v.ReviewBy = b.ReviewBy
+	}
+	if b.Share != 0 {
+		v.Share = b.Share
+	}
+	return v
+}
+
+const othersUnknown = "how much of it other corrections refuse"
+
+// reachNow previews a correction in force. If it consists of several parts, each part is
+// previewed for what other corrections already refuse, since the parts do not restrict each
+// other.
+func (c *Service) reachNow(ctx context.Context, whole correction.Correction, parts []correction.Correction) (*api.Preview, error) {
+	v, err := c.preview.Preview(ctx, &whole)
+	if err != nil || v.Already == nil {
+		return &v, err
+	}
+	if !v.Others {
+		v.Already, v.Maybe, v.Unknown = nil, nil, append(v.Unknown, othersUnknown)
+		return &v, nil
+	}
+	if len(parts) == 1 {
+		return &v, nil
+	}
+	*v.Already, v.Maybe = 0, nil
+	var maybe int64
+	for i := range parts {
+		p, err := c.preview.Preview(ctx, &parts[i])
+		if err != nil {
+			return nil, err
+		}
+		if p.Already != nil {
+			*v.Already += *p.Already
+		}
+		if p.Maybe != nil {
+			maybe += *p.Maybe
+			v.Maybe = &maybe
+		}
+	}
+	return &v, nil
+}
+
+// qualifyReach adds to the present reach of a correction what depends on the change that is asked for.
+func qualifyReach(c *Service, cl *core.Call, ask api.ChangeAsk, v *api.ChangePreview, whole correction.Correction) {
+	n := v.Now.Reach
+	if ask.Do == "ratify" {
+		n.Warnings = c.ratifyWarnings(cl.R.Context(), cl.Op, v.ID, whole)
+	}
+	if len(ask.Also) > 0 && n.Already != nil && (*n.Already > 0 || n.Maybe != nil) { // gateways count those that are lifted with it
+		n.Already, n.Maybe, n.Unknown = nil, nil, append(n.Unknown, othersUnknown)
+	}
+}

@@ -1,0 +1,374 @@
+package correct
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
+	"andon/ledger"
+	"andon/plan"
+)
+
+// Changes describes the entries of a command, before and after. n are the names of models.
+func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
+	after, lists := inForceAfter(s, drafts, now), listReader{n, s, k, now}
+	ends := func(id string) {
+		r := s.Corrections[id]
+		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: Unmet(s, op, id)}
+		if left := stagesLeft(s, id); left != "" {
+			v.Unmet = append(v.Unmet, left)
+		}
+		if r.StateAt(now) != "scheduled" {
+			v.Then, v.Still = back(lists, &r.Correction, after)
+		}
+		out = append(out, v)
+	}
+	for _, d := range drafts {
+		switch b := d.Body.(type) {
+		case entry.ChangedBody:
+			if d.Kind == entry.TypeLifted {
+				ends(b.ID)
+				continue
+			}
+			v := changed(s.Corrections[b.ID], &b)
+			if b.Spares != nil || len(b.UsersOut) > 0 {
+				then := ""
+				then, v.Still = backFor(lists, s.Corrections[b.ID], &b, after)
+				v.Then, v.Unmet = v.Then+"; "+then, Unmet(s, op, b.ID)
+			}
+			out = append(out, v)
+		case entry.CreatedBody:
+			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: state.CorrectionFully(&b.Correction) + untilWords(&b.Correction)})
+		case entry.RestoredBody:
+			for _, id := range b.Lift {
+				ends(id)
+			}
+			for i := range b.Reinstate {
+				out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Reinstate[i].ID, Then: state.CorrectionFully(&b.Reinstate[i]) + untilWords(&b.Reinstate[i])})
+			}
+			for i := range b.Change {
+				r := s.Corrections[b.Change[i].ID]
+				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction), Then: state.CorrectionFully(&b.Change[i]) + untilWords(&b.Change[i])})
+			}
+		case *recovery.Event:
+			out = append(out, stageChanges(s, d, b, now)...)
+		case entry.ListBody:
+			v := api.ActChange{What: api.ChangeChanges, Subject: "list " + b.List.Name, Then: words.Plural(b.Names, "entry")}
+			if l := s.Lists[b.List.Name]; l != nil {
+				v.Now = words.Plural(l.Names(), "entry")
+			}
+			out = append(out, v)
+		case entry.PlanBody:
+			out = append(out, planChanges(s, &b)...)
+		case ledger.Erased:
+			for _, name := range b.Commitments {
+				out = append(out, api.ActChange{What: api.ChangeEnds, Subject: personal(s, op, name), Now: name[:min(16, len(name))] + "…", Then: "erased for good"})
+			}
+		case entry.LinkedBody, core.Private: // part of another change
+		default:
+			out = append(out, api.ActChange{What: api.ChangeBegins, Then: s.Tell(d.Entry()).Text})
+		}
+	}
+	return out
+}
+
+// Results describes what has become of the corrections of a command that was carried out: what those in
+// force do, and what still restricts the callers of lifted ones.
+func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []string, now time.Time) (out []api.ActChange) {
+	after, lists := inForceAfter(s, nil, now), listReader{n, s, k, now}
+	for _, id := range ids {
+		r := s.Corrections[id]
+		if r == nil {
+			continue
+		}
+		switch r.StateAt(now) {
+		case "active", "scheduled":
+			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: id, Then: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction)})
+		case "lifted":
+			v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction)}
+			v.Then, v.Still = back(lists, &r.Correction, after)
+			out = append(out, v)
+		}
+	}
+	return out
+}
+
+// Begun returns the corrections that a command puts in force.
+func Begun(drafts []core.Draft) (out []correction.Correction) {
+	for _, d := range drafts {
+		switch b := d.Body.(type) {
+		case entry.CreatedBody:
+			out = append(out, b.Correction)
+		case entry.RestoredBody:
+			out = slices.Concat(out, b.Reinstate, b.Change)
+		}
+	}
+	return out
+}
+
+// StandInWarnings names the gateways that would enforce a stricter form of the corrections that a
+// command changes, or not follow its stages. The caller must not hold mu.
+func StandInWarnings(f *fleet.Service, s *state.State, drafts []core.Draft) (out []api.Warning) {
+	f.RLock()
+	defer f.RUnlock()
+	for _, d := range drafts {
+		b, ok := d.Body.(entry.ChangedBody)
+		if !ok || d.Kind == entry.TypeLifted {
+			continue
+		}
+		for _, w := range fleet.StandInWarnings(f, changedTo(s.Corrections[b.ID], &b).WithListed(s.ListsPseudonyms)) {
+			w.Detail = b.ID + ": " + w.Detail
+			out = append(out, w)
+		}
+	}
+	if slices.ContainsFunc(drafts, func(d core.Draft) bool { _, ok := d.Body.(*recovery.Event); return ok }) {
+		out = append(out, fleet.StageWarnings(f)...)
+	}
+	return out
+}
+
+// StricterForms returns warnings about gateways of an earlier release as lines of what a command changes.
+func StricterForms(warnings []api.Warning) (out []api.ActChange) {
+	for _, w := range warnings {
+		out = append(out, api.ActChange{What: api.ChangeChanges, Subject: "gateways:", Then: w.Detail})
+	}
+	return out
+}
+
+// maxTitled is how many characters about one correction the title of a request for approval has.
+const maxTitled = 120
+
+// titled describes a correction in the title of a request. Its changes have the whole text.
+func titled(cor *correction.Correction) string {
+	text := []rune(state.CorrectionFully(cor))
+	if len(text) > maxTitled {
+		return string(text[:maxTitled]) + "…"
+	}
+	return string(text)
+}
+
+// changed describes a change of a correction that stays in force.
+func changed(r *state.Record, b *entry.ChangedBody) api.ActChange {
+	next := changedTo(r, b)
+	return api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction),
+		Then: state.CorrectionFully(next) + untilWords(next)}
+}
+
+// backFor is back for the callers whom a change spares, or takes out of the scope.
+func backFor(lists listReader, r *state.Record, b *entry.ChangedBody, after []*correction.Correction) (then string, still []string) {
+	who := b.Spares
+	if who == nil {
+		who = &correction.Scope{Users: b.UsersOut}
+	}
+	part := preview.Spared(lists.names, &r.Correction, who)
+	then, still = back(lists, part, slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID }))
+	spared := who.Spared()
+	if b.Spares != nil && sparesUsers(who) {
+		spared += ", but only if a key or a trusted proxy confirms the user, not if a request names them"
+		if len(r.Scope.Users) > 1 && !preview.AllowsOnly(&r.Correction) {
+			spared += " (for those: --from-scope)"
+		}
+	}
+	then = strings.Replace(then, ": "+reachedInFull(part), ": "+spared, 1) // the rest of the scope would read as if it was spared, too
+	if b.Spares == nil && len(r.Links) > 0 {
+		then += "; " + linksStay(&r.Correction)
+	}
+	return then, still
+}
+
+func sparesUsers(except *correction.Scope) bool {
+	for _, s := range except.Alternatives() {
+		if len(s.Users) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// changedTo returns a correction as it is after a change.
+func changedTo(r *state.Record, b *entry.ChangedBody) *correction.Correction {
+	next := r.Correction
+	if !b.ExpiresAt.IsZero() {
+		next.ExpiresAt = b.ExpiresAt
+	}
+	if b.Share != 0 {
+		next.Share = b.Share
+	}
+	if b.Level != "" {
+		next.Params.Level = b.Level
+	}
+	if b.Except != nil {
+		next.Except = b.Except
+	}
+	if b.Needs != nil {
+		next.Needs = b.Needs
+	}
+	if len(b.UsersOut) > 0 {
+		next.Scope.Users = correction.UsersWithout(next.Scope.Users, b.UsersOut)
+	}
+	return &next
+}
+
+// inForceAfter returns the corrections that restrict callers once a command is carried out.
+func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*correction.Correction) {
+	over := map[string]bool{} // ended or replaced by the command
+	var next []*correction.Correction
+	end := func(ids ...string) {
+		for _, id := range ids {
+			over[id] = true
+		}
+	}
+	begin := func(cor *correction.Correction) {
+		end(cor.ID)
+		next = append(next, cor)
+	}
+	for _, d := range drafts {
+		switch b := d.Body.(type) {
+		case entry.ChangedBody:
+			if end(b.ID); d.Kind != entry.TypeLifted {
+				begin(changedTo(s.Corrections[b.ID], &b))
+			}
+		case entry.CreatedBody:
+			end(b.Replaces...)
+			begin(&b.Correction)
+		case entry.RestoredBody:
+			end(b.Lift...)
+			for _, set := range [][]correction.Correction{b.Reinstate, b.Change} {
+				for i := range set {
+					begin(&set[i])
+				}
+			}
+		}
+	}
+	for _, r := range s.List {
+		if !over[r.ID] && r.Mode != correction.Shadow && r.StateAt(now) == "active" {
+			out = append(out, &r.Correction)
+		}
+	}
+	return append(out, slices.DeleteFunc(next, func(cor *correction.Correction) bool {
+		return cor.Mode == correction.Shadow || now.Before(cor.StartsAt)
+	})...)
+}
+
+// back says who is served again when a correction ends, and lists those that go on to restrict the
+// same callers.
+func back(lists listReader, cor *correction.Correction, after []*correction.Correction) (then string, still []string) {
+	if then = backWords(cor); cor.Mode == correction.Shadow {
+		return then, nil
+	}
+	resolved, found := lists.resolve(cor, after)
+	rest := preview.Remain(lists.names, cor, resolved)
+	for _, o := range rest.Restrict {
+		o = after[slices.IndexFunc(after, func(a *correction.Correction) bool { return a.ID == o.ID })] // with its lists
+		still = append(still, o.ID+" ("+state.CorrectionFully(o)+untilWords(o)+")")
+	}
+	var refusing []*correction.Correction
+	var diverted []string
+	callers, whole := preview.CallersReached(lists.names, cor), false
+	for _, o := range resolved {
+		by := callers.Fallbacks(o, resolved)
+		if by == nil {
+			refusing = append(refusing, o)
+			continue
+		}
+		whole, diverted = whole || callers.RefusedBy(o) == preview.All, append(diverted, o.ID+" to "+strings.Join(by, " or "))
+	}
+	if diverted != nil {
+		if rest = preview.Remain(lists.names, cor, refusing); rest.All == nil {
+			sent := "some or all of these calls are still sent"
+			if then += "; "; whole {
+				then, sent = "not served as asked yet: ", "these calls are still sent"
+			}
+			then += sent + " to a fallback, as far as it can take them (by " + entry.Few(diverted) + ")"
+		}
+	}
+	switch {
+	case len(rest.All) == 1:
+		then = "not served yet: " + rest.All[0] + " refuses the same callers"
+	case len(rest.All) > 1:
+		then = "not served yet: " + entry.Few(rest.All) + " refuse the same callers"
+	case len(rest.Some) > 0:
+		then += "; some or all of these calls may still be refused by " + entry.Few(rest.Some) + lists.unknown(cor, rest)
+	}
+	if len(found) > 0 {
+		then += " (" + entry.Few(found) + ")"
+	}
+	if ids, all := endedKeys(lists.s, cor, lists.now); len(ids) > 0 {
+		if then += "; "; all {
+			then = "not served: "
+		}
+		then += "calls with " + entry.Few(ids) + " get 401, since the key was revoked or has expired"
+		still = append(still, "the revocation or expiry of "+entry.Few(ids))
+	}
+	return then, still
+}
+
+// backWords says who is served again when a correction ends, whatever else is in force.
+func backWords(cor *correction.Correction) string {
+	switch {
+	case cor.Mode == correction.Shadow:
+		return "nothing changes for callers, it was only counting"
+	case preview.AllowsOnly(cor):
+		who, rest := correction.Scope{}, cor.Scope
+		for i, l := range preview.CallersOf(&rest) {
+			*preview.CallersOf(&who)[i], *l = *l, nil
+		}
+		text := "served again: all callers except " + who.Allowed()
+		if where := rest.String(); where != "nothing" && !rest.All {
+			text += ", of " + where
+		}
+		return text
+	case cor.Kind == correction.Stop || cor.Kind == correction.Access || cor.Kind == correction.Use:
+		return "served again: " + reachedInFull(cor)
+	}
+	return "no longer restricted: " + reachedInFull(cor)
+}
+
+// reachedInFull describes whom a correction reaches without the stages of its restoration, which end with it.
+func reachedInFull(cor *correction.Correction) string {
+	return cor.Keeping(func(*correction.Clause) bool { return false }).Reaches()
+}
+
+func untilWords(cor *correction.Correction) string {
+	if cor.ExpiresAt.IsZero() {
+		return ""
+	}
+	return ", until " + cor.ExpiresAt.UTC().Format("2006-01-02 15:04 UTC")
+}
+
+// personal says what a personal value is, as far as an operator may know.
+func personal(s *state.State, op *state.Operator, commitment string) string {
+	if incident, seq := s.Retention.NoteOf(commitment); incident != "" && fleet.Knows(s, op, incident) {
+		return fmt.Sprintf("a note in %s (entry %d)", incident, seq)
+	}
+	return "a personal value"
+}
+
+// planChanges compares a plan with the one in force. Those that loosen come first.
+func planChanges(s *state.State, b *entry.PlanBody) (out []api.ActChange) {
+	var next plan.Plan
+	if err := json.Unmarshal(b.Plan, &next); err != nil {
+		return nil
+	}
+	changes := plan.Diff(s.Plan.Current, &next)
+	plan.Sort(changes)
+	for _, ch := range changes {
+		v := api.ActChange{What: map[string]string{plan.Added: api.ChangeBegins, plan.Removed: api.ChangeEnds, plan.Changed: api.ChangeChanges}[ch.What],
+			Subject: strings.Join(strings.Fields(ch.Section+" "+ch.Name+" "+ch.Field), " "), Now: ch.Old, Then: ch.New, Loosens: ch.Loosens}
+		out = append(out, v)
+	}
+	return out
+}

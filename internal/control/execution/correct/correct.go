@@ -1,0 +1,436 @@
+package correct
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+// ExpiryMargin is how long an expired correction stays in the order. Each gateway ends it
+// by its own clock; if it were dropped too early, it would end early at gateways whose
+// clocks are behind.
+const ExpiryMargin = 5 * time.Second
+
+// expired ends corrections that have expired.
+func (c *Service) expired(s *state.State, early time.Time) (out []core.Draft) {
+	for _, id := range s.Open[state.OpenEnd].Due(early.Add(-ExpiryMargin)) {
+		out = append(out, core.Draft{Kind: entry.TypeExpired, Body: entry.ChangedBody{ID: id}})
+	}
+	return out
+}
+
+// Made is the result of a command that applies a correction.
+type Made struct {
+	ID       string
+	Replayed bool         // the idempotency key was used for the same request before
+	Already  *api.Warning // another operator has just made it; nothing was added
+}
+
+// Create applies a correction.
+func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction.Correction, how Created) (made Made, err error) {
+	if err := op.May("correction.create"); err != nil {
+		return made, err
+	}
+	if err := c.preview.Validate(&cor); err != nil {
+		return made, err
+	}
+	if !how.unhad {
+		named := cor
+		if _, err := c.fleet.NameModels(&named); err != nil {
+			return made, err
+		}
+		if err := c.preview.CheckVersion(&named); err != nil {
+			return made, err
+		}
+	}
+	how.Share = c.ShareFirst(ctx, op, &cor, how.Glass)
+	idem := how.idem
+	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
+		made = Made{}
+		if idem != nil {
+			if a := s.Requests[state.RequestID{Actor: op.ID, Key: idem.Key}]; a != nil {
+				if a.Request != idem.Request {
+					return nil, api.NewProblem("idempotency_conflict", fmt.Sprintf("the key was used for another request, which created %s; use a new key", a.Correction))
+				}
+				made = Made{ID: a.Correction, Replayed: true}
+				return nil, nil
+			}
+		}
+		if r := c.doneAlready(s, op, cor, how, now); r != nil {
+			w := alreadyWarning(s, r, now)
+			made = Made{ID: r.ID, Already: &w}
+			return nil, nil
+		}
+		made.ID, drafts, err = c.DraftRuled(s, op, cor, how, now)
+		return drafts, err
+	})
+	if err == nil && !made.Replayed && made.Already == nil {
+		c.MeasureShare(made.ID)
+	}
+	return made, err
+}
+
+// Created has options for a new correction.
+type Created struct {
+	idem   *entry.Idempotency
+	Before int      // corrections that the command has already drafted
+	Share  *float64 // of traffic that it affects, if measured
+	Glass  bool     // use break-glass if rules or limits refuse it
+	unheld bool     // dependent systems on the hold-down list get no fallback first
+	unhad  bool     // a pin may name a version that no gateway has
+}
+
+// DraftCreate drafts a validated correction as part of a command. before is how many
+// corrections the command has already drafted.
+func (c *Service) DraftCreate(s *state.State, op *state.Operator, cor correction.Correction, idem *entry.Idempotency, before int, now time.Time) (id string, drafts []core.Draft, err error) {
+	return c.DraftRuled(s, op, cor, Created{idem: idem, Before: before}, now)
+}
+
+func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) (id string, drafts []core.Draft, err error) {
+	next, err := c.preview.Check(cor, now)
+	if err == nil {
+		err = CheckIncident(s, op, &next)
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	id = callers.CorrectionID(s, how.Before)
+	// Use the early clock: a drain counts from this time, and must not wait for a clock
+	// that jumped ahead, here or in the ledger.
+	next.ID, next.AppliedAt = id, c.EarliestNow()
+	if err := namedlist.CheckOrderSize(s, state.EncodedSize(&next)); err != nil {
+		return "", nil, err
+	}
+	asked := next // rules, limits and terms apply to what was requested
+	first, overridden := []correction.Correction(nil), []string(nil)
+	if how.unheld {
+		for _, h := range preview.HoldDown(s, &next) {
+			overridden = append(overridden, h.Name)
+		}
+	} else if rest, held := callers.SplitForFallbackFirst(s, next); c.callers.HeldFit(held, now) {
+		next, first = rest, held
+	}
+	ru, err := c.Rule(s, op, &asked, how.Share, now)
+	var glass []core.Draft
+	if err != nil && how.Glass {
+		q := core.Question(s, authority.Tighten, &asked, how.Share)
+		a := core.Ask(s, q)
+		ru = core.Ruled(a, how.Share, now)
+		glass, err = core.BreakGlass(s, op, &core.Wanted{Question: q, Do: "create", Subject: id, Says: state.CorrectionFully(&asked), Reason: next.Reason}, a, now)
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	drafts = glass
+	for i, one := range first {
+		one.ID, one.Needs = callers.CorrectionID(s, how.Before+1+i), c.fleet.NeedsOf(s, &one)
+		drafts = append(drafts, core.Draft{Kind: entry.TypeCreated, Body: entry.CreatedBody{Correction: one, With: id}})
+	}
+	next.Needs = c.fleet.NeedsOf(s, &next)
+	if next.NamesPseudonym() {
+		next.PseudonymKey = cmp.Or(next.PseudonymKey, c.fleet.PseudonymKey())
+	}
+	replaces, err := c.preview.ReplacedPins(s, op, &next, now)
+	if err != nil {
+		return "", nil, err
+	}
+	made := entry.CreatedBody{Replaces: replaces, Correction: next, Idempotency: how.idem, Ratification: ru, Overridden: overridden}
+	for i := range first {
+		made.Held = append(made.Held, callers.CorrectionID(s, how.Before+1+i))
+	}
+	drafts = append(drafts, core.Draft{Kind: entry.TypeCreated, Body: made})
+	if b := preview.LearnLinks(s, &state.Record{Correction: next}); b != nil {
+		drafts = append(drafts, core.Draft{Kind: entry.TypeLinked, Body: *b})
+	}
+	return id, drafts, nil
+}
+
+// Lift lifts a correction. If that needs approvals, the error is a *core.PendingError.
+func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason string, glass bool) error {
+	if err := op.May("correction.lift"); err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(reason); err != nil {
+		return err
+	}
+	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
+		if liftedWith(s, s.Corrections[id]) {
+			return core.Wanted{Do: "lift", Subject: id, What: LiftWhat{ID: id, Reason: reason}}, nil
+		}
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err != nil {
+			return core.Wanted{}, err
+		}
+		if with := fleet.Leads(s, r); with != r && !glass { // a lift of both may already wait for approval
+			if err := waitsToLift(s, with); err != nil {
+				return core.Wanted{}, err
+			}
+		}
+		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
+			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
+	})
+}
+
+// DraftLift drafts the lift of a correction as part of a command. It returns an error if
+// the lift needs approvals.
+func (c *Service) DraftLift(s *state.State, op *state.Operator, id, reason string) ([]core.Draft, error) {
+	r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+	if err != nil {
+		return nil, err
+	}
+	a, err := core.Require(s, op, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
+	if err != nil {
+		return nil, err
+	}
+	if a.Approvals > 0 {
+		p := api.NewProblem("approval_needed", fmt.Sprintf("to lift %s needs the approval of %s (rule %s)", id, words.Plural(int64(a.Approvals), "other"), strings.Join(a.Rules, ", ")))
+		p.Hint = "request it: andon lift " + id
+		return nil, p
+	}
+	return c.DraftEnd(s, id, reason)
+}
+
+// DraftEnd drafts the lift of a correction without checking approvals.
+func (c *Service) DraftEnd(s *state.State, id, reason string) ([]core.Draft, error) {
+	if liftedWith(s, s.Corrections[id]) {
+		return nil, nil
+	}
+	r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+	if err != nil {
+		return nil, err
+	}
+	if err := s.InCustody(id, "lifted"); err != nil {
+		return nil, err
+	}
+	return DraftLifted(s, r, liftReason(s, id, reason), c.EarliestNow()), nil
+}
+
+// Extend moves a correction's expiry or review to a later time. An earlier expiry would
+// loosen it, which needs a lift.
+func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x api.Extend) error {
+	if err := op.May("correction.extend"); err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	if x.For != 0 && !x.ExpiresAt.IsZero() {
+		return api.BadField("for", "is another way to write expires_at; give one of the two")
+	}
+	if x.ReviewIn != 0 && !x.ReviewBy.IsZero() {
+		return api.BadField("review_in", "is another way to write review_by; give one of the two")
+	}
+	if x.For == 0 && x.ExpiresAt.IsZero() && x.ReviewBy.IsZero() && x.ReviewIn == 0 {
+		return api.BadField("expires_at", "missing: give expires_at, for, review_by or review_in")
+	}
+	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err != nil {
+			return nil, err
+		}
+		if err := s.InCustody(id, "extended"); err != nil {
+			return nil, err
+		}
+		if _, err := core.Require(s, op, core.Question(s, authority.Tighten, &r.Correction, r.TrafficShare())); err != nil {
+			return nil, err
+		}
+		b := entry.ChangedBody{ID: id, Reason: x.Reason, ExpiresAt: core.UTC(x.ExpiresAt), ReviewBy: core.UTC(x.ReviewBy)}
+		if x.For != 0 {
+			b.ExpiresAt = now.Add(time.Duration(x.For))
+		}
+		if x.ReviewIn != 0 {
+			b.ReviewBy = now.Add(time.Duration(x.ReviewIn))
+		}
+		if !b.ExpiresAt.IsZero() {
+			if err := notEarlier(r, b.ExpiresAt); err != nil {
+				return nil, err
+			}
+		}
+		if b.ReviewBy.IsZero() && !r.ReviewBy.IsZero() && !r.ReviewBy.After(now) {
+			b.ReviewBy = now.Add(state.DefaultReview) // it was overdue and is being reviewed now
+		} else if b.ReviewBy.IsZero() && r.ReviewBy.IsZero() {
+			b.ReviewBy = core.ReviewDate(changedTo(r, &b), now)
+		}
+		return c.changed(s, entry.TypeExtended, r, b, now)
+	})
+	return err
+}
+
+func notEarlier(r *state.Record, expires time.Time) error {
+	var p *api.Problem
+	switch {
+	case r.ExpiresAt.IsZero():
+		p = api.NewProblem("loosening", r.ID+" has no expiry, so an expiry would end it earlier")
+	case expires.Before(r.ExpiresAt):
+		p = api.NewProblem("loosening", fmt.Sprintf("%s ends at %s; this would end it earlier", r.ID, r.ExpiresAt.Format(time.RFC3339)))
+	default:
+		return nil
+	}
+	p.Field, p.Hint = "expires_at", "to end it earlier, lift it"
+	if r.ExpiresAt.IsZero() {
+		p.Hint += "; to keep it until a later review: " + words.Command("extend", r.ID, "--review-in", "24h", "--reason", "why")
+	}
+	return p
+}
+
+// changed validates the changed correction and drafts its entry.
+func (c *Service) changed(s *state.State, kind string, r *state.Record, b entry.ChangedBody, now time.Time) ([]core.Draft, error) {
+	next := r.Correction
+	next.ExpiresAt = cmp.Or(b.ExpiresAt, next.ExpiresAt)
+	next.ReviewBy = cmp.Or(b.ReviewBy, next.ReviewBy)
+	next.Share = cmp.Or(b.Share, next.Share)
+	if b.ReviewBy.IsZero() && !next.ReviewBy.IsZero() && !next.ReviewBy.After(now) {
+		next.ReviewBy = time.Time{} // overdue and unchanged: not an error here
+	}
+	if err := next.Validate(now); err != nil {
+		return nil, err
+	}
+	return append(alsoChanged(s, kind, r, b, now), core.Draft{Kind: kind, Body: b}), nil
+}
+
+// Ratify records that an operator has reviewed a correction and supports it, and when the
+// next review is due. If ratification is required but this one would not count, it is an
+// error, so that it is not mistaken for one that does.
+func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x api.Ratify) error {
+	if err := op.May("correction.ratify"); err != nil {
+		return err
+	}
+	if err := api.ReasonFits(x.Reason); err != nil {
+		return err
+	}
+	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err != nil {
+			return nil, err
+		}
+		if err := s.InCustody(id, "ratified"); err != nil {
+			return nil, err
+		}
+		if err := op.OwnHand(); err != nil {
+			return nil, err
+		}
+		if with := fleet.Leads(s, r); with != r { // both are ratified together
+			if slices.Contains(with.RuledBy(), op.ID) {
+				return nil, nil
+			}
+			r, id = with, with.ID
+		}
+		if err := mayRatify(s, op, r); err != nil {
+			return nil, err
+		}
+		b := entry.ChangedBody{ID: id, Reason: x.Reason, ReviewBy: core.UTC(x.ReviewBy)}
+		if b.ReviewBy.IsZero() && (r.ExpiresAt.IsZero() || r.ExpiresAt.After(now.Add(state.DefaultReview))) {
+			b.ReviewBy = now.Add(state.DefaultReview)
+		}
+		return c.changed(s, entry.TypeRatified, r, b, now)
+	})
+	return err
+}
+
+// MadeWith returns the corrections that were applied with a stop and are still in force.
+func MadeWith(s *state.State, r *state.Record, now time.Time) []*state.Record {
+	var out []*state.Record
+	for _, id := range r.Held {
+		if one := s.Corrections[id]; one != nil && one.Gone == "" && one.StateAt(now) != "expired" {
+			out = append(out, one)
+		}
+	}
+	return out
+}
+
+// withWords names the corrections applied with a stop, for a message: " with c-2, c-3".
+func withWords(s *state.State, r *state.Record, now time.Time) string {
+	var ids []string
+	for _, one := range MadeWith(s, r, now) {
+		ids = append(ids, one.ID)
+	}
+	if len(ids) == 0 {
+		return ""
+	}
+	return " with " + strings.Join(ids, ", ")
+}
+
+// alsoChanged drafts the same change for corrections that were applied with a stop. They
+// keep a later expiry.
+func alsoChanged(s *state.State, kind string, r *state.Record, b entry.ChangedBody, now time.Time) []core.Draft {
+	var out []core.Draft
+	for _, one := range MadeWith(s, r, now) {
+		x := b
+		x.ID, x.With, x.Ratification = one.ID, r.ID, nil
+		if one.ExpiresAt.IsZero() || !one.ExpiresAt.Before(x.ExpiresAt) {
+			x.ExpiresAt = time.Time{}
+		}
+		out = append(out, core.Draft{Kind: kind, Body: x})
+	}
+	return out
+}
+
+// liftedWith reports whether a correction was already lifted with its stop, so that nothing
+// is left to do.
+func liftedWith(s *state.State, r *state.Record) bool {
+	return r != nil && r.Gone == "lifted" && r.LiftedWith
+}
+
+// DraftLifted drafts the lift of a correction and those applied with it. Its own entry
+// comes last: once gateways enforce that one, all are lifted.
+func DraftLifted(s *state.State, r *state.Record, reason string, now time.Time) []core.Draft {
+	b := entry.ChangedBody{ID: r.ID, Reason: reason}
+	return append(alsoChanged(s, entry.TypeLifted, r, b, now), core.Draft{Kind: entry.TypeLifted, Body: b})
+}
+
+// waitsToLift returns a *core.PendingError if the lift of a correction waits for approval;
+// nil if not.
+func waitsToLift(s *state.State, r *state.Record) error {
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		if p := s.Authority.Acts[id]; p.Do == "lift" && p.Concerns(r.ID) {
+			return &core.PendingError{ID: id}
+		}
+	}
+	return nil
+}
+
+// NotYetLifted removes lifts that a command has already drafted.
+func NotYetLifted(drafts, more []core.Draft) []core.Draft {
+	return slices.DeleteFunc(more, func(d core.Draft) bool {
+		b, ok := d.Body.(entry.ChangedBody)
+		return ok && d.Kind == entry.TypeLifted && slices.ContainsFunc(drafts, func(o core.Draft) bool {
+			x, ok := o.Body.(entry.ChangedBody)
+			return ok && o.Kind == entry.TypeLifted && x.ID == b.ID
+		})
+	})
+}
+
+// asAsked returns a stop as it was requested, including dependent systems that got stops of
+// their own.
+func asAsked(s *state.State, r *state.Record) correction.Correction {
+	cor := r.Correction
+	if len(r.Held) == 0 || cor.Except == nil {
+		return cor
+	}
+	except := *cor.Except
+	except.Orgs = slices.DeleteFunc(slices.Clone(except.Orgs), func(org string) bool {
+		return slices.ContainsFunc(r.Held, func(id string) bool {
+			one := s.Corrections[id]
+			return one != nil && one.Gone == "" && slices.Contains(one.Scope.Orgs, org)
+		})
+	})
+	if cor.Except = &except; len(except.Orgs) == 0 {
+		cor.Except = nil // such a stop only excepts orgs
+	}
+	return cor
+}

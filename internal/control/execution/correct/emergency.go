@@ -1,0 +1,91 @@
+package correct
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// onEmergency adopts an emergency order that a gateway already obeys.
+func (c *Service) onEmergency(m bus.Msg) {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	id, err := c.adopt(ctx, m.Data)
+	if err == nil || !c.Complaints.First(err.Error()) { // gateways offer it with every heartbeat
+		return
+	}
+	hint := "it is retried automatically"
+	if errors.Is(err, order.ErrSignature) {
+		hint = "if it is genuine, add the public key that signed it to gateway.emergency_trust of this control plane too, and restart it"
+	}
+	c.Log.Error("an emergency order was not adopted; gateways that have it continue to obey it, and it cannot be lifted", "emergency", id, "error", err, "next", hint)
+}
+
+// adopt writes an emergency order to the ledger, once. The time to accept it may be over: a
+// gateway accepted it in time, and the ledger must contain what gateways enforce.
+func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
+	e, err := order.OpenEmergency(signed, order.Trust{Emergency: c.Cfg.Emergency})
+	if err != nil {
+		return "", fmt.Errorf("adopt emergency: %w", err)
+	}
+	e.Corrections = correction.WithoutOlder(e.Corrections)
+	for i := range e.Corrections {
+		if !c.fleet.ModelsHeld(&e.Corrections[i]) {
+			return e.ID, errors.New("it names a model that no gateway has reported yet; some gateways have not reported since this control plane started")
+		}
+	}
+	adopted := false
+	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if adopted = s.Adopted[e.ID] || s.Drills.Sends(e.ID); adopted { // that of a drill ends with it
+			return nil, nil
+		}
+		b := entry.AdoptedBody{ID: e.ID, By: e.By, IssuedAt: e.IssuedAt.UTC(), Signed: jsontext.Value(signed)}
+		weight := 0
+		for _, cor := range e.Corrections {
+			cor.StartsAt, cor.ReviewBy, cor.ExpiresAt = core.UTC(cor.StartsAt), core.UTC(cor.ReviewBy), core.UTC(cor.ExpiresAt)
+			if cor.AppliedAt.IsZero() {
+				cor.AppliedAt = c.EarliestNow()
+			}
+			cor.ReviewBy = core.ReviewDate(&cor, now)
+			cor.Needs = c.fleet.NeedsOf(s, &cor)
+			if s.Corrections[cor.ID] != nil {
+				return nil, errors.New("one of its corrections has an id that is in use")
+			}
+			b.Corrections = append(b.Corrections, cor)
+			weight += state.EncodedSize(&cor)
+		}
+		if err := namedlist.CheckOrderSize(s, weight); err != nil {
+			return nil, err
+		}
+		for i := range b.Corrections { // the strictest requirement of any of them counts
+			a := core.Ask(s, core.Question(s, authority.Tighten, &b.Corrections[i], nil))
+			if r := core.Ruled(a, nil, now); b.Ratification == nil || r != nil && r.Approvals > b.Ratification.Approvals {
+				b.Ratification = r
+			}
+		}
+		drafts := []core.Draft{{Kind: entry.TypeAdopted, Body: b}}
+		for i := range b.Corrections {
+			if links := preview.LearnLinks(s, &state.Record{Correction: b.Corrections[i]}); links != nil {
+				drafts = append(drafts, core.Draft{Kind: entry.TypeLinked, Body: *links})
+			}
+		}
+		return drafts, nil
+	})
+	if err == nil && !adopted {
+		c.Log.Warn("an emergency order was adopted", "emergency", e.ID, "by", e.By, "corrections", len(e.Corrections))
+	}
+	return e.ID, err
+}

@@ -1,0 +1,201 @@
+package correct
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+// An exception is added to a correction that is in force: one order replaces it, so it stays in
+// force for all others at any time.
+
+// exceptWhat is the payload of an exception that needs approval.
+type exceptWhat struct {
+	ID     string            `json:"id"`
+	Except *correction.Scope `json:"except"` // that is added
+	Reason string            `json:"reason"`
+
+	FromScope bool `json:"from_scope,omitzero"` // the users of Except leave the scope instead
+}
+
+// Except spares callers in a correction. It needs the same approvals as a lift, by the share of
+// traffic that it spares. The error may be a *core.PendingError.
+func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x api.NewExcept, glass bool) error {
+	if err := op.May("correction.lift"); err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	if x.FromScope {
+		return c.takeFromScope(ctx, op, id, x, glass)
+	}
+	more, err := c.exception(id, x.Except)
+	if err != nil {
+		return err
+	}
+	share := c.shareSpared(ctx, id, more)
+	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err != nil {
+			return core.Wanted{}, err
+		}
+		what := exceptWhat{ID: id, Except: more, Reason: x.Reason}
+		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, share), Do: "except", Subject: id,
+			Says: "spare " + more.Spared() + " in " + id + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
+			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}, nil
+	})
+}
+
+// differsFrom reports whether a request that waits is for another exception.
+func (w *exceptWhat) differsFrom(other jsontext.Value) bool {
+	b, err := api.Read[exceptWhat](other)
+	return err == nil && (b.FromScope != w.FromScope || !bytes.Equal(core.Body(b.Except), core.Body(w.Except)))
+}
+
+// exception returns a valid exception for a correction that is in force.
+func (c *Service) exception(id string, except correction.Scope) (*correction.Scope, error) {
+	c.RLock()
+	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
+	var cor correction.Correction
+	if err == nil {
+		cor = asAsked(c.State, r)
+	}
+	c.RUnlock()
+	if err != nil {
+		return nil, err
+	}
+	return c.preview.CheckExcept(&cor, except)
+}
+
+// shareSpared measures the share of traffic that an exception spares, if that decides who has to
+// agree. nil, which counts as everything, means that it is unknown.
+func (c *Service) shareSpared(ctx context.Context, id string, more *correction.Scope) *float64 {
+	c.RLock()
+	r := c.State.Corrections[id]
+	whole := asAsked(c.State, r)
+	share, counts := r.TrafficShare(), shareCounts(c.State)
+	c.RUnlock()
+	if !counts {
+		return share
+	}
+	was, err := c.preview.Preview(ctx, &whole)
+	if err != nil {
+		return share
+	}
+	whole.Except, _ = preview.AddExcept(whole.Except, more)
+	then, err := c.preview.Preview(ctx, &whole)
+	all, rest := preview.PreviewShareAtMost(&was), then.ShareOfTraffic
+	if err != nil || all == nil || rest == nil || preview.PreviewShareAtMost(&then) == nil {
+		return share
+	}
+	spared := max(0, *all-*rest)
+	return &spared
+}
+
+func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
+	b, err := api.Read[exceptWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
+	if err != nil {
+		return nil, err
+	}
+	if err := s.InCustody(b.ID, "changed"); err != nil {
+		return nil, err
+	}
+	if b.FromScope {
+		return c.draftFromScope(s, r, &b, now)
+	}
+	reason, names := liftReason(s, b.ID, b.Reason), c.fleet.ModelNames()
+	var out []core.Draft
+	for _, one := range append(MadeWith(s, r, c.EarliestNow()), r) {
+		if one != r && preview.SparesAll(&one.Correction, b.Except) { // a dependent system with a stop of its own
+			out = append(out, core.Draft{Kind: entry.TypeLifted, Body: entry.ChangedBody{ID: one.ID, Reason: reason}})
+			continue
+		}
+		next := one.Correction
+		except, added := preview.AddExcept(next.Except, b.Except)
+		if !added || !preview.CallersReached(names, &next).Meet(preview.Spared(names, &next, b.Except)) {
+			continue
+		}
+		next.Except = except
+		next.Needs = slices.Compact(slices.Sorted(slices.Values(slices.Concat(next.Needs, c.fleet.NeedsOf(s, &next)))))
+		next = core.WithNeeds(next)
+		change := entry.ChangedBody{ID: one.ID, Reason: reason, Except: next.Except, Spares: b.Except, Needs: next.Needs}
+		if one != r {
+			change.With = r.ID
+		}
+		if err := validChange(next, now); err != nil {
+			return nil, err
+		}
+		out = append(out, core.Draft{Kind: entry.TypeExcepted, Body: change})
+	}
+	return out, nil
+}
+
+// validChange checks a correction that is in force with a change. Its review may be overdue.
+func validChange(next correction.Correction, now time.Time) error {
+	if !next.ReviewBy.After(now) {
+		next.ReviewBy = time.Time{}
+	}
+	if err := next.Validate(now); err != nil {
+		return err
+	}
+	_, err := correction.Compile([]correction.Correction{next})
+	return err
+}
+
+func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
+	id := cl.R.PathValue("id")
+	run := loosening(c, cl, func(ctx context.Context, id string, x api.NewExcept, glass bool) error {
+		return c.Except(ctx, cl.Op, id, x, glass)
+	})
+	if err := run(cl.R.Context(), cl.Op, id, x); err != nil {
+		return err
+	}
+	v, err := c.fleet.ShowCorrection(cl.Op, id)
+	if err != nil {
+		return err
+	}
+	v.Warnings = exceptedWarnings(c, id, &x, append(v.Warnings, c.unmetWarnings(cl.Op, id)...))
+	return cl.Reply(http.StatusOK, v)
+}
+
+// exceptedWarnings adds the warnings about a new exception to those that its correction has.
+func exceptedWarnings(c *Service, id string, x *api.NewExcept, has []api.Warning) []api.Warning {
+	c.RLock()
+	cor := c.State.Corrections[id].Correction
+	cor.Except = &x.Except
+	listed, unspared := fromList(c.State, &cor, x.Except.Users), fleet.UnsparedUsers(c.fleet, &cor)
+	c.RUnlock()
+	warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
+	masked := c.lists.PseudonymListWarnings(x.Except.Users, func(_, by string) bool { return by == id && !x.FromScope })
+	if x.FromScope {
+		return slices.Concat(has, fromScopeWarnings(&cor, warnings), masked)
+	}
+	return fromScopeHint(&cor, &x.Except, listed, unspared, slices.Concat(has, warnings, masked))
+}
+
+// ungatedWords notes that a change gives access back beside a restoration, whose gates do not watch it; else "".
+func ungatedWords(s *state.State, id string) string {
+	if left := stagesLeft(s, id); left != "" {
+		return " [without gates: " + left + "]"
+	}
+	return ""
+}

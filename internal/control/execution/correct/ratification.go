@@ -1,0 +1,272 @@
+package correct
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+)
+
+// mayRatify refuses the caller's ratification if it is needed and would not count.
+func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
+	if !r.Ratification.Pending() {
+		return nil
+	}
+	c := r.Consent()
+	switch why := s.WhyNot(op, c); why {
+	case "":
+		return nil
+	case authority.Twice:
+		return api.NewProblem("approval_twice", fmt.Sprintf("you have ratified %s already; each operator counts once", r.ID))
+	case authority.Asked:
+		return api.NewProblem("not_independent", fmt.Sprintf("you put %s in force yourself; another operator has to ratify it", r.ID))
+	case authority.NoRole:
+		p := api.NewProblem("forbidden", fmt.Sprintf("to ratify %s needs the role %s; you have %s", r.ID, words.Either(c.Roles.Names()), op.Roles))
+		p.Allowed = c.Roles.Names()
+		return p
+	default:
+		return api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot ratify %s; one who had the role %s then has to", c.Words(why), r.ID, words.Either(c.Roles.Names())))
+	}
+}
+
+// whoRatifies names the roles that a pending ratification needs, which may be fewer than those of the route.
+func (c *Service) whoRatifies(cl *core.Call, refusal error) error {
+	c.RLock()
+	defer c.RUnlock()
+	r := c.State.Corrections[cl.R.PathValue("id")]
+	if r == nil || cl.Op == nil || cl.Op.May("correction.read") != nil {
+		return refusal
+	}
+	if err := mayRatify(c.State, cl.Op, r); err != nil && api.AsProblem(err).Code == "forbidden" {
+		return err
+	}
+	return refusal
+}
+
+// MeasureShare measures how much traffic a correction affects if that decides who has to
+// ratify it. It runs after the correction is in force.
+func (c *Service) MeasureShare(id string) {
+	c.RLock()
+	r := c.State.Corrections[id]
+	ask := r != nil && r.Ratification.Pending() && r.Ratification.Share == nil && shareCounts(c.State)
+	var cor correction.Correction
+	if ask {
+		cor = asAsked(c.State, r)
+	}
+	c.RUnlock()
+	if !ask {
+		return
+	}
+	c.Background("measuring a share of traffic", func() { // in the background: the command must not wait for data from every gateway
+		ctx, cancel := context.WithTimeout(context.Background(), 2*preview.Time)
+		defer cancel()
+		v, err := c.preview.Preview(ctx, &cor)
+		share := preview.PreviewShareAtMost(&v)
+		if err != nil || share == nil {
+			return // the stricter requirement for an unknown share stays
+		}
+		_, err = c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+			r := s.Corrections[id]
+			if r == nil || !r.Ratification.Pending() || r.Gone != "" {
+				return nil, nil
+			}
+			a := core.Ask(s, core.Question(s, authority.Tighten, &cor, share))
+			next := entry.Ratification{Rules: a.Rules, Approvals: a.Approvals, Approvers: a.Approvers, Until: r.Since().Add(time.Duration(a.Within)), Then: a.Then, Share: share}
+			return []core.Draft{{Kind: entry.TypeRuled, Body: entry.RuledBody{ID: id, Ratification: next}}}, nil
+		})
+		if err != nil {
+			c.Log.Warn("the measured share of a correction could not be written to the ledger", "correction", id, "error", err)
+		}
+	})
+}
+
+// ShareFirst measures the share of traffic that a correction affects before it is applied,
+// if that alone decides whether the operator may apply it. Operators who may apply it in
+// any case never wait for this.
+func (c *Service) ShareFirst(ctx context.Context, op *state.Operator, cor *correction.Correction, glass bool) *float64 {
+	nothing := 0.0
+	c.RLock()
+	broad := core.Ask(c.State, core.Question(c.State, authority.Tighten, cor, nil))
+	narrow := core.Ask(c.State, core.Question(c.State, authority.Tighten, cor, &nothing))
+	c.RUnlock()
+	if glass || broad.May(op.Roles) || !narrow.May(op.Roles) {
+		return nil
+	}
+	checked, err := c.preview.Check(*cor, c.Cfg.Now().UTC().Round(0))
+	if err != nil {
+		return nil // the command will return the error
+	}
+	v, err := c.preview.Preview(ctx, &checked)
+	if err != nil {
+		return nil
+	}
+	return preview.PreviewShareAtMost(&v)
+}
+
+// shareCounts reports whether any rule depends on the share of traffic.
+func shareCounts(s *state.State) bool {
+	p := core.Planned(s)
+	return p != nil && slices.ContainsFunc(p.Authority, func(r authority.Rule) bool { return r.ShareOver > 0 })
+}
+
+// Actions on corrections that run once they are approved; see core.Module.Actions.
+
+// LiftWhat is the payload of a lift that needs approval.
+type LiftWhat struct {
+	ID     string   `json:"id"`
+	Reason string   `json:"reason"`
+	Also   []string `json:"also,omitempty"` // others that are lifted with it
+}
+
+// IDs returns all corrections that are lifted.
+func (b *LiftWhat) IDs() []string { return append([]string{b.ID}, b.Also...) }
+
+func (c *Service) doLift(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[LiftWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	var out []core.Draft
+	for _, id := range b.IDs() {
+		more, err := c.DraftEnd(s, id, b.Reason)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, NotYetLifted(out, more)...)
+	}
+	return out, nil
+}
+
+// SeesDecision reports whether an operator may see a decision: its incident, and the one
+// that was merged into.
+func SeesDecision(s *state.State, op *state.Operator, d *incident.Decision) bool {
+	if d == nil || d.Incident == "" {
+		return d != nil
+	}
+	b, r := s.Book(), fleet.ReaderOf(s, op)
+	return b.Sees(r, b.Incident(d.Incident)) && b.Sees(r, b.Root(d.Incident))
+}
+
+// criteriaUnmet returns the criteria for lifting a correction that are not met yet, and the
+// decision that set them.
+func criteriaUnmet(s *state.State, id string) (decision string, unmet []string) {
+	if d := s.Decision.All.Of(id); d != nil {
+		return d.ID, d.Unmet()
+	}
+	return "", nil
+}
+
+// Unmet returns the criteria for lifting a correction that are not met yet, as far as an
+// operator may see them.
+func Unmet(s *state.State, op *state.Operator, id string) []string {
+	d, unmet := criteriaUnmet(s, id)
+	if len(unmet) > 0 && !SeesDecision(s, op, s.Decision.All.Get(d)) {
+		return []string{fmt.Sprintf("%d that you may not see", len(unmet))}
+	}
+	return unmet
+}
+
+// UnmetWords notes that a correction is lifted before its criteria are met, or although probes find that
+// it does not work; "" if neither is so.
+func UnmetWords(s *state.State, id string) (note string) {
+	if d, unmet := criteriaUnmet(s, id); len(unmet) > 0 {
+		note = fmt.Sprintf(" [criteria unmet: %d of %d of %s]", len(unmet), len(s.Decision.All.Get(d).Criteria), d)
+	}
+	return note + probeWords(s, id)
+}
+
+// probeWords notes the worst verdict about corrections that are loosened, if it has failed; else "". It names
+// the correction if there are several.
+func probeWords(s *state.State, ids ...string) string {
+	var worst, of string
+	for _, id := range ids {
+		if found := fleet.RecordedVerdict(s, id).State; verdict.Worse(found, worst) {
+			worst, of = found, id+" "
+		}
+	}
+	if !verdict.Failed(worst) {
+		return ""
+	}
+	if len(ids) == 1 {
+		of = ""
+	}
+	return " [probes: " + of + verdict.Words(worst) + "]"
+}
+
+// liftReason returns the reason of a lift with a note about unmet criteria, for the ledger.
+func liftReason(s *state.State, id, reason string) string {
+	return Curtailed(reason, UnmetWords(s, id))
+}
+
+// Curtailed joins text and end. It shortens text if the result would be too long for a
+// reason.
+func Curtailed(text, end string) string {
+	if most := api.MaxReason - len(end); len(text) > most {
+		for text = text[:most-len("…")]; len(text) > 0 && text[len(text)-1] >= 0x80; {
+			text = text[:len(text)-1] // remove incomplete characters
+		}
+		text += "…"
+	}
+	return text + end
+}
+
+// unmetWarnings asks for an explanation if a correction was lifted before its criteria were
+// met. The caller must not hold mu.
+func (c *Service) unmetWarnings(op *state.Operator, id string) []api.Warning {
+	c.RLock()
+	defer c.RUnlock()
+	d, unmet := criteriaUnmet(c.State, id)
+	var out []api.Warning
+	for _, text := range unmet {
+		if !SeesDecision(c.State, op, c.State.Decision.All.Get(d)) {
+			text = "a criterion that you may not see"
+		}
+		out = append(out, api.Warning{Code: "criteria_unmet", Field: "reason", Detail: fmt.Sprintf("%s has an unmet criterion for lifting %s: %s. The reason has to explain why it was lifted anyway, or mark the criterion as met (andon decide criteria %s)", d, id, text, d)})
+	}
+	if v := c.fleet.Probes.Verified(c.State.Corrections[id], "", 0); v != nil && verdict.Failed(v.State) {
+		out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("probes found %s %s before it was lifted (%s), so it did not restrict exactly what it says", id, verdict.Words(v.State), v.Why)})
+	}
+	return out
+}
+
+// EvidenceQuery are the query parameters for evidence.
+var EvidenceQuery = []string{"evidence", "evidence_reason"}
+
+// EvidenceOptions reads these parameters into the command's context.
+func EvidenceOptions(cl *core.Call, c *Service) (context.Context, error) {
+	q, ctx := cl.R.URL.Query(), cl.R.Context()
+	w := api.EvidenceWish{Take: q.Get("evidence"), Reason: q.Get("evidence_reason")}
+	switch {
+	case w.Take != "" && w.Take != "take" && w.Take != "skip":
+		return nil, core.BadQuery("evidence", strconv.Quote(api.Short(w.Take))+": unknown value", "take", "skip")
+	case w.Take == "skip":
+		if err := api.ReasonGiven(w.Reason); err != nil {
+			return nil, core.BadQuery("evidence_reason", "give a reason for changing the system without evidence, in at most "+strconv.Itoa(api.MaxReason)+" bytes")
+		}
+	case w.Reason != "":
+		return nil, core.BadQuery("evidence_reason", "only allowed with evidence=skip")
+	case w.Take == "take" && c.Cfg.Evidence == "":
+		p := api.NewProblem("unavailable", "no folder for evidence is configured; nothing was changed")
+		p.Hint = "send the command without --evidence take (evidence=take in the API): it does not wait for evidence"
+		return nil, p
+	}
+	if w.Take == "" {
+		return ctx, nil
+	}
+	return context.WithValue(ctx, core.EvidenceKey{}, w), nil
+}

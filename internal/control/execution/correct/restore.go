@@ -1,0 +1,333 @@
+package correct
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"reflect"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/control/state/past"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// InForce returns the active and scheduled corrections as operators set them, without what
+// was learned since (links, acknowledgements) and review times.
+func InForce(s *state.State, now time.Time) map[string]correction.Correction {
+	out := map[string]correction.Correction{}
+	for _, r := range s.List {
+		if st := r.StateAt(now); st == "active" || st == "scheduled" {
+			out[r.ID] = asSet(r.Correction)
+		}
+	}
+	return out
+}
+
+func asSet(c correction.Correction) correction.Correction {
+	c.Links, c.Acknowledged, c.ReviewBy = nil, nil, time.Time{}
+	return c
+}
+
+// InForceDigest returns the digest of a set of corrections: SHA-256 of their JSON, by id.
+func InForceDigest(cs map[string]correction.Correction) string {
+	sum := sha256.Sum256(core.Body(cs)) // maps are encoded in order
+	return hex.EncodeToString(sum[:])
+}
+
+// Past returns the requested earlier state.
+func (c *Service) Past(ask *api.Restore) (*past.State, error) {
+	c.RLock()
+	defer c.RUnlock()
+	s := c.State
+	switch {
+	case ask.Revision != nil:
+		if *ask.Revision > s.Revision {
+			return nil, api.BadField("revision", fmt.Sprintf("%d does not exist yet; the current one is %d", *ask.Revision, s.Revision))
+		}
+		size, ok := s.Past.SizeOf(*ask.Revision)
+		if !ok { // after a restore, revisions continue above the lost ones
+			return nil, api.BadField("revision", fmt.Sprintf("%d is not in the ledger: it was lost before a restore from backup", *ask.Revision))
+		}
+		return s.Past.At(size), nil
+	case ask.Before != "":
+		seq, err := firstOf(s, ask.Before)
+		if err != nil {
+			return nil, err
+		}
+		return s.Past.At(seq), nil
+	case ask.At.After(c.Cfg.Now()):
+		return nil, api.BadField("at", "is in the future")
+	case ask.At.IsZero():
+		return s.Past.At(s.Size), nil
+	}
+	return s.Past.At(s.Past.SizeAt(ask.At)), nil
+}
+
+// firstOf returns the entry that created a correction, or an incident's first correction.
+func firstOf(s *state.State, name string) (uint64, error) {
+	if r := s.Corrections[name]; r != nil {
+		seq := r.History[0].Entry
+		for _, id := range r.Held { // applied with it, and written before it
+			seq = min(seq, s.Corrections[id].History[0].Entry)
+		}
+		return seq, nil
+	}
+	for _, r := range s.List {
+		if name != "" && (r.Incident == name || s.Book().IncidentOf(r.ID) == name) { // its dependent systems' corrections come first in the list
+			return r.History[0].Entry, nil
+		}
+	}
+	return 0, api.BadField("before", strconv.Quote(api.Short(name))+" is neither a correction nor an incident that has corrections")
+}
+
+// DiffTo returns the changes from s back to the state then, and the corrections that have
+// expired since, which are not applied again.
+func DiffTo(s *state.State, then *past.State, now time.Time) (entry.RestoredBody, []string) {
+	b, ended := changesTo(s, then, now)
+	b.Was = InForceDigest(InForce(s, now))
+	return b, ended
+}
+
+// changesTo is DiffTo without the digest of the present state, which a preview does not need.
+func changesTo(s *state.State, then *past.State, now time.Time) (b entry.RestoredBody, ended []string) {
+	b = entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
+	was := make(map[string]correction.Correction, len(then.Corrections))
+	var old, cur correction.Correction // outside the loop, since they are large and escape
+	for _, r := range s.List {
+		st := r.StateAt(now)
+		stands := st == "active" || st == "scheduled"
+		if _, stood := then.Corrections[r.ID]; !stood {
+			if stands {
+				b.Lift = append(b.Lift, r.ID)
+			}
+			continue
+		}
+		old, cur = asSet(then.Corrections[r.ID]), asSet(r.Correction)
+		switch withoutOldStages(&old, r, stands); {
+		case !old.ExpiresAt.IsZero() && !now.Before(old.ExpiresAt):
+			if ended = append(ended, r.ID); stands {
+				b.Lift = append(b.Lift, r.ID)
+			}
+			continue
+		case !stands:
+			b.Reinstate = append(b.Reinstate, old)
+		case !sameSetting(&old, &cur):
+			b.Change = append(b.Change, old)
+		}
+		was[r.ID] = old
+	}
+	b.Digest = InForceDigest(was)
+	return b, ended
+}
+
+// sameSetting reports whether two corrections have the same encoding. Most are copies of each other,
+// which shows sooner without encoding them.
+func sameSetting(a, b *correction.Correction) bool {
+	return reflect.DeepEqual(a, b) || bytes.Equal(core.Body(a), core.Body(b))
+}
+
+// CheckRestore returns an error if a restore cannot be carried out now.
+func (c *Service) CheckRestore(s *state.State, b *entry.RestoredBody, now time.Time) error {
+	if InForceDigest(InForce(s, now)) != b.Was {
+		p := api.NewProblem("changed_since", "the corrections in force have changed since this was requested; nothing was changed")
+		p.Hint = "andon restore --preview shows what it would do now; then send it again"
+		return p
+	}
+	for _, id := range b.Lift {
+		if err := s.InCustody(id, "lifted"); err != nil {
+			return err
+		}
+	}
+	weight := 0
+	for _, set := range [][]correction.Correction{b.Reinstate, b.Change} {
+		for i := range set {
+			cor := set[i]
+			if err := s.InCustody(cor.ID, "changed"); err != nil {
+				return err
+			}
+			if err := c.preview.CheckLists(&cor); err != nil {
+				return fmt.Errorf("restore %s: %w", cor.ID, err)
+			}
+			if _, err := correction.Compile([]correction.Correction{cor}); err != nil {
+				return fmt.Errorf("restore %s: %w", cor.ID, err)
+			}
+			weight += state.EncodedSize(&cor)
+		}
+	}
+	return namedlist.CheckOrderSize(s, weight)
+}
+
+func (c *Service) doRestore(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
+	b, err := api.Read[entry.RestoredBody](what)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.CheckRestore(s, &b, c.EarliestNow()); err != nil {
+		return nil, err
+	}
+	return []core.Draft{{Kind: entry.TypeRestored, Body: b}}, nil
+}
+
+// seenOf returns the incidents whose corrections a restore changes, as far as an operator may
+// see them.
+func seenOf(s *state.State, op *state.Operator, b *entry.RestoredBody) []string {
+	return slices.DeleteFunc(s.IncidentsWith(b.Corrections()...), func(id string) bool { return !fleet.Knows(s, op, id) })
+}
+
+// nameOtherIncidents marks the corrections that belong to an open incident, unless that is the one of before.
+func nameOtherIncidents(s *state.State, before string, v *api.Restored) {
+	book := s.Book()
+	own := book.Root(cmp.Or(book.IncidentOf(before), before))
+	for _, lines := range [][]api.RestoreLine{v.Lift, v.Reinstate, v.Change} {
+		for i := range lines {
+			id := book.IncidentOf(lines[i].ID)
+			if in := book.Root(id); in != nil && in != own && in.Status != incident.StatusClosed && slices.Contains(v.Incidents, id) {
+				lines[i].Says += " (belongs to the open incident " + id + ")"
+			}
+		}
+	}
+}
+
+func restoreLines(s *state.State, ids []string, cs []correction.Correction) []api.RestoreLine {
+	out := []api.RestoreLine{}
+	for _, id := range ids {
+		out = append(out, api.RestoreLine{ID: id, Says: state.CorrectionFully(&s.Corrections[id].Correction)})
+	}
+	for i := range cs {
+		out = append(out, api.RestoreLine{ID: cs[i].ID, Says: state.CorrectionFully(&cs[i])})
+	}
+	return out
+}
+
+// leftAlone lists other differences that a restore does not change: those of lists and
+// keys.
+func leftAlone(s *state.State, then *past.State) []string {
+	out := []string{}
+	for _, k := range s.KeyList {
+		if then.Keys[k.ID] && !k.RevokedAt.IsZero() {
+			out = append(out, "key "+k.ID+" was revoked and stays revoked")
+		}
+	}
+	for name, l := range s.Lists {
+		if then.Lists[name] != l.Digest {
+			out = append(out, "list "+name+" has changed since then")
+		}
+	}
+	for name := range then.Lists {
+		if s.Lists[name] == nil {
+			out = append(out, "list "+name+" was removed")
+		}
+	}
+	slices.Sort(out)
+	return out[:min(len(out), 100)]
+}
+
+// postRestore restores an earlier state.
+func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
+	cl.Preview = ask.Preview
+	n := 0
+	for _, given := range []bool{ask.Revision != nil, !ask.At.IsZero(), ask.Before != ""} {
+		if given {
+			n++
+		}
+	}
+	if n != 1 {
+		return api.BadField("before", "say which state: exactly one of revision, at and before", "revision", "at", "before")
+	}
+	if err := api.ReasonGiven(ask.Reason); err != nil && !ask.Preview {
+		return err
+	}
+	glass, err := cl.BreakGlass()
+	if err != nil {
+		return err
+	}
+	then, err := c.Past(&ask)
+	if err != nil {
+		return err
+	}
+	var v api.Restored
+	diff := DiffTo
+	if ask.Preview {
+		diff = changesTo
+	}
+	show := func(s *state.State, now time.Time) entry.RestoredBody {
+		b, ended := diff(s, then, now)
+		b.Reason = ask.Reason
+		v = api.Restored{ToRevision: b.Revision, ToEntry: b.Entry, Lift: restoreLines(s, b.Lift, nil), Reinstate: restoreLines(s, nil, b.Reinstate), Change: restoreLines(s, nil, b.Change),
+			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}
+		nameOtherIncidents(s, ask.Before, &v)
+		return b
+	}
+	c.RLock()
+	planned := show(c.State, c.EarliestNow())
+	c.RUnlock()
+	if ask.Preview {
+		v.Warnings = c.preview.WarningsOf(slices.Concat(planned.Reinstate, planned.Change)...)
+		return cl.Reply(http.StatusOK, v)
+	}
+	if len(planned.Reinstate) == 0 { // what restricts again does not wait
+		c.fleet.Probes.Before(cl.R.Context(), planned.Corrections()...)
+	}
+	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+		b, left := show(s, c.EarliestNow()), ""
+		if len(v.Left) > 0 {
+			left = "; a restore does not undo that " + entry.Few(v.Left)
+		}
+		if len(b.Lift)+len(b.Reinstate)+len(b.Change) == 0 {
+			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("no correction has changed since revision %d", b.Revision)+left)
+		}
+		return core.Wanted{Questions: RestoreQuestions(s, &b), Do: "restore", Subject: "state",
+			Says: restoreSays(s, &b) + left,
+			What: b, Reason: ask.Reason, Glass: glass, Tightens: len(b.Lift)+len(b.Change) == 0}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v.Revision, v.Done = c.State.Revision, true
+	if got := InForceDigest(InForce(c.State, c.EarliestNow())); got != v.Digest {
+		c.Alarm("after a restore, the corrections in force differ from those of the earlier state", "digest", got, "then", v.Digest)
+		v.Done = false
+	}
+	c.RUnlock()
+	for _, line := range slices.Concat(v.Reinstate, v.Change) {
+		v.Warnings = append(v.Warnings, c.preview.InForceWarnings(line.ID)...)
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// RestoreQuestions returns the changes of a restore as questions to the authority rules. If
+// it loosens anything, only those that loosen need approval.
+func RestoreQuestions(s *state.State, b *entry.RestoredBody) []authority.Question {
+	var out []authority.Question
+	for _, id := range b.Lift {
+		r := s.Corrections[id]
+		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
+	}
+	for i := range b.Change { // it may loosen, since the earlier version may expire sooner
+		r := s.Corrections[b.Change[i].ID] // the current version is given up
+		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), core.Question(s, authority.Loosen, &b.Change[i], nil))
+	}
+	for i := range b.Reinstate {
+		if len(b.Lift)+len(b.Change) > 0 {
+			break
+		}
+		out = append(out, core.Question(s, authority.Tighten, &b.Reinstate[i], nil))
+	}
+	return out
+}

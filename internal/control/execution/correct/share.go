@@ -1,0 +1,96 @@
+package correct
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+// setShare changes the share of subjects that a correction affects. A larger share tightens
+// and applies at once; a smaller one needs the same approvals as a lift, and the error may
+// be a *core.PendingError.
+func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x api.NewShare, glass bool) error {
+	if err := op.May("correction.share"); err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	if !(x.Share > 0 && x.Share <= 1) {
+		return api.BadField("share", fmt.Sprintf("%g is out of bounds: above 0, up to 1; to affect no caller, lift it", x.Share))
+	}
+	var traffic *float64
+	var next correction.Correction
+	c.RLock()
+	if r := c.State.Corrections[id]; r != nil {
+		next = r.Correction
+	}
+	c.RUnlock()
+	if next.ID != "" && x.Share > preview.SharedOf(&next) {
+		next.ID, next.AppliedAt, next.Share = "", time.Time{}, x.Share
+		traffic = c.ShareFirst(ctx, op, &next, glass)
+	}
+	err := c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
+		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
+		if err != nil {
+			return core.Wanted{}, err
+		}
+		was := preview.SharedOf(&r.Correction)
+		w := core.Wanted{Do: "share", Subject: id, What: preview.ShareWhat{ID: id, Was: was, NewShare: x, Traffic: traffic}, Reason: x.Reason, Glass: glass,
+			Says: fmt.Sprintf("change the share of %[3]s from %[2]g %% to %[1]g %% (%[4]s)", 100*x.Share, 100*was, id, preview.SaysAlone(s, r, c.EarliestNow()))}
+		if w.Tightens = x.Share > was; w.Tightens {
+			w.Question = core.Question(s, authority.Tighten, &r.Correction, traffic)
+		} else {
+			w.Question = core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare())
+			w.Says += probeWords(s, id) + ungatedWords(s, id)
+		}
+		return w, nil
+	})
+	if err == nil && !core.Trying(ctx) {
+		c.MeasureShare(id)
+	}
+	return err
+}
+
+func (c *Service) doShare(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
+	b, err := api.Read[preview.ShareWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
+	if err != nil {
+		return nil, err
+	}
+	if err := s.InCustody(b.ID, "changed"); err != nil {
+		return nil, err
+	}
+	switch was := preview.SharedOf(&r.Correction); {
+	case was == b.Share:
+		return nil, nil
+	case was != b.Was:
+		return nil, api.NewProblem("changed_since", fmt.Sprintf("the share of %s is now %g %%, not %g %% as when this was requested; nothing was changed", b.ID, 100*was, 100*b.Was))
+	}
+	change := entry.ChangedBody{ID: b.ID, Reason: fmt.Sprintf("%g %% to %g %%: %s", 100*b.Was, 100*b.Share, b.Reason), Share: b.Share}
+	if b.Share > b.Was { // the smaller share was ratified, if any
+		change.Ratification = core.Ruled(core.Ask(s, core.Question(s, authority.Tighten, &r.Correction, b.Traffic)), b.Traffic, now)
+	}
+	return c.changed(s, entry.TypeShared, r, change, now)
+}
+
+func (c *Service) postShare(cl *core.Call, x api.NewShare) error {
+	return fleet.ChangeOne(c.fleet, cl, x, loosening(c, cl, func(ctx context.Context, id string, x api.NewShare, glass bool) error {
+		return c.setShare(ctx, cl.Op, id, x, glass)
+	}))
+}

@@ -1,0 +1,92 @@
+package correct
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
+	"andon/recovery/stage"
+)
+
+// DoesRestoration is the name of the action that starts, resumes or advances a restoration once it is approved.
+const DoesRestoration = "restoration"
+
+// mayLiftAtOnce returns an error if the plan wants one of these corrections to end in stages. The caller must not
+// hold mu.
+func (c *Service) mayLiftAtOnce(ids []string) error {
+	c.RLock()
+	defer c.RUnlock()
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && fleet.NeedsStages(c.State, r, c.EarliestNow()) {
+			p := api.NewProblem("way_back_required", "the plan has way_back: required, so access has to return in stages; "+id+" stays in force")
+			p.Field, p.Hint = "at_once", words.Command("restore", id, "--preview")+"; to lift it in one step all the same, add --at-once"
+			return p
+		}
+	}
+	return nil
+}
+
+// stagesLeft names the stages that a lift of a correction would skip; "" if there are none.
+func stagesLeft(s *state.State, id string) string {
+	r := s.Restorations.Of(id)
+	if r == nil || !r.Live() {
+		return ""
+	}
+	left := fmt.Sprintf("%s has %d of %d stages left", r.ID, len(r.Stages.Steps)-r.Proven, len(r.Stages.Steps))
+	if r.Cause != "" {
+		left += ", and is " + r.State + ": " + r.Why
+	}
+	return left
+}
+
+// stageChanges describes an entry of a restoration, before and after. An agreement has a line for each stage.
+func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time) (out []api.ActChange) {
+	if e.Type != recovery.TypeAgreed {
+		v := api.ActChange{What: api.ChangeBegins, Then: "once it is approved: " + s.Tell(d.Entry()).Text}
+		if e.Type == recovery.TypeOpened {
+			v.Then = fmt.Sprintf("once it is approved, stage %d of %s opens for %s", e.Step, e.ID, e.Whom)
+		}
+		for _, g := range e.Gates {
+			if g.Holds != "yes" {
+				v.Unmet = append(v.Unmet, g.String())
+			}
+		}
+		return []api.ActChange{v}
+	}
+	now := "restricted"
+	for i, x := range e.Stages.Steps {
+		if r := s.Restorations.Get(e.ID); r != nil && r.Open && i == r.Proven { // its callers are served already
+			now = "open for " + stage.OpenFor(r.Stages.Steps[:r.Step()]) + "; " + r.Stage().Terms()
+		}
+		served := stage.OpenFor(e.Stages.Steps[:i+1])
+		if i >= e.To {
+			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + x.Terms()})
+		}
+		now = served
+	}
+	left := slices.DeleteFunc(slices.Clone(e.Corrections), func(id string) bool { // some may have ended without the restoration
+		k := s.Corrections[id]
+		return k != nil && (k.Gone != "" || k.StateAt(at) == "expired")
+	})
+	if len(left) == 0 {
+		return out
+	}
+	return append(out, api.ActChange{What: api.ChangeEnds, Subject: strings.Join(left, ", "), Now: now, Then: "lifted after the last stage"})
+}
+
+// withoutOldStages removes the clauses from the earlier version of a correction, unless it has the same ones now.
+// Only a restoration opens a stage: no gate would watch one that came back in another way.
+func withoutOldStages(old *correction.Correction, r *state.Record, stands bool) {
+	if !stands || !reflect.DeepEqual(old.Returned, r.Returned) {
+		old.Returned = nil
+	}
+}

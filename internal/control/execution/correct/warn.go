@@ -1,0 +1,64 @@
+package correct
+
+import (
+	"context"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+)
+
+// applied says how a correction was applied. It is zero for one that does not exist yet.
+type applied struct {
+	id     string
+	held   []string // the stops that give dependent systems their fallback
+	unheld bool     // the hold-down was overridden
+}
+
+// Warnings returns all warnings about a correction that is not applied yet, whichever way it is asked
+// for. v is its preview; with nil, gateways are asked if that is needed. op is nil if the warnings are
+// stored for every reader, which leaves out those about appeals. The caller must not hold mu.
+func (c *Service) Warnings(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview) []api.Warning {
+	return c.warnings(ctx, op, cor, v, applied{})
+}
+
+// warnings is Warnings for a correction that may have been applied.
+func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview, as applied) []api.Warning {
+	out := c.preview.Warnings(cor)
+	names := c.fleet.ModelNames()
+	c.RLock()
+	out = append(out, callers.HoldWarnings(names, c.State, cor, as.held, as.unheld, c.EarliestNow())...)
+	c.RUnlock()
+	out = append(out, c.preview.BesideOthers(cor, as.id)...)
+	if v == nil {
+		out = append(out, c.preview.RecordedWarnings(ctx, *cor)...)
+	} else {
+		out = slices.Concat(out, preview.ReachesNobody(cor, v), preview.UnofferedTools(cor, v), c.preview.UnofferedInScope(ctx, cor))
+	}
+	if op != nil {
+		out = append(out, c.RestrictedAgain(ctx, op, cor, as.id)...)
+	}
+	return append(out, c.duplicateWarnings(*cor, as.id)...)
+}
+
+// ratifyWarnings returns the warnings about a correction in force, for those who are asked to ratify it.
+// whole includes its dependent systems.
+func (c *Service) ratifyWarnings(ctx context.Context, op *state.Operator, id string, whole correction.Correction) []api.Warning {
+	v, err := c.fleet.ShowCorrection(op, id)
+	if err != nil {
+		return nil
+	}
+	out := c.warnings(ctx, op, &whole, nil, applied{id: id, held: v.Held})
+	if len(v.Held) == 0 { // no dependent system has got its fallback first
+		return without(out, "hold_down")
+	}
+	return out
+}
+
+// without removes the warnings that have a code.
+func without(all []api.Warning, code string) []api.Warning {
+	return slices.DeleteFunc(all, func(w api.Warning) bool { return w.Code == code })
+}

@@ -1,0 +1,59 @@
+package decide
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// seenDecision returns a decision that the operator may see.
+func seenDecision(s *state.State, op *state.Operator, id string) (*incident.Decision, error) {
+	d := s.Decision.All.Get(id)
+	if !correct.SeesDecision(s, op, d) {
+		if r, _, _, err := runChoice(s, op, id); err == nil {
+			p := api.NewProblem("run_state", id+" belongs to a playbook run: you can only show and decide it")
+			p.Hint = "andon decide show " + id
+			if r.Incident != "" {
+				p.Hint += "; to add a note: andon incident note " + r.Incident
+			}
+			return nil, p
+		}
+		return nil, api.NewProblem("not_found", "there is no decision "+strconv.Quote(api.Short(id)))
+	}
+	return d, nil
+}
+
+// restricted reports whether a decision is not visible to all operators.
+func restricted(s *state.State, d *incident.Decision) bool {
+	in := s.Book().Incident(d.Incident)
+	return in != nil && (in.Marking != nil && in.Marking.Need != nil || s.Book().Root(in.ID).Marking != nil && s.Book().Root(in.ID).Marking.Need != nil)
+}
+
+// decisionDraft checks an event and drafts its entry.
+func decisionDraft(s *state.State, actor string, e incident.DecisionEvent, now time.Time) ([]core.Draft, error) {
+	if err := s.Decision.All.Check(e, incident.Meta{Seq: s.Size, At: now, Actor: actor}); err != nil {
+		return nil, casework.IncidentProblem(err)
+	}
+	return []core.Draft{{Kind: e.Type(), Body: e}}, nil
+}
+
+func (c *Service) postRunDecide(cl *core.Call, b api.RunDecision) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	if b.Step != "" && b.For != "" {
+		return api.BadField("for", "only allowed to extend a temporary containment")
+	}
+	id, err := c.decideInRun(cl, cl.R.PathValue("id"), &b)
+	if err != nil {
+		return err
+	}
+	return c.runs.ReplyRun(cl, http.StatusOK, id)
+}

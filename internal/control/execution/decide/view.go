@@ -1,0 +1,191 @@
+package decide
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/execution/runs"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/playbook"
+)
+
+// viewDecision returns a decision as the API shows it. The caller holds mu.
+func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
+	s := c.State
+	v := api.DecisionRecord{ID: d.ID, Incident: d.Incident, Question: d.Question, Threat: d.Threat, State: d.State, OpenedAt: d.OpenedAt, OpenedBy: d.OpenedBy, Entry: d.Entry,
+		Deadline: d.Deadline, Default: d.Default, Overdue: d.Overdue, Known: d.Known, Missing: d.Missing, Waiting: d.Waiting, Options: []api.DecisionOptionSeen{},
+		Criteria: append([]incident.LiftCriterion{}, d.Criteria...), Dissents: append([]incident.Dissent{}, d.Dissents...)}
+	if in := s.Book().Incident(d.Incident); in != nil {
+		v.TLP, v.Restricted = in.Marking.Label(), restricted(s, d)
+		v.Exercise = s.InExercise(d.Incident)
+	}
+	for i := range d.Options {
+		v.Options = append(v.Options, api.DecisionOptionSeen{N: i + 1, Option: d.Options[i], Seen: d.Compared[i]})
+	}
+	if d.State == incident.DecisionOpen {
+		v.Manual = d.Option(d.Default).Manual()
+		if p := casework.WaitingChoice(s, d.ID); p != nil {
+			v.Approval = p.ID
+		}
+		return v
+	}
+	m := d.Made
+	v.Decided = &api.DecisionMade{Option: m.Option, By: m.By, At: d.MadeAt, Entry: d.MadeIn, Auto: m.Auto, Glass: m.Glass, Rationale: m.Rationale, NotNarrower: m.NotNarrower, NotBroader: m.NotBroader,
+		Known: m.Known, Missing: m.Missing, ReviewBy: m.ReviewBy, Takes: m.Takes, Lifted: m.Lifted, SeenIn: m.SeenIn}
+	for _, id := range m.Applied {
+		r := s.Corrections[id]
+		is := asListed(s, r, m.Applied, c.EarliestNow())
+		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&is, c.EarliestNow()), State: r.StateAt(c.EarliestNow())})
+	}
+	if m.Auto {
+		return v
+	}
+	if n := notSaid(d, func(other, chosen int) bool { return other < chosen }); m.NotNarrower == "" && n != "" {
+		v.Notes = append(v.Notes, "no reason is given for not choosing a less restrictive option: "+n)
+	}
+	if n := notSaid(d, func(other, chosen int) bool { return other > chosen }); m.NotBroader == "" && n != "" {
+		v.Notes = append(v.Notes, "no reason is given for not choosing a more restrictive option: "+n)
+	}
+	if len(m.Applied) > 0 && len(d.Criteria) == 0 {
+		v.Notes = append(v.Notes, "there are no criteria for lifting what was applied")
+	}
+	return v
+}
+
+// notSaid names the options that take away less, or more, than the chosen one.
+func notSaid(d *incident.Decision, is func(other, chosen int) bool) string {
+	var out []string
+	for i := range d.Options {
+		if is(d.Compared[i].Narrowness, d.Compared[d.Made.Option-1].Narrowness) && !d.Options[i].Nothing() {
+			out = append(out, fmt.Sprintf("option %d", i+1))
+		}
+	}
+	return strings.Join(out, ", ")
+}
+
+// showDecision answers with a decision as it is now.
+func (c *Service) showDecision(cl *core.Call, status int, id string) error {
+	models := c.fleet.Models()
+	c.RLock()
+	d, err := seenDecision(c.State, cl.Op, id)
+	var v api.DecisionRecord
+	if err == nil {
+		v = c.viewDecision(d)
+		v.Outcomes = outcomes(c.State, models, d, c.around(cl.Op, &v, matterOf(c.State, d)), c.EarliestNow())
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+func (c *Service) getDecision(cl *core.Call) error {
+	if id := cl.R.PathValue("id"); strings.HasPrefix(id, "r-") {
+		return c.showRunChoice(cl, id)
+	}
+	return c.showDecision(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+func (c *Service) getDecisions(cl *core.Call) error {
+	out, err := c.listDecisions(cl.Op, cl.Query())
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, out)
+}
+
+func (c *Service) listDecisions(op *state.Operator, q core.Query) (api.DecisionList, error) {
+	out := api.DecisionList{Decisions: []api.DecisionLine{}, Choices: []api.DecisionInRun{}}
+	c.RLock()
+	defer c.RUnlock()
+	s := c.State
+	list := s.Decision.All.List()
+	p, err := q.Page(len(list), func(i int) string { return list[i].ID })
+	if err != nil {
+		return out, err
+	}
+	state, in := q.Get("state"), q.Get("incident")
+	for _, d := range slices.Backward(list[:p.Below]) {
+		if state != "" && d.State != state || in != "" && d.Incident != in || !correct.SeesDecision(s, op, d) {
+			continue
+		}
+		if len(out.Decisions) == p.Limit {
+			out.After = out.Decisions[p.Limit-1].ID
+			break
+		}
+		out.Decisions = append(out.Decisions, c.lineOf(d))
+	}
+	if !q.Has("after") && (state == "" || state == incident.DecisionOpen) {
+		out.Choices = c.openChoices(op, in)
+	}
+	return out, nil
+}
+
+func (c *Service) lineOf(d *incident.Decision) api.DecisionLine {
+	v := api.DecisionLine{ID: d.ID, Incident: d.Incident, Question: d.Question, State: d.State, OpenedAt: d.OpenedAt, OpenedBy: d.OpenedBy, Deadline: d.Deadline, Overdue: d.Overdue != "",
+		Options: len(d.Options), Default: d.Option(d.Default).Title, Unmet: len(d.Unmet()), Dissents: len(d.Dissents), Exercise: c.State.InExercise(d.Incident)}
+	if d.State != incident.DecisionOpen {
+		v.Chosen, v.By, v.At, v.ReviewBy = d.Option(d.Made.Option).Title, d.Made.By, d.MadeAt, d.Made.ReviewBy
+	} else if p := casework.WaitingChoice(c.State, d.ID); p != nil {
+		v.Approval = p.ID
+	}
+	return v
+}
+
+// openChoices returns the open choices of runs. The caller holds mu.
+func (c *Service) openChoices(op *state.Operator, in string) []api.DecisionInRun {
+	out := []api.DecisionInRun{}
+	for _, id := range c.State.Open[state.OpenRun].IDs() {
+		r := c.State.Playbook.Runs[id]
+		if !casework.Sees(c.State, op, r) || in != "" && r.Incident != in || r.State != playbook.Running {
+			continue
+		}
+		for _, p := range c.runs.Pending(r, c.Cfg.Now()) {
+			if p.Do != "decide" {
+				continue
+			}
+			n := slices.IndexFunc(r.Steps, func(s playbook.StepState) bool { return s.Name == p.Step }) + 1
+			x := api.DecisionInRun{ID: runChoiceID(id, n), Run: id, Step: p.Step, Incident: r.Incident, Question: p.What, Due: p.Due, Late: p.Late, Exercise: p.Exercise}
+			if _, step := r.Step(p.Step); step != nil && step.Decision != nil {
+				x.Question, x.Options, x.Default = step.Decision.Question, step.Decision.Options, step.Decision.Default
+			} else if r.Gap != nil {
+				x.Default, x.Options = r.Gap.Then, runs.GapOptions(r)
+			}
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// says describes a correction in one line, with all that makes it narrower than its scope.
+func says(c *correction.Correction, at time.Time) string {
+	what := c.Act()
+	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
+		what = c.Does()
+	}
+	full := what + ": " + c.Reaches()
+	text := saidBriefly(full)
+	if text != full && (c.Except != nil || c.Share > 0 && c.Share < 1) {
+		text += " (not for all of these calls)"
+	}
+	return text + casework.Inactive(c, at)
+}
+
+// asListed returns a correction of a list. A stop stands for those of its dependent systems, too, unless the list has them.
+func asListed(s *state.State, r *state.Record, list []string, now time.Time) correction.Correction {
+	if slices.ContainsFunc(r.Held, func(id string) bool { return slices.Contains(list, id) }) {
+		return r.Correction
+	}
+	return preview.WithDependants(s, r, now)
+}

@@ -1,0 +1,177 @@
+package legalorders
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/legalorder"
+	"andon/internal/lib/field"
+	"andon/ledger"
+)
+
+func (c *Service) postOrder(cl *core.Call, x api.NewLegalOrder) error {
+	if err := cl.Op.May("legal_order.record"); err != nil {
+		return err
+	}
+	now := c.Cfg.Now().UTC().Round(0)
+	if err := legalorder.Check(&x, now); err != nil {
+		return err
+	}
+	b := legalorder.Recorded{LegalOrderTerms: x.LegalOrderTerms, Digest: legalorder.Digest(x.Text)}
+	cor := b.Correction(api.Comply{}, now)
+	if err := c.preview.Validate(&cor); err != nil {
+		return err
+	}
+	cor, err := c.preview.Check(cor, now)
+	if err != nil {
+		return err
+	}
+	b.Params, b.Scope, b.Except = cor.Params, cor.Scope, cor.Except // with the names by which gateways know models
+	wording, sealed := ledger.Commit([]byte(x.Text))
+	b.Wording = wording
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		for _, o := range s.LegalOrders.All() { // sent again after a lost answer
+			if o.ClosedAt.IsZero() && o.Digest == b.Digest && string(core.Body(o.LegalOrderTerms)) == string(core.Body(b.LegalOrderTerms)) {
+				b.ID = o.ID
+				return nil, nil
+			}
+		}
+		b.ID = s.LegalOrders.NextID()
+		return []core.Draft{{Kind: legalorder.TypeRecorded, Body: core.Private{Body: b, Values: map[string][]byte{wording: sealed}}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Location", "/api/v1/legal-orders/"+b.ID)
+	return c.answer(cl, http.StatusCreated, b.ID)
+}
+
+func (c *Service) postComply(cl *core.Call, x api.Comply) error {
+	if err := cl.Op.May("legal_order.comply"); err != nil {
+		return err
+	}
+	ctx, id := cl.R.Context(), cl.R.PathValue("id")
+	var err error
+	switch {
+	case x.Correction == "":
+		x.Correction, err = c.apply(ctx, cl.Op, id, x)
+	case x.Unknown != "" || x.AtDeadline:
+		err = api.BadField("correction", "exists already, so unknown and at_deadline cannot be given")
+	default:
+		err = c.link(ctx, cl.Op, id, x.Correction)
+	}
+	if err != nil {
+		return err
+	}
+	v, err := c.show(ctx, id)
+	if err != nil {
+		return err
+	}
+	done := api.Complied{Order: v, Correction: x.Correction, Warnings: c.preview.InForceWarnings(x.Correction)}
+	c.RLock()
+	if r := c.State.Corrections[x.Correction]; r != nil {
+		done.Says = preview.SaysAlone(c.State, r, c.EarliestNow())
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, done)
+}
+
+// applying returns an order that has neither ended nor been closed.
+func (c *Service) applying(s *state.State, id string) (api.LegalOrder, error) {
+	o, err := find(s, id)
+	if err != nil {
+		return api.LegalOrder{}, err
+	}
+	v := view(s, o, c.EarliestNow())
+	if v.State == closed || v.State == ended {
+		return v, api.NewProblem("out_of_order", id+" no longer applies: it is "+v.State+". If it applies again, record it as a new order")
+	}
+	return v, nil
+}
+
+// apply creates the correction of an order, under the rules for every correction, and returns its id.
+func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x api.Comply) (made string, err error) {
+	if err := op.May("correction.create"); err != nil {
+		return "", err
+	}
+	o, _, err := c.lookAt(id)
+	if err != nil {
+		return "", err
+	}
+	cor := o.Correction(x, c.Cfg.Now().UTC().Round(0))
+	how, models := correct.Created{Share: c.correct.ShareFirst(ctx, op, &cor, false)}, c.fleet.Models()
+	entries, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
+		v, err := c.applying(s, id)
+		if err != nil {
+			return nil, err
+		}
+		for _, made = range v.Standing {
+			if preview.DoesAlready(models, preview.WithDependants(s, s.Corrections[made], now), cor, now) {
+				return nil, nil
+			}
+		}
+		made, drafts, err = c.correct.DraftRuled(s, op, cor, how, now)
+		for i := range callers.CreatedIn(drafts) { // dependent systems may get stops of their own
+			drafts = append(drafts, core.Draft{Kind: legalorder.TypeComplied, Body: legalorder.Complied{ID: id, Correction: callers.CorrectionID(s, i)}})
+		}
+		return drafts, err
+	})
+	if len(entries) > 0 {
+		c.correct.MeasureShare(made)
+	}
+	return made, err
+}
+
+// link records that a correction which exists already carries out an order.
+func (c *Service) link(ctx context.Context, op *state.Operator, id, correctionID string) error {
+	_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if _, err := c.applying(s, id); err != nil {
+			return nil, err
+		}
+		r, err := callers.ActiveCorrection(s, correctionID, c.EarliestNow())
+		switch {
+		case err != nil:
+			return nil, err
+		case r.Mode == correction.Shadow:
+			return nil, api.BadField("correction", r.ID+" is in shadow mode, and restricts no caller")
+		case len(r.Returned) > 0:
+			return nil, api.BadField("correction", r.ID+" is suspended for some callers by a restoration; name no correction to apply a new one")
+		case r.LegalOrder == "":
+			return nil, api.BadField("correction", r.ID+" names no legal order to callers; apply one with --legal-order "+field.Quote(s.LegalOrders.Get(id).Cite))
+		}
+		return []core.Draft{{Kind: legalorder.TypeComplied, Body: legalorder.Complied{ID: id, Correction: r.ID}}}, nil
+	})
+	return err
+}
+
+func (c *Service) postClose(cl *core.Call, x api.Lift) error {
+	if err := cl.Op.May("legal_order.close"); err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if o, err := find(s, id); err != nil || !o.ClosedAt.IsZero() {
+			return nil, err
+		}
+		return []core.Draft{{Kind: legalorder.TypeClosed, Body: legalorder.Closed{ID: id, Reason: x.Reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	_, v, err := c.lookAt(id)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}

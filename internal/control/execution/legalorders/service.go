@@ -1,0 +1,79 @@
+// Package legalorders lets operators record the orders of courts and authorities, carry them out,
+// and prove that they did.
+//
+// Recording an order restricts nothing, and closing it lifts nothing: its corrections follow the
+// same rules as all others. The state of an order is derived from them, so an order whose
+// correction was lifted is open again.
+package legalorders
+
+import (
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/execution/legalorder"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	correct *correct.Service
+	fleet   *fleet.Service
+	preview *preview.Service
+}
+
+// New returns the service.
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, preview *preview.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, preview: preview}
+}
+
+// Module returns the package's routes and its job.
+func (c *Service) Module() core.Module {
+	const id = "of the order, such as lo-1"
+	return core.Module{
+		Routes: []core.Route{
+			core.PostBody("/api/v1/legal-orders", "legal_order.record", c.postOrder).
+				Doc("recordLegalOrder", "Record an order of a court or an authority", "It restricts nothing yet. The answer says what of it can be enforced.").Gives(201, api.LegalOrder{}),
+			core.Get("/api/v1/legal-orders", "legal_order.read", c.getOrders).
+				Doc("listLegalOrders", "List legal orders without their texts, newest first").Gives(200, api.LegalOrderList{}),
+			core.Get("/api/v1/legal-orders/{id}", "legal_order.read", c.getOrder).
+				Doc("getLegalOrder", "Get a legal order with its text, and what of it can be enforced").In("id", id).Gives(200, api.LegalOrder{}),
+			core.PostBody("/api/v1/legal-orders/{id}/comply", "legal_order.comply", c.postComply).
+				Doc("complyWithLegalOrder", "Apply the correction that carries out a legal order, or name one that does", "While that correction stands, the same request applies no second one.").
+				In("id", id).Gives(200, api.Complied{}),
+			core.Post("/api/v1/legal-orders/{id}/proof", "legal_order.prove", c.postProof).
+				Doc("proveCompliance", "Make a proof of compliance that can be verified offline", "It writes the effect on each gateway and the verdicts of the probes into the ledger.").
+				In("id", id).Gives(201, api.ComplianceProof{}),
+			core.PostBody("/api/v1/legal-orders/{id}/close", "legal_order.close", c.postClose).
+				Doc("closeLegalOrder", "Record that a legal order no longer applies", "Its corrections stay in force until they are lifted.").In("id", id).Gives(200, api.LegalOrder{}),
+		},
+		Jobs: []core.Job{{Name: "deadlines of legal orders", Run: c.watchDeadlines}},
+	}
+}
+
+// warnBefore is how long before a deadline an order that is still open raises an alarm.
+const warnBefore = time.Hour
+
+// watchDeadlines raises one alarm for each order that is open shortly before its deadline, or after it.
+func (c *Service) watchDeadlines() {
+	tick := time.NewTicker(time.Minute)
+	defer tick.Stop()
+	raised := map[string]bool{}
+	for {
+		select {
+		case <-c.Stopping:
+			return
+		case <-tick.C:
+		}
+		for _, v := range c.list() {
+			due := v.State == open && v.Deadline.Sub(c.Cfg.Now()) < warnBefore
+			if due && !raised[v.ID] {
+				c.Alarm("a legal order is due, and no correction carries it out", "order", v.ID, "deadline", v.Deadline.Format(time.RFC3339), "detail", legalorder.Title(&v.LegalOrderTerms))
+			}
+			raised[v.ID] = due
+		}
+	}
+}

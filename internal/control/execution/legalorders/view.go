@@ -1,0 +1,160 @@
+package legalorders
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/legalorder"
+	"andon/internal/lib/field"
+)
+
+// The states of an order.
+const (
+	open      = "open"
+	scheduled = "scheduled"
+	inForce   = "in_force"
+	ended     = "ended"
+	closed    = "closed"
+)
+
+func find(s *state.State, id string) (*legalorder.Order, error) {
+	if o := s.LegalOrders.Get(id); o != nil {
+		return o, nil
+	}
+	return nil, api.NewProblem("not_found", "there is no legal order "+field.Quote(id))
+}
+
+func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
+	v := api.LegalOrder{ID: o.ID, LegalOrderTerms: o.LegalOrderTerms, State: open, RecordedAt: o.At, RecordedBy: o.By, Entry: o.Entry,
+		Corrections: append([]string{}, o.Corrections...), Standing: []string{}, Proofs: slices.Clone(o.Proofs), ClosedAt: o.ClosedAt, Closing: o.Closing}
+	for _, id := range o.Corrections {
+		switch r := s.Corrections[id]; r.StateAt(now) {
+		case "active":
+			if v.Standing = append(v.Standing, id); len(r.Returned) == 0 { // else a restoration has suspended it
+				v.State = inForce
+			}
+		case "scheduled":
+			if v.Standing = append(v.Standing, id); v.State == open {
+				v.State = scheduled
+			}
+		}
+	}
+	switch {
+	case !o.ClosedAt.IsZero():
+		v.State = closed
+	case !o.Until.IsZero() && !now.Before(o.Until):
+		v.State = ended
+	}
+	v.Late = (v.State == open || v.State == scheduled) && now.After(o.Deadline)
+	return v
+}
+
+// compared is view with the differences between an order and its corrections.
+func compared(s *state.State, o *legalorder.Order, models map[string]api.Model, now time.Time) api.LegalOrder {
+	var measures, together []legalorder.Measure // together: each stop with those of its dependent systems
+	var suspended []string
+	for _, id := range o.Corrections {
+		r := s.Corrections[id]
+		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, State: r.StateAt(now), History: r.History})
+		m.Fallbacks = preview.FallbacksOf(models, &r.Correction)
+		if measures = append(measures, m); len(r.Returned) > 0 {
+			suspended = append(suspended, id)
+		}
+		m.Except = preview.WithDependants(s, r, now).Except
+		together = append(together, m)
+	}
+	v := view(s, o, now)
+	v.Differences, _ = legalorder.Compare(&o.Recorded, measures, suspended)
+	_, v.Differs = legalorder.Compare(&o.Recorded, together, suspended)
+	return v
+}
+
+func (c *Service) list() []api.LegalOrder {
+	models := c.fleet.Models()
+	c.RLock()
+	defer c.RUnlock()
+	out := []api.LegalOrder{}
+	for _, o := range slices.Backward(c.State.LegalOrders.All()) {
+		out = append(out, compared(c.State, o, models, c.EarliestNow()))
+	}
+	return out
+}
+
+func (c *Service) getOrders(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, api.LegalOrderList{Orders: c.list()})
+}
+
+func (c *Service) getOrder(cl *core.Call) error {
+	return c.answer(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+func (c *Service) answer(cl *core.Call, status int, id string) error {
+	v, err := c.show(cl.R.Context(), id)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+// lookAt returns a copy of what was recorded of an order, and its view without text and feasibility.
+func (c *Service) lookAt(id string) (legalorder.Recorded, api.LegalOrder, error) {
+	models := c.fleet.Models()
+	c.RLock()
+	defer c.RUnlock()
+	o, err := find(c.State, id)
+	if err != nil {
+		return legalorder.Recorded{}, api.LegalOrder{}, err
+	}
+	recorded, err := api.Read[legalorder.Recorded](core.Body(o.Recorded)) // checks of corrections change their slices
+	return recorded, compared(c.State, o, models, c.EarliestNow()), err
+}
+
+// show returns an order with its text, and asks the gateways what of it they can enforce.
+func (c *Service) show(ctx context.Context, id string) (api.LegalOrder, error) {
+	o, v, err := c.lookAt(id)
+	if err != nil {
+		return v, err
+	}
+	text, erased, err := c.Personal(ctx, o.Wording)
+	if v.Text = text; !erased {
+		v.Personal = o.Wording
+	}
+	v.Feasibility = new(c.assess(ctx, &o, v.Standing))
+	return v, err
+}
+
+// assess previews the correction of an order. Unknown values are treated as its newest standing
+// correction treats them.
+func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing []string) api.Feasibility {
+	var how api.Comply
+	if len(standing) > 0 {
+		c.RLock()
+		how.Unknown = c.State.Corrections[standing[len(standing)-1]].Scope.Unknown
+		c.RUnlock()
+	}
+	now := c.Cfg.Now().UTC().Round(0)
+	cor := o.Correction(how, now)
+	cor.ExpiresAt = time.Time{} // it may have passed
+	p, err := c.previewOf(ctx, cor, now)
+	if err != nil {
+		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"its correction cannot be previewed: " + api.AsProblem(err).Detail}}
+	}
+	return legalorder.Assess(&o.LegalOrderTerms, &p)
+}
+
+func (c *Service) previewOf(ctx context.Context, cor correction.Correction, now time.Time) (api.Preview, error) {
+	cor, err := c.preview.Check(cor, now)
+	if err != nil {
+		return api.Preview{}, err
+	}
+	p, err := c.preview.Preview(ctx, &cor)
+	p.Warnings = c.preview.Warnings(&cor)
+	return p, err
+}

@@ -1,0 +1,194 @@
+package namedlist
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	named "andon/internal/lib/list"
+	"andon/order"
+)
+
+// entryCheck checks the entries of a list that is uploaded or changed, as warnings do for
+// the values in a scope.
+type entryCheck struct {
+	c         *Service
+	cl        *core.Call
+	dimension string
+	of        func(*state.KeyRecord) []string // values that keys have in this dimension; nil: not checked
+	known     map[string]bool
+
+	unknown, shortened int
+	first, number      string // first unknown entry, and first shortened number
+
+	strays int      // entries that look like errors of a spreadsheet
+	stray  []string // the first few of them, each once
+
+	wrapped int    // entries in a form that spreadsheets give to ids
+	wrap    string // the first of them
+
+	pseudonyms pseudonyms
+}
+
+// checkEntries prepares the check of a list's entries. The caller must not hold mu.
+func (c *Service) checkEntries(cl *core.Call, dimension string) *entryCheck {
+	e := &entryCheck{c: c, cl: cl, dimension: dimension, pseudonyms: pseudonyms{known: true}}
+	switch dimension {
+	case "orgs":
+		e.of = func(k *state.KeyRecord) []string { return []string{k.Org} }
+	case "tiers":
+		e.of = func(k *state.KeyRecord) []string { return []string{k.Tier} }
+	case "attributes":
+		e.of = func(k *state.KeyRecord) []string { return k.Attributes }
+	case "keys":
+		e.of = func(k *state.KeyRecord) []string { return []string{k.ID} }
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if len(c.State.Keys) == 0 { // a proxy names the callers
+		e.of = nil
+	}
+	if e.of != nil {
+		e.known = map[string]bool{}
+		for _, k := range c.State.Keys {
+			for _, v := range e.of(k) {
+				e.known[v] = true
+			}
+		}
+	}
+	return e
+}
+
+// entry checks one entry. It is named.Options.Entry.
+func (e *entryCheck) entry(entry string) (string, error) {
+	entry, err := e.cl.ListEntry(e.dimension, entry)
+	if err != nil {
+		return "", err
+	}
+	if err := notReserved(e.dimension, entry); err != nil {
+		return "", err
+	}
+	if e.of != nil && !e.known[entry] {
+		if e.unknown++; e.unknown == 1 {
+			e.first = strings.Clone(entry)
+		}
+	}
+	e.pseudonyms = e.pseudonyms.add(e.dimension, entry)
+	if isWrapped(entry) {
+		if e.wrapped++; e.wrapped == 1 {
+			e.wrap = strings.Clone(entry)
+		}
+	}
+	if isShortened(entry) {
+		if e.shortened++; e.shortened == 1 {
+			e.number = strings.Clone(entry)
+		}
+	}
+	if isStray(entry) {
+		if e.strays++; len(e.stray) < maxNamed && !slices.Contains(e.stray, entry) {
+			e.stray = append(e.stray, strings.Clone(entry))
+		}
+	}
+	return entry, nil
+}
+
+// notReserved refuses an org that Andon keeps for its own calls.
+func notReserved(dimension, entry string) error {
+	if entry = strings.TrimSpace(entry); dimension == "orgs" && order.ReservedOrg(entry) {
+		return fmt.Errorf("%s is reserved for Andon's own calls; leave it out", entry)
+	}
+	return nil
+}
+
+// warnings describes entries that may be mistakes. The caller must not hold mu.
+func (e *entryCheck) warnings() (out []api.Warning) {
+	if e.unknown > 0 {
+		e.c.RLock()
+		have := KeysHave(e.c.State, e.first, e.of)
+		e.c.RUnlock()
+		out = append(out, api.Warning{Code: "unknown_caller", Field: "body", Detail: fmt.Sprintf("entries that no key has: %d, such as %q%s; they can only match callers that a trusted proxy names", e.unknown, api.Short(e.first), have)})
+	}
+	if e.shortened > 0 {
+		out = append(out, api.Warning{Code: "shortened_number", Field: "body", Detail: fmt.Sprintf("numbers that a spreadsheet has shortened: %d, such as %q; their last digits are lost, so they match no caller. Save the column as text", e.shortened, api.Short(e.number))})
+	}
+	if e.wrapped > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`ids to which a spreadsheet seems to have added ="…", ' or .0: %d, such as %s; they were taken as they are, so they do not match the plain id. Save the column as text`, e.wrapped, api.Short(e.wrap))})
+	}
+	if e.strays > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`entries that look like errors of a spreadsheet: %d, such as "%s"; they were taken like any other. An error may stand for a caller who is missing: correct the sheet, and load it again`, e.strays, strings.Join(e.stray, `", "`))})
+	}
+	return out
+}
+
+// formulaError matches what spreadsheets write for a formula that fails, such as #N/A, #REF! or #NAME?.
+var formulaError = regexp.MustCompile(`^#(?:N/[AD]|NV|[\p{Lu}/0¡¿]{3,12}[!?])$`)
+
+// isStray reports whether an entry looks like an error of a spreadsheet.
+func isStray(entry string) bool {
+	return strings.HasPrefix(entry, "#") && formulaError.MatchString(entry)
+}
+
+// wrapped matches ids that were kept as text by a formula or an apostrophe, or written as decimals.
+// Exports put an apostrophe before whatever begins like a formula.
+var wrapped = regexp.MustCompile(`^(?:=".*"|'[0-9]+|'[-+=@].+|[0-9]+[.,]00?)$`)
+
+func isWrapped(id string) bool {
+	return (strings.HasPrefix(id, "=") || strings.HasPrefix(id, "'") || strings.HasSuffix(id, "0") && strings.ContainsAny(id, ".,")) && wrapped.MatchString(id)
+}
+
+// syntax says how to write an entry that is written like a scope, or like several entries; "" if it
+// is not.
+func syntax(l *state.ListRecord, entry string) string {
+	if l.Dimension == "attributes" { // their values are free text
+		return ""
+	}
+	if named.Grouped(entry) {
+		return "write one id without thousands separators (" + strings.ReplaceAll(entry, ",", "") + "), or several with blanks between them"
+	}
+	name, plain, scoped := strings.Cut(entry, "=")
+	if scoped = scoped && (name == l.Dimension || name+"s" == l.Dimension); !scoped {
+		plain = entry
+	}
+	if !scoped && !strings.Contains(entry, ",") || plain == "" {
+		return ""
+	}
+	return "give each entry as an argument of its own, without commas and without " + strings.TrimSuffix(l.Dimension, "s") + "=: " + api.Short(strings.ReplaceAll(plain, ",", " "))
+}
+
+// syntaxWarnings warns about the first such entry of those that were added.
+func syntaxWarnings(l *state.ListRecord, entries []string) []api.Warning {
+	for i, e := range entries {
+		if fix := syntax(l, e); fix != "" {
+			return []api.Warning{{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: fmt.Sprintf("%q was taken as one entry; if that is a mistake, remove it, and %s", api.Short(e), fix)}}
+		}
+	}
+	return nil
+}
+
+// shortened matches long numbers as spreadsheets write them.
+var shortened = regexp.MustCompile(`^[0-9](?:[.,][0-9]+)?E\+[0-9]{1,3}$`)
+
+func isShortened(id string) bool { return strings.Contains(id, "E+") && shortened.MatchString(id) }
+
+// ShortenedWarnings warns about such numbers in a correction's scope.
+func ShortenedWarnings(cor *correction.Correction) (out []api.Warning) {
+	look := func(field string, s *correction.Scope) {
+		for name, values := range map[string][]string{"users": s.Users, "orgs": s.Orgs, "keys": s.Keys} {
+			for i, v := range values {
+				if isShortened(v) {
+					out = append(out, api.Warning{Code: "shortened_number", Field: fmt.Sprintf("%s.%s[%d]", field, name, i), Detail: fmt.Sprintf("%q is a number that a spreadsheet has shortened: its last digits are lost, so it matches no caller", api.Short(v))})
+				}
+			}
+		}
+	}
+	look("scope", &cor.Scope)
+	for at, s := range cor.Except.Alternatives() {
+		look("except"+at, s)
+	}
+	return out
+}

@@ -1,0 +1,287 @@
+package namedlist
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/platform/audit"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	named "andon/internal/lib/list"
+	"andon/order"
+)
+
+// ListWhat is the payload of a list change that needs approval. The new content is already
+// stored.
+type ListWhat struct {
+	Was   order.Hash     `json:"was"` // digest of the content that it replaces
+	Put   entry.ListBody `json:"put"`
+	Names []string       `json:"names,omitempty"` // corrections that it loosens and that the approvals are for
+}
+
+// grewTo returns an error if a change would loosen corrections that its approvals did not
+// cover.
+func grewTo(s *state.State, name, action string, names []string) error {
+	for _, r := range ListLoosens(s, name, action) {
+		if len(names) > 0 && !slices.Contains(names, r.ID) {
+			return api.NewProblem("changed_since", r.ID+" also uses the list since this was requested; nothing was changed, send it again")
+		}
+	}
+	return nil
+}
+
+func (c *Service) doList(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[ListWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	old := s.Lists[b.Put.List.Name]
+	if old == nil || old.Digest != b.Was {
+		return nil, api.NewProblem("changed_since", "the list has changed since then; nothing was changed by this")
+	}
+	if c.Store.Lost(b.Put.List.Digest) != nil {
+		return nil, api.NewProblem("changed_since", "the new content of the list is missing; load it again")
+	}
+	if err := grewTo(s, b.Put.List.Name, listChange(&b.Put), b.Names); err != nil {
+		return nil, err
+	}
+	return []core.Draft{{Kind: entry.TypeListPut, Body: b.Put}}, CheckOrderSize(s, state.EncodedSize(b.Put.List))
+}
+
+// ListLoosens returns the corrections that a change of a list could loosen. For lists of
+// exceptions, longer lists loosen.
+func ListLoosens(s *state.State, name, action string) (out []*state.Record) {
+	for _, id := range naming(s)[name] {
+		r := s.Corrections[id]
+		spares := r.Params.Mode == core.AllowOnly
+		for _, ex := range r.Except.Alternatives() {
+			spares = spares || slices.Contains(ex.Lists, name)
+		}
+		holds := r.Params.Mode != core.AllowOnly && slices.Contains(r.Scope.Lists, name)
+		if spares && action != "removed" || holds && action != "added" {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// Loosening returns the questions to the authority rules for loosening several corrections.
+func Loosening(s *state.State, rs []*state.Record) (out []authority.Question) {
+	for _, r := range rs {
+		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
+	}
+	return out
+}
+
+// waitingLists returns contents that must be kept because requests for approval would put
+// them in force, or because they can still be restored.
+func waitingLists(s *state.State) []order.ListRef {
+	var out []order.ListRef
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		if p := s.Authority.Acts[id]; p.Do == "list" {
+			if b, err := api.Read[ListWhat](p.What); err == nil {
+				out = append(out, b.Put.List)
+			}
+		}
+	}
+	return append(out, formerLists(s)...)
+}
+
+func (c *Service) postListAdd(cl *core.Call, x api.ListEdit) error { return c.editList(cl, x, "added") }
+func (c *Service) postListRemove(cl *core.Call, x api.ListEdit) error {
+	return c.editList(cl, x, "removed")
+}
+
+// editList adds or removes single entries. It writes the whole list again, but gateways
+// only fetch the changed parts.
+func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	if n := len(x.Entries); n == 0 || n > maxListChanges {
+		return api.BadField("entries", fmt.Sprintf("has %d entries; must have 1 to %d. To change more, load the whole list", n, maxListChanges))
+	}
+	if err := audit.KnownEntries(x.Entries); err != nil {
+		return err
+	}
+	name, before := cl.R.PathValue("name"), c.RevisionNow()
+	changed, warnings, err := c.editEntries(cl, name, action, &x)
+	if err != nil {
+		return c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings))
+	}
+	c.fleet.Settle(cl.R.Context(), before)
+	v, err := c.ListView(name)
+	if err != nil {
+		return err
+	}
+	v.Changed, v.Warnings = &changed, slices.Concat(cl.PastedWarnings(), warnings)
+	v.Warnings = append(v.Warnings, fleet.ListUseWarnings(c.fleet, name)...)
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdit) (changed int64, warnings []api.Warning, err error) {
+	release, err := c.takeTurn()
+	if err != nil {
+		return 0, nil, err
+	}
+	defer release()
+	c.RLock()
+	l := c.State.Lists[name]
+	c.RUnlock()
+	if l == nil {
+		return 0, nil, NoList(name)
+	}
+	set, err := c.Store.set(l.Digest)
+	if err != nil {
+		return 0, nil, unreadable(name)
+	}
+	b := entry.ListBody{Action: action, Reason: x.Reason, Compared: true, StayOff: x.StayOff}
+	var changing []string
+	entries, change := x.Entries, set.Add
+	if action == "added" {
+		changing, b.Changed, err = additions(l, set, entries)
+		b.Names = l.Names() + b.Changed
+	} else {
+		var r removal
+		r, err = c.removal(cl.R.Context(), l, set, x)
+		entries, change, changing, warnings = r.entries, set.Remove, r.found, r.warnings
+		b.Changed = int64(len(r.found))
+		b.Names = max(l.Names()-r.counted, 1)
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	if len(x.Entries) > maxNamed {
+		changing = nil
+	}
+	if len(x.Entries) <= maxByHand {
+		hashes, err := set.Hashes(entries...)
+		if err != nil {
+			return 0, nil, entryProblem(err)
+		}
+		b.ByHand = hexHashes(hashes)
+	}
+	if x.StayOff && (action != "removed" || b.ByHand == nil || !l.Clears(len(b.ByHand))) {
+		return 0, nil, api.BadField("stay_off", fmt.Sprintf("is only allowed for removed entries, at most %d at a time and 10000 per list", maxByHand))
+	}
+	next, n, err := change(entries...)
+	switch {
+	case errors.Is(err, named.ErrEmpty):
+		return 0, nil, api.BadField("entries", "would remove the last entry; lift the corrections that use the list, then remove the whole list")
+	case err != nil:
+		return 0, nil, entryProblem(err)
+	}
+	var added []string
+	if action == "added" {
+		added = entries
+		check := c.checkEntries(cl, l.Dimension)
+		for _, e := range entries {
+			_, _ = check.entry(e) // it was accepted
+		}
+		warnings = slices.Concat(check.warnings(), syntaxWarnings(l, entries), overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, next, set)))
+	}
+	ended, err := c.overruleByEdit(cl, l, &b, entries)
+	if err != nil {
+		return 0, nil, err
+	}
+	if n > 0 || x.StayOff {
+		_, err = c.changeList(cl, name, next, c.Store.pseudonymsAfter(l, next, added), b, changing...)
+	}
+	return b.Changed, append(warnings, ended...), err
+}
+
+// additions returns how many of the entries to add are new and, if there are few, which.
+func additions(l *state.ListRecord, set *named.Set, entries []string) (fresh []string, n int64, err error) {
+	for _, e := range entries {
+		if err := notReserved(l.Dimension, e); err != nil {
+			return nil, 0, api.BadField("entries", err.Error())
+		}
+	}
+	given, listed, err := set.Count(entries...)
+	if err != nil {
+		return nil, 0, entryProblem(err)
+	}
+	for _, e := range entries[:min(len(entries), maxNamed)] {
+		if on, err := set.Lists(e); err == nil && !on {
+			fresh = append(fresh, api.Short(e))
+		}
+	}
+	return fresh, int64(given - listed), nil
+}
+
+func entryProblem(err error) error {
+	var line *named.LineError
+	if errors.As(err, &line) {
+		return api.BadField(fmt.Sprintf("entries[%d]", line.Line-1), line.Detail)
+	}
+	return api.BadField("entries", err.Error())
+}
+
+// postListHas tells for single entries whether they are on a list. They are sent in the
+// body, so that they are in no log of URLs.
+func (c *Service) postListHas(cl *core.Call, x api.ListAsk) error {
+	if n := len(x.Entries); n == 0 || n > maxByHand {
+		return api.BadField("entries", fmt.Sprintf("has %d entries; must have 1 to %d", n, maxByHand))
+	}
+	if err := audit.KnownEntries(x.Entries); err != nil {
+		return err
+	}
+	name := cl.R.PathValue("name")
+	c.RLock()
+	l := c.State.Lists[name]
+	c.RUnlock()
+	if l == nil {
+		return NoList(name)
+	}
+	found, err := c.Members(cl.R.Context(), l, x.Entries)
+	if err != nil {
+		return err
+	}
+	out := api.ListAnswer{Name: name, Entries: []api.ListHas{}}
+	for i, e := range x.Entries {
+		out.Entries = append(out.Entries, api.ListHas{Entry: e, Listed: found[i].Listed, Note: doubt(l, e, found[i])})
+	}
+	return cl.Reply(http.StatusOK, out)
+}
+
+// deleteList removes a list that no correction uses.
+func (c *Service) deleteList(cl *core.Call) error {
+	name, q := cl.R.PathValue("name"), cl.R.URL.Query()
+	reason, err := cl.ListReason(q)
+	if err != nil {
+		return err
+	}
+	release, err := c.takeTurn()
+	if err != nil {
+		return err
+	}
+	before := c.RevisionNow()
+	_, err = c.Execute(unwaited(cl.R.Context()), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if s.Lists[name] == nil {
+			return nil, NoList(name)
+		}
+		if ids := naming(s)[name]; len(ids) > 0 {
+			return nil, api.NewProblem("list_in_use", fmt.Sprintf("%d corrections use %s (%s); lift them first", len(ids), name, someNames(ids)))
+		}
+		return []core.Draft{{Kind: entry.TypeListRemoved, Body: entry.ListRemovedBody{Name: name, Reason: reason}}}, nil
+	})
+	if err == nil {
+		c.ClearStore()
+	}
+	release()
+	if err != nil {
+		return err
+	}
+	c.fleet.Settle(cl.R.Context(), before)
+	cl.W.WriteHeader(http.StatusNoContent)
+	return nil
+}

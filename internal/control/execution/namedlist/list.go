@@ -1,0 +1,243 @@
+package namedlist
+
+import (
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"mime"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	named "andon/internal/lib/list"
+	"andon/order"
+)
+
+// maxWeight bounds the size of everything in force, in bytes: a full state has to fit into
+// one bus message, base64-encoded and signed.
+const maxWeight = 44 << 20
+
+// CheckOrderSize returns an error if the full state may not grow by that many bytes.
+func CheckOrderSize(s *state.State, more int) error {
+	if s.Weight+more > maxWeight {
+		return api.NewProblem("order_too_large", "everything in force would no longer fit into one order (44 MiB); lift what is no longer needed, or make this smaller")
+	}
+	return nil
+}
+
+// Bounds of named lists.
+const (
+	maxLists       = 256
+	maxListName    = 128
+	maxListChanges = 100_000 // entries per request to add or remove
+)
+
+// uploadPause is how long an upload may pause.
+const uploadPause = time.Minute
+
+// upload reads the body of a long request and hashes it. It extends the deadline while data
+// arrives: the upload is bounded in size and may not pause, but may take long.
+type upload struct {
+	body io.Reader
+	rc   *http.ResponseController
+	sum  hash.Hash
+	next time.Time // when the deadline is extended again
+}
+
+func (u *upload) Read(p []byte) (int, error) {
+	if now := time.Now(); now.After(u.next) {
+		u.next = now.Add(time.Second)
+		u.rc.SetReadDeadline(now.Add(uploadPause)) // fails if the connection has no deadlines, which is fine
+	}
+	n, err := u.body.Read(p)
+	u.sum.Write(p[:n])
+	return n, err
+}
+
+// takeTurn makes sure that only one list is changed at a time, since two would need twice
+// the memory. It does not wait, but returns an error.
+func (c *Service) takeTurn() (release func(), err error) {
+	if c.Store.Dir == "" {
+		return nil, api.NewProblem("unavailable", "this control plane has no folder for lists")
+	}
+	select {
+	case c.Store.Turn <- struct{}{}:
+		return func() { <-c.Store.Turn }, nil
+	default:
+		return nil, api.NewProblem("unavailable", "another list is being changed; nothing was changed, try again")
+	}
+}
+
+func checkListName(name string) error {
+	plain := func(r rune) bool {
+		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' || r == '.'
+	}
+	if name == "" || len(name) > maxListName || name[0] == '.' || strings.ContainsFunc(name, func(r rune) bool { return !plain(r) }) {
+		return api.BadField("name", fmt.Sprintf("%q is not a valid name for a list: use 1 to %d letters, digits, -, _ and ., and no . at the beginning", api.Short(name), maxListName))
+	}
+	return nil
+}
+
+// plainText returns an error for bodies that are not plain text.
+func plainText(h http.Header) error {
+	bad := func(field, detail string) error {
+		p := api.NewProblem("invalid_header", detail)
+		p.Field = field
+		return p
+	}
+	if h.Get("Content-Encoding") != "" {
+		return bad("Content-Encoding", "send the text uncompressed")
+	}
+	switch kind, _, _ := mime.ParseMediaType(h.Get("Content-Type")); kind {
+	case "application/json", "multipart/form-data":
+		return bad("Content-Type", "a list is plain text with one entry a line, not "+kind)
+	}
+	return nil
+}
+
+// listDimension returns the dimension of a list that is uploaded.
+func (c *Service) listDimension(name, asked string) (string, error) {
+	c.RLock()
+	old, n := c.State.Lists[name], len(c.State.Lists)
+	c.RUnlock()
+	switch {
+	case asked != "" && !slices.Contains(named.Dimensions(), asked):
+		p := api.BadField("dimension", fmt.Sprintf("%q is not a dimension of lists", api.Short(asked)), named.Dimensions()...)
+		for _, d := range named.Dimensions() {
+			if strings.EqualFold(d, asked) || strings.EqualFold(d, asked+"s") {
+				p.Hint = "dimension=" + d + " (andon list load --dimension " + d + ")"
+			}
+		}
+		return "", p
+	case old != nil && (asked == "" || asked == old.Dimension):
+		return old.Dimension, nil
+	case old != nil:
+		return "", api.BadField("dimension", fmt.Sprintf("%s is a list of %s; remove it first, or use another name", name, old.Dimension), old.Dimension)
+	case asked == "":
+		p := api.BadField("dimension", "missing: a new list needs a dimension", named.Dimensions()...)
+		p.Hint = "dimension=users (--dimension users)"
+		return "", p
+	case n >= maxLists:
+		return "", api.BadField("name", fmt.Sprintf("there are already %d lists; remove one first", n))
+	}
+	return asked, nil
+}
+
+// uploadProblem describes what is wrong with the text of a list.
+func uploadProblem(err error) error {
+	var line *named.LineError
+	var large *http.MaxBytesError
+	if errors.As(err, &line) && line.Table {
+		p := api.BadField("body", err.Error())
+		p.Hint = "add --column NAME if there is a header; otherwise --column 1, --column all or --lines (API: column=NAME or format=lines)"
+		if line.Quoted {
+			p.Hint = "if the first line is a header, add --column NAME with its text; otherwise --column 1 (API: column)"
+		}
+		return p
+	}
+	if errors.Is(err, named.ErrEmpty) {
+		p := api.BadField("body", err.Error()+"; nothing was changed")
+		p.Hint = "one entry per line; to remove a whole list: andon list rm --help"
+		return p
+	}
+	switch {
+	case errors.As(err, &line), errors.Is(err, named.ErrLong):
+		return api.BadField("body", err.Error())
+	case errors.As(err, &large):
+		return api.NewProblem("body_too_large", fmt.Sprintf("a list may have at most %d GiB of text", core.MaxListText>>30))
+	}
+	return api.BadField("body", "the upload ended too early or paused for too long; nothing was changed")
+}
+
+// ClearStore deletes versions of lists that are no longer used. While the outcome of a
+// command is unknown, it keeps everything.
+func (c *Service) ClearStore() {
+	c.Command.Lock() // so that no command is between the ledger and the state
+	unsure := c.Broken != nil || c.Cfg.Log.Size() != c.State.Size
+	refs := slices.Concat(c.State.ListRefs(), waitingLists(c.State), waitingFrom(c.State), c.prepared.refs(c.State))
+	c.Command.Unlock()
+	if unsure {
+		return
+	}
+	if err := c.Store.clear(refs); err != nil {
+		c.Log.Warn("old versions of lists could not be deleted", "error", err)
+	}
+}
+
+// OpenStore opens the contents of the lists after a start.
+func (c *Service) OpenStore() error {
+	refs := append(c.State.ListRefs(), waitingLists(c.State)...)
+	if err := c.Store.open(slices.Concat(refs, waitingFrom(c.State))); err != nil {
+		return err
+	}
+	c.openNames()
+	for _, l := range refs {
+		if err := c.Store.Lost(l.Digest); err != nil {
+			c.Alarm("the content of a list is lost; load the list again", "digest", l.Digest.String(), "error", fmt.Errorf("list %s: %w", l.Name, err))
+		}
+	}
+	return nil
+}
+
+func NoList(name string) error {
+	p := api.NewProblem("not_found", "there is no list "+strconv.Quote(api.Short(name)))
+	p.Hint = "the lists are in: andon list ls; to make one: andon list load --help"
+	return p
+}
+
+// onList sends gateways the contents of lists.
+func (c *Service) onList(m bus.Msg) {
+	var q order.ListRequest
+	if err := json.Unmarshal(m.Data, &q); err != nil {
+		c.Log.Warn("a request for a list cannot be read", "error", err)
+		return
+	}
+	data, err := c.Store.answer(q)
+	if err != nil {
+		c.Alarm("the content of a list is damaged; load the list again", "digest", q.Digest.String(), "error", err)
+	}
+	c.Answer(m, data)
+}
+
+// KeysHave lists values that keys have instead of an unknown one, for a message: the same
+// value in another case, or else a few others. For attributes, only those with the same
+// name.
+func KeysHave(s *state.State, value string, of func(*state.KeyRecord) []string) string {
+	name, _, attribute := strings.Cut(value, "=")
+	const most = 5
+	var all []string // the first ones, sorted, and one more
+	for _, k := range s.Keys {
+		for _, v := range of(k) {
+			if strings.EqualFold(v, value) {
+				return fmt.Sprintf(" (keys have %q)", api.Short(v))
+			}
+			if other, _, _ := strings.Cut(v, "="); v == "" || attribute && !strings.EqualFold(other, name) {
+				continue
+			}
+			if at, found := slices.BinarySearch(all, v); !found && at <= most {
+				all = slices.Insert(all, at, v)
+				all = all[:min(len(all), most+1)]
+			}
+		}
+	}
+	if len(all) == 0 {
+		return ""
+	}
+	more := ""
+	if len(all) > most {
+		all, more = all[:most], " and others"
+	}
+	for i := range all {
+		all[i] = strconv.Quote(api.Short(all[i]))
+	}
+	return " (keys have " + strings.Join(all, ", ") + more + ")"
+}

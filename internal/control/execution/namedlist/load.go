@@ -1,0 +1,436 @@
+package namedlist
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	named "andon/internal/lib/list"
+	"andon/internal/lib/words"
+)
+
+const (
+	maxByHand = 1000 // entries in one request that count as changed by hand
+	maxNamed  = 5    // entries in one request that its approvers see by name
+)
+
+func hexHashes(hashes []uint64) []string {
+	out := make([]string, len(hashes))
+	for i, h := range hashes {
+		out[i] = hex.EncodeToString(binary.BigEndian.AppendUint64(nil, h))
+	}
+	return out
+}
+
+// listFormats are the allowed values of format.
+var listFormats = []string{"auto", "lines"}
+
+// putList creates a list, or replaces it, from the text in the body.
+func (c *Service) putList(cl *core.Call) error {
+	name, q := cl.R.PathValue("name"), cl.R.URL.Query()
+	if err := checkListName(name); err != nil {
+		return err
+	}
+	if f := q.Get("format"); f != "" && f != "auto" && f != "lines" {
+		return core.BadQuery("format", "unknown format "+api.Short(f), listFormats...)
+	}
+	reason, err := cl.ListReason(q)
+	if err != nil {
+		return err
+	}
+	if err := plainText(cl.R.Header); err != nil {
+		return err
+	}
+	before := c.RevisionNow()
+	load, warnings, created, err := c.loadList(cl, name, reason, q)
+	if err != nil {
+		return c.ifWaiting(err, slices.Concat(cl.PastedWarnings(), warnings), textRead(name, load)...)
+	}
+	c.fleet.Settle(cl.R.Context(), before)
+	status := http.StatusOK
+	if created {
+		status = http.StatusCreated
+		cl.W.Header().Set("Location", "/api/v1/lists/"+name)
+	}
+	v, err := c.ListView(name)
+	if err != nil {
+		return err
+	}
+	v.Load, v.Warnings = load, slices.Concat(cl.PastedWarnings(), warnings, fleet.ListUseWarnings(c.fleet, name))
+	return cl.Reply(status, v)
+}
+
+// loadList reads the text of a list and puts it in force as far as it needs no approval.
+func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (load *api.ListLoad, warnings []api.Warning, created bool, err error) {
+	confirmed, err := cl.Flag("confirm", "true")
+	if err != nil {
+		return nil, nil, false, err
+	}
+	keep, err := cl.Flag("keep_removed", "true")
+	if err != nil {
+		return nil, nil, false, err
+	}
+	release, err := c.takeTurn()
+	if err != nil {
+		return nil, nil, false, err
+	}
+	defer release()
+	dimension, err := c.listDimension(name, q.Get("dimension"))
+	if err != nil {
+		return nil, nil, false, err
+	}
+	c.RLock()
+	old := c.State.Lists[name]
+	c.RUnlock()
+	o := named.Options{Format: named.Format{Column: q.Get("column"), Lines: q.Get("format") == "lines", Strict: q.Get("format") == "auto"}, Keep: keep}
+	if old != nil {
+		if o.Like, err = c.Store.set(old.Digest); err != nil {
+			o.Like = nil // lost: the changes are unknown
+		} else {
+			o.Cleared = old.ClearedHashes()
+		}
+	}
+	check := c.checkEntries(cl, dimension)
+	o.Entry = check.entry
+	u := &upload{body: cl.R.Body, rc: http.NewResponseController(cl.W), sum: sha256.New()}
+	set, report, err := named.Load(dimension, u, o)
+	u.rc.SetWriteDeadline(time.Now().Add(uploadPause + core.MaxCommandWait))
+	if err != nil {
+		return nil, nil, false, uploadProblem(err)
+	}
+	b := entry.ListBody{Action: "loaded", Source: hex.EncodeToString(u.sum.Sum(nil)), Reason: reason, Names: int64(report.Entries), Added: int64(report.Added), Compared: o.Like != nil}
+	has := check.pseudonyms.in(set)
+	load = &api.ListLoad{Added: b.Added, Column: report.Column, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
+	if b.Compared {
+		added, removed := set.Since(o.Like)
+		if load.Removed = int64(removed); added+removed > 0 && old.Body.Names > 0 {
+			load.Removed = max(old.Names()-(b.Names-b.Added), 0)
+		}
+		// Another spelling of a user is no new entry, but it changes the content, and so may need approvals.
+		b.Added, b.Removed = max(load.Added, int64(min(added, 1))), max(load.Removed, int64(min(removed, 1)))
+	}
+	warnings = append(c.loadWarnings(old, o, report), check.warnings()...)
+	warnings = append(warnings, overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, set, o.Like))...)
+	if b.Compared {
+		if err := c.confirmShrink(old, load.Removed, confirmed); err != nil {
+			return nil, nil, false, err
+		}
+		ended, err := c.overruleByLoad(cl, old, set)
+		if err != nil {
+			return nil, nil, false, err
+		}
+		if warnings = append(warnings, ended...); b.Added+b.Removed == 0 && (!old.Pseudonyms || has.possible()) {
+			c.Store.remember(old.Digest, has)
+			return load, warnings, false, nil // unchanged
+		}
+		done := ""
+		if b, done, err = c.loadFirst(cl, old, set, o.Like, has, b); err != nil {
+			return nil, nil, false, err
+		}
+		if done != "" {
+			_, err = c.changeList(cl, name, set, has, b)
+			return load, warnings, false, partly(done, warnings, err)
+		}
+	}
+	created, err = c.changeList(cl, name, set, has, b)
+	return load, warnings, created, err
+}
+
+// textRead tells approvers which text a load has read. The entries that it removes are known only
+// by their hashes.
+func textRead(name string, l *api.ListLoad) []api.ActChange {
+	if l == nil {
+		return nil
+	}
+	from := "lines"
+	if l.Column != "" {
+		from = "column " + l.Column
+	}
+	return []api.ActChange{{What: api.ChangeChanges, Subject: "list " + name,
+		Then: fmt.Sprintf("is loaded from a file (%s: first %s, last %s); entries that are not taken from it are removed", from, api.Short(l.First), api.Short(l.Last))}}
+}
+
+// partly adds to the error of a load what it has done before. A refusal of the rest has no other
+// place for the warnings than its text.
+func partly(done string, warnings []api.Warning, err error) error {
+	var w *core.PendingError
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(err, &w):
+		return &core.PendingError{ID: w.ID, Done: done}
+	}
+	for _, x := range warnings {
+		done += " (warning: " + x.Detail + ")"
+	}
+	p := *api.AsProblem(err)
+	p.Detail = done + ", and the rest was not done: " + p.Detail
+	return &p
+}
+
+// listChange returns whether a version adds, removes, or may do both.
+func listChange(b *entry.ListBody) string {
+	switch {
+	case b.Action != "loaded" || !b.Compared:
+		return b.Action
+	case b.Removed == 0:
+		return "added"
+	case b.Added == 0:
+		return "removed"
+	}
+	return b.Action
+}
+
+// confirmShrink refuses a load that would remove most of a list in use, until it is confirmed:
+// the text is probably another file.
+func (c *Service) confirmShrink(old *state.ListRecord, removed int64, confirmed bool) error {
+	c.RLock()
+	naming := naming(c.State)[old.Name]
+	c.RUnlock()
+	if len(naming) == 0 || confirmed || removed == 0 || 2*removed < old.Names() {
+		return nil
+	}
+	p := api.NewProblem("list_shrinks", fmt.Sprintf("%s has %d entries, and the new text lacks %d of them. The list is used by %s. Nothing was changed", old.Name, old.Names(), removed, someNames(naming)))
+	p.Field, p.Hint = "confirm", "check that it is the right file; then send it again with --yes (API: confirm=true)"
+	return p
+}
+
+// loadFirst puts the part of a load in force that needs no approval, while the rest waits
+// for approvals. done says what was put in force; "" if nothing was.
+func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *named.Set, has pseudonyms, b entry.ListBody) (rest entry.ListBody, done string, err error) {
+	name := old.Name
+	c.RLock()
+	s := c.State
+	waits := func(change string) bool {
+		rs := ListLoosens(s, name, change)
+		return len(rs) > 0 && core.Ask(s, Loosening(s, rs)...).Approvals > 0
+	}
+	grows, shrinks := len(ListLoosens(s, name, "added")) > 0, len(ListLoosens(s, name, "removed")) > 0
+	split := b.Added > 0 && b.Removed > 0 && (!grows && waits("removed") || grows && !shrinks && waits("added"))
+	c.RUnlock()
+	if split {
+		first := entry.ListBody{Action: "added", Changed: b.Added, Names: old.Names() + b.Added, Reason: b.Reason, Compared: true}
+		if grows {
+			first.Action, first.Changed, first.Names = "removed", b.Removed, old.Names()-b.Removed
+		}
+		next, err := set.Both(was, grows)
+		if err == nil {
+			if has.known {
+				has = c.Store.pseudonymsAfter(old, next, has.all)
+			}
+			if _, err = c.changeList(cl, name, next, has, first); err != nil {
+				return b, "", err
+			}
+			if done = entryCount(first.Changed) + map[bool]string{true: " was ", false: " were "}[first.Changed == 1] + first.Action; grows {
+				b.Removed = 0
+			} else {
+				b.Added = 0
+			}
+		} else if !errors.Is(err, named.ErrEmpty) {
+			return b, "", api.BadField("body", err.Error())
+		}
+	}
+	return b, done, nil
+}
+
+func someNames(ids []string) string {
+	out := strings.Join(ids[:min(len(ids), 3)], ", ")
+	if n := len(ids) - 3; n > 0 {
+		out += fmt.Sprintf(" (and %d more)", n)
+	}
+	return out
+}
+
+// someLines says how many rows there are, and where: "2 lines of the file (4, 9)".
+func someLines(r named.Rows) string {
+	var numbers []string
+	for _, n := range r.Lines {
+		numbers = append(numbers, strconv.Itoa(n))
+	}
+	if r.Count > len(numbers) {
+		numbers = append(numbers, "…")
+	}
+	if r.Count == 1 {
+		return "line " + numbers[0] + " of the file"
+	}
+	return fmt.Sprintf("%d lines of the file (%s)", r.Count, strings.Join(numbers, ", "))
+}
+
+// rowWarnings describes rows and columns that may not have been read as they were meant.
+func rowWarnings(r *named.Report) (out []api.Warning) {
+	if r.Tabular > 0 {
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("line %d looks like a row of a table, and was used as one entry; choose a column with column, or use format=auto to refuse such texts", r.Tabular)})
+	}
+	if r.Heading != "" && r.Entries == 1 {
+		out = append(out, api.Warning{Code: "list_header", Field: "body", Detail: fmt.Sprintf("the only entry, %q, looks like a header. If it is one, the file names no caller: export it again with its rows, and load that", api.Short(r.Heading))})
+	} else if r.Heading != "" {
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the first row was taken as an entry, too: %q. If it is the header, delete that row, or give the column by its name: column=%s (--column %[2]s)", api.Short(r.Heading), strconv.Quote(api.Short(r.Heading)))})
+	}
+	if r.Unclear != "" {
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: r.Unclear + "; choose one with column"})
+	}
+	if r.Repeated > 0 {
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the column %q has the same value in most rows (%d), so it may be the wrong one; choose another with column (--column)", api.Short(r.Column), r.Repeated)})
+	}
+	if r.Orgs != "" {
+		out = append(out, api.Warning{Code: "other_orgs", Field: "body", Detail: fmt.Sprintf("the column %q has several orgs and was not read: an entry matches the user of that name in every org. If orgs can have users of the same name, make a list for each org, and name the org in its block", api.Short(r.Orgs))})
+	}
+	if r.Comments > 0 {
+		out = append(out, api.Warning{Code: "list_comments", Field: "body", Detail: fmt.Sprintf("lines that begin with # were ignored as comments: %d; format=lines (--lines) uses them as entries", r.Comments)})
+	}
+	if r.Joined.Count > 0 {
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("not read as rows, since they are inside a value in quotation marks: %s. If they are rows, their entries are missing: remove the quotation marks around them, and load the file again", someLines(r.Joined))})
+	}
+	if r.Quoted.Count > 0 {
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("entries that were taken with their quotation marks, so they do not match the plain id: %s. For a CSV file, use column=1 (--column 1) instead of format=lines (--lines)", someLines(r.Quoted))})
+	}
+	if r.Several.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("cells that seem to have several ids, such as %q: %s. Each was taken as one entry, which is right if it is one id. If it has several, it matches none of them: give each id a row of its own, and load the file again", api.Short(r.SeveralFirst), someLines(r.Several))})
+	}
+	if r.Grouped.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("numbers that seem to have thousands separators: %s. They were taken with their commas, so they do not match the plain id. Save the column without separators, one id a row, and load the file again", someLines(r.Grouped))})
+	}
+	if r.Totals.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("taken as entries, although they look like totals or a repeated header: %s. If they name no caller, delete them, and load the file again", someLines(r.Totals))})
+	}
+	if r.Empty.Count > 0 {
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("skipped, since the column %q is empty there: %s", api.Short(r.Column), someLines(r.Empty))})
+	}
+	return out
+}
+
+// loadWarnings describes what may be a mistake in an accepted text.
+func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.Report) (out []api.Warning) {
+	out = rowWarnings(r)
+	if r.StayOff.Count > 0 {
+		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("left out, since they were removed permanently: %s. Add them by hand if they belong on the list", someLines(r.StayOff))})
+	}
+	if old != nil && o.Like == nil && slices.Contains(slices.Collect(maps.Values(old.ClearedHashes())), true) {
+		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: "the former content cannot be read, so entries that were removed permanently may be back on the list: remove them again"})
+	}
+	if r.BackCount == 0 || old == nil {
+		return out
+	}
+	said := "are back on the list; keep_removed=true (--keep-removed) leaves such entries out"
+	if o.Keep {
+		said = "are left out: this load removes any of them that is on the list now"
+	}
+	var names []string
+	for _, e := range r.Back[:min(len(r.Back), 5)] {
+		text := e
+		if hashes, err := o.Like.Hashes(e); err == nil {
+			for _, h := range hashes {
+				if by, ok := old.Cleared[h]; ok {
+					c.RLock()
+					text = fmt.Sprintf("%s (on %s by %s)", e, by.At.Format(time.DateOnly), OperatorName(c.State, by.By))
+					c.RUnlock()
+				}
+			}
+		}
+		names = append(names, text)
+	}
+	if n := r.BackCount - len(names); n > 0 {
+		names = append(names, fmt.Sprintf("%d more", n))
+	}
+	return append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("removed by hand earlier, and in the file: %s. They %s", strings.Join(names, ", "), said)})
+}
+
+// unwaited returns a context whose command does not wait for gateways. Callers that hold
+// the turn wait after releasing it.
+func unwaited(ctx context.Context) context.Context {
+	return context.WithValue(ctx, core.WaitKey{}, nil)
+}
+
+// changeList stores a set and writes to the ledger that it is now the list. created reports
+// whether there was no list of this name. The caller has the turn. entries are those that change,
+// if they are known and few.
+func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pseudonyms, b entry.ListBody, entries ...string) (created bool, err error) {
+	c.RLock()
+	old := c.State.Lists[name]
+	c.RUnlock()
+	if b.List, err = c.Store.Put(set); err != nil {
+		c.Log.Error("a list could not be stored; nothing was changed", "list", name, "error", err)
+		return false, api.NewProblem("unavailable", "the list cannot be written to the disk; nothing was changed. See the control plane's log")
+	}
+	c.Store.remember(b.List.Digest, has)
+	b.List.Name, b.List.Pseudonyms = name, has.possible()
+	if b.List.Pseudonyms && old != nil && b.Action != "loaded" {
+		b.PseudonymKey = old.Body.PseudonymKey
+	}
+	if b.List.Pseudonyms && b.PseudonymKey == "" {
+		b.PseudonymKey = c.fleet.PseudonymKey()
+	}
+	id := ""
+	_, err = c.Execute(unwaited(cl.R.Context()), cl.Op.ID, func(s *state.State, at time.Time) (drafts []core.Draft, err error) {
+		now := s.Lists[name]
+		created = now == nil
+		if now != old { // only possible if another process writes to the ledger
+			return nil, api.NewProblem("unavailable", "the list has changed since then; nothing was changed by this")
+		}
+		if rs := ListLoosens(s, name, listChange(&b)); len(rs) > 0 {
+			what := ListWhat{Was: old.Digest, Put: b}
+			for _, r := range rs {
+				what.Names = append(what.Names, r.ID)
+			}
+			w := core.Wanted{Questions: Loosening(s, rs), Do: "list", Subject: "list " + name, Says: listSays(&b, old) + "; used by " + someNames(what.Names), What: what, Reason: b.Reason,
+				Independent: what.independentOf}
+			drafts, id, err = c.DraftAct(s, cl.Op, w, at)
+			return drafts, err
+		}
+		return []core.Draft{{Kind: entry.TypeListPut, Body: b}}, CheckOrderSize(s, state.EncodedSize(b.List))
+	})
+	if err == nil && id != "" {
+		if len(entries) > 0 {
+			c.keepNames(id, changedNames{List: name, Removed: b.Action == "removed", Entries: entries})
+		}
+		err = &core.PendingError{ID: id}
+	}
+	var p *api.Problem
+	if err == nil || errors.As(err, &p) { // otherwise the ledger may have it, and a later change cleans up
+		c.ClearStore()
+	}
+	return created, err
+}
+
+// listSays describes a change of a list for its approvers. The ledger keeps the text, so it names
+// no entries, and not how many there will be: other commands can change that meanwhile.
+func listSays(b *entry.ListBody, old *state.ListRecord) string {
+	added, removed := changeOf(b)
+	switch {
+	case b.Action == "added":
+		return fmt.Sprintf("add %s to the list %s", entryCount(added), b.List.Name)
+	case b.Action == "removed":
+		return fmt.Sprintf("remove %s from the list %s", entryCount(removed), b.List.Name)
+	case !b.Compared:
+		return fmt.Sprintf("replace the list %s: %d entries before, whose content is lost, %d after", b.List.Name, old.Names(), b.Names)
+	}
+	return fmt.Sprintf("load the list %s from a file: +%d −%d", b.List.Name, added, removed)
+}
+
+func entryCount(n int64) string { return words.Plural(n, "entry") }
+
+// changeOf returns how many entries a version adds and removes.
+func changeOf(b *entry.ListBody) (added, removed int64) {
+	switch b.Action {
+	case "added":
+		return b.Changed, 0
+	case "removed":
+		return 0, b.Changed
+	}
+	return b.Added, b.Removed
+}

@@ -1,0 +1,313 @@
+package namedlist
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/platform/traffic"
+	"andon/internal/control/state"
+	named "andon/internal/lib/list"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// Operators know a user by pseudonym, from an appeal or a recorded request, while a list that was
+// loaded from a file has the name. So a pseudonym that is looked up or removed also stands for the
+// name, which gateways are asked for. That name is neither stored nor part of any answer.
+//
+// A name does not stand for its pseudonym: a list of one pseudonym would then test a thousand
+// guessed names per request, without an entry in the ledger. Only a name that the list has takes
+// its pseudonym along when it is removed.
+
+const (
+	// MaxAsked is how many entries a request may have for gateways to be asked about them.
+	MaxAsked = 100
+	// nameWait is how long a gateway has to answer. One that does not is not waited for again.
+	nameWait = time.Second
+
+	// maxSimilar is how many similar entries are named. More of them, as among serial numbers, do not help.
+	maxSimilar = 3
+
+	// How many spellings are tried for the entries of a request, and for one of them.
+	triesInAll, triesEach = 1 << 20, 1 << 16
+)
+
+// namesOf returns for entries of a list of users the names that they have called with: the name
+// behind a pseudonym, and other spellings of a name. A list has the spelling of its file, which
+// cannot always be derived from others. The caller must not hold mu.
+func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []string) map[string][]string {
+	if l.Dimension != "users" || len(entries) > MaxAsked {
+		return nil
+	}
+	c.RLock()
+	key := c.fleet.Pseudonyms()
+	c.RUnlock()
+	names := map[string][]string{}
+	round := traffic.Round{Subject: order.SubjectName, Within: nameWait, Answers: func(k *order.Knows) bool { return k.Related }}
+	for _, e := range entries {
+		user := correction.FoldUser(e)
+		if key != nil && !correction.IsPseudonym(user) {
+			user = key.Of(user)
+		}
+		if !correction.IsPseudonym(user) || ctx.Err() != nil {
+			continue
+		}
+		round.Question = order.NameAsk{User: user}
+		missing, _ := traffic.Gather(ctx, c.traffic, round, func(a *order.Name) (gateway, why string) { // on error the name stays unknown
+			for _, name := range append([]string{a.Name}, a.Spellings...) {
+				// A name that is another user's, or another user's pseudonym, must not take that one off the list.
+				own := !correction.IsPseudonym(name) && (key == nil || key.Of(correction.FoldUser(name)) == user)
+				if own && name != e && !slices.Contains(names[e], name) && named.CheckEntry(name) == nil {
+					names[e] = append(names[e], name)
+				}
+			}
+			return a.Gateway, ""
+		})
+		for _, m := range missing {
+			if !slices.Contains(round.Silent, m.Gateway) {
+				round.Silent = append(round.Silent, m.Gateway)
+			}
+		}
+	}
+	return names
+}
+
+// Member says whether gateways treat an entry as listed.
+type Member struct {
+	Listed  bool
+	Spelled bool // it is not listed, but the list has the user in a spelling that no gateway has seen
+	Unnamed bool // it is a pseudonym whose name no gateway has given, so the list may have the user by name
+	Removed bool // an operator has removed it by hand
+
+	forms  []string // the entry and, of a user, the other spellings that are known
+	hashes []string // of forms, as ListBody.ByHand has them
+}
+
+// Members looks up entries in a version of a list. The caller must not hold mu.
+func (c *Service) Members(ctx context.Context, l *state.ListRecord, entries []string) ([]Member, error) {
+	names := c.namesOf(ctx, l, entries)
+	c.Store.reading.Lock() // only one list in memory at a time, since it can be large
+	defer c.Store.reading.Unlock()
+	set, err := c.Store.set(l.Digest)
+	if err != nil {
+		return nil, unreadable(l.Name)
+	}
+	return members(set, l, entries, names)
+}
+
+func members(set *named.Set, l *state.ListRecord, entries []string, names map[string][]string) ([]Member, error) {
+	out := make([]Member, len(entries))
+	for i, e := range entries {
+		m := &out[i]
+		var err error
+		if m.Listed, err = set.Lists(e); err != nil {
+			return nil, api.BadField(fmt.Sprintf("entries[%d]", i), err.Error())
+		}
+		m.forms = append([]string{e}, names[e]...)
+		for _, name := range names[e] {
+			on, _ := set.Lists(name) // namesOf has checked it
+			m.Listed = m.Listed || on
+		}
+		if name := m.name(); name == "" {
+			m.Unnamed = !m.Listed && l.Dimension == "users"
+		} else {
+			spellings := set.Spellings(name, min(triesEach, triesInAll/len(entries)))
+			m.Spelled = !m.Listed && len(spellings) > 0
+			m.forms = append(m.forms, slices.DeleteFunc(spellings, func(s string) bool { return slices.Contains(m.forms, s) })...)
+		}
+		if hashes, err := set.Hashes(m.forms...); err == nil {
+			m.hashes = hexHashes(hashes)
+			_, m.Removed = l.Cleared[hashes[0]]
+		}
+	}
+	return out, nil
+}
+
+// name returns a form that is not a pseudonym; "" if none is known.
+func (m *Member) name() string {
+	for _, f := range m.forms {
+		if !correction.IsPseudonym(f) {
+			return f
+		}
+	}
+	return ""
+}
+
+// WaitingRemoval returns the id of a request for approval that removes a member from a list; "" if
+// there is none.
+func WaitingRemoval(s *state.State, list string, m *Member) string {
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		if p := s.Authority.Acts[id]; p.Do == "list" {
+			w, err := api.Read[ListWhat](p.What)
+			if err == nil && w.Put.List.Name == list && w.Put.Action == "removed" && slices.ContainsFunc(m.hashes, func(h string) bool { return slices.Contains(w.Put.ByHand, h) }) {
+				return id
+			}
+		}
+	}
+	return ""
+}
+
+func unreadable(list string) error {
+	return api.NewProblem("unavailable", "the content of "+list+" cannot be read; load it again")
+}
+
+// surnameFirst matches a name such as "Doe, Jane", which is one entry.
+var surnameFirst = regexp.MustCompile(`^[\pL\pM .'’-]+, [\pL\pM .'’-]+$`)
+
+// doubt says why a user may be on a list although the entry was not found; "" if there is no doubt.
+func doubt(l *state.ListRecord, entry string, m Member) string {
+	switch fix := syntax(l, entry); {
+	case !m.Listed && !m.Spelled && fix != "" && (l.Dimension != "users" || !surnameFirst.MatchString(entry)):
+		return "it was taken as one entry; " + fix
+	case m.Spelled:
+		return "the list has the user in another spelling, which still counts; to take it off: " + words.Command("list", "remove", l.Name, entry)
+	case m.Unnamed:
+		return "no gateway has given the name behind this pseudonym, so the list may have the user by name"
+	case !m.Listed && l.Pseudonyms && !correction.IsPseudonym(entry):
+		return "the list may have the user by pseudonym; to see it: " + words.Command("requests", entry)
+	}
+	return ""
+}
+
+// removal is what a request to remove entries finds on a list.
+type removal struct {
+	entries  []string // as given, followed by the other forms of their users
+	found    []string // of those given; each once
+	counted  int64    // by how much the number of entries falls: a name and its pseudonym are two
+	warnings []api.Warning
+}
+
+// otherListsWarnings names the other lists by which a correction goes on restricting the first
+// entries that are removed. The caller must not hold mu.
+func (c *Service) otherListsWarnings(l *state.ListRecord, entries []string, names map[string][]string) (out []api.Warning) {
+	if entries = entries[:min(len(entries), maxNamed)]; len(entries) == 0 {
+		return nil
+	}
+	ids, now := map[*state.ListRecord][]string{}, c.EarliestNow()
+	c.RLock()
+	for name, other := range c.State.Lists {
+		if name == l.Name || other.Dimension != l.Dimension {
+			continue
+		}
+		for _, r := range ListLoosens(c.State, name, "removed") {
+			if r.Mode != correction.Shadow && r.StateAt(now) == "active" {
+				ids[other] = append(ids[other], r.ID)
+			}
+		}
+	}
+	c.RUnlock()
+	for other, by := range ids {
+		set, err := c.Store.set(other.Digest)
+		if err != nil { // a lost list has its own warning
+			continue
+		}
+		found, _ := members(set, other, entries, names)
+		for i := range found {
+			if found[i].Listed {
+				out = append(out, api.Warning{Code: "still_refused", Field: "entries", Detail: fmt.Sprintf("%s is also on the list %s, which is restricted by %s", entries[i], other.Name, someNames(by))})
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b api.Warning) int { return cmp.Compare(a.Detail, b.Detail) })
+	return out[:min(len(out), maxNamed)]
+}
+
+// removal finds out which of the entries to remove a list has. Of a user, it finds all forms.
+func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.Set, x *api.ListEdit) (removal, error) {
+	names := c.namesOf(ctx, l, x.Entries)
+	all, err := members(set, l, x.Entries, names)
+	if err != nil {
+		return removal{}, err
+	}
+	c.RLock()
+	key := c.fleet.Pseudonyms()
+	c.RUnlock()
+	r, seen, absent := removal{entries: slices.Clone(x.Entries)}, map[string]bool{}, 0
+	var unsure []string // of which the list may have another form
+	for i, e := range x.Entries {
+		m := &all[i]
+		same, found, why := e, m.Listed || m.Spelled, doubt(l, e, *m)
+		if l.Dimension == "users" {
+			if same = correction.FoldUser(cmp.Or(m.name(), e)); found && key != nil {
+				m.addPseudonyms(set, key.Of, x.StayOff)
+			}
+			r.entries = append(r.entries, m.forms[1:]...)
+			if found && (m.name() == "" || key == nil && l.Pseudonyms && !correction.IsPseudonym(e)) {
+				unsure = append(unsure, e)
+			}
+		} else if _, n, _ := set.Count(e); found && n == 0 {
+			found, why = false, "a network on the list contains it, and stays"
+		}
+		if seen[same] {
+			continue
+		}
+		if seen[same] = true; found {
+			r.found = append(r.found, api.Short(e))
+		} else if absent++; absent <= maxNamed {
+			detail := fmt.Sprintf("%s was not removed, since %s has no such entry", api.Short(e), l.Name)
+			if why != "" {
+				detail += "; " + why
+			} else if like := set.Similar(e); len(like) > 0 && len(like) <= maxSimilar {
+				detail += "; similar on the list: " + strings.Join(like, ", ")
+			}
+			r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: detail})
+		}
+	}
+	if absent > maxNamed {
+		r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: "entries", Detail: fmt.Sprintf("%s lacks %d more of the entries", l.Name, absent-maxNamed)})
+	}
+	if len(unsure) > 0 {
+		r.warnings = append(r.warnings, stillListed(l, unsure, len(x.Entries)))
+	}
+	r.warnings = slices.Concat(r.warnings, c.otherOrgsWarnings(l, r.found), c.otherListsWarnings(l, r.found, names))
+	if r.counted = int64(len(r.found)); l.Dimension == "users" {
+		r.warnings = append(r.warnings, c.PseudonymListWarnings(x.Entries, func(list, _ string) bool { return list == l.Name })...)
+		var folded []string
+		for _, e := range r.entries {
+			folded = append(folded, cmp.Or(correction.FoldUser(e), e))
+		}
+		_, n, _ := set.Count(folded...) // the entries were checked
+		r.counted = int64(n)
+	}
+	return r, nil
+}
+
+// addPseudonyms adds those pseudonyms of a user's names that the list has. With stayOff, it also
+// adds the one that a later text may have.
+func (m *Member) addPseudonyms(set *named.Set, of func(name string) string, stayOff bool) {
+	name := m.name()
+	if name == "" {
+		return
+	}
+	usual := of(correction.FoldUser(name))
+	for _, f := range append([]string{correction.FoldUser(name)}, m.forms...) {
+		if p := of(f); !correction.IsPseudonym(f) && (set.Has(p) || stayOff && p == usual) && !slices.Contains(m.forms, p) {
+			m.forms = append(m.forms, p)
+		}
+	}
+}
+
+// stillListed warns that users may stay on a list in a form that is not known. given is the number
+// of entries in the request.
+func stillListed(l *state.ListRecord, entries []string, given int) api.Warning {
+	e := api.Short(entries[0])
+	again := words.Command("list", "remove", l.Name, e)
+	why, fix := "no gateway has given the name behind "+e, "remove the name, or after the user's next call: "+again
+	switch {
+	case !correction.IsPseudonym(entries[0]):
+		why, fix = "this control plane cannot compute the pseudonym of "+e, "remove the one that this shows: "+words.Command("requests", e)
+	case given > MaxAsked:
+		why, fix = "the name behind "+e+" was not looked up", fmt.Sprintf("remove at most %d entries at a time: %s", MaxAsked, again)
+	}
+	if len(entries) > 1 {
+		why += fmt.Sprintf(" (and %d more)", len(entries)-1)
+	}
+	return api.Warning{Code: "still_listed", Field: "entries", Detail: fmt.Sprintf("%s. If %s has the user both by name and by pseudonym, the user stays on it; then %s", why, l.Name, fix)}
+}

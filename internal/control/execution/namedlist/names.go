@@ -1,0 +1,127 @@
+package namedlist
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/durable"
+)
+
+// Approvers see by name the few entries that a request adds or removes. Such names are personal
+// data, and nothing can be erased from the ledger's tree. So they are kept in a file beside the
+// lists, which backups leave out, and only while the request is open. Without the file, approvers
+// see the numbers alone.
+
+// namesSuffix ends the name of such a file, after the id of its request.
+const namesSuffix = ".names"
+
+// changedNames are the entries that a request changes.
+type changedNames struct {
+	List    string   `json:"list"`
+	Removed bool     `json:"removed"` // else added
+	Entries []string `json:"entries"`
+
+	Notes []api.ActChange `json:"notes,omitempty"` // the warnings of the request, and which text it has read; they can name entries
+}
+
+// askedNames has the contents of these files, by request.
+type askedNames struct {
+	mu sync.Mutex
+	by map[string]changedNames
+}
+
+func (c *Service) namesFile(id string) string { return filepath.Join(c.Store.Dir, id+namesSuffix) }
+
+// keepNames stores the names for a request that was just made.
+func (c *Service) keepNames(id string, n changedNames) {
+	c.names.mu.Lock()
+	defer c.names.mu.Unlock()
+	c.names.by[id] = n
+	data, err := json.Marshal(n)
+	if err == nil {
+		err = durable.WriteFile(c.namesFile(id), data, 0o600)
+	}
+	if err != nil {
+		c.Log.Warn("after a restart, approvers will not see which entries of a list change", "approval", id, "error", err)
+	}
+}
+
+// ifWaiting gives the warnings of a command that waits for approval to its requester, and with the
+// notes to its approvers. Other errors are returned as they are.
+func (c *Service) ifWaiting(err error, warnings []api.Warning, notes ...api.ActChange) error {
+	w, ok := errors.AsType[*core.PendingError](err)
+	if !ok {
+		return err
+	}
+	for _, x := range warnings {
+		notes = append(notes, api.ActChange{What: api.ChangeChanges, Subject: api.SubjectWarning, Then: x.Detail})
+	}
+	if w.Warnings = warnings; len(notes) > 0 {
+		c.names.mu.Lock()
+		n := c.names.by[w.ID]
+		c.names.mu.Unlock()
+		n.Notes = notes
+		c.keepNames(w.ID, n)
+	}
+	return w
+}
+
+// openNames reads the files after a start.
+func (c *Service) openNames() {
+	files, _ := os.ReadDir(c.Store.Dir) // the store has reported if it cannot be read
+	for _, f := range files {
+		id, ok := strings.CutSuffix(f.Name(), namesSuffix)
+		if !ok {
+			continue
+		}
+		var n changedNames
+		if data, err := os.ReadFile(c.namesFile(id)); err != nil || json.Unmarshal(data, &n) != nil {
+			n = changedNames{}
+		}
+		c.names.by[id] = n // also without content, so that the file is deleted
+	}
+}
+
+// ForgetNames deletes the names of requests that are no longer open.
+func (c *Service) ForgetNames() {
+	c.names.mu.Lock()
+	defer c.names.mu.Unlock()
+	for id := range c.names.by {
+		c.RLock()
+		p := c.State.Authority.Acts[id]
+		open := p != nil && p.State == state.ActOpen
+		c.RUnlock()
+		if open {
+			continue
+		}
+		if err := os.Remove(c.namesFile(id)); err == nil || errors.Is(err, fs.ErrNotExist) { // else the next round tries again
+			delete(c.names.by, id)
+		}
+	}
+}
+
+// ChangedEntries returns a change for each entry that a request adds or removes, if their names
+// are known, and its notes.
+func (c *Service) ChangedEntries(id string) (out []api.ActChange) {
+	c.names.mu.Lock()
+	defer c.names.mu.Unlock()
+	n := c.names.by[id]
+	for _, e := range n.Entries {
+		v := api.ActChange{What: api.ChangeBegins, Subject: e, Then: "is added to the list " + n.List}
+		if n.Removed {
+			v.What, v.Then = api.ChangeEnds, "is removed from the list "+n.List
+		}
+		v.Then += c.whoIs(n.List, e)
+		out = append(out, v)
+	}
+	return append(out, n.Notes...)
+}

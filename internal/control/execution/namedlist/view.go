@@ -1,0 +1,110 @@
+package namedlist
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+func ViewKey(k *state.KeyRecord) api.Key {
+	return api.Key{
+		ID: k.ID, Org: k.Org, User: k.User, Tier: k.Tier, Surface: k.Surface, Attributes: k.Attributes, UseCases: k.UseCases,
+		ExpiresAt: k.ExpiresAt, CreatedAt: k.CreatedAt, CreatedBy: k.CreatedBy, RevokedAt: k.RevokedAt, Revision: k.Revision,
+	}
+}
+
+// States of a list at a gateway.
+const (
+	ListHeld    = "held"    // it uses this version
+	ListOld     = "old"     // it uses another version until it has this one completely
+	ListLoading = "loading" // it has none; corrections that use the list are not in force there yet
+	ListLost    = "lost"    // it cannot read its copy, and treats every caller as listed until it has this version
+	ListUnknown = "unknown" // it has not reported yet
+)
+
+func viewPoint(p *fleet.Point, l *state.ListRecord, now time.Time) api.ListPoint {
+	h, told := p.Lists[l.Name]
+	v := api.ListPoint{Name: p.Gateway, Percent: h.Percent, Digest: h.Digest, Stale: !now.Before(p.Lease), Error: api.Short(h.Error)}
+	switch {
+	case !told:
+		v.State = ListUnknown
+	case h.Digest == l.Digest:
+		v.State = ListHeld
+	case !h.Digest.IsZero():
+		v.State = ListOld
+	case h.Lost:
+		v.State = ListLost
+	default:
+		v.State = ListLoading
+	}
+	return v
+}
+
+// viewList returns a list as the API shows it. The caller holds mu.
+func (c *Service) viewList(l *state.ListRecord, naming []string, now time.Time) api.List {
+	v := api.List{Name: l.Name, Dimension: l.Dimension, Entries: l.Names(), Bytes: l.Bytes, Digest: l.Digest, Revision: l.Revision,
+		Since: l.Since, By: l.By, Action: l.Body.Action, Reason: l.Body.Reason, Source: l.Body.Source, Entry: l.Entry, Corrections: naming, Points: []api.ListPoint{}}
+	if err := c.Store.Lost(l.Digest); err != nil {
+		v.Lost = "its content cannot be read; load it again"
+	}
+	for _, p := range c.fleet.Points {
+		v.Points = append(v.Points, viewPoint(p, l, now))
+	}
+	slices.SortFunc(v.Points, func(a, b api.ListPoint) int { return strings.Compare(a.Name, b.Name) })
+	return v
+}
+
+func (c *Service) ListView(name string) (api.List, error) {
+	c.RLock()
+	defer c.RUnlock()
+	l := c.State.Lists[name]
+	if l == nil {
+		return api.List{}, NoList(name)
+	}
+	return c.viewList(l, naming(c.State)[name], c.Cfg.Now()), nil
+}
+
+func (c *Service) replyList(cl *core.Call, status int, name string) error {
+	v, err := c.ListView(name)
+	if err != nil {
+		return err
+	}
+	v.Warnings = fleet.ListUseWarnings(c.fleet, name)
+	return cl.Reply(status, v)
+}
+
+func (c *Service) getList(cl *core.Call) error {
+	return c.replyList(cl, http.StatusOK, cl.R.PathValue("name"))
+}
+
+func (c *Service) getLists(cl *core.Call) error {
+	c.RLock()
+	out := api.ListList{Revision: c.State.Revision, Lists: []api.List{}}
+	naming, now := naming(c.State), c.Cfg.Now()
+	for _, ref := range c.State.ListRefs() {
+		out.Lists = append(out.Lists, c.viewList(c.State.Lists[ref.Name], naming[ref.Name], now))
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, out)
+}
+
+// OperatorName returns an operator's name, or the id if there is no such operator.
+func OperatorName(s *state.State, id string) string { return s.NameOf(id) }
+
+// formerLists returns versions from a restored backup that an operator can still go back
+// to, and that must be kept.
+func formerLists(s *state.State) (out []order.ListRef) {
+	for _, i := range s.Unseen() {
+		if !i.Was.Digest.IsZero() {
+			out = append(out, i.Was)
+		}
+	}
+	return out
+}

@@ -1,0 +1,230 @@
+package notices
+
+import (
+	"cmp"
+	"context"
+	"html/template"
+	"net/http"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/domain/execution/delivery"
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/field"
+)
+
+// What operators and recipients do with a notice that exists.
+
+// decide writes an operator's event about a held notice.
+func (c *Service) decide(cl *core.Call, event func(*notice.Notice) (notice.Event, error)) error {
+	n, err := c.seen(cl, cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	e, err := event(n)
+	if err != nil {
+		return err
+	}
+	c.writing.Lock()
+	c.RLock()
+	root, current := rootOf(c.State, n.Thread), c.upToDate(c.State, n) || c.paused() != ""
+	c.RUnlock()
+	if !current { // it is withdrawn if a correction has just changed
+		_, err = c.tell(cl.R.Context(), root)
+	}
+	if err == nil {
+		err = c.publish(cl.R.Context(), cl.Op.ID, nil, e)
+	}
+	if c.writing.Unlock(); err != nil {
+		return err
+	}
+	return c.reply(cl, http.StatusOK, n.ID)
+}
+
+func (c *Service) postRelease(cl *core.Call) error {
+	return c.decide(cl, func(n *notice.Notice) (notice.Event, error) {
+		if n.Needs > 1 { // the operator who created an account could agree in its name
+			return &notice.Release{Ref: n.Ref}, cl.Op.Enrolled()
+		}
+		return &notice.Release{Ref: n.Ref}, nil
+	})
+}
+
+func (c *Service) postWithdraw(cl *core.Call, b api.NoticeWithdrawal) error {
+	return c.decide(cl, func(n *notice.Notice) (notice.Event, error) {
+		return &notice.Withdrawal{Ref: n.Ref, Reason: b.Reason}, api.ReasonGiven(b.Reason)
+	})
+}
+
+func (c *Service) postResume(cl *core.Call, b api.NoticeResumption) error {
+	if err := cmp.Or(c.configured(), api.ReasonGiven(b.Reason)); err != nil {
+		return err
+	}
+	if c.Cfg.Notices.Paused {
+		return api.NewProblem("out_of_order", "control.notices.paused is set; remove it from the configuration, and restart")
+	}
+	if err := c.publish(cl.R.Context(), cl.Op.ID, nil, &notice.Resumed{Reason: b.Reason, Resend: b.Resend}); err != nil {
+		return err
+	}
+	cl.W.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+// maxAnswersKept is the largest audience whose own answers are entries of the ledger. Of larger ones
+// only the outbox has them.
+const maxAnswersKept = 100
+
+// answer records that a contact has read a notice, on a channel.
+func (c *Service) answer(ctx context.Context, actor string, n *notice.Notice, to *delivery.Status, p delivery.Place, on *thread.Channel, note string) error {
+	e := &notice.Acknowledged{Ref: n.Ref, Contact: to.Contact, Note: note}
+	if actor == core.System { // by the link in the message; how an operator has heard of it is not known
+		e.Channel = on.Kind
+	}
+	if n.Kind == notice.Test {
+		e.Address = c.outbox.Fingerprint(on)
+	}
+	c.answering.Lock()
+	defer c.answering.Unlock()
+	known := slices.ContainsFunc(c.notice(n.ID).Answers, func(a notice.Answer) bool {
+		return a.Contact == e.Contact && a.Channel == e.Channel && a.Address == e.Address
+	})
+	if !known && (n.Count <= maxAnswersKept || n.Kind == notice.Test || actor != core.System) {
+		if err := c.write(ctx, actor, e); err != nil {
+			return err
+		}
+		if n.Kind == notice.Test && on.Kind == channel.PagerDuty {
+			c.Background("resolving a test alert", func() { c.resolveTest(n, to.Recipient, on) })
+		}
+	}
+	return c.outbox.Acknowledge(n, p)
+}
+
+func (c *Service) postAnswer(cl *core.Call, b api.NoticeAnswer) error {
+	n, err := c.seen(cl, cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	all, err := c.status(n)
+	if err != nil {
+		return err
+	}
+	dir, err := c.directory()
+	if err != nil {
+		return err
+	}
+	var names []string
+	found := false
+	for i := range all {
+		s := &all[i]
+		if names = append(names, s.Contact); s.Contact != b.Contact {
+			continue
+		}
+		p, own := s.Best().Place, dir.channels(s.Contact)
+		on := &s.Channels[p.Channel]
+		if j := slices.IndexFunc(own, func(x thread.Channel) bool { return x.Kind == channel.Phone }); j >= 0 {
+			on = &own[j]
+		} else if n.Kind == notice.Test && !s.Reached() { // the answer would verify an address that does not work
+			problem := api.NewProblem("out_of_order", "the test has not reached "+s.Contact+", so no answer can verify its channel")
+			problem.Hint = "correct the address in the plan, then: andon contacts test " + s.Contact
+			return problem
+		}
+		if err := c.answer(cl.R.Context(), cl.Op.ID, n, s, p, on, b.Note); err != nil {
+			return err
+		}
+		found = true
+	}
+	if !found {
+		return api.BadField("contact", field.Quote(b.Contact)+" is not a recipient of "+n.ID, names[:min(len(names), maxListed)]...)
+	}
+	return c.reply(cl, http.StatusOK, n.ID)
+}
+
+// find returns the delivery that a token names; n is nil if there is none.
+func (c *Service) find(use, token string) (n *notice.Notice, to *delivery.Status, p delivery.Place, err error) {
+	if c.outbox != nil {
+		n, p = c.outbox.Find(use, token, c.notice)
+	}
+	if n == nil {
+		return nil, nil, p, nil
+	}
+	all, err := c.status(n)
+	if err != nil || p.Recipient >= len(all) {
+		return nil, nil, p, err
+	}
+	return n, &all[p.Recipient], p, nil
+}
+
+func (c *Service) postBounce(cl *core.Call, b api.Bounce) error {
+	id, cause, err := channel.ReadBounce(b.Mail)
+	if err != nil {
+		return api.BadField("mail", err.Error())
+	}
+	if id == "" {
+		cl.W.WriteHeader(http.StatusNoContent)
+		return nil
+	}
+	c.settling.Lock()
+	defer c.settling.Unlock()
+	n, to, p, err := c.find(delivery.MessageID, id)
+	if n == nil {
+		return cmp.Or[error](err, api.BadField("mail", "its Message-ID is not that of a notice of this installation"))
+	}
+	if state := to.Results[p.Channel].State; state == notice.Sent || state == notice.Queued {
+		if err := c.write(cl.R.Context(), cl.Op.ID, &notice.Bounced{Ref: n.Ref, Contact: to.Contact}); err != nil {
+			return err
+		}
+		if err := c.outbox.Bounce(n, p, cause); err != nil {
+			return err
+		}
+	}
+	return c.reply(cl, http.StatusOK, n.ID)
+}
+
+// ackPath is where the links in notices lead. A proxy can pass it on without the API.
+const ackPath = "/ack/"
+
+var ackPage = template.Must(template.New("ack").Parse(`<!doctype html>
+<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">
+<title>{{.Subject}}</title>
+<style>body{font:1rem/1.5 system-ui,sans-serif;max-width:40rem;margin:2rem auto;padding:0 1rem}h1{font-size:1.4rem}p{white-space:pre-wrap;overflow-wrap:anywhere}button{font:inherit;padding:.7rem 1.4rem}</style>
+<main><h1>{{.Subject}}</h1><p>{{.Text}}</p>
+{{if .Answered}}<p role="status"><strong>Thank you. The sender knows that you have read this.</strong></p>
+{{else if not .Invalid}}<form method="post"><button>I have read this</button></form>{{end}}</main></html>
+`))
+
+// getAck changes nothing, since mail scanners open every link.
+func (c *Service) getAck(cl *core.Call) error { return c.ack(cl, false) }
+
+func (c *Service) postAck(cl *core.Call) error { return c.ack(cl, true) }
+
+func (c *Service) ack(cl *core.Call, answers bool) error {
+	n, to, p, err := c.find(delivery.AckLink, cl.R.PathValue("token"))
+	if n == nil && err == nil && strings.Contains(cl.R.Header.Get("Accept"), "text/html") {
+		showAck(cl.W, http.StatusNotFound, map[string]any{"Subject": "No such message", "Text": "This link is not valid. Copy all of it from the message.", "Invalid": true})
+		return nil
+	} else if n == nil {
+		return cmp.Or[error](err, api.NewProblem("not_found", "this link is not valid; copy all of it from the message"))
+	}
+	answered := to.Results[p.Channel].State == notice.Answered
+	if answers && !answered {
+		if err := c.answer(cl.R.Context(), core.System, n, to, p, &to.Channels[p.Channel], ""); err != nil {
+			return err
+		}
+	}
+	subject, text := c.filled(&n.Written, &to.Party)
+	showAck(cl.W, http.StatusOK, map[string]any{"Subject": subject, "Text": text, "Answered": answered || answers})
+	return nil
+}
+
+func showAck(w http.ResponseWriter, status int, page map[string]any) {
+	h := w.Header()
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'")
+	h.Set("Referrer-Policy", "no-referrer")
+	w.WriteHeader(status)
+	_ = ackPage.Execute(w, page) // the reader may have gone
+}

@@ -1,0 +1,170 @@
+package notices
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/field"
+	"andon/plan"
+)
+
+// verified returns the answers to tests, by contact.
+func (c *Service) verified() map[string][]notice.Answer {
+	c.RLock()
+	defer c.RUnlock()
+	return maps.Clone(c.State.Notices.Verified)
+}
+
+func (c *Service) viewContact(dir *directory, k *plan.Contact, answers []notice.Answer) api.Contact {
+	v := api.Contact{Name: k.Name, Audience: dir.audiences[k.Name], Orgs: distinct(dir.orgs[k.Name])}
+	var answered time.Time
+	for _, ch := range dir.channels(k.Name) {
+		x := api.ContactChannel{Kind: ch.Kind, Address: ch.Address, Exercise: ch.Exercise}
+		for _, a := range answers {
+			if a.Address == c.outbox.Fingerprint(&ch) {
+				x.AnsweredAt = a.At
+			}
+		}
+		if x.AnsweredAt.After(answered) {
+			answered = x.AnsweredAt
+		}
+		if ch.Kind != "phone" {
+			x.Trouble = c.trouble(k.Name, &ch)
+		}
+		v.Channels = append(v.Channels, x)
+	}
+	last, byHand := k.Verified(answered)
+	if v.VerifiedAt = last.Time; byHand {
+		v.VerifiedBy = "plan"
+	} else if !last.IsZero() {
+		v.VerifiedBy = "answer"
+	}
+	v.Due = c.Cfg.Now().Sub(last.Time) > time.Duration(k.TestEvery())
+	return v
+}
+
+func (c *Service) contacts() (out []api.Contact, dir *directory, err error) {
+	if dir, err = c.directory(); err != nil || dir.plan == nil || c.outbox == nil {
+		return nil, dir, err
+	}
+	answers := c.verified()
+	for i := range dir.plan.Contacts {
+		k := &dir.plan.Contacts[i]
+		out = append(out, c.viewContact(dir, k, answers[k.Name]))
+	}
+	return out, dir, nil
+}
+
+func (c *Service) getContacts(cl *core.Call) error {
+	all, _, err := c.contacts()
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, api.ContactList{Contacts: all})
+}
+
+// contact returns a contact of the plan in force.
+func (c *Service) contact(name string) (*directory, *plan.Contact, error) {
+	dir, err := c.directory()
+	if err = cmp.Or(c.configured(), err); err != nil {
+		return nil, nil, err
+	}
+	if k := dir.contacts[name]; k != nil {
+		return dir, k, nil
+	}
+	p := api.NewProblem("not_found", "the plan in force has no contact "+field.Quote(name))
+	names := slices.Sorted(maps.Keys(dir.contacts))
+	if p.Allowed = names[:min(len(names), maxListed)]; dir.plan == nil {
+		p.Detail, p.Hint = "no plan is in force, so there is no contact", "to begin with an example: andon plan init plan"
+	}
+	return nil, nil, p
+}
+
+func (c *Service) getContact(cl *core.Call) error {
+	dir, k, err := c.contact(cl.R.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, c.viewContact(dir, k, c.verified()[k.Name]))
+}
+
+func (c *Service) getSecret(cl *core.Call) error {
+	_, k, err := c.contact(cl.R.PathValue("name"))
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, api.ContactSecret{Contact: k.Name, Secret: c.outbox.Secret(k.Name)})
+}
+
+// postTest sends one notice on every channel of the contacts.
+func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
+	all, dir, err := c.contacts()
+	if err = cmp.Or(c.configured(), err); err != nil {
+		return err
+	}
+	names := distinct(b.Contacts)
+	for _, k := range all {
+		if len(b.Contacts) == 0 && k.Due {
+			names = append(names, k.Name)
+		}
+	}
+	d := &draft{Written: notice.Written{Kind: notice.Test, Audience: notice.Named, To: names[:min(len(names), maxNamed)], Needs: 1, Agreed: true}}
+	for _, name := range names {
+		if dir.contacts[name] == nil {
+			_, _, err := c.contact(name)
+			return cmp.Or[error](err, api.NewProblem("plan_changed", "another plan was put in force meanwhile; nothing was sent"))
+		}
+		own := slices.DeleteFunc(dir.channels(name), func(ch thread.Channel) bool { return b.Channel != "" && ch.Kind != b.Channel })
+		channels := thread.Route(own, nil, false)
+		for i := range channels {
+			channels[i].Standby = false
+		}
+		if len(channels) > 0 {
+			d.to = append(d.to, thread.Recipient{Party: thread.Party{Contact: name, Audience: dir.audiences[name]}, Channels: channels})
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return api.BadField("contacts", "no contact is due for a test; name those to test (andon contacts ls)")
+	case len(d.to) == 0:
+		return api.BadField("channel", "none of the contacts has a channel of the kind "+field.Quote(b.Channel))
+	}
+	d.address()
+	d.Subject = "Test: please confirm that this reaches you"
+	d.Text = "Hello " + notice.YouMark + ",\n\nThis is a test by " + dir.plan.Org + ". Nothing has happened. If a model that concerns you is ever restricted, you will be told at this address."
+	if err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d}); err != nil {
+		return err
+	}
+	return c.reply(cl, http.StatusCreated, d.ID)
+}
+
+// unverify ends the verification of addresses that are no longer in the plan.
+func (c *Service) unverify(ctx context.Context) error {
+	dir, err := c.directory()
+	if err != nil || dir == c.watch.verified {
+		return err
+	}
+	gone := map[string][]string{}
+	for contact, answers := range c.verified() {
+		for _, a := range answers {
+			if !slices.ContainsFunc(dir.channels(contact), func(ch thread.Channel) bool { return c.outbox.Fingerprint(&ch) == a.Address }) {
+				gone[contact] = append(gone[contact], a.Address)
+			}
+		}
+	}
+	if len(gone) > 0 {
+		if err := c.write(ctx, core.System, &notice.Unverified{Addresses: gone}); err != nil {
+			return err
+		}
+	}
+	c.watch.verified = dir
+	return nil
+}

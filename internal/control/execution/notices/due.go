@@ -1,0 +1,316 @@
+package notices
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
+)
+
+const (
+	pace      = 50 * time.Millisecond // between two rounds, if an entry has come
+	idlePace  = time.Second           // otherwise: time alone makes things due
+	retryPace = 5 * time.Second
+
+	// joinFor is how long an update waits after the message before it, so that several commands
+	// give one message.
+	joinFor = 5 * time.Second
+)
+
+// watch is what the rounds remember, so that each looks only at what has changed.
+type watch struct {
+	revision uint64
+	live     []string // corrections in force at that revision
+	looked   map[string]sign
+	heard    map[string]*heard
+	failed   time.Time  // when a failure was last logged
+	verified *directory // whose addresses were compared with the verified ones
+}
+
+// sign changes whenever a message can become due in a thread.
+type sign struct {
+	revision                                   uint64
+	corrections, notices, held, records, plans int
+	closed                                     bool
+	timeline                                   int
+}
+
+// run writes what is due until the control plane stops.
+func (c *Service) run() {
+	if c.outbox == nil {
+		return
+	}
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	tick := time.NewTicker(pace)
+	defer tick.Stop()
+	var seen [2]uint64
+	var looked time.Time
+	for {
+		c.RLock()
+		size := c.State.Size
+		c.RUnlock()
+		if version := [2]uint64{size, uint64(c.records.current())}; version != seen || time.Since(looked) >= idlePace {
+			seen, looked = version, time.Now()
+			err := c.round(ctx)
+			if err != nil && ctx.Err() == nil && time.Since(c.watch.failed) > retryPace {
+				c.watch.failed = looked
+				c.Log.Warn("a notice could not be written; this will be retried", "error", err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// round writes the notices that are due now.
+func (c *Service) round(ctx context.Context) error {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	c.queue(ctx)
+	c.RLock()
+	paused := c.paused() != ""
+	c.RUnlock()
+	err := c.pages(ctx, paused)
+	if paused {
+		return err
+	}
+	return errors.Join(err, c.threads(ctx), c.releaseTimed(ctx), c.steps(ctx), c.remind(ctx), c.unverify(ctx))
+}
+
+// threads brings up to date the threads in which something has changed.
+func (c *Service) threads(ctx context.Context) (err error) {
+	w, records := &c.watch, c.records.current()
+	c.RLock()
+	roots := c.roots(c.State)
+	c.RUnlock()
+	maps.DeleteFunc(w.looked, func(root string, _ sign) bool { return !roots[root] })
+	maps.DeleteFunc(w.heard, func(root string, _ *heard) bool { return !roots[root] })
+	for _, root := range byNumber(slices.Collect(maps.Keys(roots))) {
+		c.RLock()
+		now := signOf(c.State, root, records)
+		c.RUnlock()
+		if was, ok := w.looked[root]; ok && was == now {
+			continue
+		}
+		again, failed := c.tell(ctx, root)
+		if err = errors.Join(err, failed); failed == nil && !again {
+			w.looked[root] = now
+		}
+	}
+	return err
+}
+
+// roots returns the threads in which a message can be due.
+func (c *Service) roots(s *state.State) map[string]bool {
+	roots := map[string]bool{}
+	for name := range s.Notices.Open {
+		if !strings.Contains(name, ":") { // pages and promises end by their own rules
+			roots[rootOf(s, name)] = true
+		}
+	}
+	for _, n := range s.Notices.Waiting {
+		if n.Situation != "" {
+			roots[rootOf(s, n.Thread)] = true
+		}
+	}
+	if p := core.Planned(s); p == nil || len(p.Contacts) == 0 {
+		return roots
+	}
+	w := &c.watch
+	if w.revision != s.Revision {
+		w.revision, w.live = s.Revision, w.live[:0]
+		for _, r := range s.Unended {
+			w.live = append(w.live, r.ID)
+		}
+	}
+	for _, id := range w.live {
+		if s.Book().IncidentOf(id) != "" || s.Corrections[id].Kind == correction.Stop {
+			roots[rootOf(s, id)] = true
+		}
+	}
+	return roots
+}
+
+func signOf(s *state.State, root string, records int) sign {
+	corrections, threads := members(s, root)
+	x := sign{corrections: len(corrections), records: records, plans: s.Plan.Version()}
+	for _, name := range threads {
+		for _, n := range s.Notices.Of(name) {
+			if x.notices++; n.Waits() {
+				x.held++
+			}
+			for _, id := range n.Corrections {
+				x.revision = max(x.revision, s.Corrections[id].Revision)
+			}
+		}
+	}
+	for _, id := range corrections {
+		if r := s.Corrections[id]; r != nil {
+			if x.revision = max(x.revision, r.Revision); r.Gone == "" && preview.OffersFallback(&r.Correction) {
+				x.revision = s.Revision // any other correction can withhold its fallback
+			}
+		}
+	}
+	if in := s.Book().Incident(root); in != nil {
+		x.timeline = len(in.Entries)
+	} else if run := s.Playbook.Runs[root]; run != nil {
+		x.closed = !run.Live()
+	}
+	return x
+}
+
+// tell writes what is due in a thread, and withdraws the held messages that are out of date. again
+// says that something is due later.
+func (c *Service) tell(ctx context.Context, root string) (again bool, err error) {
+	t, err := c.topic(root)
+	if err != nil {
+		return false, err
+	}
+	unknown := false // whether the audience of customers is still being asked for
+	for _, r := range t.Restrictions {
+		if t.NeedsRecord(r) && (!t.Quiet || len(t.told) > 0) {
+			c.records.want(r)
+			unknown = unknown || r.Seen == nil
+		}
+	}
+	waitsForRecord := func(audience, kind string) bool {
+		return unknown && audience == notice.Customers && kind != notice.Last
+	}
+	outdated := slices.DeleteFunc(slices.Clone(t.notices), func(n *notice.Notice) bool {
+		return !n.Waits() || n.Situation == "" || waitsForRecord(n.Audience, n.Kind)
+	})
+	now := c.Cfg.Now().UTC().Round(0)
+	releaseAt := now.Add(thread.AutoReleaseAfter)
+	for _, n := range outdated { // what joins a waiting message does not delay it
+		if !n.ReleaseAt.IsZero() && n.ReleaseAt.Before(releaseAt) {
+			releaseAt = n.ReleaseAt
+		}
+	}
+	var drafts []*draft
+	for _, m := range thread.Due(&t.Situation, t.told) {
+		if waitsForRecord(m.Audience, m.Kind) || t.declined(&m) {
+			continue
+		}
+		if m.Kind == notice.Update && m.Needs == 0 && t.justTold(m.Audience, now) {
+			again = true
+			continue
+		}
+		d, err := c.draftDue(t, &m, releaseAt)
+		if err != nil {
+			return false, err
+		}
+		if i := slices.IndexFunc(outdated, d.same); i >= 0 {
+			outdated = slices.Delete(outdated, i, i+1)
+		} else {
+			drafts = append(drafts, d)
+		}
+	}
+	var events []notice.Event
+	for _, n := range outdated {
+		events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: t.whyOutdated(n)})
+	}
+	if len(drafts) == 0 && len(t.told.Open()) == 0 {
+		events = append(events, c.over(t.threads...)...)
+	}
+	return again, c.publish(ctx, core.System, drafts, events...)
+}
+
+func (c *Service) draftDue(t *topic, m *thread.Message, releaseAt time.Time) (*draft, error) {
+	d, err := c.newDraft(t, m.Audience, m.Kind, m.Parties, m.Restrictions)
+	if err != nil {
+		return nil, err
+	}
+	if d.Situation, d.Needs, d.Public = m.Situation, m.Needs, m.Audience == notice.Public; m.Timed {
+		d.ReleaseAt = releaseAt
+	}
+	d.unlisted = m.Unlisted
+	c.render(t, d, m.Restrictions, m.Before, "", nil)
+	d.label(t)
+	return d, nil
+}
+
+// same reports whether a held notice is this draft.
+func (d *draft) same(n *notice.Notice) bool {
+	return n.Situation == d.Situation && n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.Text == d.Text && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero()
+}
+
+// whyOutdated returns why a held notice is no longer due.
+func (t *topic) whyOutdated(held *notice.Notice) string {
+	if n := t.notices[len(t.notices)-1]; n.Released() && n.Situation == "" && n.Audience == held.Audience {
+		return n.ID + " was sent instead"
+	}
+	return "the restrictions or the recipients have changed; see andon notices ls --incident " + t.Thread
+}
+
+// declined reports whether an operator has withdrawn this message, and its audience has heard nothing since.
+func (t *topic) declined(m *thread.Message) bool {
+	for _, n := range slices.Backward(t.notices) {
+		switch {
+		case n.Audience != m.Audience:
+		case n.Released() && n.Situation == "":
+			return false
+		case n.WithdrawnBy != "" && n.WithdrawnBy != core.System && n.Kind == m.Kind && n.Situation == m.Situation:
+			return true
+		}
+	}
+	return false
+}
+
+func (t *topic) justTold(audience string, now time.Time) bool {
+	return slices.ContainsFunc(t.notices, func(n *notice.Notice) bool {
+		return n.Audience == audience && n.Situation != "" && now.Sub(n.ReleasedAt).Abs() < joinFor
+	})
+}
+
+// over returns the event that ends those of the threads that are open, if any is.
+func (c *Service) over(threads ...string) []notice.Event {
+	c.RLock()
+	defer c.RUnlock()
+	if open := slices.DeleteFunc(slices.Clone(threads), func(name string) bool { return !c.State.Notices.Open[name] }); len(open) > 0 {
+		return []notice.Event{&notice.Settled{Over: open}}
+	}
+	return nil
+}
+
+// releaseTimed releases the held notices whose waiting time is over, and withdraws those of playbooks
+// whose restrictions have ended before. Those of a backup wait for an operator.
+func (c *Service) releaseTimed(ctx context.Context) error {
+	var due []*notice.Notice
+	var events []notice.Event
+	c.RLock()
+	for _, n := range c.State.Notices.Waiting {
+		switch {
+		case n.ReleaseAt.IsZero() || n.WrittenAt.Before(c.State.Restored.Reserved) || !c.upToDate(c.State, n):
+		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return c.State.Corrections[id].Gone == "" }):
+			events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "its restrictions have ended"})
+		case !c.EarliestNow().Before(n.ReleaseAt):
+			due = append(due, n)
+		}
+	}
+	c.RUnlock()
+	slices.SortFunc(due, func(a, b *notice.Notice) int { return state.Number(a.ID, "n-") - state.Number(b.ID, "n-") })
+	for _, n := range due {
+		events = append(events, &notice.Release{Ref: n.Ref, Timed: true})
+	}
+	return c.publish(ctx, core.System, nil, events...)
+}
+
+// upToDate reports whether a held notice that Andon wrote was compared with the present state.
+func (c *Service) upToDate(s *state.State, n *notice.Notice) bool {
+	root := rootOf(s, n.Thread)
+	was, ok := c.watch.looked[root]
+	return n.Situation == "" || ok && was == signOf(s, root, was.records)
+}

@@ -1,0 +1,219 @@
+package notices
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/preview"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/order"
+)
+
+// Gateways are asked again whom a correction affects, less and less often: calls that it cut are
+// recorded later, and other orgs begin to call.
+const (
+	askAgainAfter = 5 * time.Second
+	askAtLeast    = 5 * time.Minute
+)
+
+// records has what gateways have reported about the corrections in force.
+type records struct {
+	mu      sync.Mutex
+	of      map[string]*record            // by correction
+	ended   map[string]map[string]float64 // Orgs.Shares of the corrections that have ended, for reviews
+	version int                           // rises when an audience may have changed
+}
+
+type record struct {
+	cor     correction.Correction
+	changed time.Time
+	orgs    *preview.Orgs // nil: the gateways have not been asked yet
+	next    time.Time
+	pause   time.Duration
+}
+
+// inform tells a restriction whom it affects, if that is known.
+func (all *records) inform(r *thread.Restriction) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if x := all.of[r.ID]; x != nil && x.orgs != nil {
+		orgs, everyone := x.orgs, x.orgs.Unsure || !x.orgs.Complete && !r.Partial()
+		r.Seen = func(org string) bool { return everyone || orgs.Has(org) }
+		r.Hit = func(org string) bool { return orgs.Hit[org] }
+	}
+}
+
+// want has the gateways asked about a restriction for as long as it is in force.
+func (all *records) want(r *thread.Restriction) *record {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.of == nil {
+		all.of, all.ended = map[string]*record{}, map[string]map[string]float64{}
+	}
+	x := all.of[r.ID]
+	if x == nil {
+		x = &record{}
+		all.of[r.ID] = x
+	}
+	if !x.changed.Equal(r.Changed) {
+		x.cor, x.changed, x.next, x.pause = r.Correction, r.Changed, time.Time{}, askAgainAfter
+	}
+	return x
+}
+
+func (all *records) current() int {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.version
+}
+
+// runRecords asks the gateways about one correction at a time, so that no message to staff waits for it.
+func (c *writer) runRecords() {
+	if c.outbox == nil {
+		return
+	}
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	tick := time.NewTicker(4 * pace)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		var due []*record
+		c.records.mu.Lock()
+		for id, x := range c.records.of {
+			c.RLock()
+			if c.State.Corrections[id].Gone != "" {
+				if delete(c.records.of, id); x.orgs != nil {
+					c.records.ended[id] = x.orgs.Shares
+				}
+			} else if time.Now().After(x.next) {
+				due = append(due, x)
+			}
+			c.RUnlock()
+		}
+		c.records.mu.Unlock()
+		for _, x := range due {
+			c.complain("gateways cannot be asked whom a correction affects", c.ask(ctx, x))
+		}
+	}
+}
+
+func (c *writer) ask(ctx context.Context, x *record) error {
+	all := &c.records
+	all.mu.Lock()
+	cor := x.cor
+	x.next, x.pause = time.Now().Add(x.pause), min(4*x.pause, askAtLeast)
+	all.mu.Unlock()
+	cor = *cor.Keeping(func(*correction.Clause) bool { return false }) // those whom a stage serves were affected, too
+	cor.Mode, cor.StartsAt = "", time.Time{}
+	orgs, err := c.preview.AffectedOrgs(ctx, &cor)
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return err
+	}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if old := x.orgs; old != nil {
+		maps.Copy(orgs.Hit, old.Hit) // gateways delete old calls
+
+		if old.Complete && !orgs.Complete { // a gateway that is away for a moment widens no audience
+			kept := *old
+			kept.Hit = orgs.Hit
+			orgs = &kept
+		}
+	}
+	x.orgs = orgs
+	all.version++
+	return nil
+}
+
+// askNow has the gateways asked about the corrections in force of a thread, and waits for them. The
+// caller holds no lock.
+func (c *writer) askNow(ctx context.Context, root string, again bool) error {
+	var wanted []*thread.Restriction
+	c.RLock()
+	ids, _ := members(c.State, root)
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; restricts(r, c.State.InExercise(root)) && r.Gone == "" && r.With == "" {
+			wanted = append(wanted, restriction(c.State, r, false))
+		}
+	}
+	c.RUnlock()
+	for _, r := range wanted {
+		if c.records.inform(r); again || r.Seen == nil {
+			if err := c.ask(ctx, c.records.want(r)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// untold returns the orgs that corrections affect and that have no contact; nil if none is known.
+func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs {
+	shares := map[string]float64{}
+	all.mu.Lock()
+	for _, id := range corrections {
+		if x := all.of[id]; x != nil && x.orgs != nil {
+			for org, share := range x.orgs.Shares {
+				shares[org] = max(shares[org], share)
+			}
+		}
+	}
+	all.mu.Unlock()
+	if dir.dropKnown(shares); len(shares) == 0 {
+		return nil
+	}
+	names := slices.SortedFunc(maps.Keys(shares), func(a, b string) int { return cmp.Or(cmp.Compare(shares[b], shares[a]), cmp.Compare(a, b)) })
+	v := &api.UntoldOrgs{Count: len(names), Names: names[:min(len(names), 20)]}
+	for _, name := range names {
+		v.Share += shares[name]
+	}
+	return v
+}
+
+// NoContact returns the orgs without a contact in the plan that corrections name, or whose calls
+// gateways have reported as affected since the control plane started. The caller holds no lock.
+func (c *writer) NoContact(corrections []*correction.Correction) []string {
+	if c.outbox == nil {
+		return nil
+	}
+	dir, err := c.directory()
+	if err != nil {
+		return nil // who has a contact is not known
+	}
+	affected := map[string]float64{}
+	c.records.mu.Lock()
+	for _, cor := range corrections {
+		if maps.Copy(affected, c.records.ended[cor.ID]); c.records.of[cor.ID] != nil && c.records.of[cor.ID].orgs != nil {
+			maps.Copy(affected, c.records.of[cor.ID].orgs.Shares)
+		}
+		if cor.Mode != correction.Shadow && !preview.AllowsOnly(cor) {
+			for _, org := range cor.Scope.Orgs {
+				affected[org] = 0
+			}
+		}
+	}
+	c.records.mu.Unlock()
+	dir.dropKnown(affected)
+	return slices.Sorted(maps.Keys(affected))
+}
+
+// dropKnown deletes the orgs that have a contact, or need none.
+func (dir *directory) dropKnown(shares map[string]float64) {
+	delete(shares, order.EvalOrg) // its calls are Andon's own
+	for _, orgs := range dir.orgs {
+		for _, org := range orgs {
+			delete(shares, org)
+		}
+	}
+}

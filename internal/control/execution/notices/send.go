@@ -1,0 +1,179 @@
+package notices
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/domain/execution/delivery"
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
+)
+
+// paused returns why nothing is sent; "" if notices are sent. The caller holds mu.
+func (c *writer) paused() string {
+	switch {
+	case c.Cfg.Notices.Paused:
+		return "control.notices.paused is set"
+	case c.State.Notices.Paused:
+		return "this installation was restored from a backup or copied, and the original may have told the contacts already"
+	}
+	return ""
+}
+
+// queue hands the released notices to the outbox, in the order of their release.
+func (c *writer) queue(ctx context.Context) {
+	c.queuing.Lock()
+	defer c.queuing.Unlock()
+	var fresh []*notice.Notice
+	c.RLock()
+	paused, stale := c.paused() != "", c.State.Notices.Stale
+	for id, n := range c.State.Notices.Unsettled {
+		if abandoned, known := c.queued[id]; !known || !abandoned && n.Order < stale {
+			fresh = append(fresh, snapshot(n))
+		}
+	}
+	c.RUnlock()
+	if paused {
+		c.outbox.Pause(true)
+		return
+	}
+	slices.SortFunc(fresh, func(a, b *notice.Notice) int { return cmp.Compare(a.Order, b.Order) })
+	for _, n := range fresh {
+		c.Priority.Yield(ctx)
+		var err error
+		if n.Order < stale {
+			err = c.outbox.Abandon(n, "it was queued in a backup, and may have been sent before the restore")
+		} else {
+			err = c.outbox.Add(n)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			c.Alarm("the recipients of a notice are lost, so it is not sent", "notice", n.ID, "error", err)
+			err = c.write(ctx, core.System, &notice.Settled{Totals: map[string]notice.Totals{n.ID: {Failed: n.Count}}})
+		}
+		if c.complain("a notice cannot be queued; this will be retried", err); err == nil {
+			c.queued[n.ID] = n.Order < stale
+		}
+	}
+	c.outbox.Pause(false)
+}
+
+// runResults writes the totals of finished notices to the ledger, at most one entry a second.
+func (c *writer) runResults() {
+	if c.outbox == nil {
+		return
+	}
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			c.complain("the results of notices cannot be stored; after the next start some are sent again", c.outbox.Close())
+			c.sender.HTTP.CloseIdleConnections()
+			return
+		case <-tick.C:
+			c.complain("the totals of notices cannot be written to the ledger; this will be retried", c.settle(ctx))
+		}
+	}
+}
+
+func (c *writer) settle(ctx context.Context) error {
+	c.settling.Lock()
+	defer c.settling.Unlock()
+	c.Priority.Yield(ctx)
+	totals, err := c.outbox.Finished()
+	if err != nil || len(totals) == 0 {
+		return err
+	}
+	if err := c.write(ctx, core.System, &notice.Settled{Totals: totals}); err != nil {
+		return err
+	}
+	c.queuing.Lock()
+	defer c.queuing.Unlock()
+	for id := range totals {
+		c.outbox.Forget(id)
+		delete(c.queued, id)
+	}
+	return nil
+}
+
+// target returns a contact's channel with its secret, or why nothing can be sent on it.
+func (c *writer) target(contact string, ch *thread.Channel) (channel.Target, *channel.Failure) {
+	to := channel.Target{Kind: ch.Kind, Address: ch.Address, Secret: c.Cfg.Notices.Secrets[ch.Secret]}
+	switch {
+	case ch.Secret != "" && to.Secret == "":
+		return to, channel.Unusable("control.notices.secrets has no secret named %s", ch.Secret)
+	case ch.Secret == "" && ch.Kind == channel.Webhook:
+		to.Secret = c.outbox.Secret(contact)
+	}
+	return to, c.sender.Cannot(to)
+}
+
+// send makes an attempt of the outbox.
+func (c *writer) send(ctx context.Context, a *delivery.Attempt) (err error) {
+	if !a.Urgent {
+		c.Priority.Yield(ctx)
+	}
+	err = errors.New("the attempt failed; the log says why")
+	c.Guard.Do("sending a notice", func() {
+		n := a.Notice
+		to, unusable := c.target(a.To.Contact, &a.To.Channels[a.Channel])
+		if unusable != nil {
+			err = unusable
+			return
+		}
+		subject, text := c.filled(&n.Written, &a.To.Party)
+		err = c.sender.Send(ctx, to, &channel.Message{ID: c.outbox.Token(delivery.MessageID, n, a.Place), At: n.ReleasedAt, Urgent: a.Urgent,
+			Notice: n.ID, Kind: n.Kind, Thread: c.outbox.Thread(n, &a.To.Party), Incident: n.Incident, Contact: a.To.Contact, Subject: subject, Text: text,
+			Models: n.Models, Corrections: n.Corrections, NextUpdate: n.NextUpdate, Exercise: n.Exercise,
+			AckURL: cmp.Or(c.Cfg.Notices.URL, c.alerts.Base()) + ackPath + c.outbox.Token(delivery.AckLink, n, a.Place)})
+	})
+	return err
+}
+
+// resolveTest resolves the alert that an answered test has opened. It tries once: an alert that stays
+// open does no harm.
+func (c *writer) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	if target, unusable := c.target(to.Contact, on); unusable == nil {
+		c.complain("the alert of a test cannot be resolved", c.sender.Send(ctx, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
+	}
+}
+
+// filled returns the subject and the text of a notice as a recipient reads them.
+func (c *writer) filled(n *notice.Written, to *thread.Party) (subject, text string) {
+	page := ""
+	if strings.Contains(n.Subject+n.Text, notice.PageMark) {
+		page = c.page(n, to)
+	}
+	return notice.Fill(n.Subject, to.Contact, page), notice.Fill(n.Text, to.Contact, page)
+}
+
+// page returns the address of the page with the details for a recipient; "" if there is none.
+func (c *writer) page(n *notice.Written, to *thread.Party) string {
+	about, org := cmp.Or(n.Incident, n.Thread), ""
+	switch {
+	case about == "":
+		return ""
+	case to.Audience == notice.Staff:
+		return c.alerts.Page(about)
+	case c.PageURL == nil:
+		return ""
+	}
+	if d, err := c.directory(); err == nil && len(d.orgs[to.Contact]) > 0 {
+		org = d.orgs[to.Contact][0]
+	}
+	if len(to.Orgs) > 0 {
+		org = to.Orgs[0]
+	}
+	return c.PageURL(about, org)
+}

@@ -1,0 +1,277 @@
+package notices
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/execution/statuspages"
+	"andon/internal/control/monitoring/alerts"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
+	"andon/order"
+	"andon/playbook"
+)
+
+// topic is what a thread is about, and what was said in it. It is a copy: it can be read without mu.
+type topic struct {
+	thread.Situation
+	dir     *directory
+	tlp     incident.TLP
+	threads []string         // its own name, and those that were merged into it
+	notices []*notice.Notice // in the order of writing
+	told    thread.Told
+}
+
+// rootOf returns the thread that an incident, a correction or a run belongs to now.
+func rootOf(s *state.State, id string) string {
+	if in := s.Book().Root(cmp.Or(s.Book().IncidentOf(id), id)); in != nil {
+		return in.ID
+	}
+	if r := s.Corrections[id]; r != nil && r.With != "" {
+		return rootOf(s, r.With)
+	}
+	return id
+}
+
+// members returns the corrections of a thread, and the names that it has had.
+func members(s *state.State, root string) (corrections, threads []string) {
+	threads = []string{root}
+	if run := s.Playbook.Runs[root]; run != nil {
+		return run.Corrections(), threads
+	}
+	if s.Corrections[root] != nil {
+		corrections = []string{root}
+	} else if s.Book().Incident(root) != nil {
+		for _, in := range s.Book().Family(root) {
+			threads = append(threads, in.ID)
+			for _, k := range in.Corrections {
+				if rootOf(s, k.ID) == root {
+					corrections, threads = append(corrections, k.ID), append(threads, k.ID)
+				}
+			}
+		}
+	}
+	for _, id := range corrections {
+		if r := s.Corrections[id]; r != nil {
+			corrections = append(corrections, r.Held...)
+		}
+	}
+	return byNumber(corrections), distinct(threads)
+}
+
+func byNumber(ids []string) []string {
+	slices.SortFunc(ids, func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) })
+	return slices.Compact(ids)
+}
+
+// restricts reports whether callers notice a correction, or would if it was not an exercise.
+func restricts(r *state.Record, exercise bool) bool {
+	return r != nil && (r.Mode != correction.Shadow || exercise) && !slices.Equal(r.Scope.Orgs, []string{order.DrillOrg})
+}
+
+// topic reads a thread; root "" is a notice that stands alone. The caller holds writing, and not mu.
+func (c *writer) topic(root string) (*topic, error) {
+	dir, err := c.directory()
+	if err != nil {
+		return nil, err
+	}
+	t := &topic{Situation: thread.Situation{Thread: root, Plan: dir.plan}, dir: dir}
+	c.RLock()
+	c.readTopic(c.State, t)
+	c.RUnlock()
+	for _, r := range t.Restrictions {
+		if plain := r.Correction; !r.Ended {
+			plain.Mode = ""
+			for _, x := range c.preview.Instead(&plain) {
+				if x.By != "" && !slices.Contains(r.Instead, x.By) {
+					r.Instead = append(r.Instead, x.By)
+				}
+			}
+		}
+		if len(r.Instead) > 0 && t.Withholds == nil {
+			t.Withholds = c.preview.Refusing().Withholds
+		}
+		c.records.inform(r)
+	}
+	return t, c.hear(t)
+}
+
+func (c *writer) readTopic(s *state.State, t *topic) {
+	own, threads := members(s, t.Thread)
+	all := slices.Clone(own)
+	for _, name := range threads {
+		for _, n := range s.Notices.Of(name) {
+			t.notices, all = append(t.notices, snapshot(n)), append(all, n.Corrections...)
+		}
+	}
+	slices.SortStableFunc(t.notices, func(a, b *notice.Notice) int { return state.Number(a.ID, "n-") - state.Number(b.ID, "n-") })
+	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs[t.Thread]
+	if t.threads = threads; in != nil {
+		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
+		if m := in.Marking; m != nil {
+			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"
+		}
+	}
+	fresh, since := false, max(c.marks.Since, s.Notices.Stale)
+	for _, id := range byNumber(all) {
+		if r := s.Corrections[id]; restricts(r, t.Exercise) {
+			t.Restrictions = append(t.Restrictions, restriction(s, r, !slices.Contains(own, id)))
+			t.Restrictions[len(t.Restrictions)-1].Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
+			fresh = fresh || r.Gone == "" && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
+		}
+	}
+	t.Quiet = !fresh || run != nil
+	if run != nil {
+		t.Closed = !run.Live()
+	} else if in == nil {
+		t.Closed = !slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return !r.Ended })
+	}
+	for _, id := range s.Playbook.List {
+		if r := s.Playbook.Runs[id]; r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
+			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && s.Corrections[k].Gone == "" })
+		}
+	}
+	t.Staff = staff(s, t, in, c.RecordTime(s))
+}
+
+// appliedSince reports whether a correction was put in force at or after an entry. One that was
+// recovered from a gateway is older than the restore.
+func appliedSince(r *state.Record, entry uint64) bool {
+	for i, h := range r.History {
+		if h.Entry >= entry && (i == 0 && h.Action != "recovered" || h.Action == "restored") {
+			return true
+		}
+	}
+	return false
+}
+
+func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restriction {
+	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.Gone != "", With: r.With, Foreign: foreign}
+	if slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "staged" }) {
+		back := s.Restorations.Of(r.ID)
+		x.Withdrawn = len(r.Returned) == 0 || back != nil && back.State == recovery.Tightened
+	}
+	if fleet.EndMoves(s, r) {
+		x.ExpiresAt = time.Time{}
+		for i := len(r.History) - 1; i > 0 && r.History[i].Action == "extended"; i-- { // nothing that readers are told
+			x.Changed = r.History[i-1].At
+		}
+	}
+	x.TakenOut = len(s.AppliedTo(r).Users) - len(r.Scope.Users)
+	for _, name := range r.Scope.Lists {
+		if l := s.Lists[name]; l != nil {
+			x.Listed = append(x.Listed, l.Dimension)
+		}
+	}
+	keys := &state.State{Keys: map[string]*state.KeyRecord{}} // what Reaches reads, for use without mu
+	for _, id := range r.Scope.Keys {
+		if k := s.Keys[id]; k != nil {
+			keys.Keys[id] = new(*k)
+		}
+	}
+	x.AppliedTo = statuspages.AppliedTo(s, r)
+	x.Reaches = func(org string) bool { return core.Reaches(keys, &x.Correction, org) }
+	if len(r.Params.Linked) > 0 {
+		x.Links = func(org string) bool { return core.ReachesByLink(&x.Correction, org) }
+	}
+	return x
+}
+
+// staff returns the contacts of those who are on call, command the incident, were paged about it, or
+// own a restricted model. If Andon cannot send to a person, the team's contact is told, too. One who has
+// only a phone number is a recipient all the same, so that they are listed among those to call.
+func staff(s *state.State, t *topic, in *incident.Incident, now time.Time) []string {
+	if t.Plan == nil {
+		return nil
+	}
+	names := map[string]bool{}
+	add := func(person, team string) {
+		if len(t.dir.channels(person)) > 0 {
+			names[person] = true
+		}
+		if x := t.Plan.Team(team); x != nil && !t.dir.sendable(person) && len(t.dir.channels(x.Contact)) > 0 {
+			names[x.Contact] = true
+		}
+	}
+	for i := range t.Plan.Rosters {
+		r := &t.Plan.Rosters[i]
+		on, _ := r.OnCall(now) // a roster that cannot be read has a gap
+		first := ""
+		if on = alerts.WithTaken(s.Alert.Taken, r.Name, on, now); len(on) > 0 {
+			first = on[0]
+		}
+		add(first, r.Team)
+	}
+	for i := range t.Plan.Models {
+		m := &t.Plan.Models[i]
+		if slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool {
+			return len(r.Scope.Models) == 0 || slices.ContainsFunc(r.Scope.Models, m.Called)
+		}) {
+			add("", m.Owner)
+		}
+	}
+	if in != nil {
+		add(commander(s, in.ID), "")
+		for _, id := range in.Cases {
+			for _, person := range s.Notices.Paged[id] {
+				add(person, "")
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(names))
+}
+
+// commander returns the name of an incident's commander; "" if there is none.
+func commander(s *state.State, id string) string {
+	if in := s.Book().Root(id); in != nil {
+		for _, held := range in.Roles {
+			if held.Role == incident.Commander && held.Until.IsZero() {
+				return state.AccountName(s, held.Operator)
+			}
+		}
+	}
+	return ""
+}
+
+// heard is what the contacts of a thread have heard in its first released notices.
+type heard struct {
+	told    thread.Told
+	notices int
+	last    uint64 // Order of the last of them
+}
+
+// hear sets what the contacts of a topic have heard.
+func (c *writer) hear(t *topic) error {
+	released := slices.DeleteFunc(slices.Clone(t.notices), func(n *notice.Notice) bool { return !n.Released() })
+	slices.SortFunc(released, func(a, b *notice.Notice) int { return cmp.Compare(a.Order, b.Order) })
+	h := c.watch.heard[t.Thread]
+	if h == nil || h.notices > len(released) || released[h.notices-1].Order != h.last { // another thread was merged into it
+		h = &heard{told: thread.Told{}}
+	}
+	for _, n := range released[h.notices:] {
+		all, err := c.outbox.Status(n)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // lost recipients have their alarm
+			return err
+		}
+		parties := make([]thread.Party, len(all))
+		for i := range all {
+			parties[i] = all[i].Party
+		}
+		h.told.Add(n, parties)
+		h.notices, h.last, c.watch.heard[t.Thread] = h.notices+1, n.Order, h
+	}
+	t.told = h.told
+	return nil
+}

@@ -1,0 +1,318 @@
+package notices
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/delivery"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/field"
+)
+
+const (
+	callAfter = 10 * time.Minute // a contact that has not accepted a notice by then has to be called
+	listedFor = 24 * time.Hour   // how long a finished notice counts as unanswered, and an update as overdue
+
+	maxInList     = 20  // deliveries of each notice in a list
+	maxLookedAt   = 50  // notices in which unanswered contacts are looked for
+	maxUnanswered = 500 // contacts in an answer
+)
+
+// sees reports whether an operator may see a notice.
+func sees(s *state.State, op *state.Operator, n *notice.Notice) bool {
+	id := cmp.Or(n.Incident, s.Book().IncidentOf(n.Thread))
+	if id == "" {
+		return true
+	}
+	_, err := correct.Seen(s, op, id)
+	return err == nil
+}
+
+// seen returns a copy of a notice that the caller may see.
+func (c *Service) seen(cl *core.Call, id string) (*notice.Notice, error) {
+	c.RLock()
+	defer c.RUnlock()
+	if n := c.State.Notices.Get(id); n != nil && c.outbox != nil && sees(c.State, cl.Op, n) {
+		return snapshot(n), nil
+	}
+	p := api.NewProblem("not_found", "there is no notice "+field.Quote(id))
+	p.Hint = "andon notices ls"
+	return nil, p
+}
+
+// shown returns the subject and the text as the first recipient reads them. The address of a
+// customer's page is for that customer only.
+func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text string) {
+	if len(to) > 0 && (to[0].Audience == notice.Staff || !hasOwnPage(c, n, &to[0].Party)) {
+		return c.filled(n, &to[0].Party)
+	}
+	you := "all"
+	if len(to) > 0 {
+		you = to[0].Contact
+	}
+	const page = "(the address of their page)"
+	return notice.Fill(n.Subject, you, page), notice.Fill(n.Text, you, page)
+}
+
+// hasOwnPage reports whether a recipient is sent the address of a customer's page, and not the public one or none.
+func hasOwnPage(c *Service, n *notice.Written, to *thread.Party) bool {
+	page := c.page(n, to)
+	return page != "" && page != c.PageURL("", "")
+}
+
+// trouble returns why a channel cannot be used, or failed last time; "" if nothing is known.
+func (c *writer) trouble(contact string, ch *thread.Channel) string {
+	if _, unusable := c.target(contact, ch); unusable != nil {
+		return unusable.Cause
+	}
+	switch t := c.outbox.Trouble(ch); {
+	case t.Gone:
+		return "it answered 410, and gets nothing until a test succeeds: andon contacts test " + contact
+	case t.Cause != "":
+		return "last time: " + t.Cause
+	}
+	return ""
+}
+
+// status returns the deliveries of a notice; none if its recipients are lost.
+func (c *writer) status(n *notice.Notice) ([]delivery.Status, error) {
+	all, err := c.outbox.Status(n)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return all, err
+}
+
+// Silent returns the contacts that got a notice and have not answered it; none if its recipients cannot be read.
+func (c *Service) Silent(n *notice.Notice) (contacts []string) {
+	if c.outbox == nil {
+		return nil
+	}
+	all, _ := c.status(n) // the counts are in the ledger
+	for i := range all {
+		if all[i].Best().State == notice.Sent {
+			contacts = append(contacts, all[i].Contact)
+		}
+	}
+	return contacts
+}
+
+func viewDelivery(s *delivery.Status, r delivery.Result, dir *directory) api.NoticeDelivery {
+	v := api.NoticeDelivery{Contact: s.Contact, Audience: s.Audience, Channel: s.Channels[r.Channel].Kind, State: r.State, Cause: r.Cause, At: r.At, Tries: r.Tries, Next: r.Next}
+	if s.Best().State != notice.Answered {
+		v.Phone = dir.phone(s.Contact)
+	}
+	return v
+}
+
+// view returns a notice with its deliveries, or with the first most of them if most is above 0.
+func (c *Service) view(n *notice.Notice, most int) (v api.Notice, err error) {
+	dir, err := c.directory()
+	if err != nil {
+		return v, err
+	}
+	all, err := c.status(n)
+	if err != nil {
+		return v, err
+	}
+	v = api.Notice{ID: n.ID, Kind: n.Kind, Audience: n.Audience, Public: n.Public, Exercise: n.Exercise, Incident: n.Incident, Thread: n.Thread, Corrections: n.Corrections,
+		NextUpdate: n.NextUpdate, Run: n.Run, WrittenAt: n.WrittenAt, ReleasedAt: n.ReleasedAt, Withdrawn: n.WithdrawnAs, Recipients: n.Count, Totals: delivery.Count(all)}
+	c.RLock()
+	paused := c.paused()
+	recorded := map[string]string{} // by contact: an answer that an operator has entered
+	for _, a := range n.Answers {
+		if a.Channel == "" {
+			recorded[a.Contact] = strings.TrimSuffix("recorded by "+c.State.NameOf(a.By)+": "+a.Note, ": ")
+		}
+	}
+	for v.WrittenBy = c.State.NameOf(n.WrittenBy); len(v.ReleasedBy) < len(n.ReleasedBy); {
+		v.ReleasedBy = append(v.ReleasedBy, c.State.NameOf(n.ReleasedBy[len(v.ReleasedBy)]))
+	}
+	c.RUnlock()
+	var first []thread.Recipient
+	if len(all) > 0 {
+		first = append(first, *all[0].Recipient)
+	} else {
+		v.Totals.Failed = n.Count
+	}
+	v.Subject, v.Text = c.shown(&n.Written, first)
+	if n.Audience == notice.Customers && (n.Waits() || n.Released()) {
+		v.Untold = c.records.untold(dir, n.Corrections)
+	}
+	switch v.State = v.Totals.State(); {
+	case n.Waits():
+		v.State, v.Needs, v.ReleaseAt, v.Questions = notice.Held, n.Needs-len(n.ReleasedBy), n.ReleaseAt, questions(&n.Written)
+	case !n.Released():
+		v.State, v.Totals = notice.Withdrawn, notice.Totals{}
+		return v, nil
+	case n.Exercise && n.Count == 0:
+		v.State = notice.Held
+	}
+	for i := 0; i < len(all) && (most <= 0 || len(v.Deliveries) < most); i++ {
+		for _, r := range all[i].Results {
+			if r.State == "" {
+				continue
+			}
+			x := viewDelivery(&all[i], r, dir)
+			if x.State == notice.Answered {
+				x.Cause = recorded[x.Contact]
+			} else if x.Cause == "" && n.Waits() {
+				x.Cause = c.trouble(x.Contact, &all[i].Channels[r.Channel])
+			} else if x.State == notice.Queued && paused != "" {
+				x.Cause = "notices are paused: " + paused
+			}
+			v.Deliveries = append(v.Deliveries, x)
+		}
+	}
+	return v, nil
+}
+
+func (c *Service) reply(cl *core.Call, status int, id string) error {
+	n, err := c.seen(cl, id)
+	if err != nil {
+		return err
+	}
+	v, err := c.view(n, 0)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+func (c *Service) getNotice(cl *core.Call) error {
+	return c.reply(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+// newest returns copies of the notices that a request asks for and that take accepts, the newest
+// first, until take says that there are enough.
+func (c *Service) newest(cl *core.Call, take func(s *state.State, n *notice.Notice, have int) (taken, enough bool)) (out []*notice.Notice, paused string, err error) {
+	root, err := c.threadFor(cl, cl.Query().Get("incident"))
+	if err != nil || c.outbox == nil {
+		return nil, "", err
+	}
+	c.RLock()
+	defer c.RUnlock()
+	s := c.State
+	for _, n := range slices.Backward(s.Notices.All()) {
+		if root != "" && rootOf(s, cmp.Or(n.Incident, n.Thread)) != root || !sees(s, cl.Op, n) {
+			continue
+		}
+		taken, enough := take(s, n, len(out))
+		if taken {
+			out = append(out, snapshot(n))
+		}
+		if enough {
+			break
+		}
+	}
+	return out, c.paused(), nil
+}
+
+func (c *Service) getNotices(cl *core.Call) error {
+	q := cl.Query()
+	after, err := q.After("n-")
+	if err != nil {
+		return err
+	}
+	limit, waiting := q.Number("limit", 50), q.Get("waiting") == "true"
+	all, paused, err := c.newest(cl, func(s *state.State, n *notice.Notice, have int) (taken, enough bool) {
+		taken = (after == 0 || state.Number(n.ID, "n-") < after) && (!waiting || n.Waits())
+		return taken, taken && have == limit || waiting && have == len(s.Notices.Waiting)
+	})
+	if err != nil {
+		return err
+	}
+	v := api.NoticeList{Paused: paused}
+	if len(all) > limit {
+		all, v.Next = all[:limit], all[limit-1].ID
+	}
+	for _, n := range all {
+		one, err := c.view(n, maxInList)
+		if err != nil {
+			return err
+		}
+		v.Notices = append(v.Notices, one)
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) getUnanswered(cl *core.Call) error {
+	now, onlyCalls, trouble := c.Cfg.Now(), cl.Query().Get("call") == "true", false
+	var late []*notice.Notice
+	all, paused, err := c.newest(cl, func(s *state.State, n *notice.Notice, have int) (taken, enough bool) {
+		if s.Notices.Promised[n.ID] != nil && overdue(s, n, now) {
+			late = append(late, snapshot(n))
+		}
+		taken = have < maxLookedAt && n.Released() && (n.Totals == nil || now.Sub(n.ReleasedAt) < listedFor) && !(onlyCalls && n.Kind == notice.Test)
+		trouble = trouble || taken && (n.Totals == nil && now.Sub(n.ReleasedAt) >= callAfter || n.Totals != nil && n.Totals.Failed > 0)
+		return taken, now.Sub(n.WrittenAt) > 31*listedFor // no promise is older
+	})
+	if err != nil {
+		return err
+	}
+	v := api.UnansweredList{Paused: paused}
+	for _, n := range late[:min(len(late), maxLookedAt)] {
+		one, err := c.view(n, maxInList)
+		if err != nil {
+			return err
+		}
+		v.Overdue = append(v.Overdue, one)
+	}
+	if trouble || !onlyCalls {
+		if v.Contacts, err = c.unanswered(all, now, onlyCalls); err != nil {
+			return err
+		}
+	}
+	if v.More = max(0, len(v.Contacts)-maxUnanswered); v.More > 0 {
+		v.Contacts = v.Contacts[:maxUnanswered]
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// unanswered returns the contacts that have not acknowledged their latest notice in a thread, those
+// to call first. A last message that has arrived needs no answer, and a test needs no call.
+func (c *Service) unanswered(newest []*notice.Notice, now time.Time, onlyCalls bool) ([]api.Unanswered, error) {
+	dir, err := c.directory()
+	if err != nil {
+		return nil, err
+	}
+	var calls, others []api.Unanswered
+	latest := map[[2]string]bool{}
+	for _, n := range newest {
+		all, err := c.status(n)
+		if err != nil {
+			return nil, err
+		}
+		for i := range all {
+			s, key := &all[i], [2]string{all[i].Contact, all[i].Thread}
+			if n.Kind == notice.Test {
+				key[1] = notice.Test
+			}
+			best, superseded := s.Best(), latest[key]
+			if latest[key] = true; superseded || best.State == notice.Answered || best.State == notice.Held || n.Kind == notice.Last && s.Reached() {
+				continue
+			}
+			x := api.Unanswered{NoticeDelivery: viewDelivery(s, best, dir), Notice: n.ID, Incident: n.Incident, Since: n.ReleasedAt}
+			if best.State == notice.Queued && x.Cause == "" { // not tried yet, such as behind an earlier notice
+				x.Cause = strings.TrimSuffix("not delivered yet; "+c.trouble(s.Contact, &s.Channels[best.Channel]), "; ")
+			}
+			missed := best.State == notice.Failed || !s.Reached() && now.Sub(n.ReleasedAt) >= callAfter
+			if x.Call = missed && n.Kind != notice.Test; x.Call {
+				calls = append(calls, x)
+			} else if !onlyCalls {
+				others = append(others, x)
+			}
+		}
+	}
+	return append(calls, others...), nil
+}

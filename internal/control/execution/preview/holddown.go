@@ -1,0 +1,94 @@
+package preview
+
+import (
+	"cmp"
+	"context"
+	"reflect"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+)
+
+// HoldDown lists the dependent systems that have to get their fallback before a stop
+// affects them.
+func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
+	p := core.Planned(s)
+	if p == nil || cor.Level() < 2 || cor.Level() > 4 || cor.Mode == correction.Shadow || cor.Scope.Sessions != nil {
+		return nil
+	}
+	var out []api.HeldDependant
+	for _, d := range p.DependantsOf(cor.Scope.Models, nil) {
+		if !d.HoldDown {
+			continue
+		}
+		var orgs []string
+		for _, o := range d.Orgs {
+			if core.Reaches(s, cor, o) {
+				orgs = append(orgs, o)
+			}
+		}
+		if len(orgs) == 0 {
+			continue
+		}
+		h := api.HeldDependant{Name: d.Name, Orgs: orgs, Criticality: d.Criticality, Contacts: d.Contacts, Notice: d.Notice}
+		f := p.Fallback(d.Fallback)
+		switch {
+		case f == nil:
+			h.Why = "the plan has none for it"
+		case cor.Scope.All || len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, f.Model):
+			h.Why = f.Model + " is stopped, too"
+		case cor.Except != nil && (cor.Except.Or != nil || !core.OnlyOrgs(cor.Except)):
+			h.Why = "the stop has its own exceptions"
+		case cor.Level() == 4 && cor.Fallback == correction.NoFallback:
+			h.Why = "the stop permits no fallback"
+		default:
+			h.Model = f.Model
+		}
+		out = append(out, h)
+	}
+	return out
+}
+
+// substitutedHeld corrects the number of substituted requests for dependent systems on the hold-down
+// list, which get their own fallback instead of that of the stop. refused includes the substituted.
+func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *correction.Correction, refused int64) {
+	c.RLock()
+	held, made := HoldDown(c.State, cor), c.State.Corrections[cor.ID]
+	unsplit := made != nil && len(made.Held) == 0
+	c.RUnlock()
+	if unsplit || refused == 0 {
+		return
+	}
+	var total int64
+	if v.Substituted != nil {
+		total = *v.Substituted
+	}
+	var counted []string
+	for _, h := range held {
+		if h.Model == "" || slices.ContainsFunc(h.Orgs, func(o string) bool { return slices.Contains(counted, o) }) {
+			continue
+		}
+		counted = append(counted, h.Orgs...)
+		own := *cor
+		own.Scope.Orgs, own.Except, own.Fallback = h.Orgs, nil, h.Model
+		with, without := api.Preview{Instead: c.Instead(&own)}, api.Preview{Instead: v.Instead}
+		if reflect.DeepEqual(with.Instead, without.Instead) {
+			continue
+		}
+		m, err := c.count(ctx, &own)
+		if err != nil {
+			return
+		}
+		m.substitute(&with, &own, c.fleet.Models())
+		m.substitute(&without, &own, c.fleet.Models())
+		total += *cmp.Or(with.Substituted, new(int64)) - *cmp.Or(without.Substituted, new(int64))
+	}
+	if total = min(total, refused); total > 0 {
+		v.Substituted = &total
+	} else if len(counted) > 0 {
+		v.Substituted = nil
+	}
+}

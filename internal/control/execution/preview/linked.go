@@ -1,0 +1,235 @@
+package preview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+const (
+	maxLinks   = 1000 // learned links per correction
+	SharedMost = 20   // a value that more keys or users share does not identify a subject
+)
+
+func Find(l *state.Links, link string) *api.Link {
+	if l != nil {
+		for i := range l.Known {
+			if l.Known[i].Link == link {
+				return &l.Known[i]
+			}
+		}
+	}
+	return nil
+}
+
+// LearnLinks returns the new links that a block learns from existing keys and from those
+// about to be created. Revoked keys still identify subjects, but are not counted as sharing
+// a value.
+func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.LinkedBody {
+	if len(r.Params.Linked) == 0 || r.Gone != "" {
+		return nil
+	}
+	p := Subjects(&r.Correction)
+	if p == nil {
+		return nil
+	}
+	keys, sharing := make([]*order.Key, 0, len(s.KeyList)+len(more)), 0
+	for i := range more {
+		keys = append(keys, &more[i])
+	}
+	for _, k := range s.KeyList {
+		if k.RevokedAt.IsZero() {
+			keys = append(keys, &k.Key)
+		}
+	}
+	sharing = len(keys)
+	for _, k := range s.KeyList {
+		if !k.RevokedAt.IsZero() {
+			keys = append(keys, &k.Key)
+		}
+	}
+	l := &Learning{R: r, B: entry.LinkedBody{ID: r.ID}, Shared: map[string]int{}}
+	for _, k := range keys[:sharing] {
+		for _, v := range LinkValues(&r.Correction, k.Org, k.Attributes) {
+			l.Shared[v]++
+		}
+	}
+	var v correction.Verdict
+	var first []string // links of the blocked subjects themselves
+	for _, known := range r.LinkList() {
+		if known.Via == "" {
+			first = append(first, known.Link)
+		}
+	}
+	for _, k := range keys {
+		if RefusesKey(p, k, nil, &v) {
+			for _, value := range LinkValues(&r.Correction, k.Org, k.Attributes) {
+				if l.Learn(api.LinkWhy{Link: value, Key: k.ID}) {
+					first = append(first, value)
+				}
+			}
+		}
+	}
+	for _, k := range keys {
+		values := LinkValues(&r.Correction, k.Org, k.Attributes)
+		via := slices.IndexFunc(values, func(v string) bool { return slices.Contains(first, v) && l.Shared[v] <= SharedMost })
+		if via < 0 {
+			continue
+		}
+		for _, value := range values {
+			l.Learn(api.LinkWhy{Link: value, Key: k.ID, Via: values[via]})
+		}
+	}
+	if len(l.B.Links)+len(l.B.Refused) == 0 {
+		return nil
+	}
+	return &l.B
+}
+
+// Learning collects the links that one evaluation of the keys adds to a correction.
+type Learning struct {
+	R      *state.Record
+	B      entry.LinkedBody
+	Shared map[string]int
+}
+
+// Learn adds a link unless it is known, was removed, or is shared by too many to identify a
+// subject.
+func (l *Learning) Learn(w api.LinkWhy) bool {
+	if Find(l.R.Learned, w.Link) != nil || slices.ContainsFunc(l.B.Links, func(h api.LinkWhy) bool { return h.Link == w.Link }) {
+		return false
+	}
+	if l.R.Learned != nil && slices.Contains(l.R.Learned.Unlinked, w.Link) {
+		return false
+	}
+	if n := l.Shared[w.Link]; n > SharedMost || len(l.R.LinkList())+len(l.B.Links) >= maxLinks {
+		same := func(m api.LinkMany) bool { return m.Link == w.Link }
+		if (l.R.Learned == nil || !slices.ContainsFunc(l.R.Learned.Refused, same)) && !slices.ContainsFunc(l.B.Refused, same) && len(l.B.Refused) < maxLinks {
+			l.B.Refused = append(l.B.Refused, api.LinkMany{Link: w.Link, Shared: n})
+		}
+		return false
+	}
+	l.B.Links = append(l.B.Links, w)
+	return true
+}
+
+// Callers that are affected by links are reported in the preview and in the answer to the
+// command, since the scope alone does not show them.
+
+// shownLinked is how many keys, or links, a warning names.
+const shownLinked = 5
+
+// withLinks returns a correction with the links that it has, or would learn when it is
+// created. The caller must not hold mu.
+func (c *Service) withLinks(cor *correction.Correction) correction.Correction {
+	next := *cor
+	if len(cor.Params.Linked) == 0 {
+		return next
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if c.State.Corrections[cor.ID] == nil {
+		next.Links = linksToLearn(c.State, cor)
+	}
+	return next
+}
+
+// linksToLearn returns the links that a new correction learns from the keys.
+func linksToLearn(s *state.State, cor *correction.Correction) (links []string) {
+	if b := LearnLinks(s, &state.Record{Correction: *cor}); b != nil {
+		for _, l := range b.Links {
+			links = append(links, l.Link)
+		}
+	}
+	slices.Sort(links)
+	return links
+}
+
+// linkWarnings names the keys that a new correction only affects by links, and the values
+// that do not link because too many keys share them.
+func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning) {
+	if len(cor.Params.Linked) == 0 {
+		return nil
+	}
+	b := LearnLinks(s, &state.Record{Correction: *cor})
+	if b == nil {
+		return nil
+	}
+	for _, m := range b.Refused {
+		if len(out) == shownLinked {
+			break
+		}
+		out = append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("%s links no accounts: %d keys share it, and a value shared by more than %d does not identify a customer", api.Short(m.Link), m.Shared, SharedMost)})
+	}
+	links := make([]string, len(b.Links))
+	for i, l := range b.Links {
+		links[i] = l.Link
+	}
+	own, all := Subjects(cor), Subjects(cor, links...)
+	if len(links) == 0 || own == nil || all == nil {
+		return out
+	}
+	var keys []string
+	var by []string // links by which they are affected
+	var v correction.Verdict
+	for _, k := range s.KeyList {
+		if !k.RevokedAt.IsZero() || !RefusesKey(all, &k.Key, nil, &v) || RefusesKey(own, &k.Key, nil, &v) {
+			continue
+		}
+		name := k.ID
+		if k.Org != "" {
+			name += " of " + api.Short(k.Org)
+		}
+		keys = append(keys, name)
+		for _, l := range LinkValues(cor, k.Org, k.Attributes) {
+			if slices.Contains(links, l) && !slices.Contains(by, l) {
+				by = append(by, l)
+			}
+		}
+	}
+	if len(keys) == 0 {
+		return out
+	}
+	noun := "keys"
+	if len(keys) == 1 {
+		noun = "key"
+	}
+	return append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("through %s this also affects %d %s outside of the scope: %s", few(by), len(keys), noun, few(keys))})
+}
+
+// few joins the first names of a list and the number of others.
+func few(names []string) string {
+	shown := make([]string, 0, shownLinked)
+	for _, n := range names[:min(len(names), shownLinked)] {
+		shown = append(shown, api.Short(n))
+	}
+	text := strings.Join(shown, ", ")
+	if more := len(names) - len(shown); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// linkedByNobody warns about attributes for links that no key has.
+func linkedByNobody(s *state.State, names []string) (out []api.Warning) {
+	of := func(k *state.KeyRecord) (have []string) {
+		for _, a := range k.Attributes {
+			name, _, _ := strings.Cut(a, "=")
+			have = append(have, name)
+		}
+		return have
+	}
+	for i, name := range names {
+		if name != "org" && !issuedTo(s, func(k *state.KeyRecord) bool { return slices.Contains(of(k), name) }) {
+			out = append(out, api.Warning{Code: "unknown_caller", Field: fmt.Sprintf("params.linked[%d]", i), Detail: fmt.Sprintf("no key was issued with an attribute %q%s: it only links callers that a trusted proxy names", api.Short(name), namedlist.KeysHave(s, name, of))})
+		}
+	}
+	return out
+}

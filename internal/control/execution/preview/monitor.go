@@ -1,0 +1,28 @@
+package preview
+
+import (
+	"fmt"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/platform/fleet"
+)
+
+// monitored adds what a filter's detector has found as a monitor. Recorded calls have no texts, so
+// this is the only estimate of what the filter would match. The caller must not hold mu.
+func (c *Service) monitored(v *api.Preview, cor *correction.Correction) {
+	f := cor.Params.Filter
+	if f == nil {
+		return
+	}
+	c.RLock()
+	m := fleet.MonitorOf(c.fleet.Live(), f.Detector)
+	c.RUnlock()
+	if m.Name == "" {
+		return
+	}
+	v.Monitor = &m
+	if m.Failed > 0 && f.OnError != "pass" {
+		v.Unknown = append(v.Unknown, fmt.Sprintf("how often the detector will fail: as a monitor it did for %d of %d texts, and the filter refuses such calls unless it has --on-error pass", m.Failed, m.Failed+m.Scored))
+	}
+}

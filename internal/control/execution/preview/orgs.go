@@ -1,0 +1,73 @@
+package preview
+
+import (
+	"context"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/correction"
+	"andon/internal/control/platform/fleet"
+	"andon/order"
+)
+
+// Orgs are the orgs whose recorded or running calls a correction affects.
+type Orgs struct {
+	Shares   map[string]float64 // of the most affected: their affected calls, as a part of all recorded ones
+	Count    int64
+	Complete bool // every live gateway has a record and has answered
+
+	Hit    map[string]bool // orgs with a recorded call that the correction has refused, ended or changed
+	Unsure bool            // only Hit can tell whom it affects, and there are more callers than a gateway lists
+
+	all order.Sketch
+}
+
+// Has reports whether an org is affected. Of many thousands it errs towards true.
+func (o *Orgs) Has(org string) bool { return o.Hit[org] || o.all.MayHave(org) }
+
+// AffectedOrgs asks every live gateway whose calls a correction affects. The caller must not hold mu.
+func (c *Service) AffectedOrgs(ctx context.Context, cor *correction.Correction) (*Orgs, error) {
+	live := c.fleet.LivePoints()
+	m, err := c.count(ctx, cor)
+	o := &Orgs{Shares: map[string]float64{}, Hit: map[string]bool{}, Complete: live > 0 && len(m.records) >= live && !m.unrecorded, all: m.Orgs}
+	o.Count, _ = o.all.Count()
+	for name, r := range m.orgs {
+		if name != "" {
+			o.Shares[name] = Part(r.Requests, m.Recorded)
+		}
+	}
+	if err == nil && live > 0 {
+		err = c.addHit(ctx, o, cor.ID, &m, live)
+	}
+	return o, err
+}
+
+// hitTime bounds the wait for gateways of earlier releases, which do not answer about requests.
+const hitTime = 2 * time.Second
+
+// addHit adds the orgs whose calls a correction has really affected. A preview misses those for which that
+// depends on what is not recorded, such as texts and sessions.
+func (c *Service) addHit(ctx context.Context, o *Orgs, id string, m *Merged, live int) error {
+	ask, err := json.Marshal(order.RequestsAsk{Correction: id, Limit: 1})
+	if err != nil {
+		return err
+	}
+	calls, answered := map[string]int64{}, 0
+	for _, a := range fleet.Decoded[order.Requests](c.Log, order.SubjectRequests, c.fleet.GatherWithin(ctx, hitTime, order.SubjectRequests, ask, live)) {
+		if a.Why == "" {
+			answered++
+		}
+		o.Unsure = o.Unsure || m.Undecided > 0 && a.Distinct > int64(len(a.Callers))
+		for _, caller := range a.Callers {
+			calls[caller.Org] += caller.Requests
+		}
+	}
+	delete(calls, "")
+	for org, n := range calls {
+		o.Hit[org], o.Shares[org] = true, max(o.Shares[org], min(1, Part(n, m.Recorded)))
+	}
+	o.Count = max(o.Count, int64(len(o.Shares)))
+	o.Complete = o.Complete && (m.Undecided == 0 || answered >= live)
+	return nil
+}

@@ -1,0 +1,179 @@
+package preview
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+)
+
+// untold warns about each dimension in a correction's scope for which live gateways cannot
+// know a value: there the correction affects no caller, refuses every caller, or its
+// exception has no effect, although it looks effective.
+func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+	check := func(field string, sc *correction.Scope, spares bool) {
+		strange := strangeSurfaces(s, sc, live)
+		if strange != "" {
+			out = append(out, api.Warning{Code: "value_unknown", Field: field + ".surfaces", Detail: strange})
+		}
+		for _, a := range asked(s, sc) {
+			if a.name == "surfaces" && strange != "" {
+				continue
+			}
+			var blind []string
+			why := ""
+			for _, pt := range live {
+				if text := cannotTell(s, pt, &a, spares); text != "" {
+					blind, why = append(blind, pt.Gateway), text
+				}
+			}
+			if len(blind) == 0 {
+				continue
+			}
+			who, there := "no live gateway can tell ", ""
+			if len(blind) < len(live) {
+				who, there = strings.Join(blind, ", ")+" cannot tell ", " there"
+			}
+			effect := "it affects no caller"
+			switch {
+			case field != "scope":
+				effect = "it excepts no caller"
+			case spares:
+				effect = "every caller is refused"
+			case sc.Unknown == "include":
+				effect = "it affects every caller in the rest of its scope"
+			}
+			out = append(out, api.Warning{Code: "value_unknown", Field: field + "." + a.name, Detail: who + a.words + ", so " + effect + there + ": " + why})
+		}
+	}
+	check("scope", &cor.Scope, cor.Params.Mode == core.AllowOnly)
+	for at, sc := range cor.Except.Alternatives() {
+		check("except"+at, sc, true)
+	}
+	return out
+}
+
+// askedFor is a value of callers that a scope uses.
+type askedFor struct {
+	name   string // dimension, as in a scope
+	words  string
+	values []string // listed surfaces or attributes
+}
+
+// asked returns the values that a scope uses, also by named lists, and that a gateway may
+// not know.
+func asked(s *state.State, sc *correction.Scope) (out []askedFor) {
+	words := map[string]string{"countries": "the country of a caller", "tiers": "the tier of a caller", "orgs": "the org of a caller", "keys": "the key of a caller",
+		"users": "a user that is not merely claimed"}
+	given := map[string]bool{"countries": sc.Countries != nil, "tiers": sc.Tiers != nil, "orgs": sc.Orgs != nil, "keys": sc.Keys != nil, "users": sc.Users != nil}
+	for _, name := range sc.Lists {
+		if l := s.Lists[name]; l != nil {
+			given[l.Dimension] = true
+		}
+	}
+	for _, name := range []string{"countries", "tiers", "orgs", "keys", "users"} {
+		if given[name] {
+			out = append(out, askedFor{name: name, words: words[name]})
+		}
+	}
+	var names []string
+	for _, a := range sc.Attributes {
+		if name, _, _ := strings.Cut(a, "="); !slices.Contains(names, name) {
+			names = append(names, name)
+			out = append(out, askedFor{"attributes", "the attribute " + api.Short(name) + " of a caller", []string{name}})
+		}
+	}
+	if sc.Surfaces != nil {
+		out = append(out, askedFor{"surfaces", "callers of surface " + strings.Join(sc.Surfaces[:min(3, len(sc.Surfaces))], " or "), sc.Surfaces})
+	}
+	return out
+}
+
+// cannotTell returns why a gateway knows no such value of any caller, and what would change
+// that; "" if it may know one, or does not report what it knows.
+func cannotTell(s *state.State, pt *fleet.Point, a *askedFor, spares bool) string {
+	k := pt.Knows
+	if k == nil {
+		return ""
+	}
+	if a.name == "countries" {
+		if k.Countries {
+			return ""
+		}
+		return "set gateway.geoip or gateway.country_header there"
+	}
+	if a.name == "surfaces" && slices.Contains(a.values, k.Surface) || a.name == "users" && !spares {
+		return "" // callers name users themselves, which is enough to restrict them
+	}
+	switch k.Identity {
+	case "header":
+		if a.name == "surfaces" {
+			return "gateway.surface names it"
+		}
+		return ""
+	case "open":
+		return "its gateway.identity is open: it knows no caller"
+	}
+	if a.name == "orgs" || a.name == "keys" {
+		return "" // every key has both; another warning covers values without a key
+	}
+	if issuedTo(s, func(key *state.KeyRecord) bool { return key.RevokedAt.IsZero() && a.in(key) }) {
+		return ""
+	}
+	return "no key in force has one (andon keys create)"
+}
+
+// in reports whether a key has such a value.
+func (a *askedFor) in(k *state.KeyRecord) bool {
+	switch a.name {
+	case "tiers":
+		return k.Tier != ""
+	case "users":
+		return k.User != ""
+	case "surfaces":
+		return slices.Contains(a.values, k.Surface)
+	case "attributes":
+		return slices.ContainsFunc(k.Attributes, func(v string) bool { return strings.HasPrefix(v, a.values[0]+"=") })
+	}
+	return false
+}
+
+// strangeSurfaces describes surfaces in a scope that no live gateway and no key has, and
+// lists the existing ones; "" if there are none, or if a gateway does not report its own.
+func strangeSurfaces(s *state.State, sc *correction.Scope, live []*fleet.Point) string {
+	if sc.Surfaces == nil {
+		return ""
+	}
+	var there, strange []string
+	for _, pt := range live {
+		if pt.Knows == nil {
+			return ""
+		}
+		there = append(there, pt.Knows.Surface)
+	}
+	for _, k := range s.Keys {
+		if k.RevokedAt.IsZero() && k.Surface != "" {
+			there = append(there, k.Surface)
+		}
+	}
+	slices.Sort(there)
+	there = slices.Compact(there)
+	for _, v := range sc.Surfaces {
+		if !slices.Contains(there, v) {
+			strange = append(strange, strconv.Quote(api.Short(v)))
+		}
+	}
+	if strange == nil {
+		return ""
+	}
+	is := " is not a surface"
+	if len(strange) > 1 {
+		is = " are not surfaces"
+	}
+	return strings.Join(fleet.SomeOf(strange, 3), ", ") + is + " of a live gateway or of a key in force, so no caller uses it (there are: " + strings.Join(fleet.SomeOf(there, 10), ", ") + ")"
+}

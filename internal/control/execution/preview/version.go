@@ -1,0 +1,129 @@
+package preview
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+// CheckVersion returns an error for a pin to a version of a model that no gateway has, if
+// gateways have other versions: it would refuse every call. If no gateway reports versions,
+// there is only a warning.
+func (c *Service) CheckVersion(cor *correction.Correction) error {
+	if cor.Params.Pin == "" {
+		return nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	live := c.fleet.Live()
+	for _, m := range cor.Scope.Models {
+		var have []string
+		for _, p := range live {
+			have = append(have, p.Versions[m]...)
+		}
+		slices.Sort(have)
+		if have = slices.Compact(have); len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
+			continue
+		}
+		p := api.NewProblem("unknown_version", fmt.Sprintf("no gateway has version %s of %s: every call would be refused (available: %s)", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
+		p.Field, p.Allowed, p.Hint = "params.pin", have, "to pin it anyway, add --unknown-version (API: unknown_version=accept)"
+		return p
+	}
+	return nil
+}
+
+// ReplacedPins returns the pins in force with the same scope as a new one, which replaces
+// them. Operators who may not lift them may not replace them either.
+func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correction.Correction, now time.Time) (ids []string, err error) {
+	if next.Params.Pin == "" || next.Mode == correction.Shadow || next.StartsAt.After(now) {
+		return nil, nil
+	}
+	for _, r := range s.List {
+		if r.Params.Pin == "" || r.Mode == correction.Shadow || r.Gone != "" || r.StateAt(c.EarliestNow()) != "active" || !fleet.SamePlace(&r.Correction, next) {
+			continue
+		}
+		a, err := core.Require(s, op, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
+		if err != nil {
+			return nil, err
+		}
+		if a.Approvals > 0 {
+			p := api.NewProblem("approval_needed", fmt.Sprintf("%s already pins it to %s, and replacing that needs the approval of %s", r.ID, r.Params.Pin, words.Plural(int64(a.Approvals), "other")))
+			p.Hint = "request it: andon lift " + r.ID
+			return nil, p
+		}
+		ids = append(ids, r.ID)
+	}
+	return ids, nil
+}
+
+// besidePins warns about what happens to calls that two pins apply to.
+func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out []api.Warning) {
+	for _, r := range fleet.OtherPins(s, cor, now) {
+		if len(out) == 20 {
+			return append(out, api.Warning{Code: "other_pin", Field: "params.pin", Detail: "more pins to other versions apply to the same models"})
+		}
+		says := fmt.Sprintf("%s pins %s to version %s: callers in both scopes get version %s, because the later pin applies", r.ID, strings.Join(r.Scope.Models, ", "), r.Params.Pin, cor.Params.Pin)
+		if r.ReachesByClaim() || cor.ReachesByClaim() {
+			says = fmt.Sprintf("%s pins %s to version %s: callers in both scopes are refused, since callers could choose a version by the user, use case or tool that they name; scope the pin by org, key or tier, or lift %s",
+				r.ID, strings.Join(r.Scope.Models, ", "), r.Params.Pin, r.ID)
+		}
+		out = append(out, api.Warning{Code: "other_pin", Field: "params.pin", Detail: says})
+	}
+	return out
+}
+
+// ReplacedWarnings describes what a new pin has replaced. The caller must not hold mu.
+func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
+	c.RLock()
+	defer c.RUnlock()
+	if r := c.State.Corrections[id]; r == nil || r.Params.Pin == "" {
+		return nil
+	}
+	for _, r := range c.State.List {
+		if n := len(r.History); r.Params.Pin != "" && r.Gone == "lifted" && r.History[n-1].Reason == "replaced by "+id {
+			out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("it replaces %s, which pinned version %s; once it is lifted, nothing is pinned", r.ID, r.Params.Pin)})
+		}
+	}
+	return out
+}
+
+// versionWarnings warns about versions that no model has and that match no known one
+// clearly. The correction would look effective.
+func versionWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Warning) {
+	check := func(field string, s *correction.Scope) {
+		models := s.Models
+		if len(models) == 0 {
+			models = cor.Scope.Models
+		}
+		if len(models) == 0 {
+			models = slices.Sorted(maps.Keys(n.Models))
+		}
+		var have []string
+		for _, m := range models {
+			have = append(have, slices.Collect(maps.Values(n.Models[m].Versions))...)
+		}
+		slices.Sort(have)
+		have = slices.Compact(have)
+		for i, v := range s.Versions {
+			if len(have) > 0 && len(n.VersionMeant(s, &cor.Scope, v)) == 0 {
+				out = append(out, api.Warning{Code: "unknown_version", Field: fmt.Sprintf("%s.versions[%d]", field, i), Detail: fmt.Sprintf("no model here has a version %q, so no caller uses it; existing versions: %s", api.Short(v), few(have))})
+			}
+		}
+	}
+	check("scope", &cor.Scope)
+	for at, s := range cor.Except.Alternatives() {
+		check("except"+at, s)
+	}
+	return out
+}

@@ -1,0 +1,378 @@
+package preview
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/lib/detect"
+)
+
+// Warnings returns what may be a mistake in a valid correction, by the list of use cases
+// and by what live gateways report. The caller must not hold mu.
+func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
+	out := namedlist.ShortenedWarnings(cor)
+	out = append(out, useWarnings(cor)...)
+	if i := slices.Index(cor.Params.Disable, "mcp"); i >= 0 {
+		out = append(out, warn("own_tools", fmt.Sprintf("params.disable[%d]", i), "mcp is about servers that the provider calls; tools that a client takes from its own MCP servers are functions: switch them off with tool:NAME"))
+	}
+	names := c.fleet.ModelNames()
+	out = append(out, versionWarnings(names, cor)...)
+	out = append(out, whenWarnings(names, cor)...)
+	out = append(out, ExceptWarnings(names, cor)...)
+	out = append(out, verifiedUserWarnings(cor)...)
+	needing := *cor
+	c.sessions.Reach(&needing)
+	out = append(out, c.sessions.Warnings(&needing)...)
+
+	c.RLock()
+	defer c.RUnlock()
+	out = append(out, TermsWarnings(c.State, &needing)...)
+	out = append(out, linkWarnings(c.State, cor)...)
+	out = append(out, callerWarnings(c.State, cor)...)
+	out = append(out, otherOrgsWarnings(c.State, &cor.Scope)...)
+	for _, w := range fleet.UnsparedUsers(c.fleet, cor) {
+		if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
+			out = append(out, w)
+		}
+	}
+	live := c.fleet.Live()
+	if len(live) == 0 {
+		return out // no gateway to ask
+	}
+	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
+	out = append(out, fleet.StandInWarnings(c.fleet, needing.WithListed(c.State.ListsPseudonyms))...)
+	out = append(out, c.fleet.PseudonymWarnings(cor)...)
+	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
+	out = append(out, untold(c.State, cor, live)...)
+	out = append(out, featureWarnings(cor, live)...)
+	out = append(out, priceWarnings(cor, live)...)
+	out = append(out, detectorWarnings(&cor.Params, live)...)
+	return append(out, pinWarnings(cor, live)...)
+}
+
+// WarningsOf returns the Warnings of several corrections. Each begins with its correction's id, if
+// that has one. The caller must not hold mu.
+func (c *Service) WarningsOf(all ...correction.Correction) []api.Warning {
+	return EachWarning(all, c.Warnings)
+}
+
+// EachWarning returns the warnings that of gives for each correction, after its id if it has one.
+func EachWarning(all []correction.Correction, of func(*correction.Correction) []api.Warning) (out []api.Warning) {
+	for i := range all {
+		for _, w := range of(&all[i]) {
+			if all[i].ID != "" {
+				w.Detail = all[i].ID + ": " + w.Detail
+			}
+			out = append(out, w)
+		}
+	}
+	return out
+}
+
+// InForceWarnings is WarningsOf for those of some corrections that are active or scheduled, with
+// FallbackTaken.
+func (c *Service) InForceWarnings(ids ...string) []api.Warning {
+	var all []correction.Correction
+	c.RLock()
+	now := c.EarliestNow()
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && (r.StateAt(now) == "active" || r.StateAt(now) == "scheduled") {
+			all = append(all, r.Correction)
+		}
+	}
+	c.RUnlock()
+	return EachWarning(all, func(cor *correction.Correction) []api.Warning {
+		return append(c.Warnings(cor), c.FallbackTaken(cor)...)
+	})
+}
+
+// keysAsUsers names the users in a scope who have the id of a key.
+func keysAsUsers(s *state.State, scope *correction.Scope) (out []api.Warning) {
+	for i, user := range scope.Users {
+		if s.Keys[user] != nil {
+			out = append(out, warn("unknown_caller", fmt.Sprintf("scope.users[%d]", i), "%s is the id of a key, but it is given as a user, so it matches only a user of that name; for the key: key=%s", user, user))
+		}
+	}
+	return out
+}
+
+func warn(code, field, format string, args ...any) api.Warning {
+	return api.Warning{Code: code, Field: field, Detail: fmt.Sprintf(format, args...)}
+}
+
+// useWarnings names the use cases that are not in the taxonomy.
+func useWarnings(cor *correction.Correction) (out []api.Warning) {
+	check := func(field, use string) {
+		if !correction.KnownUse(use) {
+			out = append(out, warn("unknown_use_case", field, "%q is not in the taxonomy; it applies only to callers who declare exactly this use case or one below it (andon use-cases)", api.Short(use)))
+		}
+	}
+	if use := cor.Params.UseCase; use != "" {
+		check("params.use_case", use)
+	}
+	for i, use := range cor.Scope.UseCases {
+		check(fmt.Sprintf("scope.use_cases[%d]", i), use)
+	}
+	for at, s := range cor.Except.Alternatives() {
+		for i, use := range s.UseCases {
+			check(fmt.Sprintf("except%s.use_cases[%d]", at, i), use)
+		}
+	}
+	return out
+}
+
+// callerWarnings names the callers in a correction to whom no key was issued.
+func callerWarnings(s *state.State, cor *correction.Correction) []api.Warning {
+	if len(s.Keys) == 0 {
+		return nil // a proxy names the callers
+	}
+	out := linkedByNobody(s, cor.Params.Linked)
+	out = append(out, unknownCallers(s, "scope", &cor.Scope, AllowsOnly(cor))...)
+	out = append(out, keysAsUsers(s, &cor.Scope)...)
+	out = append(out, unknownCallers(s, "scope.when", whenScope(cor.Scope.When), false)...)
+	for at, except := range cor.Except.Alternatives() {
+		out = append(out, unknownCallers(s, "except"+at, except, false)...)
+		out = append(out, unknownCallers(s, "except"+at+".when", whenScope(except.When), false)...)
+	}
+	return out
+}
+
+// otherOrgsWarnings names the lists of users in a scope without an org. There is no warning if all
+// keys were issued to one org.
+func otherOrgsWarnings(s *state.State, scope *correction.Scope) (out []api.Warning) {
+	if len(scope.Lists) == 0 || len(scope.Orgs)+len(scope.Keys)+len(whenScope(scope.When).Orgs) > 0 { // a key belongs to one org
+		return nil
+	}
+	orgs := map[string]bool{}
+	for _, k := range s.Keys {
+		if orgs[k.Org] = true; len(orgs) > 1 {
+			break
+		}
+	}
+	for i, name := range scope.Lists {
+		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(orgs) != 1 {
+			out = append(out, warn("other_orgs", fmt.Sprintf("scope.lists[%d]", i), "no org is named, so an entry of the list %s also matches users of the same name in other orgs; if the list is for one org, add org=NAME", name))
+		}
+	}
+	return out
+}
+
+// unknownCallers is callerWarnings for the scope at field. allowsOnly means that callers outside
+// of the scope are refused.
+func unknownCallers(s *state.State, field string, scope *correction.Scope, allowsOnly bool) (out []api.Warning) {
+	at := func(dimension string, i int) string {
+		if strings.HasSuffix(field, ".when") {
+			return field
+		}
+		return fmt.Sprintf("%s.%s[%d]", field, dimension, i)
+	}
+	for _, d := range []struct {
+		name, what string
+		values     []string
+		of         func(*state.KeyRecord) []string
+	}{
+		{"orgs", "to org", scope.Orgs, func(k *state.KeyRecord) []string { return []string{k.Org} }},
+		{"tiers", "with tier", scope.Tiers, func(k *state.KeyRecord) []string { return []string{k.Tier} }},
+		{"attributes", "with attribute", scope.Attributes, func(k *state.KeyRecord) []string { return k.Attributes }},
+	} {
+		var missing []int
+		for i, v := range d.values {
+			if !issuedTo(s, func(k *state.KeyRecord) bool { return slices.Contains(d.of(k), v) }) {
+				missing = append(missing, i)
+			}
+		}
+		effect := "it matches only callers that a trusted proxy names"
+		if allowsOnly && len(missing) == len(d.values) {
+			effect = "this refuses every caller, except those that a trusted proxy names"
+		}
+		for _, i := range missing {
+			v := d.values[i]
+			out = append(out, warn("unknown_caller", at(d.name, i), "no key was issued %s %q%s: %s", d.what, api.Short(v), namedlist.KeysHave(s, v, d.of), effect))
+		}
+	}
+	for i, id := range scope.Keys {
+		if k := s.Keys[id]; k == nil {
+			out = append(out, warn("unknown_caller", at("keys", i), "there is no key %q (andon keys list)", api.Short(id)))
+		} else if field == "scope" && len(scope.Orgs) > 0 && !slices.Contains(scope.Orgs, k.Org) {
+			out = append(out, warn("unknown_caller", at("keys", i), "key %s belongs to org %q, which the scope does not name, so its calls do not match: leave out the org, or name that one", id, api.Short(k.Org)))
+		}
+	}
+	return out
+}
+
+// gatewaysWithout returns the names of the gateways for which has is false, as a text.
+func gatewaysWithout(live []*fleet.Point, has func(*fleet.Point) bool) string {
+	var names []string
+	for _, pt := range live {
+		if !has(pt) {
+			names = append(names, pt.Gateway)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// featureWarnings names the gateways that cannot enforce a correction.
+func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warning {
+	needs := featureName(cor)
+	if needs == "" {
+		return nil
+	}
+	names := gatewaysWithout(live, func(pt *fleet.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) })
+	if names == "" {
+		return nil
+	}
+	return []api.Warning{warn("not_enforced", "kind", "%s cannot enforce %s", names, needs)}
+}
+
+// priceWarnings names the models without a price that a clamp of spending reaches.
+func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+	if _, spend := cor.Params.Clamp["session_spend"]; !spend {
+		return nil
+	}
+	for _, pt := range live {
+		var models []string
+		for _, m := range pt.Unpriced {
+			if len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, m) {
+				models = append(models, m)
+			}
+		}
+		if models != nil {
+			out = append(out, warn("no_price", "params.clamp.session_spend", "%s refuses every call in this scope to %s: gateway.models has no price for it", pt.Gateway, strings.Join(fleet.SomeOf(models, 10), ", ")))
+		}
+	}
+	return out
+}
+
+// detectorWarnings says where a filter or an inferred use cannot work as it is written.
+func detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warning) {
+	detector, field := p.Detector, "params.detector"
+	if f := p.Filter; f != nil {
+		detector, field = f.Detector, "params.filter.detector"
+		if f.Action == "reroute" && f.Direction != "input" {
+			out = append(out, warn("streams_end", "params.filter.action", "a stream that has already started cannot be rerouted: it ends where the filter finds something"))
+		}
+	}
+	if detector == "" || detector == correction.DetectorPatterns {
+		return out
+	}
+	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return slices.Contains(pt.Detectors, detector) }); names != "" {
+		out = append(out, warn("unknown_detector", field, "%s has no detector %q: every call in its scope is refused there", names, api.Short(detector)))
+	}
+	return out
+}
+
+// pinWarnings names the models whose pinned version no gateway can serve.
+func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
+	pin := cor.Params.Pin
+	if pin == "" {
+		return nil
+	}
+	for _, m := range cor.Scope.Models {
+		if !fleet.Serves(live, m, pin) {
+			out = append(out, warn("unknown_version", "params.pin", "no gateway can serve version %q of %s: every call in its scope is refused (available: %s)", api.Short(pin), m, fleet.Versions(live, m)))
+		}
+	}
+	return out
+}
+
+// unserved reports whether a correction pins models to a version that no live gateway has,
+// so that the calls are refused. The caller must not hold mu.
+func (c *Service) unserved(cor *correction.Correction) bool {
+	c.RLock()
+	defer c.RUnlock()
+	live := c.fleet.Live()
+	return cor.Params.Pin != "" && len(live) > 0 && !slices.ContainsFunc(cor.Scope.Models, func(m string) bool { return fleet.Serves(live, m, cor.Params.Pin) })
+}
+
+// issuedTo reports whether a key for which is returns true was ever issued.
+func issuedTo(s *state.State, is func(*state.KeyRecord) bool) bool {
+	for _, k := range s.Keys {
+		if is(k) {
+			return true
+		}
+	}
+	return false
+}
+
+// featureName returns the feature that gateways report if they can enforce such a
+// correction.
+func featureName(cor *correction.Correction) string {
+	p := &cor.Params
+	switch {
+	case cor.Kind == correction.Access && len(p.Linked) > 0:
+		return "access.linked"
+	case cor.Kind == correction.Use && p.Action == "acknowledge":
+		return "use.acknowledge"
+	case cor.Kind == correction.Use && p.Basis == "inferred":
+		return "use.inferred"
+	case cor.Kind == correction.Use:
+		return "use.declared"
+	case cor.Kind == correction.Capability:
+		return state.Class(cor)
+	}
+	return string(cor.Kind)
+}
+
+// checkDetector returns an error for a detector that no live gateway has: with a typing
+// error in its name, every affected call would be refused.
+func (c *Service) checkDetector(cor *correction.Correction) error {
+	name, field := cor.Params.Detector, "params.detector"
+	if f := cor.Params.Filter; f != nil {
+		name, field = f.Detector, "params.filter.detector"
+	}
+	if name == "" || name == correction.DetectorPatterns {
+		return nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	var known []string
+	live := false
+	for _, pt := range c.fleet.Points {
+		if c.Cfg.Now().Before(pt.Lease) {
+			live = true
+			known = append(known, pt.Detectors...)
+		}
+	}
+	slices.Sort(known)
+	known = slices.Compact(known)
+	if !live || slices.Contains(known, name) {
+		return nil // no error if no gateway is live
+	}
+	p := api.NewProblem("invalid_field", "no gateway has a detector "+strconv.Quote(api.Short(name))+": detectors are configured there (gateway.detectors)")
+	p.Field, p.Allowed = field, known
+	if cor.Params.Filter != nil {
+		p.Allowed = append(known, correction.DetectorPatterns)
+	}
+	return p
+}
+
+// checkPatterns returns an error for a filter that gateways could not compile, such as an
+// expression of unbounded length: they would refuse every call that it applies to. It may
+// take a while, so the caller must not hold a lock.
+func checkPatterns(cor *correction.Correction, now time.Time) error {
+	f := cor.Params.Filter
+	if f == nil || f.Detector != correction.DetectorPatterns || cor.Validate(now) != nil {
+		return nil // Check reports other errors
+	}
+	_, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
+	var at *detect.Error
+	if errors.As(err, &at) {
+		field, ok := strings.CutPrefix(at.Field, "literals")
+		if ok {
+			field = "patterns" + field
+		} else {
+			field = at.Field
+		}
+		return api.BadField("params.filter."+field, at.Detail)
+	}
+	return err
+}

@@ -1,0 +1,79 @@
+package preview
+
+import (
+	"fmt"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/platform/fleet"
+)
+
+// whenScope returns the values that an expression compares callers with, as a scope, so
+// that the same checks apply.
+func whenScope(expr string) *correction.Scope {
+	v := correction.WhenValues(expr)
+	return &correction.Scope{Orgs: v["org"], Tiers: v["tier"], Keys: v["key"], Attributes: v["attributes"]}
+}
+
+// verifiedUserWarnings explains that a user is only excepted or allowed if a key or a trusted
+// proxy confirms who it is.
+func verifiedUserWarnings(cor *correction.Correction) (out []api.Warning) {
+	check := func(field, does string, s *correction.Scope) {
+		if len(s.Users) > 0 || correction.WhenAsks(s.When, "users") {
+			out = append(out, api.Warning{Code: "claimed_user", Field: field, Detail: "this " + does + " a user whom a key or a trusted proxy confirms; callers who only name that user in the request are treated like all others"})
+		}
+	}
+	if AllowsOnly(cor) {
+		check("scope.users", "allows", &correction.Scope{Users: cor.Scope.Users})
+	}
+	for at, s := range cor.Except.Alternatives() {
+		check("except"+at, "excepts", s)
+	}
+	return out
+}
+
+// whenWarnings warns about values in a correction's expressions that no request ever has:
+// there, each model, version and country has only one name.
+func whenWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Warning) {
+	check := func(field string, s *correction.Scope) {
+		warn := func(variable, value, write string) {
+			out = append(out, api.Warning{Code: "unknown_value", Field: field + ".when", Detail: fmt.Sprintf("%s is never %q: %s", variable, api.Short(value), write)})
+		}
+		values := correction.WhenValues(s.When)
+		for _, v := range values["model"] {
+			m, ok, err := n.Find(v)
+			switch {
+			case len(n.Models) == 0 || err != nil:
+			case !ok:
+				warn("model", v, "no model has this name")
+			case m.Version != "":
+				warn("model", v, fmt.Sprintf("it is a version of %s; write version == %q", m.Model, m.Version))
+			case n.Models[m.Model].Base != "":
+				warn("model", v, fmt.Sprintf("it is derived from %s; write derivative == %q", n.Models[m.Model].Base, m.Model))
+			case m.Model != v:
+				warn("model", v, fmt.Sprintf("write %q, the model that it is an alias of", m.Model))
+			}
+		}
+		for _, v := range values["version"] {
+			all := &correction.Scope{}
+			switch found := n.VersionMeant(s, all, v); {
+			case v == "" || len(n.Models) == 0:
+			case len(found) == 0:
+				warn("version", v, "no model here has a version of that name")
+			case found[0].Version != v:
+				warn("version", v, fmt.Sprintf("write %q", found[0].Version))
+			}
+		}
+		for _, v := range values["country"] {
+			if up := strings.ToUpper(v); v != "" && (len(v) != 2 || v != up) {
+				warn("country", v, `write its code in capitals, such as "DE"`)
+			}
+		}
+	}
+	check("scope", &cor.Scope)
+	for at, s := range cor.Except.Alternatives() {
+		check("except"+at, s)
+	}
+	return out
+}

@@ -1,0 +1,137 @@
+package probes
+
+import (
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/lib/guard"
+	"andon/internal/lib/words"
+)
+
+// jobFor returns a round for a correction at all gateways, or why it cannot be probed.
+func (c *Service) jobFor(id string) (*job, error) {
+	c.RLock()
+	defer c.RUnlock()
+	r := c.State.Corrections[id]
+	if r == nil {
+		return nil, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
+	}
+	if !c.probeableNow(r) {
+		is := r.StateAt(c.EarliestNow())
+		if is == "active" {
+			is = "within a second of its start or its end"
+		}
+		return nil, api.NewProblem("not_in_force", id+" is "+is+": only corrections in force can be probed")
+	}
+	return c.newJob(r, nil), nil
+}
+
+// incidentOf returns the incident of a correction, if the operator may see it. The caller holds mu.
+func (c *Service) incidentOf(op *state.Operator, id string) string {
+	if in := c.State.Book().IncidentOf(id); fleet.Knows(c.State, op, in) {
+		return in
+	}
+	return ""
+}
+
+func (c *Service) postProbe(cl *core.Call) error {
+	j, err := c.jobFor(cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	var both guard.Group
+	both.Go(func() { c.askSurfaces(cl.R.Context()) })
+	both.Go(func() { c.round(cl.R.Context(), j) })
+	both.Wait()
+	c.RLock()
+	v := c.Verified(c.State.Corrections[j.correction.ID], c.incidentOf(cl.Op, j.correction.ID), math.MaxInt)
+	c.RUnlock()
+	if v == nil {
+		return api.NewProblem("not_in_force", j.correction.ID+" has ended while it was probed")
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
+	j, err := c.jobFor(cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	v := api.ProbeCalls{Revision: j.revision, URLs: []string{}, Checks: []api.ProbeCheck{}}
+	c.RLock()
+	p := c.fleet.Points[ask.Gateway]
+	if err = c.probeable(p); err == nil {
+		v.Key, v.Why = p.Probing.Key.String(), c.waitsFor(p, c.State.Corrections[j.correction.ID])
+		if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
+			v.URLs = append(v.URLs, at)
+		}
+		for _, at := range announced(p) {
+			v.URLs = append(v.URLs, at.url)
+		}
+	}
+	c.RUnlock()
+	i := slices.IndexFunc(j.gateways, func(t target) bool { return t.name == ask.Gateway })
+	switch {
+	case p == nil:
+		problem := api.NewProblem("not_found", "there is no gateway "+strconv.Quote(api.Short(ask.Gateway)))
+		problem.Hint = "their names are in: andon gateways"
+		return problem
+	case err != nil:
+		v.Why = err.Error()
+	case i >= 0:
+		t := &j.gateways[i]
+		plan := probe.For(&j.correction, &t.Gateway, c.worldNow())
+		v.Why, v.Elsewhere = plan.Why, plan.Elsewhere
+		for _, k := range plan.Checks {
+			signed, err := c.sign(&k, t.name, t.boot)
+			if err != nil {
+				return err
+			}
+			one := api.ProbeCheck{Wire: k.Wire, Says: k.Says}
+			if one.Want, err = json.Marshal(k.Want); err != nil {
+				return err
+			}
+			for _, s := range signed {
+				one.Calls = append(one.Calls, api.ProbeCall(s))
+			}
+			v.Checks = append(v.Checks, one)
+		}
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) getProbes(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, c.findings(cl.Op))
+}
+
+func (c *Service) findings(op *state.Operator) api.Probes {
+	c.RLock()
+	defer c.RUnlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v := api.Probes{Findings: []api.ProbeFinding{}, Surfaces: []api.VerifiedPoint{}}
+	for _, s := range c.planned() {
+		v.Surfaces = append(v.Surfaces, c.surfacePoint(&s))
+	}
+	for _, f := range c.State.Verdicts.Failing() {
+		step := verdict.Step{Says: verdict.Reroute, Command: words.Command("probe")}
+		if r := c.State.Corrections[f.Correction]; r != nil && r.StateAt(c.EarliestNow()) != "active" {
+			continue
+		} else if r != nil {
+			step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))
+		}
+		v.Findings = append(v.Findings, api.ProbeFinding{Correction: f.Correction, Surface: f.Surface, State: f.State, Why: f.Why, Since: f.At,
+			Next: api.ProbeStep{Says: step.Says, Command: step.Command}})
+	}
+	return v
+}

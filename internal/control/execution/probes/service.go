@@ -1,0 +1,66 @@
+// Package probes checks from the outside that corrections work. It sends the probes that package probe plans
+// through each gateway: after a correction has changed, before it is loosened, on request, and in turn for all
+// that are in force. It also asks what answers at the public address of each surface.
+//
+// Guarantees:
+//   - A probe goes only to a process of a gateway whose heartbeat names the feature, and only to an address at
+//     which that process has just signed an answer. Otherwise the gateway is asked to call itself.
+//   - A check that fails is repeated, and counts only if it fails again while the correction is unchanged.
+//   - Verdicts are kept in memory. The ledger gets an entry when one fails, when that is over, and for the
+//     first effective one of a correction that belongs to an incident or carries out a legal order.
+//   - No command that restricts waits for probes, and none are started right after an order.
+package probes
+
+import (
+	"net/http"
+	"sync"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/execution/probe"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	fleet     *fleet.Service
+	client    *http.Client
+	unreached sync.Map // gateway → unreached
+
+	mu       sync.Mutex           // taken after the core's lock; never held during I/O
+	known    map[string]*standing // by id of the correction
+	surfaces map[string]*surface  // by name
+	fleetNow uint64               // changes when a gateway comes, goes or restarts
+
+	compiling sync.Mutex // guards world
+	world     struct {
+		probe.World
+		revision uint64
+	}
+}
+
+// New returns the service, and makes the fleet show its verdicts.
+func New(c *core.Core, fleet *fleet.Service) *Service {
+	s := &Service{Core: c, fleet: fleet, known: map[string]*standing{}, surfaces: map[string]*surface{}}
+	s.client = s.newClient()
+	fleet.Probes = s
+	return s
+}
+
+// Module returns the package's routes and its job.
+func (c *Service) Module() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/probes", "correction.read", c.getProbes).
+				Doc("getProbes", "List the corrections that probes find ineffective or too wide, and what answers at the public address of each surface").Gives(200, api.Probes{}),
+			core.Post("/api/v1/corrections/{id}/probe", "", c.postProbe).For("correction.probe").
+				Doc("probeCorrection", "Probe a correction through every gateway now", "It answers when all gateways have, or their 2 seconds have passed. Probes reach no provider and count nowhere.").
+				In("id", "of a correction in force").Gives(200, api.Verified{}, "The verdict"),
+			core.PostBody("/api/v1/corrections/{id}/probe/calls", "", c.postCalls).For("correction.probe").
+				Doc("signProbes", "Get the signed probes of a correction for one gateway, to send them from another machine").
+				In("id", "of a correction in force").Gives(200, api.ProbeCalls{}),
+		},
+		Jobs: []core.Job{{Name: "probes", Run: c.run}},
+	}
+}

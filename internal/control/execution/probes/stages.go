@@ -1,0 +1,45 @@
+package probes
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/internal/domain/execution/probe"
+	"andon/internal/domain/execution/probe/verdict"
+)
+
+// Fit says whether probes show that corrections act as their current revisions say: callers whom a stage has
+// given back are served, and the others in scope are restricted. It is "no" if a verdict has failed, "yes" if
+// all are effective, and else "unknown". Gateways that do not know stages restrict everybody, and count only if
+// a verdict fails there. The caller holds the core's lock.
+func (c *Service) Fit(ids ...string) (holds, why string) {
+	if c.Cfg.Probes.Every == 0 {
+		return "unknown", "probes are switched off (control.probes.every)"
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	holds = "yes"
+	for _, id := range ids {
+		r := c.State.Corrections[id]
+		v := api.Verified{State: verdict.Unknown, Why: "it is not in force"}
+		if r != nil && r.StateAt(c.EarliestNow()) == "active" {
+			points, _ := c.points(r, c.known[id])
+			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {
+				return !verdict.Failed(p.State) && !c.fleet.Points[p.Name].KnowsStages()
+			})
+			for i := range points {
+				if p := &points[i]; p.State == verdict.Unknown && slices.Contains(ids, p.HiddenBy) {
+					p.State = verdict.Effective // the other one restricts that caller, and is probed itself
+				}
+			}
+			v = probe.Whole(append(points, c.surfacesOf(r)...))
+		}
+		switch {
+		case verdict.Failed(v.State):
+			return "no", id + " is " + verdict.Words(v.State) + ": " + v.Why
+		case v.State != verdict.Effective && why == "":
+			holds, why = "unknown", id+": "+v.Why
+		}
+	}
+	return holds, why
+}

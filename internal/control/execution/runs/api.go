@@ -1,0 +1,338 @@
+package runs
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/custody"
+	"andon/playbook"
+)
+
+// checkNewRun checks what does not depend on the state.
+func checkNewRun(n *api.NewRun) error {
+	if err := api.ReasonGiven(n.Reason); err != nil {
+		return err
+	}
+	if len(n.Vars) > playbook.MaxVars {
+		return api.BadField("vars", fmt.Sprintf("has %d; at most %d", len(n.Vars), playbook.MaxVars))
+	}
+	return api.CheckLine("incident", n.Incident, 200)
+}
+
+// find returns the playbook that a request names or contains.
+func (c *Service) find(n *api.NewRun) (*playbook.Playbook, error) {
+	if (n.Playbook == "") == (n.Inline == nil) {
+		return nil, api.BadField("playbook", "give either the name of a playbook in the plan, or a whole playbook as inline")
+	}
+	if n.Inline != nil {
+		if data, err := n.Inline.Canonical(); err != nil || len(data) > playbook.MaxSize {
+			return nil, api.BadField("inline", fmt.Sprintf("is too large: at most %d bytes", playbook.MaxSize))
+		}
+		return n.Inline, nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	return PlaybookNamed(c.State, n.Playbook)
+}
+
+func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
+	if err := checkNewRun(&spec); err != nil {
+		return err
+	}
+	pb, err := c.find(&spec)
+	if err != nil {
+		return err
+	}
+	if len(pb.Steps) == 0 {
+		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no steps, only a temporary containment")
+		p.Field, p.Hint = "steps", "andon playbook stop-gap "+pb.Name
+		return p
+	}
+	o, _, err := c.opening(pb, false, &spec)
+	if err != nil {
+		return err
+	}
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if err := openRun(s, cl.Op, &o, spec.Again); err != nil {
+			return nil, err
+		}
+		if spec.Inline == nil {
+			o.Plan = len(s.Plan.Versions)
+		}
+		return []core.Draft{{Kind: playbook.Started, Body: o}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	// Automatic steps begin at once. If the ledger fails now, the background loop continues
+	// the run.
+	if err := c.advance(cl.R.Context(), o.ID, nil); err != nil {
+		c.Log.Warn("a run was started but could not continue; this will be retried", "run", o.ID, "error", err)
+	}
+	cl.W.Header().Set("Location", "/api/v1/runs/"+o.ID)
+	return c.ReplyRun(cl, http.StatusCreated, o.ID)
+}
+
+// postStopGap applies all corrections of a temporary containment, or none.
+func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
+	if spec.Playbook != "" || spec.Inline != nil {
+		return api.BadField("playbook", "is already in the path")
+	}
+	if err := checkNewRun(&spec); err != nil {
+		return err
+	}
+	spec.Playbook = cl.R.PathValue("name")
+	pb, err := c.find(&spec)
+	if err != nil {
+		return err
+	}
+	id, err := c.Contain(cl.R.Context(), cl.Op, pb, pb.Digest(), &spec, nil)
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Location", "/api/v1/runs/"+id)
+	return c.ReplyRun(cl, http.StatusCreated, id)
+}
+
+// Contain applies the temporary containment of a playbook of the plan, completely or not at all,
+// and returns the id of its run. op may be a trigger of the plan. also, unless it is nil, adds entries to the
+// transaction, or refuses it.
+// digest is that of the playbook in the plan, of which pb can be a narrower copy.
+func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.Playbook, digest string, spec *api.NewRun,
+	also func(*state.State, time.Time, *playbook.Opening) ([]core.Draft, error)) (string, error) {
+	if pb.StopGap == nil {
+		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no temporary containment (stop_gap)")
+		p.Field, p.Hint = "stop_gap", "andon playbook run "+pb.Name
+		return "", p
+	}
+	o, list, err := c.opening(pb, true, spec)
+	if err != nil {
+		return "", err
+	}
+	o.Digest = digest
+	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		g := o.Playbook.StopGap
+		gap := &playbook.Gap{For: g.For, Then: g.Then, Since: now}
+		if gap.Then == "" {
+			gap.Then = playbook.Stay
+		}
+		gap.DecideBy, gap.ExpiresAt = g.Times(now, g.For)
+		o.Gap = gap
+		if err := openRun(s, op, &o, spec.Again); err != nil {
+			return nil, err
+		}
+		o.Plan = len(s.Plan.Versions)
+		if err := op.May("correction.create"); err != nil {
+			return nil, err
+		}
+		var drafts []core.Draft
+		gap.Corrections = nil
+		for i := range list {
+			cor := list[i].Correction
+			Within(s, o.Incident, &cor)
+			cor.ExpiresAt = gap.ExpiresAt
+			_, more, err := c.correct.DraftCreate(s, op, cor, nil, len(gap.Corrections), now)
+			if err != nil {
+				p := *api.AsProblem(err)
+				if p.Status >= 500 {
+					return nil, err
+				}
+				p.Detail += "; nothing of the temporary containment was applied"
+				return nil, &p
+			}
+			gap.Corrections = append(gap.Corrections, MadeIn(more)...)
+			drafts = append(drafts, more...)
+		}
+		if drafts = append(drafts, core.Draft{Kind: playbook.Started, Body: o}); also == nil {
+			return drafts, nil
+		}
+		more, err := also(s, now, &o)
+		return append(drafts, more...), err
+	})
+	if err != nil {
+		return "", err
+	}
+	for _, id := range o.Gap.Corrections {
+		c.correct.MeasureShare(id)
+	}
+	return o.ID, nil
+}
+
+// stepPost returns the handler for one of the actions on a run.
+func (c *Service) stepPost(action string) func(*core.Call, api.RunStep) error {
+	return func(cl *core.Call, b api.RunStep) error {
+		kind, e, err := runStepEvent(&b, action)
+		if err != nil {
+			return err
+		}
+		e.Run = cl.R.PathValue("id")
+		if action == "run.confirm" {
+			err = c.confirmStep(cl, e)
+		} else {
+			_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+				return draftRunEvent(s, cl.Op, action, kind, e, now)
+			})
+		}
+		if err != nil {
+			return err
+		}
+		c.GoOn(cl, e.Run)
+		return c.ReplyRun(cl, http.StatusOK, e.Run)
+	}
+}
+
+// confirmStep carries out the step that e names.
+func (c *Service) confirmStep(cl *core.Call, e playbook.Event) error {
+	unfit, err := c.validateStep(cl.Op, e.Run, e.Step)
+	if err != nil {
+		return err
+	}
+	applied := ""
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
+		applied = ""
+		r, err := runOfEvent(s, cl.Op, e)
+		if err != nil {
+			return nil, err
+		}
+		if unfit != nil {
+			return nil, unfit
+		}
+		applied, drafts, err = c.draftStep(s, r, e.Step, cl.Op, e.Note, false, now)
+		return drafts, err
+	})
+	if err == nil && applied != "" {
+		c.correct.MeasureShare(applied)
+	}
+	return err
+}
+
+// draftRunEvent returns the entries of every action on a run but a confirmation.
+func draftRunEvent(s *state.State, op *state.Operator, action, kind string, e playbook.Event, now time.Time) ([]core.Draft, error) {
+	r, err := runOfEvent(s, op, e)
+	if err != nil {
+		return nil, err
+	}
+	if action == "run.done" && e.Step != "" {
+		st, _ := r.Step(e.Step)
+		if err := byHand(st); err != nil {
+			return nil, err
+		}
+		if st.Kind == playbook.KindNotice && st.Auto { // its notice has reached everyone meanwhile
+			return nil, nil
+		}
+	}
+	if kind == playbook.Resumed {
+		e.Roles = op.Roles.Names()
+	}
+	if _, err := Happens(r, kind, e, now, op.ID); err != nil {
+		return nil, err
+	}
+	drafts := []core.Draft{{Kind: kind, Body: e}}
+	if kind == playbook.StepSkipped {
+		drafts = append(drafts, leaveOut(s, e.Run, e.Step, e.Note)...)
+	}
+	return drafts, nil
+}
+
+// runOfEvent returns the run that e names. It fails if e names a step that the run does not have.
+func runOfEvent(s *state.State, op *state.Operator, e playbook.Event) (*playbook.Run, error) {
+	r, err := RunFor(s, op, e.Run)
+	if err != nil || e.Step == "" {
+		return r, err
+	}
+	if st, _ := r.Step(e.Step); st == nil {
+		return nil, Fail404(r, e.Step)
+	}
+	return r, nil
+}
+
+// validateStep checks a step's correction before the command, since that can take long. unfit is
+// what is wrong with it.
+func (c *Service) validateStep(op *state.Operator, id, name string) (unfit, err error) {
+	c.RLock()
+	r, err := RunFor(c.State, op, id)
+	c.RUnlock()
+	if err != nil {
+		return nil, err
+	}
+	st, step := r.Step(name)
+	if st == nil {
+		return nil, Fail404(r, name)
+	}
+	if step.Correction == nil {
+		return nil, nil
+	}
+	cor := *step.Correction
+	return c.preview.Validate(&cor), nil
+}
+
+// GoOn starts the run's next automatic steps. The command itself is already durable; if the
+// ledger fails now, the background loop continues the run.
+func (c *Service) GoOn(cl *core.Call, id string) {
+	if err := c.advance(cl.R.Context(), id, nil); err != nil {
+		c.Log.Warn("a run could not continue; this will be retried", "run", id, "error", err)
+	}
+}
+
+// byHand returns an error for steps that an operator cannot mark as done.
+func byHand(st *playbook.StepState) error {
+	how := map[string]string{
+		playbook.KindCorrection: "it applies a correction: confirm or skip it",
+		playbook.KindDecision:   "send the choice to decide instead",
+		playbook.KindEvidence:   "the control plane takes the snapshot itself; to continue without it, skip it with a reason",
+		playbook.KindWait:       "it ends by itself; to continue now, skip it with a reason",
+	}[st.Kind]
+	if how == "" {
+		return nil
+	}
+	return api.NewProblem("run_state", fmt.Sprintf("step %q is a %s and cannot be marked as done: %s", st.Name, st.Kind, how))
+}
+
+// runStepEvent converts a request's body to the event of an action.
+func runStepEvent(b *api.RunStep, action string) (kind string, e playbook.Event, err error) {
+	kind = map[string]string{"run.confirm": playbook.StepDone, "run.done": playbook.StepDone, "run.skip": playbook.StepSkipped, "run.retry": playbook.StepRetried,
+		"run.met": playbook.CriterionMet, "run.pause": playbook.Paused, "run.resume": playbook.Resumed, "run.abort": playbook.Aborted, "run.end": playbook.Ended}[action]
+	e = playbook.Event{Step: b.Step, Criterion: b.Criterion, Note: b.Reason}
+	ofStep := slices.Contains([]string{"run.confirm", "run.done", "run.skip", "run.retry"}, action)
+	switch {
+	case ofStep && b.Step == "":
+		return kind, e, api.BadField("step", "missing: the name of the step")
+	case !ofStep && b.Step != "":
+		return kind, e, api.BadField("step", "leave it out: this applies to the whole run")
+	case action == "run.met" && b.Criterion == 0:
+		return kind, e, api.BadField("criterion", "missing: the number of the exit criterion, from 1")
+	case action != "run.met" && b.Criterion != 0:
+		return kind, e, api.BadField("criterion", "only allowed for met")
+	}
+	field, text := "reason", b.Reason
+	if action == "run.done" || action == "run.met" || action == "run.confirm" {
+		if field, text = "note", b.Note; text == "" && b.Reason != "" {
+			field, text = "reason", b.Reason
+		}
+	} else if b.Note != "" {
+		return kind, e, api.BadField("note", "only allowed for done, confirm and met; use reason")
+	}
+	e.Note = text
+	if optional := action == "run.confirm" || action == "run.end" || action == "run.resume" || action == "run.retry"; optional && text == "" {
+		return kind, e, nil
+	}
+	return kind, e, custody.ReasonField(field, text)
+}
+
+// postAdvance runs the automatic steps that are ready, in the caller's name.
+func (c *Service) postAdvance(cl *core.Call) error {
+	if _, err := core.Decode[api.Lift](cl); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	if err := c.advance(cl.R.Context(), id, cl.Op); err != nil {
+		return err
+	}
+	return c.ReplyRun(cl, http.StatusOK, id)
+}

@@ -1,0 +1,101 @@
+package runs
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/preparation/cacao"
+	"andon/order"
+	"andon/playbook"
+)
+
+// getCACAO exports a playbook of the current plan, signed with the key that signs orders.
+func (c *Service) getCACAO(cl *core.Call) error {
+	c.RLock()
+	p, err := PlaybookNamed(c.State, cl.R.PathValue("name"))
+	org, since := "", time.Time{}
+	if err == nil {
+		org, since = core.Planned(c.State).Org, plannedAt(c.State)
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	doc, err := cacao.Export(p, cacao.Meta{Org: org, Created: since, Modified: since, Signed: true})
+	if err != nil {
+		return api.NewProblem("invalid_playbook", err.Error())
+	}
+	root, err := c.trust.RootSigner()
+	if err != nil {
+		return err
+	}
+	doc, err = cacao.Sign(doc, root.Public().Bytes(), org, c.Cfg.Now(), root.SignDigest)
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Content-Type", "application/json")
+	cl.W.WriteHeader(http.StatusOK)
+	cl.W.Write(append(doc, '\n'))
+	return nil
+}
+
+const maxTrust = 32
+
+func (c *Service) postCACAO(cl *core.Call, b api.NewImport) error {
+	if len(b.Document) == 0 {
+		return api.BadField("document", "missing: the CACAO playbook, as JSON")
+	}
+	if len(b.Trust) > maxTrust {
+		return api.BadField("trust", fmt.Sprintf("has %d keys; at most %d", len(b.Trust), maxTrust))
+	}
+	trusted := []ed25519.PublicKey{c.trust.OrderKey().Bytes()}
+	for i, text := range b.Trust {
+		k, err := order.ParsePublicKey(text)
+		if err != nil {
+			return api.BadField(fmt.Sprintf("trust[%d]", i), err.Error())
+		}
+		trusted = append(trusted, k.Bytes())
+	}
+	now := c.Cfg.Now()
+	signatures, err := cacao.Verify(b.Document, now, trusted)
+	if err == nil {
+		var imp *cacao.Import
+		if imp, err = cacao.Read(b.Document, now); err == nil {
+			return cl.Reply(http.StatusOK, c.viewImport(imp, signatures))
+		}
+	}
+	code := "invalid_playbook"
+	if errors.Is(err, cacao.ErrSignature) {
+		code = "bad_signature"
+	}
+	p := api.NewProblem(code, err.Error())
+	p.Field = "document"
+	return p
+}
+
+func (c *Service) viewImport(imp *cacao.Import, signatures []cacao.Signed) api.Import {
+	v := api.Import{Playbook: imp.Playbook, ID: imp.ID, Modified: imp.Modified, Own: imp.Own, Notes: append([]string{}, imp.Notes...), Signatures: []api.ImportSignature{}}
+	for _, s := range signatures {
+		k, err := order.NewPublicKey(s.Key)
+		if err != nil {
+			continue // Verify has already checked the key
+		}
+		v.Signatures = append(v.Signatures, api.ImportSignature{By: s.By, Key: k.String(), Trusted: s.Trusted, At: s.At})
+	}
+	v.Faults = append([]playbook.Fault{}, imp.Playbook.Validate(playbook.Known{Now: c.Cfg.Now(), Points: c.enforcers()})...)
+	return v
+}
+
+// plannedAt returns when the current plan was applied; zero if there is none.
+func plannedAt(s *state.State) time.Time {
+	if n := len(s.Plan.Versions); n > 0 {
+		return s.Plan.Versions[n-1].AppliedAt
+	}
+	return time.Time{}
+}

@@ -1,0 +1,72 @@
+package runs
+
+import (
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
+	"andon/playbook"
+)
+
+// playbookClock drafts entries that are due by time: waits that are over, decisions that
+// fall to their default, and deadlines of temporary containments.
+func (c *Service) playbookClock(s *state.State, early time.Time) []core.Draft {
+	var out []core.Draft
+	for _, id := range s.Open[state.OpenRun].IDs() {
+		r := s.Playbook.Runs[id]
+		if end := casework.EndRun(s, r, nil); end != nil {
+			out = append(out, end...)
+			continue
+		}
+		for _, e := range r.Due(early) {
+			out = append(out, core.Draft{Kind: playbook.StepDone, Body: e})
+		}
+		if r.Gap != nil {
+			out = append(out, gapClock(s, r, early)...)
+		}
+	}
+	return out
+}
+
+// gapClock drafts what is due for a temporary containment that was not decided yet.
+func gapClock(s *state.State, r *playbook.Run, early time.Time) []core.Draft {
+	g := r.Gap
+	var standing []string
+	for _, id := range g.Corrections {
+		if k := s.Corrections[id]; k != nil && k.Gone == "" && k.StateAt(early) != "expired" {
+			standing = append(standing, id)
+		}
+	}
+	event := playbook.Event{Run: r.ID, Auto: true}
+	switch {
+	case len(standing) == 0:
+		event.Note = "none of its corrections is still in force"
+		if g.Then == playbook.Lapse && !early.Before(g.ExpiresAt) {
+			event.Note = "not decided in time; it ended, as set in the playbook"
+		}
+		return []core.Draft{{Kind: playbook.Ended, Body: event}}
+	case g.Moves(early):
+		event.Choice, event.Expires = playbook.AlarmMoved, early.Add(playbook.Grace)
+		event.Note = "not decided yet; the expiry of its corrections was extended so that nothing loosens unnoticed"
+		return append(extendGap(s, standing, event.Expires, "stop-gap "+r.ID+": "+event.Note), core.Draft{Kind: playbook.Alarmed, Body: event})
+	}
+	if a := g.DueAlarm(early); a != "" {
+		event.Choice = a
+		return []core.Draft{{Kind: playbook.Alarmed, Body: event}}
+	}
+	return nil
+}
+
+// extendGap drafts later expiries. Corrections without an expiry, or with a later one, are
+// not changed.
+func extendGap(s *state.State, ids []string, expires time.Time, reason string) []core.Draft {
+	var out []core.Draft
+	for _, id := range ids {
+		if k := s.Corrections[id]; k.Gone == "" && !k.ExpiresAt.IsZero() && k.ExpiresAt.Before(expires) {
+			out = append(out, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: id, Reason: reason, ExpiresAt: expires}})
+		}
+	}
+	return out
+}

@@ -1,0 +1,473 @@
+package runs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/playbook"
+)
+
+const (
+	RecordRest = 5 * time.Second // pause after the ledger failed
+)
+
+// GapOptions returns what can be decided about a temporary containment.
+func GapOptions(r *playbook.Run) []string {
+	if len(r.Playbook.Steps) == 0 {
+		return []string{playbook.Extend, playbook.LetGo}
+	}
+	return playbook.GapChoices
+}
+
+// leaveOut drafts that a step's snapshot is not taken, because the step is skipped.
+func leaveOut(s *state.State, run, step, reason string) []core.Draft {
+	x := s.Evidence.Steps[state.StepID{Run: run, Step: step}]
+	if x == nil || x.State != state.EvidenceIsDue {
+		return nil
+	}
+	b := x.Body()
+	b.Reason = reason
+	return []core.Draft{{Kind: entry.TypeEvidenceSkipped, Body: b}}
+}
+
+// maxRuns is how many runs can be open at the same time.
+const maxRuns = 200
+
+// PlaybookNamed returns a playbook of the current plan by its name.
+func PlaybookNamed(s *state.State, name string) (*playbook.Playbook, error) {
+	p := core.Planned(s)
+	if p == nil {
+		e := api.NewProblem("not_found", "no plan is in force, so there is no playbook "+strconv.Quote(api.Short(name)))
+		e.Hint = "to begin with an example: andon plan init plan"
+		return nil, e
+	}
+	var names []string
+	for i := range p.Playbooks {
+		if p.Playbooks[i].Name == name {
+			return &p.Playbooks[i], nil
+		}
+		names = append(names, p.Playbooks[i].Name)
+	}
+	e := api.NewProblem("not_found", "the plan in force has no playbook "+strconv.Quote(api.Short(name)))
+	e.Allowed = names
+	return nil, e
+}
+
+// RefuseFaults returns the faults of a playbook as a problem; nil if there are only
+// warnings.
+func RefuseFaults(faults []playbook.Fault) error {
+	faults = slices.DeleteFunc(slices.Clone(faults), func(f playbook.Fault) bool { return f.Warning })
+	if len(faults) == 0 {
+		return nil
+	}
+	p := api.NewProblem("invalid_playbook", faults[0].Detail)
+	p.Field, p.Allowed = faults[0].Field, faults[0].Allowed
+	if n := len(faults) - 1; n > 0 {
+		p.Detail += fmt.Sprintf(" (and %d more)", n)
+	}
+	return p
+}
+
+// enforcers returns the live gateways as package playbook needs them.
+func (c *Service) enforcers() []playbook.Point {
+	c.RLock()
+	defer c.RUnlock()
+	var out []playbook.Point
+	for _, pt := range c.fleet.Live() {
+		out = append(out, playbook.Point{Name: pt.Gateway, Models: pt.Models, Features: pt.Features, Detectors: pt.Detectors, Versions: pt.Versions})
+	}
+	slices.SortFunc(out, func(a, b playbook.Point) int { return strings.Compare(a.Name, b.Name) })
+	return out
+}
+
+// Prepared is a correction of a playbook that is ready to be applied.
+type Prepared struct {
+	At, What string // its field in the playbook, and its name for messages
+	correction.Correction
+	Stands correction.Duration // until it expires; 0: until it is lifted
+}
+
+// PreparedCorrections returns the corrections of a playbook whose variables are filled in: those of its
+// temporary containment, or those of its steps.
+func PreparedCorrections(p *playbook.Playbook, gap bool) []Prepared {
+	var out []Prepared
+	if gap {
+		if p.StopGap != nil {
+			for i, k := range p.StopGap.Corrections {
+				out = append(out, Prepared{fmt.Sprintf("stop_gap.corrections[%d]", i), "the stop-gap", k, p.StopGap.For})
+			}
+		}
+	} else {
+		for i := range p.Steps {
+			if s := &p.Steps[i]; s.Correction != nil {
+				out = append(out, Prepared{fmt.Sprintf("steps[%d].correction", i), "step " + strconv.Quote(s.Name), *s.Correction, s.For})
+			}
+		}
+	}
+	return out
+}
+
+// validatePrepared checks a correction in advance like a new one, except for the authority of the
+// operator who applies it.
+func (c *Service) validatePrepared(r *Prepared, points []playbook.Point, now time.Time) error {
+	err := c.preview.Validate(&r.Correction)
+	if err == nil {
+		_, err = c.preview.Check(r.Correction, now)
+	}
+	if err != nil {
+		p := *api.AsProblem(err)
+		if p.Status >= 500 {
+			return err
+		}
+		p.Field, p.Detail = strings.TrimSuffix(r.At+"."+p.Field, "."), r.What+": "+p.Detail
+		return &p
+	}
+	if lacks := playbook.Lacks(&r.Correction, points); len(lacks) > 0 {
+		p := api.NewProblem("not_enforceable", fmt.Sprintf("%s has a correction (%s) that cannot be enforced: %s", r.What, playbook.CorrectionWords(&r.Correction), strings.Join(lacks, "; ")))
+		p.Field = r.At
+		p.Hint = "change the playbook, or give the gateway what it lacks (andon gateways)"
+		return p
+	}
+	return nil
+}
+
+// opening checks that a playbook can be run, and returns the start of the run and its
+// corrections.
+func (c *Service) opening(pb *playbook.Playbook, gap bool, spec *api.NewRun) (playbook.Opening, []Prepared, error) {
+	var none playbook.Opening
+	now := c.Cfg.Now().UTC().Round(0)
+	if err := RefuseFaults(pb.Validate(playbook.Known{Now: now})); err != nil {
+		return none, nil, err
+	}
+	filled, faults := pb.Fill(spec.Vars)
+	if gap && len(faults) > 0 {
+		// A variable that only later steps need is given when they begin.
+		part, wrong := pb.FillPart(spec.Vars)
+		if len(wrong) == 0 && !slices.ContainsFunc(PreparedCorrections(part, true), func(r Prepared) bool { return len(playbook.Unfilled(&r.Correction)) > 0 }) {
+			filled, faults = part, nil
+		}
+	}
+	if err := RefuseFaults(faults); err != nil {
+		return none, nil, err
+	}
+	if err := RefuseFaults(filled.Validate(playbook.Known{Now: now})); err != nil {
+		return none, nil, err
+	}
+	list, points := PreparedCorrections(filled, gap), c.enforcers()
+	for i := range list {
+		if err := c.validatePrepared(&list[i], points, now); err != nil {
+			return none, nil, err
+		}
+	}
+	return playbook.Opening{Playbook: *filled, Digest: pb.Digest(), Vars: spec.Vars, Incident: spec.Incident, Reason: spec.Reason}, list, nil
+}
+
+// Within assigns a correction to an incident. For an exercise, it sets shadow mode.
+func Within(s *state.State, id string, cor *correction.Correction) {
+	cor.Incident = id
+	if in := s.Book().Root(id); in != nil && in.Kind == incident.Exercise {
+		cor.Mode = correction.Shadow
+	}
+}
+
+// openRun fills in the id of a new run. It returns an error if the same run is already
+// open, or if corrections could not belong to the incident.
+func openRun(s *state.State, op *state.Operator, o *playbook.Opening, again bool) error {
+	one := correction.Correction{}
+	Within(s, o.Incident, &one)
+	if err := correct.CheckIncident(s, op, &one); err != nil {
+		return err
+	}
+	o.Incident, o.Roles = one.Incident, op.Roles.Names()
+	live := s.Open[state.OpenRun].IDs()
+	if len(live) >= maxRuns {
+		return api.NewProblem("run_exists", fmt.Sprintf("%d runs are under way; at most %d: end or abort one", len(live), maxRuns))
+	}
+	for _, id := range live {
+		r := s.Playbook.Runs[id]
+		if !again && r.Digest == o.Digest && (r.Gap != nil) == (o.Gap != nil) && r.Incident == o.Incident && sameVars(r.Vars, o.Vars) {
+			what := "playbook " + r.Playbook.Name
+			if r.Gap != nil {
+				what = "the temporary containment of " + r.Playbook.Name
+			}
+			p := api.NewProblem("run_exists", fmt.Sprintf("%s is under way as %s, for the same incident and with the same variables", what, id))
+			p.Hint = `to start a second one: --again on the command line, or "again": true`
+			return p
+		}
+	}
+	o.ID = "r-" + strconv.Itoa(s.Playbook.Numbers.Number(len(s.Playbook.List)+1))
+	return nil
+}
+
+func sameVars(a, b map[string]string) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for k, v := range a {
+		if w, ok := b[k]; !ok || v != w {
+			return false
+		}
+	}
+	return true
+}
+
+// run returns a run by its id.
+func run(s *state.State, id string) (*playbook.Run, error) {
+	r := s.Playbook.Runs[id]
+	if r == nil {
+		return nil, api.NewProblem("not_found", "there is no run "+strconv.Quote(api.Short(id)))
+	}
+	return r, nil
+}
+
+// RunFor returns a run that an operator may see.
+func RunFor(s *state.State, op *state.Operator, id string) (*playbook.Run, error) {
+	r := s.Playbook.Runs[id]
+	if r == nil || !casework.Sees(s, op, r) {
+		return nil, api.NewProblem("not_found", "there is no run "+strconv.Quote(api.Short(id)))
+	}
+	return r, nil
+}
+
+// Happens returns the run after an event, or a problem if the event is not possible.
+func Happens(r *playbook.Run, kind string, e playbook.Event, now time.Time, by string) (*playbook.Run, error) {
+	next, err := r.Next(kind, e, now, by)
+	if errors.Is(err, playbook.ErrOrder) {
+		p := api.NewProblem("run_state", strings.TrimSuffix(err.Error(), ": "+playbook.ErrOrder.Error()))
+		if open := r.Open(); kind == playbook.Ended && len(open) > 0 {
+			p.Allowed, p.Hint = open, "complete what is open, or give a reason for ending the run without it"
+		}
+		if first := r.Before(e.Step); len(first) > 0 && r.State == playbook.Running && kind != playbook.Ended {
+			p.Detail = fmt.Sprintf("step %q is waiting for earlier steps: %s", e.Step, strings.Join(first, ", "))
+			p.Hint = "andon runs show " + r.ID
+		}
+		if r.State == playbook.OnHold {
+			p.Hint = "andon runs resume " + r.ID
+		}
+		return nil, p
+	}
+	return next, err
+}
+
+// mayTake returns an error if a run may not apply corrections in an operator's name.
+func (c *Service) mayTake(op *state.Operator, starter string) error {
+	if !op.Active() {
+		return api.NewProblem("forbidden", starter+", in whose name the run acts, is no longer an operator")
+	}
+	return op.May("correction.create")
+}
+
+// draftStep drafts a correction step with its correction, as one transaction.
+func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *state.Operator, note string, auto bool, now time.Time) (string, []core.Draft, error) {
+	st, step := r.Step(name)
+	if st == nil {
+		return "", nil, Fail404(r, name)
+	}
+	if step.Correction == nil {
+		return "", nil, api.NewProblem("run_state", fmt.Sprintf("step %q is a %s and applies no correction", st.Name, st.Kind))
+	}
+	// Check first whether the step is ready.
+	if _, err := Happens(r, playbook.StepHeld, playbook.Event{Run: r.ID, Step: name}, now, op.IDOr(r.By)); err != nil {
+		return "", nil, err
+	}
+	if err := c.mayTake(op, r.By); err != nil {
+		return "", nil, err
+	}
+	cor := *step.Correction
+	Within(s, r.Incident, &cor)
+	if step.For > 0 {
+		cor.ExpiresAt = now.Add(time.Duration(step.For))
+	}
+	id, drafts, err := c.correct.DraftCreate(s, op, cor, nil, 0, now)
+	if err != nil {
+		return "", nil, err
+	}
+	e := playbook.Event{Run: r.ID, Step: name, Correction: id, Note: note, Auto: auto}
+	for _, other := range MadeIn(drafts) {
+		if other != id {
+			e.Others = append(e.Others, other)
+		}
+	}
+	if _, err := Happens(r, playbook.StepDone, e, now, op.ID); err != nil {
+		return "", nil, err
+	}
+	return id, append(drafts, core.Draft{Kind: playbook.StepDone, Body: e}), nil
+}
+
+// MadeIn returns the ids of the corrections that drafts create. There can be several, such
+// as stops of dependent systems that get their fallback first.
+func MadeIn(drafts []core.Draft) []string {
+	var out []string
+	for _, d := range drafts {
+		if b, ok := d.Body.(entry.CreatedBody); ok && d.Kind == entry.TypeCreated {
+			out = append(out, b.Correction.ID)
+		}
+	}
+	return out
+}
+
+func Fail404(r *playbook.Run, name string) error {
+	p := api.NewProblem("not_found", fmt.Sprintf("%s has no step %q", r.ID, api.Short(name)))
+	for i := range r.Steps {
+		p.Allowed = append(p.Allowed, r.Steps[i].Name)
+	}
+	return p
+}
+
+// TakeSteps applies corrections of runs that are ready and need no confirmation. The
+// background loop calls it. If the ledger fails, it tries again later.
+func (c *Service) TakeSteps(ctx context.Context) {
+	if c.Cfg.Now().Before(c.RecordAfter) {
+		return
+	}
+	c.RLock()
+	live := c.State.Open[state.OpenRun].IDs()
+	c.RUnlock()
+	for _, id := range live {
+		var err error
+		c.Guard.Do("a step of a playbook", func() { err = c.advance(ctx, id, nil) })
+		if errors.Is(err, api.ErrLedger) {
+			c.Log.Warn("a run could not continue; this will be retried", "run", id, "error", err)
+			c.RecordAfter = c.Cfg.Now().Add(RecordRest) // do not try a full disk four times a second
+			return
+		}
+	}
+}
+
+// runner returns the operator in whose name a run acts, limited to the roles of the
+// credential that started or resumed it; nil if that operator does not exist.
+func runner(s *state.State, r *playbook.Run) *state.Operator {
+	op := s.Operators[r.By]
+	if op == nil {
+		return nil
+	}
+	as := *op
+	roles, err := authority.ParseRoles(r.Roles...)
+	if err != nil {
+		roles = 0
+	}
+	as.Roles = as.Confined(roles)
+	return &as
+}
+
+// advance runs every step that is ready and needs no confirmation, in the name of op, or of
+// the run's own operator if op is nil. Each step is a transaction of its own. A step that
+// is refused is held or fails, which is not an error here.
+func (c *Service) advance(ctx context.Context, id string, op *state.Operator) error {
+	tried := map[string]bool{}
+	for {
+		name, cor, err := c.nextStep(id, op, tried)
+		if err != nil || name == "" {
+			return err
+		}
+		tried[name] = true
+		if err := c.takeStep(ctx, id, name, op, c.preview.Validate(&cor)); err != nil {
+			return err
+		}
+	}
+}
+
+// nextStep returns an automatic step that was not tried yet, and its correction.
+func (c *Service) nextStep(id string, op *state.Operator, tried map[string]bool) (string, correction.Correction, error) {
+	c.RLock()
+	defer c.RUnlock()
+	r, err := run(c.State, id)
+	if op != nil {
+		r, err = RunFor(c.State, op, id)
+	}
+	if err != nil {
+		return "", correction.Correction{}, err
+	}
+	who := op
+	if who == nil {
+		who = runner(c.State, r)
+	}
+	for _, n := range r.Automatic() {
+		st, step := r.Step(n)
+		if !tried[n] && (st.Held == "" || c.holding(c.State, who, r, step) == nil) {
+			return n, *step.Correction, nil
+		}
+	}
+	return "", correction.Correction{}, nil
+}
+
+// holding returns why a step cannot run in an operator's name; nil if it can. It must be
+// fast, since the background loop calls it four times a second.
+func (c *Service) holding(s *state.State, op *state.Operator, r *playbook.Run, step *playbook.Step) error {
+	if err := c.mayTake(op, r.By); err != nil {
+		return err
+	}
+	cor := *step.Correction
+	Within(s, r.Incident, &cor)
+	_, err := c.Rule(s, op, &cor, nil, c.Cfg.Now())
+	return err
+}
+
+// takeStep applies one automatic step, or records why it cannot. unfit is what is wrong
+// with its correction.
+func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Operator, unfit error) error {
+	c.RLock()
+	actor := c.State.Playbook.Runs[id].By
+	if !c.State.Operators[actor].Active() {
+		actor = core.System // records that the step is held
+	}
+	c.RUnlock()
+	if op != nil {
+		actor = op.ID
+	}
+	applied := ""
+	_, err := c.Execute(ctx, actor, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
+		applied = ""
+		r := s.Playbook.Runs[id]
+		who := op
+		if who == nil {
+			who = runner(s, r)
+		}
+		if !slices.Contains(r.Automatic(), name) || who.Active() != (actor != core.System) || op == nil && actor != core.System && r.By != actor {
+			return nil, nil // another request has changed the run
+		}
+		if err = unfit; err == nil {
+			applied, drafts, err = c.draftStep(s, r, name, who, "", true, now)
+		}
+		if err == nil {
+			return drafts, nil
+		}
+		var p *api.Problem
+		var f *correction.FieldError
+		why := api.AsProblem(err)
+		if !errors.As(err, &p) && !errors.As(err, &f) || why.Status >= 500 {
+			return nil, err
+		}
+		note := why.Error()
+		if len(note) > api.MaxReason {
+			note = strings.ToValidUTF8(note[:api.MaxReason], "")
+		}
+		e := playbook.Event{Run: id, Step: name, Note: note, Code: why.Code, Auto: true}
+		if why.Status != http.StatusForbidden { // more authority would not help
+			return []core.Draft{{Kind: playbook.StepFailed, Body: e}}, nil
+		}
+		if st, _ := r.Step(name); st.Held == note {
+			return nil, nil // already recorded
+		}
+		return []core.Draft{{Kind: playbook.StepHeld, Body: e}}, nil
+	})
+	if applied != "" && err == nil {
+		c.correct.MeasureShare(applied)
+	}
+	return err
+}

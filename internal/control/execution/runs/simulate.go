@@ -1,0 +1,148 @@
+package runs
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+	"andon/playbook"
+)
+
+// simulateTime bounds a simulation, which previews each correction.
+const simulateTime = time.Minute
+
+// postSimulate simulates a playbook with its own clock. The gateways preview every
+// correction, which is also checked against the rules for the caller. Nothing is applied.
+func (c *Service) postSimulate(cl *core.Call, spec api.NewSimulation) error {
+	if len(spec.Vars) > playbook.MaxVars || len(spec.Choices) > playbook.MaxSteps {
+		return api.BadField("vars", fmt.Sprintf("at most %d variables and %d choices", playbook.MaxVars, playbook.MaxSteps))
+	}
+	pb, err := c.find(&api.NewRun{Playbook: cl.R.PathValue("name")})
+	if err != nil {
+		return err
+	}
+	v, err := c.simulate(cl.R.Context(), cl.Op, pb, &spec)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) simulate(ctx context.Context, op *state.Operator, pb *playbook.Playbook, spec *api.NewSimulation) (*api.Simulation, error) {
+	ctx, cancel := context.WithTimeout(ctx, simulateTime)
+	defer cancel()
+	now := c.Cfg.Now().UTC().Round(0)
+	start := spec.At.UTC()
+	if spec.At.IsZero() {
+		start = now
+	}
+	if err := RefuseFaults(pb.Validate(playbook.Known{Now: now})); err != nil {
+		return nil, err
+	}
+	filled, faults := pb.Fill(spec.Vars)
+	if err := RefuseFaults(faults); err != nil {
+		return nil, err
+	}
+	if err := RefuseFaults(filled.Validate(playbook.Known{Now: now})); err != nil {
+		return nil, err
+	}
+	fast, faults := filled.Simulate(playbook.Scenario{Start: start, Choices: spec.Choices})
+	if err := RefuseFaults(faults); err != nil {
+		return nil, err
+	}
+	slow, faults := filled.Simulate(playbook.Scenario{Start: start, Choices: spec.Choices, Slow: true})
+	if err := RefuseFaults(faults); err != nil {
+		return nil, err
+	}
+	v := &api.Simulation{Playbook: pb.Name, Digest: pb.Digest(), Start: start, Earliest: fast.Through, Latest: slow.Through, Critical: append([]string{}, fast.Critical...),
+		Steps: []api.SimulatedStep{}, Refused: []string{}, Exit: append([]string{}, filled.Exit...)}
+	points := c.enforcers()
+	refused := func(what string, e *api.SimulatedCorrection) {
+		if e.Refused != "" {
+			v.Refused = append(v.Refused, what+": "+e.Refused)
+		}
+	}
+	list := PreparedCorrections(filled, false)
+	for i := range filled.Steps {
+		s := &filled.Steps[i]
+		w := api.SimulatedStep{Step: s.Name, Kind: s.Kind(), What: s.Words(), Who: s.Taker(), State: fast.Steps[i].State, Earliest: fast.Steps[i].To, Latest: slow.Steps[i].To, Critical: slices.Contains(fast.Critical, s.Name)}
+		if s.Correction != nil {
+			r := list[0]
+			list = list[1:]
+			if w.State == playbook.Done {
+				e := c.simulatePrepared(ctx, op, &r, spec.Incident, points, now)
+				w.Effect = &e
+				refused(r.What, &e)
+			}
+		}
+		v.Steps = append(v.Steps, w)
+	}
+	if g := filled.StopGap; g != nil {
+		gap := &api.SimulatedStopGap{For: g.For.String(), Then: g.Then, Corrections: []api.SimulatedCorrection{}, What: []string{}}
+		if gap.Then == "" {
+			gap.Then = playbook.Stay
+		}
+		gap.DecideBy, gap.ExpiresAt = g.Times(start, g.For)
+		for _, r := range PreparedCorrections(filled, true) {
+			e := c.simulatePrepared(ctx, op, &r, spec.Incident, points, now)
+			refused(r.What, &e)
+			gap.Corrections, gap.What = append(gap.Corrections, e), append(gap.What, playbook.CorrectionWords(&r.Correction))
+		}
+		v.StopGap = gap
+	}
+	return v, nil
+}
+
+// simulatePrepared returns what a correction would do and whether it would be accepted.
+func (c *Service) simulatePrepared(ctx context.Context, op *state.Operator, r *Prepared, incident string, points []playbook.Point, now time.Time) api.SimulatedCorrection {
+	out := api.SimulatedCorrection{Roles: []authority.Role{}, Rules: []string{}}
+	no := func(err error) {
+		if out.Refused == "" {
+			p := api.AsProblem(err)
+			out.Refused, out.Code = p.Error(), p.Code
+		}
+	}
+	c.RLock()
+	Within(c.State, incident, &r.Correction)
+	err := correct.CheckIncident(c.State, op, &r.Correction)
+	c.RUnlock()
+	if err == nil {
+		err = c.validatePrepared(r, points, now)
+	}
+	if err != nil {
+		no(err)
+		return out
+	}
+	checked, err := c.preview.Check(r.Correction, now)
+	if err != nil {
+		no(err)
+		return out
+	}
+	v, err := c.preview.Preview(ctx, &checked)
+	if err == nil {
+		v.Warnings = c.preview.AllWarnings(ctx, op, &checked, &v)
+		out.Preview = &v
+	}
+	if err := op.May("correction.create"); err != nil {
+		no(err)
+	}
+	c.RLock()
+	defer c.RUnlock()
+	answer, err := core.Require(c.State, op, core.Question(c.State, authority.Tighten, &checked, preview.PreviewShareAtMost(&v)))
+	if err == nil {
+		err = core.WithinLimits(c.State, op, &checked, now)
+	}
+	if err != nil {
+		no(err)
+	}
+	out.Roles, out.Rules, out.Approvals = append(out.Roles, answer.Roles...), append(out.Rules, answer.Rules...), answer.Approvals
+	return out
+}

@@ -1,0 +1,295 @@
+package runs
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
+	"andon/playbook"
+)
+
+// viewRun returns a run as the API shows it. The caller holds mu.
+func (c *Service) viewRun(r *playbook.Run) api.Run {
+	now := c.Cfg.Now()
+	v := api.Run{ID: r.ID, Playbook: r.Playbook.Name, Digest: r.Digest, Plan: r.Plan, Incident: r.Incident, Exercise: c.State.InExercise(r.Incident), Reason: r.Reason, Vars: r.Vars, From: r.From, State: r.State,
+		StartedAt: r.StartedAt, StartedBy: r.StartedBy, By: r.By, PausedAt: r.PausedAt, EndedAt: r.EndedAt, EndedBy: r.EndedBy, Note: r.Note,
+		Steps: []api.RunStepState{}, Exit: []api.RunCriterion{}, Corrections: []api.RunCorrection{}, Pending: []api.RunPending{}, Open: []string{}}
+	for i := range r.Steps {
+		s := &r.Playbook.Steps[i]
+		sv := api.RunStepState{StepState: r.Steps[i], What: c.says(r, s), Who: s.Taker(), Before: r.Before(s.Name)}
+		if s.Decision != nil {
+			sv.Options, sv.Default = s.Decision.Options, s.Decision.Default
+		}
+		sv.Overdue = sv.State == playbook.Ready && !sv.Due.IsZero() && now.After(sv.Due) && r.State == playbook.Running
+		v.Steps = append(v.Steps, sv)
+	}
+	for i, e := range r.Exit {
+		v.Exit = append(v.Exit, api.RunCriterion{Criterion: e, N: i + 1})
+	}
+	for _, id := range r.Corrections() {
+		if k := c.State.Corrections[id]; k != nil {
+			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), ExpiresAt: k.ExpiresAt, Says: state.CorrectionFully(&k.Correction),
+				Ratification: fleet.RatificationOf(c.State, k, c.EarliestNow())})
+		}
+	}
+	if r.Gap != nil {
+		v.StopGap = &api.RunStopGap{Gap: *r.Gap, Overdue: r.Gap.Overdue(), Options: GapOptions(r)}
+		v.StopGap.Corrections = slices.Clone(r.Gap.Corrections)
+	}
+	if r.Live() {
+		v.Open = append(v.Open, r.Open()...)
+		v.Pending = c.Pending(r, now)
+		p, err := PlaybookNamed(c.State, r.Playbook.Name)
+		v.Changed = r.Plan > 0 && (err != nil || p.Digest() != r.Digest) // others were never in a plan
+	}
+	return v
+}
+
+// says describes a step. In an exercise, nobody outside hears of it.
+func (c *Service) says(r *playbook.Run, s *playbook.Step) string {
+	if written := c.State.Notices.Steps[[2]string{r.ID, s.Name}]; len(written) > 0 && !c.State.InExercise(r.Incident) {
+		return s.Words() + " (" + noticeWords(written) + ")"
+	}
+	if (s.Task != nil || s.Notice != nil) && c.State.InExercise(r.Incident) {
+		return "only practise it, and contact nobody outside: " + s.Words()
+	}
+	return s.Words()
+}
+
+// noticeWords says what has become of the notices of a step.
+func noticeWords(all []*notice.Notice) string {
+	var parts []string
+	for _, n := range all {
+		switch {
+		case n.Waits():
+			parts = append(parts, n.ID+" waits for its release: andon notices release "+n.ID)
+		case !n.Released():
+			parts = append(parts, n.ID+" was withdrawn")
+		case n.Totals == nil:
+			parts = append(parts, n.ID+" is being sent")
+		case n.Totals.Failed > 0:
+			parts = append(parts, n.ID+" has not reached everyone: andon notices show "+n.ID)
+		default:
+			parts = append(parts, n.ID+" was sent")
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Pending returns what operators have to do for a run now.
+func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
+	out := []api.RunPending{}
+	add := func(p api.RunPending) {
+		p.Run, p.Exercise = r.ID, c.State.InExercise(r.Incident)
+		p.Late = !p.Due.IsZero() && now.After(p.Due)
+		out = append(out, p)
+	}
+	if r.State == playbook.OnHold {
+		add(api.RunPending{Do: "resume", What: "the run is paused: " + r.Note, Who: "an operator"})
+		return out
+	}
+	if g := r.Gap; g != nil {
+		add(api.RunPending{Do: "decide", What: "what follows the temporary containment of " + r.Playbook.Name, Who: "an operator who may decide", Due: g.DecideBy})
+		return out
+	}
+	for i := range r.Steps {
+		st, s := &r.Steps[i], &r.Playbook.Steps[i]
+		p := api.RunPending{Step: st.Name, What: c.says(r, s), Who: s.Taker(), Due: st.Due}
+		switch {
+		case st.State == playbook.Failed:
+			p.Do, p.What = "retry", "it failed: "+st.Note
+		case st.State != playbook.Ready || st.Kind == playbook.KindWait:
+			continue
+		case st.Kind == playbook.KindEvidence && st.Held == "":
+			continue // the control plane is taking the snapshot
+		case st.Kind == playbook.KindEvidence:
+			p.Do, p.What, p.Who = "skip", "the snapshot was not taken and is retried automatically: "+st.Held+"; to continue without it, skip it", "an operator"
+		case st.Held != "":
+			p.Do, p.What, p.Who = "resume", "it is held: "+st.Held, "an operator with the role for it"
+		case st.Kind == playbook.KindDecision:
+			p.Do = "decide"
+		case st.Kind != playbook.KindCorrection:
+			p.Do = "done"
+		case s.Confirm:
+			p.Do = "confirm"
+		default:
+			continue
+		}
+		add(p)
+	}
+	if len(out) == 0 && !slices.ContainsFunc(r.Steps, func(s playbook.StepState) bool { return s.State == playbook.Ready || s.State == playbook.Waiting }) {
+		if open := r.Open(); len(open) > 0 {
+			add(api.RunPending{Do: "met", What: open[0], Who: "an operator"})
+		} else {
+			add(api.RunPending{Do: "end", What: "all is done; end the run", Who: "an operator"})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b api.RunPending) int {
+		switch {
+		case a.Due.IsZero() == b.Due.IsZero():
+			return a.Due.Compare(b.Due)
+		case a.Due.IsZero():
+			return 1
+		}
+		return -1
+	})
+	return out
+}
+
+func (c *Service) ReplyRun(cl *core.Call, status int, id string) error {
+	c.RLock()
+	r, err := RunFor(c.State, cl.Op, id)
+	var v api.Run
+	if err == nil {
+		v = c.viewRun(r)
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	c.addWarnings(cl, &v)
+	return cl.Reply(status, v)
+}
+
+// addWarnings says what may be a mistake in the corrections that a run has in force, and in those of
+// its steps to come. The caller must not hold mu.
+func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
+	for i := range v.Corrections {
+		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
+	}
+	c.RLock()
+	r := c.State.Playbook.Runs[v.ID]
+	if r == nil || !r.Live() || r.Gap != nil {
+		c.RUnlock()
+		return
+	}
+	steps := r.Playbook.Steps
+	c.RUnlock()
+	for i, s := range v.Steps {
+		if steps[i].Correction == nil || s.State != playbook.Waiting && s.State != playbook.Ready {
+			continue
+		}
+		cor := *steps[i].Correction
+		for _, w := range c.preview.AllWarnings(cl.R.Context(), cl.Op, &cor, nil) {
+			w.Detail = "step " + strconv.Quote(s.Name) + ": " + w.Detail
+			v.Warnings = append(v.Warnings, w)
+		}
+	}
+}
+
+func (c *Service) getRun(cl *core.Call) error {
+	return c.ReplyRun(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+// getRuns lists runs, newest first.
+func (c *Service) getRuns(cl *core.Call) error {
+	q := cl.Query()
+	out, err := c.listRuns(cl.Op, q.Get("state"), q.Get("incident"), q.Get("after"), q.Number("limit", 50))
+	if err != nil {
+		return err
+	}
+	for i := range out.Runs {
+		c.addWarnings(cl, &out.Runs[i])
+	}
+	return cl.Reply(http.StatusOK, out)
+}
+
+func (c *Service) listRuns(op *state.Operator, want, incident, after string, limit int) (api.RunList, error) {
+	out := api.RunList{Runs: []api.Run{}, Pending: []api.RunPending{}}
+	c.RLock()
+	defer c.RUnlock()
+	list := c.State.Playbook.List
+	from := len(list)
+	listed := func(r *playbook.Run) bool {
+		if incident != "" && r.Incident != incident {
+			if in := c.State.Book().Root(r.Incident); in == nil || in.ID != incident {
+				return false
+			}
+		}
+		return casework.Sees(c.State, op, r)
+	}
+	if after != "" {
+		n := c.State.Playbook.Numbers.Place(state.Number(after, "r-"))
+		if n < 1 || n > len(list) {
+			p := api.NewProblem("invalid_query", strconv.Quote(api.Short(after))+" is not a run")
+			p.Field = "after"
+			return out, p
+		}
+		from = n - 1
+	}
+	for _, id := range slices.Backward(list[:from]) {
+		r := c.State.Playbook.Runs[id]
+		if want != "" && r.State != want && !(want == "live" && r.Live()) || !listed(r) {
+			continue
+		}
+		if len(out.Runs) == limit {
+			out.Next = out.Runs[limit-1].ID
+			break
+		}
+		out.Runs = append(out.Runs, c.viewRun(r))
+	}
+	now := c.Cfg.Now()
+	for _, id := range c.State.Open[state.OpenRun].IDs() {
+		if r := c.State.Playbook.Runs[id]; listed(r) {
+			out.Pending = append(out.Pending, c.Pending(r, now)...)
+		}
+	}
+	return out, nil
+}
+
+func runsOf(s *state.State, op *state.Operator, name string) []string {
+	out := []string{}
+	for _, id := range s.Open[state.OpenRun].IDs() {
+		if r := s.Playbook.Runs[id]; r.Playbook.Name == name && casework.Sees(s, op, r) {
+			out = append(out, id)
+		}
+	}
+	return out
+}
+
+func (c *Service) getPlaybooks(cl *core.Call) error {
+	out := api.PlaybookList{Playbooks: []api.PlaybookLine{}}
+	c.RLock()
+	if p := core.Planned(c.State); p != nil {
+		for i := range p.Playbooks {
+			b := &p.Playbooks[i]
+			l := api.PlaybookLine{Name: b.Name, Description: b.Description, Threats: append([]string{}, b.Threats...), Steps: len(b.Steps), TestedAt: b.TestedAt, Digest: b.Digest(), Runs: runsOf(c.State, cl.Op, b.Name)}
+			for j := range b.Steps {
+				if b.Steps[j].Correction != nil {
+					l.Corrections++
+				}
+			}
+			if b.StopGap != nil {
+				l.StopGap = b.StopGap.For.String()
+			}
+			out.Playbooks = append(out.Playbooks, l)
+		}
+	}
+	c.RUnlock()
+	slices.SortFunc(out.Playbooks, func(a, b api.PlaybookLine) int { return strings.Compare(a.Name, b.Name) })
+	return cl.Reply(http.StatusOK, out)
+}
+
+func (c *Service) getPlaybook(cl *core.Call) error {
+	points := c.enforcers()
+	c.RLock()
+	b, err := PlaybookNamed(c.State, cl.R.PathValue("name"))
+	var v api.PlaybookView
+	if err == nil {
+		v = api.PlaybookView{Playbook: *b, Digest: b.Digest(), Runs: runsOf(c.State, cl.Op, b.Name)}
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	v.Faults = append([]playbook.Fault{}, v.Validate(playbook.Known{Now: c.Cfg.Now(), Points: points})...)
+	return cl.Reply(http.StatusOK, v)
+}

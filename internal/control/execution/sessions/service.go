@@ -1,0 +1,276 @@
+// Package sessions knows which session of an agent started which, from what all gateways report.
+// It adds the descendants of a session to each correction that names it: those that are known when
+// the correction is accepted, and later ones as they are reported. From then on they are in the
+// ledger and in orders, like the correction itself.
+//
+// Guarantees:
+//   - A link only holds within the verified org of the caller that made it.
+//   - Callers decide how many sessions there are, so all is bounded: the graph by MaxKept and
+//     KeptFor, and a correction by correction.MaxReached sessions and MaxEntries entries. A
+//     correction that has met a bound says so (ReachedMore).
+//   - Reports take no lock of the state unless they concern a correction.
+package sessions
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// MaxEntries is how often sessions are added to one correction. After the first quickEntries, these
+// entries are pace apart, so that each adds many.
+const (
+	MaxEntries   = 256
+	quickEntries = 32
+	pace         = 2 * time.Second
+
+	recheck = 100 * time.Millisecond // between two looks for corrections that are new or have waited
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	wake chan struct{}
+
+	storing sync.Mutex // held while file is used; taken before mu
+	file    file
+
+	mu      sync.Mutex // no lock of Core is taken while it is held
+	graph   *graph
+	lost    int64           // links that gateways could not report, since this process started
+	watched map[string]bool // ids of the sessions that corrections reach
+	due     bool            // a watched session has a child that no correction was extended by
+}
+
+// New returns the service, with the stored graph read.
+func New(c *core.Core) *Service {
+	s := &Service{Core: c, wake: make(chan struct{}, 1), graph: newGraph(MaxKept), file: file{name: c.Cfg.AgentSessions}}
+	if err := s.file.read(s.graph); err != nil {
+		c.Log.Error("the sessions of agents cannot be read; gateways report active ones again within a minute", "error", err)
+	}
+	return s
+}
+
+// Module returns the package's routes, message handler and job.
+func (c *Service) Module() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/agents", "request.explain", c.getAgents).
+				Doc("listAgentSessions", "List the sessions of agents that no other session has started, the most recently active first").
+				Query("org", "only of this organisation").Query("key", "only of this key").Number("limit", "default 50", 1, 500).
+				Gives(200, api.AgentList{}),
+			core.Get("/api/v1/agents/{id}", "request.explain", c.getAgent).
+				Doc("getAgentSession", "Show a session of an agent, with all that it started").In("id", "of the session").
+				Query("org", "only of this organisation").Gives(200, api.AgentTree{}),
+		},
+		Bus:  map[string]func(bus.Msg){order.SubjectSessions: c.onLinks},
+		Jobs: []core.Job{{Name: "sessions of agents", Run: c.run}},
+	}
+}
+
+// Reach sets the sessions that a new correction reaches: those that it names and gateways have
+// reported, and their descendants.
+func (c *Service) Reach(cor *correction.Correction) {
+	if cor.Reached, cor.ReachedMore = nil, false; len(cor.Scope.Sessions) == 0 {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, n := range c.graph.named(&cor.Scope) {
+		if len(cor.Reached) < correction.MaxReached/2 {
+			cor.Reached = append(cor.Reached, n.Session)
+		}
+	}
+	add, more := c.graph.unreached(cor)
+	cor.Reached, cor.ReachedMore = append(cor.Reached, add...), more
+}
+
+func valid(l *order.SessionLink) bool {
+	return l.ID != "" && max(len(l.ID), len(l.Parent), len(l.Org), len(l.Key), len(l.Model)) <= order.MaxSessionID
+}
+
+// onLinks takes a gateway's report.
+func (c *Service) onLinks(m bus.Msg) {
+	var b order.SessionLinks
+	if err := json.Unmarshal(m.Data, &b); err != nil || len(b.Links) > order.MaxSessionLinks {
+		c.Log.Warn("a gateway's report of sessions cannot be read", "error", err)
+		return
+	}
+	if c.Speaks(m, order.SubjectSessions, b.Gateway) {
+		c.receive(&b)
+		c.Answer(m, nil)
+	}
+}
+
+func (c *Service) receive(b *order.SessionLinks) {
+	now := c.Cfg.Now().UTC().Round(0)
+	links := slices.DeleteFunc(b.Links, func(l order.SessionLink) bool { return !valid(&l) })
+	c.mu.Lock()
+	c.lost += max(b.Lost, 0)
+	for i := range links {
+		if c.graph.add(&links[i], now) && c.watched[links[i].Parent] {
+			c.due = true
+			select {
+			case c.wake <- struct{}{}:
+			default:
+			}
+		}
+	}
+	c.mu.Unlock()
+	c.storing.Lock()
+	defer c.storing.Unlock()
+	err := c.file.add(links, now)
+	if c.file.lines > 2*MaxKept {
+		err = c.compact()
+	}
+	c.complain(err)
+}
+
+// compact replaces the file by the graph. The caller holds storing.
+func (c *Service) compact() error {
+	c.mu.Lock()
+	c.graph.expire(c.EarliestNow().Add(-KeptFor))
+	all := c.graph.lines()
+	c.mu.Unlock()
+	return c.file.replace(all)
+}
+
+func (c *Service) complain(err error) {
+	if err != nil && c.Complaints.First("sessions of agents") {
+		c.Alarm("the sessions of agents cannot be stored: after a restart, a stop reaches idle ones only when they call again", "error", err)
+	}
+}
+
+// run extends corrections when they or their sessions have changed, and deletes old sessions.
+func (c *Service) run() {
+	tick, hourly := time.NewTicker(recheck), time.NewTicker(time.Hour)
+	defer tick.Stop()
+	defer hourly.Stop()
+	var revision uint64
+	var ids []string // of the corrections in force that name sessions
+	for {
+		select {
+		case <-c.Stopping:
+			return
+		case <-hourly.C:
+			c.storing.Lock()
+			if _, n := c.size(); n > 0 {
+				c.complain(c.compact())
+			}
+			c.storing.Unlock()
+		case <-tick.C:
+		case <-c.wake:
+		}
+		due, _ := c.size()
+		if now := c.RevisionNow(); now != revision {
+			revision, ids, due = now, c.naming(), true
+		}
+		if due {
+			c.extend(ids)
+		}
+	}
+}
+
+// size returns whether corrections have to be extended, and the number of nodes.
+func (c *Service) size() (due bool, nodes int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.due, len(c.graph.nodes)
+}
+
+// naming returns the ids of the corrections in force that name sessions.
+func (c *Service) naming() (ids []string) {
+	c.RLock()
+	defer c.RUnlock()
+	for _, r := range c.State.Unended {
+		if r.Scope.Sessions != nil {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
+}
+
+// extend adds new descendants to these corrections.
+func (c *Service) extend(ids []string) {
+	var records []state.Record
+	c.RLock()
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && r.Gone == "" {
+			records = append(records, *r)
+		}
+	}
+	c.RUnlock()
+	bodies := c.additions(records, c.Cfg.Now())
+	if len(bodies) == 0 {
+		return
+	}
+	_, err := c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) (drafts []core.Draft, _ error) {
+		weight := 0
+		for _, b := range bodies {
+			r := s.Corrections[b.ID]
+			if r == nil || r.Gone != "" {
+				continue
+			}
+			if weight += state.EncodedSize(b.Sessions); namedlist.CheckOrderSize(s, weight) != nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
+				b.Sessions, b.More = nil, true
+			}
+			if b.Sessions != nil || !r.ReachedMore {
+				drafts = append(drafts, core.Draft{Kind: entry.TypeReached, Body: b})
+			}
+		}
+		return drafts, nil
+	})
+	if err != nil {
+		if c.Complaints.First("sessions cannot be added") {
+			c.Alarm("new sessions cannot be added to the corrections that name their ancestors", "error", err)
+		}
+		c.mu.Lock()
+		c.due = true
+		c.mu.Unlock()
+	}
+}
+
+// additions returns what can be added to corrections now, and watches their sessions.
+func (c *Service) additions(records []state.Record, now time.Time) (bodies []entry.ReachedBody) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.due, c.watched = false, map[string]bool{}
+	for i := range records {
+		r, entries := &records[i], 0
+		for _, h := range r.History {
+			if h.Action == "reached" {
+				entries++
+			}
+		}
+		if entries >= MaxEntries || r.ReachedMore && len(r.Reached) >= correction.MaxReached {
+			continue
+		}
+		if since := now.Sub(r.Changed); entries >= quickEntries && since >= 0 && since < pace {
+			c.due = true
+			continue
+		}
+		add, more := c.graph.unreached(&r.Correction)
+		for _, id := range r.Scope.Sessions {
+			c.watched[id] = true
+		}
+		for _, s := range slices.Concat(r.Reached, add) {
+			c.watched[s.ID] = true
+		}
+		if add != nil || more && !r.ReachedMore {
+			bodies = append(bodies, entry.ReachedBody{ID: r.ID, Sessions: add, More: more || entries+1 == MaxEntries})
+		}
+	}
+	return bodies
+}

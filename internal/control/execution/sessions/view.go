@@ -1,0 +1,237 @@
+package sessions
+
+import (
+	"fmt"
+	"net/http"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+// maxShown is the largest number of sessions in a tree.
+const maxShown = 1000
+
+func (n *node) view() api.Agent {
+	v := api.Agent{ID: n.ID, Org: n.Org, Key: n.key, Model: n.model, First: n.first, Last: n.last}
+	for _, p := range n.parents {
+		if !n.knownAs(p) {
+			v.Parents = append(v.Parents, p.ID)
+		}
+	}
+	return v
+}
+
+// knownAs reports whether a parent is only the id of a subagent without that of its session.
+func (n *node) knownAs(p *node) bool { return !p.called && strings.HasSuffix(n.ID, "/"+p.ID) }
+
+// isRoot reports whether a node stands at the top of a tree.
+func (n *node) isRoot() bool {
+	return len(n.parents) == 0 && (n.called || slices.ContainsFunc(n.children, func(child *node) bool { return !child.knownAs(n) }))
+}
+
+// count adds what is below a node to its view.
+func (n *node) count(v *api.Agent) {
+	for _, d := range descendants([]*node{n}) {
+		if d.response {
+			v.Responses++
+		} else {
+			v.Started++
+		}
+	}
+}
+
+func (c *Service) getAgents(cl *core.Call) error {
+	q := cl.Query()
+	org, key := q.Get("org"), q.Get("key")
+	v := api.AgentList{Agents: []api.Agent{}}
+	c.mu.Lock()
+	var roots []*node
+	for _, n := range c.graph.nodes {
+		if (org == "" || n.Org == org) && (key == "" || n.key == key) && n.isRoot() {
+			roots = append(roots, n)
+		}
+	}
+	slices.SortFunc(roots, newer)
+	for _, n := range roots[:min(len(roots), q.Number("limit", 50))] {
+		one := n.view()
+		n.count(&one)
+		v.Agents = append(v.Agents, one)
+	}
+	v.Total, v.Lost = len(roots), c.lost
+	c.mu.Unlock()
+	v.Unknown = c.unknown(v.Lost)
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) getAgent(cl *core.Call) error {
+	scope := correction.Scope{Sessions: []string{cl.R.PathValue("id")}}
+	if org := cl.Query().Get("org"); org != "" {
+		scope.Orgs = []string{org}
+	}
+	c.mu.Lock()
+	v, lost := tree(c.graph.named(&scope)), c.lost
+	c.mu.Unlock()
+	if len(v.Sessions) == 0 {
+		p := api.NewProblem("not_found", "no gateway has reported the session "+strconv.Quote(api.Short(scope.Sessions[0]))+" in the last 7 days")
+		p.Hint = "andon agents ls"
+		return p
+	}
+	c.RLock()
+	by := reaching(c.State, v.Sessions, c.EarliestNow())
+	c.RUnlock()
+	for i := range v.Sessions {
+		s := &v.Sessions[i]
+		s.Corrections = by[correction.Session{Org: s.Org, ID: s.ID}]
+	}
+	v.Unknown = c.unknown(lost)
+	return cl.Reply(http.StatusOK, v)
+}
+
+// reaching returns the ids of the corrections in force that reach sessions by their ids.
+func reaching(s *state.State, shown []api.Agent, now time.Time) map[correction.Session][]string {
+	by := map[correction.Session][]string{}
+	for _, r := range s.Unended {
+		if r.Scope.Sessions == nil || r.Mode == correction.Shadow || r.StateAt(now) != "active" {
+			continue
+		}
+		add := func(one correction.Session) {
+			if core.Reaches(s, &correction.Correction{Except: r.Except}, one.Org) && r.BackTo(one.Org) != correction.BackToAll && !slices.Contains(by[one], r.ID) {
+				by[one] = append(by[one], r.ID)
+			}
+		}
+		for _, one := range r.Reached {
+			add(one)
+		}
+		for _, one := range shown {
+			if slices.Contains(r.Scope.Sessions, one.ID) && core.Reaches(s, &correction.Correction{Scope: r.Scope}, one.Org) {
+				add(correction.Session{Org: one.Org, ID: one.ID})
+			}
+		}
+	}
+	return by
+}
+
+// tree lists sessions with their descendants, each below its parent. Responses are only counted.
+func tree(roots []*node) (v api.AgentTree) {
+	type place struct {
+		*node
+		depth, above int // above: index of the session that it is shown below; -1: none
+	}
+	var stack []place
+	seen := map[*node]bool{}
+	for _, n := range roots {
+		stack, seen[n] = append(stack, place{n, 0, -1}), true
+	}
+	for len(stack) > 0 {
+		p := stack[len(stack)-1]
+		stack = stack[:len(stack)-1]
+		switch {
+		case p.response && p.above >= 0:
+			v.Sessions[p.above].Responses++
+		case len(v.Sessions) >= maxShown:
+			v.More++
+		default:
+			one := p.view()
+			if one.Depth = p.depth; p.above >= 0 {
+				v.Sessions[p.above].Started++
+			}
+			v.Sessions, p.above, p.depth = append(v.Sessions, one), len(v.Sessions), p.depth+1
+		}
+		for _, child := range slices.Backward(p.children) {
+			if !seen[child] {
+				stack, seen[child] = append(stack, place{child, p.depth, p.above}), true
+			}
+		}
+	}
+	for i, s := range slices.Backward(v.Sessions) { // those further down count, too
+		for above := i - 1; above >= 0 && s.Depth > 0; above-- {
+			if v.Sessions[above].Depth < s.Depth {
+				v.Sessions[above].Started += s.Started
+				v.Sessions[above].Responses += s.Responses
+				break
+			}
+		}
+	}
+	return v
+}
+
+// unknown says what the graph lacks. The caller must not hold the lock of Core.
+func (c *Service) unknown(lost int64) (out []string) {
+	if lost > 0 {
+		out = append(out, fmt.Sprintf("gateways had no room for %d reports of sessions; each is repeated with the session's next call", lost))
+	}
+	var older []string
+	c.RLock()
+	for name, p := range c.State.Points {
+		if !slices.Contains(p.Features, correction.NeedsSessions) {
+			older = append(older, name)
+		}
+	}
+	c.RUnlock()
+	if slices.Sort(older); older != nil {
+		out = append(out, "sessions at "+strings.Join(older, ", ")+": an earlier release of Andon does not report them")
+	}
+	return out
+}
+
+// Warnings says what may be a mistake about the sessions of a correction, after Reach. The caller
+// must not hold the lock of Core.
+func (c *Service) Warnings(cor *correction.Correction) (out []api.Warning) {
+	if len(cor.Scope.Sessions) == 0 {
+		return nil
+	}
+	out = orgWarnings(cor)
+	c.mu.Lock()
+	lost := c.lost
+	c.mu.Unlock()
+	for _, what := range c.unknown(lost) {
+		out = append(out, api.Warning{Code: "unreported_sessions", Field: "scope.sessions", Detail: "not known: " + what})
+	}
+	return out
+}
+
+// orgWarnings names the sessions of a correction that no org has, or that it reaches in more than one.
+func orgWarnings(cor *correction.Correction) (out []api.Warning) {
+	warn := func(code, detail string) {
+		out = append(out, api.Warning{Code: code, Field: "scope.sessions", Detail: detail})
+	}
+	orgs := map[string][]string{}
+	for _, s := range cor.Reached {
+		orgs[s.ID] = append(orgs[s.ID], s.Org)
+	}
+	anyOrg := len(cor.Scope.Orgs)+len(cor.Scope.Keys) == 0 // a key belongs to one org
+	for _, id := range cor.Scope.Sessions {
+		switch in := slices.Sorted(slices.Values(orgs[id])); {
+		case len(out) >= 5:
+		case len(in) == 0 && anyOrg:
+			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon agents ls); it is reached if it calls later, in every org: add --org NAME to reach one", api.Short(id)))
+		case len(in) == 0:
+			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon agents ls); it is reached if it calls later", api.Short(id)))
+		case len(in) > 1:
+			warn("shared_session", fmt.Sprintf("%d orgs have a session %q (%s), and all of them are reached; %s", len(in), api.Short(id), strings.Join(in[:min(len(in), 5)], ", "), narrower(cor, id, in[0])))
+		case anyOrg:
+			warn("session_without_org", fmt.Sprintf("no org is named, so the session %q is reached in every org that uses this id, also later; so far only %s has it; %s", api.Short(id), in[0], narrower(cor, id, in[0])))
+		}
+	}
+	return out
+}
+
+// narrower says how a correction reaches a session in one org only: for a plain stop, with the whole command.
+func narrower(cor *correction.Correction, id, org string) string {
+	if org == "" { // callers without an org cannot be named
+		return "add --key ID to reach fewer"
+	}
+	plain := cor.Kind == correction.Stop && cor.Params.Level == "L3" && cor.Mode != correction.Shadow && cor.Except == nil
+	if !plain || !reflect.DeepEqual(cor.Scope, correction.Scope{Sessions: []string{id}}) {
+		return "add --org " + org + " to reach only that org's"
+	}
+	return "for " + org + " alone: " + words.Command("stop", "--session", id, "--org", org, "--preview")
+}

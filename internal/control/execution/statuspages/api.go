@@ -1,0 +1,81 @@
+package statuspages
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/statuspage"
+	"andon/internal/lib/field"
+)
+
+// Bounds of answers.
+const (
+	mostPages = 500
+	mostLinks = 1000
+)
+
+// seen returns the threads whose incidents an operator may see.
+func (c *Service) seen(op *state.Operator) []*history {
+	all := c.threads()
+	c.RLock()
+	defer c.RUnlock()
+	return slices.DeleteFunc(all, func(t *history) bool { return !fleet.Knows(c.State, op, newest(t.all).Incident) })
+}
+
+// view returns what is published about a thread, and the orgs that have a page, by name.
+func (c *Service) view(t *history, key statuspage.Key) (api.StatusPage, []string) {
+	last, orgs, now := newest(t.all), t.byOrg(), c.Cfg.Now()
+	maps.DeleteFunc(orgs, func(_ string, ns []*notice.Notice) bool { return last.Thread == "" || expired(ns, now) })
+	v := api.StatusPage{Incident: t.id, UpdatedAt: last.ReleasedAt.UTC(), NextUpdate: last.NextUpdate, Customers: len(orgs), Over: true}
+	if len(t.public) > 0 {
+		v.URL, v.Over = address(c.configured().URL, statuspage.IncidentPath(key.Incident(t.id))), statusOf(t.public) != statuspage.Ongoing
+	}
+	for _, ns := range orgs {
+		v.Over = v.Over && statusOf(ns) != statuspage.Ongoing
+	}
+	return v, slices.Sorted(maps.Keys(orgs))
+}
+
+func (c *Service) getPages(cl *core.Call) error {
+	c.mu.Lock()
+	list := api.StatusPages{URL: c.config.URL, WrittenAt: c.writtenAt, Trouble: c.trouble, Pages: []api.StatusPage{}}
+	c.mu.Unlock()
+	if key, err := c.key(); err != nil {
+		list.Trouble = err.Error()
+	} else {
+		all := c.seen(cl.Op)
+		for _, t := range all[:min(len(all), mostPages)] {
+			v, _ := c.view(t, key)
+			list.Pages = append(list.Pages, v)
+		}
+	}
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) getPage(cl *core.Call) error {
+	id, all := cl.R.PathValue("id"), c.seen(cl.Op)
+	at := slices.IndexFunc(all, func(t *history) bool { return t.id == id })
+	if at < 0 {
+		p := api.NewProblem("not_found", "no message about "+field.Quote(id)+" was released to the public or to customers")
+		p.Hint = "the messages are in: andon notices ls"
+		return p
+	}
+	key, err := c.key()
+	if err != nil {
+		return err
+	}
+	v, orgs := c.view(all[at], key)
+	base, only := c.configured().URL, cl.Query().Get("org")
+	for _, org := range orgs {
+		if (only == "" || org == only) && len(v.Links) < mostLinks {
+			v.Links = append(v.Links, api.CustomerPage{Org: org, URL: address(base, statuspage.CustomerPath(key.Customer(id, org)))})
+		}
+	}
+	return cl.Reply(http.StatusOK, v)
+}

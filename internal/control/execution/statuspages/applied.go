@@ -1,0 +1,115 @@
+package statuspages
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/control/state/past"
+	"andon/internal/domain/execution/notice/thread"
+)
+
+// AppliedTo returns a function that says when a correction applied to an org, for its page and its last
+// message. The caller holds mu; the function can be used without it.
+func AppliedTo(s *state.State, r *state.Record) func(org string) *thread.Applied {
+	versions := s.Past.Of(r.ID)
+	if len(versions) == 0 {
+		return nil
+	}
+	h := &timeline{versions: versions, keys: &state.State{Keys: map[string]*state.KeyRecord{}}, lists: map[string][]time.Time{}}
+	for _, v := range versions {
+		if v.Correction != nil {
+			h.copyNamed(s, v.Correction)
+		}
+	}
+	return h.appliedTo
+}
+
+// timeline is the versions of a correction, with a copy of what the state says about their keys and lists.
+type timeline struct {
+	versions []past.Version
+	keys     *state.State
+	lists    map[string][]time.Time // when each was changed
+}
+
+func (h *timeline) copyNamed(s *state.State, c *correction.Correction) {
+	ids := slices.Clip(c.Scope.Keys)
+	for _, sc := range c.Except.Alternatives() {
+		ids = append(ids, sc.Keys...)
+	}
+	for _, id := range ids {
+		if k := s.Keys[id]; k != nil && h.keys.Keys[id] == nil {
+			h.keys.Keys[id] = new(*k)
+		}
+	}
+	for _, name := range state.ListNames(c) {
+		if h.lists[name] == nil {
+			h.lists[name] = s.Past.ListChanges(name)
+		}
+	}
+}
+
+func (h *timeline) appliedTo(org string) *thread.Applied {
+	a := &thread.Applied{}
+	var first *correction.Correction // that applied to the org
+	for i, v := range h.versions {
+		c := v.Correction
+		if c == nil || c.BackTo(org) == correction.BackToAll {
+			continue
+		}
+		direct := core.Reaches(h.keys, c, org)
+		p, began := h.period(i)
+		if !began || !direct && !core.ReachesByLink(c, org) {
+			continue
+		}
+		a.Add(p)
+		first = cmp.Or(first, c)
+		a.AtMost = a.AtMost || !direct || c.BackTo(org) != correction.BackToNone || !sameCallers(h.keys, first, c, org) || h.listChanged(c, p)
+	}
+	return a
+}
+
+// period returns when the i-th version was in force; false if it was replaced before it began.
+func (h *timeline) period(i int) (p thread.Period, began bool) {
+	c := h.versions[i].Correction
+	if p.From = h.versions[i].At; i == 0 {
+		p.From = cmp.Or(c.AppliedAt, p.From)
+	}
+	if c.StartsAt.After(p.From) {
+		p.From = c.StartsAt
+	}
+	if i+1 == len(h.versions) {
+		return p, true
+	}
+	next := h.versions[i+1]
+	if p.Until = next.At; next.Correction == nil && !c.ExpiresAt.IsZero() && c.ExpiresAt.Before(p.Until) {
+		p.Until = c.ExpiresAt
+	}
+	return p, !p.Until.Before(p.From)
+}
+
+// listChanged reports whether a list of a correction changed in a period. Whose entries were added or
+// removed is not recorded.
+func (h *timeline) listChanged(c *correction.Correction, p thread.Period) bool {
+	within := func(at time.Time) bool { return at.After(p.From) && (p.Until.IsZero() || at.Before(p.Until)) }
+	return slices.ContainsFunc(state.ListNames(c), func(name string) bool { return slices.ContainsFunc(h.lists[name], within) })
+}
+
+// sameCallers reports whether two versions of a correction are known to select the same callers of an org.
+func sameCallers(keys *state.State, a, b *correction.Correction, org string) bool {
+	spared := func(c *correction.Correction) (out []correction.Scope) {
+		for _, sc := range c.Except.Alternatives() {
+			if core.Reaches(keys, &correction.Correction{Scope: *sc}, org) {
+				x := *sc
+				x.Or, x.Orgs = nil, nil
+				out = append(out, x)
+			}
+		}
+		return out
+	}
+	return a == b || a.Share == b.Share && reflect.DeepEqual(a.Scope, b.Scope) && reflect.DeepEqual(spared(a), spared(b))
+}

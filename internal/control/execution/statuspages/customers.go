@@ -1,0 +1,201 @@
+package statuspages
+
+import (
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/domain/execution/statuspage"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+// customersKept is how long a customer's page stays after its last message.
+const customersKept = 90 * 24 * time.Hour
+
+var errStopping = errors.New("the control plane is stopping")
+
+func expired(ns []*notice.Notice, now time.Time) bool {
+	return statusOf(ns) == statuspage.Resolved && now.Sub(newest(ns).ReleasedAt) > customersKept
+}
+
+// customers returns the page of each org that got a message. It holds the lock for one page at a time.
+func (c *Service) customers(threads []*history, key statuspage.Key, base string, now time.Time) iter.Seq2[*statuspage.Customer, error] {
+	return func(yield func(*statuspage.Customer, error) bool) {
+		refusing := c.preview.Refusing()
+		instead := map[string][]string{} // by correction; many pages share one
+		for _, t := range threads {
+			for org, ns := range t.byOrg() {
+				select {
+				case <-c.Stopping:
+					yield(nil, errStopping)
+					return
+				default:
+				}
+				if newest(ns).Thread == "" || expired(ns, now) {
+					continue
+				}
+				page := &statuspage.Customer{Token: key.Customer(t.id, org), Org: org}
+				page.Incident = incidentOf(ns, key.Incident(t.id), org, address(base, statuspage.CustomerPath(page.Token)))
+				for i, cor := range c.addRestrictions(page, ns) {
+					if _, known := instead[cor.ID]; !known {
+						instead[cor.ID] = c.instead(&cor)
+					}
+					if x := &page.Restrictions[i]; x.State != "ended" && !x.Suspended {
+						x.Instead = strings.Join(slices.DeleteFunc(slices.Clone(instead[cor.ID]), func(model string) bool { return refusing.Withholds(&cor, org, model) }), ", ")
+					}
+				}
+				if !yield(page, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// instead returns the models that answer the calls which a correction refuses. The caller must not hold mu.
+func (c *Service) instead(cor *correction.Correction) (models []string) {
+	for _, x := range c.preview.Instead(cor) {
+		if x.By != "" && !slices.Contains(models, x.By) {
+			models = append(models, x.By)
+		}
+	}
+	return models
+}
+
+// addRestrictions adds the org's restrictions to its page, and returns their corrections in the same order.
+func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice) (added []correction.Correction) {
+	c.RLock()
+	defer c.RUnlock()
+	s, now := c.State, c.EarliestNow()
+	terms := core.Planned(s).TermsOf(page.Org)
+	if terms != nil {
+		page.Terms, page.TermsSource = terms.Name, terms.Source
+	}
+	for _, id := range spokenOf(s, ns) {
+		r := s.Corrections[id]
+		if r == nil || r.Mode == correction.Shadow {
+			continue
+		}
+		applied := &thread.Applied{}
+		if to := AppliedTo(s, r); to != nil {
+			applied = to(page.Org)
+		}
+		reaches := core.Reaches(s, &r.Correction, page.Org)
+		if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
+			continue
+		}
+		whole := *r
+		whole.Correction = preview.WithDependants(s, r, now)
+		x := restriction(&whole, page.Org, terms, now)
+		if !reaches && !core.ReachesByLink(&r.Correction, page.Org) { // the org was excepted
+			x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
+		}
+		if x.State != "ended" && fleet.EndMoves(s, r) {
+			x.Until = time.Time{}
+		}
+		if len(applied.Periods) > 0 {
+			x.From = applied.Whole().From
+		}
+		if x.State == "ended" && applied.Ended() {
+			x.Until = applied.Whole().Until
+		}
+		if applied.AtMost || len(applied.Periods) != 1 && x.State == "ended" || len(applied.Periods) > 1 {
+			x.Times = words.Capital(applied.String())
+		}
+		page.Restrictions = append(page.Restrictions, x)
+		added = append(added, r.Correction)
+	}
+	return added
+}
+
+// toldOf reports whether a message names a correction that is known to affect all its recipients. One that
+// an operator sent to several orgs names what affects any of them.
+func toldOf(ns []*notice.Notice, id string) bool {
+	return slices.ContainsFunc(ns, func(n *notice.Notice) bool {
+		return slices.Contains(n.Corrections, id) && (n.Situation != "" || len(n.Orgs) == 1)
+	})
+}
+
+// spokenOf returns the corrections that messages name. A message in an operator's own words names
+// none. It stands for those that its incident had then, unless they select callers by something that
+// does not show whose they are.
+func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
+	add := func(id string) {
+		if !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
+	for _, n := range ns {
+		for _, id := range n.Corrections {
+			add(id)
+		}
+		in := s.Book().Incident(n.Incident)
+		if in == nil || len(n.Corrections) > 0 {
+			continue
+		}
+		for _, linked := range in.Corrections {
+			r := s.Corrections[linked.ID]
+			if r != nil && r.History[0].Entry < n.Order && (len(r.Scope.Orgs)+len(r.Scope.Keys) > 0 || !r.Scope.NamesCallers()) {
+				add(r.ID)
+			}
+		}
+	}
+	return ids
+}
+
+// restriction says no more about a correction than a refusal does.
+func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) statuspage.Restriction {
+	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.ScopeForOrg(), Reason: r.PublicReason,
+		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: r.ExpiresAt, State: r.StateAt(now)}
+	if r.StartsAt.After(x.From) {
+		x.From = r.StartsAt
+	}
+	if r.Except != nil || r.Share > 0 && r.Share < 1 {
+		x.Scope += ", with exceptions"
+	}
+	if r.Fallback != correction.NoFallback {
+		x.Instead = r.Fallback
+	}
+	switch x.State {
+	case "active":
+		back := r.BackTo(org)
+		if x.Restored, x.Suspended = thread.Restored("This restriction", back), back == correction.BackToAll; x.Suspended {
+			x.Instead = ""
+		}
+	case "lifted":
+		x.State, x.Until = "ended", r.Changed
+	case "expired":
+		x.State = "ended"
+	}
+	if terms != nil {
+		x.Terms = termsSay(terms.Says(r.Kind, r.Params.Level))
+	}
+	return x
+}
+
+func termsSay(c plan.TermClause) string {
+	text := "permit this"
+	switch c.Word {
+	case plan.Permitted:
+	case plan.WithNotice:
+		if text += " with notice"; c.Notice > 0 {
+			text += " of " + words.Span(time.Duration(c.Notice))
+		}
+	default:
+		text = "do not provide for this"
+	}
+	if c.Section != "" {
+		text += " (" + c.Section + ")"
+	}
+	return text
+}

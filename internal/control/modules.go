@@ -1,0 +1,130 @@
+package control
+
+import (
+	"context"
+
+	"andon/api"
+	"andon/api/openapi"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/legalorders"
+	"andon/internal/control/monitoring/related"
+	"andon/internal/control/overview"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// allModules returns the modules of all packages of the control plane.
+func (c *Control) allModules() []core.Module {
+	below := []core.Module{
+		c.operators.Module(),
+		c.audit.Module(),
+		c.fleet.Module(),
+		c.signals.Module(),
+		c.traffic.Module(),
+		c.namedlist.Module(),
+		c.probes.Module(),
+		related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals).Module(),
+		c.trust.Module(),
+		c.sessions.Module(),
+		c.monitors.Module(),
+		c.preview.Module(),
+		c.callers.Module(),
+		c.correct.Module(),
+		c.readiness.Module(),
+		c.casework.Module(),
+		c.runs.Module(),
+		c.triggers.Module(),
+		c.intake.Module(),
+		c.reports.Module(),
+		c.appeals.Module(),
+		legalorders.New(c.Core, c.correct, c.fleet, c.preview).Module(),
+		c.statusPages.Module(),
+		c.measures.Module(),
+		c.drills.Module(),
+		c.evaluations.Module(),
+		c.decide.Module(),
+		c.sealing.Module(),
+		c.evidence.Module(),
+		c.retention.Module(),
+		c.reconcile.Module(),
+		c.reviews.Module(),
+		c.approvals.Module(),
+		c.restorations.Module(),
+		c.alerts.Module(),
+		c.notices.Module(),
+		c.paging.Module(),
+	}
+	return append(below, overview.New(c.Core, core.Table(below)).Module(), c.controlModule())
+}
+
+// joinedActions returns the actions of all modules, and what brings them up to date.
+func joinedActions(all []core.Module) (map[string]core.Action, map[string]core.Current) {
+	var sets []map[string]core.Action
+	var current []map[string]core.Current
+	for _, m := range all {
+		sets, current = append(sets, m.Actions), append(current, m.Current)
+	}
+	return api.Joined(sets...), api.Joined(current...)
+}
+
+// join subscribes to the messages of gateways.
+func (c *Control) join(ctx context.Context) error {
+	b := c.Cfg.Bus
+	if b == nil {
+		return nil
+	}
+	for _, m := range c.modules {
+		for subject, handle := range m.Bus {
+			if err := c.listen(subject, handle); err != nil {
+				return err
+			}
+		}
+	}
+	if b.Connected() {
+		if err := b.Flush(ctx); err != nil { // so that requests after Start are answered
+			return err
+		}
+	}
+	b.OnReconnect(func() { c.Guard.Do("reconnection to the bus", c.fleet.Repeat) })
+	b.OnGap(func(cause error) {
+		c.Log.Warn("messages from gateways may be lost; the next heartbeats have the same data", "error", cause)
+	})
+	c.fleet.Repeat()
+	return nil
+}
+
+// listen subscribes to a subject, both the shared one and those of each gateway.
+func (c *Control) listen(subject string, handle func(bus.Msg)) error {
+	f := func(m bus.Msg) { c.Guard.Do("message on "+subject, func() { handle(m) }) }
+	for _, on := range []string{subject, order.Named(subject, "*")} {
+		if on != subject {
+			f = c.PerGateway(subject, f)
+		}
+		stop, err := c.Cfg.Bus.Subscribe(on, f)
+		if err != nil {
+			return err
+		}
+		c.stops = append(c.stops, stop)
+	}
+	return nil
+}
+
+// controlModule has this package's own routes.
+func (c *Control) controlModule() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/events", "event.read", c.getEvents).
+				Doc("watchEvents", "Stream events as server-sent events").
+				Flag("beats", "true: an event named beat every two seconds, so that you notice at once when the stream is interrupted").
+				Query("viewing", "id of an incident that you have open: its other viewers learn it until the stream ends, and you get an event named viewers when one comes or goes").
+				With(openapi.Param{Name: "Last-Event-ID", In: "header", Text: "continue after this ledger entry"}).
+				Gives(200, openapi.Raw{Type: "text/event-stream", Data: api.LedgerEvent{}, Text: "Server-sent events. The data of each event with an id is a LedgerEvent in JSON"}, "Ledger entries with their number as id, and ack and point events without id"),
+			core.OpenGet("/api/v1/openapi.json", c.getOpenAPI).
+				Doc("getOpenAPI", "Get this document").Gives(200, map[string]any{}, "OpenAPI 3.1"),
+			core.OpenGet("/healthz", c.getHealth).
+				Doc("getHealth", "Check whether the control plane accepts commands").Gives(200, api.Health{}, "It does"),
+			core.OpenGet("/metrics", c.getMetrics).
+				Doc("getMetrics", "Get metrics for Prometheus").Gives(200, openapi.Raw{Type: "text/plain"}, "Prometheus exposition"),
+		},
+	}
+}

@@ -1,0 +1,60 @@
+package alerts
+
+import (
+	"context"
+	"encoding/hex"
+	"net/http"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/domain/execution/delivery/egress"
+)
+
+// Message is an alert as it is sent. It is short, since the recipient can look up the rest.
+type Message struct {
+	Type      string    `json:"type"` // alert.pull; alert.pull.over when it is over
+	Timestamp time.Time `json:"timestamp"`
+	Data      alertData `json:"data"`
+}
+
+type alertData struct {
+	Entry      *uint64 `json:"entry,omitempty"` // of the ledger; missing: a test
+	Key        string  `json:"key,omitempty"`   // identifies the problem until it is over; missing: a test
+	Over       bool    `json:"over,omitempty"`  // the problem is over
+	Says       string  `json:"says"`
+	By         string  `json:"by"`
+	Correction string  `json:"correction,omitempty"`
+	Link       string  `json:"link,omitempty"` // to the details, for a browser
+
+	Page *pageData `json:"page,omitempty"` // of alert.page
+}
+
+// hook sends signed messages to one address (Standard Webhooks 1.0).
+type hook struct {
+	URL  string
+	key  []byte
+	HTTP *http.Client
+}
+
+// NewHook returns a hook for a valid endpoint. Package egress says where it connects.
+func NewHook(e *core.AlertEndpoint) (*hook, error) {
+	u, err := e.Address()
+	if err != nil {
+		return nil, err
+	}
+	key, err := e.Key()
+	if err != nil {
+		return nil, err
+	}
+	return &hook{URL: u.String(), key: key, HTTP: egress.Policy{Configured: true}.Client(channel.Timeout)}, nil
+}
+
+// Send makes one attempt. A response other than 2xx is a *channel.Failure.
+func (h *hook) Send(ctx context.Context, id string, now time.Time, m *Message) (status int, err error) {
+	return channel.Post(ctx, h.HTTP, h.URL, m, &channel.Signature{Key: h.key, ID: id, At: now})
+}
+
+// messageID derives an alert's id from the hash of its entry, so that it is the same after
+// a restart.
+func messageID(hash [32]byte) string { return "msg_" + hex.EncodeToString(hash[:16]) }

@@ -1,0 +1,80 @@
+package alerts
+
+import (
+	"context"
+	"slices"
+
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/triage"
+)
+
+// pageData says whom a page is for. Telephone numbers are not in the ledger's entry, where they
+// could not be erased: they are those of the plan in force when the page is sent.
+type pageData struct {
+	Person      string `json:"person"`
+	Phone       string `json:"phone,omitempty"` // of the contact with that name, else of the team's contact
+	Deputy      string `json:"deputy,omitempty"`
+	DeputyPhone string `json:"deputy_phone,omitempty"`
+	Roster      string `json:"roster"`
+	Wakes       bool   `json:"wakes"`                // it is night for the person, and the page counts towards the limit
+	InsteadOf   string `json:"instead_of,omitempty"` // who is on call, and has reached the limit
+	OverBudget  bool   `json:"over_budget,omitzero"` // everyone has reached the limit
+}
+
+func (c *Service) pageData(ctx context.Context, p *triage.Page) *pageData {
+	contacts := c.Contacts(ctx, &state.Operator{ID: core.System, Roles: authority.All})
+	c.RLock()
+	planned := core.Planned(c.State)
+	c.RUnlock()
+	phone := func(names ...string) string {
+		if reach := contacts.Reach(names...); len(reach) > 0 && reach[0].Kind == "phone" {
+			return reach[0].Address
+		}
+		return ""
+	}
+	d := &pageData{Person: p.Person, Deputy: p.Deputy, DeputyPhone: phone(p.Deputy), Roster: p.Roster, Wakes: p.Wakes(), InsteadOf: p.InsteadOf, OverBudget: p.OverBudget}
+	if planned != nil {
+		d.Phone = phone(p.Person, contactOf(planned, p.Team))
+	}
+	return d
+}
+
+// containment returns what a page about a case says of the temporary containment that a trigger has applied for its
+// incident; "" if none is in force.
+func (c *Service) containment(caseID string) string {
+	c.RLock()
+	defer c.RUnlock()
+	s, now := c.State, c.EarliestNow()
+	k := s.Book().Case(caseID)
+	if k == nil || k.Incident == "" {
+		return ""
+	}
+	for _, f := range slices.Backward(s.Triggers.All()) {
+		if r := s.Corrections[f.Correction]; f.Incident == k.Incident && r != nil && r.StateAt(now) == "active" {
+			return "; its temporary containment " + r.ID + " " + standing(&r.Correction)
+		}
+	}
+	return ""
+}
+
+// standing tells whoever is paged whether a correction that has not ended still restricts its callers.
+func standing(c *correction.Correction) string {
+	switch c.BackTo() {
+	case correction.BackToNone:
+		return "is in force"
+	case correction.BackToAll:
+		return "is suspended by a restoration"
+	}
+	return "is suspended for some callers by a restoration"
+}
+
+// call returns the end of a page's text.
+func (d *pageData) call() string {
+	if d.Phone == "" {
+		return "; the plan has no telephone number for " + d.Person
+	}
+	return "; call " + d.Phone
+}

@@ -1,0 +1,101 @@
+package alerts
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+const (
+	longestTake  = 30 * 24 * time.Hour
+	withoutShift = 24 * time.Hour // how long a shift is taken over that does not end within a week
+)
+
+// WithTaken returns who is on call for a roster, given who is by its shifts.
+func WithTaken(taken []entry.ShiftTakenBody, roster string, by []string, at time.Time) []string {
+	out := slices.Clone(by)
+	for _, x := range taken {
+		i := slices.Index(out, x.From)
+		if x.Roster != roster || !at.Before(x.Until) || i < 0 {
+			continue
+		}
+		if out[i] = x.By; slices.Index(out, x.By) < i { // the deputy takes over
+			out = slices.Delete(out, i, i+1)
+		} else if j := slices.Index(out[i+1:], x.By); j >= 0 {
+			out = slices.Delete(out, i+1+j, i+2+j)
+		}
+	}
+	return out
+}
+
+// postTake puts the caller on call in the place of a colleague who is on call now.
+func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
+	if err := api.ReasonFits(b.Reason); err != nil {
+		return err
+	}
+	if b.For < 0 || time.Duration(b.For) > longestTake {
+		return api.BadField("for", "must be at most 30 days")
+	}
+	if err := cl.Op.Enrolled(); err != nil {
+		return err
+	}
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		p := core.Planned(s)
+		if p == nil {
+			return nil, api.NewProblem("no_plan", "no plan is in force, so there are no rosters")
+		}
+		var people, lacks []string
+		var drafts []core.Draft
+		for i := range p.Rosters {
+			r := &p.Rosters[i]
+			on, err := r.OnCall(now)
+			if err != nil {
+				continue // its trouble is shown with the rosters
+			}
+			on = WithTaken(s.Alert.Taken, r.Name, on, now)
+			for _, name := range on {
+				if name != cl.Op.Name && !slices.Contains(people, name) {
+					people = append(people, name)
+				}
+			}
+			switch {
+			case !slices.Contains(on, b.From) || b.From == cl.Op.Name || b.Roster != "" && b.Roster != r.Name:
+				continue
+			case !cl.Op.Roles.Has(r.Role):
+				lacks = append(lacks, string(r.Role))
+				continue
+			}
+			until, _, err := r.NextChange(now, state.GapHorizon)
+			if err != nil {
+				return nil, err
+			}
+			if until.IsZero() {
+				until = now.Add(withoutShift)
+			}
+			if b.For > 0 {
+				until = now.Add(time.Duration(b.For))
+			}
+			drafts = append(drafts, core.Draft{Kind: entry.TypeShiftTaken, Body: entry.ShiftTakenBody{Roster: r.Name, From: b.From, By: cl.Op.Name, Until: until, Reason: b.Reason}})
+		}
+		switch {
+		case len(drafts) > 0:
+			return drafts, nil
+		case len(lacks) > 0:
+			x := api.NewProblem("not_authorised", fmt.Sprintf("to take over from %s needs the role %s; you have %s", b.From, words.Either(lacks), cl.Op.Roles))
+			x.Allowed = lacks
+			return nil, x
+		}
+		return nil, api.BadField("from", strconv.Quote(api.Short(b.From))+" is not on call now", people...)
+	})
+	if err != nil {
+		return err
+	}
+	return c.getOnCall(cl)
+}

@@ -1,0 +1,150 @@
+package casework
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+)
+
+const shownCaseEntries = 100
+
+// showTriage answers with a case, its signals and its latest entries.
+func (c *Service) showTriage(cl *core.Call, status int, id string) error {
+	c.RLock()
+	k, err := seenCase(c.State, cl.Op, id)
+	var v api.TriageCase
+	var want []seek
+	if err == nil {
+		v = c.queueFor(cl.Op).view(k, true)
+		v.NextStep, v.Threat = nextOf(c.State, cl.Op, k, c.EarliestNow()), threatOf(c.State, k)
+		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
+			want = append(want, seek{seq: seq})
+		}
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	if v.Entries, err = c.readTimeline(cl.R.Context(), want, ""); err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+func (c *Service) getTriage(cl *core.Call) error {
+	return c.showTriage(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+// seenSignals returns an error if the operator may not see one of the signals.
+func seenSignals(s *state.State, op *state.Operator, ids []string) error {
+	for i, id := range ids {
+		if _, err := seenSignal(s, op, id); err != nil {
+			return api.BadField("signals["+strconv.Itoa(i)+"]", "there is no signal "+strconv.Quote(api.Short(id)))
+		}
+	}
+	return nil
+}
+
+// postTriage opens a case manually.
+func (c *Service) postTriage(cl *core.Call, x incident.CaseSpec) error {
+	id := ""
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if err := seenSignals(s, cl.Op, x.Signals); err != nil {
+			return nil, err
+		}
+		if err := checkNeed(s, x.Marking); err != nil {
+			return nil, err
+		}
+		if x.Owner != "" {
+			if _, err := operators.Person(s, "owner", &x.Owner); err != nil {
+				return nil, err
+			}
+		}
+		if x.Marking != nil && !x.Marking.Allows(fleet.ReaderOf(s, cl.Op)) {
+			return nil, api.BadField("marking.need_to_know", "excludes you; add yourself")
+		}
+		id = s.Book().NextCase()
+		return Draft(s, cl.Op, &incident.CaseOpened{Case: id, CaseSpec: x}, now)
+	})
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Location", "/api/v1/cases/"+id)
+	return c.showTriage(cl, http.StatusCreated, id)
+}
+
+// caseStep runs a command on the case in the path and answers with the case.
+func caseStep[T any](c *Service, cl *core.Call, event func(s *state.State, id string, x T) (incident.Event, error)) error {
+	x, err := core.Decode[T](cl)
+	if err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if _, err := seenCase(s, cl.Op, id); err != nil {
+			return nil, err
+		}
+		e, err := event(s, id, x)
+		if err != nil {
+			return nil, err
+		}
+		return Draft(s, cl.Op, e, now)
+	})
+	if err != nil {
+		return err
+	}
+	return c.showTriage(cl, http.StatusOK, id)
+}
+
+func (c *Service) postTriageSignals(cl *core.Call) error {
+	return caseStep(c, cl, func(s *state.State, id string, x api.TriageSignals) (incident.Event, error) {
+		return &incident.CaseGrouped{Case: id, Signals: x.Signals}, seenSignals(s, cl.Op, x.Signals)
+	})
+}
+
+func (c *Service) postTriageAssess(cl *core.Call) error {
+	return caseStep(c, cl, func(s *state.State, id string, x api.TriageAssessment) (incident.Event, error) {
+		if x.Owner != "" {
+			if _, err := operators.Person(s, "owner", &x.Owner); err != nil {
+				return nil, err
+			}
+		}
+		return &incident.CaseAssessed{Case: id, Severity: x.Severity, Owner: x.Owner, Text: x.Text}, nil
+	})
+}
+
+func (c *Service) postTriageClose(cl *core.Call) error {
+	return caseStep(c, cl, func(s *state.State, id string, x api.TriageClosing) (incident.Event, error) {
+		if x.Of != "" {
+			if _, err := seenCase(s, cl.Op, x.Of); err != nil {
+				return nil, api.BadField("of", "there is no triage case "+strconv.Quote(api.Short(x.Of)))
+			}
+		}
+		return &incident.CaseClosed{Case: id, Reason: x.Reason, Text: x.Text, Of: x.Of}, nil
+	})
+}
+
+func (c *Service) postTriageReopen(cl *core.Call) error {
+	return caseStep(c, cl, func(s *state.State, id string, x api.Lift) (incident.Event, error) {
+		return &incident.CaseReopened{Case: id, Reason: x.Reason}, nil
+	})
+}
+
+// postTriageJoin adds a case to an existing incident.
+func (c *Service) postTriageJoin(cl *core.Call) error {
+	return caseStep(c, cl, func(s *state.State, id string, x api.TriageJoining) (incident.Event, error) {
+		if _, err := correct.Seen(s, cl.Op, x.Incident); err != nil {
+			return nil, api.BadField("incident", "there is no incident "+strconv.Quote(api.Short(x.Incident)))
+		}
+		in := s.Book().Root(x.Incident)
+		return &incident.CaseJoined{Case: id, Incident: in.ID, Reason: x.Reason}, nil
+	})
+}

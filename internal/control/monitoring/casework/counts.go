@@ -1,0 +1,153 @@
+package casework
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/durable"
+	"andon/signaltype"
+)
+
+// The counts of what cases have in the signal log are exact after a crash, since the log is their
+// journal: a start reads the last checkpoint, and the records behind it. The checkpoint also keeps
+// the counts of records that the log has deleted.
+const (
+	countsFile      = "cases.json" // in the folder of the signal log
+	checkpointPace  = 5 * time.Second
+	checkpointAfter = 100_000 // records of gateways, which a start has to read past
+)
+
+// append stores signals in the signal log, and counts them. placing is held.
+func (c *Inbox) append(all []triage.Logged) ([]signallog.Record, error) {
+	if len(all) == 0 {
+		return nil, nil
+	}
+	records := make([]signallog.Record, len(all))
+	for i := range all {
+		records[i] = recordOf(&all[i])
+	}
+	if err := c.store.Append(records); err != nil {
+		if c.Complaints.First("signals cannot be stored") {
+			c.Alarm("signals cannot be stored in the signal log; their senders are told", "error", err)
+		}
+		return nil, api.NewProblem("unavailable", "the signal log cannot be written, as when the disk is full; send the signal again later")
+	}
+	for i := range all {
+		all[i].Number, all[i].At = records[i].N, records[i].At
+	}
+	c.Counts.Count(all...)
+	c.Counts.Remember(all...)
+	return records, nil
+}
+
+func recordOf(x *triage.Logged) signallog.Record {
+	r := signallog.Record{Type: x.Type, Source: x.Source, Via: x.Sender, ObservedAt: x.ObservedAt.UTC(), Count: x.Weight(), Score: x.Score, Request: x.Request, Subject: x.Subject, Data: x.Data,
+		Severity: x.Severity, Exercise: x.Exercise, Marking: x.Marking, Title: x.Title, Text: x.Text, Dedup: x.Dedup, Group: x.Group, EndedAt: x.EndedAt.UTC(), Case: x.Case, Repeats: x.Repeats}
+	if len(x.Amounts) > 0 {
+		r.Amounts = make(map[string]int64, len(x.Amounts))
+		for name, n := range x.Amounts {
+			r.Amounts[name] = signaltype.Millionths(n)
+		}
+	}
+	return r
+}
+
+// replay passes the records from outside that follow a number to take, with what Counts reads of them.
+func (c *Inbox) replay(after uint64, take func(triage.Logged)) {
+	err := c.store.Replay(context.Background(), signallog.Filter{After: after}, func(r *signallog.Record) error {
+		if r.Gateway() == "" {
+			x := &incident.SignalSpec{Source: r.Source, Dedup: r.Dedup, Count: r.Count, Subject: r.Subject, ObservedAt: r.ObservedAt, EndedAt: r.EndedAt}
+			take(triage.Logged{SignalSpec: x, Sender: r.Via, Case: r.Case, Repeats: r.Repeats, At: r.At, Number: r.N})
+		}
+		return nil
+	})
+	if err != nil {
+		c.Alarm("the signal log cannot be read, so the counts of triage cases may be too low", "error", err)
+	}
+}
+
+func (c *Inbox) countsPath() string { return filepath.Join(c.Cfg.Signals, countsFile) }
+
+// readCounts restores the counts at the start. Without a checkpoint it reads the whole log.
+func (c *Inbox) readCounts() {
+	var from triage.Checkpoint
+	if c.Cfg.Signals != "" {
+		data, err := os.ReadFile(c.countsPath())
+		if err == nil {
+			err = json.Unmarshal(data, &from)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			c.Log.Warn("the counts of triage cases cannot be read; they are computed from the signal log", "file", c.countsPath(), "error", err)
+			from = triage.Checkpoint{}
+		}
+	}
+	c.Counts, c.keysFrom = triage.NewCounts(from), from.KeysFrom
+	c.replay(from.Through, func(r triage.Logged) {
+		c.Counts.Count(r)
+		if c.keysFrom == 0 && r.Keyed() {
+			c.keysFrom = r.Number
+		}
+	})
+	if from.Through > c.store.Last() { // the log was lost, and its numbers begin anew
+		c.saveCounts()
+	}
+}
+
+// readKeys restores the dedup keys, unless that is done. It can take seconds, so the start of the
+// control plane does not wait for it. placing is held.
+func (c *Inbox) readKeys() {
+	if c.keysFrom != 0 {
+		c.replay(c.keysFrom-1, func(r triage.Logged) { c.Counts.Remember(r) })
+		c.keysFrom = 0
+	}
+}
+
+// keepCounts writes checkpoints until the control plane stops.
+func (c *Inbox) keepCounts() {
+	tick := time.NewTicker(checkpointPace)
+	defer tick.Stop()
+	var version, through uint64
+	for stopping := false; !stopping; {
+		select {
+		case <-c.Stopping:
+			stopping = true
+		case <-tick.C:
+		}
+		if v, last := c.Counts.Version(), c.store.Last(); (v != version || last >= through+checkpointAfter) && c.saveCounts() {
+			version, through = v, last
+		}
+	}
+}
+
+// saveCounts writes a checkpoint, and reports whether that has worked.
+func (c *Inbox) saveCounts() bool {
+	done, _ := c.placing.take(context.Background()) // it cannot fail
+	defer done()
+	c.readKeys()
+	checkpoint := c.Counts.Checkpoint(c.store.Last(), c.Cfg.Now())
+	done()
+	if c.Cfg.Signals == "" {
+		return true
+	}
+	data, err := json.Marshal(checkpoint, json.Deterministic(true))
+	if err == nil {
+		err = os.MkdirAll(c.Cfg.Signals, 0o700)
+	}
+	if err == nil {
+		err = durable.WriteFile(c.countsPath(), data, 0o600)
+	}
+	if err != nil && c.Complaints.First("counts of cases") {
+		c.Log.Warn("the counts of triage cases cannot be stored; a start computes them from the signal log", "error", err)
+	}
+	return err == nil
+}

@@ -1,0 +1,168 @@
+package casework
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
+)
+
+// factsOf returns what has become of an incident's corrections, and what waits for people. It
+// includes incidents that were merged into it. now is the earliest possible time, see
+// core.Core.Early. The state must not change while the facts are used.
+func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Facts {
+	f := incident.Facts{Again: s.Triage().Again(s.Book(), in)}
+	of := map[string]bool{}
+	for _, x := range s.Book().Family(in.ID) {
+		of[x.ID] = true
+		for _, l := range x.Corrections {
+			r := s.Corrections[l.ID]
+			if r == nil {
+				continue
+			}
+			h := heldOf(s, in, r, l.Owner, now)
+			if h.Stands {
+				f.Containment = cmp.Or(f.Containment, fleet.ContainmentOf(s, r.ID))
+			}
+			f.Corrections = append(f.Corrections, h)
+			if found := fleet.RecordedVerdict(s, r.ID); h.Stands && verdict.Failed(found.State) {
+				if found.At.Before(h.Since) { // the surface was bypassed before
+					found.At = h.Since
+				}
+				step := verdict.Next(&r.Correction, found.State, in.ID)
+				f.Failing = append(f.Failing, incident.Failing{Since: found.At, Says: r.ID + " is " + verdict.Words(found.State) + "; " + step.Says, Command: step.Command, Applies: step.Applies})
+			}
+		}
+	}
+	for _, id := range s.Open[state.OpenDecision].IDs() {
+		if of[s.Decision.All.Get(id).Incident] {
+			f.Decisions = append(f.Decisions, id)
+		}
+	}
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		if p := s.Authority.Acts[id]; slices.ContainsFunc(IncidentsOf(s, p), func(id string) bool { return of[id] }) {
+			f.Waiting = append(f.Waiting, incident.Waiting{ID: id, Says: waitingFor(p)})
+		}
+	}
+	if in.Status != incident.StatusClosed {
+		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
+		f.Scopes = s.Book().Scopes(in)
+	}
+	return f
+}
+
+// heldOf returns what has become of a correction of an incident.
+func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string, now time.Time) incident.Held {
+	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
+	if st := r.StateAt(now); st == "active" || st == "scheduled" {
+		h.Stands, h.Staged, h.Misses = true, fleet.NeedsStages(s, r, now), fleet.MatchesNoKey(s, &r.Scope)
+		if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
+			h.Restoration, h.Running = back.ID, back.State == recovery.Running
+		}
+	} else {
+		h.Until = until(r, now)
+		if back := s.Restorations.Of(r.ID); back != nil && back.State == recovery.Done {
+			h.RestoredBy = back.ID
+		}
+	}
+	if r.Mode != correction.Shadow || in.Kind == incident.Exercise {
+		h.Since = since(r, now)
+	}
+	return h
+}
+
+// Inactive says why a correction restricts no calls at the given time, as a suffix for its description:
+// it is in shadow mode or has not begun. It returns "" if neither is the case.
+func Inactive(c *correction.Correction, at time.Time) (text string) {
+	if c.Mode == correction.Shadow {
+		text = " (shadow mode: only counts)"
+	}
+	if c.StartsAt.After(at) {
+		text += " (not before " + c.StartsAt.UTC().Format(time.RFC3339) + ")"
+	}
+	return text
+}
+
+// waitingFor names a request for approval in the line of a next step, which has no room for a long title.
+func waitingFor(p *state.PendingAct) string {
+	const most = 100
+	if len(p.Says) > most {
+		return p.ID + " waits for approval"
+	}
+	return p.Says
+}
+
+// proposed returns the command that applies the playbook of the last trigger that fired for one of
+// these incidents, if all its variables are known.
+func proposed(s *state.State, of map[string]bool) []string {
+	for _, fired := range slices.Backward(s.Triggers.All()) {
+		if of[fired.Incident] && s.Plan.Current.Playbook(fired.Playbook) != nil {
+			return s.Plan.Current.TriggerCommand(fired.Playbook, fired.Subject)
+		}
+	}
+	return nil
+}
+
+// apart returns the newest stop or block of the last day that belongs to no incident, and may have contained
+// in; nil if there is none. It reaches what in is about, and had not ended before its first signal.
+func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
+	signal, _ := in.Time("first_signal_at") // zero without signals
+	first, _ := slices.BinarySearchFunc(s.List, now.Add(-24*time.Hour), func(r *state.Record, t time.Time) int { return r.Created().Compare(t) })
+	for _, r := range slices.Backward(s.List[first:]) {
+		if r.With != "" || (r.Mode == correction.Shadow) != (in.Kind == incident.Exercise) || !reaches(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
+			continue
+		}
+		if end := until(r, now); !since(r, now).IsZero() && (end.IsZero() || !end.Before(signal.Value)) {
+			return &incident.Apart{ID: r.ID, Says: preview.SaysAlone(s, r, now), Ended: !end.IsZero()}
+		}
+	}
+	return nil
+}
+
+// IncidentsOf returns the incidents that a request for approval is about.
+func IncidentsOf(s *state.State, p *state.PendingAct) []string {
+	if d := s.Decision.All.Get(p.Subject); d != nil {
+		return []string{d.Incident}
+	}
+	if p.Do == "restore" {
+		if b, err := api.Read[entry.RestoredBody](p.What); err == nil {
+			return s.IncidentsWith(b.Corrections()...)
+		}
+	}
+	return s.IncidentsWith(append([]string{p.Subject}, p.Subjects...)...)
+}
+
+// since returns when a correction was in force first; zero if it never was.
+func since(r *state.Record, now time.Time) time.Time {
+	at, end := r.History[0].At, now
+	if r.StartsAt.After(at) {
+		at = r.StartsAt
+	}
+	if r.Gone != "" {
+		end = r.Changed
+	}
+	if at.After(end) {
+		return time.Time{}
+	}
+	return at
+}
+
+// until returns when a correction ended; zero if it is in force or scheduled.
+func until(r *state.Record, now time.Time) time.Time {
+	switch {
+	case r.Gone != "":
+		return r.Changed
+	case r.StateAt(now) == "expired":
+		return r.ExpiresAt
+	}
+	return time.Time{}
+}

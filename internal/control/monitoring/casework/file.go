@@ -1,0 +1,271 @@
+package casework
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/blob"
+)
+
+// maxFiles bounds the total size of attachments, in bytes, since the ledger may be on the
+// same disk.
+const maxFiles = 64 << 30
+
+// OpenFiles opens the store of attachments. Without a configured folder, attachments are
+// disabled.
+func (c *Service) OpenFiles() (err error) {
+	if c.Cfg.Attachments == "" {
+		return nil
+	}
+	c.Files, err = blob.Open(c.Cfg.Attachments, blob.Bounds{One: incident.MaxAttachment, All: maxFiles})
+	return err
+}
+
+// postAttachment stores a file. The body has its bytes, Content-Type its media type, and
+// the query its name and marking. The file is durable before its ledger entry is written; a
+// file that is left over from a failure in between is used if the same content is sent
+// again.
+func (c *Service) postAttachment(cl *core.Call) error {
+	q := cl.Query()
+	if c.Files == nil {
+		return api.NewProblem("unavailable", "no folder for attachments is configured")
+	}
+	x := incident.Attached{Name: q.Get("name"), Text: q.Get("text"), Marking: markingOf(q)}
+	id := cl.R.PathValue("id")
+	// Check access before reading the body.
+	c.RLock()
+	_, err := correct.Seen(c.State, cl.Op, id)
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	content, err := incident.ReadAttachment(cl.R.Body)
+	var large *http.MaxBytesError
+	if errors.As(err, &large) {
+		return api.BadField("content", "has more than "+strconv.Itoa(incident.MaxAttachment)+" bytes")
+	}
+	if err != nil {
+		return IncidentProblem(err)
+	}
+	if x.Media, err = incident.Media(cl.R.Header.Get("Content-Type"), content); err != nil {
+		return IncidentProblem(err)
+	}
+	x.Size, x.SHA256 = int64(len(content)), blob.Digest(content)
+	event := func(s *state.State, in *incident.Incident) (incident.Event, error) {
+		if err := checkNeed(s, x.Marking); err != nil {
+			return nil, err
+		}
+		return &incident.On[incident.Attached]{Incident: in.ID, Step: x}, nil
+	}
+	// Check before storing, so that refused files use no disk space.
+	c.RLock()
+	in, err := correct.Seen(c.State, cl.Op, id)
+	if err == nil {
+		var e incident.Event
+		if e, err = event(c.State, in); err == nil {
+			_, err = Draft(c.State, cl.Op, e, c.Cfg.Now())
+		}
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	c.Filing.Lock() // so that the same content is not deleted in between
+	defer c.Filing.Unlock()
+	if _, err := c.Files.Put(content); err != nil {
+		if errors.Is(err, blob.ErrFull) || errors.Is(err, syscall.ENOSPC) {
+			c.Log.Error("an attachment could not be stored", "incident", id, "error", err)
+			return api.NewProblem("incident_full", "no space is left for attachments; nothing was changed")
+		}
+		return err
+	}
+	return c.incidentStep(cl, event)
+}
+
+// markingOf reads a marking from a query; nil if there is none.
+func markingOf(q core.Query) *incident.Marking {
+	if !q.Has("tlp") && !q.Has("operators") && !q.Has("teams") && !q.Has("roles") {
+		return nil
+	}
+	m := &incident.Marking{TLP: incident.TLP(q.Get("tlp"))}
+	split := func(name string) []string {
+		if !q.Has(name) {
+			return nil
+		}
+		return strings.Split(q.Get(name), ",")
+	}
+	if q.Has("operators") || q.Has("teams") || q.Has("roles") {
+		m.Need = &incident.Need{Operators: split("operators"), Teams: split("teams"), Roles: split("roles")}
+	}
+	return m
+}
+
+// seenAttachment returns a file that the operator may see.
+func seenAttachment(s *state.State, op *state.Operator, id, attachment string) (*incident.Incident, *incident.Attachment, error) {
+	in, err := correct.Seen(s, op, id)
+	if err != nil {
+		return nil, nil, err
+	}
+	a := in.Attachment(attachment)
+	if a == nil || !in.Reads(fleet.ReaderOf(s, op), a.Entry) {
+		return nil, nil, api.NewProblem("not_found", id+" has no attachment "+strconv.Quote(api.Short(attachment)))
+	}
+	return in, a, nil
+}
+
+// getAttachment returns a file as a download. Its headers keep browsers from displaying or
+// running it.
+func (c *Service) getAttachment(cl *core.Call) error {
+	c.RLock()
+	_, a, err := seenAttachment(c.State, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
+	var v incident.Attachment
+	if err == nil {
+		v = *a
+	}
+	c.RUnlock()
+	switch {
+	case err != nil:
+		return err
+	case v.Under != "":
+		return api.NewProblem("attachment_gone", v.ID+" was "+v.Under)
+	case !v.RemovedAt.IsZero():
+		return api.NewProblem("attachment_gone", v.ID+" was removed at "+v.RemovedAt.Format(time.RFC3339)+" by "+v.RemovedBy+"; the timeline says why")
+	case c.Files == nil:
+		return api.NewProblem("unavailable", "no folder for attachments is configured")
+	}
+	content, err := c.Files.Get(v.SHA256)
+	if errors.Is(err, blob.ErrNotFound) || errors.Is(err, blob.ErrGone) || errors.Is(err, blob.ErrDamaged) {
+		c.Log.Error("an attachment cannot be read", "incident", cl.R.PathValue("id"), "attachment", v.ID, "error", err)
+		return api.NewProblem("attachment_lost", "the file of "+v.ID+" is missing or damaged; restore the file with SHA-256 "+v.SHA256+" from a backup, or attach it again")
+	}
+	if err != nil {
+		return err
+	}
+	h := cl.W.Header()
+	h.Set("Content-Type", v.Media)
+	if strings.HasPrefix(v.Media, "text/") || v.Media == "message/rfc822" {
+		h.Set("Content-Type", v.Media+"; charset=utf-8")
+	}
+	h.Set("Content-Disposition", "attachment; filename*=UTF-8''"+strings.ReplaceAll(url.QueryEscape(v.Name), "+", "%20"))
+	h.Set("Content-Length", strconv.Itoa(len(content)))
+	h.Set("Content-Security-Policy", "sandbox; default-src 'none'; frame-ancestors 'none'")
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("X-Frame-Options", "DENY")
+	h.Set("Andon-Sha256", v.SHA256)
+	cl.W.Write(content)
+	return nil
+}
+
+// deleteAttachment deletes a file permanently. The ledger keeps that it existed and why it
+// was deleted.
+func (c *Service) deleteAttachment(cl *core.Call) error {
+	if err := cl.StepUp("remove an attachment"); err != nil {
+		return err
+	}
+	q := cl.Query()
+	if err := api.ReasonGiven(q.Get("reason")); err != nil {
+		return err
+	}
+	digest := ""
+	c.Filing.Lock()
+	defer c.Filing.Unlock()
+	c.RLock()
+	_, a, err := seenAttachment(c.State, cl.Op, cl.R.PathValue("id"), cl.R.PathValue("attachment"))
+	if err == nil {
+		digest = a.SHA256
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	step := incident.Detached{Attachment: cl.R.PathValue("attachment"), Reason: q.Get("reason")}
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		in, _, err := seenAttachment(s, cl.Op, cl.R.PathValue("id"), step.Attachment)
+		if err != nil {
+			return nil, err
+		}
+		return Draft(s, cl.Op, &incident.On[incident.Detached]{Incident: in.ID, Step: step}, now)
+	})
+	if err != nil {
+		return err
+	}
+	c.DropFile(digest)
+	return c.showIncident(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+// DropFile deletes a file that no incident has any more. The caller holds Filing.
+func (c *Service) DropFile(digest string) {
+	c.RLock()
+	held := c.State.Book().Holds(digest)
+	c.RUnlock()
+	if held || c.Files == nil {
+		return
+	}
+	if err := c.Files.Delete(digest, c.Cfg.Now()); err != nil && !errors.Is(err, blob.ErrNotFound) {
+		c.Log.Error("a removed file could not be deleted from the disk; the next start tries again", "sha256", digest, "error", err)
+	}
+}
+
+// DropFiles deletes files that were removed by entries but are still on disk after a crash
+// or an error.
+func (c *Service) DropFiles() {
+	if c.Files == nil {
+		return
+	}
+	c.Filing.Lock()
+	defer c.Filing.Unlock()
+	for _, in := range c.State.Book().Incidents() {
+		for _, a := range in.Attachments {
+			if a.RemovedAt.IsZero() {
+				continue
+			}
+			if _, err := c.Files.Stat(a.SHA256); err == nil {
+				c.DropFile(a.SHA256)
+			}
+		}
+	}
+}
+
+// Count formats a number of things: "1 file", "2 files".
+func Count(n int, one string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return strconv.Itoa(n) + " " + one + "s"
+}
+
+// ReadsConcerns reports whether an operator may handle concerns; see mayHandleConcerns.
+func ReadsConcerns(s *state.State, op *state.Operator) bool {
+	if op.Roles.Has(authority.Auditor) {
+		return true
+	}
+	for _, o := range s.Operators {
+		if o.Active() && o.Roles.Has(authority.Auditor) {
+			return false
+		}
+	}
+	return op.Roles.Has(authority.Administrator)
+}
+
+// SeesHold reports whether an operator may see a legal hold, which depends on what it
+// covers.
+func SeesHold(s *state.State, op *state.Operator, h *api.RecordHold) bool {
+	if strings.HasPrefix(h.Of, "k-") {
+		return ReadsConcerns(s, op)
+	}
+	in := s.Book().Incident(h.Incident)
+	return in == nil || s.Book().Sees(fleet.ReaderOf(s, op), in)
+}

@@ -1,0 +1,55 @@
+package casework
+
+import (
+	"iter"
+	"slices"
+
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// places returns the places of incidents in the list of all, the newest first; with onlyOpen, of those
+// that are not closed. The caller holds mu.
+func (c *Service) places(onlyOpen bool) iter.Seq[int] {
+	if onlyOpen {
+		return slices.Values(c.open.Of(c.State, openPlaces))
+	}
+	return countDown(len(c.State.Book().Incidents()))
+}
+
+// casePlaces is places for triage cases. Open ones are new or assessed.
+func (c *Service) casePlaces(onlyOpen bool) iter.Seq[int] {
+	if onlyOpen {
+		return slices.Values(c.openCases.Of(c.State, openCasePlaces))
+	}
+	return countDown(len(c.State.Book().Cases()))
+}
+
+// countDown returns the numbers below n, the largest first.
+func countDown(n int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for i := n - 1; i >= 0; i-- {
+			if !yield(i) {
+				return
+			}
+		}
+	}
+}
+
+func openCasePlaces(s *state.State) (out []int) {
+	for i, k := range slices.Backward(s.Book().Cases()) {
+		if k.Status == incident.CaseNew || k.Status == incident.CaseTriaged {
+			out = append(out, i)
+		}
+	}
+	return out
+}
+
+func openPlaces(s *state.State) (out []int) {
+	for i, in := range slices.Backward(s.Book().Incidents()) {
+		if in.Status != incident.StatusClosed {
+			out = append(out, i)
+		}
+	}
+	return out
+}

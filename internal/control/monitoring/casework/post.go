@@ -1,0 +1,174 @@
+package casework
+
+import (
+	"fmt"
+	"net/http"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/plan"
+	"andon/signaltype"
+)
+
+// newSignals is the body of POST /signals: one signal, or several as signals.
+type newSignals struct {
+	incident.SignalSpec
+	Signals []jsontext.Value `json:"signals,omitempty"` // at most 10,000
+}
+
+const (
+	maxSignals      = 10_000 // in one request
+	maxTypeWarnings = 10     // in one answer
+
+	// From these differences on, the answer warns about the sender's clock.
+	warnEarly = time.Minute
+	warnLate  = 30 * time.Minute
+)
+
+// postSignals accepts a signal, or several. Of several, those that are wrong are named, and the
+// others count.
+func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
+	switch {
+	case x.Signals == nil:
+		return c.postSignal(cl, x.SignalSpec)
+	case !reflect.ValueOf(x.SignalSpec).IsZero():
+		return api.BadField("signals", "give either one signal or several, not both")
+	case len(x.Signals) == 0 || len(x.Signals) > maxSignals:
+		return api.BadField("signals", fmt.Sprintf("has %d; from 1 to %d", len(x.Signals), maxSignals))
+	}
+	done, err := c.bulk.take(cl.R.Context())
+	if err != nil {
+		return err
+	}
+	defer done()
+	all := make([]Incoming, len(x.Signals))
+	for i, raw := range x.Signals {
+		all[i].SignalSpec, all[i].Err = core.Parse[incident.SignalSpec](raw)
+		if all[i].Err == nil {
+			all[i].Err = fleet.CheckKeys(c.fleet, "subject.keys", all[i].Subject.Keys)
+		}
+	}
+	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
+	if err != nil {
+		return err
+	}
+	v := c.Answer(all, got)
+	done() // a client that reads slowly must not keep the turn
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
+	all := []Incoming{{SignalSpec: x, Err: fleet.CheckKeys(c.fleet, "subject.keys", x.Subject.Keys)}}
+	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
+	if err != nil {
+		return err
+	}
+	if got[0].Err != nil {
+		return got[0].Err
+	}
+	answer := c.Answer(all, got)
+	v := api.SignalTaken{Repeated: got[0].Repeated, Warnings: answer.Warnings, Timing: answer.Timing}
+	c.RLock()
+	signal := c.Counts.Current(c.State.Book().Signal(got[0].ID))
+	if signal == nil { // it is in the signal log
+		e := incident.SignalReceived{Signal: got[0].ID, Case: got[0].Case, SignalSpec: all[0].SignalSpec}
+		signal = e.Header(incident.Meta{At: c.Cfg.Now().UTC(), Actor: cl.Op.ID})
+	}
+	v.Signal = viewSignal(c.State, fleet.ReaderOf(c.State, cl.Op), signal)
+	if k := c.State.Book().Case(v.Case); k != nil {
+		v.NextStep = nextOf(c.State, cl.Op, k, c.EarliestNow())
+	}
+	c.RUnlock()
+	cl.W.Header().Set("Location", "/api/v1/signals/"+v.ID)
+	if v.Repeated {
+		return cl.Reply(http.StatusOK, v)
+	}
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// Answer sums up for their sender what Receive made of signals.
+func (c *Inbox) Answer(all []Incoming, got []Received) api.SignalsTaken {
+	c.RLock()
+	planned := core.Planned(c.State)
+	c.RUnlock()
+	expected := expectedTypes(planned)
+	known := signaltype.Names(expected...)
+	v := api.SignalsTaken{Refused: []api.SignalRefused{}}
+	var unknown []string
+	var late, early time.Duration
+	now := c.Cfg.Now()
+	for i := range got {
+		if got[i].Err != nil {
+			p := api.AsProblem(got[i].Err)
+			v.Refused = append(v.Refused, api.SignalRefused{Index: i, Field: p.Field, Detail: p.Detail})
+			continue
+		}
+		v.Accepted++
+		x := &all[i]
+		if got[i].Repeated {
+			v.Repeated++
+		} else if !x.ObservedAt.IsZero() { // a repetition has the time of the first observation
+			late, early = max(late, now.Sub(x.ObservedAt)), max(early, x.ObservedAt.Sub(now))
+		}
+		if !x.Ends && len(unknown) < maxTypeWarnings && !slices.Contains(unknown, x.Type) && !slices.Contains(known, x.Type) {
+			unknown = append(unknown, x.Type)
+			v.Warnings = append(v.Warnings, unknownType(x.Type, expected))
+		}
+	}
+	v.LateMS, v.EarlyMS = late.Milliseconds(), early.Milliseconds()
+	if early >= warnEarly {
+		v.Warnings = append(v.Warnings, api.Warning{Code: "clock", Field: "observed_at",
+			Detail: "is " + words.Span(early) + " ahead of the control plane's clock, and counts as now; check the sender's clock and time zone"})
+	}
+	if late >= warnLate {
+		v.Warnings = append(v.Warnings, api.Warning{Code: "clock", Field: "observed_at",
+			Detail: "the signal came " + words.Span(late) + " late; if it was sent at once, check the sender's clock and time zone"})
+	}
+	return v
+}
+
+// expectedTypes returns the types of signals that a plan names, sorted.
+func expectedTypes(p *plan.Plan) []string {
+	if p == nil {
+		return nil
+	}
+	types := p.SignalNames()
+	for i := range p.Threats {
+		for _, x := range p.Threats[i].Indicators {
+			types = append(types, x.Signal)
+		}
+	}
+	for i := range p.Triggers {
+		types = append(types, p.Triggers[i].Signal)
+	}
+	slices.Sort(types)
+	return slices.Compact(types)
+}
+
+// unknownType is the warning about a type that is neither built in nor expected. The signal counts all
+// the same, since monitors may know more than the plan.
+func unknownType(kind string, expected []string) api.Warning {
+	text := "the type " + strconv.Quote(api.Short(kind)) + " is not known"
+	if len(expected) > 0 {
+		text = "no threat or trigger of the plan expects signals of the unknown type " + strconv.Quote(api.Short(kind))
+	}
+	switch near := signaltype.Nearest(kind, expected...); {
+	case near != "":
+		text += "; did you mean " + strconv.Quote(near) + "?"
+	case len(expected) > 0:
+		text += "; it expects " + strings.Join(fleet.SomeOf(expected, 20), ", ")
+	default:
+		text += "; known types: andon signals types"
+	}
+	return api.Warning{Code: "unknown_type", Field: "type", Detail: text + " (the signal counts all the same)"}
+}

@@ -1,0 +1,69 @@
+package casework
+
+import (
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// folded returns users in the form in which gateways compare them.
+func folded(users []string) (out []string) {
+	for _, u := range users {
+		out = append(out, correction.FoldUser(u))
+	}
+	return out
+}
+
+// namesUser reports whether users has a user in any spelling; "" stands for any.
+func namesUser(users []string, user string) bool {
+	return user == "" || slices.Contains(folded(users), correction.FoldUser(user))
+}
+
+// matches is Incident.Matches, and also finds the users of the subject in any spelling.
+func matches(in *incident.Incident, words []string) bool {
+	users := folded(in.Subject.Users)
+	return !slices.ContainsFunc(words, func(w string) bool {
+		f := correction.FoldUser(w)
+		return !in.Matches([]string{w}) && (f == "" || !slices.ContainsFunc(users, func(u string) bool { return strings.Contains(u, f) }))
+	})
+}
+
+// reaches reports whether a correction is a stop or a block of what a subject names. If the subject names
+// callers, it must be certain that the correction reaches one of them: lists, conditions, shares and
+// exceptions leave that open. Otherwise, restricting a part of its models or orgs is enough.
+func reaches(c *correction.Correction, who *incident.Subject) bool {
+	if c.Kind != correction.Stop && c.Kind != correction.Access || c.Params.Mode == core.AllowOnly {
+		return false
+	}
+	scope, named := &c.Scope, false
+	callers := len(who.Users)+len(who.Keys)+len(who.Sessions)+len(who.Networks) > 0
+	if callers && (c.Except != nil || c.Share > 0 && c.Share < 1 || scope.When != "" ||
+		len(scope.Lists)+len(scope.Tiers)+len(scope.Countries)+len(scope.Attributes)+len(scope.Tools)+len(scope.UseCases) > 0) {
+		return false
+	}
+	for _, d := range []struct {
+		scope, subject []string
+		ofCallers      bool // the dimension tells callers apart
+		names          bool // a common value shows that the correction is about the subject
+	}{
+		{scope.Models, who.Models, false, c.Kind == correction.Stop},
+		{scope.Surfaces, who.Surfaces, false, false},
+		{scope.Orgs, who.Orgs, true, true},
+		{folded(scope.Users), folded(who.Users), true, true},
+		{scope.Keys, who.Keys, true, true},
+		{scope.Sessions, who.Sessions, true, true},
+		{scope.IPs, who.Networks, true, true},
+	} {
+		switch {
+		case len(d.scope) == 0:
+		case slices.ContainsFunc(d.scope, func(v string) bool { return slices.Contains(d.subject, v) }):
+			named = named || d.names
+		case len(d.subject) > 0, callers && d.ofCallers:
+			return false
+		}
+	}
+	return named
+}

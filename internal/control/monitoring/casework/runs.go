@@ -1,0 +1,27 @@
+package casework
+
+import (
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/playbook"
+)
+
+// EndRun drafts the end of a playbook's run whose incident is closed, or is closing now: its steps
+// could apply nothing any more. A temporary containment still has to be decided, as long as it
+// restricts callers.
+func EndRun(s *state.State, r *playbook.Run, closing *incident.Incident) []core.Draft {
+	in := s.Book().Root(r.Incident)
+	if in == nil || r.Gap != nil || in.Status != incident.StatusClosed && in != closing {
+		return nil
+	}
+	return []core.Draft{{Kind: playbook.Aborted, Body: playbook.Event{Run: r.ID, Note: in.ID + " was closed", Auto: true}}}
+}
+
+// endRuns drafts the end of the runs of an incident that is being closed.
+func endRuns(s *state.State, in *incident.Incident) (out []core.Draft) {
+	for _, id := range s.Open[state.OpenRun].IDs() {
+		out = append(out, EndRun(s, s.Playbook.Runs[id], in)...)
+	}
+	return out
+}

@@ -1,0 +1,157 @@
+package casework
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+)
+
+// signalQuery selects signals of the ledger and of the signal log.
+type signalQuery struct {
+	kind, source, inCase, model, org, user, key, exercise string
+	since, until                                          time.Time // of arrival
+	belowLedger                                           int       // number below which the page begins; 0: any
+	belowLogged                                           uint64
+}
+
+func (q *signalQuery) exercises(is bool) bool {
+	return q.exercise == "" || is == (q.exercise == "true")
+}
+
+func (q *signalQuery) selects(x *incident.Signal) bool {
+	is := func(want, got string) bool { return want == "" || want == got }
+	has := func(want string, got []string) bool { return want == "" || slices.Contains(got, want) }
+	return is(q.kind, x.Type) && is(q.source, x.Source) && is(q.inCase, x.Case) && q.exercises(x.Exercise) && x.LastAt.After(q.since) &&
+		has(q.model, x.Subject.Models) && has(q.org, x.Subject.Orgs) && namesUser(x.Subject.Users, q.user) && has(q.key, x.Subject.Keys)
+}
+
+// readSignalQuery reads the query. Its after is a signal's id, or one of each kind: "s-7,g-40". With
+// only one, the signals of the other kind go on from its time.
+func (c *Service) readSignalQuery(query core.Query) (q signalQuery, err error) {
+	q = signalQuery{kind: query.Get("type"), source: query.Get("source"), inCase: query.Get("case"), org: query.Get("org"), user: query.Get("user"), key: query.Get("key"), exercise: query.Get("exercise")}
+	if model := query.Get("model"); model != "" {
+		q.model = c.fleet.ModelNames().ModelMeant(model)
+	}
+	if q.since, err = query.Time("since"); err != nil || query.Get("after") == "" {
+		return q, err
+	}
+	for id := range strings.SplitSeq(query.Get("after"), ",") {
+		if n, logged := signallog.ParseID(id); logged {
+			q.belowLogged = n
+		} else if q.belowLedger = incident.Number(id); q.belowLedger == 0 {
+			return q, core.BadQuery("after", strconv.Quote(api.Short(id))+" is not an id of this list")
+		}
+	}
+	var last *signallog.Record
+	if q.belowLedger == 0 {
+		last, err = c.Inbox.store.Get(query.Get("after"))
+	}
+	c.RLock()
+	defer c.RUnlock()
+	all := c.State.Book().Signals()
+	if x := c.State.Book().Signal(query.Get("after")); x != nil {
+		q.until = x.At.Add(-time.Nanosecond)
+	} else if i := sort.Search(len(all), func(i int) bool { return last != nil && !all[i].At.Before(last.At) }); i < len(all) {
+		q.belowLedger = incident.Number(all[i].ID)
+	}
+	return q, err
+}
+
+// getSignals lists the signals of the ledger and of the signal log together, newest first.
+func (c *Service) getSignals(cl *core.Call) error {
+	q, err := c.readSignalQuery(cl.Query())
+	if err != nil {
+		return err
+	}
+	logged, rest, err := c.searchLogged(cl.R.Context(), cl.Op, &q)
+	if err != nil {
+		return err
+	}
+	limit := cl.Query().Number("limit", 50)
+	list := api.SignalList{Signals: []api.Signal{}, Total: len(logged), AtLeast: rest > 0 || q.belowLogged > 0, LogSince: c.Inbox.store.Since()}
+	var entries []api.Signal // one more than fits
+	c.RLock()
+	s := c.State
+	b, r := s.Book(), fleet.ReaderOf(s, cl.Op)
+	below := cmp.Or(q.belowLedger, incident.Number(b.NextSignal()))
+	for _, x := range slices.Backward(b.Signals()) {
+		if q.selects(x) && b.SeesSignal(r, x) {
+			if list.Total++; len(entries) <= limit && incident.Number(x.ID) < below {
+				entries = append(entries, viewSignal(s, r, c.Inbox.Counts.Current(x)))
+			}
+		}
+	}
+	c.RUnlock()
+	belowLogged := q.belowLogged
+	if len(logged) > 0 {
+		belowLogged = logged[0].N + 1
+	}
+	for len(list.Signals) < limit && len(entries)+len(logged) > 0 {
+		if len(logged) > 0 && (len(entries) == 0 || !entries[0].At.After(logged[0].At)) {
+			list.Signals, belowLogged, logged = append(list.Signals, viewLogged(&logged[0], false)), logged[0].N, logged[1:]
+		} else {
+			list.Signals, below, entries = append(list.Signals, entries[0]), incident.Number(entries[0].ID), entries[1:]
+		}
+	}
+	if len(logged) == 0 && rest > 0 {
+		belowLogged = rest
+	}
+	if len(entries)+len(logged) > 0 || rest > 0 {
+		if list.After = "s-" + strconv.Itoa(below); belowLogged > 0 {
+			list.After += "," + (&signallog.Record{N: belowLogged}).ID()
+		}
+	}
+	return cl.Reply(http.StatusOK, list)
+}
+
+// getLogged returns a signal of the signal log.
+func (c *Service) getLogged(cl *core.Call, id string) error {
+	r, err := c.Inbox.store.Get(id)
+	if err != nil {
+		return err
+	}
+	if r == nil || !c.seesLogged(cl.Op)(r) {
+		return api.NewProblem("not_found", "there is no signal "+strconv.Quote(id)+"; the signal log begins at "+c.Inbox.store.Since().Format(time.RFC3339))
+	}
+	return cl.Reply(http.StatusOK, viewLogged(r, true))
+}
+
+// getSignal returns a signal with its text and data, which are read from the ledger.
+func (c *Service) getSignal(cl *core.Call) error {
+	if _, logged := signallog.ParseID(cl.R.PathValue("id")); logged {
+		return c.getLogged(cl, cl.R.PathValue("id"))
+	}
+	c.RLock()
+	x, err := seenSignal(c.State, cl.Op, cl.R.PathValue("id"))
+	var v api.Signal
+	if err == nil {
+		v = viewSignal(c.State, fleet.ReaderOf(c.State, cl.Op), c.Inbox.Counts.Current(x))
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	err = c.Cfg.Log.Read(cl.R.Context(), v.Entry, v.Entry+1, func(e ledger.Entry) error {
+		var b incident.SignalReceived
+		err := json.Unmarshal(e.Body, &b)
+		v.Text, v.Data, v.Amounts = b.Text, b.Data, b.Amounts
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}

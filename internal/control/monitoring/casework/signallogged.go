@@ -1,0 +1,89 @@
+package casework
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/signaltype"
+)
+
+const (
+	countedLogged = 1000            // signals of the signal log that a list counts
+	searchFor     = 3 * time.Second // how long a list searches the signal log for one page
+)
+
+// seesLogged returns a function that reports whether an operator may see a record of the signal log,
+// by the rules for other signals. It takes the read lock.
+func (c *Service) seesLogged(op *state.Operator) func(*signallog.Record) bool {
+	c.RLock()
+	reader := fleet.ReaderOf(c.State, op)
+	c.RUnlock()
+	cases := map[string]bool{"": true}
+	return func(r *signallog.Record) bool {
+		if _, known := cases[r.Case]; !known {
+			c.RLock()
+			cases[r.Case] = c.State.Book().SeesCase(reader, c.State.Book().Case(r.Case))
+			c.RUnlock()
+		}
+		return r.Repeats == "" && (r.Via == reader.ID || r.Marking.Allows(reader) && cases[r.Case])
+	}
+}
+
+// searchLogged returns up to countedLogged signals of the log for a query, newest first. If it has
+// not searched the whole log, rest is the number below which it has not.
+func (c *Service) searchLogged(ctx context.Context, op *state.Operator, q *signalQuery) (found []signallog.Record, rest uint64, err error) {
+	sees := c.seesLogged(op)
+	f := signallog.Filter{Source: q.source, Case: q.inCase, Model: q.model, Org: q.org, Key: q.key, Since: q.since, Until: q.until, Before: q.belowLogged,
+		Keep: func(r *signallog.Record) bool {
+			return q.exercises(r.Exercise) && namesUser(r.Subject.Users, q.user) && sees(r)
+		}}
+	if q.kind != "" {
+		f.Types = []string{q.kind}
+	} else {
+		f.Except = signaltype.TrafficCalls // they would hide all others
+	}
+	ctx, cancel := context.WithTimeout(ctx, searchFor)
+	defer cancel()
+	return c.Inbox.store.Search(ctx, f, countedLogged)
+}
+
+// viewLogged returns a signal of the log. Unless whole is set, one from outside has no text and data.
+func viewLogged(r *signallog.Record, whole bool) api.Signal {
+	v := api.Signal{ID: r.ID(), Type: r.Type, Source: r.Source, Title: r.Title, Severity: r.Severity, Subject: r.Subject, ObservedAt: r.ObservedAt, Dedup: r.Dedup, TLP: r.Marking.Label(),
+		Exercise: r.Exercise, At: r.At, LastAt: r.At, Count: int(r.Count), By: r.Via, Gateway: r.Gateway(), Case: r.Case, Score: r.Score, Request: r.Request, Group: r.Group, EndedAt: r.EndedAt}
+	if r.Marking != nil {
+		v.Need = r.Marking.Need
+	}
+	if v.Gateway != "" {
+		v.Title = titleOf(r)
+	}
+	if whole || v.Gateway != "" {
+		v.Text, v.Data, v.Amounts = r.Text, r.Data, map[string]float64{}
+		for name, n := range r.Amounts {
+			v.Amounts[name] = float64(n) / signaltype.Unit
+		}
+	}
+	return v
+}
+
+// titleOf returns the data of a gateway's signal as its title: "cause=503".
+func titleOf(r *signallog.Record) string {
+	var data map[string]string
+	if json.Unmarshal(r.Data, &data) != nil || len(data) == 0 {
+		return r.Type
+	}
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(data)) {
+		pairs = append(pairs, name+"="+data[name])
+	}
+	return strings.Join(pairs, " ")
+}

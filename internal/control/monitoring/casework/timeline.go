@@ -1,0 +1,189 @@
+package casework
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+)
+
+// place is an entry of a timeline and its incident.
+type place struct {
+	seq uint64
+	in  *incident.Incident
+}
+
+// places returns up to limit entries of an incident and of those merged into it, as far as
+// the reader may see them: the first after a number, or the last before one. more reports
+// whether there are others. The caller holds mu.
+func places(s *state.State, r incident.Reader, in *incident.Incident, after, before *uint64, limit int) (out []place, more bool) {
+	b := s.Book()
+	for _, f := range b.Family(in.ID) {
+		if !b.Sees(r, f) {
+			continue
+		}
+		from, n := 0, 0
+		if after != nil {
+			if from, _ = slices.BinarySearch(f.Entries, *after); from < len(f.Entries) && f.Entries[from] == *after {
+				from++
+			}
+		}
+		step, end := 1, len(f.Entries)
+		if before != nil {
+			from, _ = slices.BinarySearch(f.Entries, *before)
+			from, step, end = from-1, -1, -1
+		}
+		for i := from; i != end && n <= limit; i += step {
+			if seq := f.Entries[i]; b.Tells(r, f, seq) {
+				out = append(out, place{seq, f})
+				n++
+			}
+		}
+	}
+	slices.SortStableFunc(out, func(a, b place) int {
+		switch {
+		case a.seq < b.seq:
+			return -1
+		case a.seq > b.seq:
+			return 1
+		}
+		return 0
+	})
+	out = slices.CompactFunc(out, func(a, b place) bool { return a.seq == b.seq })
+	if len(out) > limit {
+		more = true
+		if before != nil {
+			out = out[len(out)-limit:]
+		} else {
+			out = out[:limit]
+		}
+	}
+	return out, more
+}
+
+// seek is an entry to be read, with its marking.
+type seek struct {
+	seq      uint64
+	incident string
+	marking  *incident.Marking
+}
+
+// readTimeline reads entries, which must be in order. Adjacent entries are read together.
+func (c *Service) readTimeline(ctx context.Context, want []seek, home string) ([]api.TimelineEntry, error) {
+	out := make([]api.TimelineEntry, 0, len(want))
+	for i := 0; i < len(want); {
+		j := i + 1
+		for j < len(want) && want[j].seq == want[j-1].seq+1 {
+			j++
+		}
+		err := c.Cfg.Log.Read(ctx, want[i].seq, want[j-1].seq+1, func(e ledger.Entry) error {
+			w := want[i]
+			i++
+			v := api.TimelineEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor}
+			if w.incident != home {
+				v.Incident = w.incident
+			}
+			if w.marking != nil {
+				v.TLP, v.Restricted = w.marking.Label(), w.marking.Need != nil
+			}
+			c.RLock()
+			t := c.State.Tell(e)
+			c.RUnlock()
+			v.Text, v.Refs, v.Personal, v.Commitment, v.HappenedAt = t.Text, t.Refs, t.Personal, t.Commitment, t.HappenedAt
+			if t.Commitment != "" {
+				var err error
+				if v.Text, v.Erased, err = c.Personal(ctx, t.Commitment); err != nil {
+					return err
+				}
+				v.Under = c.ErasedUnder(t.Commitment)
+			}
+			out = append(out, v)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		i = j
+	}
+	return out, nil
+}
+
+// getTimeline returns a page of an incident's timeline: the ledger entries about it.
+func (c *Service) getTimeline(cl *core.Call) error {
+	q := cl.Query()
+	limit, after, before := q.Number("limit", 100), q.Seq("after"), q.Seq("before")
+	if after != nil && before != nil {
+		return core.BadQuery("before", "give only one of after and before")
+	}
+	id := cl.R.PathValue("id")
+	c.RLock()
+	in, err := correct.Seen(c.State, cl.Op, id)
+	var at []place
+	var more bool
+	r := fleet.ReaderOf(c.State, cl.Op)
+	if err == nil {
+		at, more = places(c.State, r, in, after, before, limit)
+	}
+	want := make([]seek, len(at))
+	for i, p := range at {
+		want[i] = seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)}
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	page := api.TimelinePage{Incident: id}
+	if page.Entries, err = c.readTimeline(cl.R.Context(), want, id); err != nil {
+		return err
+	}
+	if more && before != nil {
+		page.Before = &want[0].seq
+	} else if more {
+		page.After = &want[len(want)-1].seq
+	}
+	slices.SortStableFunc(page.Entries, func(a, b api.TimelineEntry) int { return a.When().Compare(b.When()) })
+	return cl.Reply(http.StatusOK, page)
+}
+
+// getExtract writes the ledger entries of an incident and of those merged into it, with the
+// cases and signals that led to them, as far as the reader may see them, each with its proof.
+func (c *Service) getExtract(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	c.RLock()
+	_, err := correct.Seen(c.State, cl.Op, id)
+	var entries, ofCases []uint64
+	for _, in := range c.State.Book().Family(id) {
+		if c.State.Book().Sees(fleet.ReaderOf(c.State, cl.Op), in) {
+			entries = append(entries, in.Entries...)
+			for _, k := range in.Cases {
+				ofCases = append(ofCases, c.State.Book().Case(k).Entries...)
+			}
+		}
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	for _, seq := range ofCases {
+		err := c.Cfg.Log.Read(cl.R.Context(), seq, seq+1, func(e ledger.Entry) error {
+			c.RLock()
+			defer c.RUnlock()
+			if _, body := VisibleTo(c.State, cl.Op, e); body {
+				entries = append(entries, seq)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error { return ledger.Extract(cl.R.Context(), c.Cfg.Log, id, entries, w) })
+}

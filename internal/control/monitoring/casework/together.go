@@ -1,0 +1,39 @@
+package casework
+
+import (
+	"math"
+	"strconv"
+
+	"andon/api"
+	"andon/api/openapi"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// Several people work on an incident at once. Notes are only added. A field is saved against the
+// version that was read: if another operator has changed the same field since, the change is refused.
+
+// changing describes the parameter of routes that change fields of an incident.
+func changing(rt core.Route) core.Route {
+	return rt.With(openapi.Param{Name: "read", In: "query", Type: "integer", Text: "the version of the incident that you read: the change is refused if another operator has changed the same field since. Default: it is not checked"})
+}
+
+// readUpTo returns the version that a change was made for; without one, everything was read.
+func readUpTo(cl *core.Call) (uint64, error) {
+	text := cl.R.URL.Query().Get("read")
+	if text == "" {
+		return math.MaxUint64, nil
+	}
+	n, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return 0, core.BadQuery("read", strconv.Quote(api.Short(text))+" is not a version of an incident")
+	}
+	return n, nil
+}
+
+func conflict(s *state.State, f *incident.FieldChange) error {
+	p := api.NewProblem("field_changed", s.NameOf(f.By)+" changed this ("+f.Field+") at "+f.At.UTC().Format("15:04:05 UTC")+"; nothing was changed")
+	p.Hint = "read the incident again, then send your change with its version"
+	return p
+}

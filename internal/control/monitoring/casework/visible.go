@@ -1,0 +1,80 @@
+package casework
+
+import (
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+)
+
+func seenCase(s *state.State, op *state.Operator, id string) (*incident.Case, error) {
+	k := s.Book().Case(id)
+	if !s.Book().SeesCase(fleet.ReaderOf(s, op), k) {
+		return nil, api.NewProblem("not_found", "there is no triage case "+strconv.Quote(api.Short(id)))
+	}
+	return k, nil
+}
+
+func seenSignal(s *state.State, op *state.Operator, id string) (*incident.Signal, error) {
+	x := s.Book().Signal(id)
+	if !s.Book().SeesSignal(fleet.ReaderOf(s, op), x) {
+		return nil, api.NewProblem("not_found", "there is no signal "+strconv.Quote(api.Short(id)))
+	}
+	return x, nil
+}
+
+// VisibleTo reports whether an operator may see an entry, and its body. Entries about
+// incidents that the operator may not see are hidden completely. An entry that only
+// mentions such an incident, such as a correction, is shown without its body.
+func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body bool) {
+	about, err := state.About(e)
+	if h := s.Retention.Hold(about.Hold); h != nil && !SeesHold(s, op, h) {
+		return false, false
+	}
+	b, r := s.Book(), fleet.ReaderOf(s, op)
+	if r.All() || s.Incident.Entries == nil {
+		return true, true
+	}
+	hidden := func(id string) bool {
+		in := b.Incident(id)
+		return in != nil && !(b.Sees(r, in) && in.Reads(r, e.Seq))
+	}
+	run := s.Playbook.Runs[about.Run]
+	switch {
+	case err != nil,
+		slices.ContainsFunc(about.Incidents, hidden),
+		about.Signal != "" && !b.SeesSignal(r, b.Signal(about.Signal)),
+		about.Case != "" && !b.SeesCase(r, b.Case(about.Case)),
+		about.Decision != "" && !correct.SeesDecision(s, op, s.Decision.All.Get(about.Decision)),
+		about.Approval != "" && !SeesAct(s, op, s.Authority.Acts[about.Approval]),
+		run != nil && !Sees(s, op, run):
+		return false, false
+	}
+	return true, !slices.ContainsFunc(about.Inside, hidden)
+}
+
+// Tells prepares a message for an operator, and reports whether the operator may see it.
+func (c *Service) Tells(op *state.Operator, m *core.Message) bool {
+	if !m.Entry {
+		return true
+	}
+	v, ok := m.Data.(api.LedgerEvent)
+	if !ok {
+		return false
+	}
+	c.RLock()
+	entry, body := VisibleTo(c.State, op, ledger.Entry{Seq: v.Seq, Type: v.Type, Actor: v.Actor, Body: m.Body})
+	c.RUnlock()
+	if entry && !body {
+		v.Body, v.Text, v.Large = nil, "", true
+		m.Data = v
+		return m.Encode() == nil
+	}
+	return entry
+}

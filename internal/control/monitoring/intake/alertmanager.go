@@ -1,0 +1,114 @@
+package intake
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/domain/monitoring/incident"
+)
+
+const (
+	maxAlerts    = 50_000 // of one message; real ones reach the limit of a body first
+	alertsAtOnce = 1000   // in one transaction, so that no command waits long for the ledger
+)
+
+// alert is an alert of Prometheus and Alertmanager.
+type alert struct {
+	Status       string            `json:"status"` // of Alertmanager: firing or resolved
+	Labels       map[string]string `json:"labels"`
+	Annotations  map[string]string `json:"annotations"`
+	StartsAt     time.Time         `json:"startsAt"`
+	EndsAt       time.Time         `json:"endsAt"`
+	GeneratorURL string            `json:"generatorURL"`
+	Fingerprint  string            `json:"fingerprint"`
+}
+
+func (c *Service) postAlertmanager(cl *core.Call) error {
+	var m struct {
+		GroupKey string           `json:"groupKey"`
+		Alerts   []jsontext.Value `json:"alerts"`
+	}
+	if err := read(cl, &m); err != nil {
+		return err
+	}
+	if m.Alerts == nil {
+		return api.BadField("alerts", "missing: this is no message of Alertmanager's webhook")
+	}
+	return c.alerts(cl, "alertmanager", m.GroupKey, m.Alerts)
+}
+
+func (c *Service) postPrometheus(cl *core.Call) error {
+	var all []jsontext.Value
+	if err := read(cl, &all); err != nil {
+		return err
+	}
+	return c.alerts(cl, "prometheus", "", all)
+}
+
+// alerts makes a signal of each alert that fires, and ends those of resolved alerts. Alerts of one
+// group share a case; without a group, those of one name do. After an error the sender repeats the
+// message, and what was stored of it counts as repeated.
+func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Value) error {
+	if len(raw) > maxAlerts {
+		return api.BadField("alerts", fmt.Sprintf("has %d; at most %d. Set max_alerts in the webhook's configuration", len(raw), maxAlerts))
+	}
+	all, now := make([]casework.Incoming, len(raw)), c.Cfg.Now()
+	for i, one := range raw {
+		var a alert
+		switch err := json.Unmarshal(one, &a, tolerant); {
+		case err != nil:
+			all[i].Err = unreadable(err)
+			if name := a.Labels["alertname"]; name != "" {
+				all[i].Err = api.BadField("", "the alert "+api.Short(name)+" "+api.AsProblem(all[i].Err).Detail)
+			}
+		case a.Labels["alertname"] == "":
+			all[i].Err = api.BadField("labels.alertname", "missing: every alert has this label")
+		default:
+			all[i] = a.signal(source, group, now)
+		}
+	}
+	var got []casework.Received
+	for some := range slices.Chunk(all, alertsAtOnce) {
+		more, err := c.inbox.Receive(cl.R.Context(), cl.Op.ID, some, nil)
+		if err != nil {
+			return err
+		}
+		got = append(got, more...)
+	}
+	v := c.inbox.Answer(all, got)
+	if len(v.Refused) > 0 { // neither Alertmanager nor Prometheus shows the body of a success
+		r := v.Refused[0]
+		c.Log.Warn("alerts were refused; the others of their message count", "source", source, "operator", cl.Op.ID, "refused", len(v.Refused), "first", r.Index, "field", r.Field, "why", r.Detail)
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (a *alert) signal(source, group string, now time.Time) casework.Incoming {
+	// Alertmanager keeps the start of an alert until it is resolved. Clients of its API name an alert by
+	// its labels alone, and may leave the start out when they resolve it.
+	dedup := digest(core.Body(a.Labels))
+	if a.Fingerprint != "" {
+		dedup = key(a.Fingerprint + " " + a.StartsAt.UTC().Format(time.RFC3339))
+	}
+	// While an alert fires, Prometheus keeps moving its end a few minutes into the future.
+	if a.Status == "resolved" || a.Status == "" && !a.EndsAt.IsZero() && !a.EndsAt.After(now) {
+		return casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Source: source, Dedup: dedup, EndedAt: a.EndsAt}}
+	}
+	name, data := a.Labels["alertname"], maps.Clone(a.Labels)
+	data["generator_url"] = a.GeneratorURL
+	return casework.Incoming{SignalSpec: incident.SignalSpec{Type: "alert.firing", Source: source, Dedup: dedup, Group: key(source + " " + cmp.Or(group, name)),
+		Title: cmp.Or(oneLine(a.Annotations["summary"]), oneLine(a.Annotations["title"]), oneLine(name)),
+		Text:  fit(strings.TrimSpace(cmp.Or(a.Annotations["description"], a.Annotations["message"])), incident.MaxText), Data: dataOf(data),
+		Severity: severity(a.Labels["severity"]), Subject: about(a.Labels), ObservedAt: a.StartsAt}}
+}

@@ -1,0 +1,86 @@
+package intake
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// postEvaluation makes evaluation.finished of each result that has a score, which only triggers see,
+// and evaluation.failed of each failure, which opens a case.
+func (c *Service) postEvaluation(cl *core.Call, e api.Evaluation) error {
+	switch {
+	case strings.TrimSpace(e.Name) == "":
+		return api.BadField("name", "missing: the name of the evaluation")
+	case len(e.Name) > maxEvaluationName:
+		return api.BadField("name", fmt.Sprintf("has %d bytes; at most %d", len(e.Name), maxEvaluationName))
+	case e.Score == nil && !e.Failed:
+		return api.BadField("score", "missing: give the score, or failed if the run gave none")
+	case e.Min != nil && e.Max != nil && *e.Min > *e.Max:
+		return api.BadField("min", fmt.Sprintf("%g is above max, %g: no score could pass", *e.Min, *e.Max))
+	}
+	var v api.EvaluationTaken
+	v.Passed, v.Says = judge(&e)
+	data := map[string]any{"evaluation": e.Name, "passed": v.Passed}
+	for name, value := range map[string]string{"run": e.Run, "url": e.URL} {
+		if value != "" {
+			data[name] = value
+		}
+	}
+	x := incident.SignalSpec{Source: "evaluation:" + e.Name, Title: oneLine(v.Says), Text: e.Text, Score: e.Score, Data: core.Body(data), Exercise: e.Exercise,
+		Severity: cmp.Or(e.Severity, incident.Sev3)}
+	if e.Model != "" {
+		x.Subject.Models = []string{e.Model}
+	}
+	var all []casework.Incoming
+	add := func(kind string, noCase bool) {
+		if x.Type = kind; e.Run != "" {
+			x.Dedup = key(kind + " " + e.Model + " " + e.Run)
+		}
+		all = append(all, casework.Incoming{SignalSpec: x, NoCase: noCase})
+	}
+	if !v.Passed {
+		add("evaluation.failed", false)
+	}
+	if e.Score != nil {
+		add("evaluation.finished", true)
+	}
+	got, err := c.inbox.Receive(cl.R.Context(), cl.Op.ID, all, nil)
+	if err != nil {
+		return err
+	}
+	if got[0].Err != nil { // both have the same fields, so both were refused
+		return got[0].Err
+	}
+	if v.Repeated = got[0].Repeated; !v.Passed {
+		v.Case = got[0].Case
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+const maxEvaluationName = 100 // bytes
+
+// judge reports whether an evaluation has passed, and says so in words.
+func judge(e *api.Evaluation) (passed bool, says string) {
+	says = "evaluation " + e.Name
+	if e.Model != "" {
+		says += " of " + e.Model
+	}
+	switch {
+	case e.Score == nil:
+		return false, says + " failed without a score"
+	case e.Min != nil && *e.Score < *e.Min:
+		return false, fmt.Sprintf("%s failed: its score %g is below %g", says, *e.Score, *e.Min)
+	case e.Max != nil && *e.Score > *e.Max:
+		return false, fmt.Sprintf("%s failed: its score %g is above %g", says, *e.Score, *e.Max)
+	case e.Failed:
+		return false, fmt.Sprintf("%s failed with the score %g", says, *e.Score)
+	}
+	return true, fmt.Sprintf("%s passed with the score %g", says, *e.Score)
+}

@@ -1,0 +1,178 @@
+// Package intake accepts signals from other systems in their own formats, at the paths to which
+// their clients send: Alertmanager and Prometheus, everything that speaks PagerDuty's Events API v2,
+// the safety webhooks of OpenAI and Anthropic, and results of evaluations.
+//
+// Members that foreign formats gain later are ignored, and texts that are too long are cut. Of
+// several alerts in one message, those that are wrong are named, and the others count. A webhook
+// counts only with a valid signature of the last five minutes, and only once.
+package intake
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/operators"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	inbox     *casework.Inbox
+	operators *operators.Service
+	delivered deliveries
+}
+
+// New returns the service.
+func New(c *core.Core, casework *casework.Service, operators *operators.Service) *Service {
+	return &Service{Core: c, inbox: casework.Inbox, operators: operators}
+}
+
+// Module returns the package's routes.
+func (c *Service) Module() core.Module {
+	return core.Module{Routes: []core.Route{
+		core.Post("/api/v1/signals/alertmanager", "signal.send", c.postAlertmanager).
+			Doc("sendAlertmanager", "Send alerts as Alertmanager's webhook does", "Each firing alert becomes a signal of the type alert.firing, and a resolved one ends its signal. In Alertmanager: webhook_configs with this URL, and the token as http_config.authorization.credentials.").
+			Takes(map[string]any{}).Gives(200, api.SignalsTaken{}),
+		core.Post("/api/v1/signals/alertmanager/api/v2/alerts", "signal.send", c.postPrometheus).
+			Doc("sendPrometheus", "Send alerts as Prometheus does to an Alertmanager", "In Prometheus: alerting.alertmanagers with path_prefix /api/v1/signals/alertmanager.").
+			Takes([]any{}).Gives(200, api.SignalsTaken{}),
+		core.Post("/api/v1/signals/alertmanager/api/v1/alerts", "signal.send", c.postPrometheus).
+			Doc("sendPrometheusV1", "The same, at the path that older clients add").
+			Takes([]any{}).Gives(200, api.SignalsTaken{}),
+		core.OpenPost("/api/v1/signals/pagerduty", "signal.send", c.postPagerDuty).
+			Doc("sendPagerDuty", "Send an event as clients of PagerDuty's Events API v2 do", "routing_key, or the header X-Routing-Key, is a token of an operator who may send signals. resolve ends the signal.").
+			Takes(map[string]any{}).Gives(202, api.PagerDutyAnswer{}),
+		core.OpenPost("/api/v1/signals/pagerduty/v2/enqueue", "signal.send", c.postPagerDuty).
+			Doc("enqueuePagerDuty", "The same, at the path that those clients add").
+			Takes(map[string]any{}).Gives(202, api.PagerDutyAnswer{}),
+		core.OpenPost("/api/v1/signals/openai", "signal.send", c.webhook(openAI)).
+			Doc("sendOpenAI", "Receive a webhook of OpenAI", "It has to be signed with a secret of control.webhooks.openai. Each safety.* event becomes a signal of the type provider.enforced.").
+			Takes(map[string]any{}).Gives(200, api.WebhookTaken{}),
+		core.OpenPost("/api/v1/signals/anthropic", "signal.send", c.webhook(anthropic)).
+			Doc("sendAnthropic", "Receive a webhook of Anthropic", "It has to be signed with a secret of control.webhooks.anthropic. An enforcement action becomes a signal of the type provider.enforced, which ends when the action is resolved.").
+			Takes(map[string]any{}).Gives(200, api.WebhookTaken{}),
+		core.PostBody("/api/v1/signals/evaluation", "signal.send", c.postEvaluation).
+			Doc("sendEvaluation", "Send the result of an evaluation", "A result with a score becomes evaluation.finished, which only triggers see. A failure also becomes evaluation.failed, which opens a triage case.").
+			Gives(200, api.EvaluationTaken{}),
+	}}
+}
+
+// read reads a body that other systems define.
+func read(cl *core.Call, v any) error {
+	data, err := cl.Body()
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(data, v, tolerant); err != nil {
+		return unreadable(err)
+	}
+	return nil
+}
+
+// tolerant keeps a flaw in the text of one alert from making a whole message unreadable.
+var tolerant = json.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
+
+// unreadable has the field in its detail too, since other systems log no more than that.
+func unreadable(err error) error {
+	p := core.Unreadable(err)
+	if !strings.HasPrefix(p.Detail, "cannot be read") {
+		p.Detail = "cannot be read: " + p.Detail
+	}
+	if p.Detail = fit(p.Detail, 300); p.Field != "" {
+		p.Detail += " (" + p.Field + ")"
+	}
+	return p
+}
+
+// receiveOne stores one signal. It is an error if it is refused.
+func (c *Service) receiveOne(ctx context.Context, sender string, x *casework.Incoming) (casework.Received, error) {
+	got, err := c.inbox.Receive(ctx, sender, []casework.Incoming{*x}, nil)
+	if err != nil {
+		return casework.Received{}, err
+	}
+	return got[0], got[0].Err
+}
+
+// severities translates the names that other systems use.
+var severities = map[string]incident.Severity{
+	"critical": incident.Sev1, "emergency": incident.Sev1, "page": incident.Sev2, "error": incident.Sev2, "high": incident.Sev2,
+	"warning": incident.Sev3, "medium": incident.Sev3, "info": incident.Sev4, "low": incident.Sev4, "none": incident.Sev4,
+}
+
+func severity(name string) incident.Severity {
+	if s, ok := severities[strings.ToLower(name)]; ok {
+		return s
+	}
+	for _, s := range incident.Severities {
+		if strings.EqualFold(string(s), name) {
+			return s
+		}
+	}
+	return ""
+}
+
+// about returns the subject that labels of these names give.
+func about(labels map[string]string) (x incident.Subject) {
+	for name, to := range map[string]*[]string{"model": &x.Models, "org": &x.Orgs, "user": &x.Users, "key": &x.Keys} {
+		if v := fit(oneLine(labels[name]), incident.MaxName); v != "" {
+			*to = []string{v}
+		}
+	}
+	return x
+}
+
+// fit cuts a text to a number of bytes.
+func fit(s string, most int) string {
+	if len(s) <= most {
+		return s
+	}
+	return strings.ToValidUTF8(s[:most-3], "") + "…"
+}
+
+// oneLine makes a text a title.
+func oneLine(s string) string {
+	return fit(strings.Join(strings.FieldsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " "), incident.MaxTitle)
+}
+
+// key makes a text a dedup key or a group. Different texts give different keys.
+func key(s string) string {
+	if s == oneLine(s) && len(s) <= incident.MaxName {
+		return s
+	}
+	return digest([]byte(s))
+}
+
+func digest(b []byte) string {
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:16])
+}
+
+// dataOf returns labels as the data of a signal. If they are too large, it leaves out the longest, so
+// that triggers still find the others.
+func dataOf(labels map[string]string) jsontext.Value {
+	names := slices.Sorted(maps.Keys(labels))
+	slices.SortStableFunc(names, func(a, b string) int { return len(a) + len(labels[a]) - len(b) - len(labels[b]) })
+	kept, size := map[string]string{}, len("{}")
+	for _, name := range names {
+		if labels[name] == "" {
+			continue
+		}
+		if size += len(core.Body([]string{name, labels[name]})); size > incident.MaxData {
+			break
+		}
+		kept[name] = labels[name]
+	}
+	return core.Body(kept)
+}

@@ -1,0 +1,146 @@
+package paging
+
+import (
+	"net/http"
+	"reflect"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/triage"
+)
+
+// matchOf returns the values that a request names, itself or by a case.
+func matchOf(s *state.State, op *state.Operator, x *api.NewMute) (triage.Match, error) {
+	if x.Case == "" {
+		return triage.Match(x.MuteMatch), nil
+	}
+	k := s.Book().Case(x.Case)
+	switch {
+	case !reflect.ValueOf(x.MuteMatch).IsZero():
+		return triage.Match{}, api.BadField("case", "give either a case or the values, not both")
+	case !s.Book().SeesCase(fleet.ReaderOf(s, op), k):
+		return triage.Match{}, api.BadField("case", "there is no triage case "+strconv.Quote(api.Short(x.Case)))
+	}
+	match, err := s.Triage().MatchOf(k)
+	return match, casework.IncidentProblem(err)
+}
+
+func viewPreview(match triage.Match, p *triage.Preview) *api.MutePreview {
+	return &api.MutePreview{MuteMatch: api.MuteMatch(match), Says: match.String(), Signals: p.Signals, Messages: p.Messages, Cases: p.Cases, Right: p.Right, Kept: p.Kept,
+		Level: p.Level, EndsAt: triage.SpikeFactor * p.Usual}
+}
+
+func (c *Service) postPreview(cl *core.Call, x api.NewMute) error {
+	cl.Preview = true
+	c.RLock()
+	var p triage.Preview
+	match, err := matchOf(c.State, cl.Op, &x)
+	if err == nil {
+		p, err = c.State.Triage().Preview(c.situation(c.State, c.RecordTime(c.State)), &match)
+	}
+	c.RUnlock()
+	if err != nil {
+		return casework.IncidentProblem(err)
+	}
+	return cl.Reply(http.StatusOK, viewPreview(match, &p))
+}
+
+func (c *Service) postMute(cl *core.Call, x api.NewMute) error {
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	var id string
+	var lastWeek *api.MutePreview
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		match, err := matchOf(s, cl.Op, &x)
+		if err != nil {
+			return nil, err
+		}
+		e, p, err := s.Triage().NewMute(c.situation(s, now), match, time.Duration(x.For), x.Reason)
+		if err != nil {
+			return nil, casework.IncidentProblem(err)
+		}
+		id, lastWeek = e.ID, viewPreview(match, &p)
+		return draft(s, cl.Op.ID, now, e)
+	})
+	if err != nil {
+		return err
+	}
+	v, err := c.mute(id)
+	if err != nil {
+		return err
+	}
+	v.LastWeek = lastWeek
+	cl.W.Header().Set("Location", "/api/v1/mutes/"+id)
+	return cl.Reply(http.StatusCreated, v)
+}
+
+func (c *Service) postEnd(cl *core.Call, x api.MuteEnd) error {
+	if err := api.ReasonFits(x.Reason); err != nil {
+		return err
+	}
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		m := s.Triage().Mute(cl.R.PathValue("id"))
+		if m == nil || m.Ended != nil { // the answer says that it does not exist, or how it ended
+			return nil, nil
+		}
+		e := m.End(c.counts, triage.MuteLifted, now)
+		e.Reason = x.Reason
+		return draft(s, cl.Op.ID, now, e)
+	})
+	if err != nil {
+		return err
+	}
+	return c.getMute(cl)
+}
+
+func (c *Service) getMute(cl *core.Call) error {
+	v, err := c.mute(cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) mute(id string) (api.Mute, error) {
+	c.RLock()
+	defer c.RUnlock()
+	m := c.State.Triage().Mute(id)
+	if m == nil {
+		return api.Mute{}, api.NewProblem("not_found", "there is no mute "+strconv.Quote(api.Short(id)))
+	}
+	return c.view(m, c.RecordTime(c.State)), nil
+}
+
+const mostListed = 500
+
+func (c *Service) getMutes(cl *core.Call) error {
+	all := cl.Query().Get("all") == "true"
+	list := api.MuteList{Mutes: []api.Mute{}}
+	c.RLock()
+	now := c.RecordTime(c.State)
+	for _, m := range slices.Backward(c.State.Triage().Mutes) {
+		if m.Active(now) || all && len(list.Mutes) < mostListed {
+			list.Mutes = append(list.Mutes, c.view(m, now))
+		}
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// view returns a mute. The caller holds mu.
+func (c *Service) view(m *triage.Mute, now time.Time) api.Mute {
+	v := api.Mute{ID: m.ID, MuteMatch: api.MuteMatch(m.Match), Says: m.Match.String(), State: "active", Reason: m.Reason, Level: m.Level, EndsAt: triage.SpikeFactor * m.Usual,
+		CreatedBy: m.By, CreatedAt: m.At, ExpiresAt: m.Until, EndedAt: m.EndedAt, Messages: m.Hidden, Cases: slices.Clone(m.Cases)}
+	v.Signals, _ = m.Signals(c.counts, now)
+	if end := m.Ending(c.counts, now); end != nil {
+		v.State, v.Ended = end.Why, end.Text()
+	}
+	return v
+}

@@ -1,0 +1,146 @@
+// Package paging tells people about triage cases, and keeps that bearable: it pages the person on
+// call within the limit on wakings, watches detect_within, carries out mutes, and gives the owner of a
+// source that is mostly wrong a task. Package triage has the rules.
+//
+// Each message is an entry of the ledger before it is sent, so a restart neither repeats nor loses
+// one, and the limit on wakings holds across restarts.
+package paging
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/alerts"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/triage"
+	"andon/plan"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	counts *triage.Counts
+}
+
+// New returns the service. counts are those of the signal log.
+func New(c *core.Core, counts *triage.Counts) *Service { return &Service{Core: c, counts: counts} }
+
+// Module returns the package's routes and job.
+func (c *Service) Module() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			core.PostBody("/api/v1/mutes", "mute.create", c.postMute).
+				Doc("mute", "Hide the messages about triage cases with exact values, for at most seven days",
+					"Signals are still counted, and cases and triggers go on. SEV-1, SEV-2 and what has no severity are never muted, nor a type, source or model that is younger than a week.").
+				Gives(201, api.Mute{}),
+			core.PostBody("/api/v1/mutes/preview", "mute.preview", c.postPreview).
+				Doc("previewMute", "Get what a mute would have hidden in the last seven days").Gives(200, api.MutePreview{}),
+			core.Get("/api/v1/mutes", "mute.read", c.getMutes).
+				Doc("listMutes", "List the mutes in force, newest first").Flag("all", "true: also those that have ended, up to 500").Gives(200, api.MuteList{}),
+			core.Get("/api/v1/mutes/{id}", "mute.read", c.getMute).
+				Doc("getMute", "Get a mute, with what it has hidden").In("id", "of the mute, such as m-1").Gives(200, api.Mute{}),
+			core.PostBody("/api/v1/mutes/{id}/end", "mute.end", c.postEnd).
+				Doc("endMute", "End a mute now").In("id", "of the mute, such as m-1").Gives(200, api.Mute{}),
+			core.Get("/api/v1/signals/outcomes/tasks", "signal.read", c.getTasks).
+				Doc("listDetectorTasks", "List the sources that were right in fewer than half of their last ten cases, and wait for a review").Gives(200, api.DetectorTaskList{}),
+			core.PostBody("/api/v1/signals/outcomes/reviews", "detector.review", c.postReview).
+				Doc("reviewDetector", "Record the review of such a source, which ends its task").Gives(200, api.DetectorTaskList{}, "The tasks that are left"),
+		},
+		Jobs: []core.Job{{Name: "paging", Run: c.run}},
+	}
+}
+
+const (
+	pace      = 100 * time.Millisecond // between two looks, if an entry or a signal has come
+	idlePace  = time.Second            // otherwise: time alone makes things due
+	retryPace = 5 * time.Second
+)
+
+// run writes what is due until the control plane stops.
+func (c *Service) run() {
+	tick := time.NewTicker(pace)
+	defer tick.Stop()
+	var seen [2]uint64
+	var looked, failed time.Time
+	for {
+		select {
+		case <-c.Stopping:
+			return
+		case <-tick.C:
+		}
+		c.RLock()
+		version := [2]uint64{c.State.Size, c.counts.Version()}
+		c.RUnlock()
+		if version == seen && time.Since(looked) < idlePace || time.Since(failed) < retryPace {
+			continue
+		}
+		seen, looked = version, time.Now()
+		if err := c.Tell(context.Background()); err != nil {
+			if failed = time.Now(); c.Complaints.First("paging") {
+				c.Log.Warn("messages about triage cases could not be written to the ledger; this will be retried", "error", err)
+			}
+		}
+	}
+}
+
+// Tell writes the messages that are due now. It runs no command if there are none.
+func (c *Service) Tell(ctx context.Context) error {
+	c.RLock()
+	due := len(c.State.Triage().Due(c.situation(c.State, c.RecordTime(c.State)))) > 0
+	c.RUnlock()
+	if !due {
+		return nil
+	}
+	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		return draft(s, core.System, now, s.Triage().Due(c.situation(s, now))...)
+	})
+	return err
+}
+
+// draft checks events that do not depend on each other, and drafts their entries.
+func draft(s *state.State, actor string, now time.Time, events ...triage.Event) (out []core.Draft, err error) {
+	for _, e := range events {
+		if _, err := s.Triage().Fold(s.Book(), incident.Meta{Seq: s.Size, At: now, Actor: actor}, e); err != nil {
+			return nil, casework.IncidentProblem(err)
+		}
+		out = append(out, core.Draft{Kind: e.Kind(), Body: e})
+	}
+	return out, nil
+}
+
+func (c *Service) situation(s *state.State, now time.Time) *triage.Situation {
+	return &triage.Situation{Book: s.Book(), Counts: c.counts, Plan: core.Planned(s), Now: now, Duties: func() []triage.Duty { return duties(s, now) },
+		Restricted: func(in *incident.Incident, who *incident.Subject, at time.Time) bool {
+			return core.Restricted(s, in, who, at)
+		}}
+}
+
+// duties returns who is on call by each roster, with the shifts that were taken over. In a gap of a
+// roster, these are the members of its team.
+func duties(s *state.State, now time.Time) (out []triage.Duty) {
+	p := core.Planned(s)
+	if p == nil {
+		return nil
+	}
+	for i := range p.Rosters {
+		r := &p.Rosters[i]
+		zone, err := plan.Zone(r.TimeZone)
+		if err != nil { // this machine lacks a time zone that the plan was checked with
+			zone = time.UTC
+		}
+		on, _ := r.OnCall(now) // a roster that cannot be read has a gap
+		d := triage.Duty{Roster: r.Name, Team: r.Team, Role: r.Role, Zone: zone, People: alerts.WithTaken(s.Alert.Taken, r.Name, on, now)}
+		if team := slices.IndexFunc(p.Teams, func(t plan.Team) bool { return t.Name == r.Team }); len(d.People) == 0 && team >= 0 {
+			d.People, d.Gap = p.Teams[team].Members, true
+		}
+		if len(d.People) > 0 {
+			out = append(out, d)
+		}
+	}
+	return out
+}

@@ -1,0 +1,260 @@
+package related
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/control/state/disclosure"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+const (
+	answerTime   = 2 * time.Second  // how long gateways may take for a round; it only passes if one does not answer
+	listTime     = 10 * time.Second // the same when a list is made
+	defaultSince = 7 * 24 * time.Hour
+	shown        = 100 // callers
+	mostShown    = 500
+)
+
+// searchPrompts is the action that comparing fingerprints of prompts needs.
+const searchPrompts = "request.search_prompts"
+
+// check turns a search as it was sent into a question.
+func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error) {
+	q = question{like: x.Like, text: x.Text, org: x.Org, incident: x.Incident, by: x.By, named: len(x.By) > 0, common: x.Common, within: answerTime}
+	switch {
+	case (x.Like == "") == (x.Text == ""):
+		return q, api.BadField("like", "give either like or text; like is "+likeWhat)
+	case len(x.Text) > order.MaxLikeText:
+		return q, api.BadField("text", fmt.Sprintf("has %d bytes; at most %d: send the part that matters", len(x.Text), order.MaxLikeText))
+	case x.Text != "" && x.Incident == "":
+		return q, api.BadField("incident", "is missing: a search by text can confirm what callers wrote, so it needs an open incident, such as i-7")
+	case x.Limit < 0 || x.Limit > mostShown:
+		return q, api.BadField("limit", fmt.Sprintf("is %d; must be 1 to %d", x.Limit, mostShown))
+	}
+	if err := api.CheckLine("like", x.Like, 200); err != nil {
+		return q, err
+	}
+	kinds := order.TraitKinds
+	if x.Text != "" {
+		kinds = []string{order.TraitPrompt}
+	}
+	for _, kind := range x.By {
+		if !slices.Contains(kinds, kind) {
+			return q, api.BadField("by", strconv.Quote(api.Short(kind))+" cannot be compared here", kinds...)
+		}
+	}
+	if !q.named {
+		q.by = kinds
+	}
+	if err := op.May(searchPrompts); err != nil && q.compares(order.TraitPrompt) {
+		if q.named || x.Text != "" {
+			return q, err
+		}
+		q.by = slices.DeleteFunc(slices.Clone(q.by), func(kind string) bool { return kind == order.TraitPrompt })
+	}
+	if q.since, err = sinceOf(x.Since, c.Cfg.Now()); err != nil {
+		return q, err
+	}
+	c.RLock()
+	defer c.RUnlock()
+	return q, openIncident(c.State, op, x.Incident)
+}
+
+// sinceOf reads a time, or a duration before now.
+func sinceOf(text string, now time.Time) (time.Time, error) {
+	at, err := now.Add(-defaultSince), error(nil)
+	if d, notDuration := correction.ParseDuration(text); text != "" && notDuration == nil {
+		at = now.Add(-time.Duration(d))
+	} else if text != "" {
+		at, err = time.Parse(time.RFC3339, text)
+	}
+	if err != nil || at.After(now) {
+		return at, api.BadField("since", strconv.Quote(api.Short(text))+" is neither a past time, such as 2026-11-20T12:00:00Z, nor a duration, such as 24h")
+	}
+	return at.UTC().Round(0), nil
+}
+
+// openIncident returns an error unless id is "" or an open incident that the operator may see.
+func openIncident(s *state.State, op *state.Operator, id string) error {
+	switch in := s.Book().Incident(id); {
+	case id == "":
+	case in == nil || !s.Book().Sees(fleet.ReaderOf(s, op), in):
+		return api.BadField("incident", "there is no incident "+strconv.Quote(api.Short(id)))
+	case s.Book().Root(id).Status == incident.StatusClosed:
+		return api.BadField("incident", id+" is closed; give an open one")
+	}
+	return nil
+}
+
+// search answers an operator's question, and records a search of prompts in the ledger.
+func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
+	about, err := c.resolve(cl.R.Context(), cl.Op, q.like)
+	if err != nil {
+		return nil, nil, err
+	}
+	select {
+	case c.turns <- struct{}{}:
+		defer func() { <-c.turns }()
+	case <-cl.R.Context().Done():
+		return nil, nil, cl.R.Context().Err()
+	}
+	more := false
+	if about.partial {
+		if more, err = c.addAffected(cl.R.Context(), &q, &about); err != nil {
+			return nil, nil, err
+		}
+	}
+	w, found, err := c.find(cl.R.Context(), q, about)
+	if err != nil {
+		return nil, nil, err
+	}
+	if more {
+		w.note("of the callers that %s has affected, those with the most calls were compared", q.like)
+	}
+	if about.partial {
+		says := q.like + " is not in force, so its callers are only those whose calls it has affected in this time; to list them: " + words.Command("requests", "--correction", q.like, "--callers")
+		if w.about.found == 0 {
+			return nil, nil, api.NewProblem("not_found", "no gateway knows a caller to search from: "+says)
+		}
+		w.note("%s", says)
+	}
+	if w.about.found == 0 && len(about.asks) > 0 {
+		if len(about.traits) == 0 && len(w.missing) == 0 && strings.HasPrefix(q.like, "r-") {
+			return nil, nil, api.NewProblem("not_found", "no gateway has a record of request "+api.Short(q.like)+". Gateways record a request when it ends, and keep only the latest; search from its signal or its user instead")
+		}
+		w.note("no gateway that answered knows a caller of %s in this time", q.like)
+	}
+	if !q.named && !q.compares(order.TraitPrompt) {
+		w.note("prompts were not compared: your roles do not allow %s", searchPrompts)
+	}
+	if w.comparesPrompts() {
+		err = c.recordSearch(cl, disclosure.Searched{Like: q.like, Incident: q.incident, Found: w.prompt.Callers})
+	}
+	return w, found, err
+}
+
+// searches remembers which searches of prompts are in the ledger, so that a page that is loaded
+// again and again makes one entry.
+type searches struct {
+	mu sync.Mutex
+	at map[searchKey]time.Time
+}
+
+type searchKey struct{ operator, like, incident string }
+
+func (c *Service) recordSearch(cl *core.Call, b disclosure.Searched) error {
+	c.searches.mu.Lock()
+	defer c.searches.mu.Unlock()
+	key, now := searchKey{cl.Op.ID, b.Like, b.Incident}, c.Cfg.Now()
+	for k, at := range c.searches.at {
+		if now.Sub(at).Abs() >= time.Hour {
+			delete(c.searches.at, k)
+		}
+	}
+	if _, done := c.searches.at[key]; done {
+		return nil
+	}
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: disclosure.TypeSearched, Body: b}}, nil
+	})
+	if err == nil && b.Like != "" { // each text is another search
+		c.searches.at[key] = now
+	}
+	return err
+}
+
+// postLike lists related callers.
+func (c *Service) postLike(cl *core.Call, x api.Like) error {
+	q, err := c.check(cl.Op, &x)
+	if err != nil {
+		return err
+	}
+	w, found, err := c.search(cl, q)
+	if err != nil {
+		return err
+	}
+	page := found[:min(len(found), cmp.Or(x.Limit, shown))]
+	if err := w.complete(page); err != nil {
+		return err
+	}
+	v := &api.RequestList{CallerCount: int64(len(found)), Lost: w.lost, Missing: w.missingByName(), Like: w.likeness(found)}
+	for _, g := range w.gateways {
+		if g.Since.After(v.Since) {
+			v.Since = g.Since
+		}
+	}
+	var ids []string
+	c.RLock()
+	for _, m := range page {
+		m.InForce = slices.DeleteFunc(m.InForce, func(id string) bool { return !inForce(c.State.Corrections[id], c.Cfg.Now()) })
+		ids = append(ids, m.InForce...)
+		who := order.RequestCaller{Org: m.Org, Key: m.Key, User: m.User, Requests: m.Requests, NotServed: m.NotServed, Last: m.Last}
+		v.Callers = append(v.Callers, who)
+		v.Like.Callers = append(v.Like.Callers, api.RelatedCaller{RequestCaller: who, First: m.First, Subject: m.subject, Displaced: m.displaced, Shares: rarestFirst(w.shares(m)), InForce: m.InForce})
+	}
+	c.RUnlock()
+	for _, m := range found {
+		v.Total += m.Requests
+	}
+	v.Corrections = c.fleet.ViewIDs(cl.Op, ids)
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (w *search) missingByName() []api.MissingRecord {
+	return slices.SortedFunc(slices.Values(w.missing), func(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) })
+}
+
+func (w *search) likeness(found []*match) *api.Likeness {
+	v := &api.Likeness{Like: w.like, By: w.by, Since: w.since, Subjects: int64(w.about.found), Known: w.known, Notes: w.notes, Traits: slices.Clone(w.traits),
+		Gateways: slices.SortedFunc(slices.Values(w.gateways), func(a, b api.GatewaySpan) int { return strings.Compare(a.Gateway, b.Gateway) })}
+	if w.comparesPrompts() {
+		v.Traits = append(v.Traits, w.prompt)
+	}
+	rarestFirst(v.Traits)
+	for _, m := range found {
+		if !m.subject {
+			v.Others++
+		}
+	}
+	return v
+}
+
+// getRequests lists recorded requests or, with like, related callers.
+func (c *Service) getRequests(cl *core.Call) error {
+	q := cl.Query()
+	wrong, why := []string{"by", "common", "incident"}, "needs like"
+	if q.Get("like") != "" {
+		wrong, why = []string{"model", "who", "outcome", "correction", "order", "after"}, "cannot be combined with like, which lists callers and not requests"
+	}
+	for _, name := range wrong {
+		if q.Get(name) != "" {
+			return core.BadQuery(name, why)
+		}
+	}
+	if q.Get("like") != "" {
+		return c.postLike(cl, api.Like{Like: q.Get("like"), By: strings.FieldsFunc(q.Get("by"), func(r rune) bool { return r == ',' || r == ' ' }), Since: q.Get("since"),
+			Org: q.Get("org"), Common: q.Get("common") == "true", Incident: q.Get("incident"), Limit: q.Number("limit", 0)})
+	}
+	v, err := c.traffic.Requests(cl)
+	if err == nil {
+		err = c.recordLookUp(cl, q.Get("who"), v)
+	}
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}

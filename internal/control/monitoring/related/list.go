@@ -1,0 +1,89 @@
+package related
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/namedlist"
+)
+
+// mostOrgs is how many orgs of a list are named.
+const mostOrgs = 20
+
+// postList makes named lists of all related callers: of their pseudonyms, and of the keys of those
+// without a user.
+func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	if err := c.lists.Free(x.Name); err != nil {
+		return err
+	}
+	q, err := c.check(cl.Op, &x.Like)
+	if err != nil {
+		return err
+	}
+	q.within = listTime
+	w, found, err := c.search(cl, q)
+	if err != nil {
+		return err
+	}
+	v := api.LikeLists{Missing: w.missingByName()}
+	users, keys, orgs := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, m := range found {
+		switch {
+		case m.User != "":
+			users[m.User] = true
+		case m.Key != "":
+			keys[m.Key] = true
+		default:
+			continue
+		}
+		v.Callers, orgs[m.Org] = v.Callers+1, true
+	}
+	if len(orgs) <= mostOrgs && !orgs[""] {
+		v.Orgs = slices.Sorted(maps.Keys(orgs))
+		if len(orgs) > 1 && len(users) > 0 {
+			w.note("a block of %s for these %d orgs reaches a listed name in each of them, also where it is another user's; to avoid that, make a list for each org with --org", x.Name, len(orgs))
+		}
+	} else if len(users) > 0 {
+		w.note("a block of %s also reaches users of the same name in other organisations", x.Name)
+	}
+	if left := int64(len(found)) - v.Callers; left > 0 {
+		w.note("%d of the callers are on no list: they have neither a user nor a key", left)
+	}
+	var lists []namedlist.Content
+	if len(users) > 0 {
+		lists = append(lists, namedlist.Content{Name: x.Name, Dimension: "users", Entries: slices.Collect(maps.Keys(users)), Orgs: v.Orgs})
+		v.Lists = append(v.Lists, api.LikeList{Name: x.Name, Dimension: "users", Entries: int64(len(users))})
+	}
+	if len(keys) > 0 {
+		name := x.Name
+		if len(users) > 0 {
+			name += "-keys"
+		}
+		w.note("%s has the keys of callers without a user: a block of it also reaches all users of these keys", name)
+		lists = append(lists, namedlist.Content{Name: name, Dimension: "keys", Entries: slices.Collect(maps.Keys(keys))})
+		v.Lists = append(v.Lists, api.LikeList{Name: name, Dimension: "keys", Entries: int64(len(keys))})
+	}
+	if len(lists) == 0 {
+		return api.NewProblem("not_found", fmt.Sprintf("none of the %d callers that the search finds has a user or a key, so no list was made", len(found)))
+	}
+	overturned, err := c.lists.Create(cl, x.Reason, lists...)
+	if err != nil {
+		return err
+	}
+	for _, o := range overturned {
+		v.Overturned = append(v.Overturned, o.Appeal)
+		w.note("%s", o.Says())
+	}
+	for _, warning := range c.fleet.ListWarnings(x.Name) {
+		w.note("%s", warning.Detail)
+	}
+	v.Notes = w.notes
+	return cl.Reply(http.StatusCreated, v)
+}

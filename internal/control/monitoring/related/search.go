@@ -1,0 +1,291 @@
+package related
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/platform/traffic"
+	"andon/order"
+)
+
+// question is a search whose input was checked.
+type question struct {
+	like, text, org, incident string
+	by                        []string
+	named                     bool // the operator chose the kinds in by
+	common                    bool
+	onlyTelling               bool // leave out the traits that never suggest that two callers are the same
+	since                     time.Time
+	within                    time.Duration // how long gateways may take for each round
+}
+
+func (q *question) compares(kind string) bool { return slices.Contains(q.by, kind) }
+
+// search is one question on its way through the gateways. It takes three rounds: the traits of the
+// subjects, who else has them, and the facts about those who are shown.
+type search struct {
+	*Service
+	question
+	ctx   context.Context
+	about subject
+
+	traits   []api.Shared // positions as in the question to the gateways
+	prompts  []order.Marks
+	prompt   api.Shared
+	callers  map[uint64]*match
+	known    int64
+	lost     int64
+	gateways []api.GatewaySpan
+	missing  []api.MissingRecord
+	silent   []string // those of missing that have not answered at all
+	notes    []string
+}
+
+// match is a caller as all gateways know it.
+type match struct {
+	order.KnownCaller
+	subject   bool
+	displaced bool
+	weight    float64
+}
+
+// add merges what one more gateway knows.
+func (m *match) add(k *order.KnownCaller) {
+	if m.ID == 0 || k.First.Before(m.First) {
+		m.First = k.First
+	}
+	if k.Last.After(m.Last) {
+		m.Last = k.Last
+	}
+	m.CallerRef, m.ID, m.Places = k.CallerRef, k.ID, max(m.Places, k.Places)
+	m.Requests, m.NotServed = m.Requests+k.Requests, m.NotServed+k.NotServed
+	m.Shares, m.InForce = union(m.Shares, k.Shares), union(m.InForce, k.InForce)
+}
+
+func union[T cmp.Ordered](a, b []T) []T {
+	a = append(a, b...)
+	slices.Sort(a)
+	return slices.Compact(a)
+}
+
+func merge(into map[uint64]*match, k *order.KnownCaller) *match {
+	m := into[k.ID]
+	if m == nil {
+		m = &match{}
+		into[k.ID] = m
+	}
+	m.add(k)
+	return m
+}
+
+func (w *search) note(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(w.notes, text) {
+		w.notes = append(w.notes, text)
+	}
+}
+
+// ask runs one round. A gateway that was silent in an earlier one is not waited for again.
+func ask[T any](w *search, subject string, question any, add func(*T) (gateway, why string)) error {
+	answered := map[string]bool{}
+	round := traffic.Round{Subject: subject, Question: question, Within: w.within, Silent: w.silent, Answers: func(k *order.Knows) bool { return k.Related }}
+	missing, err := traffic.Gather(w.ctx, w.traffic, round, func(v *T) (gateway, why string) {
+		gateway, why = add(v)
+		answered[gateway] = true
+		return gateway, why
+	})
+	named := make(map[string]bool, len(w.missing))
+	for _, m := range w.missing {
+		named[m.Gateway] = true
+	}
+	for _, m := range missing {
+		if !named[m.Gateway] {
+			named[m.Gateway], w.missing = true, append(w.missing, m)
+			if !answered[m.Gateway] {
+				w.silent = append(w.silent, m.Gateway)
+			}
+		}
+	}
+	return err
+}
+
+// find returns the callers that are related to a subject, the closest first and the subjects last.
+func (c *Service) find(ctx context.Context, q question, about subject) (*search, []*match, error) {
+	w := &search{Service: c, question: q, ctx: ctx, about: about, callers: map[uint64]*match{}, prompt: api.Shared{Trait: order.Trait{Kind: order.TraitPrompt}, Links: true}}
+	subjects, err := w.describe()
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := w.compare(); err != nil {
+		return nil, nil, err
+	}
+	if about.block == "" || about.ended { // else they are blocked already
+		for id, m := range subjects {
+			if w.callers[id] == nil {
+				w.callers[id] = m
+			}
+			w.callers[id].subject = true
+		}
+	}
+	w.about.found = len(subjects)
+	return w, w.rank(), nil
+}
+
+// describe finds the subjects and their traits.
+func (w *search) describe() (map[uint64]*match, error) {
+	subjects, have := map[uint64]*match{}, map[order.Trait]int{}
+	for _, t := range w.about.traits {
+		have[t] = order.MaxLikeSubjects
+	}
+	for _, q := range w.about.asks {
+		q.Since, q.Prompts, q.Common = w.since, w.compares(order.TraitPrompt), w.common
+		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) (string, string) {
+			for i := range a.Callers {
+				merge(subjects, &a.Callers[i])
+				for _, t := range a.Callers[i].Traits {
+					have[t]++
+				}
+			}
+			w.prompts = append(w.prompts, a.Prompts...)
+			if a.More {
+				w.note("%s is about more than %d callers: the traits of the latest were compared", w.like, order.MaxLikeSubjects)
+			}
+			if a.AppText {
+				w.note("text that many earlier calls with the same key had is taken for the application's own, and was not compared")
+			}
+			return a.Gateway, ""
+		})
+		if err != nil {
+			return nil, err
+		}
+		if len(subjects) > 0 {
+			break
+		}
+	}
+	for t := range have {
+		if w.compares(t.Kind) && !(w.onlyTelling && weak(t)) {
+			w.traits = append(w.traits, api.Shared{Trait: t})
+		}
+	}
+	slices.SortFunc(w.traits, func(a, b api.Shared) int {
+		return cmp.Or(cmp.Compare(have[b.Trait], have[a.Trait]), strings.Compare(a.Kind, b.Kind), strings.Compare(a.Value, b.Value))
+	})
+	if len(w.traits) > order.MaxLikeTraits {
+		w.note("of %d traits, the %d were compared that most of the subjects have", len(w.traits), order.MaxLikeTraits)
+		w.traits = w.traits[:order.MaxLikeTraits]
+	}
+	if len(subjects) > 0 && w.compares(order.TraitPrompt) && len(w.prompts) == 0 {
+		w.note("no prompt of %s has a fingerprint: it had fewer than 20 letters, was skipped under load, or is no longer kept", w.like)
+	}
+	return subjects, nil
+}
+
+// compare finds the callers that have one of the traits, page by page.
+func (w *search) compare() error {
+	q := order.LikeAsk{Prompts: w.prompts, Text: w.text, Since: w.since, Common: w.common, Except: w.about.block}
+	for _, t := range w.traits {
+		q.Traits = append(q.Traits, t.Trait)
+	}
+	holders := make([]int, len(w.traits)) // gateways at which callers have the trait
+	for {
+		var pages []*order.Likeness
+		end := ^uint64(0) // up to this id, all gateways have answered
+		err := ask(w, order.SubjectLike, &q, func(a *order.Likeness) (string, string) {
+			if a.Why == "" && len(a.Counts) == len(w.traits) {
+				pages = append(pages, a)
+				if n := len(a.Callers); a.More && n > 0 && a.Callers[n-1].ID > q.After {
+					end = min(end, a.Callers[n-1].ID)
+				}
+			}
+			return a.Gateway, a.Why
+		})
+		if err != nil {
+			return err
+		}
+		for _, a := range pages {
+			if q.After == 0 {
+				if err := w.count(a, holders); err != nil {
+					return err
+				}
+			}
+			for i := range a.Callers {
+				if k := &a.Callers[i]; k.ID <= end {
+					k.Shares = slices.DeleteFunc(k.Shares, func(at int) bool { return at < 0 || at >= len(w.traits) })
+					merge(w.callers, k)
+				}
+			}
+		}
+		if len(w.callers) > mostCallers {
+			return api.BadField("by", fmt.Sprintf("finds more than %d callers; compare fewer kinds of traits, or a shorter time", mostCallers))
+		}
+		if q.After = end; end == ^uint64(0) {
+			w.judge(holders)
+			return nil
+		}
+	}
+}
+
+// mostCallers bounds the memory of one search.
+const mostCallers = 2_000_000
+
+// count takes from a gateway's first page what is the same on all of them.
+func (w *search) count(a *order.Likeness, holders []int) error {
+	if a.TooShort {
+		return api.BadField("text", "has fewer than 20 letters, which are too few to recognise it")
+	}
+	for at, n := range a.Counts {
+		if w.traits[at].Callers = max(w.traits[at].Callers, n); n > 0 {
+			holders[at]++
+		}
+	}
+	w.known, w.lost = max(w.known, a.Known), w.lost+a.Lost
+	span := api.GatewaySpan{Gateway: a.Gateway, Since: a.Since, PromptsSince: a.PromptsSince}
+	if w.comparesPrompts() {
+		span.Unmarked = a.Unmarked
+		if a.PromptsSince.IsZero() {
+			w.note("%s keeps no fingerprints of prompts (gateway.record.no_fingerprints)", a.Gateway)
+		} else if a.Unmarked > 0 {
+			w.note("%s has skipped the prompts of %d calls since its start, under load or for their size", a.Gateway, a.Unmarked)
+		}
+	}
+	if a.OtherKeys {
+		w.note("the key for fingerprints changes every week, and only prompts under the key of %s were compared; a search by text compares all", w.like)
+	}
+	w.gateways = append(w.gateways, span)
+	return nil
+}
+
+func (w *search) comparesPrompts() bool { return w.text != "" || len(w.prompts) > 0 }
+
+// complete replaces the facts about some callers by those of all gateways, also of those where
+// they shared nothing, and adds what is in force against them.
+func (w *search) complete(list []*match) error {
+	for part := range slices.Chunk(list, order.MaxLikeSubjects) {
+		q, all := order.TraitsAsk{Since: w.since}, map[uint64]*match{}
+		for _, m := range part {
+			q.IDs = append(q.IDs, m.ID)
+		}
+		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) (string, string) {
+			for i := range a.Callers {
+				merge(all, &a.Callers[i])
+			}
+			return a.Gateway, ""
+		})
+		if err != nil {
+			return err
+		}
+		for _, m := range part {
+			if k := all[m.ID]; k != nil && k.Requests >= m.Requests { // else a gateway has fallen silent
+				m.First, m.Last, m.Requests, m.NotServed, m.InForce = k.First, k.Last, k.Requests, k.NotServed, k.InForce
+			}
+		}
+	}
+	for _, m := range list {
+		m.displaced = m.displaced && m.First.After(w.about.blockedAt)
+	}
+	return nil
+}

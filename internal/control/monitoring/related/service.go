@@ -1,0 +1,72 @@
+// Package related finds the callers that have something in common with a request, a signal or an
+// incident, makes named lists of them, notices who comes back after a block, and reveals the name
+// behind a pseudonym. Gateways hold the traits and the names (gateway/trait); this package asks
+// them, and stores only the key for fingerprints of prompts.
+//
+// Guarantees:
+//   - An answer says which gateways are missing from it, and since when each knows its callers.
+//   - A search restricts no caller. A list takes effect only through a correction that names it.
+//   - A name leaves the control plane only under the rules for the act unmask. Each unmasking,
+//     look-up by name and search of prompts is in the ledger before it is answered, with
+//     pseudonyms and without the text.
+package related
+
+import (
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/traffic"
+	"andon/internal/control/state/disclosure"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	fleet   *fleet.Service
+	traffic *traffic.Service
+	lists   *namedlist.Service
+	signals *signallog.Service
+
+	turns    chan struct{} // bounds the searches that run at once
+	searches searches
+	key      markKey
+}
+
+// New returns the service.
+func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service, lists *namedlist.Service, signals *signallog.Service) *Service {
+	return &Service{Core: c, fleet: fleet, traffic: traffic, lists: lists, signals: signals, turns: make(chan struct{}, 2), searches: searches{at: map[searchKey]time.Time{}}}
+}
+
+// Module returns the package's routes, actions, message handlers and jobs.
+func (c *Service) Module() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			traffic.RequestsRoute(c.getRequests).
+				Query("like", "instead of requests, list the callers that have something in common with "+likeWhat+". It takes by, common, incident, org, limit (default 100) and since (default 7d; also a duration)").
+				Query("by", "with like: the kinds of traits to compare, separated by commas: filter, prompt, tools, network, account, use; default: all").
+				Flag("common", "with like, true: also list callers who share only what many have").
+				Query("incident", "with like: the open incident for which prompts are searched"),
+			core.PostBody("/api/v1/requests/like", "", c.postLike).For("request.explain").
+				Doc("findRelatedCallers", "List the callers that have something in common with a request, a signal, an incident or a text", "A search that compares prompts is recorded in the ledger, without the text.").
+				Gives(200, api.RequestList{}, "The callers, the closest first; it has no requests"),
+			core.PostBody("/api/v1/requests/like/list", "list.put", c.postList).
+				Doc("listRelatedCallers", "Make a named list of all related callers", "Users are listed by pseudonym. The list restricts no caller until a correction names it.").
+				Gives(201, api.LikeLists{}, "The new lists"),
+			core.PostBody("/api/v1/users/unmask", "user.unmask", c.postUnmask).
+				Doc("unmaskUser", "Get the name behind a pseudonym, under the rules for the act unmask", "If others have to approve, send the request again once they have. The ledger records the pseudonym and the reason, not the name. You can see the name for 24 hours.").
+				Gives(200, api.Unmasking{}, "The name").MayWait(),
+			core.PostBody("/api/v1/users/erase", "user.erase", c.postErase).
+				Doc("eraseUser", "Erase the name, traits and fingerprints of an end user on all gateways, under the rules for the act unmask").
+				Gives(200, api.UserErasure{}, "Gateways erase them within seconds, or when they are back").MayWait(),
+		},
+		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": entry[disclosure.Erased](disclosure.TypeErased)},
+		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},
+		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}},
+	}
+}

@@ -1,0 +1,154 @@
+package related
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/control/state/disclosure"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// pseudonymOf returns the pseudonym of a user who is given by pseudonym or by name, and which of
+// the two it was.
+func (c *Service) pseudonymOf(user string) (pseudonym string, byName bool, err error) {
+	folded := correction.FoldUser(user)
+	switch {
+	case folded == "":
+		return "", false, api.BadField("user", "is missing: give a pseudonym, such as ~3f9a0c1d5e7b2468, or a name")
+	case correction.IsPseudonym(folded):
+		return folded, false, nil
+	case correction.IsPseudonym("~" + folded): // gateways read it so, too
+		return "~" + folded, false, nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if p := c.fleet.Pseudonyms(); p != nil {
+		return p.Of(folded), true, nil
+	}
+	return "", true, api.BadField("user", "is a name, and this control plane does not have the gateways' key for pseudonyms; give the pseudonym")
+}
+
+// postUnmask returns the name of a pseudonym, or the pseudonym of a name, once the rules allow it.
+func (c *Service) postUnmask(cl *core.Call, x api.NewUnmasking) error {
+	user, byName, err := c.pseudonymOf(x.User)
+	if err != nil {
+		return err
+	}
+	question := authority.Question{Act: authority.Unmask}
+	c.RLock()
+	granted := c.State.Disclosures.MaySee(cl.Op.ID, user, c.RecordTime(c.State))
+	_, err = core.Require(c.State, cl.Op, question)
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	if err := cl.StepUp("unmask a user"); err != nil {
+		return err
+	}
+	v, missing, err := c.nameOf(cl, user)
+	switch {
+	case err != nil:
+		return err
+	case byName: // whether such a user has called is not told before the rules allow it
+		v.Name = cmp.Or(v.Name, x.User)
+	case v.Name == "" && len(missing) > 0:
+		return api.NewProblem("not_answered", fmt.Sprintf("the gateways that answered do not know the name of %s. %s may know it, but %s", user, missing[0].Gateway, missing[0].Why))
+	case v.Name == "":
+		return api.NewProblem("not_found", "no gateway knows the name of "+user+". Beyond a restart, a gateway keeps only the names of users whom a filter, a correction or the provider has objected to. A block needs no name: "+
+			words.Command("block", "user="+user, "--preview"))
+	}
+	if !granted {
+		err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+			return core.Wanted{Question: question, Do: "unmask", Subject: user + " for " + cl.Op.ID, Says: "see the name of " + user, Reason: x.Reason,
+				What: disclosure.Unmasked{User: user, For: cl.Op.ID, Reason: x.Reason, Incident: x.Incident}}, openIncident(s, cl.Op, x.Incident)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// nameOf asks the gateways for the name of a user.
+func (c *Service) nameOf(cl *core.Call, user string) (api.Unmasking, []api.MissingRecord, error) {
+	v, w := api.Unmasking{User: user}, &search{Service: c, ctx: cl.R.Context(), question: question{within: answerTime}}
+	err := ask(w, order.SubjectName, order.NameAsk{User: user}, func(a *order.Name) (string, string) {
+		v.Name, v.Orgs = cmp.Or(v.Name, a.Name), union(v.Orgs, a.Orgs)
+		return a.Gateway, ""
+	})
+	return v, w.missingByName(), err
+}
+
+// entry returns the action that writes its payload as an entry.
+func entry[Body any](kind string) core.Action {
+	return func(_ *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+		b, err := api.Read[Body](what)
+		return []core.Draft{{Kind: kind, Body: b}}, err
+	}
+}
+
+// postErase has gateways delete the name, the traits and the fingerprints of a user.
+func (c *Service) postErase(cl *core.Call, x api.NewUserErasure) error {
+	user, _, err := c.pseudonymOf(x.User)
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(x.Reason); err != nil {
+		return err
+	}
+	if err := cl.StepUp("erase a user"); err != nil {
+		return err
+	}
+	err = c.Act(cl.R.Context(), cl.Op, func(*state.State) (core.Wanted, error) {
+		return core.Wanted{Question: authority.Question{Act: authority.Unmask}, Do: "erase_user", Subject: user, Says: "erase the name and traits of " + user,
+			What: disclosure.Erased{User: user, Reason: x.Reason}, Reason: x.Reason}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, api.UserErasure{User: user})
+}
+
+var requestID = regexp.MustCompile(`^r-[0-9a-f]{8}-[0-9a-z]+$`)
+
+// recordLookUp writes into the ledger that an operator has listed the requests of a user by name.
+// The answer shows the pseudonym, so a list of customers, looked up one by one, would unmask them
+// all: from the 20th name in an hour on, it returns an error unless that user was unmasked.
+func (c *Service) recordLookUp(cl *core.Call, who string, v *api.RequestList) error {
+	byKey := len(v.Callers) > 0 && !slices.ContainsFunc(v.Callers, func(k order.RequestCaller) bool { return k.Key != who })
+	if who == "" || byKey || requestID.MatchString(who) && v.Total <= 1 {
+		return nil
+	}
+	user, byName, _ := c.pseudonymOf(who) // without a key for pseudonyms, each look-up counts
+	if !byName {
+		return nil
+	}
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		earlier := s.Disclosures.LookUps(cl.Op.ID, now)
+		if user != "" && slices.Contains(earlier, user) || s.Keys[who] != nil && len(v.Callers) == 0 {
+			return nil, nil
+		}
+		if len(earlier) >= disclosure.FreeLookUps && !s.Disclosures.MaySee(cl.Op.ID, user, now) {
+			p := api.NewProblem("limit_reached", fmt.Sprintf("you have looked up %d users by name within an hour; each further one has to be unmasked first", len(earlier)))
+			p.Field, p.Hint = "who", "with a reason: "+words.Command("unmask", who)
+			return nil, p
+		}
+		return []core.Draft{{Kind: disclosure.TypeLookedUp, Body: disclosure.LookedUp{User: user}}}, nil
+	})
+	return err
+}

@@ -1,0 +1,228 @@
+// Package signallog stores the signals that are too many for the ledger: what gateways observe, and
+// what a burst from outside has beyond the entries of its case. Their ids are g-1, g-2 and so on.
+//
+// Guarantees:
+//   - A signal is on disk before its sender is answered. A gateway's batch counts once, however
+//     often it is sent.
+//   - Storing and reading signals holds no lock of the state, so it delays no command.
+//   - Senders decide how much comes, so the log is bounded: by KeptBytes, by KeptFor or the plan's
+//     retention, and it leaves the last 64 MiB of the disk to the ledger. The oldest goes first.
+//   - The log says what it does not know: since when it has signals ([Store.Since]), what was lost
+//     ([Store.Gaps]), and up to when gateways have delivered ([Service.Complete]).
+package signallog
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	*Store
+	fleet *fleet.Service
+	began time.Time // by the monotonic clock
+
+	stored, lost atomic.Int64 // observations of gateways since then
+
+	senders struct {
+		sync.Mutex
+		of map[string]*sender // by gateway
+	}
+}
+
+// sender is what is known about a gateway's signals since this process started.
+type sender struct {
+	storing sync.Mutex // held while a batch is stored
+
+	// Guarded by Service.senders.
+	complete time.Time // it has delivered all that it observed up to then
+	stopped  bool      // and will observe no more
+	heard    time.Time
+	ahead    time.Duration // of its clock, compared with the control plane's
+}
+
+// New returns the service, with the log read. If the log cannot be read, the control plane starts
+// all the same, and gateways keep their signals until it can.
+func New(c *core.Core, fleet *fleet.Service) *Service {
+	store, err := Open(c.Cfg.Signals, c.Cfg.Now)
+	if err != nil {
+		c.Log.Error("the signal log cannot be opened; triggers do not see stored signals", "error", err)
+	}
+	s := &Service{Core: c, Store: store, fleet: fleet, began: time.Now()}
+	s.senders.of = map[string]*sender{}
+	return s
+}
+
+// Module returns the package's routes, message handler and job.
+func (c *Service) Module() core.Module {
+	const sinceText = "count from this time on, in RFC 3339; default 30 days ago"
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/signals/types", "signal.read", c.getTypes).
+				Doc("listSignalTypes", "List the types of signals: who sends each, what it holds, and how many came").Query("since", sinceText).Gives(200, api.SignalTypeList{}),
+			core.Get("/api/v1/signals/sources", "signal.read", c.getSources).
+				Doc("listSignalSources", "Get who sends signals, how late they come, and what gateways have lost").Query("since", sinceText).Gives(200, api.SignalSources{}),
+		},
+		Bus:  map[string]func(bus.Msg){order.SubjectSignals: c.onSignals},
+		Jobs: []core.Job{{Name: "signal log", Run: c.run}},
+	}
+}
+
+// ReserveIDs makes sure that no id is used twice if the data folder has come back from a backup; why is "" if it
+// has not. Call it once the ledger is read, before anything is written to it.
+func (c *Service) ReserveIDs(why string) {
+	if why == "" || c.State.Last.IsZero() {
+		return
+	}
+	if err := c.SkipSince(c.State.Last); err != nil {
+		c.Log.Error("signals may get ids that others had before the restore", "error", err)
+	}
+}
+
+// run keeps the log within its bounds, and erases users from it.
+func (c *Service) run() {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case <-c.Stopping:
+			return
+		case <-tick.C:
+		}
+		if err := c.Tidy(c.Oldest()); err != nil && c.Complaints.First("signal log") {
+			c.Alarm("old signals cannot be deleted or summarised", "error", err)
+		}
+		c.RLock()
+		erased := c.State.Disclosures.Erasures()
+		c.RUnlock()
+		if err := c.Erase(erased); err != nil && c.Complaints.First("erasure of signals") {
+			c.Alarm("erased users cannot be removed from stored signals; this will be retried", "error", err)
+		}
+		c.senders.Lock()
+		maps.DeleteFunc(c.senders.of, func(_ string, s *sender) bool { return time.Since(s.heard) > time.Hour })
+		c.senders.Unlock()
+	}
+}
+
+// Oldest returns the time before which signals are deleted: by the plan's rule for requests, else by
+// KeptFor. A clock that jumps ahead deletes nothing early: time counts as passed only as far as the
+// ledger or the running time of this process confirm it.
+func (c *Service) Oldest() time.Time {
+	now := c.Cfg.Now()
+	c.RLock()
+	defer c.RUnlock()
+	r := &c.State.Retention
+	if !r.Doubt.From.IsZero() {
+		now = r.Doubt.From
+	}
+	now = earlier(c.State.Last.Add(state.MaxClockGap+time.Since(c.began)), now)
+	keep := KeptFor
+	if rule := r.Rules["requests"]; rule != nil {
+		if keep = time.Duration(rule.Keeps(now)); keep == 0 { // a new rule, which does not shorten anything yet
+			keep = max(KeptFor, time.Duration(rule.Keep))
+		}
+	}
+	return now.Add(-keep)
+}
+
+// onSignals stores the batch of a gateway, and answers.
+func (c *Service) onSignals(m bus.Msg) {
+	b, err := order.OpenSignals(m.Data)
+	if err != nil {
+		c.Log.Warn("a gateway's signals cannot be read", "error", err)
+		return
+	}
+	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || len(b.Boot) > core.MaxPointName || !c.Speaks(m, order.SubjectSignals, b.Gateway) {
+		return
+	}
+	if err := c.Receive(&b); err != nil {
+		if c.Complaints.First("signals cannot be stored") {
+			c.Alarm("signals cannot be stored, so triggers do not count them; gateways keep them and try again", "error", err)
+		}
+		return
+	}
+	if data, err := json.Marshal(order.SignalsStored{Boot: b.Boot, Number: b.Number}); err == nil {
+		c.Answer(m, data)
+	}
+}
+
+// Receive stores the batch of a gateway, unless the log has it already.
+func (c *Service) Receive(b *order.SignalBatch) error {
+	now := c.Cfg.Now().UTC()
+	from := c.sender(b.Gateway)
+	from.storing.Lock()
+	defer from.storing.Unlock()
+	records, gaps, err := c.storeBatch(b, now)
+	if err != nil {
+		return err
+	}
+	for i := range records {
+		c.stored.Add(records[i].Count)
+	}
+	for _, g := range gaps {
+		c.lost.Add(g.Lost)
+	}
+	c.senders.Lock()
+	defer c.senders.Unlock()
+	if b.Complete != nil {
+		from.complete, from.stopped = dated(now, *b.Complete), b.Final
+	}
+	if b.Clock != 0 {
+		from.ahead = time.UnixMilli(b.Clock).Sub(now)
+	}
+	return nil
+}
+
+func (c *Service) sender(gateway string) *sender {
+	c.senders.Lock()
+	defer c.senders.Unlock()
+	s := c.senders.of[gateway]
+	if s == nil {
+		if s = new(sender); len(c.senders.of) < core.MaxPoints {
+			c.senders.of[gateway] = s
+		}
+	}
+	s.heard = time.Now()
+	return s
+}
+
+// Complete returns the time up to which every gateway with a lease has delivered what it observed.
+// A follower that is read to its end after this call has all of that. It is now if no gateway has a
+// lease, and zero while one has not reported since this process started. Older gateways, which never
+// report, are left out. It takes the read lock of Core.
+func (c *Service) Complete() time.Time {
+	complete := c.Cfg.Now().UTC()
+	c.RLock()
+	defer c.RUnlock()
+	c.senders.Lock()
+	defer c.senders.Unlock()
+	for _, p := range c.fleet.Live() {
+		if !slices.Contains(p.Features, order.FeatureSignals) {
+			continue
+		}
+		from := c.senders.of[p.Gateway]
+		if from == nil {
+			return time.Time{}
+		}
+		if !from.stopped && from.complete.Before(complete) {
+			complete = from.complete
+		}
+	}
+	return complete
+}
+
+// Last is Store.Last, whose name Core also has.
+func (c *Service) Last() uint64 { return c.Store.Last() }

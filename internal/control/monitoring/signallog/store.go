@@ -1,0 +1,303 @@
+package signallog
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/durable"
+)
+
+// How much the log keeps, unless the plan says how long.
+const (
+	KeptFor   = 30 * 24 * time.Hour
+	KeptBytes = 2 << 30
+)
+
+const (
+	fileBytes = 16 << 20  // a file is closed at this size,
+	fileAge   = time.Hour // or at this age
+	reserve   = 64 << 20  // bytes of the disk that the log leaves to the ledger
+	tailSize  = 1 << 15   // the newest records, which followers get from memory
+)
+
+// Store is the log's folder. It is safe for concurrent use. Readers do not delay writers.
+type Store struct {
+	now       func() time.Time
+	free      func(dir string) (uint64, bool)
+	quota     int64
+	temporary bool // the folder is created at the first append, and deleted by Close
+
+	queue struct {
+		sync.Mutex
+		waiting []*pending
+	}
+
+	write  sync.Mutex // held while the folder changes; guards the fields up to mu; taken before mu
+	loaded atomic.Bool
+	file   *os.File  // of the last segment; nil: the next append begins a file
+	torn   bool      // the file has bytes of an append that failed
+	erased time.Time // of the last erasure for which the file was closed
+
+	rewrite sync.Mutex // held while a closed file is replaced or deleted; taken after write
+
+	mu       sync.RWMutex // guards the fields below; never held during I/O
+	dir      string
+	segments []*segment // oldest first
+	last     uint64     // number of the newest record
+	tail     [][]Record // the newest appends
+	inTail   int
+	batches  map[string][]batchID // by gateway: the last batch of its last starts, the newest last
+	changed  chan struct{}        // closed and replaced by each append of records
+	opened   time.Time
+}
+
+// pending is an append that waits to be written.
+type pending struct {
+	records []Record
+	bodies  [][]byte
+	commit  commit
+	done    bool // guarded by Store.write, like err
+	err     error
+}
+
+// Open reads the summaries of the log in dir, and the files that have none. With an error it
+// still returns a store, whose appends try again. If dir is "", the log ends with Close.
+func Open(dir string, now func() time.Time) (*Store, error) {
+	s := &Store{dir: dir, temporary: dir == "", now: now, free: durable.Free, quota: KeptBytes, batches: map[string][]batchID{}, changed: make(chan struct{}), opened: now()}
+	s.write.Lock()
+	defer s.write.Unlock()
+	return s, s.load()
+}
+
+// load reads the folder, unless that has been done. write is held.
+func (s *Store) load() error {
+	if s.loaded.Load() || s.temporary {
+		return nil
+	}
+	all, old, err := listSegments(s.dir)
+	for _, g := range all {
+		err = errors.Join(err, g.load(s.dir))
+	}
+	if err == nil {
+		all, err = upgrade(s.dir, all, old)
+	}
+	if err != nil {
+		return fmt.Errorf("read the signal log: %w", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.segments = all
+	defer s.loaded.Store(true)
+	for _, g := range all {
+		s.last = max(s.last, g.first-1, g.Last)
+		for _, b := range g.Batches {
+			s.noteBatch(b)
+		}
+	}
+	return nil
+}
+
+// Append stores records, all or none, with consecutive numbers. When it returns without an error
+// they are on disk, and have their N and At. A Count of 0 becomes 1, and a zero ObservedAt the
+// time of arrival. The store keeps the records: they must not be changed afterwards. Appends that
+// wait at the same time share one write to the disk.
+func (s *Store) Append(records []Record) error {
+	if len(records) == 0 {
+		return nil
+	}
+	return s.append(records, commit{At: s.now().UTC()})
+}
+
+func (s *Store) append(records []Record, c commit) error {
+	p := &pending{records: records, bodies: make([][]byte, len(records)), commit: c}
+	for i := range records {
+		r := &records[i]
+		if r.At, r.Count = c.At, max(r.Count, 1); r.ObservedAt.IsZero() {
+			r.ObservedAt = c.At
+		}
+		var err error
+		if p.bodies[i], err = json.Marshal(r); err != nil {
+			return fmt.Errorf("store signals: %w", err)
+		}
+	}
+	s.queue.Lock()
+	s.queue.waiting = append(s.queue.waiting, p)
+	s.queue.Unlock()
+
+	s.write.Lock()
+	defer s.write.Unlock()
+	if !p.done { // else it was written with an append that came before
+		s.queue.Lock()
+		group := s.queue.waiting
+		s.queue.waiting = nil
+		s.queue.Unlock()
+		err := s.writeGroup(group)
+		for _, q := range group {
+			q.done, q.err = true, err
+		}
+	}
+	if p.err != nil {
+		return fmt.Errorf("store signals: %w", p.err)
+	}
+	return nil
+}
+
+// writeGroup writes appends with one sync, and then shows them to readers. write is held.
+func (s *Store) writeGroup(group []*pending) error {
+	g, err := s.current()
+	if err != nil {
+		return err
+	}
+	var data []byte
+	n := s.last
+	for _, p := range group {
+		for i := range p.records {
+			n++
+			p.records[i].N = n
+			data = appendLine(data, &p.records[i], p.bodies[i])
+		}
+		if data, err = appendCommit(data, &p.commit); err != nil {
+			return err
+		}
+	}
+	if free, known := s.free(s.dir); known && free < reserve+uint64(len(data)) {
+		return fmt.Errorf("the last %d MiB of the disk are left to the ledger: %w", reserve>>20, syscall.ENOSPC)
+	}
+	if _, err = s.file.WriteAt(data, g.Size); err == nil {
+		err = s.file.Sync()
+	}
+	if err != nil {
+		s.torn = s.file.Truncate(g.Size) != nil
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	g.Size += int64(len(data))
+	for _, p := range group {
+		g.add(p.records, &p.commit)
+		if p.commit.Batch != nil {
+			s.noteBatch(*p.commit.Batch)
+		}
+		if len(p.records) > 0 {
+			s.tail, s.inTail = append(s.tail, p.records), s.inTail+len(p.records)
+		}
+	}
+	for len(s.tail) > 1 && s.inTail-len(s.tail[0]) >= tailSize {
+		s.inTail -= len(s.tail[0])
+		s.tail[0], s.tail = nil, s.tail[1:]
+	}
+	if n > s.last {
+		s.last = n
+		close(s.changed)
+		s.changed = make(chan struct{})
+	}
+	return nil
+}
+
+// current returns the segment to append to, and begins one if need be. write is held.
+func (s *Store) current() (*segment, error) {
+	if err := s.load(); err != nil {
+		return nil, err
+	}
+	if s.file != nil {
+		g := s.newest()
+		if s.torn {
+			if err := s.file.Truncate(g.Size); err != nil {
+				return nil, err
+			}
+			s.torn = false
+		}
+		if !s.full(g) {
+			return g, nil
+		}
+	}
+	return s.begin()
+}
+
+func (s *Store) newest() *segment {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if len(s.segments) == 0 {
+		return nil
+	}
+	return s.segments[len(s.segments)-1]
+}
+
+func (s *Store) full(g *segment) bool {
+	return g.Size >= fileBytes || s.now().Sub(g.From) >= fileAge && !g.From.IsZero()
+}
+
+// begin closes the open file and begins another. write is held.
+func (s *Store) begin() (g *segment, err error) {
+	dir := s.dir
+	if dir == "" {
+		dir, err = os.MkdirTemp("", "andon-signals-")
+	} else {
+		err = os.MkdirAll(dir, 0o700)
+	}
+	if err != nil {
+		return nil, err
+	}
+	g = &segment{begun: s.now().UnixMilli(), first: s.last + 1}
+	if before := s.newest(); before != nil {
+		g.begun = max(g.begun, before.begun+1) // the clock may have gone back
+	}
+	path := filepath.Join(dir, g.name()+logSuffix)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	if err := durable.SyncDir(dir); err != nil {
+		return nil, errors.Join(err, f.Close(), os.Remove(path))
+	}
+	if s.file != nil {
+		s.file.Close() // all of it is synced
+	}
+	s.file = f
+	s.mu.Lock()
+	s.dir, s.segments = dir, append(s.segments, g)
+	s.mu.Unlock()
+	return g, nil
+}
+
+// mostPerSecond is more records than a log stores in a second, in the long run.
+const mostPerSecond = 100_000
+
+// SkipSince skips all numbers that another copy of this log can have given out since a time.
+func (s *Store) SkipSince(t time.Time) error {
+	s.write.Lock()
+	defer s.write.Unlock()
+	if err := s.load(); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	s.last += uint64(max(s.now().Sub(t), 0)/time.Second+1) * mostPerSecond
+	s.tail, s.inTail = nil, 0
+	s.mu.Unlock()
+	_, err := s.begin() // its name has the next number
+	return err
+}
+
+// Close closes the open file. A later append begins another.
+func (s *Store) Close() (err error) {
+	s.write.Lock()
+	defer s.write.Unlock()
+	if s.file != nil {
+		err, s.file = s.file.Close(), nil
+	}
+	if s.temporary && s.dir != "" {
+		err = errors.Join(err, os.RemoveAll(s.dir))
+		s.mu.Lock()
+		s.dir, s.segments = "", nil
+		s.mu.Unlock()
+	}
+	return err
+}

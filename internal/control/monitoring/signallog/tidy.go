@@ -1,0 +1,161 @@
+package signallog
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/internal/lib/durable"
+	"andon/signaltype"
+)
+
+// foldAfter is how long a closed file stays as it is, so that followers have read it.
+const foldAfter = 10 * time.Minute
+
+// Tidy does the work that appends leave: it closes a file that is an hour old, deletes the files
+// that were received before oldest or exceed the quota, and folds and summarises closed files.
+func (s *Store) Tidy(oldest time.Time) error {
+	err := s.rotate()
+	s.rewrite.Lock()
+	defer s.rewrite.Unlock()
+	closed, dir := s.closed()
+	err = errors.Join(err, s.trim(closed, dir, oldest))
+	closed, _ = s.closed()
+	for _, g := range closed {
+		if !g.Folded && s.now().Sub(g.To) >= foldAfter && g.has(&Filter{Types: []string{signaltype.TrafficCalls}}) {
+			err = errors.Join(err, s.replace(g, dir, foldCalls, true))
+		} else if !g.saved {
+			failed := g.save(dir)
+			g.saved, err = failed == nil, errors.Join(err, failed)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("tidy the signal log: %w", err)
+	}
+	return nil
+}
+
+// rotate begins a file if the last one is full, or is from before this start. So the newest file,
+// which is never deleted, says which number comes next.
+func (s *Store) rotate() error {
+	s.write.Lock()
+	defer s.write.Unlock()
+	if err := s.load(); err != nil {
+		return err
+	}
+	if g := s.newest(); g == nil || g.Size == 0 {
+		return nil
+	}
+	_, err := s.current()
+	return err
+}
+
+// closed returns all files but the newest, and their folder.
+func (s *Store) closed() ([]*segment, string) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.Clone(s.segments[:max(len(s.segments)-1, 0)]), s.dir
+}
+
+// trim deletes the oldest files while they are too old or too many. rewrite is held.
+func (s *Store) trim(closed []*segment, dir string, oldest time.Time) error {
+	total := int64(fileBytes) // for the open file
+	for _, g := range closed {
+		total += g.Size
+	}
+	for _, g := range closed {
+		if total <= s.quota && !later(g.To, time.UnixMilli(g.begun)).Before(oldest) {
+			break
+		}
+		for _, suffix := range []string{summarySuffix, logSuffix} {
+			if err := os.Remove(filepath.Join(dir, g.name()+suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+		total -= g.Size
+		s.mu.Lock()
+		s.segments = s.segments[1:]
+		maps.DeleteFunc(s.batches, func(_ string, all []batchID) bool { return all[len(all)-1].At.Before(oldest) })
+		s.mu.Unlock()
+	}
+	return nil
+}
+
+// replace rewrites the records of a closed file. change keeps their order. rewrite is held.
+func (s *Store) replace(g *segment, dir string, change func([]Record) []Record, folded bool) error {
+	path := filepath.Join(dir, g.name())
+	data, err := readFile(path+logSuffix, g.Size)
+	if err != nil {
+		return err
+	}
+	var records []Record
+	read := new(Filter).reader()
+	for line := range bytes.Lines(data) {
+		if r, ok := read(line); ok {
+			records = append(records, r)
+		}
+	}
+	records = change(records)
+	next := &segment{begun: g.begun, first: g.first}
+	commits := []commit{{At: g.To, Gaps: g.Gaps}}
+	for i := range g.Batches {
+		commits = append(commits, commit{At: g.To, Batch: &g.Batches[i]})
+	}
+	var out []byte
+	for i := range commits {
+		if out, err = appendAll(out, records, &commits[i]); err != nil {
+			return err
+		}
+		next.add(records, &commits[i])
+		records = nil
+	}
+	next.Size, next.Folded = int64(len(out)), folded
+	if err := os.Remove(path + summarySuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := durable.WriteFile(path+logSuffix, out, 0o600); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	g.summary = next.summary
+	s.mu.Unlock()
+	err = g.save(dir)
+	g.saved = err == nil
+	return err
+}
+
+// foldCalls adds up the traffic.calls of gateways by minute, without users. A sum keeps the number
+// and the times of its first record.
+func foldCalls(records []Record) []Record {
+	type key struct {
+		minute int64
+		rest   string
+	}
+	out, at := records[:0], map[key]int{}
+	for _, r := range records {
+		if r.Type != signaltype.TrafficCalls || r.Gateway() == "" {
+			out = append(out, r)
+			continue
+		}
+		r.Subject.Users, r.Subject.Sessions, r.Request = nil, nil, ""
+		k := key{r.ObservedAt.Unix() / 60, strings.Join(slices.Concat([]string{r.Via, r.Source, string(r.Data)}, r.Subject.Models, []string{""}, r.Subject.Orgs, []string{""}, r.Subject.Keys), "\x00")}
+		i, ok := at[k]
+		if !ok {
+			at[k], r.Amounts = len(out), maps.Collect(maps.All(r.Amounts))
+			out = append(out, r)
+			continue
+		}
+		out[i].Count = signaltype.Sum(out[i].Count, r.Count)
+		for name, amount := range r.Amounts {
+			out[i].Amounts[name] = signaltype.Sum(out[i].Amounts[name], amount)
+		}
+	}
+	return out
+}

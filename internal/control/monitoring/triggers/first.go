@@ -1,0 +1,108 @@
+package triggers
+
+import (
+	"context"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/trigger"
+)
+
+// dateIncidents sets first_signal_at of the incidents that triggers open. It is a job of its own, since reading
+// a long window must not delay a containment.
+func (c *Service) dateIncidents() {
+	ctx, cancel := c.untilStop()
+	defer cancel()
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	var done uint64
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		for _, r := range c.firedAfter(done) {
+			err := c.date(ctx, r)
+			if err != nil && ctx.Err() == nil && c.Complaints.First("first signal") {
+				c.Log.Error("the first signal that a trigger counted cannot be recorded", "incident", r.Incident, "error", err)
+			}
+			done = r.Entry
+		}
+	}
+}
+
+// firedAfter returns copies of the firings of the last hour that follow a ledger entry. So a restart loses none.
+func (c *Service) firedAfter(entry uint64) (out []*trigger.Record) {
+	c.RLock()
+	defer c.RUnlock()
+	all := c.State.Triggers.All()
+	first := len(all)
+	for first > 0 && all[first-1].Entry > entry && c.Cfg.Now().Sub(all[first-1].FiredAt) < hour {
+		first--
+	}
+	for _, r := range all[first:] {
+		out = append(out, copyOf(r))
+	}
+	return out
+}
+
+// undated reports whether the first signal of a firing's incident is later than a time, and neither an operator
+// nor an earlier call of date has set it.
+func undated(s *state.State, r *trigger.Record, than time.Time) bool {
+	in := s.Book().Incident(r.Incident)
+	t, ok := in.Time("first_signal_at")
+	_, dated := in.FirstCounted()
+	return ok && t.Auto && !dated && t.Value.After(than) && in.MergedInto == "" && closing(in) == ""
+}
+
+// date sets first_signal_at of a firing's incident to the first signal that the firing counted, if that is earlier.
+func (c *Service) date(ctx context.Context, r *trigger.Record) error {
+	p, version, _ := c.planned()
+	if version != r.Plan || r.Group || r.Shared {
+		return nil
+	}
+	rule := p.TriggerRule(p.Trigger(r.Trigger))
+	from := r.At.Add(-rule.Window)
+	c.RLock()
+	due := !rule.Absent && undated(c.State, r, from)
+	c.RUnlock()
+	if !due {
+		return nil
+	}
+	first, err := c.firstCounted(ctx, &rule, r)
+	if err != nil {
+		return err
+	}
+	change := incident.TimeChange{Name: "first_signal_at", Value: first.UTC().Format(time.RFC3339), Reason: incident.FirstCounted}
+	if len(c.signals.Gaps(from, first)) > 0 { // an earlier one may be lost
+		change.Status = "estimated"
+	}
+	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if !undated(s, r, first) {
+			return nil, nil
+		}
+		return casework.Draft(s, system, &incident.On[incident.TimeChange]{Incident: r.Incident, Step: change}, now)
+	})
+	return err
+}
+
+// firstCounted returns when the first stored signal was observed that a rule counts in the window of its firing.
+func (c *Service) firstCounted(ctx context.Context, rule *trigger.Rule, r *trigger.Record) (time.Time, error) {
+	first, from := r.At, r.At.Add(-rule.Window)
+	e, err := c.users().newEngine(c.besideLive(), []trigger.Rule{*rule})
+	if err != nil {
+		return first, err
+	}
+	err = c.replay(ctx, signallog.Filter{Types: []string{rule.Signal}, Since: from.Add(-time.Nanosecond), Until: r.FiredAt}, func(s *trigger.Signal) error {
+		if at := earlier(s.At, s.Received); at.Before(first) && !at.Before(from) && e.Counts(rule, s, r.Subject) {
+			first = at
+		}
+		return ctx.Err()
+	})
+	return first, err
+}

@@ -1,0 +1,217 @@
+// Package triggers carries out the triggers of the plan: it counts the signals that gateways,
+// people and other systems send, and opens an incident when a trigger is reached.
+//
+// Guarantees:
+//   - A restart forgets nothing. The signals of three windows before the last checkpoint are counted
+//     again without effect, and a firing after it that is not in the ledger yet follows then.
+//   - A new plan starts no storm: for a new or changed trigger, earlier signals count and make
+//     nothing fire.
+//   - Counting never delays a command or a sender. The entries that firings write are bounded by the
+//     hour, however many subjects senders invent.
+//   - What a trigger applies by itself is the temporary containment that the plan has authorised,
+//     under the plan's rules and limits, in one transaction with the record of it. See obstacle for
+//     when it only proposes.
+package triggers
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/runs"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+	"andon/plan"
+	"andon/trigger"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	fleet   *fleet.Service
+	runs    *runs.Service
+	signals *signallog.Service
+	told    chan struct{}      // wakes the job that counts; never closed
+	asked   chan chan struct{} // the job closes what it gets here after its next round
+	groups  groups
+
+	late    chan []trigger.Late   // from the job that counts to the one that looks back
+	found   chan []trigger.Firing // and back
+	testing sync.Mutex            // held while triggers are tested
+
+	mu       sync.Mutex // guards the fields below, which only the job that counts changes; never held during I/O
+	counting *counting  // nil: the counts are being rebuilt
+	progress checkpoint
+}
+
+// New returns the service.
+func New(c *core.Core, fleet *fleet.Service, runs *runs.Service, signals *signallog.Service) *Service {
+	s := &Service{Core: c, fleet: fleet, runs: runs, signals: signals, told: make(chan struct{}, 1), asked: make(chan chan struct{}, 64),
+		late: make(chan []trigger.Late), found: make(chan []trigger.Firing, 1)}
+	if c.Cfg.Signals != "" {
+		s.groups.dir = filepath.Join(c.Cfg.Signals, "triggers")
+	}
+	return s
+}
+
+// Module returns the package's routes and jobs.
+func (c *Service) Module() core.Module {
+	const since = "how far to look back: 7d, 12h; default "
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/triggers", "trigger.read", c.getTriggers).
+				Doc("listTriggers", "List the triggers of the plan, with their states and their last firings").Gives(200, api.TriggerList{}),
+			core.Get("/api/v1/triggers/{name}", "trigger.read", c.getTrigger).
+				Doc("getTrigger", "Get a trigger of the plan, with its states and its last firings").Gives(200, api.Trigger{}),
+			core.Get("/api/v1/triggers/{name}/subjects", "trigger.read", c.getSubjects).
+				Doc("listTriggerSubjects", "List the models, orgs, users or keys for which a trigger has fired").
+				Query("since", since+subjectsDefault).Number("limit", "how many at most; default 1000", 1, mostMembers).Gives(200, api.TriggerSubjects{}),
+			core.Get("/api/v1/triggers/{name}/test", "trigger.read", c.getTest).
+				Doc("testTrigger", "Get when a trigger of the plan would have fired, by the signals that are stored").
+				Query("since", since+testDefault).Gives(200, api.TriggerTest{}),
+			core.PostBody("/api/v1/triggers/test", "", c.postTest).For("trigger.read").
+				Doc("testTriggers", "Get when triggers would have fired, also those of a plan that is not in force; changes nothing").Gives(200, api.TriggerTests{}),
+		},
+		Jobs: []core.Job{{Name: "triggers", Run: c.run}, {Name: "late signals", Run: c.lookBack}, {Name: "first signals", Run: c.dateIncidents}},
+	}
+}
+
+// Follow wakes the job for a new signal or plan. mu of Core is held.
+func (c *Service) Follow(e ledger.Entry) {
+	if e.Type == (&incident.SignalReceived{}).Type() || e.Type == entry.TypePlan {
+		c.wake()
+	}
+}
+
+func (c *Service) wake() {
+	select {
+	case c.told <- struct{}{}:
+	default:
+	}
+}
+
+// Sync waits until the signals that are stored have been counted and their firings tried, or until ctx ends.
+func (c *Service) Sync(ctx context.Context) {
+	done := make(chan struct{})
+	select {
+	case c.asked <- done:
+		c.wake()
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+}
+
+// untilStop returns a context that ends when the control plane stops.
+func (c *Service) untilStop() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		select {
+		case <-c.Stopping:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}
+
+// run counts what arrives, and carries out what fires.
+func (c *Service) run() {
+	ctx, cancel := c.untilStop()
+	defer cancel()
+	c.loadCheckpoint()
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		var more <-chan struct{}
+		waiting := len(c.asked)
+		if err := c.round(ctx); err == nil {
+			more = c.counting.feed.ready()
+		} else if ctx.Err() == nil && c.Complaints.First("triggers") {
+			c.Alarm("triggers cannot count or fire; this will be retried", "error", err)
+		}
+		for range waiting {
+			close(<-c.asked)
+		}
+		select {
+		case <-ctx.Done():
+		case <-c.told:
+		case <-more:
+		case <-tick.C:
+		}
+	}
+	c.saveCheckpoint(0)
+}
+
+// lookRest is how many times as long as a look at late signals took, the next one waits.
+const lookRest = 10
+
+// lookBack counts the stored signals around those that arrived later than their windows.
+func (c *Service) lookBack() {
+	ctx, cancel := c.untilStop()
+	defer cancel()
+	for {
+		var all []trigger.Late
+		select {
+		case <-ctx.Done():
+			return
+		case all = <-c.late:
+		}
+		began := time.Now()
+		found, err := c.look(ctx, all, nil)
+		if err != nil && ctx.Err() == nil {
+			c.Log.Error("signals that arrived late cannot be counted", "error", err)
+		}
+		select {
+		case <-ctx.Done():
+		case c.found <- found:
+			c.wake()
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(lookRest * time.Since(began)):
+		}
+	}
+}
+
+// look returns the firings that late signals cause. It counts the signals that keep accepts; nil accepts all.
+func (c *Service) look(ctx context.Context, all []trigger.Late, keep func(*trigger.Signal) bool) (out []trigger.Firing, err error) {
+	for _, late := range all {
+		found, err := late.Look(c.besideLive(), func(from time.Time, each func(*trigger.Signal) error) error {
+			return c.replay(ctx, signallog.Filter{Types: late.Types(), Since: from.Add(-time.Nanosecond)}, func(s *trigger.Signal) error {
+				if keep != nil && !keep(s) {
+					return nil
+				}
+				return each(s)
+			})
+		})
+		if out = append(out, found...); err != nil {
+			return out, err
+		}
+	}
+	return out, nil
+}
+
+// besideLive returns the size of an engine that runs beside the live one: a quarter of it.
+func (c *Service) besideLive() trigger.Config {
+	return trigger.Config{Memory: cmp.Or(c.Cfg.TriggerMemory, trigger.DefaultMemory) / 4}
+}
+
+// planned returns the plan in force, which may be nil, with its version and when that was applied.
+func (c *Service) planned() (p *plan.Plan, version int, applied time.Time) {
+	c.RLock()
+	defer c.RUnlock()
+	if last := c.State.Plan.Last(); last != nil {
+		applied = last.AppliedAt
+	}
+	return core.Planned(c.State), c.State.Plan.Version(), applied
+}

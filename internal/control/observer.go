@@ -1,0 +1,57 @@
+package control
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"andon/internal/control/platform/fleet"
+)
+
+// observer collects metrics that are read at the time of a scrape.
+type observer struct{ c *Control }
+
+var (
+	descRevision = prometheus.NewDesc("andon_control_revision", "Revision of the order in force.", nil, nil)
+	descEntries  = prometheus.NewDesc("andon_control_ledger_entries", "Entries in the ledger.", nil, nil)
+	descActive   = prometheus.NewDesc("andon_control_corrections", "Corrections, by state.", []string{"state"}, nil)
+	descPoints   = prometheus.NewDesc("andon_control_points", "Gateways, by state.", []string{"state"}, nil)
+	descWatchers = prometheus.NewDesc("andon_control_watchers", "Open event streams.", nil, nil)
+)
+
+// Describe lists the metrics.
+func (o observer) Describe(ch chan<- *prometheus.Desc) {
+	o.c.signals.Describe(ch)
+	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descWatchers} {
+		ch <- d
+	}
+}
+
+// Collect reads the current values.
+func (o observer) Collect(ch chan<- prometheus.Metric) {
+	c := o.c
+	c.signals.Collect(ch)
+	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
+		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
+	}
+	corrections := map[string]int{"scheduled": 0, "active": 0, "expired": 0, "lifted": 0}
+	points := map[string]int{fleet.PointSynced: 0, fleet.PointSent: 0, fleet.PointStale: 0, fleet.PointRefused: 0}
+	early := c.EarliestNow()
+	c.RLock()
+	revision, entries := c.State.Revision, c.State.Size
+	for _, r := range c.State.List {
+		corrections[r.StateAt(early)]++
+	}
+	now := c.Cfg.Now()
+	for _, p := range c.fleet.Points {
+		points[p.State(now, revision)]++
+	}
+	c.RUnlock()
+	gauge(descRevision, float64(revision))
+	gauge(descEntries, float64(entries))
+	gauge(descWatchers, float64(c.Hub.Count()))
+	for s, n := range corrections {
+		gauge(descActive, float64(n), s)
+	}
+	for s, n := range points {
+		gauge(descPoints, float64(n), s)
+	}
+}

@@ -1,0 +1,45 @@
+package control
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/api/openapi"
+	"andon/internal/control/core"
+)
+
+// describe returns the API's OpenAPI document, generated from the routes and the Go types
+// of their bodies and answers.
+func describe(all []core.Module) []byte {
+	schemas := openapi.New()
+	schemas.Of(api.Problem{}, false)
+	var routes []openapi.Route
+	for _, rt := range core.Table(all) {
+		routes = append(routes, openapi.Route{Method: rt.Method, Path: rt.Path, Open: rt.Open, Operation: rt.Operation})
+	}
+	paths := schemas.Paths(routes)
+	core.DescribeWait(paths)
+	problem := schemas.All["Problem"].(map[string]any)["properties"].(map[string]any)["code"].(map[string]any)
+	problem["enum"] = slices.Sorted(maps.Keys(api.Codes))
+	data, err := json.Marshal(map[string]any{
+		"openapi": "3.1.0",
+		"info": map[string]any{
+			"title": "Andon control API", "version": "1", "license": map[string]any{"name": "Apache-2.0", "identifier": "Apache-2.0"},
+			"description": "Restrict, degrade, fall back or stop a deployed model on every gateway, with evidence. A command that was answered with success is durable in the ledger. " +
+				"Errors are RFC 9457 with a stable code; an unknown field is refused and named; a body may have 8 MiB, that of a named list 2 GiB.",
+		},
+		"security": []any{map[string]any{"operator": []any{}}},
+		"paths":    paths,
+		"components": map[string]any{
+			"schemas":         schemas.All,
+			"securitySchemes": map[string]any{"operator": map[string]any{"type": "http", "scheme": "bearer", "description": "an operator's token, op_…"}},
+		},
+	}, json.Deterministic(true))
+	if err != nil {
+		panic("control: encode the API's description: " + err.Error())
+	}
+	return data
+}

@@ -1,0 +1,83 @@
+package control
+
+import (
+	"crypto/x509"
+	"net/http"
+
+	"andon/api"
+	"andon/internal/control/execution/statuspages"
+	"andon/internal/control/monitoring/reports"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/recovery/appeals"
+	"andon/order"
+)
+
+// Methods for the program that runs the control plane in its own process.
+
+// EnsureOperator creates an operator with the role administrator if there is none of that
+// name. See operators.Service.
+func (c *Control) EnsureOperator(name string) (token string, created bool, err error) {
+	return c.operators.EnsureOperator(name)
+}
+
+// ReplaceToken gives an operator a new token. The old one becomes invalid.
+func (c *Control) ReplaceToken(name string) (token string, err error) {
+	return c.operators.ReplaceToken(name)
+}
+
+// Configure replaces the models that the configuration names.
+func (c *Control) Configure(models []api.Model) { c.fleet.Configure(models) }
+
+// TokenValid reports whether a token is an operator's valid token.
+func (c *Control) TokenValid(token string) bool { return c.operators.TokenValid(token) }
+
+// LocalLink returns the path of a console page that logs a browser on this machine in; "" if
+// there is no such operator. With many it works more than once, until Stop.
+func (c *Control) LocalLink(name string, many bool) string {
+	secret := operators.LocalLink(c.operators, name, many)
+	if secret == "" {
+		return ""
+	}
+	return "/login?link=" + secret
+}
+
+// Readmit gives an operator who has lost their credentials a new token.
+func (c *Control) Readmit(name string) (id, token string, err error) {
+	return c.operators.Readmit(name)
+}
+
+// EnsureKey returns a caller's key with the data in spec, and creates it if there is none.
+// See callers.Service.
+func (c *Control) EnsureKey(spec order.Key) (key order.Key, text string, created bool, err error) {
+	return c.callers.EnsureKey(spec)
+}
+
+// Admits returns the gateway that a client certificate belongs to, or an error.
+func (c *Control) Admits(cert *x509.Certificate) (gateway string, err error) {
+	return c.trust.Admits(cert)
+}
+
+// OrderKey returns the public key that orders are verified with.
+func (c *Control) OrderKey() order.PublicKey { return c.trust.OrderKey() }
+
+// Anchor returns the oldest key from which gateways can be led to the current one.
+func (c *Control) Anchor() order.PublicKey { return c.trust.Anchor() }
+
+// Reports returns the store behind the public report form.
+func (c *Control) Reports() *reports.Service { return c.reports }
+
+// Appeals returns the store behind the public form for appeals.
+func (c *Control) Appeals() *appeals.Service { return c.appeals }
+
+// StatusPages returns the writer of the status page.
+func (c *Control) StatusPages() *statuspages.Service { return c.statusPages }
+
+// Source returns the address or network that a request comes from, behind the trusted proxies.
+func (c *Control) Source(r *http.Request) string { return c.operators.Logins.Source(r) }
+
+// OperatorRemoved reports whether an operator with the name was removed, and no other has it.
+func (c *Control) OperatorRemoved(name string) bool {
+	c.RLock()
+	defer c.RUnlock()
+	return operators.Removed(c.State, name)
+}

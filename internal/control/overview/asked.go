@@ -1,0 +1,100 @@
+package overview
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+)
+
+// outcomeShown is how long an operator sees what became of their requests.
+const outcomeShown = 24 * time.Hour
+
+// answered are requests that ended lately without being carried out: those of the caller, and those
+// that the caller has approved. One is left out once a later request for the same was carried out.
+func (m *maker) answered() (out []api.WaitingItem, err error) {
+	if m.me.ID == "" {
+		return nil, nil
+	}
+	ends := map[string]string{"failed": "can no longer be done", "declined": "was declined", "lapsed": "was not approved in time"}
+	var ended []api.PendingAct
+	for end := range ends { // most are carried out, and need no view
+		var got api.ApprovalList
+		if err := m.read("/approvals?state="+end, &got); err != nil {
+			return nil, err
+		}
+		ended = append(ended, slices.DeleteFunc(got.Approvals, func(a api.PendingAct) bool { return a.State != end })...)
+	}
+	slices.SortFunc(ended, func(a, b api.PendingAct) int { return incident.Number(b.ID) - incident.Number(a.ID) }) // the newest first
+	var carried *api.ApprovalList                                                                                  // nil until it is needed
+	for _, a := range ended {
+		own, approved := a.AskedBy == m.me.ID, slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID && x.Yes })
+		if !own && !approved || m.now.Sub(a.EndedAt) > outcomeShown {
+			continue
+		}
+		if carried == nil {
+			carried = new(api.ApprovalList)
+			err = m.read("/approvals?state=carried", carried)
+		}
+		if slices.ContainsFunc(carried.Approvals, func(b api.PendingAct) bool {
+			return b.State == "carried" && incident.Number(b.ID) > incident.Number(a.ID) && b.Do == a.Do && b.Subject == a.Subject && b.Says == a.Says
+		}) {
+			continue
+		}
+		whose := "your request " + a.ID
+		if !own {
+			whose = a.ID + ", which you approved,"
+		}
+		says := ends[a.State]
+		if a.Why != "" && a.State != "lapsed" {
+			says += ": " + a.Why
+		}
+		out = append(out, api.WaitingItem{Kind: "answer", ID: a.ID, Yours: true, Says: whose + " " + says, Effect: a.Says,
+			Do: "andon approvals show " + a.ID, Route: "GET /api/v1/approvals/" + a.ID})
+	}
+	return out, err
+}
+
+// lapsed are corrections that ended lately because nobody ratified them: callers are not restricted
+// by them, and the operators who applied them may think otherwise.
+func (m *maker) lapsed() (out []api.WaitingItem, err error) {
+	var got api.CorrectionList
+	err = m.read("/corrections?lapsed=true", &got)
+	for i := range got.Corrections {
+		v := &got.Corrections[i]
+		if v.State != "lifted" || v.With != "" {
+			continue
+		}
+		t := api.WaitingItem{Kind: "lapsed", ID: v.ID, Late: true, Do: "andon corrections " + v.ID, Route: "GET /api/v1/corrections/" + v.ID,
+			Says: v.ID + " of " + m.nameOf(v.CreatedBy) + " has ended " + words.Until(v.LiftedAt, m.now) + ", since it was not ratified in time: " + state.CorrectionFully(&v.Correction)}
+		if t.Yours = m.me.ID != "" && v.CreatedBy == m.me.ID; v.Ratification != nil {
+			t.Yours = t.Yours || m.has(authority.SetOf(v.Ratification.Approvers...))
+		}
+		out = append(out, inExercise(t, v.Exercise))
+	}
+	return out, err
+}
+
+// tasks are the caller's own tasks, and those that are overdue.
+func (m *maker) tasks() (out []api.WaitingItem, err error) {
+	var got api.TaskList
+	err = m.read("/tasks", &got)
+	for _, t := range got.Tasks {
+		own := m.me.ID != "" && (t.Owner == m.me.ID || t.Owner == m.me.Name)
+		if !own && !t.Late {
+			continue
+		}
+		x := api.WaitingItem{Kind: "task", ID: t.ID, Due: t.Due, Late: t.Late, Yours: own, Says: "task " + t.ID + " of " + t.Incident + ": " + t.Text, Effect: "for " + cmp.Or(t.Owner, "nobody yet"),
+			Do: words.Command("incident", "task", t.Incident, "--change", t.ID, "--status", incident.TaskDone), Route: "GET /api/v1/incidents/" + t.Incident}
+		if t.Owner != "" {
+			m.assign(&x, m.nameOf(t.Owner), "incident.task")
+		}
+		out = append(out, x)
+	}
+	return out, err
+}

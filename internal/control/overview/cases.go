@@ -1,0 +1,204 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/words"
+)
+
+// holds are requests that a filter holds. Only a ledger with two histories comes before
+// them, since a caller is waiting and is refused within minutes if no operator decides.
+func (m *maker) holds() (out []api.WaitingItem, err error) {
+	var got api.HoldList
+	err = m.read("/holds", &got)
+	for _, h := range got.Holds {
+		what := "a request to "
+		if h.Direction == "output" {
+			what = "an answer of "
+		}
+		what += h.Model
+		if h.Org != "" {
+			what += " for org " + h.Org
+		}
+		route := "POST /api/v1/holds/" + h.ID
+		out = append(out, api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Says: what + " is held by " + h.Correction + " (its text: andon holds)",
+			Effect: m.fully(what+" is held. If released, it continues; if rejected or not decided in time, it is refused", h.Correction),
+			Do:     "andon release " + h.ID, Or: "andon reject " + h.ID, Route: route + "/release", OrRoute: route + "/reject"})
+	}
+	return out, err
+}
+
+// custody are custody cases that wait for a hand-over, approvals or their next step.
+func (m *maker) custody() (out []api.WaitingItem, err error) {
+	var got custody.CaseList
+	err = m.read("/custody", &got)
+	for i := range got.Cases {
+		k := &got.Cases[i]
+		for j, t := range k.Transfers {
+			later := slices.ContainsFunc(k.Transfers[j+1:], func(x custody.Transfer) bool { return x.Copy == t.Copy })
+			if t.AcceptedAt.IsZero() && t.To == m.me.ID && !later && k.Live() {
+				out = append(out, api.WaitingItem{Kind: "custody", ID: k.ID, Yours: true, Says: fmt.Sprintf("%s: you have to accept copy %s", k.ID, t.Copy),
+					Do: "andon custody accept " + k.ID + " " + t.ID, Route: "POST /api/v1/custody/" + k.ID + "/transfers/" + t.ID + "/accept"})
+			}
+		}
+		if !k.Live() || len(k.Missing) == 0 {
+			continue
+		}
+		head := fmt.Sprintf("%s (%s, %s) is incomplete", k.ID, strings.Join(k.Models, " "), k.State)
+		t := api.WaitingItem{Kind: "custody", ID: k.ID, Says: head + ": " + k.Missing[0], Effect: head + ": " + strings.Join(k.Missing, "; "), Do: "andon custody show " + k.ID, Route: "GET /api/v1/custody/" + k.ID}
+		if n := len(k.Missing); n > 1 {
+			t.Says = fmt.Sprintf("%s: %d more needed before its next step", head, n)
+		}
+		out = append(out, t)
+	}
+	return out, err
+}
+
+// acts reports whether the caller may restrict, and answer what nobody has taken on.
+func (m *maker) acts() bool {
+	return slices.ContainsFunc(m.me.Roles, func(r string) bool { return r == "responder" || r == "commander" || r == "administrator" })
+}
+
+// triage are triage cases that wait, mutes, and sources of signals that need a review.
+func (m *maker) triage() (out []api.WaitingItem, err error) {
+	for _, read := range []func() ([]api.WaitingItem, error){m.cases, m.mutes, m.detectors} {
+		items, failed := read()
+		out, err = append(out, items...), cmp.Or(err, failed)
+	}
+	return out, err
+}
+
+// cases are new triage cases, and those that have become worse since they were assessed.
+func (m *maker) cases() (out []api.WaitingItem, err error) {
+	var got api.TriageCaseList
+	err = m.read("/cases?status=new&exercise=false&order=urgent", &got)
+	var seen api.TriageCaseList
+	if err == nil {
+		err = m.read("/cases?status=triaged&exercise=false&limit=500", &seen)
+	}
+	for _, k := range seen.Cases {
+		if k.Worse {
+			out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Late: true, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: k.ID + " has a worse report since it was assessed: " + k.Title,
+				Do: "andon cases show " + k.ID, Route: "POST /api/v1/cases/" + k.ID + "/assess"})
+		}
+	}
+	for _, k := range got.Cases {
+		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: strings.Join(strings.Fields(k.ID+" "+string(k.Severity)+" is new"), " ") + ": " + k.Title,
+			Do: "andon cases show " + k.ID, Route: "POST /api/v1/cases/" + k.ID + "/assess"}
+		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
+			t.Due, t.Late = d.Due, d.Breached
+			t.Effect = t.Says + "; the plan wants the threat " + d.Threat + " assessed within " + d.Within.String() + " of its first signal"
+		}
+		out = append(out, t)
+	}
+	return out, err
+}
+
+// concerns are concerns without an answer.
+func (m *maker) concerns() (out []api.WaitingItem, err error) {
+	var got api.ConcernList
+	err = m.read("/concerns?state=received", &got)
+	for _, k := range got.Concerns {
+		out = append(out, api.WaitingItem{Kind: "concern", ID: k.ID, Yours: true, Says: k.ID + " is a concern without an answer: " + strings.ReplaceAll(k.Topic, "_", " "),
+			Do: "andon concern show " + k.ID, Route: "POST /api/v1/concerns/" + k.ID})
+	}
+	return out, err
+}
+
+// restoredShown is how long the overview mentions that the ledger was restored from a
+// backup.
+const restoredShown = 7 * 24 * time.Hour
+
+// accessSince says what has become of the changes of access since a backup.
+func accessSince(l *api.RecoveredList) string {
+	says := "operators, roles and tokens that were added since the backup are lost"
+	if n := len(l.AccessEnded); n > 10 {
+		says += fmt.Sprintf("; %d changes that took access away were repeated: andon log", n)
+	} else if n > 0 {
+		says += ". Ended again, as before the restore: " + strings.Join(l.AccessEnded, ", ")
+	}
+	if len(l.AccessLeft) > 0 {
+		says = strings.Join(l.AccessLeft, ", ") + " had lost access since the backup and HAS IT AGAIN: add another administrator, then take it away; " + says
+	}
+	if !l.AccessKnown {
+		says += "; the file of revocations does not cover all the time since: take access away again from operators, API tokens and gateways that lost it since"
+	}
+	return says
+}
+
+func (m *maker) recovered() (out []api.WaitingItem, err error) {
+	var l api.RecoveredList
+	err = m.read("/recovered", &l)
+	if l.RevocationsError != "" {
+		says := "the file of revocations cannot be written, so a restore would give ended access back: repair its disk, or set control.erasures to a writable file"
+		out = append(out, api.WaitingItem{Kind: "control", Late: true, Says: says, Effect: says + ". Andon keeps trying; the error is: " + l.RevocationsError})
+	}
+	if !l.RestoredAt.IsZero() && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
+		w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
+		says, late := w.Says()
+		out = append(out, api.WaitingItem{Kind: "backup", Late: late, Says: says})
+		if len(l.Awaited) > 0 {
+			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon gateways", Route: "GET /api/v1/points"})
+		}
+		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown || len(l.AccessLeft) > 0, Says: accessSince(&l), Do: "andon operators", Route: "GET /api/v1/operators"})
+		for _, r := range l.RolesLost {
+			says, do := words.RolesLost(r.Name, r.Had, r.Has)
+			out = append(out, api.WaitingItem{Kind: "backup", ID: r.Name, Late: len(r.Has) == 0, Says: says, Do: do, Route: "POST /api/v1/operators/" + r.Name + "/roles"})
+		}
+	}
+	for _, k := range l.Kept {
+		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("gateway %s keeps %s in force, which the ledger does not have yet; if this stays, the control plane's log says why", k.Gateway, strings.Join(k.Corrections, ", "))})
+	}
+	for _, r := range l.Recovered {
+		now := "is in force"
+		if !r.StartsAt.IsZero() {
+			now = "begins " + words.Until(r.StartsAt, m.now)
+		}
+		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: r.ID + " was recovered from gateway " + r.Gateway + " and " + now + ": " + r.Says,
+			Do: "andon adopt " + r.ID, Route: "POST /api/v1/recovered/" + r.ID + "/adopt"}
+		if !r.AdoptOnly {
+			t.Or = "andon drop " + r.ID
+			t.OrRoute = "POST /api/v1/recovered/" + r.ID + "/drop"
+		}
+		if r.Ended {
+			t.Says = r.ID + " had ended after the backup, as gateway " + r.Gateway + " knows, and " + now + " again: " + r.Says
+		}
+		if r.StandIn != "" {
+			t.Says += ". " + r.StandIn
+			t.Yours, t.Do, t.Route, t.Or, t.OrRoute = m.may("recovered.drop"), t.Or, t.OrRoute, "", ""
+		}
+		if r.Approval != "" {
+			t.Says += "; a request to end it waits for approval as " + r.Approval
+			t.Or, t.OrRoute = "andon approvals show "+r.Approval, "GET /api/v1/approvals/"+r.Approval
+		}
+		out = append(out, t)
+		if r.Beside != "" {
+			says, do := words.Beside(r.ID, r.Beside)
+			out = append(out, api.WaitingItem{Kind: "restored", ID: r.Beside, Yours: m.may("correction.lift"), Says: says, Effect: m.fully(says, r.Beside), Do: do, Route: "POST /api/v1/corrections/" + r.Beside + "/lift"})
+		}
+	}
+	for _, u := range l.Undone {
+		again := func(route string, says, do string) {
+			out = append(out, api.WaitingItem{Kind: "restored", ID: u.ID, Yours: m.may("correction." + route), Says: says, Effect: m.fully(says, u.ID), Do: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route})
+		}
+		for _, link := range u.Links {
+			says, do := words.Unlinked(u.ID, link)
+			again("unlink", says, do)
+		}
+		if len(u.Users) > 0 {
+			says, do := words.TakenOut(u.ID, u.Users)
+			again("except", says, do)
+		}
+		for _, who := range u.Acknowledged {
+			says, do := words.Acknowledged(u.ID, who)
+			again("acknowledge", says, do)
+		}
+	}
+	return out, err
+}

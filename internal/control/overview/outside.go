@@ -1,0 +1,90 @@
+package overview
+
+import (
+	"cmp"
+	"strings"
+
+	"andon/api"
+	"andon/internal/domain/execution/legalorder"
+	"andon/internal/lib/words"
+)
+
+// outside is what people outside of the organisation wait for.
+func (m *maker) outside() (out []api.WaitingItem, err error) {
+	for _, read := range []func() ([]api.WaitingItem, error){m.legalOrders, m.remedies, m.appeals} {
+		items, failed := read()
+		out, err = append(out, items...), cmp.Or(err, failed)
+	}
+	return out, err
+}
+
+// legalOrders are orders that no correction carries out in time and as they demand, and corrections that
+// outlast their order.
+func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
+	var got api.LegalOrderList
+	err = m.read("/legal-orders", &got)
+	for i := range got.Orders {
+		o := &got.Orders[i]
+		t := api.WaitingItem{Kind: "legal-order", ID: o.ID, Yours: m.acts(), Late: o.Late, Route: "GET /api/v1/legal-orders/" + o.ID}
+		switch name := "legal order " + o.ID + " of " + legalorder.Title(&o.LegalOrderTerms); {
+		case o.State == "open" || o.Late:
+			t.Says, t.Due, t.Do = name+" is not carried out", o.Deadline, "andon legal-orders show "+o.ID
+		case o.Differs && (o.State == "in_force" || o.State == "scheduled"):
+			t.Says, t.Due, t.Do = name+" is not carried out as it demands", o.Deadline, "andon legal-orders show "+o.ID
+			if t.Late = m.now.After(o.Deadline); len(o.Differences) > 0 {
+				t.Says += ": " + o.Differences[0]
+				t.Effect = strings.Join(append([]string{t.Says}, o.Differences[1:]...), "; ")
+			}
+		case (o.State == "closed" || o.State == "ended") && len(o.Standing) > 0:
+			t.Says = name + " no longer applies, but " + strings.Join(o.Standing, ", ") + " still restricts callers"
+			t.Do = words.Command("lift", strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")
+		default:
+			continue
+		}
+		out = append(out, t)
+	}
+	return out, err
+}
+
+// appeals is one item for all appeals that wait, since anyone can send them.
+func (m *maker) appeals() ([]api.WaitingItem, error) {
+	var got api.AppealList
+	if err := m.read("/appeals?status=waiting&order=oldest&limit=1", &got); err != nil || got.Total == 0 {
+		return nil, err
+	}
+	a := &got.Appeals[0]
+	t := api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Do: "andon appeals show " + a.ID, Route: "POST /api/v1/appeals/" + a.ID + "/decide",
+		Says: "appeal " + a.ID + " waits for a decision, received " + words.Until(a.ReceivedAt, m.now)}
+	if got.Total > 1 {
+		t.Says = words.Plural(int64(got.Total), "appeal") + " wait for a decision, the oldest received " + words.Until(a.ReceivedAt, m.now)
+		t.Do = "andon appeals ls --status waiting"
+	}
+	return []api.WaitingItem{t}, nil
+}
+
+// remedies are callers who are still restricted although their appeal was overturned.
+func (m *maker) remedies() (out []api.WaitingItem, err error) {
+	var got api.AppealList
+	err = m.read("/appeals?remedies=true&order=oldest", &got)
+	said := map[string]bool{}
+	for _, a := range got.Appeals {
+		for _, r := range a.Remedies {
+			if !said[r.Says] && r.Approval == "" { // one that waits is among the approvals
+				said[r.Says] = true
+				out = append(out, api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Says: "appeal " + a.ID + " was overturned: " + r.Says,
+					Do: r.Command, Route: remedyRoute(&r)})
+			}
+		}
+	}
+	return out, err
+}
+
+func remedyRoute(r *api.AppealRemedy) string {
+	switch r.Do {
+	case "remove":
+		return "POST /api/v1/lists/" + r.List + "/remove"
+	case "other":
+		return "GET /api/v1/corrections/" + r.Correction
+	}
+	return "POST /api/v1/corrections/" + r.Correction + "/" + r.Do
+}

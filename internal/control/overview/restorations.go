@@ -1,0 +1,33 @@
+package overview
+
+import (
+	"cmp"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/domain/recovery"
+)
+
+// restorations notes those that have not ended, and returns the ones that do not go on by themselves.
+func (m *maker) restorations() (out []api.WaitingItem, err error) {
+	var got api.RestorationList
+	err = m.read("/restorations?open=true", &got)
+	if len(got.Restorations) > 0 {
+		m.out.Restorations = got.Restorations
+	}
+	for _, r := range got.Restorations {
+		if r.State != recovery.Paused && r.State != recovery.Tightened {
+			continue
+		}
+		says := r.ID + " is " + r.State
+		if r.Cause == recovery.ByBreach {
+			says += " after a breach"
+		}
+		out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Late: r.Cause != recovery.ByOperator, Says: says + ": " + cmp.Or(r.Why, r.Cause),
+			Effect: r.Says + "; " + r.Next.Says, Do: "andon restorations show " + r.ID, Route: "GET /api/v1/restorations/" + r.ID})
+		if roles, err := authority.ParseRoles(r.Next.Roles...); err == nil && roles != 0 && m.me.ID != "" && !m.has(roles) {
+			m.waitsFor(&out[len(out)-1], nil, roles)
+		}
+	}
+	return out, err
+}

@@ -1,0 +1,126 @@
+// Package overview collects what an operator needs to know first: corrections in force,
+// what waits for people, open incidents, the gateways, and who is on call. It reads
+// everything through the routes of other packages as the caller, so it never shows what
+// they would refuse.
+package overview
+
+import (
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	below map[string]*core.Route // routes that only read, by path
+}
+
+// New returns the service. below are the routes of the other packages.
+func New(c *core.Core, below []core.Route) *Service {
+	s := &Service{c, map[string]*core.Route{}}
+	for i := range below {
+		if rt := &below[i]; rt.Method == http.MethodGet && !rt.Open {
+			s.below[rt.Path] = rt
+		}
+	}
+	return s
+}
+
+// Module returns the package's route.
+func (c *Service) Module() core.Module {
+	return core.Module{Routes: []core.Route{
+		core.Get("/api/v1/overview", "point.read", c.getOverview).
+			Doc("getOverview", "Get an overview: corrections in force, what waits for people and how to resolve it, open incidents, the gateways, and who is on call",
+				"It only contains what you may read through the individual routes.").
+			Flag("brief", "true: count the gateways that enforce each correction, without listing them. With limit or counts, gateways are listed without features, and each model only for the first that serves it").
+			Number("limit", "list only so many corrections, the newest, and so many waiting items of each kind", 1, correctionsMost).
+			Flag("counts", "true: only the gateways, without their features, and the numbers of corrections in force and of open incidents, without exercises").Gives(200, api.Overview{}, "The overview"),
+	}}
+}
+
+func (c *Service) getOverview(cl *core.Call) error {
+	brief, err := cl.Flag("brief", "true")
+	if err != nil {
+		return err
+	}
+	m := &maker{now: c.Cfg.Now().UTC().Round(0), standing: c.standing, read: func(address string, into any) error {
+		if brief && strings.HasPrefix(address, "/corrections?") {
+			address += "&brief=true"
+		}
+		return c.read(cl, address, into)
+	}}
+	var o *api.Overview
+	q := cl.Query()
+	if q.Get("counts") == "true" {
+		o, err = m.counts()
+	} else {
+		o, err = m.make(q.Number("limit", 0))
+	}
+	if err != nil {
+		return err
+	}
+	if brief && (q.Get("counts") == "true" || q.Has("limit")) {
+		nameModelsOnce(o.Points)
+	}
+	o.InForce = c.inForce()
+	return cl.Reply(http.StatusOK, o)
+}
+
+// standing and inForce read the state itself, to spare a view of each correction. They are only
+// called after the caller was allowed to list corrections.
+
+// standing returns a correction that is in force or scheduled, as it acts with the stops of its dependent
+// systems; nil if there is none with this id.
+func (c *Service) standing(id string) *correction.Correction {
+	c.RLock()
+	defer c.RUnlock()
+	if r := c.State.Corrections[id]; r != nil {
+		if st := r.StateAt(c.EarliestNow()); st == "active" || st == "scheduled" {
+			return new(preview.WithDependants(c.State, r, c.EarliestNow()))
+		}
+	}
+	return nil
+}
+
+// inForce counts the corrections that gateways have to enforce now.
+func (c *Service) inForce() (n int) {
+	c.RLock()
+	defer c.RUnlock()
+	early := c.EarliestNow()
+	for _, r := range c.Unended() {
+		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
+			n++
+		}
+	}
+	return n
+}
+
+// read calls a route on behalf of the caller.
+func (c *Service) read(cl *core.Call, address string, into any) error {
+	u, err := url.Parse("/api/v1" + address)
+	if err != nil {
+		return err
+	}
+	r := cl.R.WithContext(cl.R.Context()) // a copy
+	r.Method, r.URL = http.MethodGet, u
+	rt := c.below[u.Path]
+	if rt == nil {
+		of, id := path.Split(u.Path)
+		if rt = c.below[of+"{id}"]; rt == nil {
+			return api.NewProblem("unknown_route", "there is nothing at "+u.Path)
+		}
+		r.SetPathValue("id", id)
+	}
+	err = cl.Ask(rt, r, into)
+	if err != nil && api.AsProblem(err).Status >= http.StatusInternalServerError {
+		c.Log.Error("a part of the overview could not be read", "path", u.Path, "error", err)
+	}
+	return err
+}

@@ -1,0 +1,350 @@
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/control/state/permit"
+	"andon/internal/lib/words"
+)
+
+const (
+	credentialSoon  = 7 * 24 * time.Hour // how long before its expiry a gateway's credential is listed
+	certificateSoon = 30 * 24 * time.Hour
+	authoritySoon   = 180 * 24 * time.Hour
+)
+
+// forks come first: while the ledger has two histories, its content is uncertain.
+func (m *maker) forks() (out []api.WaitingItem, err error) {
+	var got api.Witnesses
+	err = m.read("/ledger/witnesses", &got)
+	for _, f := range got.Forks {
+		m.forked = append(m.forked, f.SaidBy...)
+		says := f.Says
+		if !f.RestoredAt.IsZero() {
+			says += ", which the restore from a backup can explain"
+		}
+		if len(f.SaidBy) > 0 && !slices.ContainsFunc(out, func(t api.WaitingItem) bool { return t.Says == says }) {
+			out = append(out, api.WaitingItem{Kind: "ledger", Late: true, Says: says, Effect: f.Detail, Do: "andon ledger witnesses", Route: "GET /api/v1/ledger/witnesses"})
+		}
+	}
+	return out, err
+}
+
+// listedFork reports whether a gateway's error is about a fork that has an item of its own.
+// A fork hides the gateway's other alarm in SplitView.
+func (m *maker) listedFork(p *api.Point) bool {
+	return p.Error == p.SplitView && slices.Contains(m.forked, p.Name)
+}
+
+func (m *maker) approvals() (out []api.WaitingItem, err error) {
+	var got api.ApprovalList
+	err = m.read("/approvals?state=open", &got)
+	for _, a := range got.Approvals {
+		answered := slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID })
+		t := api.WaitingItem{Kind: "approval", ID: a.ID, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && !answered && m.me.ID != "", Effect: m.fully(a.Says, a.Subject)}
+		t.Says, t.Do, t.Route = fmt.Sprintf("%s needs other approvals (%d of %d): %s", a.ID, a.Counted, a.Takes.Approvals, a.Says), "andon approvals show "+a.ID, "GET /api/v1/approvals/"+a.ID
+		if t.Yours {
+			if !a.Final() { // that one needs a reason
+				t.Do = "andon approve " + a.ID
+			}
+			t.Says, t.Route = a.ID+" needs your approval: "+a.Says, "POST /api/v1/approvals/"+a.ID+"/approve"
+			t.OrRoute = "POST /api/v1/approvals/" + a.ID + "/decline"
+		}
+		if m.waitsFor(&t, a.CanAnswer, 0); len(a.CanAnswer) == 0 && !t.Yours {
+			t.For = words.NoApprover
+			if len(a.ToEnrol) > 0 {
+				t.For = words.Either(a.ToEnrol[:min(len(a.ToEnrol), mostNamed)]) + ", who has to enrol first"
+			}
+		}
+		out = append(out, inExercise(t, a.Exercise))
+	}
+	return out, err
+}
+
+const exerciseMark = "EXERCISE: "
+
+// inExercise marks an item that belongs to an exercise.
+func inExercise(t api.WaitingItem, is bool) api.WaitingItem {
+	if is {
+		t.Says = exerciseMark + t.Says
+	}
+	return t
+}
+
+// ratifications are corrections that need ratification, or whose review is overdue.
+func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
+	for i := range m.out.Corrections {
+		v := &m.out.Corrections[i]
+		if v.With != "" { // it is ratified together with the other one
+			continue
+		}
+		t := api.WaitingItem{Kind: "ratification", ID: v.ID, Do: "andon ratify " + v.ID, Route: "POST /api/v1/corrections/" + v.ID + "/ratify"}
+		stays := "stays in force until it is lifted"
+		if !v.ExpiresAt.IsZero() {
+			stays = "ends " + v.ExpiresAt.UTC().Format("2006-01-02 15:04 UTC")
+		}
+		switch r := v.Ratification; {
+		case r != nil && r.State != "ratified":
+			t.Due, t.Late = r.Until, r.State == "overdue" || m.now.After(r.Until)
+			t.Says = fmt.Sprintf("%s is to be ratified by %d more (%s)", v.ID, r.Approvals-len(r.By), words.Either(authority.SetOf(r.Approvers...).Names()))
+			t.Yours = v.CreatedBy != m.me.ID && !slices.Contains(r.By, m.me.ID) && m.has(authority.SetOf(r.Approvers...))
+			m.waitsForOthers(&t, authority.SetOf(r.Approvers...), v.AppliedAt, append([]string{v.CreatedBy}, r.By...))
+			if r.Then == authority.Lapse {
+				stays = "ends unless it is ratified"
+			}
+			if !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy) { // ratifying counts as a review
+				t.Due, t.Late = v.ReviewBy, true
+				t.Says += ", and its review is overdue"
+				if !t.Yours && v.CreatedBy == m.me.ID { // its author cannot ratify it, but can decide that it is still needed
+					t.Yours, t.For, t.Call = true, "", nil
+					t.Do, t.Route = words.Command("extend", v.ID, "--review-in", "24h", "--reason", "still needed"), "POST /api/v1/corrections/"+v.ID+"/extend"
+				}
+			}
+		case !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy):
+			t.Due, t.Late, t.Yours = v.ReviewBy, true, m.may("correction.ratify")
+			m.waitsFor(&t, nil, permit.Actions["correction.ratify"])
+			t.Says = v.ID + " is to be reviewed: is it still needed?"
+			t.OrRoute = "POST /api/v1/corrections/" + v.ID + "/lift"
+		default:
+			continue
+		}
+		t.Effect = state.CorrectionFully(whole(m, v)) + "; " + stays
+		out = append(out, inExercise(t, v.Exercise))
+	}
+	return out, nil
+}
+
+func (m *maker) reviews() (out []api.WaitingItem, err error) {
+	var got api.ReviewList
+	err = m.read("/reviews?state=open", &got)
+	out = slices.Grow(out, len(got.Reviews))
+	for _, v := range got.Reviews {
+		if v.Finding != "" || v.NoReviewer { // what nobody can do does not wait
+			continue
+		}
+		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID && m.may("review.conclude"),
+			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Effect: m.fully(v.Says, v.Subject), Do: "andon pulls", Route: "GET /api/v1/reviews"}
+		if !t.Yours {
+			t.For = "another operator"
+		} else {
+			t.Do, t.Or, t.Route = "andon review "+v.ID+" justified", "andon review "+v.ID+" not-justified", "POST /api/v1/reviews/"+v.ID
+		}
+		out = append(out, t)
+	}
+	return out, err
+}
+
+func (m *maker) runs() (out []api.WaitingItem, err error) {
+	var got api.RunList
+	err = m.read("/runs?state=live&limit=1", &got)
+	for _, p := range got.Pending {
+		says := p.Run + " " + p.Step + ": " + p.What
+		if p.Step == "" {
+			says = p.Run + ": " + p.What
+		}
+		t := api.WaitingItem{Kind: "run", ID: p.Run, Due: p.Due, Late: p.Late || !p.Due.IsZero() && m.now.After(p.Due), Says: says + " (" + p.Who + ")",
+			Do: words.RunStep(p.Do, p.Run, p.Step), Route: "POST /api/v1/runs/" + p.Run + "/" + p.Do}
+		if !strings.HasPrefix(p.Who, "an operator") {
+			m.waitsFor(&t, []string{p.Who}, 0)
+		}
+		out = append(out, inExercise(t, p.Exercise))
+	}
+	return out, err
+}
+
+func (m *maker) decisions() (out []api.WaitingItem, err error) {
+	var got api.DecisionList
+	err = m.read("/decisions?state=open", &got)
+	var rules api.Authority
+	_ = m.read("/authority", &rules) // without them, the built-in rules say who decides
+	takes := authority.Ask(rules.Rules, rules.Planned, authority.Question{Act: authority.Decide})
+	for _, d := range got.Decisions {
+		if d.State != "open" {
+			continue
+		}
+		t := api.WaitingItem{Kind: "decision", ID: d.ID, Due: d.Deadline, Late: d.Overdue || !d.Deadline.IsZero() && m.now.After(d.Deadline), Says: d.ID + " needs a decision: " + d.Question, Yours: takes.May(m.roles()),
+			Do: "andon decide show " + d.ID, Route: "POST /api/v1/decisions/" + d.ID + "/decide"}
+		m.waitsFor(&t, nil, authority.SetOf(takes.Roles...))
+		if d.Default != "" {
+			t.Effect = d.Question + "; default if there is no decision in time: " + d.Default
+		}
+		out = append(out, inExercise(t, d.Exercise))
+	}
+	return out, err
+}
+
+func (m *maker) onCall() (out []api.WaitingItem, err error) {
+	got := &m.duty
+	for _, r := range got.Rosters {
+		if len(r.OnCall) > 0 {
+			m.out.OnCall = append(m.out.OnCall, r.Name+" "+strings.Join(r.OnCall, ", "))
+		}
+		m.out.Rosters = append(m.out.Rosters, r)
+	}
+	for _, g := range got.Gaps {
+		if g.Now || g.From.Sub(m.now) < 24*time.Hour {
+			out = append(out, api.WaitingItem{Kind: "on-call", ID: g.Duty, Late: g.Now, Says: words.Gap(g.Whom, g.From, g.To, g.Now, m.now), Do: "andon on-call", Route: "GET /api/v1/on-call"})
+		}
+	}
+	for _, p := range got.People {
+		if p.Now {
+			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "on-call", ID: p.Name, Do: "andon operators", Route: "GET /api/v1/operators",
+				Says: "on call now for " + p.Roster + ": " + p.Name + " " + p.Trouble}))
+		}
+	}
+	return out, err
+}
+
+func (m *maker) plan() (out []api.WaitingItem, err error) {
+	got := &m.current
+	if got.Plan == nil {
+		return nil, nil
+	}
+	if day := got.Plan.ReviewBy; !day.IsZero() && m.now.After(day.AddDate(0, 0, 1)) {
+		out = append(out, api.WaitingItem{Kind: "plan", Late: true, Says: fmt.Sprintf("version %d of the plan was to be reviewed by %s", got.Version, day.Format(time.DateOnly)), Do: "andon plan check", Route: "POST /api/v1/plan"})
+	}
+	return out, nil
+}
+
+func (m *maker) alerts() (out []api.WaitingItem, err error) {
+	var got api.AlertList
+	err = m.read("/alerts", &got)
+	for _, e := range got.Alerts {
+		t := api.WaitingItem{Kind: "alerts", ID: e.Name, Late: true, Do: "andon alerts test " + e.Name, Route: "POST /api/v1/alerts/" + e.Name + "/test"}
+		switch e.State {
+		case "failing":
+			t.Says = fmt.Sprintf("alerts do not reach %s since %s: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
+		case "disabled":
+			t.Says = "alerts to " + e.Name + " are disabled: it answered 410"
+		default:
+			continue
+		}
+		out = append(out, t)
+	}
+	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, state.AlertPage) }) {
+		if people := m.withoutContact(); len(people) > 0 {
+			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "alerts", Do: "andon alerts --help", Route: "GET /api/v1/alerts",
+				Says: "pages may not reach " + strings.Join(people, ", ") + " (on call): add an endpoint with the event page to control.alerts, or to the plan a contact of that name that Andon can send to"}))
+		}
+	}
+	return out, err
+}
+
+// withoutContact returns the first person on call of each roster, unless a channel of their contact works as far as is known.
+func (m *maker) withoutContact() (people []string) {
+	if m.current.Plan == nil {
+		return nil
+	}
+	for _, r := range m.duty.Rosters {
+		if len(r.OnCall) > 0 && !slices.Contains(people, r.OnCall[0]) {
+			people = append(people, r.OnCall[0])
+		}
+	}
+	named := false
+	for i := range m.current.Plan.Contacts {
+		named = named || slices.Contains(people, m.current.Plan.Contacts[i].Name)
+	}
+	var got api.ContactList
+	if named && m.read("/contacts", &got) != nil {
+		return nil
+	}
+	for _, c := range got.Contacts {
+		if slices.ContainsFunc(c.Channels, func(x api.ContactChannel) bool { return x.Kind != "phone" && x.Trouble == "" }) {
+			people = slices.DeleteFunc(people, func(name string) bool { return name == c.Name })
+		}
+	}
+	return people
+}
+
+// gateways are gateways in trouble.
+func (m *maker) gateways() (out []api.WaitingItem) {
+	restored := slices.ContainsFunc(m.out.Waiting, func(t api.WaitingItem) bool { return t.Kind == "backup" })
+	for _, p := range m.out.Points {
+		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Do: "andon gateways", Route: "GET /api/v1/points"}
+		switch {
+		case strings.HasPrefix(p.Error, fleet.RefusesKey):
+			t.Says, t.Late = p.Name+": "+p.Error, true
+			t.Do, t.Route = "andon signing-keys ls", "GET /api/v1/signing-keys"
+		case p.Foreign && restored:
+			t.Says, t.Late = p.Name+" enforces corrections that the restored ledger does not have, and may miss new ones. If it runs an earlier release, it cannot hand them in and can lose them: update it now", true
+			t.Effect = t.Says + ". The gateway says: " + p.Error
+		case p.Foreign:
+			t.Says, t.Late = p.Name+" enforces corrections that this control plane does not know; if this does not change, the control plane's data folder is new or an old copy, and you can restore them from a backup", true
+			t.Do, t.Effect = "andon restore-backup --help", t.Says+". The gateway says: "+p.Error
+		case p.Error != "" && m.listedFork(&p):
+			continue
+		case p.Error != "":
+			t.Says, t.Late = p.Name+" is in trouble: "+p.Error, true
+			if p.Error == p.SplitView {
+				t.Do, t.Route = "andon ledger witnesses", "GET /api/v1/ledger/witnesses"
+				if restored {
+					t.Says = p.Name + " has an alarm that the restore from a backup can explain, if it had cosigned later entries: " + p.Error
+				}
+			}
+		case p.State == "refused":
+			t.Says, t.Late = p.Name+" does not follow orders", true
+		case p.Credential == "revoked":
+			t.Says = p.Name + " has a credential that was revoked"
+		case !p.CredentialExpires.IsZero() && p.CredentialExpires.Sub(m.now) < credentialSoon:
+			t.Says, t.Due = p.Name+": its credential ends soon; a running gateway renews it", p.CredentialExpires
+		default:
+			continue
+		}
+		out = append(out, t)
+	}
+	return out
+}
+
+// authorities are a CA that expires soon or is being replaced, and certificates that expire
+// soon.
+func (m *maker) authorities() (out []api.WaitingItem, err error) {
+	var got api.CAList
+	if err := m.read("/ca", &got); err != nil {
+		return nil, err
+	}
+	var current, next *api.CA
+	for i := range got.Authorities {
+		switch a := &got.Authorities[i]; a.State {
+		case "current":
+			current = a
+		case "announced", "issuing":
+			next = a
+		}
+	}
+	switch {
+	case current == nil:
+	case next != nil:
+		t := api.WaitingItem{Kind: "authority", ID: current.Fingerprint, Due: current.WithdrawAfter, Late: !current.WithdrawAfter.IsZero() && m.now.After(current.WithdrawAfter),
+			Says: "another certificate authority takes the place of " + current.Fingerprint[:min(16, len(current.Fingerprint))] + ": files for --ca must contain both", Do: "andon ca show -f ca.crt", Route: "GET /api/v1/ca"}
+		if n := len(current.Gateways) + len(current.Tokens); n > 0 {
+			t.Says += fmt.Sprintf("; %d still depend on the old one", n)
+		}
+		out = append(out, t)
+	case !current.EndsAt.IsZero() && current.EndsAt.Sub(m.now) < authoritySoon:
+		out = append(out, api.WaitingItem{Kind: "authority", ID: current.Fingerprint, Due: current.EndsAt, Late: current.EndsAt.Sub(m.now) < certificateSoon,
+			Says: "the installation's certificate authority expires soon", Do: "andon ca rotate", Route: "POST /api/v1/ca/rotate"})
+	}
+	for _, l := range got.Listeners {
+		if left := l.EndsAt.Sub(m.now); left < certificateSoon {
+			out = append(out, api.WaitingItem{Kind: "authority", ID: l.Listener, Due: l.EndsAt, Late: left < 7*24*time.Hour, Says: "the certificate of " + l.Listener + " expires soon: replace its files", Do: "andon ca show", Route: "GET /api/v1/ca"})
+		}
+	}
+	return out, nil
+}
+
+// whole returns a correction as it acts with the stops of its dependent systems, if that is known.
+func whole(m *maker, v *api.Correction) *correction.Correction {
+	if m.standing == nil || len(v.Held) == 0 {
+		return &v.Correction
+	}
+	return cmp.Or(m.standing(v.ID), &v.Correction)
+}

@@ -1,0 +1,179 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/state/permit"
+	"andon/internal/lib/words"
+)
+
+// An item says whom it waits for, unless the reader can do it, and how to reach them.
+
+// mostNamed is how many people an item names.
+const mostNamed = 3
+
+// takers are the actions by which items of a kind are done, if the item itself does not say whom it
+// waits for. Other kinds are for administrators.
+var takers = map[string]string{
+	"probe": "correction.create", "restoration": "restoration.resume", "hold": "hold.decide", "restored": "recovered.adopt", "custody": "custody.open", "triage": "triage.assess", "task": "incident.task", "incident": "incident.status",
+	"notice": "notice.release", "concern": "concern.move", "run": "run.advance", "plan": "plan.apply", "on-call": "plan.apply", "alerts": "alert.test", "drill": "drill.start",
+	"legal-order": "legal_order.comply", "appeal": "appeal.decide",
+}
+
+// everyTaker says of the remaining items whom they wait for.
+func (m *maker) everyTaker() {
+	for i := range m.out.Waiting {
+		t := &m.out.Waiting[i]
+		if roles := permit.Actions[takers[t.Kind]]; t.For == "" && m.me.ID != "" && !m.has(roles|authority.SetOf(authority.Administrator)) {
+			m.waitsFor(t, nil, roles)
+		}
+	}
+}
+
+// roles returns the reader's roles.
+func (m *maker) roles() authority.Set {
+	own, err := authority.ParseRoles(m.me.Roles...)
+	if err != nil { // who reads it is unknown
+		return 0
+	}
+	return own
+}
+
+// has reports whether the reader has one of the roles.
+func (m *maker) has(roles authority.Set) bool { return m.roles().Meets(roles) }
+
+// may reports whether the reader's roles permit an action; true if it is unknown who reads.
+func (m *maker) may(action string) bool {
+	return m.me.ID == "" || m.has(permit.Actions[action]|authority.SetOf(authority.Administrator))
+}
+
+// waitsFor says whom an item waits for, unless it is the reader: these people, or else the operators with
+// one of the roles; no role stands for administrators. Those who are on call come first.
+func (m *maker) waitsFor(t *api.WaitingItem, people []string, roles authority.Set) {
+	if t.Yours {
+		return
+	}
+	if roles == 0 {
+		roles = authority.SetOf(authority.Administrator)
+	}
+	var on []string
+	for _, r := range m.duty.Rosters {
+		for _, name := range r.OnCall {
+			fits := slices.Contains(people, name) || len(people) == 0 && roles.Has(r.Role)
+			unable := slices.ContainsFunc(m.duty.People, func(p api.OnCallPerson) bool { return p.Name == name })
+			if fits && !unable && name != m.me.Name && !slices.Contains(on, name) {
+				on = append(on, name)
+			}
+		}
+	}
+	names := slices.Clone(on)
+	for _, name := range people {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	switch more := len(names) - mostNamed; {
+	case len(names) == 0:
+		t.For = words.Any(roles.Names())
+		return
+	case more > 0:
+		names = names[:mostNamed]
+		t.For = fmt.Sprintf("%s or %s", strings.Join(names, ", "), words.Plural(int64(more), "other"))
+	default:
+		t.For = words.Either(names)
+	}
+	for _, name := range names {
+		if ch := m.reach(name); ch != nil && !slices.Contains(t.Call, *ch) {
+			t.Call = append(t.Call, *ch)
+		}
+	}
+}
+
+// waitsForOthers is waitsFor for the operators with one of the roles who were there at a time, without those with some ids.
+func (m *maker) waitsForOthers(t *api.WaitingItem, roles authority.Set, at time.Time, without []string) {
+	var people []string
+	for _, op := range m.operators() {
+		has, _ := authority.ParseRoles(op.Roles...) // none, if it fails
+		if has.Meets(roles) && op.Name != "" && op.RemovedAt.IsZero() && !op.CreatedAt.After(at) && !slices.Contains(without, op.ID) {
+			people = append(people, op.Name)
+		}
+	}
+	if len(people) > 0 {
+		m.waitsFor(t, people, roles)
+	} else if !t.Yours {
+		t.For = words.Any(roles.Names())
+	}
+}
+
+// assign says whom an item waits for that is done by an action: its owner, or those whose roles allow
+// the action if it has no owner, or the owner's roles do not.
+func (m *maker) assign(t *api.WaitingItem, owner, action string) {
+	if owner != "" && !m.lacks(owner, action) {
+		t.Yours = t.Yours || owner == m.me.Name
+		m.waitsFor(t, []string{owner}, 0)
+		return
+	}
+	t.Yours = m.may(action)
+	m.waitsFor(t, nil, permit.Actions[action])
+}
+
+// lacks reports whether an operator has this name, and no role that allows an action.
+func (m *maker) lacks(name, action string) bool {
+	return slices.ContainsFunc(m.operators(), func(op api.NamedOperator) bool {
+		roles, _ := authority.ParseRoles(op.Roles...) // none, if it fails
+		return op.Name == name && !roles.Meets(permit.Actions[action]|authority.SetOf(authority.Administrator))
+	})
+}
+
+// forAdministrators returns an item that takes a change of the configuration or of operators.
+func (m *maker) forAdministrators(t api.WaitingItem) api.WaitingItem {
+	if m.me.ID != "" && !m.has(authority.SetOf(authority.Administrator)) {
+		m.waitsFor(&t, nil, 0)
+	}
+	return t
+}
+
+// reach returns how to reach a person, by telephone if possible; nil if the plan does not say it,
+// or not to the reader.
+func (m *maker) reach(name string) *api.Channel {
+	if m.current.Plan != nil {
+		if all := core.Contacts(m.current.Plan.Contacts).Reach(name); len(all) > 0 {
+			return &all[0]
+		}
+	}
+	for _, r := range m.duty.Rosters {
+		if slices.Contains(r.OnCall, name) && len(r.Reach) > 0 { // by their team
+			return &r.Reach[0]
+		}
+	}
+	return nil
+}
+
+// nameOf returns the name of an operator with this id; names stay as they are.
+func (m *maker) nameOf(id string) string {
+	if id == "" || !strings.HasPrefix(id, "op-") {
+		return id
+	}
+	for _, op := range m.operators() {
+		if op.ID == id && op.Name != "" {
+			return op.Name
+		}
+	}
+	return id
+}
+
+// operators returns all operators; none if they cannot be read.
+func (m *maker) operators() []api.NamedOperator {
+	if m.staff == nil {
+		if m.staff = new(api.OperatorList); m.read("/operators", m.staff) != nil {
+			m.staff.Operators = nil
+		}
+	}
+	return m.staff.Operators
+}

@@ -1,0 +1,105 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/ledger"
+)
+
+// The control plane verifies its own ledger on request. That finds a damaged disk and changes by those
+// who lack the ledger's key. It runs in the background, one at a time: years of entries take minutes.
+
+// verification is the state of these checks. The values that it points to do not change.
+type verification struct {
+	asked chan struct{} // has room for one
+	mu    sync.Mutex
+	now   api.LedgerVerification
+}
+
+func (v *verification) get() api.LedgerVerification {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.now
+}
+
+// start asks for a verification of so many entries, unless one is running.
+func (v *verification) start(entries uint64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.now.Running == nil {
+		v.now.Running = &api.LedgerProgress{Entries: entries}
+		v.asked <- struct{}{}
+	}
+}
+
+func (v *verification) progress(checked, entries uint64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.now.Running = &api.LedgerProgress{Checked: checked, Entries: entries}
+}
+
+func (v *verification) end(found *api.LedgerVerdict) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.now = api.LedgerVerification{Last: found}
+}
+
+func (c *Service) getVerification(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, c.verification.get())
+}
+
+func (c *Service) postVerification(cl *core.Call) error {
+	c.verification.start(c.Cfg.Log.Size())
+	return cl.Reply(http.StatusOK, c.verification.get())
+}
+
+// verifyWhenAsked runs the verifications.
+func (c *Service) verifyWhenAsked() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	go func() {
+		select {
+		case <-c.Stopping:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.verification.asked:
+			c.verify(ctx)
+		}
+	}
+}
+
+// verify checks the ledger once. A fault is an alarm.
+func (c *Service) verify(ctx context.Context) {
+	found := &api.LedgerVerdict{At: c.Cfg.Now().UTC().Round(0), Detail: "the check failed; the control plane's log says why"}
+	defer c.verification.end(found) // after a panic, too
+	key, err := note.NewVerifier(c.Cfg.LedgerKey)
+	if err != nil || c.Cfg.LedgerFile == "" {
+		found.Detail = "the control plane does not know the ledger's file and public key"
+		return
+	}
+	report, err := ledger.Verify(ctx, c.Cfg.LedgerFile, key, ledger.VerifyOptions{Progress: c.verification.progress})
+	found.Sound, found.Entries, found.Detail = err == nil, report.Size, ""
+	var fault *ledger.Fault
+	switch {
+	case errors.As(err, &fault) && ctx.Err() == nil:
+		if found.Fault, found.Detail = string(fault.Kind), fault.Detail; fault.Entry >= 0 {
+			found.FirstBad = &fault.Entry
+		}
+		c.Alarm("the ledger is not sound: keep a copy of the data folder, and run andon ledger verify", "error", err)
+	case err != nil:
+		found.Detail = err.Error()
+	}
+}

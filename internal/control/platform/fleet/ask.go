@@ -1,0 +1,191 @@
+package fleet
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+func (c *Service) LivePoints() int {
+	c.RLock()
+	defer c.RUnlock()
+	now, n := c.Cfg.Now(), 0
+	for _, p := range c.Points {
+		if now.Before(p.Lease) {
+			n++
+		}
+	}
+	return n
+}
+
+// GatherWithin asks gateways and collects answers until max have answered or the time is
+// over.
+func (c *Service) GatherWithin(ctx context.Context, within time.Duration, subject string, data []byte, max int) [][]byte {
+	if c.Cfg.Bus == nil || max < 1 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	answers, err := c.Cfg.Bus.Gather(ctx, subject, data, max)
+	if err != nil {
+		c.Log.Warn("gateways cannot be asked", "subject", subject, "error", err)
+	}
+	out := make([][]byte, 0, len(answers))
+	for _, a := range answers {
+		if name, err := claimedBy(a.Data); err == nil && c.TrustsSender(a.From, cmp.Or(name, a.From)) {
+			out = append(out, a.Data)
+		}
+	}
+	return out
+}
+
+// claimedBy returns the member gateway of an answer; "" if it has none. It does not read further,
+// since answers can be long: the reader of the whole answer refuses a second such member.
+func claimedBy(answer []byte) (name string, err error) {
+	if rest, ok := bytes.CutPrefix(answer, []byte(`{"gateway":"`)); ok { // as gateways write it
+		if end := bytes.IndexAny(rest, `"\`); end >= 0 && rest[end] == '"' {
+			return string(rest[:end]), nil
+		}
+	}
+	d := jsontext.NewDecoder(bytes.NewBuffer(answer))
+	if t, err := d.ReadToken(); err != nil || t.Kind() != '{' {
+		return "", cmp.Or(err, errors.New("the answer is not an object"))
+	}
+	for d.PeekKind() != '}' {
+		member, err := d.ReadToken()
+		if err != nil {
+			return "", err
+		}
+		if member.String() == "gateway" {
+			err = json.UnmarshalDecode(d, &name)
+			return name, err
+		}
+		if err := d.SkipValue(); err != nil {
+			return "", err
+		}
+	}
+	return "", nil
+}
+
+// liveFor returns the gateways with a valid lease, and which of them made a request id
+// since it started; "" if none.
+func (c *Service) liveFor(request string) (names []string, owner string) {
+	c.RLock()
+	defer c.RUnlock()
+	now, owners := c.Cfg.Now(), 0
+	for name, p := range c.Points {
+		if !now.Before(p.Lease) {
+			continue
+		}
+		names = append(names, name)
+		if strings.HasSuffix(p.boot, "-") && strings.HasPrefix(request, p.boot) {
+			owner = name
+			owners++
+		}
+	}
+	slices.Sort(names)
+	if owners != 1 { // two gateways claim to be the same process: trust neither
+		owner = ""
+	}
+	return names, owner
+}
+
+// SomeOf returns the first names of a list and how many more there are.
+func SomeOf(names []string, most int) []string {
+	if len(names) <= most {
+		return names
+	}
+	return append(slices.Clone(names[:most]), fmt.Sprintf("and %d more", len(names)-most))
+}
+
+// explainTime bounds how long gateways may take to explain a request. It only passes if one
+// of them does not answer.
+const explainTime = 2 * time.Second
+
+// Explain asks the gateways about a request, since only they remember their last
+// decisions. A request id begins with the boot id of its gateway. All live gateways are
+// asked, and each answers whether it remembers the request. So "not found" is never
+// answered while the gateway that knows the request is silent. Without an error there is at
+// least one decision.
+func Explain(ctx context.Context, c *Service, id string) (v api.Request, err error) {
+	if err := api.CheckLine("id", id, 200); err != nil {
+		return v, err
+	}
+	ask, err := json.Marshal(order.ExplainRequest{RequestID: id, All: true})
+	if err != nil {
+		return v, err
+	}
+	v = api.Request{RequestID: id, Decisions: []order.Decision{}, Corrections: []api.Correction{}, Silent: []string{}}
+	live, owner := c.liveFor(id)
+	answered := map[string]bool{}
+	for _, data := range c.GatherWithin(ctx, explainTime, order.SubjectExplain, ask, len(live)) {
+		var d order.Decision
+		if json.Unmarshal(data, &d) != nil || d.Gateway == "" {
+			continue
+		}
+		answered[d.Gateway] = true
+		// Ignore answers of other gateways about this request.
+		if d.RequestID == id && (owner == "" || d.Gateway == owner) {
+			v.Decisions = append(v.Decisions, d)
+		}
+	}
+	for _, name := range live {
+		if !answered[name] {
+			v.Silent = append(v.Silent, name)
+		}
+	}
+	switch {
+	case len(v.Decisions) > 0:
+	case owner != "" && !answered[owner]:
+		return v, api.NewProblem("not_answered", fmt.Sprintf("request %s went to %s, which has not answered within %s, so its outcome is unknown. Try again.", api.Short(id), api.Short(owner), explainTime))
+	case owner == "" && len(v.Silent) > 0:
+		return v, api.NewProblem("not_answered", fmt.Sprintf("%d of %d live gateways have not answered within %s (%s), so the outcome of request %s is unknown. Try again.",
+			len(v.Silent), len(live), explainTime, strings.Join(SomeOf(v.Silent, 10), ", "), api.Short(id)))
+	case owner != "":
+		return v, api.NewProblem("not_found", fmt.Sprintf("request %s went to %s, which does not remember it: a gateway remembers only its latest requests.", api.Short(id), api.Short(owner)))
+	default:
+		return v, api.NewProblem("not_found", fmt.Sprintf("no live gateway (of %d) remembers request %s. They remember only their latest requests. The id is in the answer's header andon-request-id.", len(live), api.Short(id)))
+	}
+	return v, nil
+}
+
+func (c *Service) getRequest(cl *core.Call) error {
+	v, err := Explain(cl.R.Context(), c, cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	var ids []string
+	for _, d := range v.Decisions {
+		ids = append(ids, d.Corrections...)
+	}
+	v.Corrections = c.ViewIDs(cl.Op, ids)
+	return cl.Reply(http.StatusOK, v)
+}
+
+// ViewIDs returns the corrections with these ids, each once, as the operator may see them.
+func (c *Service) ViewIDs(op *state.Operator, ids []string) []api.Correction {
+	c.Lock()
+	defer c.Unlock()
+	out, seen := []api.Correction{}, map[string]bool{}
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && !seen[id] {
+			seen[id] = true
+			out = append(out, c.ViewFor(op, r))
+		}
+	}
+	return out
+}

@@ -1,0 +1,268 @@
+package fleet
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/preparation/drill"
+	"andon/order"
+)
+
+// tracker measures when a revision is enforced by every gateway that was live when it was
+// accepted.
+type tracker struct {
+	revision    uint64
+	corrections []string
+	accepted    time.Time                   // when it was durable; with a monotonic reading unless recalled
+	recalled    bool                        // continued after a restart: measured times are upper bounds
+	expected    map[string]bool             // gateways that were live then; nil if recalled
+	seen        map[string]*api.PointEffect // by gateway
+	done        *entry.MeasuredBody         // the complete measurement, to be written to the ledger
+}
+
+// TrackOrder starts to measure a new order. The caller holds mu, and the order is not
+// published yet.
+func (c *Service) TrackOrder(o *order.Order, durable time.Time) {
+	var ids []string
+	for i := range o.Put {
+		ids = append(ids, o.Put[i].ID)
+	}
+	for _, id := range o.Drop {
+		if r := c.State.Corrections[id]; r == nil || r.Gone != "expired" { // gateways end expired corrections themselves
+			ids = append(ids, id)
+		}
+	}
+	ids = slices.DeleteFunc(ids, drill.Owns) // a drill measures its own orders
+	// Older revisions of the same corrections need no measurement any more.
+	for rev, t := range c.trackers {
+		t.corrections = slices.DeleteFunc(t.corrections, func(id string) bool { return slices.Contains(ids, id) })
+		if len(t.corrections) == 0 {
+			delete(c.trackers, rev)
+		}
+	}
+	if len(ids) == 0 {
+		return
+	}
+	t := &tracker{revision: o.Revision, corrections: ids, accepted: durable, expected: map[string]bool{}, seen: map[string]*api.PointEffect{}}
+	for name, p := range c.Points {
+		if durable.Before(p.Lease) {
+			t.expected[name] = true
+		}
+	}
+	c.trackers[o.Revision] = t
+}
+
+// Track measures a correction whose effect was not in the ledger before a restart.
+func (c *Service) Track(r *state.Record, recalled bool) {
+	t := c.trackers[r.Revision]
+	if t == nil {
+		t = &tracker{revision: r.Revision, accepted: r.Changed, recalled: recalled, seen: map[string]*api.PointEffect{}}
+		c.trackers[r.Revision] = t
+	}
+	t.corrections = append(t.corrections, r.ID)
+}
+
+func (t *tracker) of(name string) *api.PointEffect {
+	e := t.seen[name]
+	if e == nil {
+		e = &api.PointEffect{Name: name}
+		t.seen[name] = e
+	}
+	return e
+}
+
+// accepted records that a gateway has verified and stored a revision, and thus all earlier
+// ones.
+func (c *Service) accepted(p *Point, revision uint64, now time.Time) {
+	for _, t := range c.trackers {
+		if t.revision > revision {
+			continue
+		}
+		if e := t.of(p.Gateway); e.AcceptedAt.IsZero() {
+			e.AcceptedAt = now.UTC().Round(0)
+		}
+	}
+}
+
+// enforced records that a gateway enforces a revision, and thus all earlier ones. cuts has,
+// by revision, how many running requests each ended.
+func (c *Service) enforced(p *Point, revision uint64, now time.Time, cuts map[uint64]int) {
+	for _, t := range c.trackers {
+		if t.revision > revision {
+			continue
+		}
+		e := t.of(p.Gateway)
+		e.Cut = max(e.Cut, cuts[t.revision])
+		if !e.EnforcingAt.IsZero() || c.awaitsAny(p, t.corrections) {
+			continue
+		}
+		e.EnforcingAt, e.After = now.UTC().Round(0), max(0, now.Sub(t.accepted))
+		c.WakeBackground()
+	}
+}
+
+// complete finishes a measurement if every gateway that could enforce the revision does.
+func (c *Service) complete(t *tracker, now time.Time) {
+	if t.done != nil {
+		return
+	}
+	var last time.Duration
+	enforcing := false
+	body := &entry.MeasuredBody{Revision: t.revision, Corrections: slices.Clone(t.corrections), AtMost: t.recalled}
+	if t.recalled && now.Before(c.Started.Add(c.Cfg.Lease+LeaseSlack)) && !c.allSeen() {
+		return // others may still connect
+	}
+	for name, p := range c.Points {
+		if !t.recalled && !t.expected[name] {
+			continue
+		}
+		stale := !now.Before(p.Lease)
+		e := t.seen[name]
+		if e == nil || e.EnforcingAt.IsZero() {
+			if !stale {
+				return
+			}
+			// Its lease has run out, so its models follow their on_stale setting.
+			body.Points = append(body.Points, api.PointEffect{Name: name, State: PointStale, Revision: p.Revision})
+			continue
+		}
+		enforcing, last = true, max(last, e.After)
+		seen := *e
+		seen.Revision, seen.AfterMS = max(p.Revision, t.revision), inMS(e.After)
+		body.Points = append(body.Points, seen)
+	}
+	if !enforcing && t.recalled {
+		return // no gateway has connected yet
+	}
+	if enforcing {
+		ms := float64(last.Microseconds()) / 1000
+		body.TimeToEffect = &ms
+	}
+	slices.SortFunc(body.Points, func(a, b api.PointEffect) int { return strings.Compare(a.Name, b.Name) })
+	t.done = body
+	if enforcing && !t.recalled {
+		c.Metrics.Effect.Observe(last.Seconds())
+	}
+}
+
+// Arrange orders the gateways by name. It runs when one was added or removed, so that the effects of
+// many corrections are found without sorting for each. The caller holds mu.
+func (c *Service) Arrange() {
+	c.ordered = slices.SortedFunc(maps.Values(c.Points), func(a, b *Point) int { return strings.Compare(a.Gateway, b.Gateway) })
+}
+
+func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+
+func (c *Service) allSeen() bool {
+	for _, p := range c.Points {
+		if p.Seen.IsZero() && !Revoked(c.Core, p.Gateway) {
+			return false
+		}
+	}
+	return true
+}
+
+// EffectOf returns how far each gateway has enforced a revision. of adds details for one
+// gateway. The caller holds mu.
+func (c *Service) EffectOf(revision uint64, now time.Time, of func(*Point, *api.PointEffect)) api.Effect {
+	v := api.Effect{Points: make([]api.PointEffect, 0, len(c.ordered))}
+	for _, p := range c.ordered {
+		e := api.PointEffect{Name: p.Gateway, Revision: p.Revision, Error: p.Trouble(now), State: p.State(now, c.State.Revision)}
+		if p.Revision >= revision && e.State == PointSent {
+			e.State = PointSynced // enforces this order, if not later ones
+		}
+		of(p, &e)
+		v.Desired++
+		switch e.State {
+		case PointStale:
+			v.Stale++
+		case PointRefused:
+			v.Refused++
+		case PointSynced:
+			v.Enforcing++
+		}
+		v.Points = append(v.Points, e)
+	}
+	return v
+}
+
+// Effect returns where the last change of a correction is enforced, and how long that took
+// in ms if it is complete. The caller holds mu.
+func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) {
+	t := c.trackers[r.Revision]
+	recorded := map[string]api.PointEffect{}
+	if r.Measured != nil {
+		for _, e := range r.Measured.Points {
+			recorded[e.Name] = e
+		}
+	}
+	v := c.EffectOf(r.Revision, now, func(p *Point, e *api.PointEffect) {
+		seen := recorded[p.Gateway]
+		if t != nil && t.seen[p.Gateway] != nil {
+			seen = *t.seen[p.Gateway]
+		}
+		e.AcceptedAt, e.EnforcingAt, e.Cut, e.After = seen.AcceptedAt, seen.EnforcingAt, seen.Cut, seen.After
+		if e.AfterMS = inMS(seen.After); e.AfterMS == 0 {
+			e.AfterMS = seen.AfterMS // as the ledger has it
+		}
+		if e.State == PointSynced {
+			if why := c.awaits(p, &r.Correction); why != "" && r.Gone == "" {
+				e.State, e.Error = PointSent, why
+			}
+		}
+	})
+	return v, c.timeToEffect(r, now)
+}
+
+// timeToEffect returns how long the last change took to the gateways, in ms. A measurement leaves out
+// stale gateways, so it no longer counts once one of them has come back: that one took longer.
+func (c *Service) timeToEffect(r *state.Record, now time.Time) *float64 {
+	m := r.Measured
+	if t := c.trackers[r.Revision]; t != nil {
+		if c.complete(t, now); t.done != nil && t.done.TimeToEffect != nil {
+			m = t.done
+		}
+	}
+	if m == nil {
+		return nil
+	}
+	for i := range m.Points {
+		if e := &m.Points[i]; e.State == PointStale && c.Points[e.Name] != nil && c.Points[e.Name].Revision >= r.Revision {
+			return nil
+		}
+	}
+	return m.TimeToEffect
+}
+
+// Tally returns a function like Effect that counts the gateways without listing them. For a list of
+// many corrections, that takes a fraction of the time. The caller holds mu while it uses the function.
+func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64) {
+	type standing struct {
+		*Point
+		state string
+	}
+	all := make([]standing, 0, len(c.Points))
+	for _, p := range c.Points {
+		all = append(all, standing{p, p.State(now, c.State.Revision)})
+	}
+	return func(r *state.Record) (api.Effect, *float64) {
+		v := api.Effect{Desired: len(all)}
+		waits := r.Gone == "" && mayWait(r)
+		for _, p := range all {
+			switch {
+			case p.state == PointStale:
+				v.Stale++
+			case p.state == PointRefused:
+				v.Refused++
+			case (p.state == PointSynced || p.Revision >= r.Revision) && !(waits && c.awaits(p.Point, &r.Correction) != ""):
+				v.Enforcing++
+			}
+		}
+		return v, c.timeToEffect(r, now)
+	}
+}

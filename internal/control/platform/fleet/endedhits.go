@@ -1,0 +1,71 @@
+package fleet
+
+import (
+	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+// keepEndedHits keeps what a gateway has last reported of corrections that have ended, if its new
+// heartbeat no longer has them. The caller holds mu.
+func keepEndedHits(c *Service, p *Point, b *order.Beat) {
+	for id, h := range p.hits {
+		if _, still := b.Hits[id]; still {
+			continue
+		}
+		if r := c.State.Corrections[id]; r != nil && r.Gone != "" {
+			c.endedHits[id] = addHits(c.endedHits[id], h, p.started)
+		}
+	}
+}
+
+// addHits returns a sum with the counts of one more gateway, which counts since it started.
+func addHits(sum api.Hits, h order.Hits, started time.Time) api.Hits {
+	sum.Calls, sum.Users = sum.Calls+h.Calls, sum.Users+h.Users
+	if h.Last.After(sum.Last) {
+		sum.Last = h.Last
+	}
+	if started.After(sum.Since) {
+		sum.Since = started
+	}
+	return sum
+}
+
+// markPartial says whether counts may lack earlier calls, and since when they lack none. A gateway forgets
+// them when it restarts, and when a correction ends, which a restore can undo.
+func markPartial(s *state.State, r *state.Record, h *api.Hits) {
+	h.Partial = h.Since.After(r.Created())
+	from := func(at time.Time) {
+		if h.Partial = true; at.After(h.Since) {
+			h.Since = at
+		}
+	}
+	if backup := s.Restored.Reserved; backup.After(r.Created()) {
+		from(backup)
+	}
+	for _, change := range r.History {
+		if change.Action == "recovered" || change.Action == "restored" {
+			from(change.At)
+		}
+	}
+}
+
+// hitsOfEnded is hitsOf for a correction that has ended. The counts are not stored, so it returns nil
+// for one that ended before the control plane started. The caller holds mu.
+func hitsOfEnded(c *Service, r *state.Record) *api.Hits {
+	if r.Changed.Before(c.Started) {
+		return nil
+	}
+	sum, counted := c.endedHits[r.ID]
+	for _, p := range c.Points {
+		if !p.started.IsZero() && !p.started.After(r.Changed) {
+			sum, counted = addHits(sum, p.hits[r.ID], p.started), true
+		}
+	}
+	if !counted {
+		return nil
+	}
+	return &sum
+}

@@ -1,0 +1,81 @@
+package fleet
+
+import (
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+// UnsparedUsers warns about users whom a correction's exceptions name and cannot spare at present: its
+// scope does not have them, or nothing confirms them. The caller holds mu.
+func UnsparedUsers(c *Service, cor *correction.Correction) (out []api.Warning) {
+	reach := &cor.Scope
+	if cor.Params.Mode == core.AllowOnly || len(cor.Params.Linked) > 0 { // it also refuses callers that it does not name
+		reach = &correction.Scope{}
+	}
+	for at, except := range cor.Except.Alternatives() {
+		warn := func(users []string, why string) {
+			if len(users) > 0 {
+				out = append(out, api.Warning{Code: "spares_nobody", Field: "except" + at + ".users", Detail: "the exception for user " + someUsers(users) + " spares nobody: " + why})
+			}
+		}
+		outside := usersOutside(reach, except.Users)
+		warn(outside, "the scope has only other users")
+		if rest := correction.UsersWithout(except.Users, outside); len(rest) > 0 && onlyKeysConfirm(c) {
+			warn(correction.UsersWithout(rest, confirmedUsers(c, reach, except)), "no valid key that it covers was issued to exactly that name, and a name in a request does not count (andon keys list)")
+		}
+	}
+	return out
+}
+
+func someUsers(users []string) string {
+	const most = 3
+	if len(users) > most {
+		return strings.Join(users[:most], ", ") + " and " + words.Plural(int64(len(users)-most), "other")
+	}
+	return strings.Join(users, ", ")
+}
+
+// usersOutside returns those of some users whom a scope that names users does not name.
+func usersOutside(s *correction.Scope, users []string) []string {
+	if len(users) == 0 || len(s.Users) == 0 || slices.ContainsFunc(s.Users, correction.IsPseudonym) {
+		return nil
+	}
+	named := make(map[string]bool, len(s.Users))
+	for _, u := range s.Users {
+		named[correction.FoldUser(u)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(users), func(u string) bool { return named[correction.FoldUser(u)] })
+}
+
+// onlyKeysConfirm reports whether it is known that no gateway takes users from a proxy.
+func onlyKeysConfirm(c *Service) bool {
+	for _, p := range c.Points {
+		if p.Knows == nil || p.Knows.Identity == "header" {
+			return false
+		}
+	}
+	return len(c.Points) > 0
+}
+
+// confirmedUsers returns the users of the valid keys whose org, id and tier fit both a scope and its exception.
+func confirmedUsers(c *Service, reach, except *correction.Scope) (users []string) {
+	fits := func(s *correction.Scope, k *state.KeyRecord) bool {
+		has := func(values []string, v string) bool {
+			return len(values) == 0 || v == "" && s.Unknown == "include" || slices.Contains(values, v)
+		}
+		return has(s.Orgs, k.Org) && has(s.Keys, k.ID) && has(s.Tiers, k.Tier)
+	}
+	now := c.EarliestNow()
+	for _, k := range c.State.KeyList {
+		if k.User != "" && !KeyEnded(k, now) && fits(reach, k) && fits(except, k) {
+			users = append(users, k.User)
+		}
+	}
+	return users
+}

@@ -1,0 +1,199 @@
+package fleet
+
+import (
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// WatchLeases notifies watchers of gateways whose lease has run out.
+func (c *Service) WatchLeases() {
+	c.Lock()
+	defer c.Unlock()
+	now := c.Cfg.Now()
+	for _, p := range c.Points {
+		c.show(p, now)
+	}
+	for _, t := range c.trackers {
+		c.complete(t, now)
+	}
+}
+
+// unrecorded drafts entries for new or changed gateways, and for completed measurements.
+// The caller holds mu.
+func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
+	var out []core.Draft
+	for _, p := range c.Points {
+		if p.Known {
+			continue
+		}
+		kind := entry.TypeJoined
+		if s.Points[p.Gateway] != nil {
+			kind = entry.TypeDescribed
+		}
+		out = append(out, core.Draft{Kind: kind, Body: p.PointBody})
+	}
+	for _, t := range c.trackers {
+		if t.done != nil {
+			out = append(out, core.Draft{Kind: entry.TypeMeasured, Body: *t.done})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
+	return out
+}
+
+// Forget drops what the ledger now has.
+func (c *Service) Forget() {
+	for _, p := range c.Points {
+		if d := c.State.Points[p.Gateway]; d != nil && p.same(*d) {
+			p.Known = true
+		}
+	}
+	for rev, t := range c.trackers {
+		t.corrections = slices.DeleteFunc(t.corrections, func(id string) bool {
+			r := c.State.Corrections[id]
+			return r == nil || r.Revision != rev || r.Measured != nil
+		})
+		if len(t.corrections) == 0 {
+			delete(c.trackers, rev)
+		}
+	}
+}
+
+// Repeat sends the last order again. A gateway that missed it applies it, or notices a gap
+// and asks for the state; all others ignore the duplicate.
+func (c *Service) Repeat() {
+	c.RLock()
+	defer c.RUnlock()
+	select {
+	case <-c.Stopping:
+	default:
+		c.Send(c.Last)
+	}
+}
+
+func (c *Service) onHeartbeat(m bus.Msg) {
+	var b order.Beat
+	if err := json.Unmarshal(m.Data, &b); err != nil { // unknown fields of a newer gateway are ignored
+		c.Log.Warn("ignored a heartbeat that cannot be read", "error", err)
+		return
+	}
+	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists {
+		c.Log.Warn("ignored a heartbeat that exceeds the limits", "name_bytes", len(b.Gateway))
+		return
+	}
+	if !c.Speaks(m, order.SubjectBeat, b.Gateway) {
+		return
+	}
+	if n := countNames(b.Names); n > order.MaxModelNames+maxPointLists {
+		if c.Complaints.First("names of models at " + b.Gateway) {
+			c.Log.Warn("a gateway has more names for models than are stored; corrections must use the models' own names", "gateway", b.Gateway, "names", n)
+		}
+		b.Names = nil
+	}
+	c.audit.NoteWitness(b.Gateway, b.Witness)
+	c.audit.Forks(b.Gateway, b.Witness.Key, b.Forks)
+	c.RLock()
+	broken := c.Broken
+	c.RUnlock()
+	if broken != nil { // a lease would state that the gateway enforces everything in the ledger
+		return
+	}
+	lease := c.Heartbeat(b)
+	c.audit.Attest(&lease)
+	lease.Witnesses = c.audit.NamedWitnesses(b.Peers)
+	signed, err := order.Sign(lease, c.Signer())
+	if err != nil {
+		c.Log.Error("a lease cannot be signed", "error", err)
+		return
+	}
+	c.Answer(m, signed)
+}
+
+func (c *Service) onAck(m bus.Msg) {
+	var a order.Ack
+	if err := json.Unmarshal(m.Data, &a); err != nil {
+		c.Log.Warn("ignored an acknowledgement that cannot be read", "error", err)
+		return
+	}
+	if c.Speaks(m, order.SubjectAck, a.Gateway) {
+		c.ack(a)
+	}
+}
+
+// stateCache keeps signed states of the current revision, one for each set of features that
+// gateways lack, since many gateways ask for the same one after an outage.
+type stateCache struct {
+	mu     sync.Mutex
+	at     order.Position
+	by     order.PublicKey
+	signed map[string][]byte
+}
+
+// maxStates is how many of them are kept.
+const maxStates = 8
+
+func (c *Service) onSync(m bus.Msg) {
+	var q order.SyncRequest
+	if len(m.Data) > 0 { // release 4d5ee7b sends no data
+		if err := json.Unmarshal(m.Data, &q); err != nil { // unknown fields of a newer gateway are ignored
+			c.Log.Warn("a request for the state cannot be read; it is answered like one of an earlier release", "error", err)
+			q = order.SyncRequest{}
+		}
+	}
+	signed, err := c.SignedState(q.Features)
+	if err != nil {
+		c.Log.Error("the state cannot be signed; gateways keep their current state", "error", err)
+		return
+	}
+	if q.Holds == nil {
+		c.Answer(m, order.WithCheckpoint(signed, c.audit.Newest()))
+		return
+	}
+	descent, err := c.descent(&q)
+	if err != nil {
+		c.Log.Error("cannot sign whether the state continues the one that a gateway holds; the gateway keeps its current state", "error", err)
+		return
+	}
+	c.Answer(m, order.WithDescent(signed, descent, c.audit.Newest()))
+}
+
+// SignedState returns everything in force, signed, in a form for gateways with these
+// features.
+func (c *Service) SignedState(features []string) ([]byte, error) {
+	all := correction.Correction{Needs: correction.KnownNeeds()}
+	lacks := strings.Join(all.Lacks(features), " ")
+	c.syncs.mu.Lock()
+	defer c.syncs.mu.Unlock()
+	c.RLock()
+	s := c.Signer() // gateways do not accept a state signed by a replaced key
+	if c.syncs.at.Revision != c.State.Revision || c.syncs.by != s.Public() || len(c.syncs.signed) >= maxStates {
+		c.syncs.signed = nil
+	}
+	if signed := c.syncs.signed[lacks]; signed != nil {
+		c.RUnlock()
+		return signed, nil
+	}
+	full := Full(c.State)
+	c.RUnlock()
+	signed, err := order.Sign(*full.For(features), s)
+	if err != nil {
+		return nil, err
+	}
+	if c.syncs.signed == nil {
+		c.syncs.signed = map[string][]byte{}
+	}
+	c.syncs.at, c.syncs.by, c.syncs.signed[lacks] = full.Position(), s.Public(), signed
+	return signed, nil
+}

@@ -1,0 +1,99 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+)
+
+// CheckKeys returns an error for an id that differs from that of an issued key only by case. Other unknown
+// ids pass, and so do all while a gateway takes ids from a proxy's headers. The caller must not hold the lock.
+func CheckKeys(c *Service, field string, ids []string) error {
+	if len(ids) == 0 {
+		return nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	for i, id := range ids {
+		meant := keyMeant(c.State, id)
+		if meant == "" || slices.ContainsFunc(c.Live(), func(p *Point) bool { return p.Knows != nil && p.Knows.Identity == "header" }) {
+			continue
+		}
+		if strings.HasSuffix(field, "keys") {
+			field = fmt.Sprintf("%s[%d]", field, i)
+		}
+		return api.BadField(field, fmt.Sprintf("there is no key %q: ids are case-sensitive, write %s", id, meant))
+	}
+	return nil
+}
+
+// KeyEnded reports whether a key was revoked or has expired.
+func KeyEnded(k *state.KeyRecord, now time.Time) bool {
+	return !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt)
+}
+
+// keyMeant returns the issued key from which an unknown id differs only by case; else "". Issued ids are in lower case.
+func keyMeant(s *state.State, id string) string {
+	if lower := strings.ToLower(id); s.Keys[id] == nil && s.Keys[lower] != nil {
+		return lower
+	}
+	return ""
+}
+
+// KeysOfOtherOrgs returns a warning if a scope names orgs, and a key that was issued to none of them; else "".
+func KeysOfOtherOrgs(s *state.State, scope *correction.Scope) string {
+	if len(scope.Orgs) == 0 {
+		return ""
+	}
+	var other []string
+	for _, id := range scope.Keys {
+		if k := s.Keys[id]; k != nil && k.Org != "" && !slices.Contains(scope.Orgs, k.Org) {
+			other = append(other, id)
+		}
+	}
+	if other == nil {
+		return ""
+	}
+	text := fmt.Sprintf("key %s %s %s, which the scope does not name, so its calls never match", other[0], api.OtherOrg, s.Keys[other[0]].Org)
+	if len(other) > 1 {
+		text += fmt.Sprintf(" (%d of its keys are of other orgs)", len(other))
+	}
+	return text + ": name the keys without an org"
+}
+
+// UnknownKeys returns a warning if a scope names keys and none of them was issued, or one is of another org;
+// else "". Probes state their key and org, so they find such a correction effective.
+func UnknownKeys(s *state.State, scope *correction.Scope) string {
+	if len(s.Keys) == 0 || len(scope.Keys) == 0 || slices.ContainsFunc(scope.Keys, func(id string) bool { return s.Keys[id] != nil }) {
+		return KeysOfOtherOrgs(s, scope)
+	}
+	text := fmt.Sprintf("there is no key %q", api.Short(scope.Keys[0]))
+	if meant := keyMeant(s, scope.Keys[0]); meant != "" {
+		text += " (but there is " + meant + ")"
+	}
+	if len(scope.Keys) > 1 {
+		text += ", nor any other that it names"
+	}
+	return text + ": it matches only callers that a trusted proxy names"
+}
+
+// OrgsOfKeys returns the orgs to which keys were issued; nil if one of the keys is unknown. The caller must not
+// hold the lock.
+func OrgsOfKeys(c *Service, ids []string) (orgs []string) {
+	c.RLock()
+	defer c.RUnlock()
+	for _, id := range ids {
+		k := c.State.Keys[id]
+		if k == nil || k.Org == "" {
+			return nil
+		}
+		orgs = append(orgs, k.Org)
+	}
+	slices.Sort(orgs)
+	return slices.Compact(orgs)
+}

@@ -1,0 +1,109 @@
+package fleet
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+)
+
+func (c *Service) getPoints(cl *core.Call) error {
+	c.RLock()
+	list := api.PointList{Revision: c.State.Revision, Points: make([]api.Point, 0, len(c.Points))}
+	now := c.Cfg.Now()
+	for _, p := range c.Points {
+		list.Points = append(list.Points, c.pointView(p, now))
+	}
+	c.RUnlock()
+	list.Trouble = c.trouble()
+	slices.SortFunc(list.Points, func(a, b api.Point) int { return strings.Compare(a.Name, b.Name) })
+	return cl.Reply(http.StatusOK, list)
+}
+
+// deletePoint removes a gateway from the list that will not come back.
+func (c *Service) deletePoint(cl *core.Call) error {
+	name := cl.R.PathValue("name")
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		c.RLock()
+		defer c.RUnlock()
+		p := c.Points[name]
+		if p == nil {
+			return nil, api.NewProblem("not_found", "there is no gateway "+strconv.Quote(api.Short(name)))
+		}
+		if c.Cfg.Now().Before(p.Lease) {
+			return nil, api.NewProblem("point_live", api.Short(name)+" is live and would come back with its next heartbeat; stop it, and wait until its lease has run out")
+		}
+		return []core.Draft{{Kind: entry.TypeRemoved, Body: entry.RemovedBody{Name: name}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.Lock()
+	delete(c.Points, name)
+	c.Arrange()
+	c.names.Store(nil)
+	c.Unlock()
+	cl.W.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+func (c *Service) getModels(cl *core.Call) error {
+	models := c.Models()
+	list := api.ModelList{Models: []api.Model{}}
+	c.RLock()
+	live := c.Live()
+	for _, name := range slices.Sorted(maps.Keys(models)) {
+		m := models[name]
+		for _, p := range live {
+			if v := p.Versions[name]; m.Version == "" && len(v) > 0 {
+				m.Version = v[0]
+			}
+		}
+		list.Models = append(list.Models, m)
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+func ViewMeasured(e *state.Effects) *api.Measured {
+	if e == nil {
+		return nil
+	}
+	sorted := slices.Sorted(slices.Values(e.Last))
+	rank := func(percent int) float64 { return sorted[(len(sorted)*percent+99)/100-1] }
+	return &api.Measured{Last: e.Last[len(e.Last)-1], P50: rank(50), P99: rank(99), Count: e.All, At: e.At}
+}
+
+func (c *Service) getKinds(cl *core.Call) error {
+	list := api.KindList{Kinds: []api.Kind{}}
+	c.RLock()
+	for _, k := range correction.Catalogue() {
+		v := api.Kind{KindInfo: k, Measured: ViewMeasured(c.State.Effects[string(k.Kind)]), Classes: []api.MeasuredClass{}}
+		for name, e := range c.State.Effects {
+			if len(name) > len(k.Kind) && name[:len(k.Kind)+1] == string(k.Kind)+"." {
+				v.Classes = append(v.Classes, api.MeasuredClass{Class: name, Measured: *ViewMeasured(e)})
+			}
+		}
+		slices.SortFunc(v.Classes, func(a, b api.MeasuredClass) int {
+			if a.Class < b.Class {
+				return -1
+			}
+			return 1
+		})
+		list.Kinds = append(list.Kinds, v)
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+func getUseCases(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, api.UseCaseList{UseCases: correction.Taxonomy()})
+}

@@ -1,0 +1,449 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/domain/monitoring/incident"
+	"andon/order"
+)
+
+// Operators name models as callers do. What a name refers to is known from the
+// configuration and from the gateways' heartbeats.
+
+// ModelNames has the served models and their other names.
+type ModelNames struct {
+	Models map[string]api.Model
+	means  map[string][]meaning                 // names other than models' own; several meanings: gateways differ
+	known  map[string]*correction.KnownVersions // by model
+	others []string                             // models for which a gateway accepts names that it does not know
+}
+
+// meaning is what a name refers to at one gateway, or in the configuration.
+type meaning struct {
+	correction.ModelName
+	by string // "": the configuration
+}
+
+// Models returns the configured models and those that gateways report.
+func (c *Service) Models() map[string]api.Model { return c.ModelNames().Models }
+
+// Configure replaces the models of the configuration.
+func (c *Service) Configure(models []api.Model) {
+	c.Lock()
+	defer c.Unlock()
+	c.Cfg.Models = models
+	c.names.Store(nil)
+}
+
+// ModelNames returns the names of all models. The result is shared and read-only; it is
+// computed again after a gateway reports a change.
+func (c *Service) ModelNames() *ModelNames {
+	if n := c.names.Load(); n != nil {
+		return n
+	}
+	c.RLock()
+	defer c.RUnlock() // those who reset c.names hold it for writing
+	n := &ModelNames{Models: map[string]api.Model{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{}}
+	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
+		p := c.Points[name]
+		for _, m := range p.Models {
+			if _, known := n.Models[m]; !known {
+				n.Models[m] = api.Model{Name: m}
+			}
+		}
+		for i := range p.names {
+			n.add(&p.names[i], name)
+		}
+		for m, versions := range p.Versions {
+			n.know(m, "", versions...)
+		}
+	}
+	for _, m := range c.Cfg.Models {
+		names := order.ModelNames{Name: m.Name, Current: m.Version, Base: m.Base, Fallback: m.Fallback, Wire: m.Wire, Aliases: m.Aliases, Versions: m.Versions}
+		told := n.Models[m.Name]
+		n.add(&names, "")
+		m.Aliases, m.Versions, m.Wire = told.Aliases, told.Versions, cmp.Or(told.Wire, m.Wire)
+		if m.Aliases == nil && m.Versions == nil {
+			m.Aliases, m.Versions = names.Aliases, names.Versions
+		}
+		n.Models[m.Name] = m
+	}
+	onStale := staleSettings(c.Points)
+	for name, m := range n.Models {
+		if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name { // gateways inherit it in the same way
+			m.Fallback = base.Fallback
+		}
+		m.OnStale = onStale[name]
+		n.Models[name] = m
+	}
+	c.names.Store(n)
+	return n
+}
+
+// staleSettings returns api.Model.OnStale by model.
+func staleSettings(points map[string]*Point) map[string]string {
+	by := map[string]string{}
+	for _, p := range points {
+		own := map[string]string{}
+		for i := range p.names {
+			own[p.names[i].Name] = p.names[i].OnStale
+		}
+		for _, name := range p.Models {
+			switch others, seen := by[name]; {
+			case !slices.Contains([]string{"hold", "refuse", "fallback"}, own[name]), seen && others == "":
+				by[name] = ""
+			case seen && others != own[name]:
+				by[name] = "mixed"
+			default:
+				by[name] = own[name]
+			}
+		}
+	}
+	return by
+}
+
+// sameNames reports whether a gateway's names for its models are unchanged.
+func sameNames(a, b []order.ModelNames) bool {
+	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
+		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions)
+	})
+}
+
+// add adds a gateway's names for a model. If gateways differ about its fallback, the first
+// one with any counts.
+func (n *ModelNames) add(m *order.ModelNames, by string) {
+	info := n.Models[m.Name]
+	info.Name = m.Name
+	if info.Fallback == "" {
+		info.Fallback = m.Fallback
+	}
+	if info.Base == "" {
+		info.Base = m.Base
+	}
+	if info.Wire == "" {
+		info.Wire = m.Wire
+	}
+	mean := func(name string, what correction.ModelName) {
+		for _, have := range n.means[name] {
+			if have.ModelName == what {
+				return
+			}
+		}
+		n.means[name] = append(n.means[name], meaning{what, by})
+	}
+	for _, a := range m.Aliases {
+		mean(a, correction.ModelName{Model: m.Name})
+		if !slices.Contains(info.Aliases, a) {
+			info.Aliases = append(slices.Clip(info.Aliases), a)
+		}
+	}
+	if m.Base == "" {
+		n.know(m.Name, cmp.Or(m.Current, correction.Latest(m.Name)), slices.Sorted(maps.Values(m.Versions))...)
+	}
+	for name, version := range m.Versions {
+		mean(name, correction.ModelName{Model: core.ModelDecidedAs(&info), Version: version, Tuned: m.Base != ""})
+	}
+	if len(m.Versions) > 0 {
+		all := maps.Clone(m.Versions)
+		maps.Copy(all, info.Versions)
+		info.Versions = all
+	}
+	if m.Others && !slices.Contains(n.others, m.Name) {
+		n.others = append(n.others, m.Name)
+	}
+	n.Models[m.Name] = info
+}
+
+// know adds versions of a model; current is the one that the model's own name refers to.
+func (n *ModelNames) know(model, current string, versions ...string) {
+	k := n.known[model]
+	if k == nil {
+		k = new(correction.KnownVersions)
+		n.known[model] = k
+	}
+	if current != "" && !slices.Contains(k.Current, current) {
+		k.Current = append(k.Current, current)
+	}
+	for _, v := range append(versions, current) {
+		if v != "" && !slices.Contains(k.All, v) {
+			k.All = append(k.All, v)
+		}
+	}
+}
+
+// eachVersion returns the known versions that m can refer to, or m itself if there are
+// none.
+func (n *ModelNames) eachVersion(m correction.ModelName) []correction.ModelName {
+	if k := n.known[m.Model]; k != nil {
+		return k.Means(m)
+	}
+	return []correction.ModelName{m}
+}
+
+// countNames returns how many names a gateway reports for its models.
+func countNames(all []order.ModelNames) (n int) {
+	for i := range all {
+		n += 1 + len(all[i].Aliases) + len(all[i].Versions)
+	}
+	return n
+}
+
+// listed is a correction.ListedName for all gateways together.
+func (n *ModelNames) listed(name string) (listed, derivative bool) {
+	if m, ok := n.Models[name]; ok {
+		return true, m.Base != ""
+	}
+	all := n.means[name]
+	if len(all) == 0 {
+		return false, false
+	}
+	return true, n.Models[all[0].Model].Base != ""
+}
+
+// Find returns what a name refers to. ok is false if no gateway knows it. If gateways
+// differ, the error lists the models. A known version is found by any of its names.
+func (n *ModelNames) Find(name string) (m correction.ModelName, ok bool, err error) {
+	if m, ok, err = n.find(name); ok && err == nil {
+		if all := n.eachVersion(m); len(all) == 1 {
+			m = all[0]
+		}
+	}
+	return m, ok, err
+}
+
+func (n *ModelNames) find(name string) (m correction.ModelName, ok bool, err error) {
+	m, ok = correction.FindModel(name, n.listed)
+	if !ok {
+		return m, false, nil
+	}
+	if own, is := n.Models[m.Model]; is {
+		if m.Version != "" {
+			m.Model = core.ModelDecidedAs(&own)
+		}
+		return m, true, nil
+	}
+	all := n.means[m.Model]
+	if len(all) > 1 {
+		p := api.NewProblem("unknown_model", strconv.Quote(api.Short(name))+" is a different model at different gateways: "+differ(all))
+		for _, one := range all {
+			p.Allowed = append(p.Allowed, one.Model)
+		}
+		slices.Sort(p.Allowed)
+		p.Allowed = slices.Compact(p.Allowed)
+		return m, true, p
+	}
+	if m.Version == "" {
+		return all[0].ModelName, true, nil
+	}
+	base := n.Models[all[0].Model]
+	m.Model = core.ModelDecidedAs(&base)
+	return m, true, nil
+}
+
+func differ(all []meaning) string {
+	var words []string
+	for _, m := range all {
+		what := m.Model
+		if m.Version != "" {
+			what = "version " + m.Version + " of " + m.Model
+		}
+		if m.by == "" {
+			words = append(words, what+" in this configuration")
+		} else {
+			words = append(words, what+" at "+m.by)
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+// Unknown returns the problem for a name that is not a model's.
+func (n *ModelNames) Unknown(field, name string, also ...string) *api.Problem {
+	p := api.NewProblem("unknown_model", strconv.Quote(api.Short(name))+" is not a model that is served here")
+	if meant := correction.Nearest(name, slices.Concat(slices.Sorted(maps.Keys(n.Models)), slices.Sorted(maps.Keys(n.means)))); meant != "" {
+		p.Detail += "; " + strconv.Quote(meant) + " is"
+	}
+	p.Field, p.Allowed = field, slices.Concat(slices.Sorted(maps.Keys(n.Models)), also)
+	if len(n.others) > 0 && !strings.HasPrefix(field, "fallback") {
+		p.Hint = "callers who use this name are served as " + n.others[0] + ": to reach them, name model=" + n.others[0] + " and version=" + api.Short(name)
+	}
+	if keyID.MatchString(name) && strings.HasPrefix(field, "scope") {
+		p.Hint = name + " looks like the id of a key; to refuse its calls: andon block key=" + name
+	}
+	return p
+}
+
+var keyID = regexp.MustCompile(`^k-[0-9]{1,12}$`)
+
+// NameModels replaces the model names in a correction by those that gateways decide by, and
+// returns what it replaced. Unknown names are an error, or a stop with a typing error would
+// be accepted and stop nothing. While no model is known, any name is accepted.
+func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel, err error) {
+	names := c.ModelNames()
+	if len(names.Models) == 0 {
+		return nil, nil
+	}
+	found := map[string][]correction.ModelName{}
+	look := func(field, name string, also ...string) error {
+		m, ok, err := names.Find(name)
+		if !ok {
+			return names.Unknown(field, name, also...)
+		}
+		if p, is := err.(*api.Problem); is {
+			p.Field = field
+			return p
+		}
+		all := names.eachVersion(m)
+		if _, again := found[name]; !again && name != m.Model {
+			for _, one := range all {
+				took = append(took, api.NamedModel{Name: name, Model: one.Model, Version: one.Version})
+			}
+		}
+		found[name] = all
+		return nil
+	}
+	for i, name := range cor.Scope.Models {
+		if err := look(fmt.Sprintf("scope.models[%d]", i), name); err != nil {
+			return nil, err
+		}
+	}
+	for at, s := range cor.Except.Alternatives() {
+		for i, name := range s.Models {
+			if err := look(fmt.Sprintf("except%s.models[%d]", at, i), name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if f := cor.Fallback; f != "" && f != correction.NoFallback {
+		if err := look("fallback", f, correction.NoFallback); err != nil {
+			return nil, err
+		}
+		if m := found[f][0]; m.Version != "" {
+			return nil, api.BadField("fallback", fmt.Sprintf("%s is one version of %s; a fallback must be a whole model", strconv.Quote(api.Short(f)), m.Model), m.Model)
+		}
+	}
+	cor.NameModels(func(name string) []correction.ModelName { return found[name] }, names.aliases)
+	took = append(took, names.nameVersions(cor)...)
+	if m, err := namePin(c, names, cor); err != nil {
+		return nil, err
+	} else if m.Version != "" {
+		took = append(took, m)
+	}
+	if slices.Contains(cor.Scope.Models, cor.Fallback) && len(cor.Scope.Versions) == 0 {
+		return nil, api.BadField("fallback", strconv.Quote(cor.Fallback)+" is in the scope itself and cannot be its fallback")
+	}
+	if base := names.fallsWith(cor); base != "" {
+		return nil, api.BadField("fallback", fmt.Sprintf("%s is derived from %s, so the correction affects it too: it cannot be the fallback", strconv.Quote(cor.Fallback), base))
+	}
+	return took, nil
+}
+
+// fallsWith returns the model in a correction's scope from which its fallback is derived,
+// so that the correction also affects the fallback. It returns "" if there is none, or if
+// the fallback is excepted.
+func (n *ModelNames) fallsWith(cor *correction.Correction) string {
+	base := n.Models[cor.Fallback].Base
+	if base == "" || len(cor.Scope.Versions) > 0 || !slices.Contains(cor.Scope.Models, base) || cor.Params.Pin != "" {
+		return "" // a derived model is not a version of its base
+	}
+	for _, s := range cor.Except.Alternatives() {
+		if slices.Contains(s.Models, cor.Fallback) {
+			return ""
+		}
+	}
+	return base
+}
+
+// ModelsHeld replaces the model names in an emergency order in the way that gateways which
+// obey it have. sure is false while a gateway that may know one of the names has not
+// reported yet after the start.
+func (c *Service) ModelsHeld(cor *correction.Correction) (sure bool) {
+	names := c.ModelNames()
+	c.RLock()
+	all := c.allSeen() || !c.Cfg.Now().Before(c.Started.Add(c.Cfg.Lease+LeaseSlack))
+	c.RUnlock()
+	sure = true
+	cor.NameModels(func(name string) (out []correction.ModelName) {
+		m, ok, err := names.Find(name)
+		switch {
+		case err != nil:
+			for _, one := range names.means[m.Model] {
+				out = append(out, one.ModelName)
+			}
+		case ok:
+			out = append(out, names.eachVersion(m)...)
+		default:
+			for _, model := range names.others {
+				out = append(out, correction.ModelName{Model: model, Version: name})
+			}
+			sure = sure && all
+		}
+		return out
+	}, names.aliases)
+	spared := cor.Except
+	names.nameVersions(cor)
+	cor.Except = spared // gateways use the versions in exceptions as written
+	return sure
+}
+
+func (n *ModelNames) aliases(model string) []string { return n.Models[model].Aliases }
+
+// ModelMeant returns the model that a name refers to, or the name itself if it is unknown.
+func (n *ModelNames) ModelMeant(name string) string {
+	if m, ok, err := n.Find(name); ok && err == nil {
+		return m.Model
+	}
+	return name
+}
+
+// SubjectMeant replaces model names in the subject of a signal or incident, so that related
+// data is found. A name for a single version is kept together with its model.
+func (c *Service) SubjectMeant(s *incident.Subject) {
+	names := c.ModelNames()
+	var out []string
+	for _, name := range s.Models {
+		m, ok, err := names.Find(name)
+		if !ok || err != nil || m.Version != "" {
+			out = append(out, name)
+		}
+		if ok && err == nil && !slices.Contains(out, m.Model) {
+			out = append(out, m.Model)
+		}
+	}
+	s.Models = out
+}
+
+// WholeModels returns the models that names refer to. Names of a single version are an
+// error.
+func (c *Service) WholeModels(field string, given []string) ([]string, error) {
+	names := c.ModelNames()
+	if len(names.Models) == 0 {
+		return given, nil
+	}
+	var out []string
+	for i, name := range given {
+		at := fmt.Sprintf("%s[%d]", field, i)
+		m, ok, err := names.Find(name)
+		if !ok {
+			return nil, names.Unknown(at, name)
+		}
+		if p, is := err.(*api.Problem); is {
+			p.Field = at
+			return nil, p
+		}
+		if m.Version != "" {
+			return nil, api.BadField(at, fmt.Sprintf("%s is one version of %s; name the model", strconv.Quote(api.Short(name)), m.Model), m.Model)
+		}
+		out = append(out, m.Model)
+	}
+	slices.Sort(out)
+	return slices.Compact(out), nil
+}

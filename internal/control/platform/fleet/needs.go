@@ -1,0 +1,89 @@
+package fleet
+
+import (
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+// NeedsOf lists gateway features that a correction needs and that cannot be seen in it
+// alone: for models derived from others, and for excepted lists of users.
+// correction.NeedsOf returns the others.
+func (c *Service) NeedsOf(s *state.State, cor *correction.Correction) (needs []string) {
+	c.RLock()
+	defer c.RUnlock()
+	return c.NeedsLocked(s, cor)
+}
+
+// NeedsLocked is NeedsOf for callers that hold mu.
+func (c *Service) NeedsLocked(s *state.State, cor *correction.Correction) (needs []string) {
+	if slices.ContainsFunc(cor.Scope.Models, c.mayBeDerived) {
+		needs = append(needs, correction.NeedsOwnNames)
+	}
+	lists := []string(nil)
+	if cor.Params.Mode == "allow_only" {
+		lists = cor.Scope.Lists
+	}
+	for _, a := range cor.Except.Alternatives() {
+		lists = append(slices.Clip(lists), a.Lists...)
+	}
+	if slices.ContainsFunc(lists, func(name string) bool { l := s.Lists[name]; return l == nil || l.Dimension == "users" }) {
+		needs = append(needs, correction.NeedsVerifiedLists)
+	}
+	if len(OtherPins(s, cor, c.EarliestNow())) > 0 {
+		needs = append(needs, correction.NeedsLatestPin)
+	}
+	return needs
+}
+
+// mayBeDerived reports whether a model may be derived from another. It returns false only
+// if the configuration or a gateway says so. Gateways of the first release do not report
+// it, but list versions only of models that are not derived. The caller holds mu.
+func (c *Service) mayBeDerived(model string) bool {
+	for _, m := range c.Cfg.Models {
+		if m.Name == model {
+			return m.Base != ""
+		}
+	}
+	whole := false
+	for _, p := range c.Points {
+		if i := slices.IndexFunc(p.names, func(m order.ModelNames) bool { return m.Name == model }); i >= 0 {
+			if p.names[i].Base != "" {
+				return true
+			}
+			whole = true
+		}
+		whole = whole || p.Versions[model] != nil
+	}
+	return !whole
+}
+
+// Live returns the gateways with a valid lease. The caller holds mu.
+func (c *Service) Live() (out []*Point) {
+	for _, pt := range c.Points {
+		if c.Cfg.Now().Before(pt.Lease) {
+			out = append(out, pt)
+		}
+	}
+	return out
+}
+
+func Serves(points []*Point, model, version string) bool {
+	return slices.ContainsFunc(points, func(pt *Point) bool { return slices.Contains(pt.Versions[model], version) })
+}
+
+// Versions lists the versions of a model that gateways report, for a message.
+func Versions(live []*Point, model string) string {
+	var all []string
+	for _, pt := range live {
+		all = append(all, pt.Versions[model]...)
+	}
+	slices.Sort(all)
+	if all = slices.Compact(all); len(all) == 0 {
+		return "no other"
+	}
+	return strings.Join(all, ", ")
+}

@@ -1,0 +1,124 @@
+package fleet
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// Publish signs and sends an order. Orders may get lost: gateways notice the gap and ask
+// for the state. The caller holds mu, so orders are sent in sequence.
+func (c *Service) Publish(o *order.Order) {
+	signed, err := order.Sign(*o, c.Signer())
+	if err != nil {
+		c.Log.Error("an order cannot be signed; gateways get it when they resync", "revision", o.Revision, "error", err)
+		return
+	}
+	c.Last = signed
+	if !c.Send(signed) {
+		c.remind(o)
+	} else if reminder := reminder(c, o); reminder != nil { // gateways then ask for the state, which is sent in parts
+		c.Last = reminder
+		c.Send(reminder)
+	}
+}
+
+// Send publishes a signed order, and reports whether it is too large for the bus.
+func (c *Service) Send(signed []byte) (large bool) {
+	if c.Cfg.Bus == nil || signed == nil {
+		return false
+	}
+	err := c.Cfg.Bus.Publish(order.SubjectOrder, order.WithCheckpoint(signed, c.audit.Newest()))
+	var most *bus.TooLarge
+	if large = errors.As(err, &most); err != nil && !large {
+		c.Log.Warn("an order was not sent; gateways notice it at their next heartbeat", "error", err)
+	}
+	return large
+}
+
+// EndedSince returns the corrections that ended in this ledger after a time, with their
+// last values.
+func EndedSince(s *state.State, at time.Time) (out []correction.Correction) {
+	for _, r := range s.List {
+		if r.Gone != "" && r.Changed.After(at) {
+			out = append(out, r.Correction.Ordered())
+		}
+	}
+	return out
+}
+
+// descent tells a gateway whether the state that was signed last continues the one that it
+// holds. If the gateway gets another state, because one was signed at this moment, it asks
+// again.
+func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
+	c.syncs.mu.Lock()
+	at := c.syncs.at
+	c.syncs.mu.Unlock()
+	c.RLock()
+	d := order.Descent{Held: *q.Holds, State: at, Descends: c.State.Restored.Has(*q.Holds)}
+	if !d.Descends {
+		d.Ended = EndedSince(c.State, q.IssuedAt)
+		for _, k := range c.State.KeyList {
+			if c.State.Restored.Since(state.RecoveredRevocation, k.ID, k.CreatedAt).After(q.IssuedAt) {
+				d.Keys = append(d.Keys, k.Hash)
+			}
+			if k.RevokedAt.After(q.IssuedAt) {
+				d.Revoked = append(d.Revoked, k.Hash)
+			}
+		}
+	}
+	c.RUnlock()
+	return order.Sign(d, c.Signer())
+}
+
+// remind makes gateways that cannot read an order ask for the whole state at once. The
+// caller holds mu and has just sent the order.
+func (c *Service) remind(o *order.Order) {
+	needs := correction.Correction{Needs: o.Needs()}
+	if needs.Needs == nil || !slices.ContainsFunc(c.Live(), func(p *Point) bool { return needs.Lacks(p.Features) != nil }) {
+		return
+	}
+	c.Send(reminder(c, o))
+}
+
+// reminder returns a signed order that follows o. Gateways that did not apply o notice the
+// gap and ask for the whole state. It returns nil on error. The caller holds mu.
+func reminder(c *Service, o *order.Order) []byte {
+	signed, err := order.Sign(o.Reminder(c.State.Head), c.Signer())
+	if err != nil {
+		c.Log.Warn("gateways that did not apply an order notice it at their next heartbeat", "revision", o.Revision, "error", err)
+		return nil
+	}
+	return signed
+}
+
+// cannotRead reports whether a gateway cannot read the newest order. It will refuse it and
+// get the state, with a stand-in. The caller holds mu.
+func (c *Service) cannotRead(p *Point) bool {
+	if c.State.LastOrder == nil {
+		return false
+	}
+	needs := correction.Correction{Needs: c.State.LastOrder.Needs()}
+	return needs.Lacks(p.Features) != nil
+}
+
+// standIns returns the corrections in force for which a gateway has stand-ins. The caller
+// holds mu.
+func standIns(s *state.State, p *Point) []string {
+	all := correction.Correction{Needs: correction.KnownNeeds()}
+	if p.Seen.IsZero() || all.Lacks(p.Features) == nil {
+		return nil
+	}
+	var ids []string
+	for _, r := range s.Unended {
+		if r.WithListed(s.ListsPseudonyms).Lacks(p.Features) != nil {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
+}

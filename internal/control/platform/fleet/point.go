@@ -1,0 +1,317 @@
+package fleet
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state/signing"
+	"andon/order"
+)
+
+// Troubles returns a gateway's current problems with details, by GatewayBody.About.
+func (p *Point) Troubles(now time.Time, current uint64) map[string]string {
+	var out map[string]string
+	add := func(about, detail string) {
+		if out == nil {
+			out = map[string]string{}
+		}
+		out[about] = detail
+	}
+	switch {
+	case p.Diverged:
+		add(entry.TroubleAhead, p.Err)
+	case p.Refused > p.Revision, p.Err != "" && (p.Revision != current || p.Refused > 0 && p.Refused == p.Revision):
+		add(entry.TroubleRefused, p.Err)
+	}
+	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
+		add(entry.TroubleDuplicate, "")
+	}
+	return out
+}
+
+// States of a gateway.
+const (
+	PointSynced  = "synced"  // enforces the current revision and has a valid lease
+	PointSent    = "sent"    // has a valid lease and an older revision
+	PointStale   = "stale"   // its lease has run out: its models follow their on_stale setting
+	PointRefused = "refused" // it could not apply an order, or is ahead of this control plane
+)
+
+// Bounds of what gateways can make the control plane store.
+const (
+	maxPointLists = 4096
+	maxNotice     = 400 // bytes
+)
+
+// DuplicatesRemembered is how long a gateway counts as refused after two processes were
+// seen under its name: what one of them enforces says nothing about the other.
+const DuplicatesRemembered = time.Minute
+
+// LeaseSlack is added to a lease in the control plane. A gateway counts its lease from when
+// it sent the heartbeat, the control plane from after its answer.
+const LeaseSlack = time.Second
+
+// Point is what the control plane knows about a gateway. "Reported" means by its heartbeat.
+type Point struct {
+	Gateway string
+	entry.PointBody
+	Known bool // the ledger has its current description
+
+	boot        string
+	former      string    // boot id of the previous process
+	Twins       time.Time // when two processes were last seen under this name
+	Revision    uint64    // enforced revision, as reported
+	Live        int64
+	selfStale   bool // it reports that it has no lease
+	emergencies []string
+	Heard       bool                      // everything it holds is in this ledger; anything else was recovered
+	Unrecorded  bool                      // it was refused, since the ledger does not have its credential
+	Forgotten   []string                  // corrections that it enforces and this ledger does not have
+	Lists       map[string]order.ListHeld // reported
+	Detectors   []string                  // reported
+	Versions    map[string][]string       // reported, by model
+	names       []order.ModelNames        // reported, of its models
+	shadows     map[string]int64          // reported: requests that corrections in shadow mode would have affected
+	hits        map[string]order.Hits     // the same for all corrections, counted since started
+	started     time.Time                 // zero: an older gateway, which does not count them
+	Monitors    []order.Monitor           // reported
+	Unpriced    []string                  // reported: models without a price
+	Knows       *order.Knows              // reported: what it knows about its callers; nil: nothing
+	Probing     *order.Probing            // reported: how probes reach it; nil: it must get none
+	Trusts      []string                  // reported: ids of the keys whose orders it accepts
+	Stages      map[string]order.Stage    // of its last heartbeat, by name; never changed in place
+	Err         string
+	notice      string // reported: any other problem
+	Refused     uint64 // revision that it refused last
+	Diverged    bool   // it has another hash for its revision than this ledger
+	foreign     bool   // it enforces an order that is not from this ledger
+
+	Seen    time.Time // last heartbeat; zero: none since this process started
+	Lease   time.Time // when its lease has certainly run out
+	shown   string    // state last sent to watchers
+	shownAt uint64
+}
+
+// Boot returns the id of the gateway's process; "" before its first heartbeat.
+func (p *Point) Boot() string { return p.boot }
+
+// Names returns the names of the models that the gateway has reported. They must not be changed.
+func (p *Point) Names() []order.ModelNames { return p.names }
+
+// State returns a gateway's state at now, compared with the current revision.
+func (p *Point) State(now time.Time, current uint64) string {
+	switch {
+	case !now.Before(p.Lease):
+		return PointStale
+	case p.Diverged, !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)), p.Refused > p.Revision, p.Err != "" && p.Revision != current:
+		return PointRefused
+	case p.Revision == current:
+		return PointSynced
+	}
+	return PointSent
+}
+
+// Trouble returns what keeps a gateway from following orders; "" if nothing does.
+func (p *Point) Trouble(now time.Time) string {
+	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
+		return "two processes use this name; give each its own"
+	}
+	return p.Err
+}
+
+// Revoked reports whether a gateway's credential is revoked, so that it cannot report. The caller holds mu.
+func Revoked(c *core.Core, gateway string) bool {
+	how, _ := c.CredentialOf(gateway)
+	return how == core.CredentialRevoked
+}
+
+// NoLeaseAfter shortens the lease that a gateway is assumed to have at the start: it got none
+// after this time. It must be called before the control plane listens.
+func NoLeaseAfter(c *Service, gateway string, at time.Time) {
+	if p, end := c.Points[gateway], at.Add(c.Cfg.Lease+LeaseSlack); p != nil && end.Before(p.Lease) {
+		p.Lease = end
+	}
+}
+
+// Heartbeat applies a heartbeat and returns a new lease for the current revision. The gateway
+// checks whether it has that revision.
+func (c *Service) Heartbeat(b order.Beat) order.Lease {
+	c.Lock()
+	defer c.Unlock()
+	now := c.Cfg.Now()
+	lease := order.Lease{
+		Gateway: b.Gateway, Nonce: b.Nonce, Revision: c.State.Revision, Head: c.State.Head,
+		At: now.UTC().Round(0), TTL: correction.Duration(c.Cfg.Lease),
+	}
+	p := c.Points[b.Gateway]
+	if p == nil {
+		if len(c.Points) >= core.MaxPoints {
+			c.Log.Error("too many gateways; one is not listed", "gateway", b.Gateway)
+			return lease
+		}
+		p = &Point{Gateway: b.Gateway}
+		c.Points[b.Gateway] = p
+		c.Arrange()
+	}
+	if p.boot != b.Boot && p.boot != "" {
+		if b.Boot == p.former { // alternating, so not a restart
+			p.Twins = now
+			c.Sound("two processes use the same gateway name; only one of them is seen", "gateway", b.Gateway)
+		} else {
+			c.Log.Info("a gateway has restarted", "gateway", b.Gateway)
+		}
+		p.former, p.Revision = p.boot, 0
+	}
+	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models}
+	if !p.same(d) {
+		p.PointBody, p.Known = d, false
+		c.names.Store(nil)
+	}
+	if !sameNames(p.names, b.Names) || !maps.EqualFunc(p.Versions, b.Versions, slices.Equal) {
+		p.names, p.Versions = b.Names, b.Versions
+		c.names.Store(nil)
+	}
+	// The gateway counts its lease from earlier, so it is stale once this time has passed.
+	// Every lease counts, even one that the gateway will not accept.
+	p.Lease = now.Add(c.Cfg.Lease + LeaseSlack)
+	p.boot, p.Live, p.selfStale, p.emergencies, p.Seen = b.Boot, b.Live, b.Stale, b.Emergencies, now
+	p.Forgotten, p.Probing = b.Forgotten, b.Probing
+	p.noteStages(&b)
+	lease.Unwatched = p.reported(c.Unwatched.Load())
+	if !slices.Contains(b.Features, order.FeatureProbes) {
+		p.Probing = nil
+	}
+	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
+	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
+	keepEndedHits(c, p, &b)
+	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
+	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
+	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
+	if b.Error != "" || p.Refused <= p.Revision {
+		p.Err = b.Error
+	}
+	ahead := b.Revision > c.State.Revision || b.Revision == c.State.Revision && b.Head != c.State.Head
+	if ahead && !p.Diverged {
+		// It keeps its orders, which may be stricter. An operator has to look at it.
+		c.Sound("a gateway is ahead of this control plane: the ledger was rolled back, or the gateway follows another one",
+			"gateway", b.Gateway, "its_revision", b.Revision, "revision", c.State.Revision)
+	}
+	if ahead {
+		p.Err = "ahead of the control plane: revision " + strconv.FormatUint(b.Revision, 10) + " there, " + strconv.FormatUint(c.State.Revision, 10) + " here, or another history"
+	}
+	p.Diverged = ahead
+	p.foreign = !c.State.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
+	p.Heard = p.Heard || !ahead && len(b.Forgotten) == 0 && c.State.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
+	if !ahead {
+		c.enforced(p, b.Revision, now, b.Cuts)
+	}
+	c.show(p, now)
+	if !p.Known {
+		c.WakeBackground()
+	}
+	return lease
+}
+
+func (p *Point) same(d entry.PointBody) bool {
+	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models)
+}
+
+// ack applies what a gateway reports about a revision.
+func (c *Service) ack(a order.Ack) {
+	c.Lock()
+	defer c.Unlock()
+	p := c.Points[a.Gateway]
+	if p == nil || p.boot != a.Boot || a.Revision > c.State.Revision {
+		return // its heartbeat comes first and has more details
+	}
+	now := c.Cfg.Now()
+	switch a.Phase {
+	case order.PhaseAccepted:
+		c.accepted(p, a.Revision, now)
+	case order.PhaseEnforcing:
+		p.Revision = max(p.Revision, a.Revision)
+		if p.Revision >= p.Refused && !p.Diverged {
+			p.Refused, p.Err = 0, ""
+		}
+		c.enforced(p, a.Revision, now, map[uint64]int{a.Revision: a.Cut})
+	case order.PhaseRefused:
+		if c.cannotRead(p) {
+			c.Log.Info("a gateway of an earlier release cannot read an order and gets a stand-in with the whole state", "gateway", a.Gateway, "revision", c.State.Revision)
+			return
+		}
+		p.Refused, p.Err = max(p.Refused, a.Revision), a.Error
+		c.Log.Error("a gateway refused a revision", "gateway", a.Gateway, "revision", a.Revision, "error", a.Error)
+	default:
+		return
+	}
+	c.Hub.Send(core.Message{Name: "ack", Data: AckEvent{now.UTC().Round(0), "ack", a}})
+	c.show(p, now)
+}
+
+type AckEvent struct {
+	At   time.Time `json:"at"`
+	Type string    `json:"type"`
+	order.Ack
+}
+
+// show notifies watchers if a gateway has changed.
+func (c *Service) show(p *Point, now time.Time) {
+	st := p.State(now, c.State.Revision)
+	if st == p.shown && p.Revision == p.shownAt {
+		return
+	}
+	p.shown, p.shownAt = st, p.Revision
+	c.Hub.Send(core.Message{Name: "point", Data: pointEvent{now.UTC().Round(0), "point", c.pointView(p, now)}})
+}
+
+type pointEvent struct {
+	At   time.Time `json:"at"`
+	Type string    `json:"type"`
+	api.Point
+}
+
+func (c *Service) pointView(p *Point, now time.Time) api.Point {
+	v := api.Point{
+		Name: p.Gateway, State: p.State(now, c.State.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.selfStale,
+		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.boot, LastSeen: core.UTC(p.Seen), Foreign: p.foreign, Error: p.Trouble(now),
+	}
+	v.Error = cmp.Or(newerKey(c, p), v.Error)
+	v.Credential, v.CredentialExpires = c.CredentialOf(p.Gateway)
+	if p.Unrecorded && p.Seen.IsZero() && c.State.Join.Credentials[p.Gateway] == nil {
+		v.Credential = "unknown"
+	}
+	if v.Vouched, v.SplitView = c.audit.WitnessOf(p.Gateway); v.Error == "" {
+		v.Error = v.SplitView // must be visible in every list of gateways
+	}
+	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p))
+	v.StandIns = standIns(c.State, p)
+	for _, id := range p.emergencies {
+		if !c.State.Adopted[id] {
+			v.Emergencies = append(v.Emergencies, id)
+		}
+	}
+	return v
+}
+
+// newerKey returns the trouble of a gateway that trusts only keys which a restored ledger has never
+// had, so that no succession leads it to the current one; else "". The caller holds mu.
+func newerKey(c *Service, p *Point) string {
+	if c.State.Restored.Reserved.IsZero() || len(p.Trusts) == 0 || slices.Contains(p.Trusts, c.OrderKey().ID()) ||
+		slices.ContainsFunc(c.State.Signing.Links, func(l signing.Link) bool { return slices.Contains(p.Trusts, l.From.ID()) }) {
+		return ""
+	}
+	return RefusesKey + ": it trusts key " + api.Short(p.Trusts[0]) + ", which the restored ledger does not have. " +
+		"If the key was rotated after the backup, copy keys/NAME from the old data folder into this one, and repeat andon signing-keys rotate --to file:NAME. " +
+		"If that key is lost, see Special cases in docs/backup.md"
+}
+
+// RefusesKey begins the trouble that newerKey returns.
+const RefusesKey = "it refuses the signing key of this control plane, and gets no new orders or stops"

@@ -1,0 +1,68 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/plan"
+)
+
+// Probes is package probes, which stands above this one.
+type Probes interface {
+	// Verified returns the verdict about a correction with at most this many points; nil if it has none.
+	// incident is the correction's, if the reader may see it. The caller holds mu.
+	Verified(r *state.Record, incident string, most int) *api.Verified
+	// Before probes corrections that are about to be loosened. The caller holds no lock.
+	Before(ctx context.Context, ids ...string)
+	// Fit says whether the verdicts about corrections fit their stages as they are now: yes, no or unknown, and
+	// unless it is yes, why. The caller holds mu.
+	Fit(ids ...string) (holds, why string)
+}
+
+// listedPoints is how many points of a verdict a list of corrections has for each.
+const listedPoints = 30
+
+// Ordered returns the gateways by name. The caller holds mu, and does not change the result.
+func Ordered(c *Service) []*Point { return c.ordered }
+
+// Awaits returns why a gateway that has a correction's order does not enforce it yet; "" if it does. The caller
+// holds mu.
+func Awaits(c *Service, p *Point, cor *correction.Correction) string { return c.awaits(p, cor) }
+
+// RecordedVerdict returns what the ledger says about a correction in force: its own last verdict, or that of a
+// surface on which it has to hold, if that has failed and is worse. The ledger has one entry for a bypassed
+// surface, and none for each correction on it.
+func RecordedVerdict(s *state.State, id string) verdict.Recorded {
+	found, r, p := s.Verdicts.Of(id), s.Corrections[id], s.Plan.Current
+	if r == nil || p == nil {
+		return found
+	}
+	for i := range p.Surfaces {
+		on := &p.Surfaces[i]
+		v := s.Verdicts.Of(verdict.Change{Surface: on.Name}.Subject())
+		if on.URL != "" && verdict.Failed(v.State) && verdict.Worse(v.State, found.State) && HoldsOn(&r.Correction, p, on.Name) {
+			found = v
+		}
+	}
+	return found
+}
+
+// HoldsOn reports whether a correction restricts calls on a surface. A model that the plan does not have may be on any.
+func HoldsOn(c *correction.Correction, p *plan.Plan, surface string) bool {
+	if c.Mode == correction.Shadow || len(c.Scope.Surfaces) > 0 && !slices.Contains(c.Scope.Surfaces, surface) {
+		return false
+	}
+	for _, except := range c.Except.Alternatives() {
+		if only := (correction.Scope{Surfaces: except.Surfaces}); slices.Contains(except.Surfaces, surface) && (except.Or == nil && except.String() == only.String()) {
+			return false
+		}
+	}
+	return len(c.Scope.Models) == 0 || slices.ContainsFunc(c.Scope.Models, func(name string) bool {
+		i := slices.IndexFunc(p.Models, func(m plan.Model) bool { return m.Name == name })
+		return i < 0 || slices.Contains(p.Models[i].Surfaces, surface)
+	})
+}

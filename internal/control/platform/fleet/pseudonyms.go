@@ -1,0 +1,149 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/lib/words"
+)
+
+// A pseudonym means its user only at gateways that have the key with which it was made. Gateways
+// report the id of their key, and corrections and lists store the id that was in use when they got
+// their pseudonyms. A gateway with another key does not count as enforcing them.
+
+// pseudonymKeys is the part of the service that compares the gateways' keys.
+type pseudonymKeys struct {
+	*core.Core
+	fleet *Service
+}
+
+const sameKey = "give all gateways the same gateway.pseudonym_key and gateway.trust, or let them join"
+
+// pseudonymKey returns the id of the gateway's key; "" if it does not report one. Such a gateway
+// gets stand-ins.
+func (p *Point) pseudonymKey() string {
+	if p.Knows == nil {
+		return ""
+	}
+	return p.Knows.Pseudonyms
+}
+
+// PseudonymKey returns the id of the key with which live gateways make pseudonyms; "" if none has
+// reported one. If they differ, it is the control plane's own, or else the most common one. The
+// caller must not hold mu.
+func (c pseudonymKeys) PseudonymKey() string {
+	c.RLock()
+	defer c.RUnlock()
+	return c.commonKey()
+}
+
+// commonKey is PseudonymKey for callers that hold mu.
+func (c pseudonymKeys) commonKey() (common string) {
+	now, count := c.Cfg.Now(), map[string]int{}
+	for _, p := range c.fleet.ordered {
+		id := p.pseudonymKey()
+		if id == "" || !now.Before(p.Lease) {
+			continue
+		}
+		if own := c.Cfg.Pseudonyms; own != nil && own.ID() == id {
+			return id
+		}
+		if count[id]++; count[id] > count[common] {
+			common = id
+		}
+	}
+	return common
+}
+
+// Pseudonyms returns what turns a name into the pseudonym that gateways use for it; nil if the
+// control plane does not have their key. The caller holds mu.
+func (c pseudonymKeys) Pseudonyms() core.Pseudonyms {
+	if own := c.Cfg.Pseudonyms; own != nil && cmp.Or(c.commonKey(), own.ID()) == own.ID() {
+		return own
+	}
+	return nil
+}
+
+// otherKey returns why a gateway does not find the users whom a correction names by pseudonym; ""
+// if it does, or the correction names none. The caller holds mu.
+func (c pseudonymKeys) otherKey(p *Point, cor *correction.Correction) string {
+	has := p.pseudonymKey()
+	differs := func(made string) bool {
+		if made == "" {
+			made = c.commonKey()
+		}
+		return has != "" && made != "" && has != made
+	}
+	if cor.NamesPseudonym() && differs(cor.PseudonymKey) ||
+		cor.ListsPseudonyms(func(name string) bool {
+			return c.State.ListsPseudonyms(name) && differs(c.State.Lists[name].Body.PseudonymKey)
+		}) {
+		return "it has another pseudonym key than the one that made these pseudonyms, so it does not recognize their users: " + sameKey
+	}
+	return ""
+}
+
+// keyNotice says if a gateway's pseudonyms differ from those of the others. The caller holds mu.
+func (c pseudonymKeys) keyNotice(p *Point) string {
+	has := p.pseudonymKey()
+	if own := c.Cfg.Pseudonyms; has == "" || own != nil && own.ID() == has || has == cmp.Or(c.commonKey(), has) {
+		return ""
+	}
+	return "its pseudonym key differs from that of other gateways: " + sameKey
+}
+
+// PseudonymWarnings says where the pseudonyms of a correction will not work, and which users look
+// like a pseudonym without being one. The caller holds mu.
+func (c pseudonymKeys) PseudonymWarnings(cor *correction.Correction) (out []api.Warning) {
+	for i, u := range cor.Scope.Users {
+		if len(out) == 0 && correction.IsPseudonym("~"+u) {
+			out = append(out, api.Warning{Code: "pseudonym_mark", Field: fmt.Sprintf("scope.users[%d]", i), Detail: fmt.Sprintf("%q is taken as a user's name; if it is a pseudonym, write ~%s", u, u)})
+		}
+	}
+	if names := c.liveNames(func(p *Point) bool { return c.otherKey(p, cor) != "" }); names != "" {
+		out = append(out, api.Warning{Code: "pseudonym_key", Detail: names + " has another pseudonym key, and does not recognize users by these pseudonyms: " + sameKey})
+	}
+	return out
+}
+
+// ListWarnings says where the pseudonyms of a list do not work as they are meant. The caller must
+// not hold mu.
+func (c pseudonymKeys) ListWarnings(name string) []api.Warning {
+	c.RLock()
+	defer c.RUnlock()
+	if !c.State.ListsPseudonyms(name) {
+		return nil
+	}
+	out := c.PseudonymWarnings(&correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
+	if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
+		out = append(out, api.Warning{Code: "stand_in", Detail: names + " runs an earlier release of Andon and cannot read pseudonyms, which the list " + name + " has or has had: " +
+			"corrections that name the list reach every end user there. Update it, or load the list without pseudonyms: " + words.Command("list", "load", name, "FILE")})
+	}
+	return out
+}
+
+// liveNames names the live gateways for which is returns true, as Each does. The caller holds mu.
+func (c pseudonymKeys) liveNames(is func(*Point) bool) string {
+	var names []string
+	for _, p := range c.fleet.Live() {
+		if is(p) {
+			names = append(names, p.Gateway)
+		}
+	}
+	return Each(names)
+}
+
+// Each names gateways as the subject of a verb in the singular: "gw-1", or "each of gw-1, gw-2".
+// It returns "" for none.
+func Each(names []string) string {
+	all := strings.Join(slices.Sorted(slices.Values(names)), ", ")
+	if len(names) > 1 {
+		return "each of " + all
+	}
+	return all
+}

@@ -1,0 +1,68 @@
+// Package fleet tracks the gateways: which there are, what each serves and enforces, and
+// when a correction takes effect. A correction only counts as enforced at a gateway once
+// that gateway reports it. The package also sends orders, and answers gateways that ask for
+// them.
+package fleet
+
+import (
+	"sync/atomic"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/audit"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	pseudonymKeys
+	audit     *audit.Service
+	Points    map[string]*Point
+	ordered   []*Point                   // the same by name, see Arrange
+	trackers  map[uint64]*tracker        // effects that are not complete, by revision
+	names     atomic.Pointer[ModelNames] // nil: must be computed again
+	Displaced map[string]int             // by block: how many callers have come back under another name; package related sets it
+	Probes    Probes                     // package probes sets it
+	OrderKey  func() order.PublicKey     // the key that signs orders now; it comes from package trust
+	Unwatched atomic.Pointer[[]string]   // stages whose breach could not be written to the ledger; package restorations sets it
+	endedHits map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
+	syncs     stateCache
+}
+
+// New returns the service.
+func New(c *core.Core, audit *audit.Service) *Service {
+	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{}}
+	s.pseudonymKeys = pseudonymKeys{c, s}
+	return s
+}
+
+// Module returns the package's routes, clock and message handlers.
+func (c *Service) Module() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/points", "point.read", c.getPoints).
+				Doc("listPoints", "List the gateways").Gives(200, api.PointList{}),
+			core.Delete("/api/v1/points/{name}", "point.remove", c.deletePoint).
+				Doc("removePoint", "Remove a gateway from the list that will not come back", "It must not be running: stop it first.").In("name", "of the gateway").
+				Gives(204, nil, "It was removed"),
+			core.Get("/api/v1/requests/{id}", "request.explain", c.getRequest).
+				Doc("explainRequest", "Explain why a request was refused, cut off or changed").In("id", "the andon-request-id of its answer").
+				Gives(200, api.Request{}, "The gateways' decisions about it"),
+			core.Get("/api/v1/kinds", "correction.read", c.getKinds).
+				Doc("listKinds", "List the kinds of corrections, with the measured time until each was enforced everywhere").
+				Gives(200, api.KindList{}, "The kinds, most restrictive first"),
+			core.Get("/api/v1/use-cases", "correction.read", getUseCases).
+				Doc("listUseCases", "List the use cases").Gives(200, api.UseCaseList{}, "The use cases"),
+			core.Get("/api/v1/models", "model.read", c.getModels).
+				Doc("listModels", "List the models that corrections can name").Gives(200, api.ModelList{}),
+		},
+		Clock: c.unrecorded,
+		Bus: map[string]func(bus.Msg){
+			order.SubjectBeat: c.onHeartbeat,
+			order.SubjectSync: c.onSync,
+			order.SubjectAck:  c.onAck,
+		},
+	}
+}

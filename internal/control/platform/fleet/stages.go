@@ -1,0 +1,123 @@
+package fleet
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/order"
+	"andon/playbook"
+)
+
+// baselineTime bounds the wait for the answers about recorded calls.
+const baselineTime = 2 * time.Second
+
+// noteStages applies the stages of a heartbeat. The caller holds mu.
+func (p *Point) noteStages(b *order.Beat) {
+	if p.Stages = b.Stages; len(b.Stages) > order.MaxStages {
+		p.Stages = nil
+	}
+}
+
+// reported returns those of some stages that the gateway's last heartbeat has. The caller holds mu.
+func (p *Point) reported(stages *[]string) []string {
+	if stages == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(*stages), func(name string) bool {
+		_, has := p.Stages[name]
+		return !has
+	})
+}
+
+// HasClosed reports whether the gateway has closed a stage of a correction by itself. The caller holds mu.
+func (p *Point) HasClosed(c *correction.Correction) bool {
+	return slices.ContainsFunc(c.Returned, func(cl correction.Clause) bool {
+		return !cl.Proven && p.Stages[cl.Stage].Closed
+	})
+}
+
+// KnowsStages reports whether the gateway obeys correction.Clause. The caller holds mu.
+func (p *Point) KnowsStages() bool { return slices.Contains(p.Features, correction.NeedsReturned) }
+
+// NeedsStages reports whether a correction may only be lifted in one step on explicit request: by the plan in
+// force, or by the one under which it was applied.
+func NeedsStages(s *state.State, r *state.Record, now time.Time) bool {
+	return (r.Plan.RequiresStages() || s.Plan.Current.RequiresStages()) && r.Mode != correction.Shadow && r.StateAt(now) == "active"
+}
+
+// Lapses reports whether a correction ends if it is not ratified in time. It does not if it, or one that was
+// applied with it, is part of a restoration that was approved: that would give everything back at once.
+// Nor does it if it was waiting when a backup was restored: it may have been ratified since the backup.
+func Lapses(s *state.State, r *state.Record) bool {
+	restored := func(id string) bool {
+		x := s.Restorations.Of(id)
+		return x != nil && x.Live() && x.Last(recovery.TypeAgreed) != nil
+	}
+	return r.Ratification.Then == authority.Lapse && !r.Ratification.Overdue && !r.Since().Before(s.Restored.Reserved) &&
+		!restored(r.ID) && !slices.ContainsFunc(r.Held, restored)
+}
+
+// Baseline asks the gateways how the recorded calls of some models went in a period; models is nil for all.
+// Served, Errors and Latency are set. ok is false if no gateway that has answered has such a call. The
+// caller holds no lock.
+func Baseline(ctx context.Context, c *Service, models []string, from, until time.Time) (sum order.StageCounts, ok bool) {
+	ask, err := json.Marshal(order.TrafficAsk{Baseline: &order.BaselineAsk{Models: models, From: from, Until: until}})
+	if err != nil {
+		return sum, false
+	}
+	answered := map[string]bool{}
+	for _, data := range c.GatherWithin(ctx, baselineTime, order.SubjectTraffic, ask, c.LivePoints()) {
+		var a order.Traffic
+		if json.Unmarshal(data, &a) == nil && a.Baseline != nil && !answered[a.Gateway] {
+			answered[a.Gateway] = true
+			sum.Add(a.Baseline)
+		}
+	}
+	return sum, sum.Served+sum.Errors > 0
+}
+
+// EndMoves reports whether the control plane moves the expiry of a correction before it is reached: while it
+// is a temporary containment that stays until it is decided, or is being restored in stages. Such an expiry
+// is not an end that customers or the public may be told. Nor is that of such a containment while the run
+// that replaces it is under way: its steps decide how long the restriction lasts.
+func EndMoves(s *state.State, r *state.Record) bool {
+	if r.Gone != "" || r.ExpiresAt.IsZero() {
+		return false
+	}
+	if back := s.Restorations.Of(r.ID); back != nil && back.Live() && back.Last(recovery.TypeAgreed) != nil {
+		return true
+	}
+	return !decideBy(s, r).IsZero() || slices.ContainsFunc(s.Open[state.OpenRun].IDs(), func(id string) bool {
+		from := s.Playbook.Runs[s.Playbook.Runs[id].From]
+		return from != nil && from.Gap != nil && from.Gap.Then != playbook.Lapse && slices.Contains(from.Gap.Corrections, r.ID)
+	})
+}
+
+// decideBy returns when the decision is due about a temporary containment that stays without one; zero for any
+// other correction.
+func decideBy(s *state.State, r *state.Record) time.Time {
+	if r.Gone != "" || r.ExpiresAt.IsZero() {
+		return time.Time{}
+	}
+	if run := s.Playbook.Runs[ContainmentOf(s, r.ID)]; run != nil && run.Gap.Then != playbook.Lapse {
+		return run.Gap.DecideBy
+	}
+	return time.Time{}
+}
+
+// ContainmentOf returns the run of the undecided temporary containment that has applied a correction, or "".
+func ContainmentOf(s *state.State, correction string) string {
+	for _, id := range s.Open[state.OpenRun].IDs() {
+		if g := s.Playbook.Runs[id].Gap; g != nil && slices.Contains(g.Corrections, correction) {
+			return id
+		}
+	}
+	return ""
+}

@@ -1,0 +1,56 @@
+package fleet
+
+import (
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+)
+
+// StandInWarnings names the live gateways that run an earlier release and therefore enforce more
+// than a correction asks for. The caller holds mu.
+func StandInWarnings(c *Service, cor *correction.Correction) (out []api.Warning) {
+	needing := core.WithNeeds(*cor)
+	names := map[string][]string{} // gateways by what they enforce beyond it
+	for _, p := range c.Live() {
+		if _, beyond := correction.StandIn(&needing, p.Features); beyond != nil {
+			what := strings.Join(beyond, ", and ")
+			names[what] = append(names[what], p.Gateway)
+		}
+	}
+	for what, who := range names {
+		out = append(out, api.Warning{Code: "stand_in", Detail: Each(who) + " runs an earlier release of Andon and enforces a stricter form until it is updated: it " + what})
+	}
+	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
+	return out
+}
+
+// ListUseWarnings returns the ListWarnings of a list, and the StandInWarnings of the corrections
+// that name it. The caller must not hold mu.
+func ListUseWarnings(c *Service, name string) []api.Warning {
+	out := c.ListWarnings(name)
+	c.RLock()
+	defer c.RUnlock()
+	for _, r := range c.State.Unended {
+		if !slices.Contains(state.ListNames(&r.Correction), name) {
+			continue
+		}
+		for _, w := range StandInWarnings(c, &r.Correction) {
+			w.Detail = r.ID + ": " + w.Detail
+			out = append(out, w)
+		}
+	}
+	return out
+}
+
+// StageWarnings names the live gateways that do not follow stages. The caller holds mu.
+func StageWarnings(c *Service) []api.Warning {
+	names := c.liveNames(func(p *Point) bool { return !p.KnowsStages() })
+	if names == "" {
+		return nil
+	}
+	return []api.Warning{{Code: "stand_in", Detail: names + " runs an earlier release of Andon without stages, and restricts all callers in scope until the corrections are lifted"}}
+}

@@ -1,0 +1,202 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+)
+
+// previousVersion is what a pin can give instead of a version: the one before the current.
+const previousVersion = "previous"
+
+// namePin replaces the version of a pin by the name that gateways use, and returns what it
+// replaced. It is an error if several versions could be the previous one.
+func namePin(c *Service, names *ModelNames, cor *correction.Correction) (took api.NamedModel, err error) {
+	pin := cor.Params.Pin
+	if pin == "" {
+		return took, nil
+	}
+	if pin != previousVersion {
+		if found := names.VersionMeant(&cor.Scope, &cor.Scope, pin); len(found) == 1 && found[0].Version != pin {
+			cor.Params.Pin = found[0].Version
+			took = api.NamedModel{Name: pin, Model: found[0].Model, Version: found[0].Version}
+		}
+		return took, nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	live := c.Live()
+	if len(cor.Scope.Models) != 1 {
+		return took, api.BadField("params.pin", "with previous, name exactly one model; or give a version")
+	}
+	m := cor.Scope.Models[0]
+	if Serves(live, m, previousVersion) { // a version has this name
+		return took, nil
+	}
+	version := ""
+	for _, p := range live {
+		if len(p.Versions[m]) == 0 {
+			continue
+		}
+		v := before(p.Versions[m][0], p.Versions[m][1:])
+		if v == "" || version != "" && v != version {
+			version = ""
+			break
+		}
+		version = v
+	}
+	if version == "" {
+		return took, api.BadField("params.pin", fmt.Sprintf("the previous version of %s is not clear; name it (available: %s)", m, Versions(live, m)))
+	}
+	cor.Params.Pin = version
+	return api.NamedModel{Name: previousVersion, Model: m, Version: version}, nil
+}
+
+// before returns the version before the current one: the only other one, or the greatest
+// smaller one if all names differ only in their numbers, such as dates. It returns "" if it
+// is not clear.
+func before(current string, others []string) (version string) {
+	if len(others) == 1 {
+		return others[0]
+	}
+	shape := func(v string) string { return digits.ReplaceAllString(v, "0") }
+	less := func(a, b string) bool {
+		return slices.CompareFunc(digits.FindAllString(a, -1), digits.FindAllString(b, -1), func(a, b string) int {
+			a, b = strings.TrimLeft(a, "0"), strings.TrimLeft(b, "0")
+			return cmp.Or(len(a)-len(b), strings.Compare(a, b))
+		}) < 0
+	}
+	for _, v := range others {
+		if shape(v) != shape(current) {
+			return ""
+		}
+		if less(v, current) && (version == "" || less(version, v)) {
+			version = v
+		}
+	}
+	return version
+}
+
+var digits = regexp.MustCompile(`[0-9]+`)
+
+// SamePlace reports whether two pins apply to the same calls.
+func SamePlace(a, b *correction.Correction) bool {
+	return a.Share == b.Share && reflect.DeepEqual(a.Scope, b.Scope) && reflect.DeepEqual(a.Except, b.Except)
+}
+
+// OtherPins returns the active and scheduled pins to other versions that may apply to the
+// same calls as a pin, and that it does not replace.
+func OtherPins(s *state.State, cor *correction.Correction, now time.Time) (out []*state.Record) {
+	if cor.Params.Pin == "" || cor.Mode == correction.Shadow {
+		return nil
+	}
+	apart := func(a, b []string) bool {
+		return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
+	}
+	for _, r := range s.List {
+		if r.Params.Pin == "" || r.Params.Pin == cor.Params.Pin || r.Mode == correction.Shadow || r.Gone != "" || r.ID == cor.ID || r.StateAt(now) == "expired" ||
+			apart(r.Scope.Models, cor.Scope.Models) || apart(r.Scope.Surfaces, cor.Scope.Surfaces) || apart(r.Scope.Orgs, cor.Scope.Orgs) || apart(r.Scope.Keys, cor.Scope.Keys) ||
+			!cor.StartsAt.After(now) && r.StateAt(now) == "active" && SamePlace(&r.Correction, cor) {
+			continue
+		}
+		out = append(out, r)
+	}
+	return out
+}
+
+// Versions are decided by their full names, such as sim-large-2026-10-01. Operators also
+// write only the date, or use another case.
+
+// nameVersions replaces the versions in a correction by the names that gateways decide by,
+// if it is clear which are meant, and returns what it replaced. It does not write to data
+// that cor shares with other corrections.
+func (n *ModelNames) nameVersions(cor *correction.Correction) (took []api.NamedModel) {
+	name := func(s *correction.Scope) {
+		var out []string
+		for _, v := range s.Versions {
+			found := n.VersionMeant(s, &cor.Scope, v)
+			if len(found) == 0 || found[0].Version == v {
+				out = append(out, v)
+				continue
+			}
+			for _, m := range found {
+				out = append(out, m.Version)
+				if m := (api.NamedModel{Name: v, Model: m.Model, Version: m.Version}); !slices.Contains(took, m) {
+					took = append(took, m)
+				}
+			}
+		}
+		s.Versions = out
+	}
+	name(&cor.Scope)
+	cor.Except = cor.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) { name(&s); return s, true })
+	return took
+}
+
+// VersionMeant returns the versions that a text means in a scope, one for each model, or
+// none if it is not clear. The result is the text itself if that is a version's name, or if
+// any text may be one. If the scope has no models, those of within are used.
+func (n *ModelNames) VersionMeant(s, within *correction.Scope, text string) (found []correction.ModelName) {
+	models := s.Models
+	if len(models) == 0 {
+		models = within.Models
+	}
+	named := len(models) > 0
+	if !named {
+		models = slices.Sorted(maps.Keys(n.Models))
+	}
+	itself := []correction.ModelName{{Version: text}}
+	if m, ok, err := n.Find(text); ok && err == nil && m.Version != "" {
+		switch {
+		case m.Version == text:
+			return itself
+		case !named || slices.Contains(models, m.Model):
+			return []correction.ModelName{m}
+		}
+	}
+	for _, model := range models {
+		info := n.Models[model]
+		versions := slices.Compact(slices.Sorted(maps.Values(info.Versions)))
+		if slices.Contains(versions, text) || info.Version == text || slices.Contains(n.others, model) {
+			return itself
+		}
+		var fit []string
+		for _, v := range versions {
+			if strings.EqualFold(v, text) || strings.HasSuffix(strings.ToLower(v), "-"+strings.ToLower(text)) {
+				fit = append(fit, v)
+			}
+		}
+		if len(fit) == 0 {
+			names := []string{text} // the provider's name
+			if named {
+				names = append(names, model+"-"+text) // any model may have a snapshot with that date
+			}
+			for _, name := range names {
+				if m, ok, err := n.Find(name); ok && err == nil && m.Version != "" && m.Model == core.ModelDecidedAs(&info) {
+					fit = []string{m.Version}
+					break
+				}
+			}
+		}
+		if len(fit) > 1 {
+			return nil
+		}
+		if len(fit) == 1 {
+			found = append(found, correction.ModelName{Model: model, Version: fit[0]})
+		}
+	}
+	if !named && len(found) > 1 {
+		return nil
+	}
+	return found
+}

@@ -1,0 +1,308 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
+)
+
+// view returns a correction as the API shows it. The caller holds mu for writing, since
+// computing the effect may complete its measurement.
+func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
+	v := api.Correction{Correction: r.Correction, State: r.StateAt(c.EarliestNow()), Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r)}
+	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
+	if v.State == "lifted" || v.State == "expired" {                 // its stages have ended with it
+		v.Returned = nil
+	}
+	v.Exercise = c.State.InExercise(v.Incident)
+	v.Effect, v.TimeToEffect = effect(r)
+	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
+	v.Ratification, v.DecideBy = RatificationOf(c.State, r, c.EarliestNow()), decideBy(c.State, r)
+	if with := Leads(c.State, r); with != r {
+		v.With = with.ID
+	}
+	if restoration := c.State.Restorations.Of(r.ID); restoration != nil {
+		v.Restoration = restoration.ID
+	}
+	if v.Staged = NeedsStages(c.State, r, c.EarliestNow()); r.Gone == "lifted" {
+		v.LiftedAt = r.Changed
+	}
+	if r.Mode == correction.Shadow && r.Gone == "" {
+		v.Counted = new(int64)
+		for _, p := range c.Points {
+			*v.Counted += p.shadows[r.ID]
+		}
+	}
+	if r.Gone == "" {
+		v.Hits = c.hitsOf(r.ID)
+	} else {
+		v.Hits = hitsOfEnded(c, r)
+	}
+	if v.Hits != nil {
+		markPartial(c.State, r, v.Hits)
+	}
+	if v.State == "active" || v.State == "scheduled" {
+		v.Warnings = UnsparedUsers(c, &r.Correction)
+	}
+	v.Recovered = r.Gone == "" && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
+	return v
+}
+
+// history returns the changes of a correction, with api.Change.Did where the action leaves open whether
+// it restricts more or less afterwards.
+func history(s *state.State, r *state.Record) []api.Change {
+	if !slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "extended" || h.Action == "staged" }) {
+		return r.History
+	}
+	out := slices.Clone(r.History)
+	for i := range out {
+		switch h := &out[i]; h.Action {
+		case "extended":
+			if why, earlier := strings.CutPrefix(h.Reason, entry.EndsEarlier); earlier {
+				h.Did, h.Reason = "shortened", why
+			}
+		case "staged":
+			h.Did = stagedBy(s, r.ID, h.Entry)
+		}
+	}
+	return out
+}
+
+// stagedBy says what an entry of a restoration did to one of its corrections.
+func stagedBy(s *state.State, id string, seq uint64) string {
+	for _, name := range slices.Backward(s.Restorations.IDs()) {
+		r := s.Restorations.Get(name)
+		if !slices.Contains(r.Corrections, id) {
+			continue
+		}
+		at, found := slices.BinarySearchFunc(r.History, seq, func(h recovery.Change, seq uint64) int { return cmp.Compare(h.Entry, seq) })
+		if !found {
+			continue
+		}
+		switch r.History[at].Type {
+		case recovery.TypeOpened:
+			return "stage opened"
+		case recovery.TypePassed:
+			return "stage passed"
+		case recovery.TypeClosed, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeAborted:
+			return "tightened"
+		}
+	}
+	return ""
+}
+
+// minuteCurrent is how long after a heartbeat its counts of the last minute are shown.
+const minuteCurrent = 30 * time.Second
+
+// hitsOf adds up what gateways have counted for a correction; nil if none of them counts. The
+// caller holds mu.
+func (c *Service) hitsOf(id string) *api.Hits {
+	var v *api.Hits
+	var lastMinute int64
+	heard, lately := 0, c.Cfg.Now().Add(-minuteCurrent)
+	for _, p := range c.Points {
+		if p.started.IsZero() {
+			continue
+		}
+		if v == nil {
+			v = &api.Hits{}
+		}
+		h := p.hits[id]
+		if p.Seen.After(lately) && (h.LastMinute != nil || h.Calls == 0) {
+			if heard++; h.LastMinute != nil {
+				lastMinute += *h.LastMinute
+			}
+		}
+		*v = addHits(*v, h, p.started)
+	}
+	if v != nil {
+		if v.Unheard = len(c.Points) - heard; heard > 0 {
+			v.LastMinute = &lastMinute
+		}
+	}
+	return v
+}
+
+func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction, error) {
+	c.Lock()
+	defer c.Unlock()
+	r := c.State.Corrections[id]
+	if r == nil {
+		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
+	}
+	v := c.ViewFor(op, r)
+	if v.State == "active" || v.State == "scheduled" {
+		v.Warnings = append(v.Warnings, StandInWarnings(c, r.WithListed(c.State.ListsPseudonyms))...)
+	}
+	v.First = c.firstEffect(r)
+	for _, id := range r.Held {
+		addCut(v.First, c.firstEffect(c.State.Corrections[id]))
+	}
+	if v.Verified != nil && len(v.Verified.Points) == listedPoints || len(v.Effect.Points) == 0 {
+		v.Verified = c.Probes.Verified(r, v.Incident, math.MaxInt)
+	}
+	if until := core.UndoAlone(c.State, op, r); c.EarliestNow().Before(until) {
+		v.UndoAlone = until
+	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.Gone != "" {
+		return v, nil
+	} else if err != nil {
+		v.LiftedBy, v.LiftTakes = authority.SetOf(a.Roles...).Names(), a.Approvals
+	} else {
+		v.LiftTakes = a.Approvals
+	}
+	return v, nil
+}
+
+// firstEffect returns how a correction took effect when it was applied; nil if it was changed before
+// that was measured. The caller holds mu for writing.
+func (c *Service) firstEffect(r *state.Record) *api.FirstEffect {
+	switch {
+	case r == nil:
+	case r.AsApplied(), r.First != nil && r.First.Revision == r.Revision:
+		e, took := c.Effect(r, c.Cfg.Now())
+		return &api.FirstEffect{Revision: r.Revision, TimeToEffect: took, Points: e.Points}
+	case r.First != nil:
+		return &api.FirstEffect{Revision: r.First.Revision, TimeToEffect: r.First.TimeToEffect, Points: append([]api.PointEffect{}, r.First.Points...)}
+	}
+	return nil
+}
+
+// addCut adds the requests that the stop of a dependent system has cut to those of the stop that it
+// was made with.
+func addCut(to, held *api.FirstEffect) {
+	if to == nil || held == nil || held.Revision == to.Revision {
+		return
+	}
+	for _, h := range held.Points {
+		if at := slices.IndexFunc(to.Points, func(p api.PointEffect) bool { return p.Name == h.Name }); at >= 0 {
+			to.Points[at].Cut += h.Cut
+		}
+	}
+}
+
+// ChangeOne runs a command on the correction in the path, and answers with the changed
+// correction. warn adds warnings to the answer.
+func ChangeOne[T any](c *Service, cl *core.Call, x T, run func(ctx context.Context, op *state.Operator, id string, x T) error, warn ...func(op *state.Operator, id string) []api.Warning) error {
+	id := cl.R.PathValue("id")
+	if err := run(cl.R.Context(), cl.Op, id, x); err != nil {
+		return err
+	}
+	v, err := c.ShowCorrection(cl.Op, id)
+	if err != nil {
+		return err
+	}
+	for _, w := range warn {
+		v.Warnings = append(v.Warnings, w(cl.Op, id)...)
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// measuring is how long after a correction was applied its share of traffic may still arrive. If it
+// has not by then, the ratification stays as it is.
+const measuring = 15 * time.Second
+
+func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Ratification {
+	r := of.Ratification
+	if r == nil {
+		return nil
+	}
+	v := &api.Ratification{State: "pending", Rules: r.Rules, Approvals: r.Approvals, Approvers: r.Approvers, By: append([]string{}, r.By...), Until: r.Until, Then: r.Then, Share: r.Share, Notes: r.Notes}
+	if r.Then == authority.Lapse && r.Pending() && of.Gone == "" && !Lapses(s, of) {
+		v.Then = authority.Stay
+	}
+	switch {
+	case !r.Pending():
+		v.State = "ratified"
+	case r.Overdue:
+		v.State = "overdue"
+	case r.Share == nil && of.Gone == "" && now.Sub(of.Since()) < measuring:
+		least := core.Ask(s, core.Question(s, authority.Tighten, &of.Correction, new(0.0)))
+		v.Provisional = least.Approvals < r.Approvals
+	}
+	return v
+}
+
+// ReaderOf returns an operator as a reader of incidents, with their teams in the current
+// plan.
+func ReaderOf(s *state.State, op *state.Operator) incident.Reader {
+	return incident.Reader{ID: op.ID, Roles: op.Roles, Teams: teamsOf(s, op)}
+}
+
+// teamsOf returns the operator's teams in the current plan.
+func teamsOf(s *state.State, op *state.Operator) []string {
+	if s.Plan.Current == nil || op.Name == "" {
+		return nil
+	}
+	var out []string
+	for _, t := range s.Plan.Current.Teams {
+		if slices.Contains(t.Members, op.Name) {
+			out = append(out, t.Name)
+		}
+	}
+	return out
+}
+
+// ViewFor is view for an operator: it leaves out an incident that the operator may not see.
+// The caller holds mu for writing.
+func (c *Service) ViewFor(op *state.Operator, r *state.Record) api.Correction {
+	return c.ViewWith(op, r, func(r *state.Record) (api.Effect, *float64) { return c.Effect(r, c.Cfg.Now()) })
+}
+
+// ViewWith is ViewFor with another way to find out where a correction is enforced, such as Tally.
+func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
+	v := c.view(r, effect)
+	if !Knows(c.State, op, v.Incident) {
+		v.Incident = ""
+	}
+	v.Verified = c.Probes.Verified(r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
+	return v
+}
+
+// Knows reports whether an operator may see the incident with an id.
+func Knows(s *state.State, op *state.Operator, id string) bool {
+	in := s.Book().Incident(id)
+	return in == nil || s.Book().Sees(ReaderOf(s, op), in)
+}
+
+func viewLinks(l *state.Links) *api.Links {
+	if l == nil {
+		return nil
+	}
+	return &api.Links{Links: slices.Clone(l.Known), Refused: slices.Clone(l.Refused), Unlinked: slices.Clone(l.Unlinked)}
+}
+
+// A stop that affects dependent systems on the hold-down list is applied as several
+// corrections: one for each of them, with its fallback, and the stop itself. For operators
+// it is one action: a change of the stop also changes the corrections applied with it. Each
+// of these can still be lifted alone.
+
+// Leads returns the stop with which a correction was applied, if both are still in force;
+// otherwise the correction itself.
+func Leads(s *state.State, r *state.Record) *state.Record {
+	if with := s.Corrections[r.With]; with != nil && with.Gone == "" && r.Gone == "" {
+		return with
+	}
+	return r
+}
+
+// RatificationOf returns the ratification that a correction needs or has got; nil if there is none.
+func RatificationOf(s *state.State, r *state.Record, now time.Time) *api.Ratification {
+	if s.InCustody(r.ID, "ratified") != nil { // the custody case has approvals of its own
+		return nil
+	}
+	return viewRatification(s, Leads(s, r), now)
+}

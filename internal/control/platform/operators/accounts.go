@@ -1,0 +1,347 @@
+package operators
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/words"
+)
+
+// postEnrol gives the caller a new token. Only this answer contains it.
+func (c *Service) postEnrol(cl *core.Call) error {
+	if err := cl.NotByToken("enrol an operator"); err != nil {
+		return err
+	}
+	token, hash := Secret(TokenPrefix)
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if op := s.Operators[cl.Op.ID]; !op.Active() || !op.First {
+			return nil, api.NewProblem("enrolled", cl.Op.Name+" has already enrolled. If that was not you, another person did it in your name: ask an administrator to remove the account (andon operators rm "+cl.Op.ID+")")
+		}
+		return []core.Draft{{Kind: entry.TypeEnrolled, Body: entry.EnrolledBody{ID: cl.Op.ID, Token: hash}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := viewOperator(c.State.Operators[cl.Op.ID])
+	c.RUnlock()
+	v.Token = token
+	return cl.Reply(http.StatusCreated, v)
+}
+
+const TokenPrefix = "op_"
+
+// Secret returns a random secret of 256 bits, and its SHA-256 in hex.
+func Secret(prefix string) (text, hash string) {
+	var b [32]byte
+	rand.Read(b[:])
+	text = prefix + base64.RawURLEncoding.EncodeToString(b[:])
+	sum := sha256.Sum256([]byte(text))
+	return text, hex.EncodeToString(sum[:])
+}
+
+// EnsureOperator creates an operator with the role administrator if there is none of that
+// name. If it creates one, created is true, and token is its token, which is stored nowhere
+// else; otherwise token is "". See ReplaceToken.
+func (c *Service) EnsureOperator(name string) (token string, created bool, err error) {
+	if err := api.CheckLine("name", name, 200); err != nil || name == "" {
+		return "", false, fmt.Errorf("ensure operator: name must be 1 to 200 bytes of text")
+	}
+	token, hash := Secret(TokenPrefix)
+	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		created = false
+		if OperatorNamed(s, name) != nil {
+			return nil, nil
+		}
+		if api.ReservedName(name) {
+			return nil, fmt.Errorf("the name looks like one of Andon's own actors or like the id of an operator; choose another")
+		}
+		created = true
+		return []core.Draft{{Kind: entry.TypeOperator, Body: entry.OperatorBody{ID: "op-" + strconv.Itoa(s.NOperators+1), Name: name, Role: string(authority.Administrator), Token: hash}}}, nil
+	})
+	if err != nil {
+		return "", false, fmt.Errorf("ensure operator %s: %w", name, err)
+	}
+	if !created {
+		return "", false, nil
+	}
+	return token, true, nil
+}
+
+// Removed reports whether an operator with the name was removed, and no other has it.
+func Removed(s *state.State, name string) bool {
+	return OperatorNamed(s, name) == nil && slices.ContainsFunc(s.OperatorList, func(id string) bool { return s.Operators[id].Name == name })
+}
+
+// ReplaceToken gives an operator a new token if the old one is lost. The old one becomes
+// invalid at once.
+func (c *Service) ReplaceToken(name string) (token string, err error) {
+	token, hash := Secret(TokenPrefix)
+	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		op := OperatorNamed(s, name)
+		if op == nil {
+			return nil, fmt.Errorf("there is no operator with that name")
+		}
+		return []core.Draft{{Kind: entry.TypeToken, Body: entry.OperatorBody{ID: op.ID, Token: hash}}}, nil
+	})
+	if err != nil {
+		return "", fmt.Errorf("replace token of operator %s: %w", name, err)
+	}
+	return token, nil
+}
+
+// TokenValid reports whether a token is an operator's. Programs that stored a token use it
+// to check it.
+func (c *Service) TokenValid(token string) bool {
+	_, err := c.ByToken(token, false)
+	return err == nil
+}
+
+func OperatorNamed(s *state.State, name string) *state.Operator {
+	for _, op := range s.Operators {
+		if op.Name == name && op.Active() {
+			return op
+		}
+	}
+	return nil
+}
+
+func viewOperator(op *state.Operator) api.NamedOperator {
+	v := api.NamedOperator{ID: op.ID, Name: op.Name, Role: op.Roles.String(), Roles: roleNames(op), Held: []api.Tenure{}, Source: "local", Enrolled: !op.First, Factors: factors(op),
+		CreatedAt: op.Created, CreatedBy: op.By, RemovedAt: op.Removed}
+	if !op.Own() {
+		v.Source = "issuer"
+	}
+	for _, t := range op.Tenures {
+		v.Held = append(v.Held, api.Tenure{Roles: t.Roles.Names(), Since: t.Since, Until: t.Until})
+	}
+	return v
+}
+
+func (c *Service) getOperators(cl *core.Call) error {
+	list := api.OperatorList{Operators: []api.NamedOperator{}}
+	c.RLock()
+	for _, id := range c.State.OperatorList {
+		list.Operators = append(list.Operators, viewOperator(c.State.Operators[id]))
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// postOperator creates an operator. Only this answer contains the token.
+func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
+	if b.Name == "" {
+		return api.BadField("name", "missing")
+	}
+	if err := api.CheckLine("name", b.Name, 200); err != nil {
+		return err
+	}
+	if api.ReservedName(b.Name) {
+		return api.BadField("name", strconv.Quote(api.Short(b.Name))+" looks like one of Andon's own actors or like the id of an operator; choose another name, such as the person's user name")
+	}
+	if err := cl.NotByToken("make operators"); err != nil {
+		return err
+	}
+	if b.Role != "" && len(b.Roles) > 0 {
+		return api.BadField("role", "give either role or roles")
+	}
+	if b.Role == "" && len(b.Roles) == 0 {
+		return api.BadField("role", "missing: give role, or roles for several", authority.All.Names()...)
+	}
+	made := entry.OperatorBody{Name: b.Name, Role: b.Role, Roles: b.Roles, Enrol: true}
+	roles, err := authority.ParseRoles(made.Names()...)
+	if err != nil {
+		return api.BadField("roles", err.Error(), authority.All.Names()...)
+	}
+	if len(b.Roles) > 0 {
+		made.Roles = roles.Names() // without duplicates
+	}
+	token, hash := Secret(TokenPrefix)
+	id := ""
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if op := OperatorNamed(s, b.Name); op != nil {
+			return nil, api.NewProblem("operator_exists", op.ID+" already has this name; names must be unique")
+		}
+		if err := staffs(s, cl.Op, 0, roles); err != nil {
+			return nil, err
+		}
+		id = "op-" + strconv.Itoa(s.NOperators+1)
+		made.ID, made.Token = id, hash
+		return []core.Draft{{Kind: entry.TypeOperator, Body: made}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := viewOperator(c.State.Operators[id])
+	c.RUnlock()
+	v.Token = token
+	cl.W.Header().Set("Location", "/api/v1/operators/"+id)
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// deleteOperator removes an operator. Their token becomes invalid at once, and their
+// approvals of open requests no longer count.
+func (c *Service) deleteOperator(cl *core.Call) error {
+	id, reason := c.IDOf(cl.R.PathValue("id")), cl.R.URL.Query().Get("reason")
+	if len(reason) > api.MaxReason {
+		return api.BadField("reason", fmt.Sprintf("has %d bytes; at most %d", len(reason), api.MaxReason))
+	}
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		op := s.Operators[id]
+		if op == nil {
+			return nil, noOperator(s, id)
+		}
+		if !op.Active() {
+			return nil, nil // already removed
+		}
+		if err := AdministratorRemains(s, op); err != nil {
+			return nil, err
+		}
+		return []core.Draft{{Kind: custody.TypeOpRemoved, Body: entry.RemovedOperatorBody{ID: id, Reason: reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := viewOperator(c.State.Operators[id])
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}
+
+// AdministratorRemains returns an error if op is the last administrator with a local
+// account. Accounts from an identity provider do not count, since it may fail or be
+// compromised.
+func AdministratorRemains(s *state.State, op *state.Operator) error {
+	if !op.Own() || !op.Roles.Has(authority.Administrator) {
+		return nil
+	}
+	for _, o := range s.Operators {
+		if o.Active() && o.ID != op.ID && o.Own() && o.Roles.Has(authority.Administrator) {
+			return nil
+		}
+	}
+	return api.NewProblem("last_operator", op.Name+" is the last administrator with a local account: without it, no operator could be added")
+}
+
+// postRoles changes an operator's roles from now on. Earlier actions keep counting by the
+// roles at that time.
+func (c *Service) postRoles(cl *core.Call) error {
+	if err := cl.NotByToken("change roles"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.NewRoles](cl)
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	roles, err := authority.ParseRoles(b.Roles...)
+	if err != nil {
+		return api.BadField("roles", err.Error(), authority.All.Names()...)
+	}
+	id := c.IDOf(cl.R.PathValue("id"))
+	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+		w := core.Wanted{Question: authority.Question{Act: authority.Staff}, Do: "roles", Subject: id, Says: "give " + api.Short(id) + " the roles " + roles.String(),
+			What: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: b.Reason}, Reason: b.Reason}
+		if op := s.Operators[id]; op.Active() {
+			if w.Says = "give " + op.Name + " the roles " + roles.String(); op.Roles != 0 {
+				w.Says += ", not " + op.Roles.String()
+			}
+			w.Tightens = roles&^op.Roles&^authority.SetOf(authority.Viewer) == 0 // removing roles needs no approval
+		}
+		return w, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := viewOperator(c.State.Operators[id])
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}
+
+// doRoles drafts a change of roles; nothing if they stay the same.
+func (c *Service) doRoles(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[entry.RolesBody](what)
+	if err != nil {
+		return nil, err
+	}
+	roles, err := authority.ParseRoles(b.Roles...)
+	if err != nil {
+		return nil, err
+	}
+	op := s.Operators[b.ID]
+	if !op.Active() {
+		return nil, noOperator(s, b.ID)
+	}
+	if !op.Own() {
+		return nil, api.BadField("roles", op.Name+" gets its roles from the identity provider; change them there, or the mapping in control.oidc.roles")
+	}
+	if op.Roles == roles {
+		return nil, nil
+	}
+	if !roles.Has(authority.Administrator) {
+		if err := AdministratorRemains(s, op); err != nil {
+			return nil, err
+		}
+	}
+	return []core.Draft{{Kind: entry.TypeRoles, Body: b}}, nil
+}
+
+// staffs returns an error if op may not create an operator with these roles. If the rules
+// need approvals for it, the operator is created as a viewer and gets the roles afterwards.
+func staffs(s *state.State, op *state.Operator, had, roles authority.Set) error {
+	if (roles &^ had &^ authority.SetOf(authority.Viewer)) == 0 {
+		return nil
+	}
+	a, err := core.Require(s, op, authority.Question{Act: authority.Staff})
+	if err != nil || a.Approvals == 0 {
+		return err
+	}
+	p := api.NewProblem("approval_needed", fmt.Sprintf("to give an operator a role beyond viewer needs the approval of %s (rule %s)", words.Plural(int64(a.Approvals), "other"), strings.Join(a.Rules, ", ")))
+	p.Hint = "create the operator as a viewer, then change the role, which requests approval: andon operators roles --help"
+	return p
+}
+
+// Readmit gives an operator, by name or id, a new secret to enrol with, and ends their
+// token, password, sessions and API tokens.
+func (c *Service) Readmit(name string) (id, token string, err error) {
+	token, hash := Secret(TokenPrefix)
+	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		op := OperatorNamed(s, name)
+		if op == nil {
+			op = s.Operators[name]
+		}
+		switch {
+		case !op.Active():
+			return nil, fmt.Errorf("there is no operator with that name")
+		case !op.Own():
+			return nil, fmt.Errorf("the account belongs to the identity provider; recover it there")
+		}
+		id = op.ID
+		return []core.Draft{{Kind: entry.TypeReadmitted, Body: entry.ReadmittedBody{ID: id, Token: hash}}}, nil
+	})
+	if err != nil {
+		return "", "", fmt.Errorf("give operator %q new credentials: %w", api.Short(name), err)
+	}
+	return id, token, nil
+}

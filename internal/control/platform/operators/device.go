@@ -1,0 +1,106 @@
+package operators
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"golang.org/x/oauth2"
+
+	"andon/api"
+	"andon/internal/control/core"
+)
+
+// deviceTrip is the state of a device log-in. The waiting program keeps it, encrypted.
+type deviceTrip struct {
+	Code     string    `json:"c"`
+	Verifier string    `json:"v"`
+	Interval int64     `json:"i"`
+	Fresh    bool      `json:"f,omitempty"`
+	Until    time.Time `json:"u"`
+}
+
+const (
+	deviceTripPurpose = "oidc device"
+	pollFor           = 20 * time.Second // how long a poll waits
+	maxPolls          = 256              // at the same time
+	MaxPollsBySource  = 8                // of these, from one address
+	maxDeviceTrip     = 30 * time.Minute
+)
+
+// postDevice starts a device log-in. Each uses resources of the identity provider, so they
+// are limited per address.
+func (c *Service) postDevice(cl *core.Call) error {
+	b, err := core.Decode[api.BeginDevice](cl)
+	if err != nil {
+		return err
+	}
+	_, conf, ctx, err := c.atIssuer(cl)
+	if err != nil {
+		return err
+	}
+	if conf.Endpoint.DeviceAuthURL == "" {
+		return api.NewProblem("not_found", "the identity provider does not support device log-ins; log in with a browser (GET /api/v1/oidc/login)")
+	}
+	if wait := c.Logins.devices.Take(c.Logins.Source(cl.R), c.Cfg.Now()); wait > 0 {
+		return c.tooMany(cl, wait, "too many device log-ins were started from here; wait "+core.Seconds(wait)+" s")
+	}
+	verifier := oauth2.GenerateVerifier()
+	d, err := conf.DeviceAuth(ctx, oauth2.S256ChallengeOption(verifier))
+	if err != nil {
+		c.Log.Warn("the identity provider refused to start a device log-in", "error", redacted(err))
+		return api.NewProblem("oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
+	}
+	until := c.LatestNow().Add(maxDeviceTrip)
+	if !d.Expiry.IsZero() && d.Expiry.Before(until) {
+		until = d.Expiry.UTC()
+	}
+	return cl.Reply(http.StatusOK, api.Device{UserCode: d.UserCode, URL: d.VerificationURI, Complete: d.VerificationURIComplete, ExpiresAt: until,
+		Handle: c.Logins.Seal(deviceTripPurpose, deviceTrip{d.DeviceCode, verifier, d.Interval, b.Fresh, until})})
+}
+
+// postDeviceToken waits up to 20 s for the person to log in, and then opens the session.
+func (c *Service) postDeviceToken(cl *core.Call) error {
+	b, err := core.Decode[api.DevicePoll](cl)
+	if err != nil {
+		return err
+	}
+	var t deviceTrip
+	if !c.Logins.open(deviceTripPurpose, b.Handle, &t) || !c.LatestNow().Before(t.Until) {
+		return api.NewProblem("login_failed", "the handle is unknown or has expired; start again")
+	}
+	done := c.Logins.poll(c.Logins.Source(cl.R))
+	if done == nil {
+		return c.tooMany(cl, pollFor, "too many log-ins are in progress; use a password, a token or a browser (GET /api/v1/oidc/login)")
+	}
+	defer done()
+	p, conf, ctx, err := c.atIssuer(cl)
+	if err != nil {
+		return err
+	}
+	waiting, cancel := context.WithTimeout(ctx, pollFor)
+	defer cancel()
+	tok, err := conf.DeviceAccessToken(waiting, &oauth2.DeviceAuthResponse{DeviceCode: t.Code, Interval: t.Interval}, oauth2.VerifierOption(t.Verifier))
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
+		return cl.Reply(http.StatusAccepted, api.DevicePending{State: "pending"})
+	}
+	fail := func(err error) (identity, error) {
+		c.Log.Warn("refused the identity provider's answer to a device log-in", "error", err)
+		c.Metrics.Logins.WithLabelValues("failed").Inc()
+		return identity{}, api.NewProblem("oidc_failed", "the identity provider refused, or its answer is not valid; the control plane's log says why. Start again.")
+	}
+	if err != nil {
+		_, err = fail(redacted(err))
+		return err
+	}
+	who, err := c.fromToken(ctx, p, tok, "", t.Fresh, fail)
+	if err != nil {
+		return err
+	}
+	v, err := c.loginAs(cl.R.Context(), who)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusCreated, v)
+}

@@ -1,0 +1,184 @@
+package operators
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/domain/people"
+	"andon/internal/lib/durable"
+)
+
+// PeopleFile has data about operators that must not be in the ledger. It is always replaced
+// as a whole, synced and renamed, so a crash leaves either the old or the new version. It
+// is written before the entry that refers to its data; data without an entry is removed at
+// the next start.
+type PeopleFile struct {
+	name string // "": in memory only
+
+	writing sync.Mutex // one writer at a time; taken before mu, which is not held during disk access
+	mu      sync.Mutex
+	data    peopleData
+	written time.Time // when the times of last use were last written
+	changed bool
+}
+
+type peopleData struct {
+	Key       []byte               `json:"key"`       // 256 bits; for encryption and hashing in this installation
+	Passwords map[string]string    `json:"passwords"` // verifier → argon2id hash
+	Seen      map[string]time.Time `json:"seen"`      // credential → approximate time of its last use
+}
+
+// seenPace is how often times of last use are written.
+const seenPace = 5 * time.Minute
+
+// openPeopleFile reads the file, or creates it. A damaged file is renamed: passwords are
+// lost, but tokens still work, and the control plane can start.
+func openPeopleFile(name string, now time.Time, log *slog.Logger) (*PeopleFile, error) {
+	f := &PeopleFile{name: name, written: now}
+	if name != "" {
+		data, err := os.ReadFile(name)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("read %s: %w", name, err)
+		}
+		if err == nil {
+			if err = f.Read(data); err != nil {
+				aside := name + ".damaged-" + now.UTC().Format("20060102T150405")
+				if rerr := os.Rename(name, aside); rerr != nil {
+					return nil, fmt.Errorf("put %s aside: %w", name, rerr)
+				}
+				log.Error("the file with passwords is damaged and was put aside: passwords have to be set again, and users of the identity provider get new accounts; tokens still work", "file", aside, "error", err)
+				f.data = peopleData{}
+			}
+		}
+	}
+	fresh := f.data.Key == nil
+	if fresh {
+		f.data.Key = make([]byte, 32)
+		rand.Read(f.data.Key)
+	}
+	if f.data.Passwords == nil {
+		f.data.Passwords = map[string]string{}
+	}
+	if f.data.Seen == nil {
+		f.data.Seen = map[string]time.Time{}
+	}
+	if fresh {
+		return f, f.write()
+	}
+	return f, nil
+}
+
+func (f *PeopleFile) Read(data []byte) error {
+	if err := json.Unmarshal(data, &f.data, json.RejectUnknownMembers(true)); err != nil {
+		return err
+	}
+	if len(f.data.Key) != 32 {
+		return errors.New("its key does not have 256 bits")
+	}
+	for id, h := range f.data.Passwords {
+		if err := people.CheckHash(h); err != nil {
+			return fmt.Errorf("password %s: %w", api.Short(id), err)
+		}
+	}
+	return nil
+}
+
+// write writes the file. The caller holds writing, or no one else uses f yet.
+func (f *PeopleFile) write() error {
+	if f.name == "" {
+		return nil
+	}
+	f.mu.Lock()
+	data, err := json.Marshal(&f.data, json.Deterministic(true))
+	f.mu.Unlock()
+	if err != nil {
+		return fmt.Errorf("write %s: %w", f.name, err)
+	}
+	return durable.WriteFile(f.name, data, 0o600)
+}
+
+func (f *PeopleFile) password(verifier string) string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.data.Passwords[verifier]
+}
+
+// set stores a hash durably under a verifier.
+func (f *PeopleFile) set(verifier, hash string) error {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	f.mu.Lock()
+	old, had := f.data.Passwords[verifier]
+	f.data.Passwords[verifier] = hash
+	f.mu.Unlock()
+	err := f.write()
+	if err != nil {
+		f.mu.Lock()
+		if delete(f.data.Passwords, verifier); had {
+			f.data.Passwords[verifier] = old
+		}
+		f.mu.Unlock()
+	}
+	return err
+}
+
+// drop removes hashes that are no longer valid, and the times of last use of ended
+// credentials.
+func (f *PeopleFile) drop(password, credential func(id string) bool) error {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	f.mu.Lock()
+	n := len(f.data.Passwords) + len(f.data.Seen)
+	maps.DeleteFunc(f.data.Passwords, func(id, _ string) bool { return password(id) })
+	maps.DeleteFunc(f.data.Seen, func(id string, _ time.Time) bool { return credential(id) })
+	same := n == len(f.data.Passwords)+len(f.data.Seen)
+	f.mu.Unlock()
+	if same {
+		return nil
+	}
+	return f.write()
+}
+
+// touch records in memory that a credential is used. The time never goes back.
+func (f *PeopleFile) touch(id string, now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if now = now.UTC().Round(0); now.After(f.data.Seen[id]) {
+		f.data.Seen[id], f.changed = now, true
+	}
+}
+
+func (f *PeopleFile) seen(id string) time.Time {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.data.Seen[id]
+}
+
+// due reports whether the times of last use should be written now. It returns true only
+// once.
+func (f *PeopleFile) due(now time.Time, pace time.Duration) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.changed || now.Sub(f.written) < pace && !now.Before(f.written) {
+		return false
+	}
+	f.written, f.changed = now, false
+	return true
+}
+
+// keep writes the times of last use.
+func (f *PeopleFile) keep() error {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	return f.write()
+}

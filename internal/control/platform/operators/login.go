@@ -1,0 +1,248 @@
+package operators
+
+import (
+	"context"
+	"crypto/rand"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/people"
+)
+
+// deviceNote identifies a device that has logged in before. It gives no access, but its
+// failed attempts are counted separately.
+type deviceNote struct {
+	Operator string    `json:"o"`
+	Nonce    string    `json:"n"`
+	Until    time.Time `json:"u"`
+}
+
+const (
+	DevicePurpose = "device"
+	deviceFor     = 90 * 24 * time.Hour
+)
+
+// postSession logs an operator in.
+func (c *Service) postSession(cl *core.Call) error {
+	b, err := core.Decode[api.LogIn](cl)
+	if err != nil {
+		return err
+	}
+	if b.Cookie {
+		if err := c.Logins.csrf.Check(cl.R); err != nil {
+			return api.NewProblem("cross_origin", "a session cookie can only be requested from its own site")
+		}
+	}
+	switch {
+	case b.Link != "" && b.Name+b.Password+b.Device+b.Grant+b.Verifier == "":
+		v, err := c.fromLink(cl, b.Link)
+		if err != nil {
+			return err
+		}
+		return c.replySession(cl, v, b.Cookie)
+	case b.Link != "":
+		return api.BadField("link", "give either link, or name and password")
+	case b.Grant != "" && b.Name+b.Password+b.Device == "":
+		v, err := c.fromGrant(cl, b.Grant, b.Verifier)
+		if err != nil {
+			return err
+		}
+		return c.replySession(cl, v, b.Cookie)
+	case b.Grant != "" || b.Verifier != "":
+		return api.BadField("grant", "give either grant and verifier, or name and password")
+	case b.Name == "" || len(b.Name) > 200:
+		return api.BadField("name", "give the account's name, 1 to 200 bytes")
+	case b.Password == "" || len(b.Password) > people.MaxPasswordBytes:
+		return api.BadField("password", "give the password, 1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes")
+	}
+	c.RLock()
+	op := OperatorNamed(c.State, b.Name)
+	id, verifier := "", ""
+	if op != nil {
+		id, verifier = op.ID, op.Verifier
+	}
+	c.RUnlock()
+	var note deviceNote
+	now := c.LatestNow()
+	if !c.Logins.open(DevicePurpose, b.Device, &note) || note.Operator != id || id == "" || !now.Before(note.Until) {
+		note = deviceNote{}
+	}
+	source := c.Logins.Source(cl.R)
+	who := attempt{account: strings.ToLower(b.Name), id: id, verifier: verifier, source: source, device: note.Nonce, known: note.Nonce != "" || id != "" && c.Logins.knows(id, source)}
+	if err := c.tryPassword(cl, who, b.Password); err != nil {
+		return err
+	}
+	c.Logins.remember(id, source)
+	v, err := c.openSession(cl.R.Context(), entry.MethodPassword, func(s *state.State, now time.Time) (string, time.Time, []core.Draft, error) {
+		if op := s.Operators[id]; !op.Active() || op.Verifier != verifier {
+			return "", now, nil, loginFailed() // the password changed or the account ended in the meantime
+		}
+		return id, now, nil, nil
+	})
+	if err != nil {
+		return err
+	}
+	if note.Nonce == "" {
+		note = deviceNote{Operator: id, Nonce: rand.Text()}
+	}
+	note.Until = now.Add(deviceFor)
+	v.Device = c.Logins.Seal(DevicePurpose, note)
+	return c.replySession(cl, v, b.Cookie)
+}
+
+func (c *Service) replySession(cl *core.Call, v api.Session, cookie bool) error {
+	if cookie {
+		c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.EarliestNow()), http.SameSiteStrictMode)
+		v.Token = ""
+	}
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// loginFailed returns the same error for every cause, including an unknown account.
+func loginFailed() *api.Problem {
+	p := api.NewProblem("login_failed", "the name or the password is not right, or this account does not log in with a password")
+	p.Hint = "andon login, if the account belongs to an identity provider; if you lost your password, ask an administrator"
+	return p
+}
+
+// attempt is an attempt to log in with a password.
+type attempt struct {
+	account  string // name as it was typed
+	id       string // of the operator; "": unknown name
+	verifier string // of the password; "": no password is set
+	source   string // address that it comes from
+	device   string // nonce of a device that the account has logged in from before
+	cred     string // credential of a caller who is already logged in
+	known    bool
+}
+
+// key identifies who is delayed after failures.
+func (a *attempt) key() string {
+	switch {
+	case a.cred != "":
+		return "c " + a.cred
+	case a.device != "":
+		return "d " + a.device
+	}
+	return "a " + a.source + " " + a.account
+}
+
+// tryPassword verifies a password. Memory is bounded, failures cause delays, and it takes
+// equally long whether the account exists or not.
+func (c *Service) tryPassword(cl *core.Call, a attempt, password string) error {
+	now := c.Cfg.Now()
+	wait := c.Logins.byName.Try(a.key(), now)
+	bySource := !a.known && a.cred == ""
+	if wait == 0 && bySource {
+		if wait = c.Logins.bySource.Try(a.source, now); wait > 0 {
+			c.Logins.byName.Reset(a.key())
+		}
+	}
+	if wait > 0 {
+		return c.tooMany(cl, wait, "too many failed attempts from here; try again in "+core.Seconds(wait)+" s")
+	}
+	judged := func(right bool) {
+		if right {
+			c.Logins.byName.Clear(a.key())
+		} else {
+			c.Logins.byName.Reset(a.key())
+		}
+		if bySource {
+			c.Logins.bySource.Reset(a.source)
+		}
+	}
+	release := c.Logins.lane(cl.R.Context(), a.known || a.cred != "")
+	if release == nil {
+		judged(false) // the password was not checked
+		return c.tooMany(cl, laneWait, "too many log-ins at the same time; existing sessions and tokens still work")
+	}
+	defer release()
+	hash := c.Logins.file.password(a.verifier)
+	if hash == "" {
+		hash = c.Logins.decoy
+	}
+	right, err := people.Verify(hash, password)
+	if err != nil || !right || a.verifier == "" {
+		who := a.id
+		if who == "" {
+			who = "unknown" // the typed name may be a password
+		}
+		c.Metrics.Logins.WithLabelValues("failed").Inc()
+		c.Log.Warn("a password was wrong", "operator", who, "source", a.source, "error", err)
+		return loginFailed()
+	}
+	judged(true)
+	c.Metrics.Logins.WithLabelValues("done").Inc()
+	if people.Outdated(hash, c.Logins.hashing) {
+		if err := c.Logins.file.set(a.verifier, people.Hash(password, c.Logins.hashing, newSalt())); err != nil {
+			c.Log.Warn("a password's hash could not be updated; the old one stays valid", "operator", a.id, "error", err)
+		}
+	}
+	return nil
+}
+
+func (c *Service) tooMany(cl *core.Call, wait time.Duration, detail string) error {
+	cl.W.Header().Set("Retry-After", core.Seconds(wait))
+	p := api.NewProblem("too_many_attempts", detail)
+	p.Retry = true
+	return p
+}
+
+func newSalt() []byte {
+	salt := make([]byte, people.SaltBytes)
+	rand.Read(salt)
+	return salt
+}
+
+// openSession opens a session for the operator that decide returns, in one transaction with
+// decide's drafts. proved is when the person last confirmed their identity.
+func (c *Service) openSession(ctx context.Context, method string, decide func(s *state.State, now time.Time) (id string, proved time.Time, before []core.Draft, err error)) (api.Session, error) {
+	token, hash := Secret(SessionPrefix)
+	id := ""
+	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		who, proved, drafts, err := decide(s, now)
+		if err != nil {
+			return nil, err
+		}
+		if drafts, err = lastSessions(s, drafts, who); err != nil {
+			return nil, err
+		}
+		id = "s-" + strconv.Itoa(s.People.NSessions+1)
+		return append(drafts, core.Draft{Kind: entry.TypeSession, Body: entry.SessionBody{ID: id, Operator: who, Method: method, Token: hash, ExpiresAt: now.Add(c.Logins.span.Absolute), ProvedAt: proved}}), nil
+	})
+	if err != nil {
+		return api.Session{}, err
+	}
+	c.Logins.file.touch(id, c.Cfg.Now())
+	c.RLock()
+	defer c.RUnlock()
+	v, ok := c.viewSession(id, id)
+	if !ok {
+		return v, api.NewProblem("unauthenticated", "the session was ended at once")
+	}
+	v.Token = token
+	return v, nil
+}
+
+// lastSessions drafts the end of an operator's oldest session if there would be too many.
+func lastSessions(s *state.State, drafts []core.Draft, who string) ([]core.Draft, error) {
+	n, oldest := 0, 0
+	for _, k := range s.People.ByID {
+		if k.Kind == entry.KindSession && k.Owner == who {
+			if i := state.Number(k.ID, "s-"); oldest == 0 || i < oldest {
+				oldest = i
+			}
+			n++
+		}
+	}
+	if n >= MaxSessions {
+		drafts = append(drafts, core.Draft{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: "s-" + strconv.Itoa(oldest), Why: "replaced"}})
+	}
+	return drafts, nil
+}

@@ -1,0 +1,330 @@
+package operators
+
+import (
+	"bytes"
+	"context"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+)
+
+// Bounds of data from the identity provider.
+const (
+	issuerSkew    = time.Minute // largest difference of the clocks
+	issuerTimeout = 10 * time.Second
+	issuerRest    = 2 * time.Second // pause before its configuration is fetched again
+	maxIssuerBody = 1 << 20
+	maxSubject    = 255 // OpenID Connect Core, section 2
+	maxClaimRoles = 1000
+)
+
+// signatures are the accepted algorithms for tokens, all with key pairs. "none" and
+// algorithms with a shared secret are never accepted, whatever the provider's configuration
+// lists.
+var signatures = []string{oidc.RS256, oidc.RS384, oidc.RS512, oidc.ES256, oidc.ES384, oidc.ES512, oidc.PS256, oidc.PS384, oidc.PS512, oidc.EdDSA}
+
+// issuer is an OpenID Connect provider. Its configuration is fetched when it is first
+// needed, so the control plane can start without it.
+type issuer struct {
+	core.OIDC
+	http *http.Client
+
+	mu       sync.Mutex
+	provider *oidc.Provider
+	failed   time.Time // when fetching the configuration last failed
+}
+
+// CheckOIDC returns what is wrong with the settings of an identity provider, by field.
+func CheckOIDC(o *core.OIDC) map[string]error {
+	out := map[string]error{}
+	for field, raw := range map[string]string{"issuer": o.Issuer, "redirect_url": o.RedirectURL} {
+		u, err := url.Parse(raw)
+		switch {
+		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.RawQuery != "" || u.Scheme != "https" && u.Scheme != "http":
+			out[field] = errors.New("must be an https:// address without credentials, query or fragment")
+		case u.Scheme == "http" && !core.Loopback(u.Hostname()):
+			out[field] = errors.New("must be https://; http:// is allowed for addresses of this machine only")
+		}
+	}
+	if u, err := url.Parse(o.RedirectURL); out["redirect_url"] == nil && err == nil && u.Path != "/api/v1/oidc/callback" {
+		out["redirect_url"] = errors.New("must end in /api/v1/oidc/callback")
+	}
+	if o.ClientID == "" {
+		out["client_id"] = errors.New("missing: the client id of this control plane")
+	}
+	if o.RoleClaim == "" {
+		out["role_claim"] = errors.New("missing: the claim with a user's roles, such as groups")
+	}
+	if len(o.Roles) == 0 {
+		out["roles"] = errors.New("missing: the roles for each value of the claim")
+	}
+	for value, roles := range o.Roles {
+		if _, err := authority.ParseRoles(roles...); err != nil || value == "" {
+			out["roles"] = fmt.Errorf("%q: %w", value, errors.Join(err))
+		}
+	}
+	return out
+}
+
+func newIssuer(o *core.OIDC) (*issuer, error) {
+	for field, err := range CheckOIDC(o) {
+		return nil, fmt.Errorf("oidc %s: %w", field, err)
+	}
+	return &issuer{OIDC: *o, http: &http.Client{
+		Transport: bounded{&http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSHandshakeTimeout: issuerTimeout}},
+		// Only the endpoints in the provider's configuration are used, so that no redirect
+		// can send the client secret elsewhere.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}, nil
+}
+
+// bounded reads each response completely, with a limit on size and time, and closes it.
+type bounded struct{ http.RoundTripper }
+
+// RoundTrip returns a response whose body is in memory.
+func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), issuerTimeout)
+	defer cancel()
+	resp, err := b.RoundTripper.RoundTrip(r.WithContext(ctx))
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxIssuerBody+1))
+	if err == nil && len(data) > maxIssuerBody {
+		err = errors.New("the identity provider's answer is longer than 1 MiB")
+	}
+	if err != nil {
+		return nil, err
+	}
+	resp.Body = io.NopCloser(bytes.NewReader(data))
+	return resp, nil
+}
+
+// reach returns the provider's endpoints, and a context for requests to it.
+func (i *issuer) reach(ctx context.Context, now time.Time) (*oidc.Provider, *oauth2.Config, context.Context, error) {
+	ctx = oidc.ClientContext(ctx, i.http)
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if i.provider == nil {
+		if rest := issuerRest - now.Sub(i.failed); rest > 0 && rest <= issuerRest {
+			return nil, nil, nil, errors.New("it could not be reached a moment ago")
+		}
+		p, err := oidc.NewProvider(oidc.ClientContext(context.Background(), i.http), i.Issuer) // used after this request ends
+		if err == nil {
+			err = i.endpoints(p)
+		}
+		if err != nil {
+			i.failed = now
+			return nil, nil, nil, err
+		}
+		i.provider = p
+	}
+	return i.provider, &oauth2.Config{ClientID: i.ClientID, ClientSecret: i.ClientSecret, Endpoint: i.provider.Endpoint(), RedirectURL: i.RedirectURL,
+		Scopes: append([]string{oidc.ScopeOpenID}, i.Scopes...)}, ctx, nil
+}
+
+// endpoints returns an error if the configuration has endpoints that would send secrets
+// unencrypted.
+func (i *issuer) endpoints(p *oidc.Provider) error {
+	var d struct {
+		JWKS string `json:"jwks_uri"`
+	}
+	if err := p.Claims(&d); err != nil {
+		return err
+	}
+	e := p.Endpoint()
+	for at, raw := range []string{e.AuthURL, e.TokenURL, d.JWKS, e.DeviceAuthURL, p.UserInfoEndpoint()} {
+		u, err := url.Parse(raw)
+		if raw == "" && at >= 3 { // the last two are optional
+			continue
+		}
+		if err != nil || u.Host == "" || u.Scheme != "https" && !(u.Scheme == "http" && core.Loopback(u.Hostname())) {
+			return fmt.Errorf("its configuration has %q, which is not an https:// address", raw)
+		}
+	}
+	return nil
+}
+
+// identity is a user as the identity provider describes them. Clients only get it
+// encrypted.
+type identity struct {
+	Subject string    `json:"s"` // hash of issuer and subject
+	Name    string    `json:"n"`
+	Roles   []string  `json:"r"`
+	Proved  time.Time `json:"p,omitzero"` // when the person last confirmed their identity there
+}
+
+// verify checks the ID token raw, which came with the access token tok. nonce is "" for the
+// device flow, which has none. fresh requires that the person confirmed their identity
+// within StepUpFor.
+func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Token, raw, nonce string, fresh bool) (identity, error) {
+	i, now := c.Logins.Issuer, c.Cfg.Now()
+	t, err := p.VerifierContext(ctx, &oidc.Config{ClientID: i.ClientID, SupportedSigningAlgs: signatures, Now: func() time.Time { return now.Add(-issuerSkew) }}).Verify(ctx, raw)
+	if err != nil {
+		return identity{}, err
+	}
+	var claims struct {
+		AZP      string `json:"azp"`
+		AuthTime *int64 `json:"auth_time"`
+		ACR      string `json:"acr"`
+		Login    string `json:"preferred_username"`
+		Name     string `json:"name"`
+	}
+	all := map[string]any{}
+	if err := errors.Join(t.Claims(&claims), t.Claims(&all)); err != nil {
+		return identity{}, err
+	}
+	switch {
+	case nonce != "" && subtle.ConstantTimeCompare([]byte(nonce), []byte(t.Nonce)) != 1:
+		return identity{}, errors.New("the nonce does not belong to this log-in")
+	case t.Subject == "" || len(t.Subject) > maxSubject:
+		return identity{}, errors.New("the subject is missing or too long")
+	case claims.AZP != "" && claims.AZP != i.ClientID, len(t.Audience) > 1 && claims.AZP == "":
+		return identity{}, errors.New("it was issued for another client (azp)")
+	case t.IssuedAt.After(now.Add(issuerSkew)):
+		return identity{}, errors.New("it is issued in the future: the clocks differ by more than " + issuerSkew.String())
+	}
+	who := identity{Subject: c.Logins.subjectHash(t.Issuer, t.Subject), Name: displayName(claims.Login, claims.Name)}
+	if claims.AuthTime != nil {
+		at := time.Unix(*claims.AuthTime, 0).UTC()
+		if at.After(now.Add(issuerSkew)) {
+			return identity{}, errors.New("auth_time is in the future")
+		}
+		if at.After(now) {
+			at = now.UTC().Round(0)
+		}
+		if i.StepUpACR == "" || claims.ACR == i.StepUpACR {
+			who.Proved = at
+		}
+	}
+	if fresh && (who.Proved.IsZero() || now.Sub(who.Proved) >= state.StepUpFor) {
+		return identity{}, errors.New("it does not show that the person has just confirmed their identity (auth_time, acr)")
+	}
+	v := i.claimed(all)
+	if v == nil {
+		if v, err = i.elsewhere(ctx, p, tok, t.Subject); err != nil {
+			return identity{}, err
+		}
+	}
+	roles, err := i.rolesOf(v)
+	if err != nil {
+		return identity{}, err
+	}
+	who.Roles = roles.Names()
+	return who, nil
+}
+
+// errUnsaid means that the identity provider did not send the claim with the roles. The
+// account keeps its roles then, unlike with an empty claim.
+type errUnsaid struct {
+	claim string
+	cause error // why UserInfo failed; nil: it answered without the claim
+}
+
+func (e *errUnsaid) Error() string {
+	text := "the claim " + e.claim + " is missing in the ID token and at UserInfo"
+	if e.cause != nil {
+		text += ", which failed: " + e.cause.Error()
+	}
+	return text
+}
+
+// elsewhere asks UserInfo for the claim that the ID token lacks, since some providers only
+// have it there.
+func (i *issuer) elsewhere(ctx context.Context, p *oidc.Provider, tok *oauth2.Token, subject string) (any, error) {
+	info, err := p.UserInfo(ctx, oauth2.StaticTokenSource(tok))
+	if err != nil {
+		return nil, &errUnsaid{i.RoleClaim, withoutBody(err)}
+	}
+	if info.Subject != subject { // OpenID Connect Core, section 5.3.2
+		return nil, errors.New("UserInfo is about another user")
+	}
+	all := map[string]any{}
+	if err := info.Claims(&all); err != nil {
+		return nil, &errUnsaid{i.RoleClaim, err}
+	}
+	v := i.claimed(all)
+	if v == nil {
+		return nil, &errUnsaid{claim: i.RoleClaim}
+	}
+	return v, nil
+}
+
+// withoutBody returns only the first part of an error, without the text of a response,
+// which may contain data that does not belong in a log.
+func withoutBody(err error) error {
+	text, _, _ := strings.Cut(strings.TrimPrefix(redacted(err).Error(), "oidc: "), ": ")
+	return errors.New(api.Short(text))
+}
+
+// claimed returns the claim with the user's roles; nil if it is missing.
+func (i *issuer) claimed(claims map[string]any) any {
+	if v, ok := claims[i.RoleClaim]; ok {
+		return v
+	}
+	var v any = claims
+	for _, name := range strings.Split(i.RoleClaim, ".") {
+		m, _ := v.(map[string]any)
+		v = m[name]
+	}
+	return v
+}
+
+// rolesOf returns the roles for the claim's values. Values without a mapping give none.
+func (i *issuer) rolesOf(v any) (authority.Set, error) {
+	var values []string
+	switch v := v.(type) {
+	case string:
+		values = []string{v}
+	case []any:
+		if len(v) > maxClaimRoles {
+			return 0, fmt.Errorf("the claim %s has %d values; at most %d are read", i.RoleClaim, len(v), maxClaimRoles)
+		}
+		for _, x := range v {
+			if s, ok := x.(string); ok {
+				values = append(values, s)
+			}
+		}
+	default:
+		return 0, fmt.Errorf("the claim %s is neither text nor a list of texts", i.RoleClaim)
+	}
+	var out authority.Set
+	for value, names := range i.Roles {
+		if slices.Contains(values, value) {
+			s, err := authority.ParseRoles(names...)
+			if err != nil {
+				return 0, err
+			}
+			out |= s
+		}
+	}
+	return out, nil
+}
+
+// displayName returns the name of a new account. It is not an email address, since names
+// stay in the ledger permanently.
+func displayName(names ...string) string {
+	for _, n := range names {
+		n, _, _ = strings.Cut(n, "@")
+		if n = strings.TrimSpace(n); n != "" && api.CheckLine("name", n, 100) == nil {
+			return n
+		}
+	}
+	return "person"
+}

@@ -1,0 +1,195 @@
+package operators
+
+import (
+	"context"
+	"crypto/rand"
+	"net/http"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/people"
+)
+
+// putPassword sets the caller's own password. Other sessions of the account end, in case
+// another person knew the old one.
+func (c *Service) putPassword(cl *core.Call) error {
+	if err := cl.NotByToken("set a password"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.NewPassword](cl)
+	if err != nil {
+		return err
+	}
+	op := cl.Op
+	if !op.Own() {
+		return api.BadField("password", op.Name+" belongs to the identity provider, which has its password")
+	}
+	if err := people.CheckPassword(b.Password, op.Name); err != nil {
+		return api.BadField("password", err.Error())
+	}
+	proved := op.Via != nil && op.Via.Fresh()
+	if op.Verifier != "" && (!proved || b.Current != "") { // a wrong one may mean that the two were swapped
+		if b.Current == "" || len(b.Current) > people.MaxPasswordBytes {
+			return api.BadField("current", "also give the current password, so that a stolen token cannot change it")
+		}
+		if err := c.tryPassword(cl, c.attemptBy(cl), b.Current); err != nil {
+			return err
+		}
+	}
+	hash, err := c.hashPassword(cl, b.Password)
+	if err != nil {
+		return err
+	}
+	if err := c.replacePassword(cl, hash); err != nil {
+		return err
+	}
+	c.RLock()
+	v := api.Password{ID: op.ID, SetAt: c.State.Operators[op.ID].PasswordAt}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}
+
+// replacePassword stores the hash of the caller's new password.
+func (c *Service) replacePassword(cl *core.Call, hash string) error {
+	op, verifier := cl.Op, rand.Text()
+	c.Logins.setting.Lock()
+	defer c.Logins.setting.Unlock()
+	if err := c.Logins.file.set(verifier, hash); err != nil {
+		c.Log.Error("a password cannot be stored", "error", err)
+		return api.NewProblem("unavailable", "the password cannot be stored, because the data folder cannot be written; nothing was changed")
+	}
+	current := ""
+	if op.Via != nil {
+		current = op.Via.Cred.ID
+	}
+	_, err := c.Execute(cl.R.Context(), op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if s.Operators[op.ID].Verifier != op.Verifier {
+			return nil, api.NewProblem("unauthenticated", "the password was changed by another request; nothing was changed")
+		}
+		return append([]core.Draft{{Kind: entry.TypePassword, Body: entry.PasswordBody{ID: op.ID, Verifier: verifier}}}, endSessions(s, op.ID, current, "password_set")...), nil
+	})
+	c.forgetPasswords() // deletes the hash that is not in use: the old one or, after an error, the new one
+	return err
+}
+
+// endSessions drafts the end of an operator's sessions, except for one.
+func endSessions(s *state.State, owner, but, why string) []core.Draft {
+	var out []core.Draft
+	for id, k := range s.People.ByID {
+		if k.Kind == entry.KindSession && k.Owner == owner && id != but {
+			out = append(out, core.Draft{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: why}})
+		}
+	}
+	return out
+}
+
+// forgetPasswords deletes hashes that no account uses. The caller holds Logins.setting, so
+// that no hash is between its file and its entry.
+func (c *Service) forgetPasswords() {
+	counts := map[string]bool{}
+	c.RLock()
+	for _, op := range c.State.Operators {
+		counts[op.Verifier] = op.Active()
+	}
+	c.RUnlock()
+	if err := c.Logins.file.drop(func(v string) bool { return !counts[v] }, func(string) bool { return false }); err != nil {
+		c.Log.Warn("a password's old hash could not be deleted from disk; it is no longer valid", "error", err)
+	}
+}
+
+// hashPassword hashes a password once a place is free, see lane.
+func (c *Service) hashPassword(cl *core.Call, password string) (string, error) {
+	release := c.Logins.lane(cl.R.Context(), true)
+	if release == nil {
+		return "", c.tooMany(cl, laneWait, "many passwords are being set; nothing was changed")
+	}
+	defer release()
+	return people.Hash(password, c.Logins.hashing, newSalt()), nil
+}
+
+// attemptBy returns an attempt by a caller who is already logged in: failures delay only
+// that credential.
+func (c *Service) attemptBy(cl *core.Call) attempt {
+	a := attempt{account: cl.Op.Name, id: cl.Op.ID, verifier: cl.Op.Verifier, source: c.Logins.Source(cl.R), known: true}
+	if cl.Op.Via != nil {
+		a.cred = cl.Op.Via.Cred.ID
+	}
+	return a
+}
+
+// deletePassword removes an operator's password that was lost or may be known to others.
+// The account's own token stays valid.
+func (c *Service) deletePassword(cl *core.Call) error {
+	reason, err := cl.Reason()
+	if err == nil {
+		err = api.ReasonGiven(reason)
+	}
+	if err != nil {
+		return err
+	}
+	id := c.IDOf(cl.R.PathValue("id"))
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		op := s.Operators[id]
+		if !op.Active() {
+			return nil, noOperator(s, id)
+		}
+		if op.Verifier == "" {
+			return nil, nil
+		}
+		return append([]core.Draft{{Kind: entry.TypePasswordGone, Body: entry.RemovedOperatorBody{ID: id, Reason: reason}}}, endSessions(s, id, "", "password_removed")...), nil
+	})
+	if err != nil {
+		return err
+	}
+	c.Logins.setting.Lock()
+	c.forgetPasswords()
+	c.Logins.setting.Unlock()
+	return cl.Reply(http.StatusOK, api.Ended{ID: id, State: "no_password"})
+}
+
+// postStepUp confirms the caller's identity by password, for this session or the operator's
+// own token.
+func (c *Service) postStepUp(cl *core.Call) error {
+	if err := cl.NotByToken("do a step-up"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.StepUp](cl)
+	if err != nil {
+		return err
+	}
+	op := cl.Op
+	switch {
+	case op.Via == nil:
+		return api.NewProblem("unauthenticated", "log in first")
+	case !op.Own():
+		return api.BadField("password", op.Name+" belongs to the identity provider: log in there again (GET /api/v1/oidc/login?fresh=true, or andon step-up)")
+	case op.Verifier == "":
+		p := api.BadField("password", "the account has none yet")
+		p.Hint = "andon operators passwd"
+		return p
+	case b.Password == "" || len(b.Password) > people.MaxPasswordBytes:
+		return api.BadField("password", "give the password, 1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes")
+	}
+	if err := c.tryPassword(cl, c.attemptBy(cl), b.Password); err != nil {
+		return err
+	}
+	return c.provedNow(cl.R.Context(), cl, entry.MethodPassword)
+}
+
+func (c *Service) provedNow(ctx context.Context, cl *core.Call, method string) error {
+	op, cred := cl.Op, cl.Op.Via.Cred.ID
+	entries, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if s.Operators[op.ID].Verifier != op.Verifier {
+			return nil, loginFailed() // the password was changed in the meantime
+		}
+		return []core.Draft{{Kind: entry.TypeProved, Body: entry.ProvedBody{ID: op.ID, Credential: cred, Method: method}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, api.SteppedUp{ID: op.ID, Cred: cred, Until: entries[0].At.Add(state.StepUpFor).UTC()})
+}

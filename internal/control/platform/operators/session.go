@@ -1,0 +1,131 @@
+package operators
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+)
+
+// viewSession returns an open session as the API shows it. The caller holds mu.
+func (c *Service) viewSession(id, current string) (api.Session, bool) {
+	k := c.State.People.ByID[id]
+	if k == nil || k.Kind != entry.KindSession {
+		return api.Session{}, false
+	}
+	op := c.State.Operators[k.Owner]
+	seen := c.Logins.file.seen(id)
+	if seen.Before(k.Made) {
+		seen = k.Made
+	}
+	v := api.Session{ID: id, Operator: op.ID, Name: op.Name, Roles: roleNames(op), Method: k.Method, OpenedAt: k.Made, ExpiresAt: k.Expires,
+		LastUsedAt: seen.Truncate(time.Minute), IdleUntil: seen.Add(c.Logins.span.Idle), ProvedAt: k.Proved, Current: id == current}
+	if v.IdleUntil.After(v.ExpiresAt) {
+		v.IdleUntil = v.ExpiresAt
+	}
+	return v, true
+}
+
+// roleNames returns an operator's roles, never nil.
+func roleNames(op *state.Operator) []string { return append([]string{}, op.Roles.Names()...) }
+
+// whose reads the query parameter "operator": the caller (default), another operator, or
+// "all". Only administrators may see others.
+func (c *Service) whose(cl *core.Call) (owner string, all bool, err error) {
+	q := cl.R.URL.Query()
+	if owner = q.Get("operator"); owner != "all" {
+		owner = c.IDOf(owner)
+	}
+	if owner == "" || owner == cl.Op.ID {
+		return cl.Op.ID, false, nil
+	}
+	if err := cl.Op.May("operator.others"); err != nil {
+		return "", false, err
+	}
+	return owner, owner == "all", nil
+}
+
+func (c *Service) getSessions(cl *core.Call) error {
+	owner, all, err := c.whose(cl)
+	if err != nil {
+		return err
+	}
+	current := ""
+	if cl.Op.Via != nil {
+		current = cl.Op.Via.Cred.ID
+	}
+	list := api.SessionList{Sessions: []api.Session{}}
+	late := c.LatestNow()
+	c.RLock()
+	for id, k := range c.State.People.ByID {
+		if v, ok := c.viewSession(id, current); ok && (all || k.Owner == owner) && c.over(k, late) == "" {
+			list.Sessions = append(list.Sessions, v)
+		}
+	}
+	c.RUnlock()
+	slices.SortFunc(list.Sessions, func(a, b api.Session) int { return state.Number(b.ID, "s-") - state.Number(a.ID, "s-") })
+	return cl.Reply(http.StatusOK, list)
+}
+
+// deleteOwnSession logs the caller out.
+func (c *Service) deleteOwnSession(cl *core.Call) error {
+	if cl.Op.Via == nil || cl.Op.Via.Cred.Kind != entry.KindSession {
+		return api.BadField("session", "this request has a token, not a session; revoke a token with DELETE /api/v1/tokens/{id}")
+	}
+	id := cl.Op.Via.Cred.ID
+	if err := c.endSession(cl, id, "closed", ""); err != nil {
+		return err
+	}
+	if cl.Op.Via.Cookie {
+		c.Logins.setCookie(cl, SessionCookie, "", 0, http.SameSiteStrictMode)
+	}
+	return cl.Reply(http.StatusOK, api.Ended{ID: id, State: "closed"})
+}
+
+// deleteSession revokes a session: the caller's own or, for administrators, any other.
+func (c *Service) deleteSession(cl *core.Call) error {
+	reason, err := cl.Reason()
+	if err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	if err := c.endSession(cl, id, "revoked", reason); err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, api.Ended{ID: id, State: "revoked"})
+}
+
+func (c *Service) endSession(cl *core.Call, id, why, reason string) error {
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		k := s.People.ByID[id]
+		if k == nil || k.Kind != entry.KindSession || k.Owner != cl.Op.ID && cl.Op.May("operator.others") != nil {
+			return nil, api.NewProblem("not_found", "you have no session "+strconv.Quote(api.Short(id)))
+		}
+		return []core.Draft{{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: why, Reason: reason}}}, nil
+	})
+	return err
+}
+
+func (c *Service) getWhoami(cl *core.Call) error {
+	op := cl.Op // allowed for every role, since it returns them
+	v := api.Operator{ID: op.ID, Name: op.Name, Role: op.Roles.String(), Roles: roleNames(op), Enrolled: !op.First, Factors: factors(op)}
+	if via := op.Via; via != nil {
+		k := via.Cred
+		v.Credential, v.Kind, v.Method, v.Scopes, v.ExpiresAt = k.ID, k.Kind, k.Method, k.Scopes, k.Expires
+		if k.Kind == entry.KindSession {
+			c.RLock()
+			s, _ := c.viewSession(k.ID, k.ID)
+			c.RUnlock()
+			v.IdleUntil = s.IdleUntil
+		}
+		if via.Fresh() {
+			v.SteppedUpTill = k.Proved.Add(state.StepUpFor)
+		}
+	}
+	return cl.Reply(http.StatusOK, v)
+}

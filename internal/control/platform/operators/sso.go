@@ -1,0 +1,337 @@
+package operators
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/base64"
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+)
+
+// trip is the state of a log-in at the identity provider. It is kept encrypted in the
+// browser's cookie: the server stores nothing for unfinished log-ins, so they cannot fill
+// its memory, and the answer only counts in the same browser.
+type trip struct {
+	State     string    `json:"s"`
+	Nonce     string    `json:"n"`
+	Verifier  string    `json:"v"` // for PKCE with the identity provider
+	Fresh     bool      `json:"f,omitempty"`
+	Next      string    `json:"x,omitempty"` // path on this server to open afterwards
+	Port      int       `json:"p,omitempty"` // of the waiting program on the person's machine
+	PortState string    `json:"t,omitempty"`
+	Challenge string    `json:"c,omitempty"` // SHA-256 of a secret that only that program knows
+	Until     time.Time `json:"u"`
+}
+
+// Grant carries a user's identity to the program that waits for it.
+type Grant struct {
+	ID        string    `json:"i"`
+	Who       identity  `json:"w"`
+	Challenge string    `json:"c"`
+	Until     time.Time `json:"u"`
+}
+
+const (
+	tripPurpose  = "oidc trip"
+	grantPurpose = "oidc grant"
+	tripFor      = 10 * time.Minute
+	grantFor     = time.Minute
+)
+
+func (c *Service) getOIDC(cl *core.Call) error {
+	v := api.Issuer{}
+	if i := c.Logins.Issuer; i != nil {
+		v.Enabled, v.Issuer = true, i.Issuer
+		if p, _, _, err := i.reach(cl.R.Context(), c.Cfg.Now()); err == nil {
+			v.Reachable, v.Device = true, p.Endpoint().DeviceAuthURL != ""
+		}
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// atIssuer prepares requests to the identity provider.
+func (c *Service) atIssuer(cl *core.Call) (*oidc.Provider, *oauth2.Config, context.Context, error) {
+	if c.Logins.Issuer == nil {
+		return nil, nil, nil, api.NewProblem("not_found", "no identity provider is configured (control.oidc); log in with a name and a password")
+	}
+	p, conf, ctx, err := c.Logins.Issuer.reach(cl.R.Context(), c.Cfg.Now())
+	if err != nil {
+		c.Log.Warn("the identity provider cannot be reached", "issuer", c.Logins.Issuer.Issuer, "error", err)
+		return nil, nil, nil, api.NewProblem("oidc_unavailable", "the identity provider cannot be reached; local accounts and tokens still work")
+	}
+	return p, conf, ctx, nil
+}
+
+// getOIDCLogin sends a browser to the identity provider, by the code flow with PKCE, state
+// and nonce.
+func (c *Service) getOIDCLogin(cl *core.Call) error {
+	_, conf, _, err := c.atIssuer(cl)
+	if err != nil {
+		return err
+	}
+	q := cl.R.URL.Query()
+	t := trip{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Until: c.LatestNow().Add(tripFor)}
+	for name, values := range q {
+		v := values[0]
+		ok := len(values) == 1
+		switch name {
+		case "fresh":
+			t.Fresh, ok = v == "true", ok && (v == "true" || v == "false")
+		case "next":
+			t.Next, ok = v, ok && LocalPath(v)
+		case "port":
+			t.Port, err = strconv.Atoi(v)
+			ok = ok && err == nil && t.Port >= 1024 && t.Port <= 65535
+		case "state":
+			t.PortState, ok = v, ok && len(v) <= 128
+		case "challenge":
+			t.Challenge, ok = v, ok && len(v) == 43
+		default:
+			p := api.NewProblem("invalid_query", "unknown parameter "+api.Short(name))
+			p.Field, p.Allowed = api.Short(name), []string{"fresh", "next", "port", "state", "challenge"}
+			return p
+		}
+		if !ok {
+			p := api.NewProblem("invalid_query", "fresh must be true or false, next a path on this server, port 1024 to 65535, state at most 128 bytes, and challenge the S256 challenge of a verifier (43 characters)")
+			p.Field = name
+			return p
+		}
+	}
+	if (t.Port == 0) != (t.Challenge == "") || t.Port != 0 && t.Next != "" {
+		return api.NewProblem("invalid_query", "port needs challenge, and cannot be used with next")
+	}
+	options := []oauth2.AuthCodeOption{oidc.Nonce(t.Nonce), oauth2.S256ChallengeOption(t.Verifier)}
+	if t.Fresh {
+		options = append(options, oauth2.SetAuthURLParam("max_age", "0"), oauth2.SetAuthURLParam("prompt", "login"))
+		if acr := c.Logins.Issuer.StepUpACR; acr != "" {
+			options = append(options, oauth2.SetAuthURLParam("acr_values", acr))
+		}
+	}
+	c.Logins.setCookie(cl, LoginCookie, c.Logins.Seal(tripPurpose, t), tripFor, http.SameSiteLaxMode) // not Strict, since the browser comes back from another site
+	cl.W.Header().Set("Location", conf.AuthCodeURL(t.State, options...))
+	cl.W.WriteHeader(http.StatusFound)
+	return nil
+}
+
+// LocalPath reports whether s is a path on this server, not an address elsewhere.
+func LocalPath(s string) bool {
+	u, err := url.Parse(s)
+	return err == nil && len(s) <= 1024 && strings.HasPrefix(s, "/") && !strings.HasPrefix(s, "//") && !strings.ContainsAny(s, "\\\r\n\t") && u.Host == "" && u.Scheme == ""
+}
+
+// getOIDCCallback handles the identity provider's answer. Details of an error are only
+// logged.
+func (c *Service) getOIDCCallback(cl *core.Call) error {
+	var t trip
+	now := c.LatestNow()
+	cookie, err := cl.R.Cookie(c.Logins.cookie(cl.R, LoginCookie))
+	if err != nil || !c.Logins.open(tripPurpose, cookie.Value, &t) || !now.Before(t.Until) {
+		return api.NewProblem("oidc_failed", "no log-in was started in this browser, or it was more than ten minutes ago; start again")
+	}
+	c.Logins.setCookie(cl, LoginCookie, "", 0, http.SameSiteLaxMode)
+	who, err := c.answerOf(cl, &t, now)
+	if err != nil {
+		if t.Port == 0 {
+			return err
+		}
+		return c.toProgram(cl, &t, url.Values{"error": {api.AsProblem(err).Code}, "detail": {api.AsProblem(err).Detail}})
+	}
+	if t.Port != 0 {
+		g := Grant{ID: rand.Text(), Who: who, Challenge: t.Challenge, Until: now.Add(grantFor)}
+		return c.toProgram(cl, &t, url.Values{"grant": {c.Logins.Seal(grantPurpose, g)}})
+	}
+	v, err := c.loginAs(cl.R.Context(), who)
+	if err != nil {
+		return err
+	}
+	c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.EarliestNow()), http.SameSiteStrictMode)
+	// This is a page instead of a redirect, since the browser comes from another site and
+	// would not send the new cookie.
+	next := t.Next
+	if next == "" {
+		next = "/"
+	}
+	h := cl.W.Header()
+	h.Set("Content-Type", "text/html; charset=utf-8")
+	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
+	h.Set("Referrer-Policy", "no-referrer")
+	attr := strings.NewReplacer("&", "&amp;", `"`, "&quot;", "<", "&lt;", ">", "&gt;", "'", "&#39;").Replace(next)
+	cl.W.WriteHeader(http.StatusOK)
+	cl.W.Write([]byte(`<!doctype html><meta charset="utf-8"><meta http-equiv="refresh" content="0; url=` + attr + `"><title>Logged in</title><p>You are logged in. <a href="` + attr + `">Continue</a></p>` + "\n"))
+	return nil
+}
+
+// answerOf checks the identity provider's answer and returns the user's identity.
+func (c *Service) answerOf(cl *core.Call, t *trip, now time.Time) (identity, error) {
+	fail := func(err error) (identity, error) {
+		c.Log.Warn("refused the identity provider's answer", "error", err)
+		c.Metrics.Logins.WithLabelValues("failed").Inc()
+		return identity{}, api.NewProblem("oidc_failed", "the identity provider's answer is not valid; the control plane's log says why. Start again.")
+	}
+	q := cl.R.URL.Query()
+	if subtle.ConstantTimeCompare([]byte(q.Get("state")), []byte(t.State)) != 1 {
+		return fail(errors.New("the state does not belong to this browser's log-in"))
+	}
+	if iss := q.Get("iss"); iss != "" && c.Logins.Issuer != nil && iss != c.Logins.Issuer.Issuer { // RFC 9207
+		return fail(errors.New("the answer is from another identity provider"))
+	}
+	if !c.Logins.once(t.State, t.Until, now) {
+		return fail(errors.New("the answer was already used"))
+	}
+	if e := q.Get("error"); e != "" {
+		return fail(errors.New("the identity provider returned the error " + strconv.QuoteToASCII(api.Short(e))))
+	}
+	p, conf, ctx, err := c.atIssuer(cl)
+	if err != nil {
+		return identity{}, err
+	}
+	code := q.Get("code")
+	if code == "" || len(code) > 4096 {
+		return fail(errors.New("the answer has no code"))
+	}
+	tok, err := conf.Exchange(ctx, code, oauth2.VerifierOption(t.Verifier))
+	if err != nil {
+		return fail(redacted(err))
+	}
+	return c.fromToken(ctx, p, tok, t.Nonce, t.Fresh, fail)
+}
+
+func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.Token, nonce string, fresh bool, fail func(error) (identity, error)) (identity, error) {
+	raw, _ := tok.Extra("id_token").(string)
+	if raw == "" {
+		return fail(errors.New("it has no ID token"))
+	}
+	who, err := c.verify(ctx, p, tok, raw, nonce, fresh)
+	var unsaid *errUnsaid
+	if errors.As(err, &unsaid) {
+		fail(err)
+		p := api.NewProblem("oidc_failed", "the identity provider did not send your roles: the claim "+unsaid.claim+" is missing in the ID token and at UserInfo. Your account keeps its roles.")
+		p.Hint = "an administrator of the identity provider can add the claim to the token. If users have too many groups, add only this application's groups or roles, and change control.oidc.role_claim to match"
+		return identity{}, p
+	}
+	if err != nil {
+		return fail(err)
+	}
+	return who, nil
+}
+
+// redacted keeps the provider's error code but not the response's body, which may contain
+// data that does not belong in a log.
+func redacted(err error) error {
+	var r *oauth2.RetrieveError
+	if errors.As(err, &r) {
+		return errors.New("the code was refused: " + strconv.QuoteToASCII(api.Short(r.ErrorCode)))
+	}
+	var u *url.Error
+	if errors.As(err, &u) {
+		return u.Err
+	}
+	return err
+}
+
+// toProgram redirects the browser to the waiting program on the same machine.
+func (c *Service) toProgram(cl *core.Call, t *trip, q url.Values) error {
+	q.Set("state", t.PortState)
+	cl.W.Header().Set("Location", "http://127.0.0.1:"+strconv.Itoa(t.Port)+"/?"+q.Encode())
+	cl.W.Header().Set("Referrer-Policy", "no-referrer")
+	cl.W.WriteHeader(http.StatusFound)
+	return nil
+}
+
+// fromGrant opens the session of the program that started the log-in. Only that program
+// knows the verifier.
+func (c *Service) fromGrant(cl *core.Call, text, verifier string) (api.Session, error) {
+	var g Grant
+	now := c.LatestNow()
+	sum := sha256.Sum256([]byte(verifier))
+	challenge := base64.RawURLEncoding.EncodeToString(sum[:])
+	if !c.Logins.open(grantPurpose, text, &g) || !now.Before(g.Until) || subtle.ConstantTimeCompare([]byte(challenge), []byte(g.Challenge)) != 1 || !c.Logins.once(g.ID, g.Until, now) {
+		return api.Session{}, api.NewProblem("login_failed", "the grant is unknown, was already used or is older than a minute, or the verifier does not match; start again")
+	}
+	return c.loginAs(cl.R.Context(), g.Who)
+}
+
+// loginAs opens a session for a user of the identity provider. The account belongs to the
+// provider's subject, and gets the roles that the provider sends at this log-in.
+func (c *Service) loginAs(ctx context.Context, who identity) (api.Session, error) {
+	var roles authority.Set
+	if len(who.Roles) > 0 {
+		var err error
+		if roles, err = authority.ParseRoles(who.Roles...); err != nil {
+			return api.Session{}, err
+		}
+	}
+	if roles == 0 {
+		return api.Session{}, c.withoutRole(ctx, who)
+	}
+	v, err := c.openSession(ctx, entry.MethodIssuer, func(s *state.State, now time.Time) (string, time.Time, []core.Draft, error) {
+		proved := who.Proved
+		if proved.After(now) {
+			proved = now
+		}
+		id := s.People.Subjects[who.Subject]
+		op := s.Operators[id]
+		switch {
+		case id == "":
+			id = "op-" + strconv.Itoa(s.NOperators+1)
+			b := entry.OperatorBody{ID: id, Name: freeName(s, who.Name), Roles: roles.Names(), Subject: who.Subject}
+			return id, proved, []core.Draft{{Kind: entry.TypeOperator, Body: b}}, nil
+		case !op.Active():
+			p := api.NewProblem("login_failed", "this account was removed by an administrator")
+			return "", now, nil, p
+		case op.Roles != roles:
+			return id, proved, []core.Draft{{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: "from the identity provider at log-in"}}}, nil
+		}
+		return id, proved, nil, nil
+	})
+	if err == nil {
+		c.Metrics.Logins.WithLabelValues("done").Inc()
+	}
+	return v, err
+}
+
+// withoutRole refuses a user who has no role any more, and removes the account's roles.
+func (c *Service) withoutRole(ctx context.Context, who identity) error {
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		op := s.Operators[s.People.Subjects[who.Subject]]
+		if !op.Active() || op.Roles == 0 {
+			return nil, nil
+		}
+		return append([]core.Draft{{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: op.ID, Roles: []string{}, Reason: "the identity provider gave no role at log-in"}}}, endSessions(s, op.ID, "", "no_role")...), nil
+	})
+	if err != nil {
+		return err
+	}
+	p := api.NewProblem("login_failed", "the identity provider sent no claim that gives you a role here")
+	p.Hint = "change the user's groups at the identity provider, or control.oidc.roles"
+	return p
+}
+
+// freeName returns a name that no operator has, since names must be unique. It changes a reserved
+// name instead of refusing it: users often cannot choose their names at the provider.
+func freeName(s *state.State, name string) string {
+	for n, out := 2, name; ; n++ {
+		if api.ReservedName(out) {
+			out = "sso_" + strings.ReplaceAll(out, "-", "_")
+		}
+		if OperatorNamed(s, out) == nil {
+			return out
+		}
+		out = name + "-" + strconv.Itoa(n)
+	}
+}

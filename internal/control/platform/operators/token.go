@@ -1,0 +1,186 @@
+package operators
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/control/state/permit"
+	"andon/internal/domain/people"
+)
+
+// Bounds of an API token's lifetime.
+const (
+	leastTokenLife = time.Minute
+	mostTokenLife  = 366 * 24 * time.Hour
+)
+
+// viewToken returns an API token as the API shows it. The caller holds mu.
+func (c *Service) viewToken(k *state.Credential, late time.Time) api.Token {
+	v := api.Token{ID: k.ID, Name: k.Name, Operator: k.Owner, Roles: k.Roles.Names(), Scopes: k.Scopes, CreatedAt: k.Made, CreatedBy: k.By, ExpiresAt: k.Expires, State: "active", EndedAt: k.Ended}
+	if seen := c.Logins.file.seen(k.ID); !seen.IsZero() {
+		v.LastUsedAt = seen.Truncate(time.Hour)
+	}
+	switch {
+	case !k.Ended.IsZero():
+		v.State = k.Why
+	case c.over(k, late) != "":
+		v.State, v.EndedAt = "expired", k.Expires
+	}
+	return v
+}
+
+// postToken creates an API token. Only this answer contains it.
+func (c *Service) postToken(cl *core.Call) error {
+	if err := cl.NotByToken("create tokens"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.NewToken](cl)
+	if err != nil {
+		return err
+	}
+	if b.Name == "" {
+		return api.BadField("name", "missing: what the token is for")
+	}
+	if err := api.CheckLine("name", b.Name, 200); err != nil {
+		return err
+	}
+	if b.Operator == "" {
+		b.Operator = cl.Op.ID
+	}
+	b.Operator = c.IDOf(b.Operator)
+	if b.Operator != cl.Op.ID {
+		if err := cl.Op.May("operator.others"); err != nil {
+			return err
+		}
+	}
+	roles, err := authority.ParseRoles(b.Roles...)
+	if err != nil {
+		return api.BadField("roles", err.Error(), authority.All.Names()...)
+	}
+	scopes, err := people.ParseScopes(b.Scopes, c.Logins.actions)
+	if err != nil {
+		return api.BadField("scopes", err.Error(), c.Logins.actions...)
+	}
+	if (b.ExpiresIn == 0) == b.ExpiresAt.IsZero() {
+		return api.BadField("expires_in", "give expires_in, such as 30d, or expires_at: a token needs an expiry")
+	}
+	token, hash := Secret(apiPrefix)
+	id := ""
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		until := b.ExpiresAt.UTC()
+		if b.ExpiresIn != 0 {
+			until = now.Add(time.Duration(b.ExpiresIn))
+		}
+		if life := until.Sub(now); life < leastTokenLife || life > mostTokenLife {
+			return nil, api.BadField("expires_in", "the token would expire at "+until.Format(time.RFC3339)+"; it may last 1m to 366d")
+		}
+		op, err := Person(s, "operator", &b.Operator)
+		if err != nil {
+			return nil, err
+		}
+		if !op.Own() {
+			return nil, api.BadField("operator", op.Name+" belongs to the identity provider, and a token could outlast the account there; create an operator for the program: andon operators add --help")
+		}
+		if more := roles &^ (op.Roles | op.Lends()); more != 0 {
+			return nil, api.BadField("roles", op.Name+" does not have the role "+more.String()+"; a token can do no more than its operator", (op.Roles | op.Lends()).Names()...)
+		}
+		n := 0
+		for _, k := range s.People.ByID {
+			if k.Kind == entry.KindAPI && k.Owner == op.ID && k.Ended.IsZero() && now.Before(k.Expires) {
+				n++
+			}
+		}
+		if n >= maxAPITokens {
+			return nil, api.NewProblem("too_many_api_tokens", fmt.Sprintf("%s has %d tokens in force; revoke one first", op.Name, n))
+		}
+		id = "t-" + strconv.Itoa(s.People.NTokens+1)
+		return []core.Draft{{Kind: entry.TypeAPIToken, Body: entry.APITokenBody{ID: id, Operator: op.ID, Name: b.Name, Roles: roles.Names(), Scopes: scopes, Token: hash, ExpiresAt: until}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := c.viewToken(c.State.People.ByID[id], c.LatestNow())
+	c.RUnlock()
+	v.Token = token
+	cl.W.Header().Set("Location", "/api/v1/tokens/"+id)
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// KnownActions returns all actions that a scope can name.
+func KnownActions(table []core.Route) []string {
+	var out []string
+	for a := range permit.Actions {
+		out = append(out, a)
+	}
+	for i := range table {
+		if a := table[i].Command; a != "" {
+			out = append(out, a)
+		}
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
+}
+
+// getTokens lists the caller's tokens, or for administrators, by the parameter "operator",
+// those of others or of all.
+func (c *Service) getTokens(cl *core.Call) error {
+	q := cl.Query()
+	limit := q.Number("limit", 200)
+	after, err := q.After("t-")
+	if err != nil {
+		return err
+	}
+	owner, all, err := c.whose(cl)
+	if err != nil {
+		return err
+	}
+	list := api.TokenList{Tokens: []api.Token{}}
+	late := c.LatestNow()
+	c.RLock()
+	for _, id := range c.State.People.TokenList {
+		if k := c.State.People.ByID[id]; state.Number(id, "t-") > after && (all || k.Owner == owner) {
+			if len(list.Tokens) == limit {
+				list.Next = list.Tokens[limit-1].ID
+				break
+			}
+			list.Tokens = append(list.Tokens, c.viewToken(k, late))
+		}
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// deleteToken ends an API token at once.
+func (c *Service) deleteToken(cl *core.Call) error {
+	reason, err := cl.Reason()
+	if err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		k := s.People.ByID[id]
+		if k == nil || k.Kind != entry.KindAPI || k.Owner != cl.Op.ID && cl.Op.May("operator.others") != nil {
+			return nil, api.NewProblem("not_found", "you have no token "+strconv.Quote(api.Short(id)))
+		}
+		if !k.Ended.IsZero() {
+			return nil, nil // already revoked
+		}
+		return []core.Draft{{Kind: entry.TypeAPIRevoked, Body: entry.APIRevokedBody{ID: id, Reason: reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := c.viewToken(c.State.People.ByID[id], c.LatestNow())
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}

@@ -1,0 +1,124 @@
+package traffic
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/order"
+)
+
+// countTime bounds how long gateways may take to count. Pages that show counts wait for it if a
+// gateway does not answer.
+const countTime = 500 * time.Millisecond
+
+// slotLengths are the lengths of slots to choose from, in seconds: the first that makes at most
+// mostSlots of them. For the last hour there are slots of 10 seconds.
+var slotLengths = []int{60, 300, 600, 1800, 3600}
+
+const mostSlots = 360
+
+// getTraffic counts the requests that have ended.
+func (c *Service) getTraffic(cl *core.Call) error {
+	q, now := cl.Query(), c.Cfg.Now().UTC().Round(0)
+	since, err := q.Time("since")
+	if err != nil {
+		return err
+	}
+	if since.IsZero() {
+		since = now.Add(-time.Hour)
+	}
+	if since.After(now) {
+		return core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is in the future")
+	}
+	slot := q.Number("slot", 0)
+	if slot == 0 {
+		since, slot = slotFor(since, now)
+	}
+	if slot != 10 && slot%60 != 0 {
+		return core.BadQuery("slot", strconv.Itoa(slot)+" is neither 10 nor a multiple of 60")
+	}
+	width := time.Duration(slot) * time.Second
+	ask := order.TrafficAsk{Model: q.Get("model"), Since: since.Truncate(width), Slot: slot}
+	if ask.Slots = int(now.Sub(ask.Since)/width) + 1; ask.Slots > order.MaxTrafficSlots {
+		return core.BadQuery("slot", fmt.Sprintf("slots of %s are too short for this period: there can be at most %d", width, order.MaxTrafficSlots))
+	}
+	age := max(kept, time.Duration(q.Number("max_age", 0))*time.Second)
+	// When a new slot begins, the question is another one, so only the last slot can be out of date.
+	v, err := c.recent.get(ask, now, age, func() (*api.Traffic, []api.MissingRecord, error) {
+		v, err := c.count(context.WithoutCancel(cl.R.Context()), &ask)
+		if err != nil {
+			return nil, nil, err
+		}
+		return v, v.Missing, nil
+	})
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// slotFor returns a length for slots, in seconds, and from when on such slots can be counted.
+func slotFor(since, now time.Time) (time.Time, int) {
+	period := now.Sub(since)
+	if period <= time.Hour+time.Minute {
+		return since, 10
+	}
+	for _, slot := range slotLengths {
+		if period <= time.Duration(mostSlots*slot)*time.Second {
+			return since, slot
+		}
+	}
+	longest := slotLengths[len(slotLengths)-1]
+	if earliest := now.Add(-time.Duration((order.MaxTrafficSlots-1)*longest) * time.Second); since.Before(earliest) {
+		since = earliest
+	}
+	return since, longest
+}
+
+// count asks the gateways for their counts and adds them up.
+func (c *Service) count(ctx context.Context, ask *order.TrafficAsk) (*api.Traffic, error) {
+	v := &api.Traffic{Since: ask.Since, Until: ask.Since.Add(time.Duration(ask.Slots*ask.Slot) * time.Second), Slot: ask.Slot, Models: []order.ModelTraffic{}}
+	live, missing := c.recording()
+	by := map[string]*order.ModelTraffic{}
+	more, err := askRecords(ctx, c, countTime, order.SubjectTraffic, ask, live, ask.Since, func(a *order.Traffic) answer {
+		v.Lost += a.Lost
+		for i := range a.Models {
+			m := &a.Models[i]
+			if by[m.Model] == nil {
+				by[m.Model] = &order.ModelTraffic{Model: m.Model}
+			}
+			for _, o := range order.Outcomes {
+				switch list, sum := *m.Of(o), by[m.Model].Of(o); {
+				case len(list) != ask.Slots:
+				case *sum == nil:
+					*sum = list
+				default:
+					for slot, n := range list {
+						(*sum)[slot] += n
+					}
+				}
+			}
+		}
+		return answer{a.Gateway, a.Why, a.Since, a.Deleted, false}
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range by {
+		v.Models = append(v.Models, *m)
+	}
+	slices.SortFunc(v.Models, func(a, b order.ModelTraffic) int {
+		return cmp.Or(cmp.Compare(b.Sum(), a.Sum()), strings.Compare(a.Model, b.Model))
+	})
+	v.Missing = append(missing, more...)
+	slices.SortFunc(v.Missing, byGateway)
+	return v, nil
+}

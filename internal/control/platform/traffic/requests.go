@@ -1,0 +1,283 @@
+package traffic
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+// notServed stands for several outcomes.
+const notServed = "not_served"
+
+// requestsTime bounds how long gateways may take. It only passes if one of them does not answer.
+const requestsTime = 2 * time.Second
+
+// shownCallers limits the callers in one answer.
+const shownCallers = 100
+
+// recording returns the live gateways that answer questions about recorded requests, and why the
+// others do not.
+func (c *Service) recording() (live []string, missing []api.MissingRecord) {
+	return c.answering(func(k *order.Knows) bool { return k.Requests })
+}
+
+// answering is recording for another kind of question.
+func (c *Service) answering(answers func(*order.Knows) bool) (live []string, missing []api.MissingRecord) {
+	c.RLock()
+	defer c.RUnlock()
+	now := c.Cfg.Now()
+	missing = []api.MissingRecord{}
+	for name, p := range c.fleet.Points {
+		switch {
+		case now.Before(p.Lease) && p.Knows != nil && answers(p.Knows):
+			live = append(live, name)
+		case now.Before(p.Lease):
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: "it runs an earlier release, which does not answer this"})
+		case p.Seen.IsZero():
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: "it has not been in contact since the control plane started"})
+		default:
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: "it has been silent since " + p.Seen.UTC().Format(time.RFC3339)})
+		}
+	}
+	slices.Sort(live)
+	return live, missing
+}
+
+// answer is what is common to the gateways' answers.
+type answer struct {
+	gateway, why string
+	since        time.Time
+	deleted      bool
+	unlisted     bool // of the deleted ones, previews and counts still have some
+}
+
+// askRecords sends a question to the gateways in live, and passes each answer to add. It returns
+// what the answers lack of the time since the given one, apart from the gateways that are not in
+// live.
+func askRecords[T any](ctx context.Context, c *Service, within time.Duration, subject string, question any, live []string, since time.Time, add func(*T) answer) ([]api.MissingRecord, error) {
+	ask, err := json.Marshal(question)
+	if err != nil {
+		return nil, err
+	}
+	var missing []api.MissingRecord
+	answered := map[string]bool{}
+	for _, v := range fleet.Decoded[T](c.Log, subject, c.fleet.GatherWithin(ctx, within, subject, ask, len(live))) {
+		a := add(v)
+		answered[a.gateway] = true
+		if a.why != "" {
+			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: a.why})
+		} else if a.unlisted && a.since.After(since) {
+			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "the first release has recorded them, without their ids and corrections", Until: a.since})
+		} else if a.deleted && a.since.After(since) && !since.IsZero() {
+			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "it has deleted its earlier ones", Until: a.since})
+		}
+	}
+	for _, name := range live {
+		if !answered[name] {
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: fmt.Sprintf("it has not answered within %s", within)})
+		}
+	}
+	return missing, nil
+}
+
+func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) }
+
+// Requests returns the recorded requests of all gateways that a call of RequestsRoute asks for.
+func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
+	q := cl.Query()
+	ask := order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction"), Oldest: q.Get("order") == "oldest", Limit: q.Number("limit", 50) + 1}
+	switch o := q.Get("outcome"); o {
+	case "":
+	case notServed:
+		ask.Outcomes = []string{order.OutcomeRefused, order.OutcomeCut, order.OutcomeFailed}
+	default:
+		ask.Outcomes = []string{o}
+	}
+	var err error
+	if ask.Since, err = q.Time("since"); err != nil {
+		return nil, err
+	}
+	if text := q.Get("after"); text != "" {
+		if ask.After, err = readPlace(text); err != nil {
+			return nil, core.BadQuery("after", strconv.Quote(api.Short(text))+" is not the next of a page of this list")
+		}
+	}
+	brief := q.Get("brief") == "true" && ask.Who == "" // whether a look-up is recorded depends on the callers
+	var shared *api.RequestList
+	if age := time.Duration(q.Number("max_age", 0)) * time.Second; age > 0 && ask.Who == "" { // names are not kept
+		shared, err = c.listed.get(q.Encode(), c.Cfg.Now(), age, func() (*api.RequestList, []api.MissingRecord, error) {
+			v, err := c.list(context.WithoutCancel(cl.R.Context()), ask, brief)
+			if err != nil {
+				return nil, nil, err
+			}
+			return v, v.Missing, nil
+		})
+	} else {
+		shared, err = c.list(cl.R.Context(), ask, brief)
+	}
+	if err != nil {
+		return nil, err
+	}
+	v := *shared
+	c.viewNamed(cl.Op, &v)
+	return &v, nil
+}
+
+// list asks the gateways for a page, which has one request fewer than ask.Limit. brief leaves out the callers.
+func (c *Service) list(ctx context.Context, ask order.RequestsAsk, brief bool) (*api.RequestList, error) {
+	live, missing := c.recording()
+	m, err := gatherPage(ask, len(live), func(ask *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
+		if !brief {
+			return askRecords(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, add)
+		}
+		return askRecords(ctx, c, requestsTime, order.SubjectRequests, ask, live, ask.Since, func(a *withoutCallers) answer {
+			a.Distinct = 0
+			return add(&a.Requests)
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	v := m.page(ask.Limit - 1)
+	v.Missing = append(missing, v.Missing...)
+	slices.SortFunc(v.Missing, byGateway)
+	return v, nil
+}
+
+// withoutCallers is an answer whose callers are skipped. They are most of it.
+type withoutCallers struct {
+	order.Requests
+	Callers skipped `json:"callers"`
+}
+
+// Reserve makes no room for the callers.
+func (a *withoutCallers) Reserve(answer []byte) {
+	requests, _, _ := bytes.Cut(answer, []byte(`"callers":`))
+	a.Requests.Reserve(requests)
+}
+
+// skipped is a value that is not read.
+type skipped struct{}
+
+func (*skipped) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	_, err := d.ReadValue()
+	return err
+}
+
+// gatherPage returns the first ask.Limit requests of all gateways, or more, in order. In a large
+// fleet each gateway has few of them, so it is first asked for little more than its share. Only if one
+// of them may have more are all asked again, for a whole page.
+func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsAsk, func(*order.Requests) answer) ([]api.MissingRecord, error)) (*merged, error) {
+	whole := ask.Limit
+	if share := 5 + 2*whole/max(gateways, 1); 2*share <= whole {
+		ask.Limit = share
+	}
+	compare := func(a, b order.RecordedRequest) int {
+		if ask.Oldest {
+			return a.Place().Compare(b.Place())
+		}
+		return b.Place().Compare(a.Place())
+	}
+	for ; ; ask.Limit = whole {
+		m := &merged{callers: map[order.RequestCaller]*order.RequestCaller{}}
+		m.Requests = make([]order.RecordedRequest, 0, min(gateways*ask.Limit, 1000))
+		var ends []order.RecordedRequest // after which a gateway may have more
+		missing, err := round(&ask, func(a *order.Requests) answer {
+			if len(a.Requests) >= ask.Limit {
+				ends = append(ends, slices.MaxFunc(a.Requests, compare))
+			}
+			return m.add(a)
+		})
+		m.Missing = missing
+		slices.SortFunc(m.Requests, compare)
+		onPage := func(r order.RecordedRequest) bool {
+			return len(m.Requests) < whole || compare(r, m.Requests[whole-1]) < 0
+		}
+		if err != nil || ask.Limit == whole || !slices.ContainsFunc(ends, onPage) {
+			return m, err
+		}
+	}
+}
+
+// place returns the text by which a page continues after a request.
+func place(p order.RequestPlace) string { return strconv.FormatInt(p.At.UnixNano(), 10) + "/" + p.ID }
+
+func readPlace(text string) (p order.RequestPlace, err error) {
+	at, id, _ := strings.Cut(text, "/")
+	n, err := strconv.ParseInt(at, 10, 64)
+	return order.RequestPlace{At: time.Unix(0, n).UTC(), ID: id}, err
+}
+
+// merged combines the answers of gateways.
+type merged struct {
+	api.RequestList
+	callers map[order.RequestCaller]*order.RequestCaller // by org, key and user
+	unnamed int64                                        // callers that gateways have only counted
+}
+
+func (m *merged) add(a *order.Requests) answer {
+	if a.Since.After(m.Since) {
+		m.Since = a.Since
+	}
+	m.Total += a.Total
+	m.Lost += a.Lost
+	for _, r := range a.Requests[:min(len(a.Requests), order.MaxRecordedRequests)] {
+		r.Gateway, r.User = a.Gateway, order.Pseudonym(r.User)
+		m.Requests = append(m.Requests, r)
+	}
+	for _, r := range a.Callers[:min(len(a.Callers), order.MaxRequestCallers)] {
+		r.User = order.Pseudonym(r.User)
+		who := order.RequestCaller{Org: r.Org, Key: r.Key, User: r.User}
+		have := m.callers[who]
+		if have == nil {
+			have = &order.RequestCaller{Org: r.Org, Key: r.Key, User: r.User}
+			m.callers[who] = have
+		}
+		have.Requests += r.Requests
+		have.NotServed += r.NotServed
+		if r.Last.After(have.Last) {
+			have.Last = r.Last
+		}
+	}
+	m.unnamed += max(0, a.Distinct-int64(len(a.Callers)))
+	return answer{a.Gateway, a.Why, a.Since, a.Deleted, a.Unlisted}
+}
+
+// page returns the answer with at most limit requests.
+func (m *merged) page(limit int) *api.RequestList {
+	v := new(m.RequestList)
+	if len(v.Requests) > limit {
+		v.Requests = v.Requests[:limit]
+		v.Next = place(v.Requests[limit-1].Place())
+	}
+	for _, r := range m.callers {
+		v.Callers = append(v.Callers, *r)
+	}
+	v.CallerCount = int64(len(v.Callers)) + m.unnamed
+	slices.SortFunc(v.Callers, order.RequestCaller.Compare)
+	v.Requests, v.Callers = slices.Clone(v.Requests), slices.Clone(v.Callers[:min(len(v.Callers), shownCallers)]) // it may be kept, unlike the rest
+	return v
+}
+
+// viewNamed adds the corrections that the requests name, as far as the operator may see them.
+func (c *Service) viewNamed(op *state.Operator, v *api.RequestList) {
+	var ids []string
+	for _, r := range v.Requests {
+		ids = append(ids, r.Corrections...)
+		ids = append(ids, r.Shadows...)
+	}
+	v.Corrections = c.fleet.ViewIDs(op, ids)
+}

@@ -1,0 +1,102 @@
+package trust
+
+import (
+	"crypto/x509"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state/certs"
+	"andon/internal/lib/credential"
+)
+
+const (
+	maxJoinTokens    = 1000 // open at the same time
+	maxJoinHosts     = 16
+	defaultJoinToken = time.Hour
+	minJoinToken     = time.Minute
+	maxJoinToken     = 7 * 24 * time.Hour
+)
+
+// Certified returns an error if operators need a client certificate and the request has
+// none. A gateway's certificate does not count.
+func (c *Service) Certified(r *http.Request) error {
+	if !c.Cfg.ClientCerts {
+		return nil
+	}
+	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
+		if _, err := credential.Of(r.TLS.PeerCertificates[0]); err != nil {
+			return nil
+		}
+	}
+	return api.NewProblem("unauthenticated", "operators need a client certificate from control.tls.client_ca in addition to their token")
+}
+
+// Admits checks a certificate of the installation that is used on the bus or the API. It
+// returns the gateway that it belongs to, or an error.
+func (c *Service) Admits(cert *x509.Certificate) (gateway string, err error) {
+	j := c.Cfg.Joining
+	if j == nil {
+		return "", api.NewProblem("join_unavailable", "this control plane does not issue credentials")
+	}
+	id, _, err := j.CA.Holder(cert)
+	if err != nil {
+		return "", api.NewProblem("credential_refused", err.Error())
+	}
+	key := credential.KeyPrint(cert.RawSubjectPublicKeyInfo)
+	if err := c.inForce(id, key); err != nil {
+		c.listUnknown(id, key)
+		return "", err
+	}
+	return id.Name, nil
+}
+
+// inForce returns an error unless the ledger has this credential as the gateway's current one.
+func (c *Service) inForce(id credential.Identity, key string) error {
+	c.RLock()
+	defer c.RUnlock()
+	cr := c.State.Join.Credentials[id.Name]
+	switch {
+	case cr == nil || cr.ID != id.ID && cr.Active():
+		return api.NewProblem("credential_refused", fmt.Sprintf("%s of %s is not a valid credential here", api.Short(id.ID), id.Name))
+	case !cr.Active():
+		return api.NewProblem("credential_refused", fmt.Sprintf("the credential of %s was revoked", id.Name))
+	case cr.Key != key:
+		return api.NewProblem("credential_refused", fmt.Sprintf("%s of %s is for another key", id.ID, id.Name))
+	}
+	return nil
+}
+
+// listUnknown lists a refused gateway as stale if the installation has issued its certificate and
+// the ledger has no record of that: it joined after the backup that was restored. It still serves
+// callers, so no correction may count as enforced everywhere. It stays refused, since it may also
+// have been revoked after the backup.
+//
+// A gateway is listed once for each start, so that an operator can remove it.
+func (c *Service) listUnknown(id credential.Identity, key string) {
+	c.RLock()
+	known := c.unknown[id.Name] || slices.ContainsFunc(c.State.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == id.ID && cr.Key == key })
+	c.RUnlock()
+	if known {
+		return
+	}
+	c.Lock()
+	defer c.Unlock()
+	p := c.fleet.Points[id.Name]
+	switch {
+	case p == nil && len(c.fleet.Points) >= core.MaxPoints:
+		return
+	case p == nil:
+		p = &fleet.Point{Gateway: id.Name, Known: true} // there is no description to record
+		c.fleet.Points[id.Name] = p
+		c.fleet.Arrange()
+	case !p.Seen.IsZero(): // another process has connected under this name
+		return
+	}
+	c.unknown[id.Name], p.Unrecorded = true, true
+	p.Err = "it gets no orders, since this ledger does not have its credential: it joined after the backup, and may have been revoked since. Only if it is still trusted, let it join again: andon join-token add --gateway " + id.Name
+}

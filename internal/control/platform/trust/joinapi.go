@@ -1,0 +1,355 @@
+package trust
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/control/state/certs"
+	"andon/internal/lib/credential"
+	"andon/order"
+)
+
+func viewJoinToken(s *state.State, t *certs.JoinToken, now time.Time) api.JoinToken {
+	v := api.JoinToken{ID: t.ID, Gateway: t.Gateway, State: "open", Control: t.Control, Hosts: append([]string{}, t.Hosts...),
+		ExpiresAt: t.ExpiresAt, CreatedAt: t.Created, CreatedBy: t.By, Used: t.Used}
+	if err := t.Open(now); err != nil {
+		v.State = strings.TrimPrefix(api.AsProblem(err).Code, "join_token_")
+	} else if cr := s.Join.Credentials[t.Gateway]; cr.Active() {
+		v.Replaces = cr.ID
+	}
+	return v
+}
+
+// checkNewJoinToken checks a request for a join token and fills in defaults.
+func checkNewJoinToken(b *api.NewJoinToken, cl *core.Call, j *core.Joining) error {
+	if b.Gateway == "" {
+		return api.BadField("gateway", "missing: the name of the gateway that may join")
+	}
+	if !credential.NameValid(b.Gateway) {
+		return api.BadField("gateway", strconv.Quote(api.Short(b.Gateway))+" cannot have a credential", "1 to 64 letters, digits, - and _")
+	}
+	if order.Reserved(b.Gateway) {
+		return api.BadField("gateway", strconv.Quote(b.Gateway)+" is reserved for the control plane on the bus")
+	}
+	if b.For == 0 {
+		b.For = correction.Duration(defaultJoinToken)
+	}
+	if d := time.Duration(b.For); d < minJoinToken || d > maxJoinToken {
+		return api.BadField("for", "is "+b.For.String(), "1m to 7d")
+	}
+	if b.Control == "" {
+		if b.Control = j.Control; b.Control == "" {
+			b.Control = "https://" + cl.R.Host
+		}
+	}
+	if u, err := url.Parse(b.Control); err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.Path != "" || u.RawQuery != "" || u.Fragment != "" || len(b.Control) > 300 {
+		return api.BadField("control", strconv.Quote(api.Short(b.Control))+" is not a valid address of this control plane for gateways", "https://host:port")
+	}
+	if len(b.Hosts) > maxJoinHosts {
+		return api.BadField("hosts", fmt.Sprintf("has %d names; at most %d", len(b.Hosts), maxJoinHosts))
+	}
+	for i, h := range b.Hosts {
+		if !hostValid(h) {
+			return api.BadField(fmt.Sprintf("hosts[%d]", i), strconv.Quote(api.Short(h))+" is neither a host name nor an IP address", "gw.example.com", "10.0.0.5")
+		}
+	}
+	return nil
+}
+
+// hostValid reports whether h is an IP address or a DNS name without wildcards.
+func hostValid(h string) bool {
+	if net.ParseIP(h) != nil {
+		return true
+	}
+	for _, label := range strings.Split(h, ".") {
+		if !credential.NameValid(label) || strings.HasPrefix(label, "-") || strings.HasSuffix(label, "-") || strings.Contains(label, "_") {
+			return false
+		}
+	}
+	return len(h) <= 253
+}
+
+// joining returns what is needed for joining, or why gateways cannot join.
+func (c *Service) joining() (*core.Joining, error) {
+	j := c.Cfg.Joining
+	switch {
+	case j == nil:
+		return nil, api.NewProblem("join_unavailable", "this control plane has no certificate authority")
+	case j.Refused != "":
+		return nil, api.NewProblem("join_unavailable", j.Refused)
+	case j.Pin() == "":
+		return nil, api.NewProblem("join_unavailable", "gateways cannot verify the control API: set control.tls")
+	}
+	return j, nil
+}
+
+func (c *Service) postJoinToken(cl *core.Call) error {
+	if err := cl.StepUp("let a gateway join"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.NewJoinToken](cl)
+	if err != nil {
+		return err
+	}
+	j, err := c.joining()
+	if err != nil {
+		return err
+	}
+	if err := checkNewJoinToken(&b, cl, j); err != nil {
+		return err
+	}
+	if b.Gateway == c.Cfg.Local {
+		return api.BadField("gateway", b.Gateway+" runs in the control plane's own process and needs no join token")
+	}
+	t := credential.NewToken(b.Control, j.Pin(), b.Gateway)
+	text, err := t.Text()
+	if err != nil {
+		return err
+	}
+	id := ""
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		n := 0
+		for _, t := range s.Join.TokenList {
+			if t.Open(now) == nil {
+				n++
+			}
+		}
+		if n >= maxJoinTokens {
+			return nil, api.NewProblem("too_many_tokens", fmt.Sprintf("%d tokens are open; revoke those that are not needed", n))
+		}
+		id = "jt-" + strconv.Itoa(s.Join.TokenNumbers.Number(len(s.Join.TokenList)+1))
+		return []core.Draft{{Kind: entry.TypeJoinToken, Body: entry.JoinBody{ID: id, Gateway: b.Gateway, Hash: t.Hash(), Control: b.Control, Hosts: b.Hosts, ExpiresAt: now.Add(time.Duration(b.For)).UTC()}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
+	c.RUnlock()
+	v.Token = text
+	return cl.Reply(http.StatusCreated, v)
+}
+
+func (c *Service) getJoinTokens(cl *core.Call) error {
+	list := api.JoinTokenList{Tokens: []api.JoinToken{}}
+	c.RLock()
+	latest := c.State.Join.TokenList
+	for _, t := range latest[max(0, len(latest)-maxJoinTokens):] {
+		list.Tokens = append(list.Tokens, viewJoinToken(c.State, t, c.Cfg.Now()))
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) deleteJoinToken(cl *core.Call) error {
+	reason := cl.R.URL.Query().Get("reason")
+	if err := api.ReasonGiven(reason); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		t := s.Join.Tokens[id]
+		switch {
+		case t == nil:
+			return nil, api.NewProblem("not_found", "there is no join token "+strconv.Quote(api.Short(id)))
+		case !t.Revoked.IsZero():
+			return nil, nil
+		case t.Used != "":
+			return nil, api.NewProblem("join_token_used", id+" was already used by "+t.Gateway+"; to revoke its access: andon gateways revoke "+t.Gateway)
+		}
+		return []core.Draft{{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}
+
+func viewCredential(cr *certs.Credential, now time.Time) api.Credential {
+	v := api.Credential{ID: cr.ID, Gateway: cr.Gateway, State: "active", Key: cr.Key, Token: cr.Token, Hosts: append([]string{}, cr.Hosts...),
+		IssuedAt: cr.Issued, RenewedAt: cr.Renewed, ExpiresAt: cr.ExpiresAt, RevokedAt: cr.Revoked, RevokedBy: cr.By, Reason: cr.Reason}
+	switch {
+	case !cr.Active():
+		v.State = "revoked"
+	case now.After(cr.ExpiresAt):
+		v.State = "expired"
+	}
+	return v
+}
+
+func (c *Service) getCredentials(cl *core.Call) error {
+	q := cl.Query()
+	limit := q.Number("limit", 100)
+	after, err := q.After("cr-")
+	if err != nil {
+		return err
+	}
+	list := api.CredentialList{Credentials: []api.Credential{}}
+	c.RLock()
+	all, numbers := c.State.Join.CredList, &c.State.Join.CredNumbers
+	after = numbers.Place(after)
+	for _, cr := range all[min(after, len(all)):min(after+limit, len(all))] {
+		list.Credentials = append(list.Credentials, viewCredential(cr, c.Cfg.Now()))
+	}
+	if after+limit < len(all) {
+		list.Next = "cr-" + strconv.Itoa(numbers.Number(after+limit))
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// postRevoke revokes a gateway's access: its connections end, it gets no new lease, and its
+// models follow their on_stale setting once its lease has run out. Open join tokens for its
+// name are revoked, too.
+func (c *Service) postRevoke(cl *core.Call, b api.Lift) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	name := cl.R.PathValue("name")
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		var drafts []core.Draft
+		cr := s.Join.Credentials[name]
+		if cr.Active() {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeCredRevoked, Body: entry.CredRevokedBody{ID: cr.ID, Gateway: name, Reason: b.Reason}})
+		}
+		for _, t := range s.Join.TokenList {
+			if t.Gateway == name && t.Open(now) == nil {
+				drafts = append(drafts, core.Draft{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: t.ID, Reason: b.Reason}})
+			}
+		}
+		if cr == nil && len(drafts) == 0 {
+			p := api.NewProblem("not_found", strconv.Quote(api.Short(name))+" has no credential of its own")
+			p.Hint = "to revoke a gateway that uses the shared token, change control.token; GET /api/v1/credentials lists those that have joined"
+			return nil, p
+		}
+		return drafts, nil
+	})
+	if err != nil {
+		return err
+	}
+	if j := c.Cfg.Joining; j != nil && j.Disconnect != nil {
+		j.Disconnect(name)
+	}
+	var v api.Credential
+	c.RLock()
+	cr := c.State.Join.Credentials[name]
+	if cr != nil {
+		v = viewCredential(cr, c.Cfg.Now())
+	}
+	c.RUnlock()
+	if cr == nil { // only join tokens were revoked
+		cl.W.WriteHeader(http.StatusNoContent)
+		return nil
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// postJoin lets a gateway join. A token works once, but a repeated request with the same
+// key gets the same answer until the token expires, since an answer can be lost.
+func (c *Service) postJoin(cl *core.Call) error {
+	cl.R.Body = http.MaxBytesReader(cl.W, cl.R.Body, 64<<10)
+	b, err := core.Decode[api.Join](cl)
+	if err != nil {
+		return err
+	}
+	j, err := c.joining()
+	if err != nil {
+		return err
+	}
+	if !credential.NameValid(b.Gateway) {
+		return api.BadField("gateway", "is not a valid name of a gateway", "1 to 64 letters, digits, - and _")
+	}
+	csr, err := credential.ReadRequest(b.Request)
+	if err != nil {
+		return api.BadField("request", err.Error())
+	}
+	key := credential.KeyPrint(csr.RawSubjectPublicKeyInfo)
+	sum := sha256.Sum256([]byte(b.Secret))
+	hash := hex.EncodeToString(sum[:]) // the map is searched by hash, so its timing reveals nothing about tokens
+	if err := c.notTooOften(cl, &c.operators.Logins.Joins, c.operators.Logins.Source(cl.R)); err != nil {
+		return err
+	}
+	var grant credential.Grant
+	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		t := s.Join.Hashes[hash]
+		if t == nil {
+			return nil, api.NewProblem("join_token_unknown", "this control plane has not issued this token; get a new one: andon join-token add --gateway "+b.Gateway)
+		}
+		if t.Gateway != b.Gateway {
+			return nil, api.NewProblem("join_token_other", t.ID+" is for gateway "+t.Gateway+", not for "+b.Gateway)
+		}
+		cr := s.Join.Credentials[b.Gateway]
+		again := t.Used != "" && cr.Active() && cr.ID == t.Used && cr.Key == key && now.Before(t.ExpiresAt)
+		if err := t.Open(now); err != nil && !again {
+			return nil, err
+		}
+		id := t.Used
+		if !again {
+			id = "cr-" + strconv.Itoa(s.Join.CredNumbers.Number(len(s.Join.CredList)+1))
+		}
+		ca := j.Issuer(s, now, func(string) bool { return true }) // the answer contains the new CA as well
+		chain, leaf, err := ca.Issue(credential.Identity{Role: credential.RoleGateway, Name: b.Gateway, ID: id}, csr.PublicKey, t.Hosts)
+		if err != nil {
+			return nil, err
+		}
+		grant = c.grant(j, ca, t.Control, b.Gateway, id, chain)
+		if again {
+			return nil, nil
+		}
+		var drafts []core.Draft
+		if cr.Active() {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeCredRevoked, Body: entry.CredRevokedBody{ID: cr.ID, Gateway: b.Gateway, Reason: "replaced by " + id}})
+		}
+		return append(drafts, core.Draft{Kind: entry.TypeCredIssued, Body: entry.IssuedBody{ID: id, Gateway: b.Gateway, Token: t.ID, Key: key, ExpiresAt: leaf.NotAfter.UTC(), Authority: credential.Fingerprint(ca.Certificate())}}), nil
+	})
+	if err != nil {
+		if p := api.AsProblem(err); c.Complaints.First(p.Detail) {
+			c.Log.Warn("a gateway could not join", "gateway", b.Gateway, "from", cl.R.RemoteAddr, "code", p.Code, "error", p.Detail)
+		}
+		return err
+	}
+	if j.Disconnect != nil {
+		j.Disconnect(b.Gateway) // ends connections with the previous credential
+	}
+	c.Log.Info("a gateway has joined", "gateway", b.Gateway, "credential", grant.Credential, "from", cl.R.RemoteAddr)
+	return cl.Reply(http.StatusCreated, grant)
+}
+
+// grant returns everything that a joined gateway needs.
+func (c *Service) grant(j *core.Joining, ca *credential.CA, control, gateway, id string, chain []byte) credential.Grant {
+	g := credential.Grant{Gateway: gateway, Credential: id, Certificate: string(chain), CA: string(ca.PEM()), Authorities: string(j.CA.PEM()), Control: control,
+		EmergencyTrust: j.EmergencyTrust, Lease: correction.Duration(c.Cfg.Lease).String(), PseudonymKey: j.PseudonymKey}
+	if c.Cfg.Pseudonyms != nil {
+		g.Pseudonyms = c.Cfg.Pseudonyms.Key()
+	}
+	if j.Trust != nil {
+		g.Trust = j.Trust()
+	}
+	if len(g.Trust) == 0 {
+		g.Trust = []string{c.OrderKey().String()}
+	}
+	if host, port, err := net.SplitHostPort(j.Bus); err == nil {
+		if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+			if u, err := url.Parse(control); err == nil {
+				host = u.Hostname()
+			}
+		}
+		g.Bus = "tls://" + net.JoinHostPort(host, port)
+	}
+	return g
+}

@@ -1,0 +1,396 @@
+package trust
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/control/state/signing"
+	"andon/internal/lib/bus"
+	"andon/ledger"
+	"andon/order"
+)
+
+// A signing key outside of this process is used twice a day: it certifies a session key
+// that exists only in this process, which signs orders, states, leases and releases until
+// the next time. So no order waits for an agent or a hardware token, stops still work while
+// it is unavailable, and a key stolen from this process's memory is only valid for a day.
+const (
+	sessionLife  = order.MaxWarrant
+	sessionRenew = sessionLife / 2
+	signerPace   = 10 * time.Second // between attempts
+)
+
+// activeKey is the signing key with its session key. It is read-only once it is in use.
+type activeKey struct {
+	public order.PublicKey // of the signing key
+	source string
+	root   order.Signer // zero if it is not available
+	use    order.Signer // signs orders; zero if nothing can
+	until  time.Time    // expiry of use; zero: none
+}
+
+// signs reports whether gateways accept what it signs now.
+func (i *activeKey) signs(now time.Time) bool {
+	return i.use.Public().ID() != "" && (i.until.IsZero() || now.Before(i.until))
+}
+
+// signers has the control plane's signing keys.
+type signers struct {
+	now   atomic.Pointer[activeKey]
+	turn  sync.Mutex // held during a renewal or rotation; taken before Command
+	next  *activeKey // used once the entry that names it is written; guarded by Core's mu
+	woken chan struct{}
+
+	mu      sync.Mutex
+	trouble string    // why the current or the chosen key cannot sign
+	since   time.Time // of the trouble
+}
+
+func (c *Service) signingKey() *activeKey { return c.signers.now.Load() }
+
+// ActiveSigner returns the signer of messages to gateways. While no key is available it is
+// the zero Signer, which signs nothing.
+func (c *Service) ActiveSigner() order.Signer { return c.signingKey().use }
+
+// RootSigner returns the signer for what must be verifiable without a session key, such as
+// exported playbooks. It may use an agent or a hardware token.
+func (c *Service) RootSigner() (order.Signer, error) {
+	i := c.signingKey()
+	if i.root.Public().ID() == "" {
+		return i.root, api.NewProblem("signer_unavailable", "the signing key at "+i.source+" is not available: "+c.signers.says())
+	}
+	return i.root, nil
+}
+
+// OrderKey returns the public key that orders are verified with.
+func (c *Service) OrderKey() order.PublicKey { return c.signingKey().public }
+
+// Anchor returns the oldest key from which gateways can be led to the current one.
+func (c *Service) Anchor() order.PublicKey {
+	c.RLock()
+	defer c.RUnlock()
+	if told := SuccessionsOf(&c.State.Signing).Successions; len(told) > 0 {
+		if s, err := order.OpenSuccession(told[0]); err == nil {
+			return s.From
+		}
+	}
+	return c.signingKey().public
+}
+
+// OpenSigner opens the current signing key after the ledger was read. The ledger knows
+// which key it is; the configuration says where to look if it has moved. If it is not
+// available, the control plane starts anyway and keeps trying: gateways continue with their
+// last order.
+func (c *Service) OpenSigner() error {
+	c.signers.woken = make(chan struct{}, 1)
+	public, source := c.State.Signing.Current()
+	if public.ID() == "" {
+		root := c.Cfg.Signer
+		if root.Public().ID() == "" && c.Cfg.OpenSigner != nil {
+			var err error
+			if root, err = c.Cfg.OpenSigner(c.Cfg.Source, true); err != nil {
+				return fmt.Errorf("open signing key: %w", err)
+			}
+		}
+		if root.Public().ID() == "" {
+			return errors.New("a signer is missing")
+		}
+		i, err := c.activate(root, c.Cfg.Source)
+		if err != nil {
+			return fmt.Errorf("open signing key: %w", err)
+		}
+		c.signers.now.Store(i)
+		return nil
+	}
+	i, err := c.findKey(public, source)
+	if err != nil {
+		c.signers.troubled(c.Cfg.Now(), err)
+		c.Alarm("the key that signs orders is not available; gateways continue with their last order, and commands that would make a new one are refused", "key", public.ID(), "source", source, "error", err)
+		i = &activeKey{public: public, source: source}
+	}
+	c.signers.now.Store(i)
+	return nil
+}
+
+// findKey opens a known key, where it was or where it is configured now.
+func (c *Service) findKey(public order.PublicKey, source string) (*activeKey, error) {
+	if c.Cfg.Signer.Public() == public {
+		return c.activate(c.Cfg.Signer, source)
+	}
+	if c.Cfg.OpenSigner == nil {
+		return nil, errors.New("this control plane cannot open keys")
+	}
+	var errs []error
+	for _, at := range []string{source, c.Cfg.Source} {
+		if at == "" || at == source && len(errs) > 0 {
+			continue
+		}
+		root, err := c.Cfg.OpenSigner(at, false)
+		if err == nil && root.Public() != public {
+			err = fmt.Errorf("at %s is key %s, not %s", at, root.Public().ID(), public.ID())
+		}
+		if err == nil {
+			return c.activate(root, source)
+		}
+		errs = append(errs, err)
+	}
+	return nil, errors.Join(errs...)
+}
+
+// activate prepares a key for signing. A key outside of this process certifies a session
+// key.
+func (c *Service) activate(root order.Signer, source string) (*activeKey, error) {
+	i := &activeKey{public: root.Public(), source: source, root: root, use: root}
+	if !root.Remote() {
+		return i, nil
+	}
+	now := c.Cfg.Now()
+	session, err := order.NewSession(root, now, sessionLife)
+	if err != nil {
+		return nil, err
+	}
+	i.use, i.until = session, now.Add(sessionLife)
+	return i, nil
+}
+
+// keepSigning renews the session key before it expires, looks for an unavailable key, and
+// completes a rotation that was started.
+func (c *Service) keepSigning() {
+	tick := time.NewTicker(signerPace)
+	defer tick.Stop()
+	for {
+		c.RenewSigner()
+		if err := c.continueRotation(context.Background()); err != nil && c.Complaints.First(err.Error()) {
+			c.Alarm("the chosen signing key is not in use yet; the previous one still signs", "error", err)
+		}
+		select {
+		case <-c.Stopping:
+			return
+		case <-tick.C:
+		case <-c.signers.woken:
+		}
+	}
+}
+
+// RenewSigner creates a new session key once half of the current one's lifetime is over.
+func (c *Service) RenewSigner() {
+	c.signers.turn.Lock()
+	defer c.signers.turn.Unlock()
+	old, now := c.signingKey(), c.Cfg.Now()
+	if old.signs(now) && (old.until.IsZero() || now.Before(old.until.Add(-sessionRenew))) {
+		return
+	}
+	var i *activeKey
+	var err error
+	if old.root.Public().ID() != "" {
+		i, err = c.activate(old.root, old.source)
+	} else {
+		i, err = c.findKey(old.public, old.source)
+	}
+	if err != nil {
+		c.signers.troubled(now, err)
+		if c.Complaints.First("renew " + err.Error()) {
+			c.Alarm("the key that signs orders does not answer", "key", old.public.ID(), "source", old.source, "signs_until", old.until, "error", err)
+		}
+		return
+	}
+	c.Lock()
+	c.signers.now.Store(i)
+	c.SignLastLocked()
+	c.Unlock()
+	c.signers.clear()
+	if !old.signs(now) {
+		c.Log.Info("orders can be signed again", "key", i.public.ID())
+		c.fleet.Repeat()
+	}
+}
+
+// SignLastLocked signs the last order again, for gateways that missed it.
+func (c *Service) SignLastLocked() {
+	c.Last = nil
+	if o := c.State.LastOrder; o != nil {
+		signed, err := order.Sign(*o, c.Signer())
+		if err != nil {
+			c.Log.Error("the last order cannot be signed; gateways get it when they resync", "revision", o.Revision, "error", err)
+			return
+		}
+		c.Last = signed
+	}
+}
+
+// errMoved means that a revision was made while the keys signed; they sign again.
+var errMoved = errors.New("the revision has moved")
+
+// continueRotation puts the chosen key in use, if there is one. It can be repeated after any
+// error.
+func (c *Service) continueRotation(ctx context.Context) error {
+	c.signers.turn.Lock()
+	defer c.signers.turn.Unlock()
+	for range core.MaxConflicts {
+		c.RLock()
+		want := c.State.Signing.Chosen
+		s := order.Succession{N: uint64(len(c.State.Signing.Links)) + 1, Revision: c.State.Revision, Head: c.State.Head}
+		c.RUnlock()
+		if want == nil {
+			return nil
+		}
+		err := c.carry(ctx, want, s)
+		if err == nil || !errors.Is(err, errMoved) {
+			if err != nil {
+				c.signers.troubled(c.Cfg.Now(), err)
+			} else {
+				c.signers.clear()
+			}
+			return err
+		}
+	}
+	return errMoved // many commands at the moment; the caller tries again
+}
+
+func (c *Service) carry(ctx context.Context, want *signing.Chosen, s order.Succession) error {
+	old := c.signingKey()
+	if old.root.Public().ID() == "" {
+		return fmt.Errorf("the current key, %s, is not available, and is needed to name its successor", old.public.ID())
+	}
+	c.RLock()
+	next := c.signers.next
+	c.RUnlock()
+	if next == nil || next.public != want.Key || !next.signs(c.Cfg.Now()) {
+		if c.Cfg.OpenSigner == nil {
+			return errors.New("this control plane cannot open keys")
+		}
+		root, err := c.Cfg.OpenSigner(want.Source, false)
+		if err == nil && root.Public() != want.Key {
+			err = fmt.Errorf("at %s is key %s, not %s that was chosen", want.Source, root.Public().ID(), want.Key.ID())
+		}
+		if err == nil {
+			next, err = c.activate(root, want.Source)
+		}
+		if err != nil {
+			return err
+		}
+		c.Lock()
+		c.signers.next = next
+		c.Unlock()
+	}
+	s.From, s.To, s.At = old.public, next.public, c.Cfg.Now().UTC().Round(0)
+	signed, err := order.SignSuccession(s, old.root, next.root)
+	if err != nil {
+		return err
+	}
+	_, err = c.Execute(ctx, core.System, func(st *state.State, _ time.Time) ([]core.Draft, error) {
+		switch now := st.Signing.Chosen; {
+		case now == nil:
+			return nil, nil
+		case *now != *want || st.Revision != s.Revision || st.Head != s.Head:
+			return nil, errMoved
+		}
+		return []core.Draft{{Kind: entry.TypeKeyRotated, Body: entry.RotatedBody{Source: want.Source, Succession: signed}}}, nil
+	})
+	return err
+}
+
+// SwitchKeyLocked applies an entry that changes the signing key at once, so that the new key
+// signs the next order. The caller holds mu.
+func (c *Service) SwitchKeyLocked(e ledger.Entry) {
+	if e.Type == entry.TypeKeyChosen {
+		c.wakeSigner() // the rotation may have just been approved
+	}
+	if e.Type != entry.TypeKeyRotated {
+		return
+	}
+	public, source := c.State.Signing.Current()
+	if next := c.signers.next; next != nil && next.public == public {
+		c.signers.now.Store(next)
+	} else { // another process wrote it
+		c.signers.now.Store(&activeKey{public: public, source: source})
+		c.wakeSigner()
+	}
+	c.signers.next = nil
+	c.Log.Warn("from now on another key signs orders", "key", public.String(), "source", source, "revision", c.State.Revision)
+	if c.Cfg.Bus != nil {
+		if data, err := json.Marshal(SuccessionsOf(&c.State.Signing)); err == nil {
+			if err := c.Cfg.Bus.Publish(order.SubjectSuccession, data); err != nil {
+				c.Log.Warn("the succession was not sent; gateways will ask for it", "error", err)
+			}
+		}
+	}
+	c.SignLastLocked()
+	c.fleet.Send(c.Last)
+}
+
+func (c *Service) wakeSigner() {
+	select {
+	case c.signers.woken <- struct{}{}:
+	default:
+	}
+}
+
+// onSuccessions answers a gateway that has received an order signed by an unknown key.
+func (c *Service) onSuccessions(m bus.Msg) {
+	c.RLock()
+	list := SuccessionsOf(&c.State.Signing)
+	c.RUnlock()
+	data, err := json.Marshal(list)
+	if err != nil {
+		c.Log.Error("successions cannot be written", "error", err)
+		return
+	}
+	c.Answer(m, data)
+}
+
+// CanSign returns an error for commands that make an order while none can be signed.
+// Otherwise the ledger would have a stop that no gateway enforces.
+func (c *Service) CanSign(entries []ledger.Entry) error {
+	i := c.signingKey()
+	if i.signs(c.Cfg.Now()) {
+		return nil
+	}
+	for _, e := range entries {
+		var o order.Order
+		if _, err := c.State.Prepare(e, &o); err != nil {
+			continue // it depends on the previous entry, which was checked
+		}
+		if !o.Empty() {
+			p := api.NewProblem("signer_unavailable", fmt.Sprintf("the key that signs orders (%s, at %s) does not answer: %s. Nothing was changed", i.public.ID(), i.source, c.signers.says()))
+			p.Hint = "a signed emergency order works without it: andon emergency sign"
+			return p
+		}
+	}
+	return nil
+}
+
+func (s *signers) troubled(now time.Time, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.trouble == "" {
+		s.since = now.UTC()
+	}
+	s.trouble = err.Error()
+}
+
+func (s *signers) clear() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.trouble, s.since = "", time.Time{}
+}
+
+// says describes the trouble.
+func (s *signers) says() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.trouble == "" {
+		return "the control plane is looking for it"
+	}
+	return fmt.Sprintf("%s (since %s)", s.trouble, s.since.Format(time.RFC3339))
+}

@@ -1,0 +1,89 @@
+package trust
+
+import (
+	"crypto/x509"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/people"
+	"andon/internal/lib/credential"
+)
+
+// renewPause is how long repeated renewals are not written to the ledger.
+const renewPause = time.Hour
+
+// gatewayCalls returns the gateway that sends a request, by its certificate, and applies
+// the rate limit.
+func (c *Service) gatewayCalls(cl *core.Call) (string, *x509.Certificate, error) {
+	if cl.R.TLS == nil || len(cl.R.TLS.PeerCertificates) == 0 {
+		return "", nil, api.NewProblem("credential_refused", "send the request over TLS with the gateway's certificate")
+	}
+	cert := cl.R.TLS.PeerCertificates[0]
+	name, err := c.Admits(cert)
+	if err != nil {
+		return "", nil, err
+	}
+	return name, cert, c.notTooOften(cl, &c.operators.Logins.Renewals, name)
+}
+
+// notTooOften applies the rate limit of a request that anyone, or any gateway, can send.
+func (c *Service) notTooOften(cl *core.Call, m *people.Meter, who string) error {
+	wait := m.Take(who, c.Cfg.Now())
+	if wait == 0 {
+		return nil
+	}
+	cl.W.Header().Set("Retry-After", core.Seconds(wait))
+	p := api.NewProblem("rate_limited", "too many requests; wait "+core.Seconds(wait)+" s")
+	p.Retry = true
+	return p
+}
+
+// postRenew issues a new certificate for a gateway's key. The gateway authenticates with
+// its current one.
+func (c *Service) postRenew(cl *core.Call) error {
+	j, err := c.joining()
+	if err != nil {
+		return err
+	}
+	name, cert, err := c.gatewayCalls(cl)
+	if err != nil {
+		return err
+	}
+	var b api.Renew
+	if cl.R.ContentLength != 0 {
+		cl.R.Body = http.MaxBytesReader(cl.W, cl.R.Body, 4<<10)
+		if b, err = core.Decode[api.Renew](cl); err != nil {
+			return err
+		}
+	}
+	id, err := credential.Of(cert)
+	if err != nil {
+		return api.NewProblem("credential_refused", err.Error())
+	}
+	var grant credential.Grant
+	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		cr := s.Join.Credentials[name]
+		if !cr.Active() || cr.ID != id.ID {
+			return nil, api.NewProblem("credential_refused", "the credential of "+name+" was revoked")
+		}
+		ca := j.Issuer(s, now, func(next string) bool { return slices.Contains(b.Knows, next) })
+		chain, leaf, err := ca.Issue(id, cert.PublicKey, cr.Hosts)
+		if err != nil {
+			return nil, err
+		}
+		grant = c.grant(j, ca, cr.Control, name, id.ID, chain)
+		if now.Before(cr.Renewed.Add(renewPause)) {
+			return nil, nil
+		}
+		return []core.Draft{{Kind: entry.TypeCredRenewed, Body: entry.IssuedBody{ID: id.ID, Gateway: name, Token: cr.Token, Key: cr.Key, ExpiresAt: leaf.NotAfter.UTC()}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, grant)
+}

@@ -1,0 +1,159 @@
+package trust
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/control/state/signing"
+)
+
+// States of a signing key.
+const (
+	keyCurrent   = "current"   // signs orders
+	keyChosen    = "chosen"    // the next one; the keys have not signed the succession yet
+	keyWithdrawn = "withdrawn" // replaced: gateways that know its successor refuse it
+	keyRevoked   = "revoked"   // may be in the hands of others: no succession starts from it
+)
+
+func (c *Service) getSigningKeys(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, c.signingKeys())
+}
+
+func (c *Service) signingKeys() api.SigningKeyList {
+	c.RLock()
+	defer c.RUnlock()
+	i, s := c.signingKey(), &c.State.Signing
+	var out api.SigningKeyList
+	current := api.SigningKey{ID: i.public.ID(), Public: i.public.String(), State: keyCurrent, Source: i.source, SessionUntil: i.until.UTC()}
+	if i.until.IsZero() {
+		current.SessionUntil = time.Time{}
+	}
+	for n, l := range s.Links {
+		v := api.SigningKey{ID: l.From.ID(), Public: l.From.String(), State: keyWithdrawn, Until: l.At, Successor: l.To.ID(), Revision: l.Revision}
+		if n > 0 {
+			before := &s.Links[n-1]
+			v.Source, v.Since, v.By, v.Reason, v.Entry = before.Source, before.At, before.By, before.Reason, before.Entry
+		}
+		if t, stolen := s.Revoked[v.ID]; stolen {
+			v.State, v.RevokedAt, v.RevokedBy, v.RevokedReason = keyRevoked, t.At, t.By, t.Reason
+		}
+		out.Keys = append(out.Keys, v)
+		current.Since, current.By, current.Reason, current.Entry = l.At, l.By, l.Reason, l.Entry
+	}
+	trouble := ""
+	c.signers.mu.Lock()
+	trouble = c.signers.trouble
+	c.signers.mu.Unlock()
+	out.Keys = append(out.Keys, current)
+	last := &out.Keys[len(out.Keys)-1]
+	if w := s.Chosen; w != nil {
+		out.Keys = append(out.Keys, api.SigningKey{ID: w.Key.ID(), Public: w.Key.String(), State: keyChosen, Source: w.Source, Since: w.At, By: w.By, Reason: w.Reason})
+		last = &out.Keys[len(out.Keys)-1]
+	}
+	last.Trouble = trouble
+	for name, p := range c.fleet.Points {
+		switch {
+		case slices.Contains(p.Trusts, i.public.ID()):
+			out.Following = append(out.Following, name)
+		default:
+			out.Behind = append(out.Behind, name)
+		}
+	}
+	slices.Sort(out.Following)
+	slices.Sort(out.Behind)
+	if len(out.Behind) > 0 && len(s.Links) > 0 {
+		out.Note = "gateways that are behind follow once they reach this control plane, unless all keys that they trust are revoked: then set their gateway.trust to " + strconv.Quote(i.public.String())
+		if !c.State.Restored.Reserved.IsZero() {
+			out.Note += ". Those that trust a key which is newer than the restored backup do not follow (andon status)"
+		}
+	}
+	return out
+}
+
+// postRotate replaces the key that signs orders. The new key is opened and tested before
+// approval is requested.
+func (c *Service) postRotate(cl *core.Call, b api.Rotation) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	if err := api.CheckLine("to", b.To, maxSource); err != nil {
+		return err
+	}
+	if b.To == "" {
+		return api.BadField("to", "missing: where the new key is", "file:NAME", "agent:SHA256:…", "pkcs11:token=…;object=…")
+	}
+	if err := cl.StepUp("rotate a signing key"); err != nil {
+		return err
+	}
+	if c.Cfg.OpenSigner == nil {
+		return api.NewProblem("signer_unavailable", "this control plane cannot open keys")
+	}
+	if _, err := c.RootSigner(); err != nil {
+		return err
+	}
+	root, err := c.Cfg.OpenSigner(b.To, true)
+	if err != nil {
+		p := api.NewProblem("signer_refused", err.Error())
+		p.Field = "to"
+		return p
+	}
+	next, err := c.activate(root, b.To)
+	if err != nil {
+		return signerProblem("the new key", err)
+	}
+	c.Lock()
+	c.signers.next = next
+	c.Unlock()
+	what := entry.ChosenBody{Key: next.public, Source: b.To, Reason: b.Reason}
+	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+		return core.Wanted{Question: authority.Question{Act: authority.Rekey}, Do: "rekey", Subject: "signing-key",
+			Says: "have key " + next.public.ID() + " (" + b.To + ") sign orders", What: what, Reason: b.Reason}, nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := c.continueRotation(cl.R.Context()); err != nil {
+		c.wakeSigner()
+		return signerProblem("the key was chosen but is not in use yet. This is retried automatically; until then the previous key signs", err)
+	}
+	return cl.Reply(http.StatusOK, c.signingKeys())
+}
+
+// postRevokeSigner revokes a replaced key because others may have it.
+func (c *Service) postRevokeSigner(cl *core.Call, b api.Lift) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	if err := cl.StepUp("revoke a signing key"); err != nil {
+		return err
+	}
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if id == c.signingKey().public.ID() {
+			p := api.NewProblem("key_in_use", "key "+id+" signs orders now. Replace it first; connected gateways learn of it at once. "+
+				"Then revoke it. Gateways that only trust this key then need the new key in gateway.trust")
+			p.Hint = "andon signing-keys rotate --to file:NAME"
+			return nil, p
+		}
+		if !slices.ContainsFunc(s.Signing.Links, func(l signing.Link) bool { return l.From.ID() == id }) {
+			return nil, api.NewProblem("not_found", "there is no signing key "+strconv.Quote(api.Short(id)))
+		}
+		if _, already := s.Signing.Revoked[id]; already {
+			return nil, nil
+		}
+		return []core.Draft{{Kind: entry.TypeKeyRevoked, Body: entry.DistrustedBody{Key: id, Reason: b.Reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	list := c.signingKeys()
+	list.Note = "gateways that only trust key " + id + " or earlier ones cannot follow any more: set their gateway.trust to " + strconv.Quote(c.OrderKey().String())
+	return cl.Reply(http.StatusOK, list)
+}

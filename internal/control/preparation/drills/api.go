@@ -1,0 +1,180 @@
+package drills
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/words"
+	"andon/ledger"
+	"andon/order"
+	"andon/plan"
+)
+
+func (c *Service) postDrill(cl *core.Call, x api.NewDrill) (err error) {
+	var id string
+	switch what := cmp.Or(x.What, plan.DrillHalt); {
+	case what == plan.DrillHalt && x.Scenario != "":
+		return api.BadField("scenario", "belongs to a tabletop exercise; set what to tabletop")
+	case what == plan.DrillHalt:
+		id, err = c.startHalt(cl.R.Context(), cl.Op.ID, x.Emergency)
+	case what != plan.DrillTabletop:
+		return api.BadField("what", "is halt or tabletop; the other drills run on your machine: andon drill --help")
+	case x.Emergency != nil:
+		return api.BadField("emergency", "belongs to a halt drill")
+	default:
+		id, err = c.startExercise(cl.R.Context(), cl.Op.ID, x.Scenario)
+	}
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Location", "/api/v1/drills/"+id)
+	return c.show(cl, http.StatusCreated, id)
+}
+
+func (c *Service) postEnd(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	c.abortHalt(id, errors.New("it was ended by "+cl.Op.Name))
+	if err := c.endExercise(cl.R.Context(), cl.Op.ID, id); err != nil {
+		return err
+	}
+	return c.show(cl, http.StatusOK, id)
+}
+
+func (c *Service) getDrill(cl *core.Call) error {
+	return c.show(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+func (c *Service) show(cl *core.Call, status int, id string) error {
+	course, err := c.course(cl.R.Context(), id)
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	d := c.State.Drills.Get(id)
+	var v api.Drill
+	if d != nil {
+		v = d.View(course)
+	}
+	c.RUnlock()
+	if d == nil {
+		p := api.NewProblem("not_found", "there is no drill "+strconv.Quote(api.Short(id)))
+		p.Hint = "list them: andon drill ls"
+		return p
+	}
+	return cl.Reply(status, v)
+}
+
+func (c *Service) getDrills(cl *core.Call) error {
+	q := cl.Query()
+	below := state.Number(q.Get("after"), drill.Prefix)
+	if below == 0 && q.Get("after") != "" {
+		return core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not the id of a drill")
+	}
+	c.RLock()
+	list := api.DrillList{Schedule: due(c.State)}
+	for _, d := range slices.Backward(c.State.Drills.All()) {
+		if q.Has("what") && d.What != q.Get("what") || below > 0 && state.Number(d.ID, drill.Prefix) >= below {
+			continue
+		}
+		if len(list.Drills) == q.Number("limit", 50) {
+			list.Next = list.Drills[len(list.Drills)-1].ID
+			break
+		}
+		v := d.View(nil)
+		v.Gateways = nil
+		list.Drills = append(list.Drills, v)
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// Limits of a reported drill.
+const (
+	maxChecks = 32
+	maxDetail = 1000 // bytes
+)
+
+var reported = []string{plan.DrillBackup, plan.DrillRestore, plan.DrillMachine, plan.DrillFallback}
+
+func checkResult(x *api.DrillResult) error {
+	switch {
+	case !slices.Contains(reported, x.What):
+		return api.BadField("what", "is "+words.Either(reported))
+	case x.Subject == "":
+		return api.BadField("subject", "missing: the file, gateway or model")
+	case x.TookMS < 0 || x.TookMS > drill.MS(30*24*time.Hour):
+		return api.BadField("took_ms", "is not between 0 and 30 days")
+	case len(x.Checks) == 0 || len(x.Checks) > maxChecks:
+		return api.BadField("checks", fmt.Sprintf("has %d; from 1 to %d", len(x.Checks), maxChecks))
+	}
+	for i, k := range x.Checks {
+		at := "checks[" + strconv.Itoa(i) + "]."
+		if k.Name == "" {
+			return api.BadField(at+"name", "missing")
+		}
+		if err := cmp.Or(api.CheckLine(at+"name", k.Name, maxDetail), api.CheckLine(at+"detail", k.Detail, maxDetail)); err != nil {
+			return err
+		}
+	}
+	return api.CheckLine("subject", x.Subject, maxDetail)
+}
+
+// postResult records a drill that has run elsewhere. Its checks are the operator's word, but a copy of
+// the ledger is compared here.
+func (c *Service) postResult(cl *core.Call, x api.DrillResult) error {
+	if err := checkResult(&x); err != nil {
+		return err
+	}
+	if x.Copy != nil {
+		more, err := c.compare(cl.R.Context(), x.Copy)
+		if err != nil {
+			return err
+		}
+		x.Checks = append(x.Checks, more...)
+	}
+	var id string
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		id = s.Drills.NextID()
+		return []core.Draft{{Kind: drill.TypeStarted, Body: drill.Started{ID: id, What: x.What, Subject: x.Subject}},
+			{Kind: drill.TypeFinished, Body: drill.Finished{ID: id, State: drill.Judge(nil, x.Checks), TookMS: x.TookMS, Checks: x.Checks}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return c.show(cl, http.StatusCreated, id)
+}
+
+// compare checks that this ledger begins with a copy, and had the same corrections at that point.
+func (c *Service) compare(ctx context.Context, k *api.DrillCopy) ([]api.DrillCheck, error) {
+	root, err := c.Cfg.Log.Root(ctx, k.Entries)
+	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
+		return nil, err
+	}
+	if err != nil || k.Entries == 0 || root.String() != k.Root {
+		return []api.DrillCheck{{Name: "same ledger", Detail: fmt.Sprintf("the running ledger does not begin with those %d entries: it is of another installation, or has lost entries", k.Entries)}}, nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	s := c.State
+	size := min(k.Entries, s.Size) // the state follows the ledger by a moment
+	checks := []api.DrillCheck{{Name: "same ledger", Passed: true, Detail: fmt.Sprintf("the running ledger has the same root at %d entries, and %d more since", k.Entries, s.Size-size)}}
+	if k.Head == "" {
+		return checks, nil
+	}
+	at := order.Position{Revision: k.Revision}
+	same := api.DrillCheck{Name: "same corrections", Detail: fmt.Sprintf("revision %d, with %s in force", k.Revision, words.Plural(int64(k.Corrections), "correction"))}
+	if same.Passed = at.Head.UnmarshalText([]byte(k.Head)) == nil && s.Restored.Has(at) && s.Past.At(size).Revision == k.Revision; !same.Passed {
+		same.Detail += ", is not the order that gateways were given then"
+	}
+	return append(checks, same), nil
+}

@@ -1,0 +1,125 @@
+package drills
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/execution/probes"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe/call"
+	"andon/internal/domain/preparation/drill"
+	"andon/internal/domain/preparation/drill/halt"
+	"andon/internal/wire/sample"
+	"andon/order"
+)
+
+// client is the halt.Fleet of one drill.
+type client struct {
+	*Service
+	run      *haltRun
+	routes   map[string]*probes.Route // by gateway; set by targets
+	revision uint64                   // of the last order; set while no other method runs
+}
+
+// targets returns all gateways by name, and finds the ways to them.
+func (c *client) targets(ctx context.Context) []halt.Target {
+	c.RLock()
+	var all []halt.Target
+	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
+		all = append(all, halt.Target{Name: name, Models: modelsByWire(c.fleet.Points[name].Names())})
+	}
+	c.RUnlock()
+	c.routes = map[string]*probes.Route{}
+	var mu sync.Mutex
+	for some := range slices.Chunk(all, 4*halt.AtOnce) {
+		var wg sync.WaitGroup
+		for i := range some {
+			wg.Go(func() {
+				t := &some[i]
+				r, err := c.probes.Route(ctx, t.Name)
+				switch {
+				case errors.Is(err, probes.ErrTooOld):
+					t.Problem = "its release is too old for drills; update it"
+				case err != nil:
+					t.Problem = err.Error()
+				default:
+					mu.Lock()
+					defer mu.Unlock()
+					c.routes[t.Name], t.Via = r, r.Via
+				}
+			})
+		}
+		wg.Wait()
+	}
+	return all
+}
+
+func modelsByWire(models []order.ModelNames) map[string][]string {
+	out := map[string][]string{}
+	for _, m := range models {
+		for _, wire := range sample.Wires(m.Wire) {
+			if _, ok := sample.Make(wire, sample.Spec{Model: m.Name, Text: "sim:", Stream: true}); ok {
+				out[wire] = append(out[wire], m.Name)
+			}
+		}
+	}
+	return out
+}
+
+// Open implements halt.Fleet.
+func (c *client) Open(ctx context.Context, x halt.Call) (int, io.ReadCloser, error) {
+	r, ok := sample.Make(x.Wire, sample.Spec{Model: x.Model, Text: x.Prompt, Stream: true})
+	if !ok {
+		return 0, nil, fmt.Errorf("%s cannot be called on the wire %s", x.Model, x.Wire)
+	}
+	probe := call.Call{Path: r.Path, Header: r.Header, Body: r.Body, Caller: order.ProbeCaller{Org: x.Org, User: x.User, Continues: true}} // a stop L1 lets it pass
+	if x.Spent != "" {
+		probe.Used = map[string]int64{x.Spent: 1}
+	}
+	resp, err := c.probes.Open(ctx, c.routes[x.Gateway], probe)
+	if err != nil {
+		return 0, nil, err
+	}
+	return resp.StatusCode, resp.Body, nil
+}
+
+// Order implements halt.Fleet.
+func (c *client) Order(ctx context.Context, kind, id string) error {
+	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if why := c.run.givesWay(s); why != nil {
+			return nil, why
+		}
+		b := drill.Ordered{ID: c.run.id, Correction: drill.Correction(kind, id, now)}
+		b.Correction.ID, c.revision = id, s.Revision+1
+		return []core.Draft{{Kind: drill.TypeOrdered, Body: b}}, nil
+	})
+	return err
+}
+
+// Acknowledged implements halt.Fleet.
+func (c *client) Acknowledged(ctx context.Context, gateway string) error {
+	w := c.Hub.Watch()
+	defer c.Hub.Leave(w)
+	for {
+		c.RLock()
+		p := c.fleet.Points[gateway]
+		done := p != nil && p.Revision >= c.revision
+		c.RUnlock()
+		if done {
+			return nil
+		}
+		select {
+		case <-w.Messages:
+		case <-time.After(20 * time.Millisecond): // a watcher that falls behind gets no more messages
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,119 @@
+// Package drills runs and records drills. The control plane is the client of a halt drill: its
+// streams are probes, and its orders take the same way through ledger, bus and gateway as those of
+// operators. It also gives the injects of tabletop exercises, starts the halt drills that the plan
+// schedules, and reminds the owners of the others.
+//
+// A halt drill restricts no real caller, does not start during a SEV-1 or SEV-2, and ends as soon as an
+// operator or a trigger applies a correction. After a crash it is recorded as aborted, which removes its
+// correction. An exercise goes on after a restart.
+package drills
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/execution/probes"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/plan"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	fleet   *fleet.Service
+	probes  *probes.Service
+	preview *preview.Service
+	inbox   *casework.Inbox
+
+	haltMu sync.Mutex // guards halt; taken before Command
+	halt   *haltRun   // the halt drill that this process runs, or nil
+
+	exerciseMu sync.Mutex // held while an exercise advances; taken before Command
+	scoring    scoring
+
+	schedule scheduler // used only by the job
+}
+
+// New returns the service.
+func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, preview *preview.Service, inbox *casework.Inbox) *Service {
+	return &Service{Core: c, fleet: fleet, probes: probes, preview: preview, inbox: inbox}
+}
+
+// Module returns the package's routes and its job.
+func (c *Service) Module() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			core.PostBody("/api/v1/drills", "drill.start", c.postDrill).
+				Doc("startDrill", "Start a halt drill or a tabletop exercise", "It runs in the control plane. Get the drill until its state is no longer running.").
+				Gives(201, api.Drill{}, "The drill, which has started"),
+			core.PostBody("/api/v1/drills/results", "drill.record", c.postResult).For("drill.start").
+				Doc("recordDrill", "Record a drill of a backup, a restore, a machine or a fallback").Gives(201, api.Drill{}),
+			core.Post("/api/v1/drills/{id}/end", "drill.end", c.postEnd).For("drill.start").
+				Doc("endDrill", "End a drill now", "A tabletop exercise gets its score; a halt drill is aborted.").In("id", "of the drill").Gives(200, api.Drill{}),
+			core.Get("/api/v1/drills", "drill.read", c.getDrills).
+				Doc("listDrills", "List drills, newest first, and when the next ones are due").Query("what", "only of this kind", plan.DrillKinds...).
+				Query("after", "continue after this id, which is next in the previous answer").Number("limit", "page size; default 50", 1, 500).Gives(200, api.DrillList{}),
+			core.Get("/api/v1/drills/{id}", "drill.read", c.getDrill).
+				Doc("getDrill", "Get a drill, compared with the previous one").In("id", "of the drill").Gives(200, api.Drill{}),
+		},
+		Jobs: []core.Job{{Name: "drills", Run: c.run}},
+	}
+}
+
+const (
+	pace = 250 * time.Millisecond // of the job; injects and scores are late by at most this
+	rest = 10 * time.Second       // after the ledger has refused an entry
+)
+
+// run does what is due by time.
+func (c *Service) run() {
+	ctx := context.Background()
+	for wait := pace; ; {
+		select {
+		case <-c.Stopping:
+			return
+		case <-time.After(wait):
+		}
+		wait = pace
+		for _, step := range []func(context.Context) error{c.abortOrphan, c.advance, c.followSchedule} {
+			if err := step(ctx); err != nil {
+				c.Log.Warn("a step of a drill could not be written to the ledger; this will be retried", "error", err)
+				wait = rest
+			}
+		}
+	}
+}
+
+func refused(detail, hint string) error {
+	p := api.NewProblem("drill_refused", detail)
+	p.Hint = hint
+	return p
+}
+
+// severe reports whether a real incident of SEV-1 or SEV-2 is not resolved.
+func severe(s *state.State) bool {
+	for _, in := range s.Book().Incidents() {
+		if in.Kind == incident.Real && in.MergedInto == "" && in.Status != incident.StatusClosed && in.Status != incident.StatusResolved && !incident.Sev2.Worse(in.Severity) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayStart returns why a kind of drill cannot start now; nil if it can.
+func mayStart(s *state.State, what string) error {
+	if d := s.Drills.Running(what); d != nil {
+		return refused("the "+what+" drill "+d.ID+" is running", "wait for it (andon drill show "+d.ID+"), or end it: andon drill end "+d.ID)
+	}
+	if severe(s) {
+		return refused("an incident of SEV-1 or SEV-2 is open", "hold the drill once it is resolved: andon incident ls")
+	}
+	return nil
+}

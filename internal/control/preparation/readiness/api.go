@@ -1,0 +1,147 @@
+package readiness
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/plan"
+)
+
+// getReadiness checks the current plan against the observed state. Deployment pipelines use
+// it as a gate.
+func (c *Service) getReadiness(cl *core.Call) error {
+	c.RLock()
+	p, version := c.State.Plan.Current, c.State.Plan.Version() // plans are never changed
+	c.RUnlock()
+	if p == nil {
+		x := api.NewProblem("no_plan", "no plan is in force")
+		x.Hint = "andon plan init plan, then andon plan apply plan --reason \"first plan\""
+		return x
+	}
+	seen := c.observed(cl.R.Context(), true)
+	r := plan.Check(p, seen, seen.At)
+	r.Version = strconv.Itoa(version)
+	return cl.Reply(http.StatusOK, r)
+}
+
+// getObserved returns what is needed to check a plan folder.
+func (c *Service) getObserved(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, c.observed(cl.R.Context(), true))
+}
+
+func (c *Service) getReadinessRules(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, api.ReadinessRuleList{Rules: plan.Rules()})
+}
+
+// Sizes of a page of waivers.
+// getWaivers lists waivers, oldest first.
+func (c *Service) getWaivers(cl *core.Call) error {
+	q := cl.Query()
+	want, limit := q.Get("state"), q.Number("limit", 100)
+	from, err := q.After("w-")
+	if err != nil {
+		return err
+	}
+	list := api.WaiverList{Waivers: []api.Waiver{}}
+	c.RLock()
+	now := c.RecordTime(c.State)
+	all := c.State.Readiness.Waivers
+	from = c.State.Readiness.Numbers.Place(from)
+	for i := min(from, len(all)); i < len(all); i++ {
+		if want != "" && waiverState(all[i], now) != want {
+			continue
+		}
+		if len(list.Waivers) == limit {
+			list.Next = list.Waivers[limit-1].ID
+			break
+		}
+		list.Waivers = append(list.Waivers, waiverView(c.State, all[i], now))
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// postWaiver waives a finding, with approvals if the rules demand them. Break-glass is not
+// possible, since a deployment can wait.
+func (c *Service) postWaiver(cl *core.Call, spec api.NewWaiver) error {
+	id := ""
+	err := c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+		id = s.Readiness.NextID()
+		return core.Wanted{Question: authority.Question{Act: authority.ApplyPlan}, Do: "waive", Subject: api.Short(spec.Rule) + " " + api.Short(spec.Subject),
+			Says: fmt.Sprintf("waive %s for %s until %s", api.Short(spec.Rule), api.Short(spec.Subject), spec.Until.UTC().Format("2006-01-02 15:04 UTC")),
+			What: spec, Reason: spec.Reason}, nil
+	})
+	if err != nil {
+		return err
+	}
+	v, err := c.showWaiver(id)
+	if err != nil {
+		return err
+	}
+	v.Warnings = c.WaiverWarnings(cl, &spec)
+	cl.W.Header().Set("Location", "/api/v1/readiness/waivers/"+id)
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// WaiverWarnings warns if the waiver matches no finding, for example because of a typing
+// error in its subject. Findings that depend on traffic are not checked.
+func (c *Service) WaiverWarnings(cl *core.Call, spec *api.NewWaiver) []api.Warning {
+	c.RLock()
+	p := c.State.Plan.Current
+	c.RUnlock()
+	if p == nil {
+		return nil
+	}
+	seen := c.observed(cl.R.Context(), false)
+	r := plan.Check(p, seen, seen.At)
+	judged := !slices.ContainsFunc(r.NotMade, func(n plan.NotMade) bool { return n.Rule == spec.Rule })
+	if !judged || slices.ContainsFunc(r.Findings, func(f plan.Finding) bool { return f.Rule == spec.Rule && f.Subject == spec.Subject }) {
+		return nil
+	}
+	return []api.Warning{{Code: "no_finding", Field: "subject", Detail: "the plan in force has no such finding now; rules and subjects are in: andon plan check"}}
+}
+
+func (c *Service) showWaiver(id string) (api.Waiver, error) {
+	c.RLock()
+	defer c.RUnlock()
+	w := c.State.Readiness.Waiver(id)
+	if w == nil {
+		return api.Waiver{}, api.NewProblem("not_found", "there is no waiver "+strconv.Quote(api.Short(id)))
+	}
+	return waiverView(c.State, w, c.RecordTime(c.State)), nil
+}
+
+// postUnwaive withdraws a waiver, so the finding counts again at once. That is stricter, so
+// it needs no approval.
+func (c *Service) postUnwaive(cl *core.Call, b api.Lift) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		w := s.Readiness.Waiver(id)
+		if w == nil {
+			return nil, api.NewProblem("not_found", "there is no waiver "+strconv.Quote(api.Short(id)))
+		}
+		if st := waiverState(w, c.RecordTime(s)); st != WaiverActive {
+			return nil, api.NewProblem("waiver_over", w.ID+" is "+st+" already")
+		}
+		return []core.Draft{{Kind: entry.TypeUnwaived, Body: entry.UnwaivedBody{ID: id, Reason: b.Reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	v, err := c.showWaiver(id)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}

@@ -1,0 +1,390 @@
+package readiness
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+	"andon/ledger"
+	"andon/order"
+	"andon/plan"
+)
+
+// planFaulty returns a plan's faults as a problem, with the first ones in its text.
+func planFaulty(err error) error {
+	var faults plan.Faults
+	if !errors.As(err, &faults) {
+		return err
+	}
+	const most = 10
+	var lines []string
+	for i := range faults[:min(len(faults), most)] {
+		lines = append(lines, faults[i].Error())
+	}
+	p := api.NewProblem("plan_faulty", strings.Join(lines, "\n"))
+	p.Field, p.Allowed = faults[0].Path, faults[0].Allowed
+	p.Hint = "all faults with file, line and column are in: andon plan diff"
+	if more := len(faults) - most; more > 0 {
+		p.Detail += fmt.Sprintf("\nand %d more", more)
+	}
+	return p
+}
+
+// postPlan puts a plan in force, with approvals if the rules demand them. The whole plan is
+// checked again: checks by the client do not count.
+func (c *Service) postPlan(cl *core.Call) error {
+	glass, err := cl.BreakGlass()
+	if err != nil {
+		return err
+	}
+	b, err := core.Decode[api.NewPlan](cl)
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	if b.Replaces == nil || *b.Replaces < 0 {
+		return api.BadField("replaces", "missing: give the version that this plan replaces, 0 if there is none (GET /api/v1/plan has the current one)")
+	}
+	if b.Files != "" && (len(b.Files) != 64 || strings.Trim(b.Files, "0123456789abcdef") != "") {
+		return api.BadField("files", "is not a SHA-256 in lower-case hex")
+	}
+	if len(b.Plan) == 0 {
+		return api.BadField("plan", "missing")
+	}
+	p, err := plan.Parse(b.Plan)
+	if err == nil {
+		err = p.ValidateNew()
+	}
+	if err != nil {
+		return planFaulty(err)
+	}
+	what, kept, err := c.planWhat(cl.R.Context(), p, &b)
+	if err != nil {
+		return err
+	}
+	changes, loosens := c.planChanges(p)
+	automatic := ""
+	if n := len(p.Automatic()); n > 0 {
+		automatic = "; " + words.Plural(int64(n), "trigger") + " will apply containments without a person"
+	}
+	act, written := "", false
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		drafts, id, err := c.DraftAct(s, cl.Op, core.Wanted{Question: authority.Question{Act: authority.ApplyPlan}, Do: "plan", Subject: "plan",
+			Says: fmt.Sprintf("put version %d of the plan in force (%s, %d loosening%s)", s.Plan.Version()+1, words.Plural(int64(len(changes)), "change"), loosens, automatic),
+			What: what, Reason: b.Reason, Glass: glass}, now)
+		act, written = id, len(drafts) > 0
+		if err != nil || !written || kept == nil {
+			return drafts, err
+		}
+		return append([]core.Draft{*kept}, drafts...), nil
+	})
+	if err != nil {
+		return err
+	}
+	if act != "" {
+		return &core.PendingError{ID: act}
+	}
+	c.RLock()
+	version := c.State.Plan.Version()
+	warnings := planWarnings(c.State, p)
+	c.RUnlock()
+	v, err := c.showPlan(cl, version)
+	if err != nil {
+		return err
+	}
+	v.Warnings = warnings
+	if !written {
+		v.Unchanged = true
+		return cl.Reply(http.StatusOK, v)
+	}
+	v.Changes = changes
+	cl.W.Header().Set("Location", "/api/v1/plan/versions/"+strconv.Itoa(v.Version))
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// planWhat returns the payload for a new plan, and the draft that stores its addresses
+// outside of the Merkle tree; nil if they are the same as those of the current version.
+func (c *Service) planWhat(ctx context.Context, p *plan.Plan, b *api.NewPlan) (*PlanWhat, *core.Draft, error) {
+	raw, err := p.WithoutAddresses().Canonical()
+	if err != nil {
+		return nil, nil, err
+	}
+	digest, err := p.Digest()
+	if err != nil {
+		return nil, nil, err
+	}
+	w := &PlanWhat{Replaces: *b.Replaces, Digest: digest, Reason: b.Reason, Plan: raw}
+	addresses := p.Addresses()
+	if len(addresses) == 0 {
+		return w, nil, nil
+	}
+	sealing, err := json.Marshal(core.PlanAddresses{Files: b.Files, Addresses: addresses}, json.Deterministic(true))
+	if err != nil {
+		return nil, nil, err
+	}
+	c.RLock()
+	last := c.State.Plan.Last()
+	c.RUnlock()
+	if last != nil && last.Sealed != "" {
+		text, _, err := c.Personal(ctx, last.Sealed)
+		var old core.PlanAddresses
+		if err != nil {
+			return nil, nil, err
+		}
+		if text != "" {
+			err = json.Unmarshal([]byte(text), &old)
+		}
+		if err == nil && sameAddresses(old.Addresses, addresses) {
+			w.Addresses = last.Sealed
+			return w, nil, nil
+		}
+	}
+	if len(sealing) > ledger.MaxPersonal {
+		return nil, nil, api.BadField("plan.contacts", fmt.Sprintf("the addresses have %d bytes together; at most %d", len(sealing), ledger.MaxPersonal))
+	}
+	commitment, sealed := ledger.Commit(sealing)
+	w.Addresses = commitment
+	return w, &core.Draft{Kind: entry.TypePlanAddresses, Body: core.Private{Body: entry.PlanAddressesBody{Addresses: commitment}, Values: map[string][]byte{commitment: sealed}}}, nil
+}
+
+func sameAddresses(a, b map[string][]string) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for k, v := range a {
+		if w, ok := b[k]; !ok || !slices.Equal(v, w) {
+			return false
+		}
+	}
+	return true
+}
+
+// planChanges returns the differences to the current plan, and how many of them loosen.
+func (c *Service) planChanges(p *plan.Plan) (changes []plan.Change, loosens int) {
+	c.RLock()
+	old := c.State.Plan.Current // read-only
+	c.RUnlock()
+	changes = plan.Diff(old, p.WithoutAddresses())
+	for _, ch := range changes {
+		if ch.Loosens != "" {
+			loosens++
+		}
+	}
+	plan.Sort(changes)
+	return changes, loosens
+}
+
+// maxPlanWarnings is how many people a plan's warnings name.
+const maxPlanWarnings = 20
+
+// planWarnings warns if a plan does not fit the current operators. The caller holds mu.
+func planWarnings(s *state.State, p *plan.Plan) []api.Warning {
+	var out []api.Warning
+	said := map[string]bool{}
+	for i, t := range p.Teams {
+		for j, m := range t.Members {
+			if said[m] || len(out) == maxPlanWarnings {
+				continue
+			}
+			said[m] = true
+			if operators.OperatorNamed(s, m) == nil {
+				out = append(out, api.Warning{Code: "unknown_operator", Field: fmt.Sprintf("teams[%d].members[%d]", i, j),
+					Detail: strconv.Quote(api.Short(m)) + " is in the plan and is not an operator here: " + words.Command(append([]string{"operators", "add", m}, rolesIn(p, &t)...)...)})
+			}
+		}
+	}
+	if a := authority.Ask(p.Authority, true, authority.Question{Act: authority.ApplyPlan}); !possible(s, a) {
+		out = append(out, api.Warning{Code: "nobody_can", Field: "authority", Detail: fmt.Sprintf("with the current operators, the next plan can only be applied by break-glass: it needs %s. Add operators with these roles", takesWords(a))})
+	}
+	return out
+}
+
+// rolesIn returns the flag with the roles that a plan gives the members of a team; nothing if it
+// gives none.
+func rolesIn(p *plan.Plan, t *plan.Team) []string {
+	roles := authority.SetOf(t.Roles...)
+	for i := range p.Rosters {
+		if r := &p.Rosters[i]; r.Team == t.Name {
+			roles |= authority.SetOf(r.Role)
+		}
+	}
+	if roles == 0 {
+		return nil
+	}
+	return []string{"--role", strings.Join(roles.Names(), ",")}
+}
+
+// takesWords describes the roles and approvals that an act needs: "administrator and 1 of
+// commander or approver (rule x)".
+func takesWords(a authority.Answer) string {
+	return fmt.Sprintf("%s and %d of %s (rule %s)", words.Either(authority.SetOf(a.Roles...).Names()), a.Approvals, words.Either(authority.SetOf(a.Approvers...).Names()), strings.Join(a.Rules, ", "))
+}
+
+// possible reports whether there are enough operators for an act.
+func possible(s *state.State, a authority.Answer) bool {
+	may, others := authority.SetOf(a.Roles...), authority.SetOf(a.Approvers...)
+	for _, op := range s.Operators {
+		if !op.Active() || !op.Roles.Meets(may) {
+			continue
+		}
+		n := 0
+		for _, other := range s.Operators {
+			if other.Active() && other != op && other.Roles.Meets(others) {
+				n++
+			}
+		}
+		if n >= a.Approvals {
+			return true
+		}
+	}
+	return false
+}
+
+// locksOut returns an error for a plan under which no operator could be given a role any
+// more. Break-glass does not work for that, so it could not be undone.
+func locksOut(s *state.State, p *plan.Plan) error {
+	a := authority.Ask(p.Authority, true, authority.Question{Act: authority.Staff})
+	if possible(s, a) {
+		return nil
+	}
+	x := api.NewProblem("plan_locks_out", "with the current operators, no operator could be given a role under this plan: it needs "+takesWords(a))
+	x.Field, x.Hint = "authority", "add operators first: andon operators add --help; then apply the plan"
+	return x
+}
+
+func (c *Service) getPlan(cl *core.Call) error {
+	c.RLock()
+	version := c.State.Plan.Version()
+	c.RUnlock()
+	if version == 0 {
+		p := api.NewProblem("no_plan", "no plan is in force yet. The built-in rules apply: one person may do everything that can be undone")
+		p.Hint = "to write an example and put it in force: andon plan init plan, then andon plan apply plan --reason \"first plan\""
+		return p
+	}
+	v, err := c.showPlan(cl, version)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) getPlanVersion(cl *core.Call) error {
+	n, err := strconv.Atoi(cl.R.PathValue("n"))
+	c.RLock()
+	last := c.State.Plan.Version()
+	c.RUnlock()
+	if err != nil || n < 1 || n > last || strconv.Itoa(n) != cl.R.PathValue("n") {
+		return api.NewProblem("not_found", fmt.Sprintf("there is no version %s of the plan; there are %d versions, numbered from 1", strconv.Quote(api.Short(cl.R.PathValue("n"))), last))
+	}
+	v, err := c.showPlan(cl, n)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// showPlan returns a version of the plan with its content. Older versions are read from the
+// ledger, so the caller must not hold a lock.
+func (c *Service) showPlan(cl *core.Call, n int) (*api.PlanVersion, error) {
+	c.RLock()
+	v := &api.PlanVersion{PlanVersionRef: c.State.Plan.Versions[n-1], InForce: n == c.State.Plan.Version()}
+	if v.InForce {
+		v.Plan, v.ProposesOnly = c.State.Plan.Current, proposesOnly(c.State)
+	}
+	c.RUnlock()
+	ctx := cl.R.Context()
+	if v.Plan == nil {
+		err := c.Cfg.Log.Read(ctx, v.Entry.Seq, v.Entry.Seq+1, func(e ledger.Entry) error {
+			b, err := api.Read[entry.PlanBody](e.Body)
+			if err == nil {
+				v.Plan = &plan.Plan{}
+				err = json.Unmarshal(b.Plan, v.Plan, json.RejectUnknownMembers(true))
+			}
+			return err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("read version %d of the plan: %w", n, err)
+		}
+	}
+	var err error
+	if v.Plan, v.Files, v.Addresses, err = c.Addressed(ctx, cl.Op, v.Plan, v.Sealed); err != nil {
+		return nil, err
+	}
+	root, err := c.trust.RootSigner()
+	var signed []byte
+	if err == nil {
+		signed, err = order.SignPlan(order.PlanVersion{Org: v.Org, Version: v.Version, Digest: v.Digest, Previous: v.Previous, At: v.AppliedAt, By: v.AppliedBy,
+			Entry: order.LedgerRef{Seq: v.Entry.Seq, Type: v.Entry.Type, Hash: v.Entry.Hash}, Ledger: c.Cfg.LedgerKey}, root)
+	}
+	if err != nil { // the ledger's checkpoint still covers it
+		c.Log.Warn("a version of the plan is shown without a signature of its own", "version", n, "error", err)
+		return v, nil
+	}
+	v.Signed = (*jsontext.Value)(&signed)
+	return v, nil
+}
+
+func (c *Service) getPlanVersions(cl *core.Call) error {
+	q := cl.Query()
+	limit, before := q.Number("limit", 50), q.Number("before", math.MaxInt32)
+	list := api.PlanVersionList{Versions: []api.PlanVersionRef{}}
+	c.RLock()
+	for i := min(before-1, c.State.Plan.Version()) - 1; i >= 0; i-- {
+		if len(list.Versions) == limit {
+			list.Next = i + 2
+			break
+		}
+		list.Versions = append(list.Versions, c.State.Plan.Versions[i])
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// getPlanProposal returns a plan that waits for approval.
+func (c *Service) getPlanProposal(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	c.RLock()
+	act := c.State.Authority.Acts[id]
+	version := c.State.Plan.Version()
+	c.RUnlock()
+	if act == nil || act.Do != "plan" {
+		return api.NewProblem("not_found", "there is no plan "+strconv.Quote(api.Short(id))+" that waits for approval")
+	}
+	b, err := api.Read[PlanWhat](act.What)
+	if err != nil {
+		return err
+	}
+	v := api.PlanProposal{Approval: id, Replaces: b.Replaces, Outdated: b.Replaces != version, Digest: b.Digest, Reason: b.Reason}
+	var p plan.Plan
+	if err := json.Unmarshal(b.Plan, &p, json.RejectUnknownMembers(true)); err != nil {
+		return err
+	}
+	v.Changes, _ = c.planChanges(&p)
+	if v.Plan, _, v.Addresses, err = c.Addressed(cl.R.Context(), cl.Op, &p, b.Addresses); err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// getPlanSchema returns the JSON Schema of a plan's files, for editors.
+func (c *Service) getPlanSchema(cl *core.Call) error {
+	return cl.Raw("application/json", plan.Schema(), nil)
+}

@@ -1,0 +1,165 @@
+package readiness
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/order"
+	"andon/plan"
+	"andon/playbook"
+)
+
+// observed returns the current state for a check of the plan. With traffic, it also asks
+// the gateways for what they have recorded. The caller must not hold a lock.
+func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
+	o := plan.Observed{Gateways: []plan.Gateway{}, Models: []plan.Served{}, Speeds: []plan.Speed{}, Accounts: []plan.Account{}}
+	if traffic {
+		o.Traffic = c.traffic(ctx)
+	}
+	c.RLock()
+	configured := c.Cfg.Models
+	c.RUnlock()
+	for name, m := range c.fleet.Models() {
+		o.Models = append(o.Models, plan.Served{Name: name, Version: m.Version, Fallback: m.Fallback, Upstream: m.Upstream,
+			Configured: slices.ContainsFunc(configured, func(i api.Model) bool { return i.Name == name })})
+	}
+	slices.SortFunc(o.Models, func(a, b plan.Served) int { return strings.Compare(a.Name, b.Name) })
+	c.RLock()
+	defer c.RUnlock()
+	now := c.Cfg.Now()
+	o.At = c.RecordTime(c.State)
+	o.Verified = c.State.Notices.VerifiedAt()
+	o.Waivers = activeWaivers(c.State, o.At)
+	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
+		p := c.fleet.Points[name]
+		o.Gateways = append(o.Gateways, plan.Gateway{Name: name, State: p.State(now, c.State.Revision), Revision: p.Revision,
+			Features: slices.Clone(p.Features), Models: slices.Clone(p.Models), Detectors: slices.Clone(p.Detectors), Versions: maps.Clone(p.Versions)})
+	}
+	for _, class := range slices.Sorted(maps.Keys(c.State.Effects)) {
+		if v := fleet.ViewMeasured(c.State.Effects[class]); v != nil && strings.Contains(class, ".") {
+			o.Speeds = append(o.Speeds, plan.Speed{Class: class, P50: v.P50, P99: v.P99, Count: v.Count, At: v.At})
+		}
+	}
+	o.Orgs, o.Drills = orgsSeen(c.State, now), drills(c.State)
+	o.Held = c.State.Drills.Held()
+	for _, id := range c.State.OperatorList {
+		if op := c.State.Operators[id]; op.Active() {
+			o.Accounts = append(o.Accounts, plan.Account{Name: op.Name, Roles: op.Roles.List()})
+		}
+	}
+	return o
+}
+
+// orgsSeen returns the orgs with valid keys, each with the highest criticality of its keys.
+func orgsSeen(s *state.State, now time.Time) []plan.OrgSeen {
+	byName := map[string]*plan.OrgSeen{}
+	for _, k := range s.KeyList {
+		if !k.RevokedAt.IsZero() || !k.ExpiresAt.IsZero() && !now.Before(k.ExpiresAt) {
+			continue
+		}
+		o := byName[k.Org]
+		if o == nil {
+			o = &plan.OrgSeen{Name: k.Org}
+			byName[k.Org] = o
+		}
+		o.Keys++
+		for _, a := range k.Attributes {
+			if v, ok := strings.CutPrefix(a, "criticality="); ok && slices.Index(plan.Criticalities, v) > slices.Index(plan.Criticalities, o.Criticality) {
+				o.Criticality = v
+			}
+		}
+	}
+	out := []plan.OrgSeen{}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		out = append(out, *byName[name])
+	}
+	return out
+}
+
+// drills returns when each playbook was last completed in an exercise.
+func drills(s *state.State) []plan.Drill {
+	last := map[string]time.Time{}
+	for _, r := range s.Playbook.Runs {
+		if r.State != playbook.Over || r.Incident == "" {
+			continue
+		}
+		if in := s.Book().Incident(r.Incident); in != nil && in.Kind == incident.Exercise && r.EndedAt.After(last[r.Playbook.Name]) {
+			last[r.Playbook.Name] = r.EndedAt
+		}
+	}
+	out := []plan.Drill{}
+	for _, name := range slices.Sorted(maps.Keys(last)) {
+		out = append(out, plan.Drill{Playbook: name, At: last[name]})
+	}
+	return out
+}
+
+// trafficTime bounds how long gateways may take to answer.
+const trafficTime = 3 * time.Second
+
+// noOrg is an org that does not exist. With it as an exception, a preview counts the
+// requests without a known org.
+const noOrg = "readiness.invalid"
+
+// peaksSeen is what a check reads of an order.Preview. The rest, which says who is reached, is most of it.
+type peaksSeen struct {
+	Recorded int64         `json:"recorded"`
+	Since    time.Time     `json:"since"`
+	Until    time.Time     `json:"until"`
+	Peaks    []order.Peak  `json:"peaks"`
+	Known    []order.Known `json:"known"`
+}
+
+// traffic asks every live gateway for the peak rate of each model, and for how many
+// requests the org is unknown, by previewing a limit that is never reached. It returns nil
+// if no gateway answers or has recorded traffic.
+func (c *Service) traffic(ctx context.Context) *plan.Traffic {
+	limit := int64(1) << 40
+	ask, err := json.Marshal(correction.Correction{Kind: correction.Rate, Scope: correction.Scope{All: true}, Except: &correction.Scope{Orgs: []string{noOrg}}, Reason: "readiness",
+		Params: correction.Params{Metric: "requests", Limit: &limit, Window: correction.Duration(time.Second), Per: "model"}})
+	if err != nil {
+		return nil
+	}
+	t := &plan.Traffic{Peaks: []plan.Peak{}, Unknown: []plan.Unknown{}}
+	peaks, unknown := map[string]int64{}, map[string]int64{}
+	answers := c.fleet.GatherWithin(ctx, trafficTime, order.SubjectLive, ask, c.fleet.LivePoints())
+	for _, p := range fleet.Decoded[peaksSeen](c.Log, order.SubjectLive, answers) {
+		if p.Recorded <= 0 {
+			continue
+		}
+		t.Requests += p.Recorded
+		if t.Since.IsZero() || p.Since.Before(t.Since) {
+			t.Since = p.Since
+		}
+		if p.Until.After(t.Until) {
+			t.Until = p.Until
+		}
+		for _, x := range p.Peaks {
+			peaks[x.Model] += x.Requests
+		}
+		for _, k := range p.Known {
+			unknown[k.Dimension] += k.Unknown
+		}
+	}
+	if t.Requests == 0 {
+		return nil
+	}
+	for _, m := range slices.Sorted(maps.Keys(peaks)) {
+		t.Peaks = append(t.Peaks, plan.Peak{Model: m, Second: peaks[m]})
+	}
+	for _, d := range slices.Sorted(maps.Keys(unknown)) {
+		t.Unknown = append(t.Unknown, plan.Unknown{Dimension: d, Share: preview.Part(unknown[d], t.Requests)})
+	}
+	return t
+}

@@ -1,0 +1,265 @@
+package evidence
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/blob"
+	"andon/ledger"
+)
+
+// postEvidence takes a snapshot of the current state.
+func (c *Service) postEvidence(cl *core.Call) error {
+	ask, err := core.Decode[api.NewEvidence](cl)
+	if err != nil {
+		return err
+	}
+	if c.Evidence.Store == nil {
+		return api.NewProblem("unavailable", "no folder for evidence is configured")
+	}
+	if err := api.ReasonGiven(ask.Reason); err != nil {
+		return err
+	}
+	if len(ask.Models) > maxEvidenceModels {
+		return api.BadField("models", fmt.Sprintf("has %d names; at most %d, or none for all", len(ask.Models), maxEvidenceModels))
+	}
+	models, err := c.modelsServed(ask.Models)
+	if err != nil {
+		return err
+	}
+	b := entry.EvidenceBody{Incident: ask.Incident, Models: models, Reason: ask.Reason}
+	seen := func(s *state.State) error {
+		if ask.Incident == "" {
+			return nil
+		}
+		in, err := correct.Seen(s, cl.Op, ask.Incident)
+		if err != nil {
+			return api.BadField("incident", "there is no incident "+strconv.Quote(api.Short(ask.Incident)))
+		}
+		b.Incident = s.Book().Root(in.ID).ID
+		return nil
+	}
+	c.RLock()
+	if err = seen(c.State); err == nil && b.Incident != "" && len(b.Models) == 0 {
+		b.Models = modelsOf(c.State, c.State.Book().Incident(b.Incident))
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	slices.Sort(b.Models)
+	b.Models = slices.Compact(b.Models)
+	// Finish the document even if the client disconnects.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(cl.R.Context()), time.Minute)
+	defer cancel()
+	sealed, err := c.seal(ctx, cl.Op.ID, &b, asItStands, ask.Prompts == nil || *ask.Prompts, seen)
+	if err != nil {
+		return err
+	}
+	v, err := c.showEvidence(cl.Op, sealed.ID)
+	if err != nil {
+		return err
+	}
+	cl.W.Header().Set("Location", "/api/v1/evidence/"+v.ID)
+	return cl.Reply(http.StatusCreated, v)
+}
+
+// modelsServed returns the models that names refer to. Unknown names are an error.
+func (c *Service) modelsServed(given []string) ([]string, error) {
+	names := c.fleet.ModelNames()
+	var out []string
+	for i, name := range given {
+		m, ok, err := names.Find(name)
+		if !ok {
+			return nil, names.Unknown(fmt.Sprintf("models[%d]", i), name)
+		}
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, m.Model)
+	}
+	return out, nil
+}
+
+// modelsOf returns the models that an incident is about; none means all.
+func modelsOf(s *state.State, in *incident.Incident) []string {
+	out := slices.Clone(in.Subject.Models)
+	for _, l := range in.Corrections {
+		r := s.Corrections[l.ID]
+		if r == nil {
+			continue
+		}
+		if len(r.Scope.Models) == 0 {
+			return nil
+		}
+		out = append(out, r.Scope.Models...)
+	}
+	slices.Sort(out)
+	if out = slices.Compact(out); len(out) > maxEvidenceModels {
+		return nil
+	}
+	return out
+}
+
+// EvidenceFor returns an evidence that the operator may see. The caller holds mu.
+func EvidenceFor(s *state.State, op *state.Operator, id string) (*state.Evidence, error) {
+	x := s.Evidence.Find(id)
+	if x == nil || !seesEvidence(s, op, x) {
+		return nil, api.NewProblem("not_found", "there is no evidence "+strconv.Quote(api.Short(id)))
+	}
+	return x, nil
+}
+
+func (c *Service) viewEvidence(x *state.Evidence) api.EvidenceView {
+	v := api.EvidenceView{Evidence: x.Evidence}
+	c.RLock()
+	v.Erased, v.Redacted = c.State.Retention.Erased[x.ID], c.State.Retention.Redacted[x.ID]
+	c.RUnlock()
+	if v.Erased != nil {
+		v.Stored = "erased"
+	} else if x.State == state.EvidenceIsSealed {
+		v.Stored = "lost"
+		if c.Evidence.Store != nil {
+			if size, err := c.Evidence.Store.Stat(x.SHA256); err == nil && size == x.Size {
+				v.Stored = "intact"
+			}
+		}
+	}
+	return v
+}
+
+func (c *Service) showEvidence(op *state.Operator, id string) (api.EvidenceView, error) {
+	c.RLock()
+	x, err := EvidenceFor(c.State, op, id)
+	var copied state.Evidence
+	if err == nil {
+		copied = *x
+	}
+	c.RUnlock()
+	if err != nil {
+		return api.EvidenceView{}, err
+	}
+	return c.viewEvidence(&copied), nil
+}
+
+func (c *Service) getEvidences(cl *core.Call) error {
+	q := cl.Query()
+	limit := q.Number("limit", 100)
+	from, err := q.After("e-")
+	if err != nil {
+		return err
+	}
+	var found []state.Evidence
+	list := api.EvidenceList{Evidence: []api.EvidenceView{}}
+	c.RLock()
+	all := c.State.Evidence.List
+	from = c.State.Evidence.Numbers.Place(from)
+	for _, x := range all[min(from, len(all)):] {
+		if q.Has("incident") && x.Incident != q.Get("incident") || q.Get("state") != "" && x.State != q.Get("state") || !seesEvidence(c.State, cl.Op, x) {
+			continue
+		}
+		if len(found) == limit {
+			list.After = found[limit-1].ID
+			break
+		}
+		found = append(found, *x)
+	}
+	c.RUnlock()
+	for i := range found {
+		list.Evidence = append(list.Evidence, c.viewEvidence(&found[i]))
+	}
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) getEvidence(cl *core.Call) error {
+	v, err := c.showEvidence(cl.Op, cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// sealedEvidence returns an evidence that has a document, or an error.
+func (c *Service) sealedEvidence(cl *core.Call) (api.EvidenceView, error) {
+	v, err := c.showEvidence(cl.Op, cl.R.PathValue("id"))
+	switch {
+	case err != nil:
+		return v, err
+	case v.State == state.EvidenceIsDue:
+		p := api.NewProblem("evidence_missing", v.ID+" is being taken; this takes some seconds")
+		p.Retry = true
+		return v, p
+	case v.State == state.EvidenceIsMissed:
+		return v, api.NewProblem("evidence_missing", v.ID+" was "+v.Reason)
+	case v.State == state.EvidenceIsSkipped:
+		return v, api.NewProblem("evidence_missing", v.ID+" was skipped by "+v.By+" at "+v.At.Format(time.RFC3339)+": "+v.Reason)
+	}
+	return v, nil
+}
+
+// getEvidenceContent returns the document as a download, byte for byte as it was sealed, or
+// an error if it is missing or damaged.
+func (c *Service) getEvidenceContent(cl *core.Call) error {
+	v, err := c.sealedEvidence(cl)
+	if err != nil {
+		return err
+	}
+	if v.Erased != nil {
+		return api.NewProblem("evidence_erased", v.ID+" was "+v.Erased.Words()+"; its ledger entry and proof remain")
+	}
+	if c.Evidence.Store == nil {
+		return api.NewProblem("unavailable", "no folder for evidence is configured")
+	}
+	data, err := c.Evidence.Store.Get(v.SHA256)
+	if errors.Is(err, blob.ErrNotFound) || errors.Is(err, blob.ErrGone) || errors.Is(err, blob.ErrDamaged) {
+		c.Alarm("evidence is missing or damaged on the disk", "evidence", v.ID, "sha256", v.SHA256, "error", err)
+		return api.NewProblem("evidence_lost", "the file of "+v.ID+" is missing or damaged; restore the file with SHA-256 "+v.SHA256+" from a backup")
+	}
+	if err != nil {
+		return err
+	}
+	h := cl.W.Header()
+	h.Set("Content-Type", "application/json")
+	h.Set("Content-Disposition", `attachment; filename="`+v.ID+`.json"`)
+	h.Set("Content-Length", strconv.Itoa(len(data)))
+	h.Set("Content-Security-Policy", "sandbox; default-src 'none'; frame-ancestors 'none'")
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+	h.Set("Andon-Sha256", v.SHA256)
+	cl.W.Write(data)
+	return nil
+}
+
+// getEvidenceProof returns what is needed, with the document and the ledger's public key,
+// to verify the evidence independently.
+func (c *Service) getEvidenceProof(cl *core.Call) error {
+	v, err := c.sealedEvidence(cl)
+	if err != nil {
+		return err
+	}
+	out := api.EvidenceProof{ID: v.ID, LedgerKey: c.Cfg.LedgerKey}
+	err = c.Cfg.Log.Read(cl.R.Context(), v.Entry, v.Entry+1, func(e ledger.Entry) error {
+		data, err := e.Encode()
+		out.Entry = string(data)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	proof, err := c.Cfg.Log.Proof(cl.R.Context(), v.Entry)
+	if err != nil {
+		return err
+	}
+	out.Proof = string(proof)
+	return cl.Reply(http.StatusOK, out)
+}

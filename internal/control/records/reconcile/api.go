@@ -1,0 +1,207 @@
+package reconcile
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+func (c *Service) getRecovered(cl *core.Call) error {
+	c.RLock()
+	v := api.RecoveredList{Recovered: []*api.Recovered{}, Kept: []api.KeptAtGateway{}}
+	for _, i := range c.State.Unseen() {
+		item := *i
+		item.Approval = askedToDrop(c.State, i)
+		item.Beside, item.StandIn = otherForm(c.State, i)
+		item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
+		if i.Kind == state.RecoveredCorrection {                                                                                                     // as it is now: its share may have changed
+			cor := &c.State.Corrections[i.ID].Correction
+			if item.Says = state.CorrectionFully(cor); cor.StartsAt.After(c.Cfg.Now()) {
+				item.StartsAt = cor.StartsAt
+			}
+		}
+		v.Recovered = append(v.Recovered, &item)
+	}
+	v.Undone = stillUndone(c.State)
+	if why := c.revocations.failure.Load(); why != nil {
+		v.RevocationsError = *why
+	}
+	v.RestoredAt, v.Restored = c.State.Restored.Reserved, c.State.Restored.Why
+	for _, p := range c.fleet.Points {
+		if len(p.Forgotten) > 0 {
+			v.Kept = append(v.Kept, api.KeptAtGateway{Gateway: p.Gateway, Corrections: p.Forgotten})
+		}
+	}
+	if !v.RestoredAt.IsZero() {
+		v.Heard, v.Awaited = c.heard()
+		c.describeAccess(&v)
+		v.Newer = c.State.Restored.Newer || len(v.Kept) > 0
+		v.NothingNewer = v.Heard == HeardAll && !v.Newer
+	}
+	c.RUnlock()
+	slices.SortFunc(v.Kept, func(a, b api.KeptAtGateway) int { return strings.Compare(a.Gateway, b.Gateway) })
+	return cl.Reply(http.StatusOK, v)
+}
+
+// askedToDrop returns the id of the open request for approval with which a drop would conflict.
+func askedToDrop(s *state.State, i *api.Recovered) string {
+	do := map[string]string{state.RecoveredCorrection: "lift", state.RecoveredRevocation: "reinstate", state.RecoveredList: "list"}[i.Kind]
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		if p := s.Authority.Acts[id]; p.Do == do && p.Concerns(i.ID) {
+			return id
+		}
+	}
+	return ""
+}
+
+// beside returns the id of the backup's form of a recovered correction, if that is in force.
+func beside(s *state.State, i *api.Recovered) string {
+	id, ok := strings.CutSuffix(i.ID, order.Suffixed("", i.Revision, correction.MaxValueBytes))
+	r := s.Corrections[id]
+	if !ok || i.Kind != state.RecoveredCorrection || r == nil || r.Gone != "" {
+		return ""
+	}
+	if r.History[0].At.After(s.Restored.Since(i.Kind, i.ID, i.At)) { // another correction, which got the same id after the restore
+		return ""
+	}
+	return id
+}
+
+func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	var item api.Recovered
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		i, err := s.Recovered(cl.R.PathValue("id"))
+		if err != nil {
+			return nil, err
+		}
+		item = *i
+		item.Beside, _ = otherForm(s, i)
+		body := entry.KeptOnBody{ID: i.ID, Reason: b.Reason}
+		switch i.Kind {
+		case state.RecoveredCorrection:
+			if err := cl.Op.May("correction.create"); err != nil {
+				return nil, err
+			}
+			if body.Ratification, err = c.Rule(s, cl.Op, &s.Corrections[i.ID].Correction, nil, now); err != nil {
+				return nil, err
+			}
+		case state.RecoveredRevocation:
+			err = cl.Op.May("key.revoke")
+		case state.RecoveredList:
+			err = cl.Op.May("list.put")
+		case state.RecoveredApp:
+			err = cl.Op.May("app.register")
+		}
+		return []core.Draft{{Kind: entry.TypeKeptOn, Body: body}}, err
+	})
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, item)
+}
+
+func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	glass, err := cl.BreakGlass()
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	i, err := c.State.Recovered(cl.R.PathValue("id"))
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	switch i.Kind {
+	case state.RecoveredCorrection:
+		err = c.correct.Lift(cl.R.Context(), cl.Op, i.ID, b.Reason, glass)
+	case state.RecoveredRevocation:
+		err = c.reinstate(cl.R.Context(), cl.Op, i, b.Reason, glass)
+	case state.RecoveredList:
+		err = c.putBack(cl.R.Context(), cl.Op, i, b.Reason, glass)
+	case state.RecoveredApp:
+		p := api.BadField("id", i.ID+" cannot be dropped: "+i.Says)
+		p.Hint = "change it with andon apps register or andon apps remove, or keep it: " + words.Command("adopt", i.ID)
+		err = p
+	}
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, i)
+}
+
+// reinstate makes a key valid again that was revoked after the backup was taken.
+func (c *Service) reinstate(ctx context.Context, op *state.Operator, i *api.Recovered, reason string, glass bool) error {
+	if err := op.May("key.create"); err != nil {
+		return err
+	}
+	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
+		block := correction.Correction{Kind: correction.Access, Scope: correction.Scope{Keys: []string{i.ID}}}
+		return core.Wanted{Question: core.Question(s, authority.Loosen, &block, nil), Do: "reinstate", Subject: i.ID,
+			Says: "make the revoked key " + i.ID + " valid again", What: entry.ReinstatedBody{ID: i.ID, Reason: reason}, Reason: reason, Glass: glass}, nil
+	})
+}
+
+func (c *Service) doReinstate(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[entry.ReinstatedBody](what)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.Recovered(b.ID); err != nil {
+		return nil, err
+	}
+	return []core.Draft{{Kind: entry.TypeReinstated, Body: b}}, namedlist.CheckOrderSize(s, state.EncodedSize(s.Keys[b.ID].Key))
+}
+
+// putBack restores a list's content from the backup.
+func (c *Service) putBack(ctx context.Context, op *state.Operator, i *api.Recovered, reason string, glass bool) error {
+	if err := op.May("list.put"); err != nil {
+		return err
+	}
+	if i.Was.Digest.IsZero() {
+		p := api.NewProblem("list_in_use", "the backup had no "+i.ID+", so there is no earlier version to restore")
+		p.Hint = "drop the corrections that use it, then: andon list rm " + i.Name
+		return p
+	}
+	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
+		l := s.Lists[i.Name]
+		if l == nil {
+			return core.Wanted{}, namedlist.NoList(i.Name)
+		}
+		if l.Body.Action != "recovered" {
+			p := api.NewProblem("list_changed", "the list "+i.Name+" was changed after it was recovered; restoring the backup's version would undo that change, too")
+			p.Hint = "remove its entries (andon list remove --help) or load it again, then: andon adopt " + i.ID
+			return core.Wanted{}, p
+		}
+		what := namedlist.ListWhat{Was: l.Digest, Put: entry.ListBody{List: i.Was, Action: "loaded", Reason: reason}}
+		rs := namedlist.ListLoosens(s, i.Name, "loaded")
+		for _, r := range rs {
+			what.Names = append(what.Names, r.ID)
+		}
+		w := core.Wanted{Question: authority.Question{Act: authority.Tighten, Kind: string(correction.Access)}, Do: "list", Subject: i.ID,
+			Says: "restore the list " + i.Name + " to its version in the backup", What: what, Reason: reason, Glass: glass, Tightens: len(rs) == 0}
+		if len(rs) > 0 {
+			w.Questions = namedlist.Loosening(s, rs)
+		}
+		return w, nil
+	})
+}

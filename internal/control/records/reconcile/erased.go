@@ -1,0 +1,175 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/records/retention"
+	"andon/internal/control/state"
+	"andon/ledger"
+	"andon/order"
+)
+
+// OpenErasures reads the file with earlier erasures, and repeats them if the ledger is
+// older.
+func (c *Service) OpenErasures(ctx context.Context) {
+	trouble := func(err error) {
+		c.Alarm("erasures are not recorded outside of the data folder: restoring an older backup would bring erased data back. Set control.erasures to a writable file", "file", c.Cfg.Erasures, "error", err)
+	}
+	set, others, err := order.OpenErasures(c.Cfg.Erasures, c.orderKeys())
+	if err != nil { // start anyway: gateways store erasures as well
+		trouble(err)
+		set, _, _ = order.OpenErasures("", nil)
+	}
+	if others > 0 {
+		c.Log.Warn("ignored lines that were signed by keys which this ledger does not know", "file", c.Cfg.Erasures, "lines", others)
+	}
+	c.retention.Erasures = set
+	if err == nil && c.Cfg.Erasures != "" { // an empty file shows that nothing was erased; andon restore-backup asks if it is missing
+		if f, err := os.OpenFile(c.Cfg.Erasures, os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
+			f.Close()
+		} else {
+			c.Log.Info("the file that records erasures outside of the data folder does not exist and cannot be created", "file", c.Cfg.Erasures, "error", err)
+		}
+	}
+	c.eraseAgain(ctx, set.All())
+	if err := c.keepErasures(c.State.Restored.Erased...); err != nil {
+		trouble(err)
+	}
+}
+
+// keepErasures signs erasures and stores them outside of the data folder.
+func (c *Service) keepErasures(list ...order.Erasure) error {
+	if c.retention.Erasures == nil || len(list) == 0 {
+		return nil
+	}
+	var signed []jsontext.Value
+	for _, e := range c.retention.Erasures.Lacks(list) {
+		one, err := order.Sign(e, c.Signer())
+		if err != nil {
+			return err
+		}
+		signed = append(signed, one)
+	}
+	_, err := c.retention.Erasures.Add(c.orderKeys(), signed...)
+	return err
+}
+
+// NoteErasures stores the erasures among new entries.
+func (c *Service) NoteErasures(entries []ledger.Entry) {
+	var list []order.Erasure
+	for _, e := range entries {
+		if entry.Erases(e.Type) {
+			list = append(list, entry.ErasureOf(e))
+		}
+	}
+	if err := c.keepErasures(list...); err != nil {
+		c.Alarm("an erasure could not be stored outside of the data folder: restoring an older backup would bring the erased data back. The next start tries again", "file", c.Cfg.Erasures, "error", err)
+	}
+}
+
+// eraseAgain writes entries for erasures that the ledger lacks, and erases their data.
+func (c *Service) eraseAgain(ctx context.Context, list []order.Erasure) {
+	var gone []string
+	entries, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		gone = nil
+		var drafts []core.Draft
+		for _, e := range list {
+			again, values := c.lacksErasure(ctx, s, &e, now)
+			if again != nil {
+				drafts, gone = append(drafts, *again), append(gone, values...)
+			}
+		}
+		return drafts, nil
+	})
+	if err != nil {
+		c.Alarm("data that was erased after the backup was taken could not be erased again; the next start tries again", "error", err)
+		return
+	}
+	if len(entries) == 0 {
+		return
+	}
+	c.Log.Warn("the ledger is older than some erasures: their data was erased again", "entries", len(entries))
+	if len(gone) > 0 {
+		c.retention.EraseNow(ctx, gone...)
+	}
+	c.casework.DropFiles()
+	c.retention.DropDocuments()
+}
+
+// lacksErasure drafts an erasure again, limited to data that the ledger still has. values
+// are the commitments among it.
+func (c *Service) lacksErasure(ctx context.Context, s *state.State, e *order.Erasure, now time.Time) (again *core.Draft, values []string) {
+	left := func(names []string) (out []string) {
+		for _, n := range retention.Left(s, names...) {
+			if _, err := c.Cfg.Log.Personal(ctx, n); err == nil {
+				out = append(out, n)
+			}
+		}
+		return out
+	}
+	var body any
+	switch e.Type {
+	case ledger.TypeErased:
+		b, err := api.Read[ledger.Erased](e.Body)
+		if b.Commitments = left(b.Commitments); err != nil || len(b.Commitments) == 0 {
+			return nil, nil
+		}
+		body, values = b, b.Commitments
+	case entry.TypeRetentionErased:
+		b, err := api.Read[entry.ErasureBody](e.Body)
+		if err != nil {
+			return nil, nil
+		}
+		var items []entry.ErasedItem
+		for _, it := range b.Items {
+			had := len(it.Commitments) > 0
+			if it.Commitments = left(it.Commitments); had && len(it.Commitments) == 0 || !s.Erasable(b.Class, &it) {
+				continue
+			}
+			items, values = append(items, it), append(values, it.Commitments...)
+		}
+		if b.Items = items; len(items) == 0 {
+			return nil, nil
+		}
+		body = b
+	case entry.TypeDetached:
+		body = e.Body
+	default: // of a later version
+		return nil, nil
+	}
+	d := core.Draft{Kind: e.Type, Body: body}
+	entry := d.Entry()
+	entry.Seq, entry.At, entry.Actor = s.Size, now, core.System
+	if _, err := s.Prepare(entry, &order.Order{}); err != nil { // its data does not exist or is already erased
+		return nil, nil
+	}
+	return &d, values
+}
+
+// CompareErasures answers a gateway with erasures that it may lack, and adds those that
+// this ledger lacks.
+func (c *Service) CompareErasures(ctx context.Context, q *order.ErasedSet) (*order.ErasedSet, error) {
+	if c.retention.Erasures == nil {
+		return nil, errors.New("erasures are not stored here")
+	}
+	if len(q.Signed) > 0 {
+		fresh, err := c.retention.Erasures.Add(c.orderKeys(), q.Signed...)
+		if len(fresh) > 0 {
+			c.eraseAgain(ctx, fresh)
+		}
+		return &order.ErasedSet{Digest: c.retention.Erasures.Digest()}, err
+	}
+	a := &order.ErasedSet{Digest: c.retention.Erasures.Digest()}
+	if a.Digest != q.Digest {
+		a.Signed = c.retention.Erasures.Signed(nil)
+	}
+	return a, nil
+}

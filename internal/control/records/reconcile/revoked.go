@@ -1,0 +1,293 @@
+package reconcile
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
+	"andon/internal/control/state/certs"
+	"andon/internal/domain/execution/custody"
+	"andon/ledger"
+	"andon/order"
+)
+
+// revocation is a ledger entry that has ended some access to the control plane, without its
+// reason. Revocations are stored outside of the data folder, in the format of erasures, so that
+// restoring an older backup does not give that access back. Gateways do not get them.
+type revocation struct {
+	Type  string    `json:"type"`
+	Seq   uint64    `json:"seq"`
+	At    time.Time `json:"at"`
+	Again bool      `json:"again,omitzero"` // it repeats an earlier one, after a restore
+
+	ID      string    `json:"id"`               // of the operator, token or credential
+	Created time.Time `json:"created,omitzero"` // of that: after two restores of one backup, two can have the same id
+	Gateway string    `json:"gateway,omitempty"`
+	Roles   []string  `json:"roles,omitempty"`        // that are left
+	Token   string    `json:"token_sha256,omitempty"` // of the new token
+}
+
+// Types of notes, which stand among the revocations.
+const (
+	noteBegun    = "file.begun" // it has all revocations after the ledger's entry of this time
+	noteRestored = "restore.begun"
+	noteMissing  = "restore.incomplete" // the file is younger than the backup, or not all of it could be read
+	noteFailed   = "restore.failed"     // a revocation could not be repeated
+)
+
+// reportedWithin is how long after a restore its notes count. Gateways that report later, or without
+// such a note, show that the data folder went back in some other way.
+const reportedWithin = 7 * 24 * time.Hour
+
+// repeated begins the reason of a revocation that is repeated.
+const repeated = "repeated after a restore; first at "
+
+// revoking lists the types of entries that are revocations.
+var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted,
+	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeCredRevoked}
+
+// OpenRevocations opens the file of revocations. If the ledger comes from a backup, it repeats
+// those that the ledger lacks, and ends all sessions and join tokens.
+func (c *Service) OpenRevocations(ctx context.Context) {
+	f := &c.revocations
+	set, others, err := order.OpenErasures(c.Cfg.Revocations, c.orderKeys())
+	if err != nil {
+		c.revocationsFailed(err)
+		set, _, _ = order.OpenErasures("", nil)
+	}
+	f.set.Store(set)
+	stored := c.storedRevocations()
+	begun := slices.IndexFunc(stored, func(r revocation) bool { return r.Type == noteBegun })
+	has := map[[2]int64]bool{}
+	for _, r := range stored {
+		has[r.entry()] = true
+	}
+	lacks := slices.DeleteFunc(f.replayed, func(r revocation) bool { return has[r.entry()] }) // the last process could not write them
+	if f.replayed = nil; begun < 0 {
+		lacks = append(lacks, revocation{Type: noteBegun, At: c.State.Last})
+	}
+	c.keepRevocations(lacks...)
+	if c.Cfg.Restored == "" {
+		return
+	}
+	at := c.State.Restored.Reserved
+	c.keepRevocations(revocation{Type: noteRestored, At: at})
+	if begun < 0 || stored[begun].At.After(c.backupEnds) || others > 0 {
+		c.keepRevocations(revocation{Type: noteMissing, At: at, Seq: 1})
+	}
+	for _, r := range c.lackedRevocations(ctx) {
+		entries, err := c.Execute(ctx, core.System, r.repeat)
+		if err != nil {
+			c.keepRevocations(revocation{Type: noteFailed, At: at, Seq: 1, ID: r.ID})
+			c.Alarm("access that was ended after the backup was taken works again: end it yourself", "id", r.ID, "entry", r.Type, "error", err)
+		} else if len(entries) > 0 {
+			if r.Type == entry.TypeCredRevoked {
+				fleet.NoLeaseAfter(c.fleet, r.Gateway, r.At)
+			}
+			c.Log.Warn("a change of access after the backup is repeated, as far as it takes access away", "id", r.ID, "entry", entries[0].Type)
+		}
+	}
+	if _, err := c.Execute(ctx, core.System, endShortLived); err != nil {
+		c.Alarm("sessions and join tokens from before the backup could not be ended", "error", err)
+	}
+}
+
+// ReplayRevocation remembers an entry that was read at the start, if it is a revocation.
+func (c *Service) ReplayRevocation(e ledger.Entry) {
+	if r, ok := c.revocationOf(e); ok && c.revocations.set.Load() == nil {
+		c.revocations.replayed = append(c.revocations.replayed, r)
+	}
+}
+
+// NoteRevocations stores the revocations among new entries.
+func (c *Service) NoteRevocations(entries []ledger.Entry) {
+	for _, e := range entries {
+		if r, ok := c.revocationOf(e); ok && c.revocations.set.Load() != nil {
+			c.keepRevocations(r)
+		}
+	}
+}
+
+// revocationOf returns the revocation in an entry that was just applied, if it is one.
+func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
+	if !slices.Contains(revoking, e.Type) {
+		return r, false
+	}
+	if err := json.Unmarshal(e.Body, &r); err != nil {
+		c.Log.Error("an entry cannot be read for the file of revocations", "entry", e.Seq, "error", err)
+		return r, false
+	}
+	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, e.Actor == core.System && bytes.Contains(e.Body, []byte(repeated))
+	r.Created = r.subjectCreated(c.State) // no other command runs, so the state can be read
+	return r, true
+}
+
+// entry identifies the revocation's ledger entry, also among the histories of several restores.
+func (r *revocation) entry() [2]int64 { return [2]int64{int64(r.Seq), r.At.UnixNano()} }
+
+// subjectCreated returns when the operator, token or credential with the revocation's id was created;
+// zero if there is none.
+func (r *revocation) subjectCreated(s *state.State) time.Time {
+	if op := s.Operators[r.ID]; op != nil {
+		return op.Created
+	}
+	if k := s.People.ByID[r.ID]; k != nil {
+		return k.Made
+	}
+	if i := slices.IndexFunc(s.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == r.ID }); i >= 0 {
+		return s.Join.CredList[i].Issued
+	}
+	return time.Time{}
+}
+
+// storedRevocations returns the revocations in the file, the oldest first.
+func (c *Service) storedRevocations() (all []revocation) {
+	for _, e := range c.revocations.set.Load().All() {
+		if r, err := api.Read[revocation](e.Body); err == nil {
+			all = append(all, r)
+		}
+	}
+	slices.SortFunc(all, func(a, b revocation) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq)) })
+	return all
+}
+
+// describeAccess adds what has become of ended access at the last restore. The caller holds mu.
+func (c *Service) describeAccess(v *api.RecoveredList) {
+	given := map[string][]string{} // the roles that each operator was last given, by id
+	for _, r := range c.storedRevocations() {
+		op, name := c.State.Operators[r.ID], r.ID
+		if op != nil {
+			name = op.Name
+		}
+		switch {
+		case r.Type == noteRestored:
+			v.AccessEnded, v.AccessLeft, v.AccessKnown = nil, nil, v.RestoredAt.Sub(r.At).Abs() < reportedWithin
+		case r.Type == noteMissing:
+			v.AccessKnown = false
+		case r.Type == noteFailed:
+			v.AccessLeft = append(v.AccessLeft, name)
+		case r.Again:
+			v.AccessEnded = append(v.AccessEnded, r.words(name))
+		case r.Type == custody.TypeOpRemoved || r.Type == entry.TypeRoles: // an operator has seen to it
+			v.AccessLeft = slices.DeleteFunc(v.AccessLeft, func(left string) bool { return left == name })
+			if op.Active() && op.Own() && op.Created.Equal(r.Created) {
+				given[r.ID] = r.Roles
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(given)) {
+		op := c.State.Operators[id]
+		if had, _ := authority.ParseRoles(given[id]...); had&^op.Roles != 0 && op.Roles&^had == 0 {
+			v.RolesLost = append(v.RolesLost, api.LostRoles{Name: op.Name, Had: had.Names(), Has: append([]string{}, op.Roles.Names()...)})
+		}
+	}
+}
+
+// words describes a revocation that was repeated. name is that of its subject.
+func (r *revocation) words(name string) string {
+	switch r.Type {
+	case custody.TypeOpRemoved:
+		return name + " is removed"
+	case entry.TypeRoles:
+		return name + " was left with " + cmp.Or(strings.Join(r.Roles, " and "), "no role")
+	case entry.TypePasswordGone:
+		return name + "'s password is removed"
+	case entry.TypeCredRevoked:
+		return "the credential " + r.ID + " of gateway " + r.Gateway + " is revoked"
+	}
+	return "token " + name + " is revoked"
+}
+
+// lackedRevocations returns the last revocation of each type and subject, if the ledger has the subject and lacks it;
+// the oldest first.
+func (c *Service) lackedRevocations(ctx context.Context) []revocation {
+	subject := func(r revocation) [2]string {
+		if r.Type == entry.TypePasswordGone {
+			r.Type = entry.TypePassword
+		}
+		return [2]string{r.Type, r.ID}
+	}
+	all := slices.DeleteFunc(c.storedRevocations(), func(r revocation) bool {
+		return !slices.Contains(revoking, r.Type) || r.Created.IsZero() || !r.Created.Equal(r.subjectCreated(c.State))
+	})
+	last := map[[2]string]time.Time{}
+	for _, r := range all {
+		last[subject(r)] = r.At
+	}
+	return slices.DeleteFunc(all, func(r revocation) (has bool) {
+		if r.At.Before(last[subject(r)]) {
+			return true
+		}
+		c.Cfg.Log.Read(ctx, r.Seq, min(r.Seq+1, c.Cfg.Log.Size()), func(e ledger.Entry) error { // one that cannot be read is repeated
+			has = e.Type == r.Type && e.At.Equal(r.At)
+			return nil
+		})
+		return has
+	})
+}
+
+// repeat drafts the revocation again; nothing if the ledger does not have that access. It never
+// grants a role, and returns an error rather than leave no administrator.
+func (r revocation) repeat(s *state.State, now time.Time) ([]core.Draft, error) {
+	reason := repeated + r.At.UTC().Format(time.RFC3339)
+	d := core.Draft{Kind: r.Type, Body: entry.RevokedBody{ID: r.ID, Reason: reason}}
+	op := s.Operators[r.ID]
+	var left authority.Set
+	switch r.Type {
+	case entry.TypeRoles:
+		if left, _ = authority.ParseRoles(r.Roles...); !op.Active() || op.Roles&^left == 0 {
+			return nil, nil
+		}
+		d.Body = entry.RolesBody{ID: r.ID, Roles: (op.Roles & left).Names(), Reason: reason}
+	case entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted:
+		if !op.Active() {
+			return nil, nil
+		}
+		d.Body = entry.EnrolledBody{ID: r.ID, Token: r.Token}
+	case entry.TypePassword: // the new one is not in the backup
+		d.Kind = entry.TypePasswordGone
+	case entry.TypeCredRevoked:
+		d.Body = entry.CredRevokedBody{ID: r.ID, Gateway: r.Gateway, Reason: reason}
+	}
+	e := d.Entry()
+	e.Seq, e.At, e.Actor = s.Size, now, core.System
+	if _, err := s.Prepare(e, &order.Order{}); err != nil {
+		return nil, nil
+	}
+	if (r.Type == custody.TypeOpRemoved || r.Type == entry.TypeRoles) && !left.Has(authority.Administrator) {
+		if err := operators.AdministratorRemains(s, op); err != nil {
+			return nil, err
+		}
+	}
+	return []core.Draft{d}, nil
+}
+
+// endShortLived drafts the end of all sessions and open join tokens: which of them have ended or
+// were used since the backup is not recorded.
+func endShortLived(s *state.State, now time.Time) (drafts []core.Draft, _ error) {
+	const reason = "the ledger was restored from a backup"
+	for _, id := range slices.Sorted(maps.Keys(s.People.ByID)) {
+		if s.People.ByID[id].Kind == entry.KindSession {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: "revoked", Reason: reason}})
+		}
+	}
+	for _, t := range s.Join.TokenList {
+		if t.Open(now) == nil {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: t.ID, Reason: reason}})
+		}
+	}
+	return drafts, nil
+}

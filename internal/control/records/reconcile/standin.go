@@ -1,0 +1,100 @@
+package reconcile
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
+	"andon/order"
+)
+
+// A gateway of the first release holds stand-ins (correction.StandIn) for corrections that it
+// cannot read. If it is updated after a restore, it hands in those, not what operators made.
+
+// onlyStandsIn reports whether c, which a gateway held, is the first release's stand-in for the
+// ledger's correction of the same id, and cannot hide a change that made that one stricter.
+func onlyStandsIn(s *state.State, held *order.State, c *correction.Correction) bool {
+	r := s.Corrections[c.ID]
+	if r == nil || r.Gone != "" && !r.Changed.After(held.IssuedAt) {
+		return false
+	}
+	if first := r.History[0]; first.Action != "recovered" && first.At.After(held.IssuedAt) { // another correction, which got the same id after the restore
+		return false
+	}
+	own := new(r.Correction.Ordered()).WithListed(s.ListsPseudonyms)
+	form, beyond := correction.StandIn(own, nil)
+	if form == own || slices.ContainsFunc(state.ListNames(own), func(name string) bool { return !sameList(s, held, name) }) {
+		return false
+	}
+	if beyond != nil && mayHideChange(s, held, r, form) {
+		return false
+	}
+	only := func(c *correction.Correction) *order.State {
+		return &order.State{Corrections: []*correction.Correction{c}}
+	}
+	return len(order.Forgotten(only(c), only(form), order.Since{}).Corrections) == 0
+}
+
+// mayHideChange reports whether r can have become stricter while its stand-in, form, stayed the same.
+// Scopes gain no values and exceptions are not removed, except by a return to an earlier form.
+func mayHideChange(s *state.State, held *order.State, r *state.Record, form *correction.Correction) bool {
+	hadOtherForm := slices.ContainsFunc(r.History, func(h api.Change) bool {
+		return h.Action == "excepted" || h.Action == "recovered" && held.IssuedAt.After(s.Restored.Since(state.RecoveredCorrection, r.ID, h.At))
+	})
+	return hadOtherForm || len(form.Params.Linked) != len(r.Params.Linked) || form.Share != r.Share ||
+		r.Scope.Sessions != nil || len(r.Returned) > 0 || preview.AllowsOnly(&r.Correction)
+}
+
+// sameList reports whether a list has the same entries in the ledger and in a gateway's state.
+func sameList(s *state.State, held *order.State, name string) bool {
+	cur := s.Lists[name]
+	return cur != nil && slices.ContainsFunc(held.Lists, func(l order.ListRef) bool { return l.Name == name && l.Digest == cur.Digest })
+}
+
+// markPseudonyms marks those of a gateway's lists that may hold pseudonyms. The first release gets
+// no such mark, but a stand-in without lists for each correction that names the list. Without the
+// mark, the ledger's correction would not reach the pseudonyms once the stand-in is dropped.
+func markPseudonyms(s *state.State, held *order.State, lists []order.ListRef) {
+	for _, c := range held.Corrections {
+		r := s.Corrections[c.ID]
+		if r == nil || len(c.Scope.Lists) > 0 {
+			continue
+		}
+		for i := range lists {
+			if l := &lists[i]; l.Dimension == "users" && r.ListsPseudonyms(func(name string) bool { return name == l.Name }) {
+				l.Pseudonyms = true
+			}
+		}
+	}
+}
+
+// otherForm returns api.Recovered's Beside or its StandIn. A stand-in has no Beside, since it
+// must not replace the correction that it stands in for.
+func otherForm(s *state.State, i *api.Recovered) (backups, standIn string) {
+	backups = beside(s, i)
+	if i.Kind != state.RecoveredCorrection || i.Ended {
+		return backups, ""
+	}
+	c := &s.Corrections[i.ID].Correction
+	ignored := []string{correction.NeedsSharedDraw, correction.NeedsReturned} // a recovery adds the one and removes the other
+	if c.Lacks(ignored) != nil {
+		return backups, ""
+	}
+	if backups != "" {
+		own := s.Corrections[backups].WithListed(s.ListsPseudonyms)
+		form, beyond := correction.StandIn(own, ignored)
+		if beyond != nil && (own.Scope.Sessions != nil || reflect.DeepEqual(form.Scope, c.Scope)) {
+			return "", i.ID + " is the stricter form of " + backups + " that a gateway of the first release got, and also reaches other callers. If " +
+				backups + " was changed after the backup, check that it has that change; then drop this form, which leaves " + backups + " in force"
+		}
+	}
+	if strings.HasSuffix(c.Scope.When, "(users.size() > 0)") {
+		return "", i.ID + " looks like the stricter form that a gateway of the first release gets of a correction for pseudonyms: it also reaches other end users. " +
+			"Make that correction again for the users that it was meant for; then drop this form"
+	}
+	return backups, ""
+}

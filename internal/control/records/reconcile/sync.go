@@ -1,0 +1,130 @@
+package reconcile
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/namedlist"
+	"andon/internal/control/state"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// ReserveIDs makes all new ids continue at the next multiple of 100,000 if the ledger may
+// lack entries, so that no id is used twice.
+func (c *Service) ReserveIDs(why string) error {
+	if why == "" {
+		return nil
+	}
+	c.backupEnds = c.State.Last
+	_, err := c.Execute(context.Background(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: why}}}, nil
+	})
+	return err
+}
+
+// onForgotten handles what a gateway has and this ledger may have lost.
+func (c *Service) onForgotten(m bus.Msg) {
+	var q order.ForgottenRequest
+	if err := json.Unmarshal(m.Data, &q); err != nil {
+		c.Log.Warn("a gateway's state cannot be read", "error", err)
+		return
+	}
+	if !c.Speaks(m, order.SubjectForgotten, q.Gateway) {
+		return
+	}
+	var a order.ForgottenAnswer
+	var err error
+	switch {
+	case q.Erased != nil:
+		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		defer cancel()
+		a.Erased, err = c.CompareErasures(ctx, q.Erased)
+	case q.List != nil:
+		err = c.takeListPart(q.List)
+	case q.Held != nil:
+		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		defer cancel()
+		a, err = c.recoverFrom(ctx, q.Gateway, q.Held)
+	}
+	if err != nil {
+		a.Error = err.Error()
+		if c.Complaints.First("forgotten " + err.Error()) {
+			c.Alarm("a gateway's state that the ledger has lost could not be recovered; it stays in force at that gateway", "gateway", api.Short(q.Gateway), "error", err)
+		}
+	}
+	if data, err := json.Marshal(a); err == nil {
+		c.Answer(m, data)
+	}
+}
+
+// orderKeys returns all keys that have signed orders of this control plane.
+func (c *Service) orderKeys() []order.PublicKey {
+	keys := []order.PublicKey{c.trust.OrderKey(), c.trust.Anchor()}
+	c.RLock()
+	defer c.RUnlock()
+	for _, l := range c.State.Signing.Links {
+		keys = append(keys, l.From, l.To)
+	}
+	return keys
+}
+
+// recoverFrom writes a gateway's state to the ledger as far as the ledger has lost it.
+func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.Held) (order.ForgottenAnswer, error) {
+	held, err := proof.Open(c.orderKeys())
+	if err != nil {
+		return order.ForgottenAnswer{}, err
+	}
+	c.RLock()
+	known := c.State.Restored.Has(held.Position())
+	b := forgotten(c.State, &held, gateway, c.EarliestNow())
+	c.RUnlock()
+	if known {
+		return order.ForgottenAnswer{Taken: true}, nil
+	}
+	if wanted := c.wantedLists(b.Lists); len(wanted) > 0 {
+		return order.ForgottenAnswer{Lists: wanted}, nil
+	}
+	release, err := c.storeRecoveredLists(ctx, b.Lists)
+	if err != nil {
+		return order.ForgottenAnswer{}, err
+	}
+	defer release()
+	taken := false
+	_, err = c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if taken = !s.Restored.Has(held.Position()); !taken {
+			return nil, nil
+		}
+		b = forgotten(s, &held, gateway, c.EarliestNow())
+		weight := 0
+		for i := range b.Corrections {
+			if _, err := correction.Compile(b.Corrections[i : i+1]); err != nil {
+				return nil, err
+			}
+			weight += state.EncodedSize(&b.Corrections[i])
+		}
+		if err := namedlist.CheckOrderSize(s, weight); err != nil {
+			return nil, err
+		}
+		var drafts []core.Draft
+		if !s.Restored.Reserved.After(held.IssuedAt) || spent(s, &b) {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: fmt.Sprintf("gateway %s holds revision %d, which this ledger has lost", gateway, held.Revision)}})
+		}
+		return append(drafts, core.Draft{Kind: entry.TypeRecovered, Body: b}), nil
+	})
+	if err != nil {
+		return order.ForgottenAnswer{}, err
+	}
+	if taken {
+		c.Alarm("this ledger was restored from a backup: recovered the latest orders from a gateway. Review them: andon status",
+			"gateway", gateway, "revision", held.Revision, "corrections", len(b.Corrections), "lists", len(b.Lists), "apps", len(b.Apps), "keys", len(b.Keys), "revoked_keys", len(b.Revoked))
+	}
+	return order.ForgottenAnswer{Taken: true}, nil
+}

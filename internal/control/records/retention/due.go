@@ -1,0 +1,341 @@
+package retention
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/preparation/readiness"
+	"andon/internal/control/records/evidence"
+	"andon/internal/control/state"
+	"andon/internal/control/state/concern"
+	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// States of a request for approval.
+const (
+	ActCarried = "carried"
+)
+
+// Retained is an item with a retention period.
+type Retained struct {
+	Class    string
+	item     string // e-1, i-7/a-2, i-7/n-12, k-3, addresses-14
+	what     string
+	incident string    // incident that it belongs to; "": none
+	since    time.Time // start of the retention period
+	digest   string    // of its file; "": it has none
+	values   []string  // commitments whose values are not erased yet
+	refs     []string  // related ids: it is kept while something open refers to one of them
+	models   []string  // of an evidence; none: all
+	seq      uint64    // entry of a file or note
+	open     string    // why the retention period has not started; "": it has
+	openIn   string    // incident named in open, if any
+
+	due time.Time // set by dueAt
+	why string    // why it is kept longer
+}
+
+// retainedThings returns everything that could be erased, of all classes.
+func retainedThings(s *state.State) iter.Seq[*Retained] {
+	return func(yield func(*Retained) bool) {
+		for _, of := range []func(*state.State, func(*Retained) bool) bool{retainedEvidence, retainedIncidents, retainedReports, retainedAppeals, retainedConcerns, retainedAddresses} {
+			if !of(s, yield) {
+				return
+			}
+		}
+	}
+}
+
+// ended starts the retention period of an incident's data when the incident was closed. For
+// this, the incident that it was merged into and those split off it count as well, since
+// their timelines show the same entries.
+func ended(s *state.State, x *Retained) {
+	if x.incident == "" {
+		return
+	}
+	in := s.Book().Incident(x.incident)
+	if in == nil {
+		return
+	}
+	for family := []*incident.Incident{in}; len(family) > 0; family = family[1:] {
+		part := family[0]
+		root := s.Book().Root(part.ID)
+		for _, one := range []*incident.Incident{part, root} {
+			x.refs = append(x.refs, one.ID)
+			for _, l := range one.Corrections {
+				x.refs = append(x.refs, l.ID)
+			}
+		}
+		if root.Status != incident.StatusClosed {
+			x.open, x.openIn = "incident "+root.ID+" is open", root.ID
+		} else if root.ClosedAt.After(x.since) {
+			x.since = root.ClosedAt
+		}
+		for _, id := range part.Splits { // split incidents are always newer, so there is no cycle
+			if split := s.Book().Incident(id); split != nil {
+				family = append(family, split)
+			}
+		}
+	}
+}
+
+// retainedEvidence returns documents, and the texts of prompts in them.
+func retainedEvidence(s *state.State, yield func(*Retained) bool) bool {
+	for _, e := range s.Evidence.List {
+		if e.State != state.EvidenceIsSealed || s.Retention.Erased[e.ID] != nil {
+			continue
+		}
+		x := Retained{Class: "evidence", item: e.ID, what: "evidence", incident: e.Incident, since: e.SealedAt, digest: e.SHA256,
+			refs: append([]string{e.ID}, e.Corrections...), models: e.Models}
+		ended(s, &x)
+		if !yield(&x) {
+			return false
+		}
+		if s.Retention.Redacted[e.ID] == nil && !s.Retention.Bare[e.ID] {
+			p := x
+			p.Class, p.what = "prompts", "system prompts in evidence"
+			if !yield(&p) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// retainedIncidents returns the files and personal notes of incidents.
+func retainedIncidents(s *state.State, yield func(*Retained) bool) bool {
+	for _, in := range s.Book().Incidents() {
+		for i := range in.Attachments {
+			a := &in.Attachments[i]
+			if !a.RemovedAt.IsZero() {
+				continue
+			}
+			x := Retained{Class: "incidents", item: in.ID + "/" + a.ID, what: "attachment", incident: in.ID, since: a.At, digest: a.SHA256, seq: a.Entry}
+			if ended(s, &x); !yield(&x) {
+				return false
+			}
+		}
+		for _, n := range s.Retention.Notes[in.ID] {
+			x := Retained{Class: "incidents", item: fmt.Sprintf("%s/n-%d", in.ID, n.Seq), what: "personal note", incident: in.ID, since: n.At, values: Left(s, n.Commitment), seq: n.Seq}
+			if len(x.values) == 0 {
+				continue
+			}
+			if ended(s, &x); !yield(&x) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// retainedConcerns returns the texts of concerns. Their retention period starts when the
+// concern is closed.
+func retainedConcerns(s *state.State, yield func(*Retained) bool) bool {
+	for _, id := range s.Concern.List {
+		k := s.Concern.Concerns[id]
+		names := []string{k.Text, k.About, k.Contact, k.By}
+		for _, m := range k.Messages {
+			names = append(names, m.Text)
+		}
+		x := Retained{Class: "concerns", item: id, what: "concern", since: k.Changed, values: Left(s, names...), refs: []string{id}}
+		if len(x.values) == 0 {
+			continue
+		}
+		if !concern.Closed(k.State) {
+			x.open = "concern " + id + " is open"
+		}
+		if !yield(&x) {
+			return false
+		}
+	}
+	return true
+}
+
+// retainedAddresses returns addresses of contacts that are not in the current plan. Their
+// retention period starts when the plan was replaced, or when it was proposed.
+func retainedAddresses(s *state.State, yield func(*Retained) bool) bool {
+	for _, o := range s.Retention.Offered {
+		values := Left(s, o.Commitment)
+		if last := s.Plan.Last(); len(values) == 0 || last != nil && last.Sealed == o.Commitment {
+			continue
+		}
+		x := Retained{Class: "accounts", item: "addresses-" + strconv.FormatUint(o.Seq, 10), what: "addresses of contacts in a plan that is not in force", since: o.At, values: values}
+		for i := len(s.Plan.Versions) - 2; i >= 0; i-- {
+			if s.Plan.Versions[i].Sealed == o.Commitment {
+				x.since = s.Plan.Versions[i+1].AppliedAt
+				break
+			}
+		}
+		if !yield(&x) {
+			return false
+		}
+	}
+	return true
+}
+
+// Left returns those commitments whose values are not erased.
+func Left(s *state.State, names ...string) (out []string) {
+	for _, n := range names {
+		if _, gone := s.Witness.Erased[n]; n != "" && !gone && len(out) < state.MaxErasedValues {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+// needs lists reasons to keep data longer.
+type needs struct {
+	s       *state.State
+	all     string
+	classes map[string]string
+	of      map[string]string // by id of an incident, evidence, concern, correction or commitment
+	models  []modelNeed
+}
+
+// modelNeed is a custody case about models whose data must be kept.
+type modelNeed struct {
+	models []string
+	why    string
+}
+
+// needsAt collects legal holds, and everything that is still open: decisions, runs,
+// reviews, requests for approval and custody cases.
+func needsAt(s *state.State, at time.Time) *needs {
+	n := &needs{s: s, classes: map[string]string{}, of: map[string]string{}}
+	put := func(why string, ids ...string) {
+		for _, id := range ids {
+			if id == "" {
+				continue
+			}
+			if root := s.Book().Incident(id); root != nil {
+				id = s.Book().Root(id).ID
+			}
+			if n.of[id] == "" {
+				n.of[id] = why
+			}
+		}
+	}
+	for _, h := range s.Retention.Holds {
+		if !h.Applies(at) {
+			continue
+		}
+		why := "legal hold " + h.ID
+		if !h.ReleasedAt.IsZero() {
+			why = "legal hold " + h.ID + " was released and applies until " + h.Until.Format(time.RFC3339)
+		}
+		switch {
+		case h.Of == everything:
+			n.all = why
+		case n.s.Book().Incident(h.Of) != nil, strings.Contains(h.Of, "-"):
+			put(why, h.Of)
+		default:
+			n.classes[h.Of] = why
+		}
+	}
+	for _, id := range s.Open[state.OpenDecision].IDs() {
+		put("decision "+id+" is open", s.Decision.All.Get(id).Incident)
+	}
+	for _, id := range s.Open[state.OpenRun].IDs() {
+		put("run "+id+" is open", s.Playbook.Runs[id].Incident)
+	}
+	for _, id := range s.Open[state.OpenReview].IDs() {
+		subject := s.Authority.Reviews[id].Subject
+		put("review "+id+" of "+subject+" is open", subject)
+	}
+	for _, id := range s.Open[state.OpenApproval].IDs() {
+		p := s.Authority.Acts[id]
+		why := p.ID + " waits for approval"
+		put(why, p.Subject)
+		if d := s.Decision.All.Get(p.Subject); d != nil {
+			put(why, d.Incident)
+		}
+		if h := s.Retention.Hold(p.Subject); h != nil {
+			put(why, h.Incident)
+		}
+		if b, err := api.Read[readiness.PlanWhat](p.What); p.Do == "plan" && err == nil {
+			put(why, b.Addresses)
+		}
+	}
+	for _, id := range s.Open[state.OpenCase].IDs() {
+		k := s.Cases[id]
+		if last := len(k.LegalHolds) - 1; last >= 0 && !k.LegalHolds[last].Clear {
+			n.models = append(n.models, modelNeed{k.Models, id + " found a legal hold on " + strings.Join(k.Models, ", ")})
+		}
+		if k.State == custody.CaseOpen {
+			put("custody "+id+" is open", k.Correction)
+		}
+	}
+	return n
+}
+
+// why returns why an item is kept longer; "" if there is no reason.
+func (n *needs) why(x *Retained) string {
+	switch {
+	case n.all != "":
+		return n.all
+	case n.classes[x.Class] != "":
+		return n.classes[x.Class]
+	case x.Class == "prompts" && n.classes["evidence"] != "": // prompts are part of evidence
+		return n.classes["evidence"]
+	case x.Class == "evidence" && n.classes["prompts"] != "" && n.s.Retention.Redacted[x.item] == nil && !n.s.Retention.Bare[x.item]: // erasing the evidence would erase its prompts
+		return n.classes["prompts"]
+	}
+	for _, ids := range [][]string{x.refs, x.values} {
+		for _, id := range ids {
+			if why := n.of[id]; why != "" {
+				return why
+			}
+		}
+	}
+	if x.Class == "evidence" || x.Class == "prompts" {
+		for _, m := range n.models {
+			if len(x.models) == 0 || evidence.Overlap(x.models, m.models) {
+				return m.why
+			}
+		}
+	}
+	return x.open
+}
+
+// dueAt sets when an item is to be erased, and why it is kept longer.
+func dueAt(s *state.State, x *Retained, n *needs) {
+	x.due, x.why = s.Retention.Rules[x.Class].Due(x.since), n.why(x)
+}
+
+// DueNow returns what may be erased at a time, oldest first and at most as much as one pass
+// erases. skip excludes items.
+func DueNow(s *state.State, at time.Time, skip func(x *Retained) bool) []*Retained {
+	if len(s.Retention.Rules) == 0 || clockTrouble(s, at) != "" {
+		return nil
+	}
+	n, out := needsAt(s, at), []*Retained(nil)
+	whole := map[string]bool{}
+	for x := range retainedThings(s) {
+		dueAt(s, x, n)
+		if x.due.IsZero() || at.Before(x.due) || x.why != "" || x.Class == "prompts" && whole[x.item] || skip(x) {
+			continue
+		}
+		whole[x.item] = whole[x.item] || x.Class == "evidence"
+		out = append(out, x)
+	}
+	slices.SortStableFunc(out, func(a, b *Retained) int { return a.due.Compare(b.due) })
+	values := 0
+	for i, x := range out {
+		if values += len(x.values); i == state.MaxErased || i > 0 && values > state.MaxErasedValues {
+			return out[:i]
+		}
+	}
+	return out
+}
+
+// age returns an item's age for its ledger entry.
+func (x *Retained) age(at time.Time) correction.Duration {
+	return correction.Duration(max(at.Sub(x.since), 0).Round(time.Second))
+}

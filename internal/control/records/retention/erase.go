@@ -1,0 +1,166 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/runs"
+	"andon/internal/control/state"
+	"andon/ledger"
+)
+
+// Erasing drafts entries that erase values. Call EraseNow once they are durable; after a
+// crash in between, the next start does it. Values that are already erased are skipped.
+func Erasing(s *state.State, reason string, commitments ...string) []core.Draft {
+	var out []core.Draft
+	var names []string
+	for i, n := range commitments {
+		if _, gone := s.Witness.Erased[n]; !gone {
+			names = append(names, n)
+		}
+		if len(names) == state.MaxErasures || i == len(commitments)-1 && len(names) > 0 {
+			out = append(out, core.Draft{Kind: ledger.TypeErased, Body: ledger.Erased{Commitments: names, Reason: reason}})
+			names = nil
+		}
+	}
+	return out
+}
+
+// eraseWait bounds how long a request waits until the values are deleted from disk.
+const eraseWait = 5 * time.Second
+
+// EraseNow deletes values from disk that an entry has erased. If that is not possible now,
+// because another transaction still reads an older state of the database, it continues in
+// the background.
+func (c *Service) EraseNow(ctx context.Context, commitments ...string) (done bool) {
+	ctx, cancel := context.WithTimeout(ctx, eraseWait)
+	defer cancel()
+	err := c.Cfg.Log.Erase(ctx, commitments...)
+	if err == nil {
+		return true
+	}
+	c.Log.Warn("erased values may still be on the disk; this will be retried", "values", len(commitments), "error", err)
+	select {
+	case <-c.Stopping: // the next start does it
+	default:
+		c.Service("erasures", func() { c.finishErasures(commitments) })
+	}
+	return false
+}
+
+// finishInterrupted deletes values that entries have erased but that may still be on disk
+// after a crash.
+func (c *Service) finishInterrupted() {
+	c.RLock()
+	erased := allErased(c.State)
+	c.RUnlock()
+	c.finishErasures(erased)
+}
+
+// finishErasures tries to delete values until it succeeds or the control plane stops.
+func (c *Service) finishErasures(commitments []string) {
+	if len(commitments) == 0 {
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	go func() { // otherwise Stop would wait for readers of an older state
+		select {
+		case <-c.Stopping:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	for {
+		err := c.Cfg.Log.Erase(ctx, commitments...)
+		if err == nil || errors.Is(err, ledger.ErrClosed) || ctx.Err() != nil {
+			return
+		}
+		c.Log.Error("erased personal values are still on the disk; this will be retried", "values", len(commitments), "error", err)
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(runs.RecordRest):
+		}
+	}
+}
+
+// allErased returns all values that entries have erased, to be checked after a start.
+func allErased(s *state.State) []string {
+	out := make([]string, 0, len(s.Witness.Erased))
+	for n := range s.Witness.Erased {
+		out = append(out, n)
+	}
+	return out
+}
+
+// postErase erases a personal value permanently. The entries that refer to it do not
+// change.
+func (c *Service) postErase(cl *core.Call) error {
+	if err := cl.StepUp("erase a personal value"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.Lift](cl)
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	name := cl.R.PathValue("commitment")
+	_, err = c.Cfg.Log.Personal(cl.R.Context(), name)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return api.NewProblem("not_found", "the ledger has no personal value with the commitment "+strconv.Quote(api.Short(name))+"; use the 64 lower-case hex digits from an entry")
+	}
+	if err != nil && !errors.Is(err, ledger.ErrErased) {
+		return err
+	}
+	err = c.Act(cl.R.Context(), cl.Op, func(*state.State) (core.Wanted, error) {
+		return core.Wanted{Question: authority.Question{Act: authority.Unmask}, Do: "erase", Subject: name, Says: "erase the personal value " + name[:16] + "…",
+			What: eraseWhat{name, b.Reason}, Reason: b.Reason}, nil
+	})
+	if err != nil {
+		return err
+	}
+	v := api.Erasure{Commitment: name, Gone: c.EraseNow(cl.R.Context(), name)}
+	c.RLock()
+	v.Entry = c.State.Witness.Erased[name]
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}
+
+// eraseWhat is the payload of an erasure that needs approval.
+type eraseWhat struct {
+	Commitment string `json:"commitment"`
+	Reason     string `json:"reason"`
+}
+
+func (c *Service) doErase(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[eraseWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	return Erasing(s, b.Reason, b.Commitment), nil
+}
+
+// EraseAgreed deletes the value of an approved erasure.
+func (c *Service) EraseAgreed(ctx context.Context, act string) {
+	c.RLock()
+	p := c.State.Authority.Acts[act]
+	carried := p != nil && p.Do == "erase" && p.State == ActCarried
+	c.RUnlock()
+	if !carried {
+		return
+	}
+	if b, err := api.Read[eraseWhat](p.What); err == nil {
+		c.EraseNow(ctx, b.Commitment)
+	}
+}

@@ -1,0 +1,211 @@
+package retention
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/records/evidence"
+	"andon/internal/control/state"
+	"andon/plan"
+)
+
+const (
+	MaxRetentionHolds = 1000 // in force at the same time
+	maxOwnHolds       = 100  // of these, placed by one operator
+	everything        = "everything"
+	clockSlack        = time.Hour // largest difference between the clock and the time that an operator gives
+)
+
+// holdable returns the incident of what a legal hold should cover, if any. For something
+// that the operator may not see, the error is the same as if it did not exist.
+func (c *Service) holdable(s *state.State, op *state.Operator, of string) (in string, err error) {
+	kinds := slices.DeleteFunc(append([]string{everything}, plan.RetentionClasses...), func(class string) bool { return class == "requests" })
+	none := func() error {
+		return api.BadField("of", strconv.Quote(api.Short(of))+" cannot have a legal hold; give one of these, or the id of an incident (i-7), an evidence (e-3) or a concern (k-2)", kinds...)
+	}
+	kind, _, _ := strings.Cut(of, "-")
+	switch {
+	case of == "requests":
+		return "", api.BadField("of", "requests are stored by gateways, which do not support legal holds: increase gateway.record.keep there, or take evidence", kinds...)
+	case slices.Contains(kinds, of):
+		return "", nil
+	case kind == "i":
+		if _, err := correct.Seen(s, op, of); err != nil {
+			return "", none()
+		}
+		return of, nil
+	case kind == "e":
+		x, err := evidence.EvidenceFor(s, op, of)
+		if err != nil {
+			return "", none()
+		}
+		return x.Incident, nil
+	case kind == "k" && casework.ReadsConcerns(s, op) && s.Concern.Concerns[of] != nil:
+		return "", nil
+	}
+	return "", none()
+}
+
+// postRetentionHold places a legal hold. It applies from its ledger entry on.
+func (c *Service) postRetentionHold(cl *core.Call) error {
+	b, err := core.Decode[api.NewRecordHold](cl)
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	if err := api.CheckLine("reference", b.Reference, 300); err != nil {
+		return err
+	}
+	id := ""
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		in, err := c.holdable(s, cl.Op, b.Of)
+		if err != nil {
+			return nil, err
+		}
+		n, own := 0, 0
+		for _, h := range s.Retention.Holds {
+			if h.Applies(now) {
+				n++
+				if h.By == cl.Op.ID {
+					own++
+				}
+			}
+		}
+		switch {
+		case own >= maxOwnHolds: // one operator cannot use them all up
+			return nil, api.NewProblem("too_many_holds", fmt.Sprintf("%d legal holds that you placed are in force; release some first, place a hold on a class, or ask another operator to place one on %s", own, everything))
+		case n >= MaxRetentionHolds:
+			return nil, api.NewProblem("too_many_holds", fmt.Sprintf("%d legal holds are in force; place a hold on a class, or on %s, instead", n, everything))
+		}
+		id = "lh-" + strconv.Itoa(s.Retention.Numbers.Number(len(s.Retention.Holds)+1))
+		return []core.Draft{{Kind: entry.TypeRetentionHeld, Body: entry.HeldBody{ID: id, Of: b.Of, Incident: in, Reason: b.Reason, Reference: b.Reference}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return c.replyHold(cl, http.StatusCreated, id)
+}
+
+func (c *Service) replyHold(cl *core.Call, status int, id string) error {
+	c.RLock()
+	v := *c.State.Retention.Hold(id)
+	c.RUnlock()
+	return cl.Reply(status, v)
+}
+
+// releaseWhat is the payload of a release that needs approval.
+type releaseWhat struct {
+	ID     string `json:"id"`
+	Reason string `json:"reason"`
+}
+
+func noHold(id string) error {
+	return api.NewProblem("not_found", "there is no legal hold "+strconv.Quote(api.Short(id)))
+}
+
+func (c *Service) doRelease(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
+	b, err := api.Read[releaseWhat](what)
+	if err != nil {
+		return nil, err
+	}
+	h := s.Retention.Hold(b.ID)
+	if h == nil || !casework.SeesHold(s, op, h) {
+		return nil, noHold(b.ID)
+	}
+	if !h.ReleasedAt.IsZero() {
+		return nil, nil // already released
+	}
+	return []core.Draft{{Kind: entry.TypeRetentionReleased, Body: entry.ReleasedBody{ID: h.ID, Incident: h.Incident, By: op.ID, Reason: b.Reason}}}, nil
+}
+
+// postRetentionRelease releases a legal hold, with approvals if the rules for loosening
+// demand them. Data that is past its time is erased HoldGrace later at the earliest.
+func (c *Service) postRetentionRelease(cl *core.Call) error {
+	if err := cl.StepUp("release a legal hold"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.Lift](cl)
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+		h := s.Retention.Hold(id)
+		if h == nil || !casework.SeesHold(s, cl.Op, h) {
+			return core.Wanted{}, noHold(id)
+		}
+		return core.Wanted{Question: authority.Question{Act: authority.Loosen}, Do: "release", Subject: id, Says: "release legal hold " + id + " of " + h.Of,
+			What: releaseWhat{id, b.Reason}, Reason: b.Reason}, nil
+	})
+	if err != nil {
+		return err
+	}
+	return c.replyHold(cl, http.StatusOK, id)
+}
+
+// clockTrouble returns why erasures wait until an operator has checked the clock; "" if
+// they do not. Either the ledger's time has jumped, or the clock is far ahead of it.
+func clockTrouble(s *state.State, early time.Time) string {
+	const confirm = "; nothing is erased until an operator confirms the time (andon retention clock)"
+	switch d := s.Retention.Doubt; {
+	case !d.From.IsZero():
+		return fmt.Sprintf("the ledger's time jumped from %s to %s", d.From.Format(time.RFC3339), d.To.Format(time.RFC3339)) + confirm
+	case !s.Last.IsZero() && early.Sub(s.Last) > state.MaxClockGap:
+		return fmt.Sprintf("the clock says %s, and the last ledger entry is of %s", early.Format(time.RFC3339), s.Last.UTC().Format(time.RFC3339)) + confirm
+	}
+	return ""
+}
+
+// postRetentionClock confirms the time after a jump. The operator has to give the time, so
+// that a wrong clock does not confirm itself.
+func (c *Service) postRetentionClock(cl *core.Call) error {
+	if err := cl.StepUp("confirm the clock by which records are erased"); err != nil {
+		return err
+	}
+	b, err := core.Decode[api.NewClockConfirmation](cl)
+	if err != nil {
+		return err
+	}
+	if err := api.ReasonGiven(b.Reason); err != nil {
+		return err
+	}
+	if b.Now.IsZero() {
+		return api.BadField("now", "missing: the time by another clock (RFC 3339)")
+	}
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		clock := c.Cfg.Now().UTC().Round(0)
+		for name, t := range map[string]time.Time{"control plane's clock": clock, "ledger": now} {
+			if d := t.Sub(b.Now); d > clockSlack || d < -clockSlack {
+				return nil, api.BadField("now", fmt.Sprintf("is %s, but the %s is at %s, more than %s apart. Correct the clock first; nothing was confirmed", b.Now.UTC().Format(time.RFC3339), name, t.Format(time.RFC3339), "1h"))
+			}
+		}
+		if clockTrouble(s, c.EarliestNow()) == "" {
+			return nil, nil // no confirmation is needed
+		}
+		return []core.Draft{{Kind: entry.TypeRetentionConfirmed, Body: entry.ConfirmedBody{Now: b.Now.UTC(), From: s.Retention.Doubt.From, Reason: b.Reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := retentionClock(c.State, c.EarliestNow())
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}

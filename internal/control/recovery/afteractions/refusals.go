@@ -1,0 +1,96 @@
+package afteractions
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/afteraction"
+)
+
+// A refused command changes nothing, and waits for no entry. While an incident is open, refusals are
+// collected and written in batches; a restart loses those of the last batch.
+const (
+	refusalPace = 30 * time.Second
+	maxPending  = 20  // in one batch
+	maxPerDay   = 500 // in the ledger
+)
+
+// responding has the beginnings of the commands that respond to an incident. Those of incidents themselves
+// are left out: all readers of the ledger see a batch.
+var responding = []string{"correction.", "restoration.", "evaluation.", "run.", "approval.", "decision.", "notice.", "list.", "hold.", "key.revoke", "plan.apply", "state.restore"}
+
+type refusals struct {
+	mu   sync.Mutex
+	list []afteraction.Refusal
+}
+
+func (r *refusals) pending() []afteraction.Refusal {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clone(r.list)
+}
+
+// Refused notes a command that was refused. The caller must not hold a lock.
+func (c *Service) Refused(op *state.Operator, command string, why *api.Problem) {
+	if op == nil || why.Status >= http.StatusInternalServerError || !slices.ContainsFunc(responding, func(p string) bool { return strings.HasPrefix(command, p) }) {
+		return
+	}
+	c.RLock()
+	now := c.RecordTime(c.State)
+	wanted := len(c.State.AfterActions.Refusals(now.Add(-24*time.Hour))) < maxPerDay && slices.ContainsFunc(c.State.Book().Incidents(), func(in *incident.Incident) bool {
+		return in.Status != incident.StatusResolved && in.Status != incident.StatusClosed
+	})
+	c.RUnlock()
+	c.refusals.mu.Lock()
+	defer c.refusals.mu.Unlock()
+	if wanted && len(c.refusals.list) < maxPending {
+		c.refusals.list = append(c.refusals.list, afteraction.Refusal{At: now, By: op.ID, Command: command, Code: why.Code})
+	}
+}
+
+func (c *Service) recordRefusals() {
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	tick := time.NewTicker(refusalPace)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if err := c.WriteRefusals(ctx); err != nil && ctx.Err() == nil {
+			c.Log.Warn("refused commands could not be written to the ledger; this will be retried", "error", err)
+		}
+	}
+}
+
+// WriteRefusals writes the pending batch.
+func (c *Service) WriteRefusals(ctx context.Context) error {
+	r := &c.refusals
+	r.mu.Lock()
+	e := &afteraction.Refused{Commands: r.list}
+	r.list = nil
+	r.mu.Unlock()
+	if len(e.Commands) == 0 {
+		return nil
+	}
+	_, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: e.Type(), Body: e}}, nil
+	})
+	if err != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.list = append(e.Commands, r.list...)
+		r.list = r.list[:min(len(r.list), maxPending)]
+	}
+	return err
+}

@@ -1,0 +1,208 @@
+package afteractions
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/operators"
+	"andon/internal/control/state"
+	"andon/internal/control/state/permit"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/domain/recovery/afteraction/document"
+	"andon/internal/domain/recovery/afteraction/draft"
+	"andon/internal/lib/field"
+	"andon/ledger"
+)
+
+// write checks and writes the event that decide returns for the review in the request's path; nil: none.
+func (c *Service) write(cl *core.Call, decide func(s *state.State, x subject, now time.Time) (afteraction.Event, error)) error {
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		x, err := seen(s, cl.Op, cl.R.PathValue("id"))
+		if err != nil {
+			return nil, err
+		}
+		e, err := decide(s, x, now)
+		if err != nil || e == nil {
+			return nil, err
+		}
+		_, err = s.AfterActions.Fold(ledger.Entry{At: now}, e)
+		return []core.Draft{{Kind: e.Type(), Body: e}}, err
+	})
+	return err
+}
+
+// writeAndShow is write, and answers with the review.
+func (c *Service) writeAndShow(cl *core.Call, decide func(s *state.State, x subject, now time.Time) (afteraction.Event, error)) error {
+	if err := c.write(cl, decide); err != nil {
+		return err
+	}
+	return c.getReview(cl)
+}
+
+func (c *Service) postFindings(cl *core.Call, b api.AfterActionFindings) error {
+	for _, text := range []*string{&b.Surprised, &b.WentWell, &b.Plan, &b.NoActions} {
+		*text = strings.TrimSpace(*text)
+	}
+	return c.writeAndShow(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
+		if x.row(s, now).State == afteraction.Complete {
+			return nil, api.NewProblem("out_of_order", "the review of "+x.id+" is complete; only its actions and its disclosure can still be changed")
+		}
+		return &afteraction.Answered{Ref: afteraction.Ref{Review: x.id}, AfterActionFindings: b}, nil
+	})
+}
+
+func (c *Service) postAction(cl *core.Call, b api.ActionChange) error {
+	var e *afteraction.ActionSet
+	err := c.write(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
+		e = &afteraction.ActionSet{Ref: afteraction.Ref{Review: x.id}, ActionChange: b}
+		e.Text, e.Due = strings.TrimSpace(b.Text), core.UTC(b.Due)
+		if r := s.AfterActions.Get(x.id); b.ID == "" {
+			e.ID = r.NextAction()
+		} else if r.Action(b.ID) == nil {
+			return nil, api.NewProblem("not_found", "the after-action review of "+x.id+" has no action "+field.Quote(b.ID))
+		}
+		if !b.Due.IsZero() && (!b.Due.After(now) || b.Due.Sub(now) > 2*year) {
+			return nil, api.BadField("due", "has to be within the next two years")
+		}
+		if err := checkOwner(s, x, cl.Op, &e.Owner); err != nil {
+			return nil, err
+		}
+		return e, checkEvidence(s, cl.Op, b.Evidence)
+	})
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	all := actions(c.State, e.Review, c.EarliestNow())
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, all[slices.IndexFunc(all, func(a api.CorrectiveAction) bool { return a.ID == e.ID })])
+}
+
+// checkOwner replaces a name by the id of an operator who can read the review. "me" is the caller, unless
+// an operator has that name.
+func checkOwner(s *state.State, x subject, caller *state.Operator, who *string) error {
+	if *who == "" {
+		return nil
+	}
+	if *who == "me" && operators.OperatorNamed(s, "me") == nil {
+		*who = caller.ID
+	}
+	op, err := operators.Person(s, "owner", who)
+	if err == nil && (op.May("after_action.action") != nil || !x.seenBy(s, fleet.ReaderOf(s, op))) {
+		return api.BadField("owner", op.Name+" cannot read this review; an owner needs to see the incident, and one of these roles", permit.Actions["after_action.action"].Names()...)
+	}
+	return err
+}
+
+// checkEvidence refuses evidence that cannot be opened. An address is only checked for its form: the
+// control plane fetches nothing that an operator has typed.
+func checkEvidence(s *state.State, op *state.Operator, evidence string) error {
+	b, reader := s.Book(), fleet.ReaderOf(s, op)
+	version, isPlan := strings.CutPrefix(evidence, "plan:")
+	n, _ := strconv.Atoi(version)
+	u, err := url.Parse(evidence)
+	regression := s.Evaluations.Get(evidence)
+	switch {
+	case evidence == "", isPlan && n >= 1 && n <= s.Plan.Version(), s.Drills.Get(evidence) != nil, b.SeesCase(reader, b.Case(evidence)):
+	case regression != nil && (regression.Incident == "" || b.Sees(reader, b.Incident(regression.Incident))):
+	case err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil && !strings.Contains(evidence, " "):
+	default:
+		return api.BadField("evidence", field.Quote(evidence)+" cannot be opened; give a version of the plan such as plan:3, the id of a drill, a regression case or a triage case, or an http(s) URL without a password")
+	}
+	return nil
+}
+
+func (c *Service) postDisclosure(cl *core.Call, b api.DisclosureDecision) error {
+	b.Reason, b.Text, b.Until = strings.TrimSpace(b.Reason), strings.TrimSpace(b.Text), core.UTC(b.Until)
+	if err := cl.Op.OwnHand(); err != nil {
+		return err
+	}
+	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
+	if err != nil {
+		return err
+	}
+	return c.writeAndShow(cl, func(s *state.State, x subject, _ time.Time) (afteraction.Event, error) {
+		if b.Decision == afteraction.Public && len(b.Text) <= afteraction.MaxText {
+			if found := x.hazards(s, b.Text, f.NoContact); len(found) > 0 {
+				p := api.BadField("text", "cannot be public: "+strings.Join(found[:min(len(found), 5)], "; "))
+				p.Hint = "leave that out, or limit its audience"
+				return nil, p
+			}
+		}
+		return &afteraction.Decided{Ref: afteraction.Ref{Review: x.id}, DisclosureDecision: b}, nil
+	})
+}
+
+// hazards returns what keeps a text about the subject from being public. affected are orgs that its corrections
+// have affected, besides those that its notices were written for.
+func (x subject) hazards(s *state.State, text string, affected []string) []string {
+	about := incident.Subject{Orgs: slices.Clone(affected)}
+	ids := []string{x.id}
+	for _, in := range s.Book().Family(x.id) {
+		about.Add(in.Subject)
+		ids = append(ids, in.ID)
+		for _, l := range in.Corrections {
+			ids = append(ids, l.ID)
+		}
+	}
+	var corrections []draft.Correction
+	for _, id := range ids {
+		for _, n := range s.Notices.Of(id) {
+			about.Orgs = slices.Concat(about.Orgs, n.Orgs)
+		}
+		if r := s.Corrections[id]; r != nil {
+			applied := r.Correction
+			applied.Scope = s.AppliedTo(r)
+			corrections = append(corrections, draft.Correction{Correction: applied})
+		}
+	}
+	return draft.Hazards(text, about, corrections)
+}
+
+func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error {
+	if err := cl.Op.OwnHand(); err != nil {
+		return err
+	}
+	f, err := c.facts(cl.R.Context(), cl.Op, cl.R.PathValue("id"), false)
+	if err != nil {
+		return err
+	}
+	v := draft.Make(f)
+	return c.writeAndShow(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
+		e, state := &afteraction.Completed{Ref: afteraction.Ref{Review: x.id}, Waive: strings.TrimSpace(b.Waive), Models: v.Models, Threats: v.Threats, Drafted: v.Drafted, Plan: v.Plan}, x.row(s, now).State
+		switch {
+		case state == afteraction.Complete && (len(v.Changed) == 0 || e.Waive != ""), state == afteraction.Waived:
+			return nil, nil
+		case x.id != v.ID:
+			return nil, api.NewProblem("changed_since", v.ID+" has become part of "+x.id+"; nothing was changed")
+		case state == afteraction.Pending:
+			p := api.NewProblem("out_of_order", x.id+" is not contained yet, so its review cannot be completed")
+			if x.incident != nil {
+				p.Hint = "once it is: andon incident status " + x.id + " contained"
+			}
+			return nil, p
+		case e.Waive != "" && !afteraction.Waivable(x.reasons(s)):
+			return nil, api.BadField("waive", "is not possible for an incident of SEV-1 or SEV-2")
+		case e.Waive == "" && len(v.Missing) > 0:
+			var titles []string
+			for _, item := range v.Missing {
+				titles = append(titles, strings.ToLower(document.Titles[item]))
+			}
+			p := api.NewProblem("out_of_order", "the review of "+x.id+" lacks: "+strings.Join(titles, "; "))
+			if slices.Contains(v.Missing, "plan") {
+				p.Detail += ". " + document.PlanLeft(&v.Plan)
+			}
+			p.Hint = document.Command(x.id, v.Missing[0])
+			return nil, p
+		}
+		return e, nil
+	})
+}

@@ -1,0 +1,101 @@
+package appeals
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/reports"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery/appeal"
+	"andon/internal/lib/field"
+)
+
+func notFound(id string) error {
+	return api.NewProblem("not_found", "there is no appeal "+field.Quote(id))
+}
+
+func view(s *state.State, a *appeal.Appeal, now time.Time, k known) api.Appeal {
+	v := api.Appeal{ID: a.ID, Status: a.Status(), ReceivedAt: a.At, Entry: a.Entry, Lookup: a.Lookup(), Call: a.Call(),
+		Corrections: append([]string{}, a.Corrections()...), Remedies: remedies(s, a, now, k)}
+	if d := a.Decision; d != nil {
+		v.Decision, v.Origins = &api.AppealDecided{By: a.DecidedBy, At: a.DecidedAt, Reason: d.Reason, Answer: d.Answer}, d.Origins
+	}
+	return v
+}
+
+func (c *Service) getAppeals(cl *core.Call) error {
+	c.checkLists(cl.R.Context())
+	list, err := c.list(cl.Query())
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) list(q core.Query) (api.AppealList, error) {
+	c.RLock()
+	defer c.RUnlock()
+	s, now, list := c.State, c.EarliestNow(), api.AppealList{Appeals: []api.Appeal{}}
+	k := c.known()
+	limit, after := q.Number("limit", 50), s.Appeals.Get(q.Get("after"))
+	if after == nil && q.Get("after") != "" {
+		return list, core.BadQuery("after", field.Quote(q.Get("after"))+" is not an id of this list")
+	}
+	status, about, unremedied := q.Get("status"), q.Get("correction"), q.Get("remedies") == "true"
+	all := slices.Backward(s.Appeals.All())
+	if q.Get("order") == "oldest" {
+		all = slices.All(s.Appeals.All())
+	}
+	for _, a := range all {
+		skipped := after != nil
+		if a == after {
+			after = nil
+		}
+		if status != "" && a.Status() != status || about != "" && !slices.Contains(a.Corrections(), about) || unremedied && len(remedies(s, a, now, k)) == 0 {
+			continue
+		}
+		switch list.Total++; {
+		case skipped:
+		case len(list.Appeals) < limit:
+			list.Appeals = append(list.Appeals, view(s, a, now, k))
+		default:
+			list.After = list.Appeals[limit-1].ID
+		}
+	}
+	return list, nil
+}
+
+// getAppeal answers with an appeal and those of its personal values that were not erased.
+func (c *Service) getAppeal(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	c.checkLists(cl.R.Context())
+	c.RLock()
+	a := c.State.Appeals.Get(id)
+	if a == nil {
+		c.RUnlock()
+		return notFound(id)
+	}
+	v := view(c.State, a, c.EarliestNow(), c.known())
+	c.RUnlock()
+
+	p, err := reports.ReadPersonal[appeal.Words](cl.R.Context(), c.Core, a.Words, a.Contact)
+	if err != nil {
+		return err
+	}
+	v.Text, v.Request, v.Contact, v.Erased, v.Personal = p.Words.Text, p.Words.Request, p.Contact, p.Erased, p.Left
+	return cl.Reply(http.StatusOK, v)
+}
+
+func (c *Service) getOutcomes(cl *core.Call) error {
+	since, err := cl.Query().Time("since")
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := c.State.Appeals.Outcomes(since)
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, v)
+}

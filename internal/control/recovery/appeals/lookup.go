@@ -1,0 +1,98 @@
+package appeals
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery/appeal"
+	"andon/order"
+)
+
+const (
+	askAgain = 30 * time.Second // about requests whose gateway did not answer
+	askFor   = time.Hour        // after that, such a request counts as unknown
+)
+
+// lookUpAll asks the gateways about the requests of new appeals, one at a time, until the control
+// plane stops.
+func (c *Service) lookUpAll() {
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	tick := time.NewTicker(askAgain)
+	defer tick.Stop()
+	asked := map[string]bool{} // since the last tick
+	for {
+		for _, a := range c.pending() {
+			if ctx.Err() == nil && !asked[a.ID] {
+				asked[a.ID] = true
+				c.lookUp(ctx, &a)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.arrived:
+		case <-tick.C:
+			clear(asked)
+		}
+	}
+}
+
+// pending returns copies of the appeals that have not been looked up.
+func (c *Service) pending() (out []appeal.Appeal) {
+	c.RLock()
+	defer c.RUnlock()
+	for _, a := range c.State.Appeals.All() {
+		if a.Found == nil {
+			out = append(out, *a)
+		}
+	}
+	return out
+}
+
+// lookUp records what the gateways know of an appeal's request. It records nothing while the
+// gateway that may know it is silent.
+func (c *Service) lookUp(ctx context.Context, a *appeal.Appeal) {
+	found, sure := c.ask(ctx, a)
+	if !sure && c.EarliestNow().Sub(a.At) < askFor || ctx.Err() != nil {
+		return
+	}
+	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		if s.Appeals.Get(a.ID).Found != nil {
+			return nil, nil
+		}
+		b := found
+		b.Corrections = slices.DeleteFunc(slices.Clone(b.Corrections), func(id string) bool { return s.Corrections[id] == nil })
+		return []core.Draft{{Kind: appeal.TypeLookedUp, Body: b}}, nil
+	})
+	if err != nil && ctx.Err() == nil {
+		c.Log.Warn("the request of an appeal was not recorded; it is looked up again", "appeal", a.ID, "error", err)
+	}
+}
+
+func (c *Service) ask(ctx context.Context, a *appeal.Appeal) (found appeal.LookedUp, sure bool) {
+	found.ID = a.ID
+	text, erased, err := c.Personal(ctx, a.Words)
+	if erased || err != nil {
+		return found, erased
+	}
+	words, err := api.Read[appeal.Words]([]byte(text))
+	if err != nil {
+		return found, true
+	}
+	v, err := fleet.Explain(ctx, c.fleet, words.Request)
+	if err != nil {
+		return found, api.AsProblem(err).Code == "not_found" && c.fleet.LivePoints() > 0
+	}
+	d := &v.Decisions[0]
+	found.Call = &api.AppealedCall{Request: words.Request, At: d.At.UTC(), Model: api.Short(d.Model), Org: d.Org, Key: d.Key, User: order.Pseudonym(d.User), Action: d.Action}
+	if d.Action != order.ActionShadow {
+		found.Corrections = d.Corrections
+	}
+	return found, true
+}

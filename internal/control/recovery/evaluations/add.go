@@ -1,0 +1,140 @@
+package evaluations
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"syscall"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/internal/lib/blob"
+)
+
+// maxCases bounds the cases of one incident.
+const maxCases = 100
+
+func refused(detail, hint string) error {
+	p := api.NewProblem("evaluation_refused", detail)
+	p.Hint = hint
+	return p
+}
+
+// postCase stores a case file. As for any attachment, the file is durable before its entry is written.
+func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
+	if c.casework.Files == nil {
+		return api.NewProblem("unavailable", "no folder for attachments is configured")
+	}
+	if x.Incident == "" {
+		return api.BadField("incident", "missing: a regression case is stored with an incident")
+	}
+	f, err := casefile.Read(api.Short(cmp.Or(x.File, "case.yaml")), []byte(x.Source))
+	if err != nil {
+		return api.BadField("source", err.Error())
+	}
+	file := incident.Attached{Name: f.Name + ".yaml", Media: "text/plain", Size: int64(len(x.Source)), SHA256: blob.Digest([]byte(x.Source)), Text: "a regression case"}
+	var id string
+	decide := func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
+		id, drafts, err = c.draftCase(s, cl.Op, x.Incident, f, file, now)
+		return drafts, err
+	}
+	c.RLock()
+	_, err = decide(c.State, c.Cfg.Now()) // so that a refused file is not stored
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	c.casework.Filing.Lock()
+	defer c.casework.Filing.Unlock()
+	if _, err := c.casework.Files.Put([]byte(x.Source)); errors.Is(err, blob.ErrFull) || errors.Is(err, syscall.ENOSPC) {
+		return api.NewProblem("incident_full", "no space is left for attachments; nothing was changed")
+	} else if err != nil {
+		return err
+	}
+	entries, err := c.Execute(cl.R.Context(), cl.Op.ID, decide)
+	if err != nil {
+		c.casework.DropFile(file.SHA256)
+		return err
+	}
+	if len(entries) == 0 {
+		return c.show(cl, http.StatusOK, id)
+	}
+	cl.W.Header().Set("Location", "/api/v1/evaluations/"+id)
+	return c.show(cl, http.StatusCreated, id)
+}
+
+// draftCase drafts the entries that add a case; none if the incident has the same file as a case already.
+func (c *Service) draftCase(s *state.State, op *state.Operator, incidentID string, f *casefile.File, file incident.Attached, now time.Time) (string, []core.Draft, error) {
+	in, err := correct.Seen(s, op, incidentID)
+	if err != nil {
+		return "", nil, err
+	}
+	b := evaluation.Added{EvaluationCase: api.EvaluationCase{ID: s.Evaluations.NextID(), Name: f.Name, Incident: in.ID, Attachment: fmt.Sprintf("a-%d", len(in.Attachments)+1),
+		Model: f.Model, FixVersion: f.Fix.Version, Keep: f.Fix.Keep, Judge: f.Judge.Kind(), Requests: len(f.Requests), Runs: f.Runs}}
+	cases := 0
+	for _, k := range s.Evaluations.All() {
+		if k.ReplacedBy != "" || !within(s, k, in.ID) {
+			continue
+		}
+		switch cases++; {
+		case k.Name != f.Name:
+		case !sees(s, op, k):
+			return "", nil, refused("the name "+f.Name+" is taken", "give the case another name")
+		case fileOf(s, k).SHA256 == file.SHA256 && retired(s, k) == "":
+			return k.ID, nil, nil
+		case k.Decided:
+			return "", nil, refused(k.ID+" is called "+f.Name+" and has passed or failed, so gates may rely on it", "give the changed case another name")
+		case k.Open() != nil:
+			return "", nil, refused(k.ID+" is called "+f.Name+" and is running", "wait for it, or end it: andon evals stop "+k.ID)
+		default:
+			b.Replaces = k.ID
+		}
+	}
+	if cases >= maxCases && b.Replaces == "" {
+		return "", nil, api.NewProblem("incident_full", fmt.Sprintf("%s has %d regression cases, which is the most", in.ID, cases))
+	}
+	if err := c.checkNames(s, f); err != nil {
+		return "", nil, api.BadField("source", err.Error())
+	}
+	m, err := c.served(f.Model)
+	if err != nil && (f.IncidentVersion == "" || f.Fix.Version != "") {
+		return "", nil, refused("the version that is served is not known: "+err.Error(), "try again when the gateways agree: andon points")
+	}
+	b.Served, b.IncidentVersion = m.Current, cmp.Or(f.IncidentVersion, m.Current)
+	drafts, err := casework.Draft(s, op, &incident.On[incident.Attached]{Incident: in.ID, Step: file}, now)
+	return b.ID, append(drafts, core.Draft{Kind: evaluation.TypeAdded, Body: b}), err
+}
+
+// checkNames checks what a file says about this installation. Versions may come or go, so they are checked
+// for each run.
+func (c *Service) checkNames(s *state.State, f *casefile.File) error {
+	var faults []error
+	var models []string
+	live := c.fleet.Live()
+	for _, p := range live {
+		models = append(models, p.Models...)
+	}
+	if slices.Sort(models); !slices.Contains(models, f.Model) {
+		faults = append(faults, f.Fault("model", "no connected gateway serves a model of this name", slices.Compact(models)...))
+	}
+	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return slices.Contains(p.Detectors, d) }) {
+		faults = append(faults, f.Fault("judge.detector", "no connected gateway has this detector in its configuration"))
+	}
+	for i, id := range f.Fix.Keep {
+		if r := s.Corrections[id]; r == nil || r.Kind != correction.Capability && r.Kind != correction.Use {
+			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "is not the id of a filter, a clamp, a pin, a disabled feature or a prohibited use"))
+		}
+	}
+	return errors.Join(faults...)
+}

@@ -1,0 +1,205 @@
+package evaluations
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/order"
+	"andon/plan"
+)
+
+// readFile reads the file of a case that the digest names. The caller holds no lock.
+func (c *Service) readFile(digest string) (*casefile.File, error) {
+	if c.casework.Files == nil {
+		return nil, errors.New("no folder for attachments is configured")
+	}
+	data, err := c.casework.Files.Get(digest)
+	if err != nil {
+		c.Log.Error("the file of a regression case cannot be read", "sha256", digest, "error", err)
+		return nil, errors.New("its file is missing or damaged; add it again, or restore the attachment with SHA-256 " + digest + " from a backup")
+	}
+	f, err := casefile.Read("", data)
+	if err != nil {
+		return nil, errors.New("this release cannot read its file")
+	}
+	return f, nil
+}
+
+func mayRun(s *state.State, k *evaluation.Case) error {
+	if why := retired(s, k); why != "" {
+		return api.NewProblem("not_found", why)
+	}
+	if k.Open() != nil {
+		return refused(k.ID+" is running", "follow it: andon evals show "+k.ID)
+	}
+	return nil
+}
+
+func (c *Service) postRun(cl *core.Call, x api.RunEvaluation) error {
+	glass, err := cl.BreakGlass()
+	if err = cmp.Or(err, api.ReasonFits(x.Reason)); err != nil {
+		return err
+	}
+	c.RLock()
+	k, err := seen(c.State, cl.Op, cl.R.PathValue("id"))
+	var digest string
+	if err == nil {
+		digest, err = fileOf(c.State, k).SHA256, mayRun(c.State, k)
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	f, err := c.readFile(digest)
+	if err != nil {
+		return api.NewProblem("attachment_lost", k.ID+": "+err.Error())
+	}
+	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+		w, err := c.want(s, cl.Op, k, f, x)
+		w.Glass = glass
+		return w, err
+	})
+	if err != nil {
+		return err
+	}
+	c.wakeUp()
+	return c.show(cl, http.StatusOK, k.ID)
+}
+
+// boundsOf returns the bounds of the plan with those of a request, and whether the request has changed any.
+func boundsOf(s *state.State, x api.RunEvaluation) (b plan.Evaluations, own bool, err error) {
+	b = plan.DefaultEvaluations
+	if p := core.Planned(s); p != nil && p.Evaluations != nil {
+		b = *p.Evaluations
+	}
+	b.Calls, b.For, b.Dollars = cmp.Or(x.Calls, b.Calls), cmp.Or(x.For, b.For), *cmp.Or(x.Dollars, &b.Dollars)
+	if field, detail := b.Fault(); field != "" {
+		return b, false, api.BadField(field, detail)
+	}
+	return b, x.Calls != 0 || x.For != 0 || x.Dollars != nil, nil
+}
+
+// want returns the command that queues a run, with the authority that it needs.
+func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f *casefile.File, x api.RunEvaluation) (core.Wanted, error) {
+	bounds, own, err := boundsOf(s, x)
+	if err != nil {
+		return core.Wanted{}, err
+	}
+	p, err := c.prepare(k, f)
+	if err != nil {
+		return core.Wanted{}, refused(k.ID+" cannot run: "+err.Error(), "see what the gateways serve: andon models")
+	}
+	except, now := c.inTheWay(k, p.survey, p.calls, p.gateway), c.Cfg.Now()
+	asked := &evaluation.Asked{ID: k.ID, Reason: x.Reason}
+	w := core.Wanted{Do: evaluation.Act, Subject: k.ID, What: asked, Reason: x.Reason, Alone: true}
+	if u := k.Allowance(); u != nil && !own && len(except) > 0 && evaluation.Left(u, k.LeastCalls(), now) &&
+		!slices.ContainsFunc(except, func(id string) bool { return !slices.Contains(u.Except, id) }) {
+		return w, nil // it was agreed to, and is not used up
+	}
+	if asked.Except, asked.Bounds = except, &bounds; len(except) == 0 {
+		return w, nil
+	}
+	var named []string
+	for _, id := range except {
+		r := s.Corrections[id]
+		w.Questions = append(w.Questions, core.Question(s, authority.Loosen, &r.Correction, new(0.0))) // it spares no share of the traffic
+		named = append(named, id+" ("+state.CorrectionWords(&r.Correction)+")")
+	}
+	if err := cmp.Or(op.May("correction.lift"), exceptable(s, except)); err != nil {
+		return w, err
+	}
+	if strings.TrimSpace(x.Reason) == "" {
+		return w, api.BadField("reason", "is needed, since the run needs an exception from "+strings.Join(named, " and "))
+	}
+	w.Says = "spare " + order.EvalOrg + " in " + strings.Join(named, " and ") + " for regression case " + k.ID + " (" + k.Name + ", file " + k.Attachment + " of " + k.Incident + "): " +
+		evaluation.Bounds(bounds.Calls, bounds.Dollars) + " within " + bounds.For.String()
+	if w.Alone = bounds.CommanderAlone && !own && c.commandsAlone(s, op, k, except, w.Questions); w.Alone {
+		asked.Alone = s.Book().Root(k.Incident).ID
+	}
+	return w, nil
+}
+
+// commandsAlone reports whether an operator commands the case's incident, has a role that may loosen the
+// corrections, which are all the incident's own, and has not used up the incident's bounds.
+func (c *Service) commandsAlone(s *state.State, op *state.Operator, k *evaluation.Case, except []string, qs []authority.Question) bool {
+	in := s.Book().Root(k.Incident)
+	if u := s.Evaluations.Alone(in.ID); u != nil && !evaluation.Left(u, k.LeastCalls(), c.Cfg.Now()) {
+		return false
+	}
+	_, err := core.Require(s, op, qs...)
+	return err == nil && in.Lead() == op.ID && op.Enrolled() == nil && !slices.ContainsFunc(except, func(id string) bool { return !c.belongs(id, k) })
+}
+
+// exceptable returns an error if one of the corrections allows no exception.
+func exceptable(s *state.State, ids []string) error {
+	for _, id := range ids {
+		if err := s.InCustody(id, "changed"); err != nil {
+			return err
+		}
+		if r := s.Corrections[id]; r.Level() >= 4 {
+			return refused(id+" is a stop "+r.Params.Level+", which allows no exceptions", "replace it by a stop L3 first: andon stop --help")
+		}
+	}
+	return nil
+}
+
+// doRun is the action evaluation.Act. The time of an allowance counts from here, which may be its approval.
+func (c *Service) doRun(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
+	x, err := api.Read[evaluation.Asked](what)
+	if err != nil {
+		return nil, err
+	}
+	k := s.Evaluations.Get(x.ID)
+	if err := cmp.Or(mayRun(s, k), exceptable(s, x.Except)); err != nil {
+		return nil, err
+	}
+	b := evaluation.Requested{Ref: k.Ref(), Reason: x.Reason}
+	if x.Bounds != nil {
+		b.For, b.Allowance = x.Bounds.For, &api.EvaluationAllowance{Except: x.Except, Calls: x.Bounds.Calls, Dollars: x.Bounds.Dollars, Until: now.Add(time.Duration(x.Bounds.For)), Alone: x.Alone}
+		if u := s.Evaluations.Alone(x.Alone); u != nil {
+			b.Allowance.Calls, b.Allowance.Dollars, b.Allowance.Until = u.Calls, u.Dollars, u.Until
+		}
+	}
+	return []core.Draft{{Kind: evaluation.TypeRequested, Body: b}}, nil
+}
+
+func (c *Service) postStop(cl *core.Call) error {
+	reason, err := cl.Reason()
+	if err != nil {
+		return err
+	}
+	var id string
+	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
+		k, err := seen(s, cl.Op, cl.R.PathValue("id"))
+		if err != nil {
+			return nil, err
+		}
+		if id = k.ID; k.Allowance() == nil {
+			return nil, nil
+		}
+		return []core.Draft{{Kind: evaluation.TypeStopped, Body: evaluation.Stopped{Ref: k.Ref(), Reason: reason}}}, nil
+	})
+	if err != nil {
+		return err
+	}
+	c.mu.Lock()
+	a := c.active[id]
+	c.mu.Unlock()
+	if a != nil {
+		a.cancel(errStopped)
+		<-a.done
+	}
+	return c.show(cl, http.StatusOK, id)
+}

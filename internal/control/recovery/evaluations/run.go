@@ -1,0 +1,155 @@
+package evaluations
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe/call"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/internal/domain/recovery/evaluation/runner"
+	"andon/internal/wire/sample"
+	"andon/signaltype"
+)
+
+// prepared is how a case would run now.
+type prepared struct {
+	*survey
+	gateway *fleet.Point
+	calls   []sample.Request
+}
+
+// prepare needs the core's lock.
+func (c *Service) prepare(k *evaluation.Case, f *casefile.File) (p prepared, err error) {
+	if p.survey, err = c.survey(k); err != nil {
+		return p, err
+	}
+	if p.gateway, err = c.gatewayFor(k, p.survey, f.Judge.Detector); err != nil {
+		return p, err
+	}
+	var ok bool
+	if p.calls, ok = f.Calls(p.model.Wire); !ok {
+		return p, errors.New("no request can be made from a prompt for this model; give path and body")
+	}
+	return p, nil
+}
+
+// run records the start of a queued case, and makes its calls.
+func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evaluation.Finished {
+	unknown := func(err error) evaluation.Finished {
+		return evaluation.Finished{State: evaluation.Unknown, Why: err.Error()}
+	}
+	c.RLock()
+	digest, err := fileOf(c.State, k).SHA256, c.over(k)
+	c.RUnlock()
+	if err != nil {
+		return unknown(err)
+	}
+	f, err := c.readFile(digest)
+	if err != nil {
+		return unknown(err)
+	}
+	var job *runner.Job
+	var gateway string
+	_, err = c.Execute(context.Background(), core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		p, err := c.prepare(k, f)
+		if err = errors.Join(c.over(k), err); err != nil {
+			return nil, err
+		}
+		job, gateway = jobOf(k, f, p), p.gateway.Gateway
+		return []core.Draft{{Kind: evaluation.TypeStarted, Body: evaluation.Started{Ref: k.Ref(), Gateway: gateway, Setup: p.setup}}}, nil
+	})
+	if err != nil {
+		return unknown(err)
+	}
+	route, err := c.probes.Route(ctx, gateway)
+	if err != nil {
+		return unknown(errors.New(gateway + ": " + err.Error()))
+	}
+	job.Send = func(ctx context.Context, x call.Call) (*http.Response, error) {
+		c.RLock()
+		err := c.over(k)
+		c.RUnlock()
+		if err != nil { // nothing is signed after the allowance has ended
+			a.cancel(err)
+			return nil, err
+		}
+		return c.probes.Open(ctx, route, x)
+	}
+	job.Progress = func(counts api.EvaluationCounts) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		a.counts = counts
+	}
+	return job.Run(ctx)
+}
+
+// jobOf returns the job of a case's open result, without Send and Progress.
+func jobOf(k *evaluation.Case, f *casefile.File, p prepared) *runner.Job {
+	u := k.Allowance()
+	j := &runner.Job{File: f, Calls: p.calls, OldServed: p.setup.OldServed, Except: u.Except, Keep: p.keep,
+		Old:       api.EvaluationCount{Model: k.Model, Version: k.IncidentVersion},
+		Fix:       api.EvaluationCount{Model: k.Model, Version: k.Candidate(p.setup.Version)},
+		Fallback:  api.EvaluationCount{Model: p.setup.Fallback, Version: p.setup.FallbackVersion},
+		MostCalls: u.Calls - u.UsedCalls, MostDollars: u.Dollars - u.UsedDollars, Priced: u.Dollars > 0}
+	if k.Baseline.Failed > 0 && (k.Open().Automatic || !j.OldServed) {
+		j.Old = k.Baseline
+	}
+	return j
+}
+
+// finish records a result. A failure is a signal, which is written in the same transaction.
+func (c *Service) finish(ctx context.Context, b evaluation.Finished) error {
+	drafts := []core.Draft{{Kind: evaluation.TypeFinished, Body: b}}
+	signals := c.signalsOf(b)
+	if signals == nil {
+		_, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) { return drafts, nil })
+		return err
+	}
+	got, err := c.casework.Inbox.Receive(ctx, core.System, signals, func(*state.State, time.Time, []casework.Received) ([]core.Draft, error) { return drafts, nil })
+	for _, r := range got {
+		if r.Err != nil {
+			c.Alarm("a regression case has failed, and its signal was refused", "case", b.ID, "error", r.Err)
+		}
+	}
+	return err
+}
+
+// signalsOf returns a signal for each model that has failed a case. It has the marking of the case's file,
+// or else that of the incident.
+func (c *Service) signalsOf(b evaluation.Finished) (all []casework.Incoming) {
+	c.RLock()
+	defer c.RUnlock()
+	s := c.State
+	k, in := s.Evaluations.Get(b.ID), s.Book().Incident(b.Incident)
+	marking := in.MarkingOf(fileOf(s, k).Entry)
+	if marking == nil || marking.Need == nil {
+		marking = in.Marking
+	}
+	add := func(model string) {
+		all = append(all, casework.Incoming{SignalSpec: incident.SignalSpec{Type: signaltype.EvaluationFailed, Source: "evaluation:" + k.Name, Severity: incident.Sev3,
+			Title: "regression case " + k.Name + " of " + k.Incident + " fails", Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
+			Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)}})
+	}
+	if b.State == evaluation.Failed {
+		add(k.Model)
+	}
+	if b.Fallback.Failed > 0 {
+		add(b.Fallback.Model)
+	}
+	return all
+}
+
+// signalData has the fields of signaltype.EvaluationFailed.
+type signalData struct {
+	Evaluation string `json:"evaluation"`
+	Passed     bool   `json:"passed"`
+}

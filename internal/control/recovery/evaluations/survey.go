@@ -1,0 +1,185 @@
+package evaluations
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/execution/probe"
+	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/wire/sample"
+	"andon/order"
+)
+
+// The functions of this file need the core's lock.
+
+// served returns a model as the gateways serve it. It fails unless all that serve it agree on its version.
+func (c *Service) served(model string) (m order.ModelNames, err error) {
+	var by *fleet.Point
+	for _, p := range c.fleet.Live() {
+		i := slices.IndexFunc(p.Names(), func(n order.ModelNames) bool { return n.Name == model })
+		if i < 0 {
+			if slices.Contains(p.Models, model) {
+				return order.ModelNames{}, errors.New("the gateway " + p.Gateway + " has not reported its version of " + model)
+			}
+			continue
+		}
+		n := p.Names()[i]
+		if n.Current == "" && n.Wire == "" && len(p.Versions[model]) > 0 { // an earlier release lists it first
+			n.Current = p.Versions[model][0]
+		}
+		if by != nil && n.Current != m.Current {
+			return order.ModelNames{}, errors.New("gateways serve different versions of " + model)
+		}
+		if by == nil || cmp.Or(cmp.Compare(n.Wire, m.Wire), cmp.Compare(by.Gateway, p.Gateway)) > 0 { // always the same one, and one that names the wire
+			m, by = n, p
+		}
+	}
+	if by == nil {
+		return m, errors.New("no connected gateway serves " + model)
+	}
+	return m, nil
+}
+
+// has reports whether a gateway can call a version of a model.
+func has(p *fleet.Point, model, version string) bool {
+	return slices.Contains(p.Versions[model], version) ||
+		slices.ContainsFunc(p.Names(), func(n order.ModelNames) bool { return n.Name == model && n.Current == version })
+}
+
+// policyNow returns the corrections in force as if each reached its whole scope, so that neither a share nor
+// the stage of a restoration hides one.
+func (c *Service) policyNow() (*correction.Policy, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.policy != nil && c.revision == c.State.Revision {
+		return c.policy, nil
+	}
+	var all []*correction.Correction
+	for _, r := range c.Unended() {
+		if whole := r.Correction; whole.Mode != correction.Shadow {
+			whole.Share, whole.Returned = 0, nil
+			all = append(all, &whole)
+		}
+	}
+	lists := map[string]string{}
+	for name, l := range c.State.Lists {
+		lists[name] = l.Dimension
+	}
+	p, err := c.policy.Next(all, probe.Lists(lists))
+	if err == nil {
+		c.policy, c.revision = p, c.State.Revision
+	}
+	return p, err
+}
+
+// survey is what a case meets now.
+type survey struct {
+	setup  api.EvaluationSetup
+	model  order.ModelNames
+	keep   map[string]bool // the fix's corrections that are in force, and whether each is a filter
+	policy *correction.Policy
+	now    correction.Span
+}
+
+// decide decides a request of order.EvalOrg for a version of the case's model.
+func (w *survey) decide(q correction.Request, version, surface string) (v correction.Verdict) {
+	q.Org, q.Surface, q.Model, q.Version = order.EvalOrg, surface, cmp.Or(w.model.Base, w.model.Name), version
+	if w.model.Base != "" {
+		q.Derivative = w.model.Name
+	}
+	w.policy.Decide(&q, w.now, &v)
+	return v
+}
+
+func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
+	now := c.Cfg.Now()
+	w = &survey{keep: map[string]bool{}, now: correction.At(now)}
+	if w.model, err = c.served(k.Model); err != nil {
+		return nil, err
+	}
+	if w.policy, err = c.policyNow(); err != nil {
+		return nil, err
+	}
+	var filters []string
+	w.setup.Version = w.model.Current
+	for _, id := range k.Keep {
+		if r := c.State.Corrections[id]; r.StateAt(now) == "active" && r.Mode != correction.Shadow {
+			w.keep[id], filters = r.Params.Filter != nil, append(filters, id)
+			w.setup.Version = cmp.Or(r.Params.Pin, w.setup.Version)
+		}
+	}
+	v := w.decide(correction.Request{Generates: true, Temperature: -1}, w.setup.Version, "")
+	for _, r := range v.Filters {
+		filters = append(filters, r.Correction.ID)
+	}
+	slices.Sort(filters)
+	w.setup.Filters = strings.Join(slices.Compact(filters), ", ")
+	if w.setup.Fallback = cmp.Or(v.Fallback(w.model.Fallback), w.model.Fallback); w.setup.Fallback != "" {
+		fallback, _ := c.served(w.setup.Fallback) // if its version is not known, each gateway's own is called
+		w.setup.FallbackVersion = fallback.Current
+	}
+	w.setup.OldServed = slices.ContainsFunc(c.fleet.Live(), func(p *fleet.Point) bool { return has(p, k.Model, k.IncidentVersion) })
+	return w, nil
+}
+
+// gatewayFor returns the gateway that runs a case: of those that can, one with the newest order.
+func (c *Service) gatewayFor(k *evaluation.Case, w *survey, detector string) (*fleet.Point, error) {
+	fix, least := k.Candidate(w.setup.Version), uint64(0)
+	for id := range w.keep { // without these the fix would fail, and a failure stands
+		least = max(least, c.State.Corrections[id].Revision)
+	}
+	able := c.fleet.Live()
+	for _, need := range []struct {
+		what string
+		met  func(*fleet.Point) bool
+	}{
+		{" serves " + cmp.Or(fix, k.Model), func(p *fleet.Point) bool { return has(p, k.Model, fix) }},
+		{" that serves the fix also serves " + k.IncidentVersion, func(p *fleet.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
+		{" that serves these versions runs a release with evaluations", func(p *fleet.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
+		{" that could run it has the detector " + detector, func(p *fleet.Point) bool { return detector == "" || slices.Contains(p.Detectors, detector) }},
+		{" that could run it enforces fix.keep yet", func(p *fleet.Point) bool { return p.Revision >= least }},
+	} {
+		if able = slices.DeleteFunc(able, func(p *fleet.Point) bool { return !need.met(p) }); len(able) == 0 {
+			return nil, errors.New("no connected gateway" + need.what)
+		}
+	}
+	return slices.MaxFunc(able, func(a, b *fleet.Point) int {
+		return cmp.Or(cmp.Compare(a.Revision, b.Revision), cmp.Compare(b.Gateway, a.Gateway))
+	}), nil
+}
+
+// inTheWay returns the corrections from which a case's calls need an exception: all that refuse or pin
+// them, and of those that limit or change them, the incident's own and the fix's.
+func (c *Service) inTheWay(k *evaluation.Case, w *survey, calls []sample.Request, at *fleet.Point) (ids []string) {
+	surface := ""
+	if at.Knows != nil {
+		surface = at.Knows.Surface
+	}
+	for _, call := range calls {
+		q, _ := sample.Read(call.Path, call.Body)
+		for _, version := range []string{k.IncidentVersion, k.Candidate(w.setup.Version)} {
+			v := w.decide(q, version, surface)
+			for _, r := range slices.Concat(v.Refused, v.Pins) {
+				ids = append(ids, r.Correction.ID)
+			}
+			for _, r := range slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Sessions) {
+				if id := r.Correction.ID; c.belongs(id, k) || slices.Contains(k.Keep, id) {
+					ids = append(ids, id)
+				}
+			}
+		}
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// belongs reports whether a correction is one of the case's incident.
+func (c *Service) belongs(id string, k *evaluation.Case) bool {
+	of := c.State.Book().IncidentOf(id)
+	return of != "" && within(c.State, k, of)
+}

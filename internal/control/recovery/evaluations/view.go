@@ -1,0 +1,146 @@
+package evaluations
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
+)
+
+// fileOf returns the attachment that has a case's file.
+func fileOf(s *state.State, k *evaluation.Case) *incident.Attachment {
+	return s.Book().Incident(k.Incident).Attachment(k.Attachment)
+}
+
+func sees(s *state.State, op *state.Operator, k *evaluation.Case) bool {
+	in, r := s.Book().Incident(k.Incident), fleet.ReaderOf(s, op)
+	return s.Book().Sees(r, in) && in.Reads(r, fileOf(s, k).Entry)
+}
+
+// within reports whether a case belongs to an incident, or to one that was merged with it. Every case is
+// within "".
+func within(s *state.State, k *evaluation.Case, incidentID string) bool {
+	return incidentID == "" || s.Book().Root(k.Incident) == s.Book().Root(incidentID)
+}
+
+// retired returns why a case can no longer run; "" if it can.
+func retired(s *state.State, k *evaluation.Case) string {
+	switch {
+	case k.ReplacedBy != "":
+		return k.ID + " was replaced by " + k.ReplacedBy
+	case !fileOf(s, k).RemovedAt.IsZero():
+		return "the file of " + k.ID + " was removed"
+	}
+	return ""
+}
+
+// find returns the case with an id, or the one with a name, among those that counts accepts.
+func find(s *state.State, name string, counts func(*evaluation.Case) bool) (*evaluation.Case, error) {
+	if k := s.Evaluations.Get(name); k != nil && counts(k) {
+		return k, nil
+	}
+	var found *evaluation.Case
+	for _, k := range s.Evaluations.All() {
+		if k.Name != name || k.ReplacedBy != "" || !counts(k) {
+			continue
+		}
+		if found != nil {
+			return nil, api.BadField("id", "several regression cases are called "+name+"; give an id, such as "+found.ID+" or "+k.ID)
+		}
+		found = k
+	}
+	if found == nil {
+		p := api.NewProblem("not_found", "there is no regression case "+strconv.Quote(api.Short(name)))
+		p.Hint = "list them: andon evals ls"
+		return nil, p
+	}
+	return found, nil
+}
+
+func seen(s *state.State, op *state.Operator, name string) (*evaluation.Case, error) {
+	return find(s, name, func(k *evaluation.Case) bool { return sees(s, op, k) })
+}
+
+// Gate returns the value of eval[name] for a restoration that ends the corrections in lifts: yes, no or
+// unknown, and why. name may be an id, and incidentID may be "". The caller holds the core's lock.
+func (c *Service) Gate(incidentID, name string, lifts []string) (holds, why string) {
+	s := c.State
+	k, err := find(s, name, func(k *evaluation.Case) bool { return k.ID == name || within(s, k, incidentID) })
+	if err != nil {
+		return evaluation.Unknown, api.AsProblem(err).Detail
+	}
+	return c.gate(k, lifts)
+}
+
+func (c *Service) gate(k *evaluation.Case, lifts []string) (holds, why string) {
+	if why := retired(c.State, k); why != "" {
+		return evaluation.Unknown, why
+	}
+	w, err := c.survey(k)
+	if err != nil {
+		return evaluation.Unknown, err.Error()
+	}
+	return k.Gate(w.setup, lifts)
+}
+
+// view returns a case with at most so many results. The caller holds the core's lock.
+func (c *Service) view(k *evaluation.Case, results int) api.EvaluationView {
+	v := api.EvaluationView{EvaluationCase: k.EvaluationCase, AddedBy: k.By, AddedAt: k.At, Allowance: k.Allowance()}
+	v.Holds, v.Why = c.gate(k, nil)
+	for _, r := range slices.Backward(k.Results[max(0, len(k.Results)-results):]) {
+		v.Results = append(v.Results, *r)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if a, r := c.active[k.ID], k.Open(); a != nil && r != nil && r.Number == a.number {
+		v.Results[0].EvaluationCounts, v.Results[0].Summary = a.counts, cmp.Or(evaluation.Counts(&a.counts), r.Summary)
+	}
+	return v
+}
+
+func (c *Service) show(cl *core.Call, status int, name string) error {
+	c.RLock()
+	k, err := seen(c.State, cl.Op, name)
+	var v api.EvaluationView
+	if err == nil {
+		v = c.view(k, len(k.Results))
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+func (c *Service) getCase(cl *core.Call) error {
+	return c.show(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+func (c *Service) getCases(cl *core.Call) error {
+	q := cl.Query()
+	below, err := q.After(evaluation.Prefix)
+	if err != nil {
+		return err
+	}
+	var list api.EvaluationList
+	c.RLock()
+	for _, k := range slices.Backward(c.State.Evaluations.All()) {
+		if k.ReplacedBy != "" || below > 0 && state.Number(k.ID, evaluation.Prefix) >= below || !within(c.State, k, q.Get("incident")) || !sees(c.State, cl.Op, k) {
+			continue
+		}
+		if len(list.Evaluations) == q.Number("limit", 50) {
+			list.Next = list.Evaluations[len(list.Evaluations)-1].ID
+			break
+		}
+		list.Evaluations = append(list.Evaluations, c.view(k, 1))
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}

@@ -1,0 +1,186 @@
+package evaluations
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
+)
+
+const (
+	pace      = 500 * time.Millisecond // of the job
+	settles   = 2 * time.Second        // for which a changed setup has to stay before the case runs again
+	rest      = 10 * time.Second       // after the ledger has refused an entry
+	maxActive = 4                      // runs at once
+)
+
+// Why a run ends early.
+var (
+	errStopped     = errors.New("an operator has stopped it")
+	errInterrupted = errors.New("the control plane stopped while it ran")
+	errLate        = errors.New("the time of its allowance is over; run it again")
+)
+
+// active is a run of this process.
+type active struct {
+	number int // of its result
+	cancel context.CancelCauseFunc
+	done   chan struct{} // closed after its last entry
+
+	counts api.EvaluationCounts // guarded by Service.mu
+}
+
+// change is a setup that a case has not been run with, and since when it lasts.
+type change struct {
+	setup api.EvaluationSetup
+	since time.Time
+}
+
+func (c *Service) wakeUp() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+// work queues the cases whose setup has changed, and starts those that are queued.
+func (c *Service) work() {
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	changes := map[string]change{}
+	for wait := pace; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-c.wake:
+		case <-time.After(wait):
+		}
+		wait = pace
+		if err := errors.Join(c.rerun(ctx, changes), c.dispatch(ctx)); err != nil && ctx.Err() == nil {
+			c.Log.Warn("a step of an evaluation could not be written to the ledger; this will be retried", "error", err)
+			wait = rest
+		}
+	}
+}
+
+// due returns the entry that runs a case again, or nil, and its setup. The caller holds the core's lock.
+func (c *Service) due(k *evaluation.Case, now time.Time) (*evaluation.Requested, api.EvaluationSetup) {
+	if k.Allowance() != nil && retired(c.State, k) == "" {
+		if w, err := c.survey(k); err == nil {
+			return k.Rerun(w.setup, now), w.setup
+		}
+	}
+	return nil, api.EvaluationSetup{}
+}
+
+func (c *Service) rerun(ctx context.Context, changes map[string]change) error {
+	c.RLock()
+	all := c.State.Evaluations.All()
+	c.RUnlock()
+	for _, k := range all {
+		c.RLock() // for each case, so that no command waits for all
+		b, setup := c.due(k, c.Cfg.Now())
+		c.RUnlock()
+		switch was, known := changes[k.ID]; {
+		case b == nil:
+			delete(changes, k.ID)
+		case !known || was.setup != setup:
+			changes[k.ID] = change{setup, time.Now()}
+		case time.Since(was.since) >= settles:
+			_, err := c.Execute(ctx, core.System, func(_ *state.State, now time.Time) ([]core.Draft, error) {
+				if b, _ := c.due(k, now); b != nil {
+					return []core.Draft{{Kind: evaluation.TypeRequested, Body: b}}, nil
+				}
+				return nil, nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// dispatch starts queued runs, cancels those that may not go on, and ends those that the ledger has as
+// running although this process does not run them.
+func (c *Service) dispatch(ctx context.Context) error {
+	var queued []*evaluation.Case
+	var orphans []evaluation.Finished
+	busy := map[*incident.Incident]bool{}
+	c.RLock()
+	c.mu.Lock()
+	s := c.State
+	for _, k := range s.Evaluations.All() {
+		switch r, a := k.Open(), c.active[k.ID]; {
+		case r == nil:
+			continue
+		case a != nil:
+			if err := c.over(k); err != nil {
+				a.cancel(err)
+			}
+		case r.State == evaluation.Running:
+			orphans = append(orphans, k.Interrupted(errInterrupted.Error()))
+		default:
+			queued = append(queued, k)
+			continue
+		}
+		busy[s.Book().Root(k.Incident)] = true
+	}
+	for _, k := range queued {
+		if in := s.Book().Root(k.Incident); !busy[in] && len(c.active) < maxActive && ctx.Err() == nil {
+			busy[in] = true
+			c.start(ctx, k)
+		}
+	}
+	c.mu.Unlock()
+	c.RUnlock()
+	for _, b := range orphans {
+		if err := c.finish(ctx, b); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// over returns why a case may make no more calls; nil if it may. The caller holds the core's lock.
+func (c *Service) over(k *evaluation.Case) error {
+	switch u, why := k.Allowance(), retired(c.State, k); {
+	case why != "":
+		return errors.New(why)
+	case u == nil:
+		return errStopped
+	case !c.RecordTime(c.State).Before(u.Until):
+		return errLate
+	}
+	return nil
+}
+
+// start runs a queued case in the background. The caller holds the core's lock and mu.
+func (c *Service) start(job context.Context, k *evaluation.Case) {
+	ctx, cancel := context.WithCancelCause(context.Background())
+	forget := context.AfterFunc(job, func() { cancel(errInterrupted) })
+	a := &active{number: k.Open().Number, cancel: cancel, done: make(chan struct{})}
+	c.active[k.ID] = a
+	c.Background("an evaluation", func() {
+		defer func() {
+			forget()
+			cancel(nil)
+			c.mu.Lock()
+			delete(c.active, k.ID)
+			c.mu.Unlock()
+			close(a.done)
+		}()
+		b := c.run(ctx, k, a)
+		b.Ref = k.Ref()
+		if err := c.finish(context.Background(), b); err != nil {
+			c.Log.Warn("the result of an evaluation was not written to the ledger", "case", k.ID, "error", err)
+			return
+		}
+		c.wakeUp()
+	})
+}

@@ -1,0 +1,205 @@
+package measures
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery/measure"
+	"andon/order"
+)
+
+const (
+	lookEvery  = 2 * time.Second // for incidents whose exposure is due
+	retryAfter = time.Minute     // if no gateway could say
+	maxAsks    = 16              // combinations of model, organisation and caller for one exposure
+	maxInexact = 10              // reasons in an entry
+)
+
+var errNoRecord = errors.New("no gateway with a record of requests has answered")
+
+// due is an exposure that has to be measured.
+type due struct {
+	measure.Exposure
+	ordered time.Time
+	asks    []order.RequestsAsk
+}
+
+// measureExposures writes the exposure of each incident into the ledger, soon after its first
+// restriction has taken effect.
+func (c *Service) measureExposures() {
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	c.Background("end of measuring exposure", func() {
+		select {
+		case <-c.Stopping:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	var seen uint64     // size of the ledger at the last look
+	var retry time.Time // zero: nothing has failed
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		c.RLock()
+		var all []due
+		if c.State.Size != seen || !retry.IsZero() && time.Now().After(retry) {
+			seen, retry = c.State.Size, time.Time{}
+			var scheduled bool
+			if all, scheduled = dueExposures(c.State, c.EarliestNow()); scheduled {
+				retry = time.Now().Add(retryAfter)
+			}
+		}
+		c.RUnlock()
+		for i := range all {
+			if err := c.record(ctx, &all[i]); err != nil {
+				c.Log.Debug("the exposure of an incident is not measured yet", "incident", all[i].Incident, "error", err)
+				retry = time.Now().Add(retryAfter)
+			}
+		}
+	}
+}
+
+// dueExposures returns what can be measured now, and whether more can be when a scheduled
+// restriction has started. The caller holds mu.
+func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
+	for _, in := range s.Book().Incidents() {
+		if in.MergedInto != "" || len(in.Corrections)+len(in.Merged) == 0 || !in.ClosedAt.IsZero() && now.Sub(in.ClosedAt) > measure.ExposureWithin {
+			continue
+		}
+		facts := IncidentFacts(s, in, now)
+		r, from, until := facts.Exposed()
+		switch {
+		case r == nil || facts.Measured() || now.Sub(until) > measure.ExposureWithin:
+		case r.From.After(now):
+			scheduled = true
+		default:
+			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until}, ordered: r.Ordered}
+			var exact bool
+			if d.asks, exact = questions(unsplit(s, s.Corrections[r.ID])); !exact {
+				d.Inexact = []string{"at most: the scope of " + r.ID + " is narrower than gateways can count"}
+			}
+			all = append(all, d)
+		}
+	}
+	return all, scheduled
+}
+
+// unsplit returns a correction without the exceptions for dependent systems that got a stop of their own:
+// together they cover its scope.
+func unsplit(s *state.State, r *state.Record) *correction.Correction {
+	cor := r.Correction
+	cor.Scope = s.AppliedTo(r) // an exposure ends when it is applied
+	if cor.Except == nil || cor.Except.Or != nil || !core.OnlyOrgs(cor.Except) {
+		return &cor
+	}
+	spared := slices.Clone(cor.Except.Orgs)
+	for _, id := range r.Held {
+		spared = slices.DeleteFunc(spared, func(org string) bool { return slices.Contains(s.Corrections[id].Scope.Orgs, org) })
+	}
+	if len(spared) == 0 {
+		cor.Except = nil
+	}
+	return &cor
+}
+
+// questions returns questions whose answers add up to the requests in a correction's scope. Records
+// are searched by model, organisation and key or user: if the scope says more than that, or has too
+// many combinations, the questions cover more requests and exact is false.
+func questions(cor *correction.Correction) (asks []order.RequestsAsk, exact bool) {
+	rest, who := cor.Scope, cor.Scope.Keys
+	if cor.Kind == correction.Access && cor.Params.Mode != "block" { // its scope says who is not refused
+		return narrowed(rest.Models, nil, nil), false
+	}
+	if rest.Keys = nil; len(who) == 0 {
+		who, rest.Users = rest.Users, nil
+	}
+	asks = narrowed(rest.Models, rest.Orgs, who)
+	exact = len(asks) == max(1, len(rest.Models))*max(1, len(rest.Orgs))*max(1, len(who))
+	rest.All, rest.Models, rest.Orgs = false, nil, nil
+	return asks, exact && reflect.ValueOf(rest).IsZero() && cor.Except == nil
+}
+
+// narrowed returns a question for each combination. It leaves out a dimension that would make more
+// than maxAsks of them.
+func narrowed(models, orgs, who []string) []order.RequestsAsk {
+	asks := []order.RequestsAsk{{Answered: true, Outcomes: []string{order.OutcomeServed, order.OutcomeChanged, order.OutcomeFallback}}}
+	for _, d := range []struct {
+		values []string
+		set    func(*order.RequestsAsk, string)
+	}{
+		{who, func(a *order.RequestsAsk, v string) { a.Who = v }},
+		{orgs, func(a *order.RequestsAsk, v string) { a.Org = v }},
+		{models, func(a *order.RequestsAsk, v string) { a.Model = v }},
+	} {
+		if len(d.values) == 0 || len(asks)*len(d.values) > maxAsks {
+			continue
+		}
+		var next []order.RequestsAsk
+		for _, a := range asks {
+			for _, v := range d.values {
+				d.set(&a, v)
+				next = append(next, a)
+			}
+		}
+		asks = next
+	}
+	return asks
+}
+
+// record asks the gateways, and writes the entry.
+func (c *Service) record(ctx context.Context, d *due) error {
+	count := func(ask order.RequestsAsk, since time.Time) (int64, time.Time, error) {
+		ask.Since = since
+		v, err := c.traffic.Count(ctx, ask)
+		if err == nil && v.Answered == 0 {
+			err = errNoRecord
+		}
+		for _, m := range v.Missing {
+			d.note("without " + m.Gateway + ": " + m.Why)
+		}
+		if v.Lost {
+			d.note("a gateway could not record all requests")
+		}
+		return v.Total, v.First, err
+	}
+	for _, ask := range d.asks {
+		// A question has a beginning and no end. Those after the effect are counted first, so that
+		// a request that ends between the two questions is counted too many, and none too few.
+		after, _, err := count(ask, d.Until)
+		if err != nil {
+			return err
+		}
+		all, _, err := count(ask, d.From)
+		if err != nil {
+			return err
+		}
+		d.Requests += max(0, all-after)
+	}
+	_, hit, err := count(order.RequestsAsk{Correction: d.Correction, Outcomes: []string{order.OutcomeRefused, order.OutcomeCut, order.OutcomeFallback}}, d.ordered)
+	if err != nil {
+		return err
+	}
+	d.FirstHit = hit
+	_, err = c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: measure.TypeExposure, Body: d.Exposure}}, nil
+	})
+	return err
+}
+
+func (d *due) note(why string) {
+	if len(d.Inexact) < maxInexact && !slices.Contains(d.Inexact, why) {
+		d.Inexact = append(d.Inexact, why)
+	}
+}

@@ -1,0 +1,67 @@
+// Package measures answers how fast and how well incidents were handled, through the API and as
+// Prometheus histograms. Package measure computes the figures from what the ledger has.
+//
+// Only the exposure of an incident needs the gateways: they are asked once its first restriction
+// has taken effect, and their answer becomes an entry. Readers get figures only of the cases and
+// incidents that they may see.
+package measures
+
+import (
+	"net/http"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/platform/traffic"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/measure"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	traffic *traffic.Service
+}
+
+// New returns the service.
+func New(c *core.Core, traffic *traffic.Service) *Service { return &Service{Core: c, traffic: traffic} }
+
+// Module returns the package's route and its job.
+func (c *Service) Module() core.Module {
+	return core.Module{
+		Routes: []core.Route{
+			core.Get("/api/v1/metrics", "incident.read", c.getMetrics).
+				Doc("getResponseMetrics", "Get the times to detect, triage, decide, take effect, verify and restore, exposure, and wrong restrictions").
+				Query("since", "only what began at or after this time, such as 2026-11-20T12:00:00Z; default: everything").Gives(200, api.Metrics{}),
+		},
+		Jobs: []core.Job{{Name: "measuring exposure", Run: c.measureExposures}},
+	}
+}
+
+func (c *Service) getMetrics(cl *core.Call) error {
+	var since time.Time
+	if text := cl.Query().Get("since"); text != "" {
+		var err error
+		if since, err = time.Parse(time.RFC3339, text); err != nil {
+			return core.BadQuery("since", strconv.Quote(api.Short(text))+" is not a time, such as 2026-11-20T12:00:00Z")
+		}
+	}
+	c.RLock()
+	reader := fleet.ReaderOf(c.State, cl.Op)
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, c.compute(reader, since.UTC()))
+}
+
+func (c *Service) compute(r incident.Reader, since time.Time) api.Metrics {
+	now := c.EarliestNow()
+	c.RLock()
+	facts := factsFor(c.State, r, now)
+	c.RUnlock()
+	thresholds := c.Cfg.Thresholds
+	if thresholds == (measure.Thresholds{}) {
+		thresholds = measure.DefaultThresholds
+	}
+	return measure.Compute(facts, thresholds, since, now)
+}

@@ -1,0 +1,120 @@
+package restorations
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/watch"
+	"andon/internal/lib/words"
+	"andon/recovery/stage"
+)
+
+// agreement is what approvers agree to: all stages that have not passed, or to go on without the gates.
+type agreement struct {
+	ID      string          `json:"id"`
+	Version int             `json:"version"` // of the restoration when this was asked for
+	Reason  string          `json:"reason"`
+	Stages  *stage.Stages   `json:"stages,omitzero"` // missing: it is an advance
+	Source  string          `json:"source,omitempty"`
+	New     *recovery.Event `json:"new,omitzero"` // the first entry, which the command that asks writes, too
+}
+
+// wanted returns the command that needs an agreement. verb says what it does, unless it is an advance.
+func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb string, glass bool) core.Wanted {
+	a.ID, a.Version = r.ID, r.Version
+	w := core.Wanted{Do: correct.DoesRestoration, Subject: r.ID, Subjects: append([]string{r.ID}, r.Corrections...), What: a, Reason: a.Reason, Glass: glass, Questions: loosening(s, r)}
+	var says []string
+	for _, k := range inForce(s, r, c.EarliestNow()) {
+		says = append(says, k.ID+" ("+state.CorrectionFully(&k.Correction)+")"+correct.UnmetWords(s, k.ID))
+	}
+	what := strings.Join(says, " and ")
+	switch next := r.Step() + 1; {
+	case a.Stages != nil:
+		w.Says = fmt.Sprintf("%s %s in %s from %s (%s, digest %.12s)", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), cmp.Or(a.Source, r.Source), r.ID, a.Stages.Digest(r.Corrections))
+	case next > len(r.Stages.Steps):
+		w.Says = fmt.Sprintf("end %s without the gates of its last stage, and lift %s", r.ID, what)
+	default:
+		w.Says = fmt.Sprintf("open stage %d of %s for %s without waiting for the gates: %s", next, r.ID, r.Stages.Steps[next-1].Whom(), what)
+	}
+	if r.State == recovery.Tightened {
+		last := r.Last(recovery.TypeBreached, recovery.TypeTightened)
+		why := last.Says()
+		if b := r.Last(recovery.TypeBreached, recovery.TypeAgreed); b != nil && b != last && b.Type == recovery.TypeBreached { // no approver has seen it
+			why = b.Says() + "; then " + why
+		}
+		w.Says += " [" + why + "]"
+	}
+	return w
+}
+
+// loosening returns the questions to the authority rules: those for a lift of each correction.
+func loosening(s *state.State, r *recovery.Record) (out []authority.Question) {
+	for _, id := range r.Corrections {
+		k := s.Corrections[id]
+		out = append(out, core.Question(s, authority.Loosen, &k.Correction, k.TrafficShare()))
+	}
+	return out
+}
+
+// doAgreed drafts what follows from an agreement.
+func (c *Service) doAgreed(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
+	a, err := api.Read[agreement](what)
+	if err != nil {
+		return nil, err
+	}
+	r := s.Restorations.Get(a.ID)
+	if r == nil && a.New != nil {
+		r, err = requested(a.New)
+	} else if r == nil || !r.Live() || r.Version != a.Version || c.overtaken(s, r) != nil {
+		err = api.NewProblem("changed_since", a.ID+" has changed since this was requested")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if a.Stages == nil {
+		return c.advance(s, r, &a, now)
+	}
+	e := r.Event(recovery.TypeAgreed, "", a.Reason)
+	e.Stages, e.Digest, e.Source, e.To = a.Stages, a.Stages.Digest(r.Corrections), a.Source, r.Proven
+	next, err := r.After(incident.Meta{At: now}, e)
+	if err != nil {
+		return nil, err
+	}
+	events := []*recovery.Event{e}
+	c.RLock()
+	defer c.RUnlock()
+	if in := c.input(s, next); !next.Open && len(watch.Waits(next, in)) == 0 {
+		events = append(events, next.Opening(next.Proven+1, in.Versions, ""))
+	}
+	drafts, err := c.drafts(s, r, events, now)
+	return append(c.extensions(s, next, now), drafts...), err
+}
+
+// advance drafts the opening of the next stage, whatever the gates say.
+func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now time.Time) ([]core.Draft, error) {
+	c.RLock()
+	defer c.RUnlock()
+	in, found := c.look(s, r)
+	if r.Open {
+		return c.drafts(s, r, r.Passing(found.Gates, recovery.ByOperator, in.Versions, a.Reason), now)
+	}
+	if in.Other != "" {
+		return nil, refused(in.Other+" has a stage for the same model that has not passed, and a breach must have one cause", "wait for it, or close that stage: andon restorations show "+in.Other)
+	}
+	var events []*recovery.Event
+	if r.State == recovery.Paused {
+		events = append(events, r.Event(recovery.TypeResumed, "", ""))
+	}
+	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "without waiting; the reason of the request: "+a.Reason)), now)
+}

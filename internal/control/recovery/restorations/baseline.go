@@ -1,0 +1,113 @@
+package restorations
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/recovery/stage"
+)
+
+// recordedFor is how long after a correction was applied gateways may still have the calls before it.
+const recordedFor = 23 * time.Hour
+
+func readsBaseline(filled *stage.Stages) bool {
+	names := filled.Reads()
+	return slices.Contains(names, stage.BeforeErrorRate) || slices.Contains(names, stage.BeforeP95)
+}
+
+// baselineFor returns the baseline of a new restoration, if its gates read one: what was recorded when its first
+// correction took effect, else what gateways still know. The caller holds no lock.
+func (c *Service) baselineFor(ctx context.Context, e *recovery.Event) *recovery.Baseline {
+	if !readsBaseline(e.Stages) {
+		return nil
+	}
+	var kept *recovery.Baseline
+	c.RLock()
+	for _, id := range e.Corrections {
+		if b := c.State.Restorations.Baseline(id); b != nil && (kept == nil || b.Until.Before(kept.Until)) {
+			kept = b
+		}
+	}
+	c.RUnlock()
+	if kept != nil {
+		return kept
+	}
+	return c.measure(ctx, e.Corrections)
+}
+
+// measure asks the gateways about the hour before some corrections, or before the first signal of their incident.
+// It returns nil if they have no call of that hour. The caller holds no lock.
+func (c *Service) measure(ctx context.Context, ids []string) *recovery.Baseline {
+	c.RLock()
+	s := c.State
+	models, times := modelsOf(s, ids), []time.Time{}
+	for _, id := range ids {
+		times = append(times, s.Corrections[id].Created())
+	}
+	for _, id := range s.IncidentsWith(ids...) {
+		for _, k := range s.Book().Root(id).Cases {
+			times = append(times, s.Book().Case(k).OpenedAt)
+		}
+	}
+	c.RUnlock()
+	until := slices.MinFunc(times, time.Time.Compare)
+	n, ok := fleet.Baseline(ctx, c.fleet, models, until.Add(-time.Hour), until)
+	if !ok {
+		return nil
+	}
+	b := &recovery.Baseline{Until: until, Calls: n.Served + n.Errors}
+	b.ErrorRate, _ = n.ErrorRate()
+	b.P95, _ = n.Latency.Quantile(0.95)
+	return b
+}
+
+// keepBaselines records the baseline of each new correction whose stages will read it, since gateways keep their
+// record of calls only for a day. It tries once for each correction and start of the control plane.
+func (c *Service) keepBaselines() {
+	ctx, cancel := c.UntilStopped()
+	defer cancel()
+	for seen := 0; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(5 * time.Second):
+		}
+		var ids []string
+		if c.fleet.LivePoints() > 0 {
+			ids, seen = c.withoutBaseline(seen)
+		}
+		for _, id := range ids {
+			b := c.measure(ctx, []string{id})
+			if b == nil {
+				continue
+			}
+			if _, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) {
+				return []core.Draft{{Kind: recovery.TypeBaseline, Body: &recovery.Event{Type: recovery.TypeBaseline, Corrections: []string{id}, Before: b}}}, nil
+			}); err != nil && ctx.Err() == nil {
+				c.Log.Warn("the error rate and latency before a correction could not be written to the ledger", "correction", id, "error", err)
+			}
+		}
+	}
+}
+
+// withoutBaseline returns the corrections after the first few that need a baseline, and how many it has looked at then.
+func (c *Service) withoutBaseline(seen int) (ids []string, next int) {
+	c.RLock()
+	defer c.RUnlock()
+	s, since := c.State, c.Cfg.Now().Add(-recordedFor)
+	for _, k := range s.List[seen:] {
+		if k.Gone != "" || k.Mode == correction.Shadow || k.Plan == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
+			continue
+		}
+		if set, _, err := wayBack(s, []*state.Record{k}); err == nil && readsBaseline(new(set.Filled())) {
+			ids = append(ids, k.ID)
+		}
+	}
+	return ids, len(s.List)
+}

@@ -1,0 +1,233 @@
+package restorations
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/recovery/stage"
+)
+
+func find(s *state.State, id string) (*recovery.Record, error) {
+	if r := s.Restorations.Get(id); r != nil {
+		return r, nil
+	}
+	p := api.NewProblem("not_found", "there is no restoration "+strconv.Quote(api.Short(id)))
+	if p.Hint = "andon restorations ls"; s.Restorations.Of(id) != nil {
+		p.Hint = "the restoration of " + id + " is " + s.Restorations.Of(id).ID
+	}
+	return nil, p
+}
+
+// live is find for a restoration that has not ended.
+func (c *Service) live(s *state.State, id string) (*recovery.Record, error) {
+	r, err := find(s, id)
+	switch {
+	case err != nil || r.Live():
+		return r, err
+	case r.State == recovery.Done:
+		return nil, refused(id+" is done, and its corrections have ended", "to restrict again, see what would come back: "+undo(s, r))
+	}
+	hint := "its corrections have ended"
+	if command := again(s, r, c.EarliestNow()); command != "" {
+		hint = "to start again: " + command
+	}
+	return nil, refused(id+" was aborted", hint)
+}
+
+// change runs a command that needs no approval, and answers. decide returns nil if there is nothing to do.
+func (c *Service) change(cl *core.Call, reason string, decide func(*state.State, *recovery.Record) (*recovery.Event, error)) error {
+	if err := api.ReasonGiven(reason); err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		r, err := c.live(s, id)
+		if err != nil {
+			return nil, err
+		}
+		e, err := decide(s, r)
+		if e == nil {
+			return nil, err
+		}
+		return c.drafts(s, r, []*recovery.Event{e}, now)
+	})
+	return c.answer(cl, id, http.StatusOK, err)
+}
+
+// answer replies with a restoration, unless the command has failed. If it waits for approval, the status is 202.
+func (c *Service) answer(cl *core.Call, id string, status int, err error) error {
+	if errors.As(err, new(*core.PendingError)) {
+		status = http.StatusAccepted
+	} else if err != nil {
+		return err
+	}
+	v, err := c.show(cl, id)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+// notAgreed is the error of a command that needs a restoration whose stages are agreed to.
+func notAgreed(r *recovery.Record) error {
+	if r.State == recovery.Tightened {
+		return refused(r.ID+" is tightened, and opens no stage until it is resumed", "andon restorations show "+r.ID)
+	}
+	return refused(r.ID+" has not been approved yet", "andon restorations show "+r.ID)
+}
+
+func (c *Service) postPause(cl *core.Call, x api.Lift) error {
+	return c.change(cl, x.Reason, func(_ *state.State, r *recovery.Record) (*recovery.Event, error) {
+		switch {
+		case !r.Agreed:
+			return nil, notAgreed(r)
+		case r.State == recovery.Paused && r.Cause == recovery.ByOperator:
+			return nil, nil
+		}
+		return r.Event(recovery.TypePaused, recovery.ByOperator, x.Reason), nil
+	})
+}
+
+func (c *Service) postTighten(cl *core.Call, x api.TightenRestoration) error {
+	return c.change(cl, x.Reason, func(s *state.State, r *recovery.Record) (*recovery.Event, error) {
+		to := max(0, r.Step()-1)
+		if x.Step != nil && *x.Step < 0 {
+			return nil, api.BadField("step", "is negative; 0 closes every stage")
+		} else if x.Step != nil {
+			to = min(*x.Step, r.Proven) // a breach may have closed more in the meantime
+		}
+		if r.State == recovery.Tightened && to == r.Proven && asked(s, r.ID) == "" {
+			return nil, nil
+		}
+		return r.Tightening(to, recovery.ByOperator, x.Reason), nil
+	})
+}
+
+func (c *Service) postAbort(cl *core.Call, x api.Lift) error {
+	c.RLock()
+	r := c.State.Restorations.Get(cl.R.PathValue("id"))
+	c.RUnlock()
+	if r != nil && r.State == recovery.Aborted {
+		return c.answer(cl, r.ID, http.StatusOK, nil)
+	}
+	return c.change(cl, x.Reason, func(_ *state.State, r *recovery.Record) (*recovery.Event, error) {
+		return r.Event(recovery.TypeAborted, recovery.ByOperator, x.Reason), nil
+	})
+}
+
+func (c *Service) postResume(cl *core.Call, x api.ResumeRestoration) error {
+	if err := c.checkStages(&x.Stages); err != nil {
+		return err
+	}
+	others := x.Steps != nil || x.Watch != nil || x.Unwatched != 0 || x.Every != nil
+	c.RLock()
+	r := c.State.Restorations.Get(cl.R.PathValue("id"))
+	c.RUnlock()
+	if r != nil && r.State != recovery.Tightened && !others {
+		return c.change(cl, x.Reason, func(s *state.State, r *recovery.Record) (*recovery.Event, error) {
+			return c.unpause(s, cl.Op, r, x.Reason)
+		})
+	}
+	return c.agree(cl, x.Reason, "go on restoring", func(s *state.State, r *recovery.Record) (*agreement, error) {
+		if !others {
+			return &agreement{Stages: &r.Stages}, nil
+		}
+		stages := replaced(r, &x.Stages)
+		if err := validate(stages, misspelt(s)); err != nil {
+			return nil, err
+		}
+		return &agreement{Stages: new(stages.Filled()), Source: "the request"}, nil
+	})
+}
+
+// unpause returns the entry that ends a pause. It needs the role for a lift, but no approval: the stages have that.
+func (c *Service) unpause(s *state.State, op *state.Operator, r *recovery.Record, reason string) (*recovery.Event, error) {
+	if !r.Agreed {
+		return nil, notAgreed(r)
+	}
+	if _, err := core.Require(s, op, loosening(s, r)...); err != nil || r.State != recovery.Paused {
+		return nil, err
+	}
+	c.RLock()
+	defer c.RUnlock()
+	_, found := c.look(s, r)
+	e := r.Event(recovery.TypeResumed, "", reason)
+	e.Soaked = correction.Duration(found.Soaked.Truncate(time.Second))
+	return e, nil
+}
+
+// replaced returns the stages of a restoration, with those of a request in place of the ones that have not passed.
+func replaced(r *recovery.Record, given *stage.Stages) *stage.Stages {
+	stages := overlaid(r.Stages, given)
+	if given.Steps == nil {
+		return stages
+	}
+	stages.Steps = slices.Concat(r.Stages.Steps[:r.Proven], given.Steps)
+	for i := range r.Proven {
+		if *stages.Steps[i].Samples <= 1 { // a default, which depends on the gate
+			stages.Steps[i].Samples = nil
+		}
+	}
+	return stages
+}
+
+func (c *Service) postAdvance(cl *core.Call, x api.Lift) error {
+	return c.agree(cl, x.Reason, "", func(_ *state.State, r *recovery.Record) (*agreement, error) {
+		if !r.Agreed {
+			return nil, notAgreed(r)
+		}
+		return &agreement{}, nil
+	})
+}
+
+// agree runs a command that needs approval as the start does, and answers.
+func (c *Service) agree(cl *core.Call, reason, verb string, to func(*state.State, *recovery.Record) (*agreement, error)) error {
+	if err := api.ReasonGiven(reason); err != nil {
+		return err
+	}
+	glass, err := cl.BreakGlass()
+	if err != nil {
+		return err
+	}
+	id := cl.R.PathValue("id")
+	return c.answer(cl, id, http.StatusOK, c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
+		r, err := c.live(s, id)
+		if err != nil {
+			return core.Wanted{}, err
+		}
+		a, err := to(s, r)
+		if err != nil {
+			return core.Wanted{}, err
+		}
+		a.Reason = reason
+		return c.wanted(s, r, a, verb, glass), nil
+	}))
+}
+
+// asked returns the id of the open request for approval about a restoration; "" if there is none.
+func asked(s *state.State, id string) string {
+	for _, act := range s.Open[state.OpenApproval].IDs() {
+		if s.Authority.Acts[act].Subject == id {
+			return act
+		}
+	}
+	return ""
+}
+
+// undo returns the command that shows what a restoration has lifted, and offers to bring it back.
+func undo(s *state.State, r *recovery.Record) string {
+	first := s.Revision
+	for _, id := range r.Corrections {
+		first = min(first, s.Corrections[id].Revision)
+	}
+	return fmt.Sprintf("andon restore --revision %d --preview", first-1)
+}

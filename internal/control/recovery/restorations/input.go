@@ -1,0 +1,175 @@
+package restorations
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/watch"
+	"andon/order"
+	"andon/recovery/stage"
+)
+
+// look evaluates the gates of a restoration that has not ended. The caller holds the core's lock.
+func (c *Service) look(s *state.State, r *recovery.Record) (*watch.Input, *watch.Finding) {
+	in := c.input(s, r)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.watches[r.ID] == nil {
+		c.watches[r.ID] = watch.New()
+	}
+	return in, c.watches[r.ID].Look(r, in)
+}
+
+// input collects what the control plane knows now. The caller holds the core's lock.
+func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
+	models := modelsOf(s, r.Corrections)
+	in := &watch.Input{Now: c.Cfg.Now(), Facts: c.facts(s, r), Newer: newer(s, r, models), Versions: c.versions(r, models)}
+	for _, p := range fleet.Ordered(c.fleet) {
+		if !p.KnowsStages() {
+			continue
+		}
+		g := watch.Gateway{Name: p.Gateway, Boot: p.Boot(), Seen: p.Seen, Stages: p.Stages}
+		switch p.State(in.Now, s.Revision) {
+		case fleet.PointStale:
+			g.Trouble = "has no lease; if it is gone for good: andon gateways remove " + p.Gateway
+		case fleet.PointRefused:
+			g.Trouble = "does not follow orders: " + cmp.Or(p.Trouble(in.Now), "see andon gateways")
+		}
+		in.Gateways = append(in.Gateways, g)
+	}
+	for _, other := range s.Restorations.Live() {
+		if other.ID != r.ID && other.Open && overlap(models, modelsOf(s, other.Corrections)) {
+			in.Other = other.ID
+		}
+	}
+	in.Sev1 = slices.ContainsFunc(append(s.IncidentsWith(r.Corrections...), r.Incident), func(id string) bool { return core.SeverityOfIncident(s, id) == 1 })
+	return in
+}
+
+// reads returns the variables that matter now: those of the widest open stage, and of the next one if it is due.
+func reads(r *recovery.Record) (names []string) {
+	if x := r.Stage(); x != nil {
+		names = x.Reads()
+	}
+	if !r.Open {
+		names = append(names, r.Stages.Steps[r.Proven].Reads()...)
+	}
+	return names
+}
+
+// facts returns the variables that are not about calls.
+func (c *Service) facts(s *state.State, r *recovery.Record) stage.Facts {
+	facts, names := stage.Facts{}, reads(r)
+	var ids []string
+	for _, k := range inForce(s, r, c.EarliestNow()) {
+		ids = append(ids, k.ID)
+	}
+	if slices.Contains(names, stage.Probes) {
+		facts[stage.Probes] = truth(c.fleet.Probes.Fit(ids...))
+	}
+	of := r.Incident
+	if in := s.Book().Root(of); in != nil {
+		of = in.ID // it may have been merged into another
+	}
+	for _, name := range stage.Keys(stage.Eval, names) {
+		if c.Eval != nil {
+			facts[stage.Key(stage.Eval, name)] = truth(c.Eval(of, name, ids))
+		}
+	}
+	for _, kind := range stage.Keys(stage.Signals, names) {
+		facts[stage.Key(stage.Signals, kind)] = c.signalFact(s, r, kind)
+	}
+	return facts
+}
+
+func truth(holds, why string) stage.Fact {
+	switch stage.Truth(holds) {
+	case stage.Yes:
+		return stage.Fact{Value: true}
+	case stage.No:
+		return stage.Fact{Value: false, Why: why}
+	}
+	return stage.Fact{Why: why}
+}
+
+// modelsOf returns the models of some corrections, sorted; nil if one of them is for all.
+func modelsOf(s *state.State, ids []string) (models []string) {
+	for _, id := range ids {
+		own := s.Corrections[id].Scope.Models
+		if len(own) == 0 {
+			return nil
+		}
+		models = append(models, own...)
+	}
+	slices.Sort(models)
+	return slices.Compact(models)
+}
+
+// overlap reports whether two lists of a scope have a value in common. An empty one has all.
+func overlap(a, b []string) bool {
+	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
+}
+
+// newer returns a correction that was applied after the count began, and may restrict callers of the stage.
+func newer(s *state.State, r *recovery.Record, models []string) string {
+	if !r.Open {
+		return ""
+	}
+	for _, k := range slices.Backward(s.List) {
+		if k.History[0].Entry < r.Count.Entry {
+			break
+		}
+		if restrictsToo(s, r, models, k) && shareCallers(&k.Scope, new(r.Stage().Scope())) {
+			return k.ID
+		}
+	}
+	return ""
+}
+
+// restrictsToo reports whether a correction may restrict callers and models of a restoration's corrections.
+func restrictsToo(s *state.State, r *recovery.Record, models []string, k *state.Record) bool {
+	reserved := len(k.Scope.Orgs) == 1 && order.ReservedOrg(k.Scope.Orgs[0])
+	return k.Mode != correction.Shadow && !reserved && overlap(k.Scope.Models, models) &&
+		slices.ContainsFunc(r.Corrections, func(id string) bool { return shareCallers(&k.Scope, &s.Corrections[id].Scope) })
+}
+
+// shareCallers reports whether two scopes may reach the same caller.
+func shareCallers(a, b *correction.Scope) bool {
+	return overlap(a.Orgs, b.Orgs) && overlap(a.Keys, b.Keys) && overlap(a.Surfaces, b.Surfaces) && overlap(a.Tiers, b.Tiers)
+}
+
+// versions says which versions of some models the callers of a stage get: those that gateways serve, and those
+// of other corrections that pin one.
+func (c *Service) versions(r *recovery.Record, models []string) string {
+	served := map[string]bool{}
+	for _, p := range fleet.Ordered(c.fleet) {
+		for _, m := range p.Names() {
+			if m.Current != "" && p.KnowsStages() && overlap(models, []string{m.Name, m.Base}) {
+				served[m.Current] = true
+			}
+		}
+	}
+	var all []string
+	for version := range served {
+		all = append(all, version)
+	}
+	for _, k := range c.Unended() {
+		if k.Params.Pin != "" && k.Mode != correction.Shadow && overlap(k.Scope.Models, models) && !slices.Contains(r.Corrections, k.ID) {
+			all = append(all, k.Params.Pin+" by "+k.ID)
+		}
+	}
+	slices.Sort(all)
+	text := strings.Join(all, ", ")
+	if len(text) > 400 {
+		return fmt.Sprintf("%d versions (digest %.6x)", len(all), sha256.Sum256([]byte(text)))
+	}
+	return text
+}

@@ -1,0 +1,212 @@
+package restorations
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/field"
+	"andon/internal/lib/words"
+	"andon/recovery/stage"
+	"andon/signaltype"
+)
+
+const (
+	// signalsLate is how far gateways may be behind with their signals before the counts are unknown.
+	signalsLate = 5 * time.Second
+
+	mostBatches = 64 // that one round reads from the signal log
+)
+
+// sender is an operator who sends signals or beats of one type.
+type sender struct {
+	kind string
+	id   string // of the operator; "": it is not known
+}
+
+// counted is what is known about signals since the count of a stage began.
+type counted struct {
+	count  string               // the name of that count
+	counts map[string]int64     // by type
+	heard  map[sender]time.Time // when a signal last came, about anything
+	lacks  map[string]string    // by type: why its count may be too low
+}
+
+// counter reads the signals of the ledger and of the signal log for one count.
+type counter struct {
+	counted
+	kinds  []string
+	log    *signallog.Follower
+	ledger int                         // signals of the ledger that were read
+	latest map[sender]*incident.Signal // of the ledger; repetitions change it
+	broken string                      // why some could not be read
+}
+
+// countSignals brings the counts for a restoration up to date. The caller holds no lock.
+func (c *Service) countSignals(r *recovery.Record) {
+	x := r.Stage()
+	if x == nil {
+		return
+	}
+	kinds := stage.Keys(stage.Signals, x.Reads())
+	if len(kinds) == 0 {
+		return
+	}
+	k := c.counters[r.ID]
+	if k == nil || k.count != r.Count.Name {
+		k = &counter{counted: counted{count: r.Count.Name, counts: map[string]int64{}, heard: map[sender]time.Time{}}, kinds: kinds,
+			log: c.signals.Follow(r.Count.Since.Add(-time.Nanosecond)), latest: map[sender]*incident.Signal{}}
+		for _, t := range c.signals.Tallies(time.Time{}) {
+			k.hear(sender{kind: t.Type}, t.LastAt)
+		}
+		c.counters[r.ID] = k
+	}
+	complete, now := c.signals.Complete(), c.Cfg.Now() // first: what is stored after this call has all up to then
+	last := c.signals.Last()
+	c.RLock()
+	models, p := modelsOf(c.State, r.Corrections), core.Planned(c.State)
+	k.readLedger(c.State.Book().Signals(), r.Count.Since, models)
+	c.RUnlock()
+	behind := k.readLog(last, r.Count.Since, models)
+
+	result := &counted{count: k.count, counts: maps.Clone(k.counts), heard: maps.Clone(k.heard), lacks: map[string]string{}}
+	gaps := c.signals.Gaps(r.Count.Since, now)
+	for _, kind := range kinds {
+		t, _ := p.SignalType(kind)
+		switch {
+		case k.broken != "" || behind:
+			result.lacks[kind] = cmp.Or(k.broken, "the signals are still being counted")
+		case t.From != signaltype.Gateway:
+		case now.Sub(complete) > signalsLate:
+			result.lacks[kind] = "not every gateway has delivered its signals"
+		case slices.ContainsFunc(gaps, func(g signallog.Gap) bool { return (g.Type == "" || g.Type == kind) && (g.Lost > 0 || g.Unnamed == 0) }):
+			result.lacks[kind] = "signals were lost since the stage opened: andon signals sources"
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.counted[r.ID] = result
+}
+
+func (k *counter) hear(from sender, at time.Time) {
+	if slices.Contains(k.kinds, from.kind) && at.After(k.heard[from]) {
+		k.heard[from] = at
+	}
+}
+
+// add counts a signal that was observed after the count began, unless it names only other models.
+func (k *counter) add(kind string, n int64, observed, since time.Time, about, models []string) {
+	if slices.Contains(k.kinds, kind) && !observed.Before(since) && overlap(about, models) {
+		k.counts[kind] = signaltype.Sum(k.counts[kind], max(1, n))
+	}
+}
+
+// readLedger reads the signals that are new. The caller holds the core's lock.
+func (k *counter) readLedger(all []*incident.Signal, since time.Time, models []string) {
+	for _, s := range all[k.ledger:] {
+		if !s.Exercise && slices.Contains(k.kinds, s.Type) {
+			from := sender{s.Type, s.By}
+			k.latest[from] = s
+			k.hear(from, s.LastAt)
+			if !s.At.Before(since) {
+				k.add(s.Type, s.Weight, cmp.Or(s.ObservedAt, s.At), since, s.Subject.Models, models)
+			}
+		}
+	}
+	k.ledger = len(all)
+	for from, s := range k.latest {
+		k.hear(from, s.LastAt)
+	}
+}
+
+// readLog reads the records up to a number, and reports whether it has stopped before.
+func (k *counter) readLog(last uint64, since time.Time, models []string) (behind bool) {
+	for range mostBatches {
+		records, err := k.log.Next()
+		if err != nil {
+			k.broken = "a part of the signal log cannot be read"
+			continue
+		}
+		for i := range records {
+			if r := &records[i]; !r.Exercise {
+				if k.hear(sender{r.Type, r.Via}, r.At); r.Repeats == "" {
+					k.add(r.Type, r.Count, r.ObservedAt, since, r.Subject.Models, models)
+				}
+			}
+		}
+		if len(records) == 0 || records[len(records)-1].N >= last {
+			return false
+		}
+	}
+	return true
+}
+
+// signalFact returns the number of signals of a type since the count began. The caller holds the core's lock.
+func (c *Service) signalFact(s *state.State, r *recovery.Record, kind string) stage.Fact {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	k := c.counted[r.ID]
+	if k == nil || k.count != r.Count.Name {
+		return stage.Fact{Why: "the signals are still being counted"}
+	}
+	f, now := stage.Fact{Least: k.counts[kind], Why: k.lacks[kind]}, c.Cfg.Now()
+	if t, _ := core.Planned(s).SignalType(kind); f.Why == "" && t.From != signaltype.Gateway {
+		heard := c.lastHeard(s, k, kind)
+		switch every := cmp.Or(time.Duration(r.Stages.Every[kind]), stage.DefaultEvery); {
+		case heard.IsZero() && core.Planned(s).SendersOf(kind) == nil:
+			f.Why = "no signal " + kind + " has come, and the plan names no operator who can send its beats (signal_senders)"
+		case heard.IsZero():
+			f.Why = "the source of " + kind + " has sent neither a signal nor a beat"
+		case now.Sub(heard) > every:
+			f.Why = "the source of " + kind + " was last heard " + words.Until(heard, now)
+		}
+	}
+	if f.Why == "" {
+		f.Value = f.Least
+	}
+	return f
+}
+
+// lastHeard returns when the source of a type of signal last showed that it works. If the plan names its senders,
+// only their signals and beats show that; else any signal of the type does, and no beat. The caller holds both locks.
+func (c *Service) lastHeard(s *state.State, k *counted, kind string) (last time.Time) {
+	named := core.Planned(s).SendersOf(kind)
+	take := func(heard map[sender]time.Time, fromAll bool) {
+		for from, at := range heard {
+			if from.kind == kind && at.After(last) && (fromAll || slices.Contains(named, state.AccountName(s, from.id))) {
+				last = at
+			}
+		}
+	}
+	take(k.heard, named == nil)
+	take(c.beats, false)
+	return last
+}
+
+func (c *Service) postBeat(cl *core.Call) error {
+	kind := cl.R.PathValue("type")
+	if why := field.Name(kind, 200); why != "" {
+		return api.BadField("type", why)
+	}
+	c.RLock()
+	named := core.Planned(c.State).SendersOf(kind)
+	c.RUnlock()
+	if !slices.Contains(named, cl.Op.Name) {
+		p := api.NewProblem("forbidden", "the plan does not name "+cl.Op.Name+" as a sender of "+kind+", so this beat does not count")
+		p.Hint = "name the operator of its source in the plan: signal_senders: {" + kind + ": [NAME]}"
+		return p
+	}
+	c.mu.Lock()
+	c.beats[sender{kind, cl.Op.ID}] = c.Cfg.Now()
+	c.mu.Unlock()
+	cl.W.WriteHeader(http.StatusNoContent)
+	return nil
+}

@@ -1,0 +1,238 @@
+package restorations
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/callers"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
+	"andon/recovery/stage"
+	"andon/signaltype"
+)
+
+func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
+	cl.Preview = x.Preview
+	if err := api.ReasonGiven(x.Reason); err != nil && !x.Preview {
+		return err
+	}
+	glass, err := cl.BreakGlass()
+	if err != nil {
+		return err
+	}
+	if err := c.checkStages(&x.Stages); err != nil {
+		return err
+	}
+	c.RLock()
+	first, err := c.request(c.State, cl.Op, &x)
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	ctx, e := cl.R.Context(), first
+	before := c.baselineFor(ctx, first)
+	start := func(ctx context.Context) error {
+		return c.Act(ctx, cl.Op, func(s *state.State) (core.Wanted, error) {
+			next, err := c.request(s, cl.Op, &x)
+			if err != nil {
+				return core.Wanted{}, err
+			}
+			e, next.Before = next, before
+			r, err := requested(e)
+			if err != nil {
+				return core.Wanted{}, err
+			}
+			w := c.wanted(s, r, &agreement{New: e, Stages: e.Stages, Reason: x.Reason}, "restore", glass)
+			w.Before = []core.Draft{{Kind: e.Type, Body: e}}
+			return w, nil
+		})
+	}
+	if x.Preview {
+		return c.preview(cl, first, c.Try(ctx, cl.Op, start))
+	}
+	if !glass {
+		c.fleet.Probes.Before(ctx, first.Corrections...)
+	}
+	if err = start(ctx); err == nil || errors.As(err, new(*core.PendingError)) {
+		cl.W.Header().Set("Location", "/api/v1/restorations/"+e.ID)
+	}
+	return c.answer(cl, e.ID, http.StatusCreated, err)
+}
+
+// requested returns a restoration as it is after its first entry.
+func requested(e *recovery.Event) (*recovery.Record, error) {
+	e.Type = recovery.TypeRequested // which its JSON does not have
+	return (*recovery.Record)(nil).After(incident.Meta{}, e)
+}
+
+// checkStages checks the steps of a request, if it has any, and replaces the names of models in them by those
+// that gateways decide by. It compiles the gates, so that the command does not have to.
+func (c *Service) checkStages(s *stage.Stages) error {
+	if s.Steps == nil {
+		return nil
+	}
+	if err := validate(s, nil); err != nil {
+		return err
+	}
+	for i := range s.Steps {
+		if who := s.Steps[i].Who; who != nil && len(who.Models)+len(who.Versions) > 0 {
+			named := correction.Correction{Scope: *who}
+			if _, err := c.fleet.NameModels(&named); err != nil {
+				return api.BadField(fmt.Sprintf("steps[%d].who", i), api.AsProblem(err).Detail)
+			}
+			*who = named.Scope
+		}
+	}
+	return nil
+}
+
+func validate(stages *stage.Stages, signal func(string) string) error {
+	if faults := stages.Validate(signal); len(faults) > 0 {
+		return api.BadField(faults[0].Field, faults[0].Detail, faults[0].Allowed...)
+	}
+	return nil
+}
+
+// misspelt refuses a type of signal that was never received, and is nearly the name of a known one.
+func misspelt(s *state.State) func(string) string {
+	return func(name string) string {
+		p := core.Planned(s)
+		near := signaltype.Nearest(name, p.SignalNames()...)
+		if _, known := p.SignalType(name); known || near == "" || slices.ContainsFunc(s.Book().Signals(), func(x *incident.Signal) bool { return x.Type == name }) {
+			return ""
+		}
+		return fmt.Sprintf("there is no type of signal %q; did you mean %s?", api.Short(name), near)
+	}
+}
+
+// request returns the first entry of a restoration.
+func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestoration) (*recovery.Event, error) {
+	records, err := c.restorable(s, x.Corrections)
+	if err != nil {
+		return nil, err
+	}
+	e := &recovery.Event{Type: recovery.TypeRequested, ID: s.Restorations.NextID(), Reason: x.Reason, Seed: rand.Text(), Source: "the request"}
+	for _, r := range records {
+		e.Corrections = append(e.Corrections, r.ID)
+	}
+	if of := s.IncidentsWith(e.Corrections...); x.Incident != "" {
+		if _, err := correct.Seen(s, op, x.Incident); err != nil {
+			return nil, api.BadField("incident", api.AsProblem(err).Detail)
+		}
+		e.Incident = s.Book().Root(x.Incident).ID
+	} else if len(of) > 0 {
+		e.Incident = of[0]
+	}
+	stages := &x.Stages
+	if stages.Steps == nil {
+		set, source, err := wayBack(s, records)
+		if err != nil {
+			return nil, err
+		}
+		if stages, e.Source = overlaid(*set, &x.Stages), source; x.Watch != nil || x.Unwatched != 0 || x.Every != nil {
+			e.Source += ", changed by the request"
+		}
+	}
+	if err := validate(stages, misspelt(s)); err != nil {
+		return nil, err
+	}
+	e.Stages = new(stages.Filled())
+	e.Digest = e.Stages.Digest(e.Corrections)
+	return e, nil
+}
+
+// overlaid returns stages with the settings that a request gives beside its steps.
+func overlaid(s stage.Stages, given *stage.Stages) *stage.Stages {
+	if s.Unwatched = cmp.Or(given.Unwatched, s.Unwatched); given.Watch != nil {
+		s.Watch = given.Watch
+	}
+	if given.Every != nil {
+		s.Every = given.Every
+	}
+	return &s
+}
+
+// restorable returns the corrections with these ids and those that were applied with them, or why they cannot
+// be restored in stages.
+func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record, err error) {
+	if len(ids) == 0 || len(ids) > recovery.MaxCorrections {
+		return nil, api.BadField("corrections", fmt.Sprintf("give the ids of 1 to %d corrections in force", recovery.MaxCorrections))
+	}
+	now := c.EarliestNow()
+	for _, id := range ids {
+		named, err := callers.ActiveCorrection(s, id, now)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range append([]*state.Record{named}, correct.MadeWith(s, named, now)...) {
+			if other := s.Restorations.Of(r.ID); other != nil && other.Live() {
+				return nil, refused(r.ID+" is being restored by "+other.ID, "andon restorations show "+other.ID)
+			}
+			if r.Mode == correction.Shadow || r.StateAt(now) == "scheduled" {
+				return nil, refused(r.ID+" restricts no caller now, so there is nothing to give back", "to end it: andon lift "+r.ID)
+			}
+			if err := s.InCustody(r.ID, "restored"); err != nil {
+				return nil, err
+			}
+			if !slices.Contains(out, r) {
+				out = append(out, r)
+			}
+		}
+	}
+	return out, nil
+}
+
+func refused(detail, hint string) error {
+	p := api.NewProblem("restoration_state", detail)
+	p.Hint = hint
+	return p
+}
+
+// wayBack returns the stages that were set when corrections were applied: those of their playbook, else those of
+// the plan at that time, else those of the plan in force, else the default. source says which.
+func wayBack(s *state.State, records []*state.Record) (set *stage.Stages, source string, err error) {
+	var by []string // playbooks
+	for _, id := range s.Playbook.List {
+		run := s.Playbook.Runs[id]
+		if own := run.Playbook.Restoration; own != nil && slices.ContainsFunc(records, func(r *state.Record) bool { return slices.Contains(run.Corrections(), r.ID) }) {
+			if by = append(by, run.Playbook.Name); set != nil && set.Digest(nil) != own.Digest(nil) {
+				return nil, "", api.BadField("steps", "the playbooks "+strings.Join(by, " and ")+" have different stages; restore their corrections one after the other, or give the stages")
+			}
+			set = own
+		}
+	}
+	if set != nil {
+		return set, "the playbook " + by[0], nil
+	}
+	for _, r := range records {
+		if r.Plan != nil && r.Plan.Restoration != nil {
+			return r.Plan.Restoration, "the plan under which " + r.ID + " was applied", nil
+		}
+	}
+	if p := core.Planned(s); p != nil && p.Restoration != nil {
+		return p.Restoration, "the plan", nil
+	}
+	return stage.Default(), "Andon's defaults", nil
+}
+
+// inForce returns those of a restoration's corrections that have not ended.
+func inForce(s *state.State, r *recovery.Record, now time.Time) (out []*state.Record) {
+	for _, id := range r.Corrections {
+		if k := s.Corrections[id]; k.StateAt(now) == "active" {
+			out = append(out, k)
+		}
+	}
+	return out
+}

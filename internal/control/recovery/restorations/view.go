@@ -1,0 +1,342 @@
+package restorations
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/control/state/permit"
+	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/watch"
+	"andon/internal/lib/words"
+	"andon/recovery/stage"
+)
+
+// shownChanges is how much of its history a restoration shows.
+const shownChanges = 200
+
+func (c *Service) getOne(cl *core.Call) error {
+	return c.answer(cl, cl.R.PathValue("id"), http.StatusOK, nil)
+}
+
+func (c *Service) getAll(cl *core.Call) error {
+	list, err := c.list(cl.Op, cl.Query())
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) list(op *state.Operator, q core.Query) (*api.RestorationList, error) {
+	c.RLock()
+	defer c.RUnlock()
+	book := &c.State.Restorations
+	ids := book.IDs()
+	if q.Get("open") == "true" {
+		ids = nil
+		for _, r := range book.Live() {
+			ids = append(ids, r.ID)
+		}
+	}
+	page, err := q.Page(len(ids), func(i int) string { return ids[i] })
+	list, first := &api.RestorationList{Restorations: []api.Restoration{}}, max(0, page.Below-page.Limit)
+	for _, id := range slices.Backward(ids[first:page.Below]) {
+		list.Restorations = append(list.Restorations, *c.view(c.State, op, book.Get(id)))
+	}
+	if first > 0 {
+		list.Next = ids[first]
+	}
+	return list, err
+}
+
+// show returns a restoration with its history, its effect and its request for approval.
+func (c *Service) show(cl *core.Call, id string) (*api.Restoration, error) {
+	v, err := c.detailed(cl.Op, id)
+	if err == nil && v.Approval != nil {
+		*v.Approval, err = c.approvals.Show(cl, v.Approval.ID)
+	}
+	return v, err
+}
+
+func (c *Service) detailed(op *state.Operator, id string) (*api.Restoration, error) {
+	c.Lock() // computing the effect may complete its measurement
+	defer c.Unlock()
+	s := c.State
+	r, err := find(s, id)
+	if err != nil {
+		return nil, err
+	}
+	v := c.view(s, op, r)
+	for _, h := range r.History[max(0, len(r.History)-shownChanges):] {
+		v.History = append(v.History, api.RestorationChange{At: h.At, By: s.NameOf(h.By), Type: h.Type, Step: h.Step, Says: h.Says(), Entry: h.Entry})
+	}
+	latest := slices.MaxFunc(r.Corrections, func(a, b string) int { return cmp.Compare(s.Corrections[a].Revision, s.Corrections[b].Revision) })
+	effect, _ := c.fleet.Effect(s.Corrections[latest], c.Cfg.Now())
+	if v.Revision, v.Effect = s.Corrections[latest].Revision, &effect; op.May("approval.read") == nil && asked(s, id) != "" {
+		v.Approval = &api.PendingAct{ID: asked(s, id)}
+	}
+	return v, nil
+}
+
+// preview answers with a restoration that was not requested.
+func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) error {
+	r, err := requested(e)
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	v := describe(c.State, cl.Op, r, c.EarliestNow())
+	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, c.input(c.State, r))...), c.warnings(c.State, r)
+	c.RUnlock()
+	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
+	v.Says, v.Next = "nothing was changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
+	return cl.Reply(http.StatusOK, v)
+}
+
+// describe returns what the ledger has of a restoration.
+func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.Time) *api.Restoration {
+	v := &api.Restoration{ID: r.ID, State: r.State, Cause: r.Cause, Step: r.Step(), Proven: r.Proven, Needs: []string{}, Gates: []stage.Reading{}, Breach: []stage.Reading{},
+		Corrections: r.Corrections, Models: modelsOf(s, r.Corrections), Watch: r.Stages.Watch, Every: r.Stages.Every, Unwatched: r.Stages.Unwatched.String(), Source: r.Source, Digest: r.Digest,
+		Breaches: r.Breaches, RequestedBy: s.NameOf(r.History[0].By), RequestedAt: r.History[0].At}
+	if r.Cause != "" {
+		v.Why = r.Why
+	}
+	if fleet.Knows(s, op, r.Incident) {
+		v.Incident = r.Incident
+	}
+	for i := range r.Stages.Steps {
+		x := api.RestorationStage{Stage: r.Stages.Steps[i], Whom: r.Stages.Steps[i].Whom(), State: "closed"}
+		if i < r.Proven {
+			x.State = "passed"
+		} else if i < r.Step() {
+			x.State = "open"
+		}
+		v.Steps = append(v.Steps, x)
+	}
+	for _, h := range r.History {
+		if slices.Contains([]string{recovery.TypeOpened, recovery.TypePassed, recovery.TypeDone}, h.Type) && h.Step > 0 && h.Step <= r.Step() {
+			v.Steps[h.Step-1].Since = h.At
+		}
+		if (h.Type == recovery.TypePassed || h.Type == recovery.TypeDone && h.Cause != recovery.Overtaken) && h.Step > 0 && h.Step <= r.Proven {
+			v.Steps[h.Step-1].Advanced = h.Cause == recovery.ByOperator // the last entry counts: a stage can pass again after a tightening
+		}
+	}
+	if last := r.Last(recovery.TypePassed, recovery.TypeDone); last != nil && r.Step() > 0 {
+		v.Gates = append(v.Gates, last.Gates...)
+	}
+	if r.Cause == recovery.ByBreach {
+		v.Breach = append(v.Breach, r.Last(recovery.TypeBreached).Gates...)
+	}
+	v.Says = says(s, r, now)
+	return v
+}
+
+// standing divides the corrections of a restoration into those that have not ended, and the others.
+func standing(s *state.State, r *recovery.Record, now time.Time) (left, ended []string) {
+	for _, id := range r.Corrections {
+		if at := s.Corrections[id].StateAt(now); at == "active" || at == "scheduled" {
+			left = append(left, id)
+		} else {
+			ended = append(ended, id)
+		}
+	}
+	return left, ended
+}
+
+// says returns the state of a restoration's corrections in a line. Each can end, or come back, without it.
+func says(s *state.State, r *recovery.Record, now time.Time) string {
+	var parts []string
+	add := func(ids []string, text string) {
+		if len(ids) == 0 {
+			return
+		}
+		what := strings.Join(ids, ", ")
+		if models := modelsOf(s, ids); len(models) > 0 {
+			what += " (" + strings.Join(models, ", ") + ")"
+		}
+		parts = append(parts, what+": "+text)
+	}
+	left, ended := standing(s, r, now)
+	switch {
+	case r.State == recovery.Done:
+		add(left, "in force again")
+	case !r.Live() && slices.ContainsFunc(left, func(id string) bool { return len(s.Corrections[id].Returned) > 0 }):
+		add(left, "in force, but a later restoration has opened a stage")
+	case r.Step() == 0:
+		add(left, "in force for all callers in scope")
+	default:
+		add(left, fmt.Sprintf("stage %d of %d, access is back for %s", r.Step(), len(r.Stages.Steps), stage.OpenFor(r.Stages.Steps[:r.Step()])))
+	}
+	add(ended, "no longer in force")
+	return strings.Join(parts, "; ")
+}
+
+// view adds what the gates know now. The caller holds the core's lock.
+func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *api.Restoration {
+	v := describe(s, op, r, c.EarliestNow())
+	switch r.State {
+	case recovery.Done:
+		v.Next.Says = "nothing: it is done"
+		return v
+	case recovery.Aborted:
+		v.Next.Says = "nothing: it was aborted"
+		if command := again(s, r, c.EarliestNow()); command != "" {
+			v.Next.Says += ". To start again: " + command
+		}
+		return v
+	}
+	if v.StillRefusing = c.otherRefusals(s, r); len(v.StillRefusing) > 0 && r.Step() > 0 {
+		v.Says += "; some or all of these calls may still be refused by " + few(v.StillRefusing)
+	}
+	in, found := c.look(s, r)
+	if n := &found.Counts; r.Step() > 0 {
+		v.Breach, v.OnBreach = found.Breach, r.AfterBreach(in.Sev1)
+		v.Counts = &api.RestorationCounts{Since: r.Count.Since, Served: n.Served, Errors: n.Errors, Cut: n.Cut, Refused: n.Refused, Finds: n.Finds, WatchedMS: found.Soaked.Milliseconds()}
+	}
+	if v.Warnings = c.warnings(s, r); r.Open {
+		v.Gates = found.Gates
+	}
+	if v.Next = next(s, r, found, in.Now.UTC()); v.Next.Command != "" {
+		v.Needs = append(v.Needs, v.Next.Says)
+	}
+	if r.State == recovery.Paused || r.State == recovery.Tightened {
+		v.Next.Roles = (authority.SetOf(core.Ask(s, loosening(s, r)...).Roles...) & (permit.Actions["restoration.resume"] | authority.SetOf(authority.Administrator))).Names()
+	}
+	v.Needs = append(v.Needs, found.Waits...)
+	for _, g := range found.Gates {
+		if g.Holds != stage.Yes {
+			v.Needs = append(v.Needs, g.String())
+		}
+	}
+	return v
+}
+
+// next says what comes next in a restoration that has not ended.
+func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Time) api.RestorationNext {
+	n, then := api.RestorationNext{}, "the corrections are lifted"
+	if step := r.Step(); step < len(r.Stages.Steps) {
+		n.Step, then = step+1, fmt.Sprintf("stage %d opens for %s", step+1, r.Stages.Steps[step].Whom())
+	}
+	act, others := approvable(s, r)
+	replaces := ""
+	if others != nil { // they also replace a stage that is open
+		replaces = fmt.Sprintf("stage %d opens for %s once %s is approved, whose stages replace those that have not passed", r.Proven+1, others.Steps[r.Proven].Whom(), act)
+	}
+	switch {
+	case others != nil && (!r.Agreed || r.Held()):
+		n.Step, n.Says, n.Command = r.Proven+1, replaces, "andon approve "+act
+	case act != "" && (!r.Agreed || r.Held()):
+		n.Says, n.Command = then+" once "+act+" is approved", "andon approve "+act
+	case r.State == recovery.Tightened || r.Held():
+		n.Says, n.Command = "no stage opens until an operator resumes it", "andon restorations resume "+r.ID
+	case r.Cause == recovery.Inconclusive:
+		n.Says, n.Command = then+" if the missing data comes, or if an operator advances it", "andon restorations advance "+r.ID
+	case !r.Open:
+		n.Says = then + " as soon as nothing is missing"
+	case found.Soaked < time.Duration(r.Stage().Soak):
+		n.At = now.Add(time.Duration(r.Stage().Soak) - found.Soaked).Round(time.Second)
+		n.Says = then + " in " + words.Span(max(time.Second, (time.Duration(r.Stage().Soak)-found.Soaked).Round(time.Second))) + " at the earliest, if all gates hold"
+	default:
+		n.Says = then + " as soon as all gates hold"
+	}
+	if act != "" && r.Agreed && !r.Held() { // it goes on without that approval
+		n.Says, n.Command = n.Says+"; "+cmp.Or(replaces, act+" waits for approval"), "andon approve "+act
+	}
+	return n
+}
+
+// approvable is like asked, but leaves out a request that is about to fail since the restoration has changed.
+// others are the stages of the request, if they differ from those of the restoration.
+func approvable(s *state.State, r *recovery.Record) (act string, others *stage.Stages) {
+	if act = asked(s, r.ID); act == "" {
+		return "", nil
+	}
+	switch a, err := api.Read[agreement](s.Authority.Acts[act].What); {
+	case err != nil:
+	case a.Version != r.Version:
+		return "", nil
+	case a.Stages != nil && r.Proven < len(a.Stages.Steps) && a.Stages.Digest(r.Corrections) != r.Digest:
+		others = a.Stages
+	}
+	return act, others
+}
+
+// again returns the command that restores those of the corrections that have not ended; "" if all have.
+func again(s *state.State, r *recovery.Record, now time.Time) string {
+	left, _ := standing(s, r, now)
+	if len(left) == 0 {
+		return ""
+	}
+	return words.Command(slices.Concat([]string{"restore"}, left, []string{"--preview"})...)
+}
+
+// warnings names what will not work as the stages say. The caller holds the core's lock.
+func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
+	if ids := c.otherRefusals(s, r); len(ids) > 0 {
+		for i, id := range ids {
+			ids[i] += " (" + state.CorrectionFully(&s.Corrections[id].Correction) + ")"
+		}
+		out = append(out, "this restoration does not end "+few(ids)+": those callers stay refused or on a fallback, and the gates get no served calls from them")
+	}
+	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
+		out = append(out, "no stage is for all callers: once the last one has passed, any others get access at once, and no gate watches them")
+	}
+	out = append(out, c.expiryWarnings(s, r)...)
+	var old []string
+	lacking := map[string][]string{} // gateways, by detector
+	for _, p := range fleet.Ordered(c.fleet) {
+		if !p.KnowsStages() {
+			old = append(old, p.Gateway)
+			continue
+		}
+		for _, name := range r.Stages.Watch {
+			if !p.Seen.IsZero() && !slices.Contains(p.Detectors, name) {
+				lacking[name] = append(lacking[name], p.Gateway)
+			}
+		}
+	}
+	if len(old) > 0 {
+		out = append(out, few(old)+": too old for stages, and restricting all callers in scope until the corrections are lifted")
+	}
+	for _, name := range r.Stages.Watch {
+		if len(lacking[name]) > 0 {
+			out = append(out, few(lacking[name])+": no detector "+name+", so finds will be unknown")
+		}
+	}
+	short := r.Stages.Short(0)
+	for i := r.Proven; i < len(r.Stages.Steps); i++ {
+		if short[i] != "" {
+			out = append(out, short[i])
+		}
+	}
+	return out
+}
+
+// otherRefusals returns the corrections in force that refuse every call that they reach (stops, blocks, allow-only),
+// are not part of a restoration, and may reach its callers.
+func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []string) {
+	models, now := modelsOf(s, r.Corrections), c.EarliestNow()
+	for _, k := range c.Unended() {
+		if refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access; refuses && !slices.Contains(r.Corrections, k.ID) && k.StateAt(now) == "active" &&
+			k.BackTo() < correction.BackCapped && restrictsToo(s, r, models, k) {
+			ids = append(ids, k.ID)
+		}
+	}
+	return ids
+}
+
+func few(names []string) string {
+	if more := len(names) - 5; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:5], ", "), more)
+	}
+	return strings.Join(names, ", ")
+}

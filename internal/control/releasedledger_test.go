@@ -1,0 +1,85 @@
+package control
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	_ "embed"
+	"encoding/hex"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/control/state"
+	"andon/internal/control/state/past"
+	"andon/ledger"
+)
+
+// releasedLedgers are ledgers that the control plane of release 4d5ee7b wrote: together
+// they have an entry of each type. A line with the name of a ledger, and the revision and
+// the hash of the last order that its entries led to there, stands before its entries.
+//
+//go:embed testdata/released-ledgers.jsonl.gz
+var releasedLedgers []byte
+
+// rawJSON matches the start of an object, and a member with the start of its value.
+var rawJSON = regexp.MustCompile(`\{"|":["{\[0-9tfn]`)
+
+// TestAReleasedLedgerReplays checks that every later release gets the same revisions and
+// order hashes from the same entries, and can describe each entry.
+func TestAReleasedLedgerReplays(t *testing.T) {
+	r, err := gzip.NewReader(bytes.NewReader(releasedLedgers))
+	must(t, err)
+	lines := bufio.NewScanner(r)
+	lines.Buffer(nil, 1<<20)
+	types, ledgers := map[string]bool{}, 0
+	for lines.Scan() {
+		var l struct {
+			Ledger   string `json:"ledger"`
+			Entries  int    `json:"entries"`
+			Revision uint64 `json:"revision"`
+			Head     string `json:"head"`
+		}
+		must(t, json.Unmarshal(lines.Bytes(), &l))
+		ledgers++
+		s := state.New()
+		was := []*past.State{present(s)}
+		for range l.Entries {
+			if !lines.Scan() {
+				t.Fatal("the file ends within a ledger")
+			}
+			var e struct {
+				Seq   uint64         `json:"seq"`
+				At    time.Time      `json:"at"`
+				Type  string         `json:"type"`
+				Actor string         `json:"actor"`
+				Body  jsontext.Value `json:"body"`
+			}
+			must(t, json.Unmarshal(lines.Bytes(), &e))
+			types[e.Type] = true
+			entry := ledger.Entry{Seq: e.Seq, At: e.At, Type: e.Type, Actor: e.Actor, Body: e.Body}
+			if _, err := s.Fold(entry); err != nil {
+				t.Fatalf("%s: entry %d (%s): %v", l.Ledger, e.Seq, e.Type, err)
+			}
+			if text := s.Tell(entry).Text; strings.TrimSpace(text) == "" || strings.Contains(text, e.Type) || rawJSON.MatchString(text) {
+				t.Errorf("%s: entry %d (%s) says %q", l.Ledger, e.Seq, e.Type, text)
+			}
+			was = append(was, present(s))
+			if err := openIsKnown(s); err != nil {
+				t.Fatalf("%s: after entry %d (%s): %v", l.Ledger, e.Seq, e.Type, err)
+			}
+		}
+		remembers(t, s, was)
+		if head := hex.EncodeToString(s.Head[:]); s.Revision != l.Revision || head != l.Head {
+			t.Errorf("%s: revision %d with hash %s, and it was %d with %s", l.Ledger, s.Revision, head, l.Revision, l.Head)
+		}
+	}
+	must(t, lines.Err())
+	if ledgers < 30 || len(types) < 140 {
+		t.Errorf("only %d ledgers with %d types of entries were read", ledgers, len(types))
+	}
+}

@@ -1,0 +1,84 @@
+package control
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/control/state/permit"
+)
+
+var updateRoles = flag.Bool("update-roles", false, "write testdata/roles.txt anew")
+
+// unread is a request body that must not be read.
+type unread struct{ read bool }
+
+func (u *unread) Read([]byte) (int, error) { u.read = true; return 0, errors.New("read too early") }
+
+// TestWhatEachRoleMayDo compares every route with testdata/roles.txt, which people can
+// review: the action of each route, and the roles that may take it. Each route
+// authenticates the caller before it reads the body.
+func TestWhatEachRoleMayDo(t *testing.T) {
+	w := newWorld(t, nil)
+	var got strings.Builder
+	got.WriteString("# route · action · roles (an administrator may do everything). Written by go test ./internal/control -run TestWhatEachRoleMayDo -update-roles\n")
+	table := core.Table(w.c.modules)
+	for i := range table {
+		rt := &table[i]
+		if rt.Open {
+			fmt.Fprintf(&got, "%s %s · open\n", rt.Method, rt.Path)
+			continue
+		}
+		if rt.Path == "/api/v1/whoami" {
+			fmt.Fprintf(&got, "%s %s · everybody\n", rt.Method, rt.Path)
+			continue
+		}
+		// A token without scopes: the refusal names the first action that is needed.
+		op := &state.Operator{ID: "op-1", Name: "ann", Roles: authority.All}
+		op.Via = &state.Caller{Late: w.c.operators.LatestNow, Cred: state.Credential{ID: "t-1", Kind: entry.KindAPI, Owner: "op-1", By: "op-1"}, Self: op}
+		body := &unread{}
+		req, err := http.NewRequest(rt.Method, "http://x"+rt.Path+"?nonsense=1", body)
+		must(t, err)
+		p := api.AsProblem(rt.Serve(&core.Call{W: &recorder{header: http.Header{}}, R: req, Op: op}))
+		action, _, ok := strings.Cut(p.Detail, " is outside the scopes")
+		if p.Code != "forbidden" || !ok || body.read {
+			t.Errorf("%s %s does not ask first who may: %s: %s (body read: %v)", rt.Method, rt.Path, p.Code, p.Detail, body.read)
+			continue
+		}
+		roles := permit.Actions[action].String()
+		if permit.Actions[action] == authority.All {
+			roles = "everybody"
+		}
+		fmt.Fprintf(&got, "%s %s · %s · %s\n", rt.Method, rt.Path, action, strings.ReplaceAll(roles, "no role", "-"))
+	}
+	file := filepath.Join("testdata", "roles.txt")
+	if *updateRoles {
+		must(t, os.MkdirAll("testdata", 0o755))
+		must(t, os.WriteFile(file, []byte(got.String()), 0o644))
+	}
+	want, err := os.ReadFile(file)
+	must(t, err)
+	known := map[string]bool{}
+	for line := range strings.Lines(string(want)) {
+		known[line] = true
+	}
+	for line := range strings.Lines(got.String()) {
+		if !known[line] {
+			t.Errorf("not in %s: %s", file, line)
+		}
+		delete(known, line)
+	}
+	for line := range known {
+		t.Errorf("no longer so: %s", line)
+	}
+}

@@ -1,0 +1,165 @@
+package control
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"net/http"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"andon/api"
+	"andon/internal/control/core"
+)
+
+// routes returns the handler for all routes.
+func (c *Control) routes() http.Handler {
+	mux := http.NewServeMux()
+	byPath := map[string]map[string]*core.Route{}
+	table := core.Table(c.modules)
+	for i := range table {
+		rt := &table[i]
+		if byPath[rt.Path] == nil {
+			byPath[rt.Path] = map[string]*core.Route{}
+		}
+		byPath[rt.Path][rt.Method] = rt
+	}
+	for p, methods := range byPath {
+		mux.HandleFunc(p, func(w http.ResponseWriter, r *http.Request) { c.dispatch(w, r, methods) })
+	}
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		if c.pages != nil && !strings.HasPrefix(r.URL.Path, "/api/") {
+			c.pages.ServeHTTP(w, r)
+			return
+		}
+		c.fail(w, r, api.NewProblem("unknown_route", "there is nothing at this path; GET /api/v1/openapi.json lists all routes"))
+	})
+	return c.guarded(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h := w.Header()
+		h.Set("X-Content-Type-Options", "nosniff")
+		h.Set("Cache-Control", "no-store")
+		// The mux would redirect a path that is not clean, but a command must not be sent
+		// twice or to another address.
+		if p := r.URL.Path; p != path.Clean(p) || r.Method == http.MethodConnect {
+			c.fail(w, r, api.NewProblem("unknown_route", "the path is not clean: remove double slashes, . and .."))
+			return
+		}
+		mux.ServeHTTP(w, r)
+	}))
+}
+
+func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[string]*core.Route) {
+	method := r.Method
+	if method == http.MethodHead {
+		method = http.MethodGet // net/http omits the body
+	}
+	rt := methods[method]
+	if rt == nil {
+		var allow []string
+		for m := range methods {
+			allow = append(allow, m)
+			if m == http.MethodGet {
+				allow = append(allow, http.MethodHead)
+			}
+		}
+		slices.Sort(allow)
+		w.Header().Set("Allow", strings.Join(allow, ", "))
+		p := api.NewProblem("method_not_allowed", "this route does not accept "+api.Short(r.Method))
+		p.Allowed = allow
+		c.fail(w, r, p)
+		return
+	}
+	cl := &core.Call{W: w, R: r, KeyOf: c.audit.KeyOf}
+	if !rt.Open {
+		err := c.trust.Certified(r)
+		if err == nil {
+			err = c.operators.Enter(w, cl, rt)
+		}
+		if err == nil {
+			err = cl.WaitOption(rt)
+		}
+		if err != nil {
+			c.fail(w, r, err)
+			return
+		}
+	}
+	cl.PlainAddress(rt)
+	r = cl.R
+	r.Body = http.MaxBytesReader(w, r.Body, rt.BodyLimit())
+	began := time.Now()
+	err := rt.Serve(cl)
+	if w := (*core.PendingError)(nil); errors.As(err, &w) {
+		err = c.approvals.Waiting(cl, w)
+	}
+	if rt.Command != "" && !cl.Preview {
+		result := "done"
+		if err != nil {
+			p := api.AsProblem(err)
+			result = p.Code
+			c.drills.Refused(cl.Op, rt.Command, p)
+			c.reviews.Refused(cl.Op, rt.Command, p)
+		}
+		c.Metrics.Commands.WithLabelValues(rt.Command, result).Inc()
+		c.Metrics.Seconds.WithLabelValues(rt.Command).Observe(time.Since(began).Seconds())
+		who := "none"
+		if cl.Op != nil {
+			who = cl.Op.ID
+		}
+		c.Log.Info("command", "type", rt.Command, "operator", who, "result", result, "took", time.Since(began))
+	}
+	if err != nil {
+		c.fail(w, r, err)
+	}
+}
+
+// fail answers with a problem. The cause of an internal error is only logged, with the
+// instance that the answer contains.
+func (c *Control) fail(w http.ResponseWriter, r *http.Request, err error) {
+	p := *api.AsProblem(err)
+	if abandoned := r.Method == http.MethodGet && errors.Is(r.Context().Err(), context.Canceled); p.Status >= 500 && !abandoned {
+		var b [8]byte
+		rand.Read(b[:])
+		p.Instance = "urn:andon:error:" + hex.EncodeToString(b[:])
+		c.Log.Error("request failed", "instance", p.Instance, "method", r.Method, "path", r.URL.Path, "code", p.Code, "error", err)
+	}
+	if p.Retry && w.Header().Get("Retry-After") == "" {
+		w.Header().Set("Retry-After", "5")
+	}
+	if p.Status == http.StatusUnauthorized && c.alerts.Browsed(w, r) {
+		return
+	}
+	if p.Status == http.StatusUnauthorized && w.Header().Get("WWW-Authenticate") == "" {
+		w.Header().Set("WWW-Authenticate", `Bearer realm="andon"`)
+	}
+	data, err := json.Marshal(&p, jsontext.AllowInvalidUTF8(true)) // it may contain text from the request
+	if err != nil {
+		panic("control: encode problem: " + err.Error())
+	}
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.WriteHeader(p.Status)
+	w.Write(append(data, '\n'))
+}
+
+func (c *Control) getMetrics(cl *core.Call) error {
+	promhttp.HandlerFor(c.Metrics.Registry, promhttp.HandlerOpts{}).ServeHTTP(cl.W, cl.R)
+	return nil
+}
+
+// getHealth reports whether the control plane accepts commands. It does not check the
+// gateways.
+func (c *Control) getHealth(cl *core.Call) error {
+	c.RLock()
+	broken, revision := c.Broken, c.State.Revision
+	c.RUnlock()
+	if broken != nil {
+		return api.NewProblem("unavailable", "the control plane failed to apply a ledger entry and accepts no more commands until it is restarted; its log says why")
+	}
+	return cl.Reply(http.StatusOK, api.Health{Status: "ok", Revision: revision})
+}

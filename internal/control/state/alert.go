@@ -1,0 +1,157 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/ledger"
+	"andon/order"
+)
+
+const (
+	AlarmAgain = time.Hour // when the same alarm is sent again
+)
+
+func foldAlarmRaised(s *State, e ledger.Entry, b entry.RaisedBody, _ *order.Order) (func(), error) {
+	if b.Text == "" {
+		return nil, fmt.Errorf("an alarm without text: %w", api.ErrInconsistent)
+	}
+	return func() {
+		if s.Alert.Raised == nil {
+			s.Alert.Raised = map[string]time.Time{}
+		}
+		for text, at := range s.Alert.Raised {
+			if !e.At.Before(at.Add(AlarmAgain)) {
+				delete(s.Alert.Raised, text)
+			}
+		}
+		s.Alert.Raised[b.Text] = e.At.UTC()
+	}, nil
+}
+
+// alertState is the state of alarms and alerts.
+type alertState struct {
+	Off      map[string]string                // disabled endpoints, with the digest of their address
+	Troubles map[string]map[string]time.Time  // by gateway and kind of trouble: when it was reported
+	gaps     map[string][]entry.RosterGapBody // reported, by duty
+	Raised   map[string]time.Time             // alarms of the last hour, by text
+	Taken    []entry.ShiftTakenBody           // shifts that others have taken over, in the order of the ledger
+}
+
+var alertEvents = []declared{
+	Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
+		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
+			return []Alert{{Event: AlertGateway, Text: entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text(), Key: b.About}}
+		}},
+	Event[entry.GatewayBody]{Type: entry.TypeGatewaySettled, Fold: foldGatewaySettled,
+		Text: func(b entry.GatewayBody) string {
+			return strings.Join(b.Gateways, ", ") + ": no longer in trouble (" + b.About + ")"
+		},
+		Alert: func(s *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
+			for _, of := range s.Alert.Troubles { // the trouble continues at other gateways
+				if !of[b.About].IsZero() {
+					return nil
+				}
+			}
+			return []Alert{{Event: AlertGateway, Key: b.About, Over: true,
+				Text: "no gateway has this problem any more (" + b.About + "), " + strings.Join(b.Gateways[:min(3, len(b.Gateways))], ", ") + " the last"}}
+		}},
+	Event[entry.RaisedBody]{Type: entry.TypeAlarmRaised, Fold: foldAlarmRaised, Text: raisedText,
+		Alert: func(_ *State, _ ledger.Entry, b entry.RaisedBody) []Alert {
+			return []Alert{{Event: AlertAlarm, Text: b.Text}}
+		}},
+	Event[entry.RosterGapBody]{Type: entry.TypeRosterGap, Fold: foldRosterGap, Text: entry.RosterGapBody.Text,
+		Alert: func(_ *State, _ ledger.Entry, b entry.RosterGapBody) []Alert {
+			return []Alert{{Event: AlertRosterGap, Text: b.Text(), Alarm: true}}
+		}},
+	Event[entry.ShiftTakenBody]{Type: entry.TypeShiftTaken, Fold: foldShiftTaken,
+		Text: func(b entry.ShiftTakenBody) string {
+			return b.By + " is on call for " + b.Roster + " instead of " + b.From + until(b.Until) + because(b.Reason)
+		}},
+	Event[entry.AlertOffBody]{Type: entry.TypeAlertOff, Fold: foldAlertOff, Text: entry.AlertOffBody.Text,
+		Alert: func(_ *State, _ ledger.Entry, b entry.AlertOffBody) []Alert {
+			return []Alert{{Event: AlertEndpoint, Text: b.Text(), Alarm: true}}
+		}},
+	Event[entry.AlertOnBody]{Type: entry.TypeAlertOn, Fold: foldAlertOn, Text: func(b entry.AlertOnBody) string { return "the alert endpoint " + b.Name + " takes alerts again" }},
+}
+
+func raisedText(b entry.RaisedBody) string { return b.Text + because(b.Detail) }
+
+func foldAlertOff(s *State, e ledger.Entry, b entry.AlertOffBody, _ *order.Order) (func(), error) {
+	return func() {
+		if s.Alert.Off == nil {
+			s.Alert.Off = map[string]string{}
+		}
+		s.Alert.Off[b.Name] = b.Address
+	}, nil
+}
+
+func foldAlertOn(s *State, e ledger.Entry, b entry.AlertOnBody, _ *order.Order) (func(), error) {
+	return func() { delete(s.Alert.Off, b.Name) }, nil
+}
+
+func foldGatewayAlarmed(s *State, e ledger.Entry, b entry.GatewayBody, _ *order.Order) (func(), error) {
+	if b.About == "" || len(b.Gateways) == 0 {
+		return nil, fmt.Errorf("an alarm without a subject or without gateways: %w", api.ErrInconsistent)
+	}
+	return func() {
+		if s.Alert.Troubles == nil {
+			s.Alert.Troubles = map[string]map[string]time.Time{}
+		}
+		for _, g := range b.Gateways {
+			if s.Alert.Troubles[g] == nil {
+				s.Alert.Troubles[g] = map[string]time.Time{}
+			}
+			s.Alert.Troubles[g][b.About] = e.At.UTC()
+		}
+	}, nil
+}
+
+func foldGatewaySettled(s *State, e ledger.Entry, b entry.GatewayBody, _ *order.Order) (func(), error) {
+	return func() {
+		for _, g := range b.Gateways {
+			if delete(s.Alert.Troubles[g], b.About); len(s.Alert.Troubles[g]) == 0 {
+				delete(s.Alert.Troubles, g)
+			}
+		}
+	}, nil
+}
+
+// Checks of rosters.
+const (
+	GapHorizon = 7 * 24 * time.Hour // how far ahead gaps are looked for, and how far back for their beginning
+)
+
+func foldRosterGap(s *State, e ledger.Entry, b entry.RosterGapBody, _ *order.Order) (func(), error) {
+	if b.Duty == "" || !b.From.Before(b.To) {
+		return nil, fmt.Errorf("a gap without a duty or length: %w", api.ErrInconsistent)
+	}
+	return func() {
+		if s.Alert.gaps == nil {
+			s.Alert.gaps = map[string][]entry.RosterGapBody{}
+		}
+		s.Alert.gaps[b.Duty] = append(slices.DeleteFunc(s.Alert.gaps[b.Duty], func(o entry.RosterGapBody) bool {
+			return o.Plan != b.Plan || o.To.Before(e.At.Add(-GapHorizon))
+		}), b)
+	}, nil
+}
+
+func foldShiftTaken(s *State, e ledger.Entry, b entry.ShiftTakenBody, _ *order.Order) (func(), error) {
+	if b.Roster == "" || b.From == "" || b.By == "" || !b.Until.After(e.At) {
+		return nil, fmt.Errorf("a shift without a roster, people or an end: %w", api.ErrInconsistent)
+	}
+	return func() {
+		s.Alert.Taken = append(slices.DeleteFunc(s.Alert.Taken, func(o entry.ShiftTakenBody) bool { return !o.Until.After(e.At) }), b)
+	}, nil
+}
+
+// SaidGap reports whether a gap is already in the ledger.
+func (a *alertState) SaidGap(b *entry.RosterGapBody) bool {
+	return slices.ContainsFunc(a.gaps[b.Duty], func(o entry.RosterGapBody) bool {
+		return o.Plan == b.Plan && b.From.Before(o.To) && o.From.Before(b.To)
+	})
+}

@@ -1,0 +1,182 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+	"andon/order"
+)
+
+type authorityState struct {
+	Acts                      map[string]*PendingAct
+	ActList                   []string
+	ActNumbers, reviewNumbers incident.Numbering
+	Reviews                   map[string]*api.Review
+	Reviewed                  []string // ids, in the order of opening
+	executing                 executing
+	carried                   []executing // in the order of their entries
+}
+
+var authorityEvents = []declared{
+	Event[entry.RuledBody]{Type: entry.TypeRuled, Fold: foldRuled, Text: entry.RuledBody.Text},
+	Event[entry.OverdueBody]{Type: entry.TypeOverdue, Fold: foldOverdue, Text: entry.OverdueBody.Text,
+		Alert: func(_ *State, _ ledger.Entry, b entry.OverdueBody) []Alert {
+			return []Alert{{Event: AlertOverdue, Text: b.Text(), Correction: b.ID, Alarm: true}}
+		}},
+	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked, About: func(b entry.AskedBody) Subject { return Subject{Approval: b.ID} }, Alert: alertAsked,
+		Text: entry.AskedBody.Text},
+	answer(entry.TypeGiven, "approved"), answer(entry.TypeDeclined, "declined"), answer(entry.TypeRetracted, "withdrawn"),
+	outcome(entry.TypeCarried, "approved and done", agreedByRelated), outcome(entry.TypeFailed, "can no longer be done", nil),
+	outcome(entry.TypeLapsed, "not approved in time", func(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
+		p := s.Authority.Acts[b.ID]
+		if p == nil {
+			return nil
+		}
+		return []Alert{{Event: AlertOverdue, Text: b.ID + " was not approved in time: " + s.NameOf(p.By) + " asks to " + s.AsksTo(&p.AskedBody), About: b.ID, Alarm: true}}
+	}),
+	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass, Text: entry.BreakGlassBody.Text,
+		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
+			return []Alert{{Event: AlertGlass, Text: s.NameOf(e.Actor) + " used break-glass: " + s.AsksTo(b.Asked()), Detail: b.Says, Alarm: true}}
+		}},
+	Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed, Text: func(b entry.ReviewedBody) string {
+		return "review " + b.ID + " concluded as " + b.Finding + because(b.Statement)
+	}},
+	Event[entry.ReviewDueBody]{Type: entry.TypeReviewDue, Fold: foldReviewDue, Text: func(b entry.ReviewDueBody) string { return "the review " + b.ID + " is overdue" },
+		Alert: func(s *State, _ ledger.Entry, b entry.ReviewDueBody) []Alert {
+			v := s.Authority.Reviews[b.ID]
+			if v == nil || !HasReviewer(s, v) {
+				return nil
+			}
+			what := v.Says // of a hard stop: CorrectionWords
+			if v.Of != "pull" {
+				what = s.NameOf(v.By) + " used break-glass"
+			}
+			return []Alert{{Event: AlertOverdue, Text: "the review " + b.ID + " is overdue: " + what, About: b.ID, Alarm: true}}
+		}},
+}
+
+func answer(kind, how string) declared {
+	return Event[entry.AnsweredBody]{Type: kind, Fold: foldAnswered, About: func(b entry.AnsweredBody) Subject { return Subject{Approval: b.ID} },
+		Text: func(b entry.AnsweredBody) string { return b.ID + " " + how + because(b.Reason) },
+		Alert: func(s *State, e ledger.Entry, b entry.AnsweredBody) []Alert {
+			if kind == entry.TypeGiven {
+				return nil
+			}
+			return []Alert{{Event: AlertApproval, Text: b.ID + " was " + how + " by " + s.NameOf(e.Actor), Key: b.ID, Over: true}}
+		}}
+}
+
+func outcome(kind, how string, alert func(*State, ledger.Entry, entry.EndedBody) []Alert) declared {
+	return Event[entry.EndedBody]{Type: kind, Fold: foldEnded, About: func(b entry.EndedBody) Subject { return Subject{Approval: b.ID} },
+		Text: func(b entry.EndedBody) string { return b.ID + " " + how + because(b.Why) },
+		Alert: func(s *State, e ledger.Entry, b entry.EndedBody) (out []Alert) {
+			if alert != nil {
+				out = alert(s, e, b)
+			}
+			if !b.Overdue {
+				out = append(out, Alert{Event: AlertApproval, Text: b.ID + " " + how, Key: b.ID, Over: true})
+			}
+			return out
+		}}
+}
+
+// Ratified is a Ruling with the ratifications so far.
+type Ratified struct {
+	entry.Ratification
+	By      []string // operators whose ratification counts
+	Notes   []string // on those whose account the author has recently created
+	Overdue bool
+	Told    bool // operators were told that it is needed
+
+	asker string    // operator whose later change made it necessary; "": the author
+	asked time.Time // when that was
+}
+
+// Since returns when the ratification became necessary.
+func (r *Record) Since() time.Time {
+	if r.Ratification != nil && !r.Ratification.asked.IsZero() {
+		return r.Ratification.asked
+	}
+	return r.Created()
+}
+
+// Pending reports whether ratifications are missing.
+func (r *Ratified) Pending() bool { return r != nil && len(r.By) < r.Approvals }
+
+// Created returns when a correction was accepted.
+func (r *Record) Created() time.Time { return r.History[0].At }
+
+// Unratified begins the reason with which the control plane itself lifts a correction that was not
+// ratified in time.
+const Unratified = "not ratified in time"
+
+// Lapsed reports whether the correction has ended because it was not ratified in time.
+func (r *Record) Lapsed() bool {
+	last := r.History[len(r.History)-1]
+	return r.Gone == "lifted" && last.By == System && strings.HasPrefix(last.Reason, Unratified)
+}
+
+// SeenByOthers reports whether an operator other than its author has ratified it.
+func (r *Record) SeenByOthers() bool {
+	return slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "ratified" && h.By != r.CreatedBy })
+}
+
+func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (func(), error) {
+	r := s.Corrections[b.ID]
+	if r == nil || r.Ratification == nil {
+		return nil, fmt.Errorf("correction %q needs no ratification: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() {
+		r.Ratification.Ratification = b.Ratification
+		s.index(r)
+	}, nil
+}
+
+func foldOverdue(s *State, e ledger.Entry, b entry.OverdueBody, _ *order.Order) (func(), error) {
+	r := s.Corrections[b.ID]
+	if r == nil || !r.Ratification.Pending() {
+		return nil, fmt.Errorf("correction %q needs no ratification: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() {
+		r.Ratification.Overdue = true
+		s.index(r)
+	}, nil
+}
+
+// RuledBy returns the operators whose ratification of a correction counts.
+func (r *Record) RuledBy() []string {
+	if r.Ratification == nil {
+		return nil
+	}
+	return r.Ratification.By
+}
+
+// An approved command has an outcome like any other command: the revision that it made, the
+// corrections that it changed, and where they are enforced.
+
+// executing is an approved command whose entries are being applied.
+type executing struct {
+	act         *PendingAct
+	from, until uint64 // its first and last entry
+}
+
+// executed stores the outcome of an approved command if e is one of its entries.
+func (s *authorityState) executed(e ledger.Entry, o *order.Order) {
+	c := s.executing
+	if c.act == nil || o == nil || e.Seq > c.until {
+		return
+	}
+	c.act.Revision = o.Revision
+	for i := range o.Put {
+		c.act.Corrections = append(c.act.Corrections, o.Put[i].ID)
+	}
+	c.act.Corrections = append(c.act.Corrections, o.Drop...)
+	slices.Sort(c.act.Corrections)
+	c.act.Corrections = slices.Compact(c.act.Corrections)
+}

@@ -1,0 +1,54 @@
+package state
+
+import (
+	"andon/internal/control/entry"
+	"andon/internal/control/state/certs"
+	"andon/ledger"
+)
+
+func authorities(s *State) *certs.Authorities { return &s.CA }
+func gateways(s *State) *certs.Gateways       { return &s.Join }
+
+var joinEvents = []declared{
+	Event[entry.JoinBody]{Type: entry.TypeJoinToken, Fold: into(gateways, (*certs.Gateways).AddToken), Text: func(b entry.JoinBody) string {
+		return "join token " + b.ID + " created for gateway " + b.Gateway + until(b.ExpiresAt)
+	}},
+	Event[entry.RevokedBody]{Type: entry.TypeJoinRevoked, Fold: into(gateways, (*certs.Gateways).RevokeToken), Text: func(b entry.RevokedBody) string { return "join token " + b.ID + " revoked" + because(b.Reason) }},
+	Event[entry.IssuedBody]{Type: entry.TypeCredIssued, Fold: into(gateways, (*certs.Gateways).Issue), Text: func(b entry.IssuedBody) string {
+		return "gateway " + b.Gateway + " joined with " + b.Token + " and has the credential " + b.ID
+	}},
+	Event[entry.IssuedBody]{Type: entry.TypeCredRenewed, Fold: into(gateways, (*certs.Gateways).Renew), Text: func(b entry.IssuedBody) string {
+		return "credential " + b.ID + " of gateway " + b.Gateway + " renewed" + until(b.ExpiresAt)
+	}},
+	Event[entry.CredRevokedBody]{Type: entry.TypeCredRevoked, Fold: into(gateways, (*certs.Gateways).Revoke),
+		Text: func(b entry.CredRevokedBody) string {
+			return "credential " + b.ID + " of gateway " + b.Gateway + " revoked" + because(b.Reason)
+		},
+		Alert: func(s *State, e ledger.Entry, b entry.CredRevokedBody) []Alert {
+			return s.revoked(e, "the credential "+b.ID+" of "+b.Gateway)
+		}},
+}
+
+var caEvents = []declared{
+	Event[entry.CAAnnounced]{Type: entry.TypeCAAnnounced, Fold: into(authorities, (*certs.Authorities).Announce), Text: func(b entry.CAAnnounced) string {
+		return "certificate authority " + entry.ShortPrint(b.Authority) + " is to take the place of " + entry.ShortPrint(b.Former) + because(b.Reason)
+	}},
+	Event[entry.CAWithdrawn]{Type: entry.TypeCAWithdrawn, Fold: into(authorities, (*certs.Authorities).Withdraw),
+		Text: func(b entry.CAWithdrawn) string {
+			return "certificate authority " + entry.ShortPrint(b.Authority) + " withdrawn" + because(b.Reason)
+		},
+		Alert: func(s *State, e ledger.Entry, b entry.CAWithdrawn) []Alert {
+			return s.revoked(e, "the certificate authority "+entry.ShortPrint(b.Authority))
+		}},
+	Event[entry.CAMoved]{Type: entry.TypeCAMoved, Fold: into(gateways, (*certs.Gateways).Move), Text: func(b entry.CAMoved) string {
+		return "gateway " + b.Gateway + " has a certificate of the authority " + entry.ShortPrint(b.Authority)
+	}},
+	Event[entry.CAOverdue]{Type: entry.TypeCAOverdue, Fold: into(authorities, (*certs.Authorities).MarkOverdue), Text: entry.CAOverdue.Text,
+		Alert: func(_ *State, _ ledger.Entry, b entry.CAOverdue) []Alert {
+			return []Alert{{Event: AlertOverdue, Text: b.Text(), Alarm: true}}
+		}},
+	Event[entry.CAEnding]{Type: entry.TypeCAEnding, Fold: into(authorities, (*certs.Authorities).WarnOfEnd), Text: entry.CAEnding.Text,
+		Alert: func(_ *State, _ ledger.Entry, b entry.CAEnding) []Alert {
+			return []Alert{{Event: AlertAlarm, Text: b.Text(), Alarm: true}}
+		}},
+}

@@ -1,0 +1,129 @@
+package certs
+
+import (
+	"encoding/hex"
+	"fmt"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/credential"
+	"andon/ledger"
+)
+
+// Gateways has the join tokens and credentials of gateways.
+type Gateways struct {
+	Tokens                    map[string]*JoinToken // by id
+	Hashes                    map[string]*JoinToken // by hash
+	TokenList                 []*JoinToken          // in the order of creation
+	TokenNumbers, CredNumbers incident.Numbering
+	Credentials               map[string]*Credential // the latest by gateway
+	CredList                  []*Credential          // in the order of issue
+}
+
+// JoinToken lets one gateway get a credential.
+type JoinToken struct {
+	entry.JoinBody
+	Created time.Time
+	By      string
+	Used    string // the credential
+	Revoked time.Time
+}
+
+// Credential is a gateway's certificate, with its history.
+type Credential struct {
+	entry.IssuedBody
+	Hosts   []string
+	Control string
+	Issued  time.Time
+	Renewed time.Time
+	Revoked time.Time
+	By      string
+	Reason  string
+}
+
+// AddToken adds a join token.
+func (g *Gateways) AddToken(e ledger.Entry, b entry.JoinBody) (func(), error) {
+	if raw, err := hex.DecodeString(b.Hash); err != nil || len(raw) != 32 || !credential.NameValid(b.Gateway) || g.Tokens[b.ID] != nil || g.Hashes[b.Hash] != nil {
+		return nil, fmt.Errorf("join token %q: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() {
+		t := &JoinToken{JoinBody: b, Created: e.At.UTC(), By: e.Actor}
+		if g.Tokens == nil {
+			g.Tokens, g.Hashes = map[string]*JoinToken{}, map[string]*JoinToken{}
+		}
+		g.Tokens[b.ID], g.Hashes[b.Hash] = t, t
+		g.TokenList = append(g.TokenList, t)
+	}, nil
+}
+
+// RevokeToken revokes a join token that was not used.
+func (g *Gateways) RevokeToken(e ledger.Entry, b entry.RevokedBody) (func(), error) {
+	t := g.Tokens[b.ID]
+	if t == nil || t.Used != "" || !t.Revoked.IsZero() {
+		return nil, fmt.Errorf("join token %q is not open: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() { t.Revoked = e.At.UTC() }, nil
+}
+
+// Issue exchanges a join token for a credential.
+func (g *Gateways) Issue(e ledger.Entry, b entry.IssuedBody) (func(), error) {
+	t := g.Tokens[b.Token]
+	if t == nil || t.Used != "" || !t.Revoked.IsZero() || t.Gateway != b.Gateway || b.ID != "cr-"+strconv.Itoa(g.CredNumbers.Number(len(g.CredList)+1)) || g.Credentials[b.Gateway].Active() {
+		return nil, fmt.Errorf("credential %q: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() {
+		cr := &Credential{IssuedBody: b, Hosts: t.Hosts, Control: t.Control, Issued: e.At.UTC(), Renewed: e.At.UTC()}
+		t.Used = b.ID
+		if g.Credentials == nil {
+			g.Credentials = map[string]*Credential{}
+		}
+		g.Credentials[b.Gateway] = cr
+		g.CredList = append(g.CredList, cr)
+	}, nil
+}
+
+// Renew extends a credential.
+func (g *Gateways) Renew(e ledger.Entry, b entry.IssuedBody) (func(), error) {
+	cr := g.Credentials[b.Gateway]
+	if !cr.Active() || cr.ID != b.ID || cr.Key != b.Key {
+		return nil, fmt.Errorf("credential %q is not in force: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() { cr.ExpiresAt, cr.Renewed = b.ExpiresAt, e.At.UTC() }, nil
+}
+
+// Revoke revokes a credential.
+func (g *Gateways) Revoke(e ledger.Entry, b entry.CredRevokedBody) (func(), error) {
+	cr := g.Credentials[b.Gateway]
+	if !cr.Active() || cr.ID != b.ID {
+		return nil, fmt.Errorf("credential %q is not in force: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() { cr.Revoked, cr.By, cr.Reason = e.At.UTC(), e.Actor, b.Reason }, nil
+}
+
+// Active reports whether a credential exists and was not revoked.
+func (cr *Credential) Active() bool { return cr != nil && cr.Revoked.IsZero() }
+
+// Open returns why a join token can no longer be used; nil if it can.
+func (t *JoinToken) Open(now time.Time) error {
+	switch {
+	case !t.Revoked.IsZero():
+		return api.NewProblem("join_token_revoked", t.ID+" was revoked; ask for another one: andon join-token add --gateway "+t.Gateway)
+	case t.Used != "":
+		return api.NewProblem("join_token_used", t.ID+" was already used and is valid for one gateway; create another one: andon join-token add --gateway "+t.Gateway)
+	case !now.Before(t.ExpiresAt):
+		return api.NewProblem("join_token_expired", t.ID+" expired at "+t.ExpiresAt.Format(time.RFC3339)+"; ask for another one: andon join-token add --gateway "+t.Gateway)
+	}
+	return nil
+}
+
+// Move records that a gateway has a certificate of another CA.
+func (g *Gateways) Move(e ledger.Entry, b entry.CAMoved) (func(), error) {
+	cr := g.Credentials[b.Gateway]
+	if !cr.Active() || cr.ID != b.ID || b.Authority == "" {
+		return nil, fmt.Errorf("credential %q is not in force: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() { cr.Authority = b.Authority }, nil
+}

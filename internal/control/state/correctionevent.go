@@ -1,0 +1,202 @@
+package state
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/ledger"
+	"andon/order"
+)
+
+// correctionEvents are about corrections, and about commands that create or change several.
+var correctionEvents = []declared{
+	Event[entry.CreatedBody]{Type: entry.TypeCreated, Fold: foldCreated,
+		Tell: func(_ *State, b entry.CreatedBody) incident.Told {
+			return incident.Told{Text: b.Text(), Refs: []string{b.Correction.ID}}
+		},
+		About: func(b entry.CreatedBody) Subject {
+			return Subject{Inside: incidentsOf(b.Correction), Corrections: b.Replaces}
+		},
+		Alert: func(s *State, e ledger.Entry, b entry.CreatedBody) []Alert {
+			if b.With != "" { // a command sends one alert
+				return nil
+			}
+			out := hardStops(s.DoneBy(e)+" used a hard stop: ", b.Correction)
+			if u := b.Ratification; len(out) > 0 && u != nil {
+				out[0].Text += "; to be ratified by " + entry.OthersOf(u.Approvals, u.Approvers) + until(u.Until)
+			}
+			return out
+		}},
+	Event[entry.ChangedBody]{Type: entry.TypeLifted, Fold: foldChanged, About: aboutChanged,
+		Text: func(b entry.ChangedBody) string { return b.ID + " lifted" + because(b.Reason) },
+		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
+			if b.With == "" && e.Actor == System && strings.HasPrefix(b.Reason, Unratified) { // by the control plane itself, which loosens
+				out = append(out, Alert{Event: AlertOverdue, Text: b.ID + " lapsed: " + b.Reason, Correction: b.ID, Key: b.ID + " lapsed"})
+			}
+			return append(out, s.over(b.ID, "was lifted by "+s.DoneBy(e))...)
+		}},
+	Event[entry.ChangedBody]{Type: entry.TypeExtended, Fold: foldChanged, About: aboutChanged,
+		Text: entry.ChangedBody.Extended,
+		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
+			if r := s.Corrections[b.ID]; r != nil && r.With == "" && strings.HasPrefix(b.Reason, entry.EndsEarlier) {
+				return s.settled(r, "was shortened by "+s.DoneBy(e), false)
+			} else if r != nil && r.With == "" {
+				return s.settled(r, "was extended by "+s.DoneBy(e), false)
+			}
+			return nil
+		}},
+	Event[entry.ChangedBody]{Type: entry.TypeRatified, Fold: foldChanged, About: aboutChanged,
+		Text:  func(b entry.ChangedBody) string { return b.ID + " ratified" + because(b.Reason) },
+		Alert: alertRatified},
+	Event[entry.ChangedBody]{Type: entry.TypeExpired, Fold: foldChanged, About: aboutChanged,
+		Text:  func(b entry.ChangedBody) string { return b.ID + " ended: its time was over" },
+		Alert: func(s *State, _ ledger.Entry, b entry.ChangedBody) []Alert { return s.over(b.ID, "ended by its clock") }},
+	Event[entry.ChangedBody]{Type: custody.TypeRaised, Fold: foldChanged, About: aboutChanged,
+		Text: func(b entry.ChangedBody) string { return b.ID + " raised to " + b.Level + because(b.Reason) },
+		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
+			return []Alert{{Event: AlertPull, Text: s.DoneBy(e) + " raised " + b.ID + " to " + b.Level, Correction: b.ID}}
+		}},
+	Event[entry.ChangedBody]{Type: entry.TypeShared, Fold: foldChanged, About: aboutChanged,
+		Text: func(b entry.ChangedBody) string {
+			return fmt.Sprintf("%s now applies to %g %% of the callers", b.ID, b.Share*100) + because(b.Reason)
+		}},
+	Event[entry.ChangedBody]{Type: entry.TypeExcepted, Fold: foldExcepted, About: aboutChanged, Text: entry.ChangedBody.Excepted},
+	Event[entry.LinkedBody]{Type: entry.TypeLinked, Fold: foldLinked,
+		About: func(b entry.LinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
+		Text: func(b entry.LinkedBody) string {
+			return b.ID + ": " + words.Plural(int64(len(b.Links)), "link") + " to other accounts found"
+		}},
+	reachedEvent,
+	Event[entry.UnlinkedBody]{Type: entry.TypeUnlinked, Fold: foldUnlinked,
+		About: func(b entry.UnlinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
+		Text: func(b entry.UnlinkedBody) string {
+			return b.ID + " does not apply to accounts linked by " + b.Link + " any more" + because(b.Reason)
+		}},
+	Event[entry.AcknowledgedBody]{Type: entry.TypeAcknowledged, Fold: foldAcknowledged,
+		Text: func(b entry.AcknowledgedBody) string {
+			return b.ID + ": " + b.Who() + " acknowledged " + b.Correction + because(b.Statement)
+		}},
+	Event[entry.AdoptedBody]{Type: entry.TypeAdopted, Fold: foldAdopted,
+		About: func(b entry.AdoptedBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
+		Text: func(b entry.AdoptedBody) string {
+			return "emergency order " + b.ID + " by " + b.By + " adopted: " + entry.Listed(b.Corrections)
+		},
+		Alert: func(_ *State, _ ledger.Entry, b entry.AdoptedBody) []Alert {
+			return hardStops("an emergency order by "+b.By+" was adopted, with a hard stop: ", b.Corrections...)
+		}},
+	Event[entry.RestoredBody]{Type: entry.TypeRestored, Fold: foldRestored,
+		About: func(b entry.RestoredBody) Subject {
+			return Subject{Inside: incidentsOf(slices.Concat(b.Reinstate, b.Change)...), Corrections: b.Corrections()}
+		},
+		Text: func(b entry.RestoredBody) string {
+			return fmt.Sprintf("the corrections of revision %d are in force again (%s)", b.Revision, b.Differences()) + because(b.Reason)
+		},
+		Alert: func(s *State, e ledger.Entry, b entry.RestoredBody) []Alert {
+			out := hardStops(s.DoneBy(e)+" used a hard stop by restoring an earlier state: ", b.Reinstate...)
+			for _, id := range b.Lift {
+				out = append(out, s.over(id, "was lifted by "+s.DoneBy(e)+", who restored an earlier state")...)
+			}
+			return out
+		}},
+	Event[entry.MeasuredBody]{Type: entry.TypeMeasured, Fold: foldMeasured,
+		About: func(b entry.MeasuredBody) Subject { return Subject{Corrections: b.Corrections} }, Text: entry.MeasuredBody.Text},
+	Event[entry.HoldBody]{Type: entry.TypeHold, Text: func(b entry.HoldBody) string {
+		return "request " + b.RequestID + ", which " + b.Correction + " had held at " + b.Gateway + ", was " + map[bool]string{true: "let through", false: "refused"}[b.Let] + because(b.Reason)
+	}},
+}
+
+// keyEvents are about callers' keys and applications.
+var keyEvents = []declared{
+	Event[entry.KeyBody]{Type: entry.TypeKey, Fold: foldKey, Tell: func(_ *State, b entry.KeyBody) incident.Told {
+		return incident.Told{Text: "key " + b.Key.ID + " created for " + b.Key.Org, Refs: []string{b.Key.ID}}
+	}},
+	Event[entry.RevokedBody]{Type: entry.TypeRevoked, Fold: foldRevoked,
+		Text: func(b entry.RevokedBody) string { return "key " + b.ID + " revoked" + because(b.Reason) },
+		Alert: func(s *State, e ledger.Entry, b entry.RevokedBody) []Alert {
+			return s.revoked(e, "the key "+b.ID)
+		}},
+	Event[entry.ReinstatedBody]{Type: entry.TypeReinstated, Fold: foldReinstated,
+		Text: func(b entry.ReinstatedBody) string { return "key " + b.ID + " counts again" + because(b.Reason) }},
+	Event[entry.AppBody]{Type: entry.TypeApp,
+		Fold: func(s *State, e ledger.Entry, b entry.AppBody, o *order.Order) (func(), error) {
+			return s.foldApp(e, o, b.Name, &AppRecord{b, e.At.UTC(), e.Actor})
+		},
+		Text: func(b entry.AppBody) string {
+			return "application " + b.Name + " registered for " + strings.Join(b.UseCases, ", ") + because(b.Reason)
+		}},
+	Event[entry.RemovedAppBody]{Type: entry.TypeAppRemoved,
+		Fold: func(s *State, e ledger.Entry, b entry.RemovedAppBody, o *order.Order) (func(), error) {
+			return s.foldApp(e, o, b.Name, nil)
+		},
+		Text: func(b entry.RemovedAppBody) string { return "application " + b.Name + " removed" + because(b.Reason) }},
+}
+
+// pointEvents are about gateways.
+var pointEvents = []declared{
+	Event[entry.PointBody]{Type: entry.TypeJoined, Fold: foldPoint, Text: func(b entry.PointBody) string { return "gateway " + b.Name + " joined" }},
+	Event[entry.PointBody]{Type: entry.TypeDescribed, Fold: foldPoint, Text: func(b entry.PointBody) string {
+		return "gateway " + b.Name + " runs version " + cmp.Or(b.Version, "unknown") + " and serves " + cmp.Or(strings.Join(b.Models, ", "), "no model")
+	}},
+	Event[entry.RemovedBody]{Type: entry.TypeRemoved, Fold: foldPointRemoved, Text: func(b entry.RemovedBody) string {
+		return "gateway " + b.Name + " taken off the list" + because(b.Reason)
+	}},
+}
+
+func aboutChanged(b entry.ChangedBody) Subject { return Subject{Corrections: []string{b.ID}} }
+
+// HardStop reports whether a correction ends running requests.
+func HardStop(c *correction.Correction) bool { return c.Level() >= 3 && c.Mode != correction.Shadow }
+
+// hardStops returns an alert about those corrections that are hard stops, if any.
+func hardStops(how string, cs ...correction.Correction) []Alert {
+	hard := slices.DeleteFunc(slices.Clone(cs), func(c correction.Correction) bool { return !HardStop(&c) })
+	if len(hard) == 0 {
+		return nil
+	}
+	text := how + CorrectionWords(&hard[0]) + ", " + hard[0].ID
+	if n := len(hard) - 1; n > 0 {
+		text += fmt.Sprintf(" and %d more", n)
+	}
+	return []Alert{{Event: AlertPull, Text: text, Correction: hard[0].ID}}
+}
+
+// over ends the alerts about a correction that is no longer in force.
+func (s *State) over(id, how string) (out []Alert) {
+	r := s.Corrections[id]
+	if r == nil || r.With != "" { // it was applied with another stop, and had no alert of its own
+		return nil
+	}
+	if HardStop(&r.Correction) {
+		out = append(out, Alert{Event: AlertPull, Text: CorrectionWords(&r.Correction) + ", " + id + ", " + how, Correction: id, Over: true})
+	}
+	return append(out, s.settled(r, how, false)...)
+}
+
+// revoked returns the alert about a revocation.
+func (s *State) revoked(e ledger.Entry, what string) []Alert {
+	return []Alert{{Event: AlertRevoked, Text: s.DoneBy(e) + " revoked " + what}}
+}
+
+// alertRatified alerts if the operator who ratifies had created the account of the correction's
+// author, or the other way round. It also ends the alert that the ratification is overdue.
+func alertRatified(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
+	r := s.Corrections[b.ID]
+	if r == nil {
+		return nil
+	}
+	if note := s.RelationshipsWith(s.Operators[e.Actor], r.CreatedBy, e.At); note != "" && b.With == "" {
+		out = append(out, Alert{Event: AlertAlarm, Text: b.ID + " was ratified by " + s.NameOf(e.Actor) + " (" + api.NoteInWords(note) + ")", Correction: b.ID})
+	}
+	if b.With == "" {
+		out = append(out, s.settled(r, "was ratified by "+s.NameOf(e.Actor), true)...)
+	}
+	return out
+}

@@ -1,0 +1,102 @@
+package state
+
+import (
+	"fmt"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+	"andon/order"
+)
+
+// custodyOf returns the open custody case of a correction, or nil.
+func (s *State) custodyOf(correction string) *custody.Case {
+	for _, id := range s.Open[OpenCase].IDs() {
+		if k := s.Cases[id]; k.Correction == correction {
+			return k
+		}
+	}
+	return nil
+}
+
+// InCustody returns an error if a correction belongs to a custody case, since only the case
+// can change it.
+func (s *State) InCustody(id, what string) error {
+	k := s.custodyOf(id)
+	if k == nil {
+		if r := s.Corrections[id]; r != nil && r.Level() >= 6 && r.Mode != correction.Shadow { // one in shadow mode, for exercises, can be lifted
+			return api.NewProblem("in_custody", id+" is about a model that was destroyed, which cannot be undone")
+		}
+		return nil
+	}
+	p := api.NewProblem("in_custody", fmt.Sprintf("%s belongs to custody case %s, so it cannot be %s by itself", id, k.ID, what))
+	if p.Hint = "to give the model back: andon custody withdraw " + k.ID; k.State == custody.CaseSealed {
+		p.Hint = fmt.Sprintf("to give the model back: andon custody propose %s unseal, then a quorum of at least %d, then andon custody unseal %s", k.ID, k.Quorum, k.ID)
+	}
+	return p
+}
+
+var custodyEvents = func() []declared {
+	out := []declared{Event[custody.OpenedBody]{Type: custody.TypeOpened, Fold: foldOpened, Text: func(b custody.OpenedBody) string {
+		return "custody case " + b.ID + " opened for " + strings.Join(b.Models, ", ") + ", up to " + b.Level + because(b.Reason)
+	}}}
+	for kind := range custody.Steps {
+		out = append(out, Event[custody.Body]{Type: kind, Fold: foldCustody, Tell: func(_ *State, b custody.Body) incident.Told {
+			t := incident.Told{Text: "custody case " + b.Case, Refs: []string{b.Case}}
+			if step, err := custody.ReadStep(kind, b.Step); err == nil {
+				t.Text += ": " + step.Words(b.Target)
+			}
+			if b.Target != "" {
+				t.Refs = append(t.Refs, b.Target)
+			}
+			return t
+		}})
+	}
+	return out
+}()
+
+// foldOpened adds a new case.
+func foldOpened(s *State, e ledger.Entry, b custody.OpenedBody, _ *order.Order) (func(), error) {
+	if b.ID == "" || s.Cases[b.ID] != nil {
+		return nil, fmt.Errorf("case %q already exists: %w", b.ID, api.ErrInconsistent)
+	}
+	k := &custody.Case{ID: b.ID, CaseSpec: b.CaseSpec, State: custody.CaseOpen, Correction: b.Correction, OpenedAt: e.At.UTC(), OpenedBy: e.Actor,
+		Copies: []custody.Copy{}, None: []string{}, Transfers: []custody.Transfer{}, Credentials: []custody.Credential{}, LegalHolds: []custody.LegalHold{}, Carried: []custody.Motion{}}
+	k.Motion = k.NewMotion(custody.ActionSeal, e.Actor, e.At.UTC(), b.Reason, b.Takes)
+	for _, name := range b.Credentials {
+		k.Credentials = append(k.Credentials, custody.Credential{Name: name})
+	}
+	if err := k.Note(e); err != nil {
+		return nil, err
+	}
+	return func() {
+		s.Cases[k.ID], s.CaseList = k, append(s.CaseList, k.ID)
+		s.Open.custody(k)
+	}, nil
+}
+
+// foldCustody applies a step by the rules under which it was accepted.
+func foldCustody(s *State, e ledger.Entry, b custody.Body, _ *order.Order) (func(), error) {
+	old := s.Cases[b.Case]
+	if old == nil {
+		return nil, fmt.Errorf("there is no case %q: %w", b.Case, api.ErrInconsistent)
+	}
+	step, err := custody.ReadStep(e.Type, b.Step)
+	if err != nil {
+		return nil, err
+	}
+	k := old.Clone()
+	if err := step.Apply(&custody.Step{S: s, K: k, Actor: e.Actor, At: e.At.UTC(), Target: b.Target, Takes: b.Takes}); err != nil {
+		return nil, fmt.Errorf("case %s: %w", b.Case, err)
+	}
+	if err := k.Note(e); err != nil {
+		return nil, err
+	}
+	return func() {
+		s.Cases[k.ID] = k
+		s.Open.custody(k)
+	}, nil
+}

@@ -1,0 +1,263 @@
+package state
+
+import (
+	"regexp"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/triage"
+	"andon/ledger"
+	"andon/order"
+)
+
+// Event declares a type of ledger entry: how an entry changes the state, how it is
+// described, what it is about, and which alerts it causes. Body is the type of its JSON
+// body. Only Type is required.
+//
+// An entry must always be folded in the same way, or old ledgers would give another state.
+// So a new rule needs a new field in the body, or a new type.
+type Event[Body any] struct {
+	Type string
+	Read func(kind string, raw jsontext.Value) (Body, error) // default: api.Read, which refuses unknown fields
+
+	Fold  foldFunc[Body]                                 // default: the entry changes nothing
+	About func(Body) Subject                             // default: nothing that is hidden from some readers
+	Text  func(Body) string                              // description of what happened; default: the type, with the body's id and reason
+	Tell  func(*State, Body) incident.Told               // used instead of Text if the description needs the state or other references
+	Alert func(s *State, e ledger.Entry, b Body) []Alert // default: none. The state may be newer than the entry
+}
+
+// foldFunc checks an entry and adds its changes to the order. It returns the function that
+// changes the state, which cannot fail and runs after the revision has moved.
+type foldFunc[Body any] func(s *State, e ledger.Entry, b Body, o *order.Order) (apply func(), err error)
+
+// into returns the fold of a domain that has a package of its own, and changes only its part of
+// the state.
+func into[Part, Body any](part func(*State) *Part, fold func(*Part, ledger.Entry, Body) (func(), error)) foldFunc[Body] {
+	return func(s *State, e ledger.Entry, b Body, _ *order.Order) (func(), error) { return fold(part(s), e, b) }
+}
+
+// Subject is what an entry is about, for timelines and access. The entry is on the timeline
+// of each incident that any of these belongs to. Readers who may not see one of them do not
+// get the entry; corrections are the exception, since all readers may see them.
+type Subject struct {
+	Incidents                                   []string
+	Signal, Case, Run, Decision, Approval, Hold string
+	Corrections                                 []string
+
+	Inside []string // incidents that only the body names: readers who may not see them get the entry without its body
+}
+
+// Alert is what recipients of alerts learn about an entry.
+type Alert struct {
+	Event      string // one of AlertEvents
+	Text       string // it may leave the company: no customers, titles, reasons or texts of errors
+	Over       bool   // it ends the earlier alert with the same Event and Key
+	Correction string // id, if it is about one
+	Key        string // identifies the problem until it is over; default: Correction, or else the entry
+	About      string // what to look at, if neither Correction nor Key names it: a-1, d-1, i-1 or v-1
+
+	Page *triage.Page // whom it is for, with AlertPage
+
+	Alarm  bool   // a person has to look at it, and the log does not say so yet
+	Detail string // for the log only: not all recipients of alerts may read it
+}
+
+// Events that an alert endpoint can subscribe to.
+const (
+	AlertPull      = "pull"       // a stop of L3 or higher, however it was applied
+	AlertGlass     = "glass"      // break-glass was used
+	AlertOverdue   = "overdue"    // not ratified, approved or reviewed in time
+	AlertGateway   = "gateway"    // a gateway refused an order, is ahead of this control plane, or runs twice
+	AlertSplitView = "split_view" // a gateway has seen another history of the ledger
+	AlertRosterGap = "roster_gap" // no one is on call, or soon will not be
+	AlertProbe     = "probe"      // a correction is ineffective or too wide, or a surface is bypassed
+	AlertRevoked   = "revoked"    // a key, token, credential or signing key was revoked
+	AlertEndpoint  = "endpoint"   // another endpoint was disabled
+	AlertIncident  = "incident"   // an incident of severity SEV-1 or SEV-2
+	AlertCase      = "case"       // a triage case that is new, worse, larger or late
+	AlertApproval  = "approval"   // a request for approval
+	AlertDecision  = "decision"   // a decision that has to be made
+	AlertDrill     = "drill"      // a drill has ended or is due, or an exercise has given an inject
+	AlertEnding    = "ending"     // a timed restriction ends soon, or has ended
+	AlertAlarm     = "alarm"      // any other alarm
+
+	AlertRestoration = "restoration"        // a stage was breached, has no data, or does not pass
+	AlertPage        = triage.EventPage     // a message about a triage case for the person on call
+	AlertDetector    = triage.EventDetector // a source of signals is mostly wrong
+)
+
+var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertRestoration, AlertRevoked, AlertEndpoint,
+	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
+
+// declared is an Event with any body type.
+type declared interface {
+	kind() string
+	fold(s *State, e ledger.Entry, o *order.Order) (apply func(), about Subject, err error)
+	about(e ledger.Entry) (Subject, error)
+	tell(s *State, e ledger.Entry) incident.Told
+	alert(s *State, e ledger.Entry) []Alert
+}
+
+// declarations has all types of entries. Each is declared next to its fold function.
+var declarations = slices.Concat(correctionEvents, verdictEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
+	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, backupEvents, drillEvents, evaluationEvents, restorationEvents, triggerEvents, noticeEvents)
+
+var events = func() map[string]declared {
+	out := make(map[string]declared, len(declarations))
+	for _, d := range declarations {
+		out[d.kind()] = d
+	}
+	return out
+}()
+
+func (d Event[Body]) kind() string { return d.Type }
+
+func (d Event[Body]) read(e ledger.Entry) (Body, error) {
+	if d.Read != nil {
+		return d.Read(e.Type, e.Body)
+	}
+	return api.Read[Body](e.Body)
+}
+
+func (d Event[Body]) fold(s *State, e ledger.Entry, o *order.Order) (apply func(), about Subject, err error) {
+	b, err := d.read(e)
+	if err != nil {
+		return nil, about, err
+	}
+	if d.About != nil {
+		about = d.About(b)
+	}
+	if d.Fold == nil {
+		return func() {}, about, nil
+	}
+	apply, err = d.Fold(s, e, b, o)
+	return apply, about, err
+}
+
+func (d Event[Body]) about(e ledger.Entry) (Subject, error) {
+	if d.About == nil {
+		return Subject{}, nil
+	}
+	b, err := d.read(e)
+	if err != nil {
+		return Subject{}, err
+	}
+	return d.About(b), nil
+}
+
+func (d Event[Body]) tell(s *State, e ledger.Entry) incident.Told {
+	b, err := d.read(e)
+	if err == nil && d.Tell != nil {
+		return d.Tell(s, b)
+	}
+	var said struct {
+		ID     any `json:"id"`
+		Reason any `json:"reason"`
+	}
+	_ = json.Unmarshal(e.Body, &said) // missing fields are left out
+	told := incident.Told{Text: strings.NewReplacer(".", " ", "_", " ").Replace(e.Type)}
+	if id, ok := said.ID.(string); ok {
+		told.Text, told.Refs = told.Text+" "+id, []string{id}
+	}
+	if reason, ok := said.Reason.(string); ok {
+		told.Text += because(reason)
+	}
+	if err == nil && d.Text != nil {
+		told.Text = d.Text(b)
+	}
+	return told
+}
+
+func (d Event[Body]) alert(s *State, e ledger.Entry) []Alert {
+	if d.Alert == nil {
+		return nil
+	}
+	b, err := d.read(e)
+	if err != nil {
+		return nil
+	}
+	return d.Alert(s, e, b)
+}
+
+// About returns what an entry is about.
+func About(e ledger.Entry) (Subject, error) {
+	d := events[e.Type]
+	if d == nil {
+		return Subject{}, api.ErrInconsistent
+	}
+	return d.about(e)
+}
+
+// Tell describes an entry in words, with the names of operators. Operators who may read the
+// entry's body may read the description.
+func (s *State) Tell(e ledger.Entry) incident.Told {
+	d := events[e.Type]
+	if d == nil {
+		return incident.Told{Text: e.Type}
+	}
+	told := d.tell(s, e)
+	if e.Type == entry.TypeGiven && len(told.Refs) > 0 {
+		told.Text = strings.Replace(told.Text, " approved", " approved"+tally(s, told.Refs[0], e), 1)
+	}
+	if p := s.carriedOut(e.Seq); p != nil {
+		told.Text += " (asked for by " + p.By + " in " + p.ID + ")"
+	}
+	told.Text = operatorID.ReplaceAllStringFunc(told.Text, func(id string) string {
+		if strings.Contains(told.Text, id+" ("+AccountName(s, id)+")") { // it says both
+			return id
+		}
+		return s.NameOf(id)
+	})
+	return told
+}
+
+// carriedOut returns the approved request that an entry carries out, or nil. The actor of such an entry is the last approver.
+func (s *State) carriedOut(seq uint64) *PendingAct {
+	all := s.Authority.carried
+	if i := sort.Search(len(all), func(i int) bool { return all[i].until >= seq }); i < len(all) && all[i].from <= seq {
+		return all[i].act
+	}
+	return nil
+}
+
+// DoneBy names the operator who gave the command of an entry.
+func (s *State) DoneBy(e ledger.Entry) string {
+	if p := s.carriedOut(e.Seq); p != nil {
+		return s.NameOf(p.By) + " (approved in " + p.ID + ")"
+	}
+	return s.NameOf(e.Actor)
+}
+
+var operatorID = regexp.MustCompile(`\bop-[0-9]+\b( \(op-[0-9]+\))?`) // an old account may have an id as its name
+
+// Alerts returns the alerts that an entry causes, and those that it ends. The state may be
+// newer than the entry.
+func (s *State) Alerts(e ledger.Entry) []Alert {
+	if d := events[e.Type]; d != nil {
+		return append(d.alert(s, e), alertsOf(s.Triage().Ends(e.Seq))...)
+	}
+	return nil
+}
+
+func because(reason string) string {
+	if reason == "" {
+		return ""
+	}
+	return ": " + reason
+}
+
+func until(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return " until " + t.UTC().Format(time.RFC3339)
+}

@@ -1,0 +1,175 @@
+package state
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+	"andon/order"
+	"andon/playbook"
+)
+
+// States of an Evidence.
+const (
+	EvidenceIsDue     = "due"
+	EvidenceIsSealed  = "sealed"
+	EvidenceIsSkipped = "skipped"
+	EvidenceIsMissed  = "missed"
+)
+
+type evidenceState struct {
+	List    []*Evidence // in the order of their ids
+	Numbers incident.Numbering
+	Due     []*Evidence
+	Steps   map[StepID]*Evidence // by the step of a run that takes it
+	Ends    map[string]*Evidence // the latest that is due before a correction expires
+}
+
+// Evidence is an evidence, with what only the control plane needs.
+type Evidence struct {
+	api.Evidence
+	From uint64 // first entry of the command that waits for it
+}
+
+var evidenceEvents = []declared{
+	evidenceEvent(entry.TypeEvidenceDue, EvidenceIsDue, func(b entry.EvidenceBody) string {
+		if b.Before == 0 {
+			return "evidence " + b.ID + " is due: " + b.Reason
+		}
+		return fmt.Sprintf("evidence %s is due: what stood before revision %d", b.ID, b.Before)
+	}),
+	evidenceEvent(entry.TypeEvidenceMissed, EvidenceIsMissed, func(b entry.EvidenceBody) string { return "evidence MISSED (" + b.ID + "): " + b.Reason }),
+	evidenceEvent(entry.TypeEvidenceSkipped, EvidenceIsSkipped, func(b entry.EvidenceBody) string {
+		text := "evidence SKIPPED (" + b.ID + "), the system was altered without: " + b.Reason
+		if b.Run != "" {
+			text = "evidence SKIPPED (" + b.ID + "), " + b.Run + " goes on without: " + b.Reason
+		}
+		if b.By != "" {
+			text += " (chosen by " + b.By + ")"
+		}
+		return text
+	}),
+	Event[entry.EvidenceSealedBody]{Type: entry.TypeEvidenceSealed, Fold: foldEvidenceSealed,
+		About: func(b entry.EvidenceSealedBody) Subject { return aboutEvidence(b.EvidenceBody) },
+		Tell: func(_ *State, b entry.EvidenceSealedBody) incident.Told {
+			text := fmt.Sprintf("evidence %s sealed: %d bytes, SHA-256 %s, %d of %d gateways answered", b.ID, b.Size, b.SHA256, b.Answered, b.Asked)
+			if n := len(b.Missing); n > 0 {
+				text += fmt.Sprintf("; %d missing", n)
+			}
+			return tellEvidence(b.EvidenceBody, text+": "+b.Reason)
+		}},
+}
+
+func aboutEvidence(b entry.EvidenceBody) Subject { return Subject{Incidents: []string{b.Incident}} }
+
+func tellEvidence(b entry.EvidenceBody, text string) incident.Told {
+	return incident.Told{Text: text, Refs: append([]string{b.ID}, b.Corrections...)}
+}
+
+func evidenceEvent(kind, as string, text func(entry.EvidenceBody) string) declared {
+	return Event[entry.EvidenceBody]{Type: kind, Fold: foldEvidence(as), About: aboutEvidence,
+		Tell: func(_ *State, b entry.EvidenceBody) incident.Told { return tellEvidence(b, text(b)) }}
+}
+
+func (s *evidenceState) Next() string { return s.Nth(0) }
+
+// Nth returns the id of the new evidence after n others.
+func (s *evidenceState) Nth(n int) string {
+	return "e-" + strconv.Itoa(s.Numbers.Number(len(s.List)+n+1))
+}
+
+// Find returns an evidence by its id; nil if there is none.
+func (s *evidenceState) Find(id string) *Evidence {
+	n := s.Numbers.Place(Number(id, "e-"))
+	if n < 1 || n > len(s.List) || s.List[n-1].ID != id {
+		return nil
+	}
+	return s.List[n-1]
+}
+
+func newEvidence(b *entry.EvidenceBody, e ledger.Entry, state string) *Evidence {
+	return &Evidence{From: b.From, Evidence: api.Evidence{ID: b.ID, State: state, Incident: b.Incident, Models: b.Models, Corrections: b.Corrections, Before: b.Before,
+		Ends: b.Ends, Run: b.Run, Step: b.Step, Reason: b.Reason, By: cmp.Or(b.By, e.Actor), At: e.At.UTC(), First: e.Seq, Entry: e.Seq}}
+}
+
+// Body returns the common part of the next entry about it.
+func (x *Evidence) Body() entry.EvidenceBody {
+	return entry.EvidenceBody{ID: x.ID, Incident: x.Incident, Models: x.Models, Corrections: x.Corrections, Before: x.Before, From: x.From, Reason: x.Reason, Ends: x.Ends, Run: x.Run, Step: x.Step}
+}
+
+// add adds a new evidence.
+func (s *evidenceState) add(x *Evidence) {
+	s.List = append(s.List, x)
+	if x.State == EvidenceIsDue {
+		s.Due = append(s.Due, x)
+	}
+	if x.Run != "" {
+		if s.Steps == nil {
+			s.Steps = map[StepID]*Evidence{}
+		}
+		s.Steps[StepID{x.Run, x.Step}] = x
+	}
+	if !x.Ends.IsZero() {
+		if s.Ends == nil {
+			s.Ends = map[string]*Evidence{}
+		}
+		for _, id := range x.Corrections {
+			s.Ends[id] = x
+		}
+	}
+}
+
+// foldEvidence adds a new evidence, or ends one that was due and is not taken.
+func foldEvidence(as string) foldFunc[entry.EvidenceBody] {
+	return func(s *State, e ledger.Entry, b entry.EvidenceBody, _ *order.Order) (func(), error) {
+		x := s.Evidence.Find(b.ID)
+		if x == nil && b.ID != s.Evidence.Next() || x != nil && (as == EvidenceIsDue || x.State != EvidenceIsDue) {
+			return nil, fmt.Errorf("evidence %q instead of %s: %w", b.ID, s.Evidence.Next(), api.ErrInconsistent)
+		}
+		return func() {
+			if x == nil {
+				s.Evidence.add(newEvidence(&b, e, as))
+				return
+			}
+			x.State, x.Reason, x.By, x.Entry = as, b.Reason, cmp.Or(b.By, e.Actor), e.Seq
+			s.Evidence.Due = slices.DeleteFunc(s.Evidence.Due, func(d *Evidence) bool { return d == x })
+		}, nil
+	}
+}
+
+func foldEvidenceSealed(s *State, e ledger.Entry, b entry.EvidenceSealedBody, _ *order.Order) (func(), error) {
+	if sum, err := hex.DecodeString(b.SHA256); err != nil || len(sum) != 32 || b.Size < 1 {
+		return nil, fmt.Errorf("evidence %q has no valid digest or size: %w", b.ID, api.ErrInconsistent)
+	}
+	x := s.Evidence.Find(b.ID)
+	if x == nil && b.ID != s.Evidence.Next() || x != nil && x.State != EvidenceIsDue {
+		return nil, fmt.Errorf("evidence %q is neither due nor the next: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() {
+		if x == nil {
+			x = newEvidence(&b.EvidenceBody, e, "")
+			s.Evidence.add(x)
+		}
+		x.State, x.SHA256, x.Size, x.SealedAt, x.Entry = EvidenceIsSealed, b.SHA256, b.Size, e.At.UTC(), e.Seq
+		x.Asked, x.Answered, x.Missing = b.Asked, b.Answered, b.Missing
+		s.Evidence.Due = slices.DeleteFunc(s.Evidence.Due, func(d *Evidence) bool { return d == x })
+	}, nil
+}
+
+// StepID is a step of a run.
+type StepID struct{ Run, Step string }
+
+// Settles returns the event by which a sealed evidence completes its step of a run.
+func (x *Evidence) Settles(asked, answered, missing int) playbook.Event {
+	e := playbook.Event{Run: x.Run, Step: x.Step, Evidence: x.ID, Auto: true, Note: fmt.Sprintf("%d of %d gateways answered", answered, asked)}
+	if missing > 0 {
+		e.Note += fmt.Sprintf("; %d missing: andon evidence show %s", missing, x.ID)
+	}
+	return e
+}

@@ -1,0 +1,166 @@
+package state
+
+import (
+	"slices"
+
+	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/triage"
+	"andon/ledger"
+	"andon/order"
+)
+
+// Package incident defines signals, triage cases and incidents. An incident's timeline is a
+// list of ledger entries; About in each entry's declaration decides on which timelines it
+// is.
+
+type incidentState struct {
+	Entries *incident.Book // nil until the first entry; see Book
+	triage  triage.State
+	told    int // how many of State.List the book has been told about
+}
+
+// noIncidents is the book of a state without incidents. It is never changed.
+var noIncidents = incident.NewBook()
+
+// Book returns the incidents, for reading.
+func (s *State) Book() *incident.Book {
+	if s.Incident.Entries == nil {
+		return noIncidents
+	}
+	return s.Incident.Entries
+}
+
+// AttachCommand is the only command of incidents whose request body is a file.
+const AttachCommand = "incident.attach"
+
+// incidentEvents are about signals, triage cases and incidents.
+var incidentEvents = func() (out []declared) {
+	for _, t := range incident.Types() {
+		out = append(out, Event[incident.Event]{Type: t, Read: incident.Read, Fold: foldIncident,
+			About: func(b incident.Event) Subject {
+				n := b.Names()
+				return Subject{Incidents: n.Incidents, Case: n.Case, Signal: n.Signal}
+			},
+			Tell: func(_ *State, b incident.Event) incident.Told { return b.Tell() }, Alert: alertIncident})
+	}
+	return out
+}()
+
+func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (func(), error) {
+	if s.Incident.Entries == nil {
+		s.Incident.Entries = incident.NewBook()
+	}
+	apply, err := s.Incident.Entries.Fold(metaOf(e), b)
+	if err != nil {
+		return nil, err
+	}
+	return func() {
+		apply()
+		s.Triage().Saw(s.Book(), metaOf(e), b)
+		names := b.Names()
+		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
+			if r := s.Corrections[id]; r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
+				s.Book().Happened(names.Incidents[0], append(r.entries(), s.Mentions.Entries(id)...))
+			}
+		}
+	}, nil
+}
+
+func metaOf(e ledger.Entry) incident.Meta {
+	return incident.Meta{Seq: e.Seq, At: e.At.UTC(), Actor: e.Actor}
+}
+
+// follow adds an entry to the timelines of the incidents that it is about.
+func (s *State) follow(e ledger.Entry, about Subject) {
+	s.Retention.see(s, e, about)
+	s.AfterActions.See(e, about.Corrections)
+	if s.Incident.Entries == nil {
+		s.Incident.told = len(s.List)
+		return // there is no incident
+	}
+	timelines := s.Timelines(about)
+	for ; s.Incident.told < len(s.List); s.Incident.told++ {
+		if r := s.List[s.Incident.told]; r.Incident != "" {
+			s.Book().Corrected(r.Incident, r.ID, metaOf(e))
+			timelines = append(timelines, s.Book().IncidentOf(r.ID)) // to restrict is to act in the incident
+		}
+	}
+	for _, id := range timelines {
+		s.Book().Concern(id, metaOf(e)) // no effect if it is there already or the incident does not exist
+		s.Triage().Concerned(s.Book(), metaOf(e), id)
+	}
+}
+
+// mentioned adds an entry to the timeline of the incident of a correction or decision.
+func (s *State) mentioned(id string, seq uint64) {
+	for _, in := range s.TimelinesOf(id) {
+		s.Book().Happened(in, []uint64{seq})
+	}
+}
+
+// TimelinesOf returns the incidents of corrections and decisions; "" for other ids.
+func (s *State) TimelinesOf(ids ...string) (incidents []string) {
+	for _, id := range ids {
+		incidents = append(incidents, s.Timelines(Subject{Corrections: []string{id}, Decision: id})...)
+	}
+	return incidents
+}
+
+// Timelines returns the incidents on whose timelines an entry belongs.
+func (s *State) Timelines(about Subject) []string {
+	ids := slices.Clip(about.Incidents)
+	for _, id := range about.Corrections {
+		ids = append(ids, s.Book().IncidentOf(id))
+	}
+	if r := s.Playbook.Runs[about.Run]; r != nil {
+		ids = append(ids, r.Incident)
+	}
+	decision := about.Decision
+	if a := s.Authority.Acts[about.Approval]; a != nil { // for a lift or a decision
+		ids, decision = append(ids, s.Book().IncidentOf(a.Subject)), a.Subject
+		for _, id := range a.Subjects {
+			ids = append(ids, s.Book().IncidentOf(id))
+		}
+	}
+	if d := s.Decision.All.Get(decision); d != nil {
+		if in := s.Book().Root(d.Incident); in != nil {
+			ids = append(ids, in.ID)
+		}
+	}
+	return ids
+}
+
+// InExercise reports whether an incident is an exercise.
+func (s *State) InExercise(incidentID string) bool {
+	in := s.Book().Root(incidentID)
+	return in != nil && in.Kind == incident.Exercise
+}
+
+// IncidentsWith returns the incidents that corrections belong to.
+func (s *State) IncidentsWith(corrections ...string) (out []string) {
+	for _, id := range corrections {
+		if in := s.Book().Root(s.Book().IncidentOf(id)); in != nil && !slices.Contains(out, in.ID) {
+			out = append(out, in.ID)
+		}
+	}
+	return out
+}
+
+// entries returns the ledger entries that created and changed a correction.
+func (r *Record) entries() (out []uint64) {
+	for _, h := range r.History {
+		out = append(out, h.Entry)
+	}
+	return out
+}
+
+// incidentsOf returns the incidents that corrections name.
+func incidentsOf(cs ...correction.Correction) (out []string) {
+	for i := range cs {
+		if cs[i].Incident != "" {
+			out = append(out, cs[i].Incident)
+		}
+	}
+	return out
+}

@@ -1,0 +1,47 @@
+package state
+
+import (
+	"fmt"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/ledger"
+	"andon/order"
+)
+
+// KeyRecord is a caller's key with its history.
+type KeyRecord struct {
+	order.Key
+	CreatedAt time.Time
+	CreatedBy string
+	RevokedAt time.Time
+	Revision  uint64 // of the order with its last change
+}
+
+func foldKey(s *State, e ledger.Entry, b entry.KeyBody, o *order.Order) (func(), error) {
+	if b.Key.ID == "" || s.Keys[b.Key.ID] != nil || s.KeyHashes[b.Key.Hash] {
+		return nil, fmt.Errorf("key %q already exists: %w", b.Key.ID, api.ErrInconsistent)
+	}
+	o.PutKeys = []order.Key{s.KeyForOrder(b.Key)}
+	return func() {
+		k := &KeyRecord{Key: b.Key, CreatedAt: e.At.UTC(), CreatedBy: e.Actor, Revision: s.Revision}
+		s.Keys[k.ID] = k
+		s.KeyList = append(s.KeyList, k)
+		s.KeyHashes[k.Hash] = true
+		s.Weight += EncodedSize(s.KeyForOrder(k.Key))
+		s.NKeys = max(s.NKeys, Number(k.ID, "k-"))
+	}, nil
+}
+
+func foldRevoked(s *State, e ledger.Entry, b entry.RevokedBody, o *order.Order) (func(), error) {
+	k := s.Keys[b.ID]
+	if k == nil || !k.RevokedAt.IsZero() {
+		return nil, fmt.Errorf("key %q is not in force: %w", b.ID, api.ErrInconsistent)
+	}
+	o.DropKeys = []string{b.ID}
+	return func() {
+		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
+		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
+	}, nil
+}

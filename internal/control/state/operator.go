@@ -1,0 +1,39 @@
+package state
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"time"
+
+	"andon/api"
+	"andon/authority"
+	"andon/internal/control/state/permit"
+	"andon/internal/lib/words"
+)
+
+// Operator is an account that can give commands.
+type Operator struct {
+	ID, Name string
+	Roles    authority.Set
+	Token    [sha256.Size]byte // SHA-256 of it
+	Created  time.Time
+	By       string
+	Removed  time.Time
+	person
+}
+
+// May returns an error if the operator's roles, or their token's scopes, do not allow an
+// action such as "correction.lift". Every operation checks it first.
+func (op *Operator) May(action string) error {
+	allowed := permit.Actions[action] | authority.SetOf(authority.Administrator)
+	if op != nil && op.Roles.Meets(allowed) {
+		return op.Via.asks(action)
+	}
+	who := "sign in first"
+	if op != nil {
+		who = "you have " + op.Roles.String()
+	}
+	p := api.NewProblem("forbidden", fmt.Sprintf("%s needs the role %s; %s", action, words.Either(allowed.Names()), who))
+	p.Allowed = allowed.Names()
+	return p
+}

@@ -1,0 +1,112 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/incident"
+	"andon/ledger"
+	"andon/order"
+	"andon/playbook"
+)
+
+// A playbook run is computed from ledger entries. A step and its correction are one
+// transaction, so after a crash there are both or neither, and a run that continues never
+// applies a correction twice. What a run does automatically is done in the name of the
+// operator who started or resumed it, and their authority is checked at each step: if it is
+// not enough, the step waits and says so.
+//
+// A temporary containment is a run of its own: all its corrections are applied in one
+// transaction, each with an expiry, and there is a deadline by which operators decide what
+// follows.
+
+type playbookState struct {
+	Runs    map[string]*playbook.Run
+	List    []string // ids in the order of starting
+	Numbers incident.Numbering
+}
+
+var runEvents = func() []declared {
+	out := []declared{Event[playbook.Opening]{Type: playbook.Started, Fold: foldRunStarted,
+		About: func(b playbook.Opening) Subject { return Subject{Incidents: []string{b.Incident}} },
+		Text: func(b playbook.Opening) string {
+			return "run " + b.ID + " of playbook " + b.Playbook.Name + " started" + because(b.Reason)
+		}}}
+	for _, kind := range playbook.Events {
+		out = append(out, Event[playbook.Event]{Type: kind, Fold: foldRunEvent,
+			About: func(b playbook.Event) Subject { return Subject{Run: b.Run} },
+			Tell:  func(_ *State, b playbook.Event) incident.Told { return tellRun(kind, b) }})
+	}
+	return out
+}()
+
+func tellRun(kind string, b playbook.Event) incident.Told {
+	t := incident.Told{Text: b.Run + ": " + b.Told(kind), Refs: []string{b.Run}}
+	for _, more := range []string{b.Correction, b.Evidence, b.Note} {
+		t.Text += because(more)
+	}
+	for _, id := range append([]string{b.Correction, b.Evidence}, b.Others...) {
+		if id != "" {
+			t.Refs = append(t.Refs, id)
+		}
+	}
+	return t
+}
+
+func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order) (func(), error) {
+	if s.Playbook.Runs[b.ID] != nil {
+		return nil, fmt.Errorf("run %q already exists: %w", b.ID, api.ErrInconsistent)
+	}
+	if b.Gap != nil {
+		for _, id := range b.Gap.Corrections {
+			if s.Corrections[id] == nil {
+				return nil, fmt.Errorf("run %q: there is no correction %q: %w", b.ID, id, api.ErrInconsistent)
+			}
+		}
+	}
+	r, err := playbook.Begin(b, e.At.UTC(), e.Actor)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", err, api.ErrInconsistent)
+	}
+	return func() {
+		p := &s.Playbook
+		if p.Runs == nil {
+			p.Runs = map[string]*playbook.Run{}
+		}
+		p.Runs[r.ID] = r
+		p.List = append(p.List, r.ID)
+		s.Open.run(r)
+	}, nil
+}
+
+func foldRunEvent(s *State, e ledger.Entry, b playbook.Event, _ *order.Order) (func(), error) {
+	r := s.Playbook.Runs[b.Run]
+	if r == nil {
+		return nil, fmt.Errorf("there is no run %q: %w", b.Run, api.ErrInconsistent)
+	}
+	for _, id := range append(slices.Clone(b.Others), b.Correction) {
+		if id != "" && s.Corrections[id] == nil {
+			return nil, fmt.Errorf("run %q: there is no correction %q: %w", b.Run, id, api.ErrInconsistent)
+		}
+	}
+	if x := s.Evidence.Find(b.Evidence); b.Evidence != "" && (x == nil || x.State != EvidenceIsSealed || x.Run != b.Run || x.Step != b.Step) {
+		return nil, fmt.Errorf("run %q: evidence %q was not sealed for its step: %w", b.Run, b.Evidence, api.ErrInconsistent)
+	}
+	next, err := r.Next(e.Type, b, e.At.UTC(), e.Actor)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", err, api.ErrInconsistent)
+	}
+	return func() {
+		s.Playbook.Runs[r.ID] = next
+		s.Open.run(next)
+	}, nil
+}
+
+// IDOr returns the operator's id, or other if there is no operator.
+func (op *Operator) IDOr(other string) string {
+	if op == nil {
+		return other
+	}
+	return op.ID
+}

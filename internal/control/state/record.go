@@ -1,0 +1,188 @@
+package state
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/internal/domain/execution/custody"
+	"andon/ledger"
+	"andon/order"
+	"andon/plan"
+)
+
+// Record is a correction with its history.
+type Record struct {
+	correction.Correction
+	Revision     uint64    // of its last change
+	Changed      time.Time // when that was
+	CreatedBy    string
+	Gone         string // "", "lifted" or "expired"
+	History      []api.Change
+	Measured     *entry.MeasuredBody // time to effect of Revision
+	First        *entry.MeasuredBody // that of the command which applied it
+	Ratification *Ratified           // required ratification
+	Held         []string            // stops of dependent systems, applied first so that they use their fallback
+	With         string              // the stop with which this one was applied; it is in that one's Held
+	Learned      *Links              // linked accounts that a block has learned
+	Receipts     []order.Receipt
+	Plan         *plan.Plan // in force when it was applied, which sets its way back; nil: none
+
+	Replaced   bool      // it replaced others, which do not come back when it is lifted
+	LiftedWith bool      // lifted by the command that lifted With
+	EndTold    time.Time // the end that operators were told about; zero: none
+	weight     int
+	place      int // in State.List
+}
+
+// AsApplied reports whether no command has changed the correction since the one that applied it.
+func (r *Record) AsApplied() bool {
+	return r.Gone == "" && (len(r.History) == 1 || r.First == nil && r.History[len(r.History)-1].Action == "linked")
+}
+
+// RequestID is an idempotency key. Each operator has their own.
+type RequestID struct{ Actor, Key string }
+
+type answered struct {
+	Request    string // hash of the request
+	Correction string // id of the resulting correction
+}
+
+func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) (func(), error) {
+	replace, err := s.foldReplaced(e, o, b.Correction.ID, b.Replaces)
+	if err != nil {
+		return nil, err
+	}
+	add, err := s.add(e, o, "created", b.Correction.Reason, b.Idempotency, b.Ratification, b.Correction)
+	return func() {
+		replace()
+		add()
+		made := s.Corrections[b.Correction.ID]
+		made.Held, made.Replaced = b.Held, len(b.Replaces) > 0
+		for _, id := range b.Held {
+			if one := s.Corrections[id]; one != nil {
+				one.With = b.Correction.ID
+			}
+		}
+		if b.With == "" { // a command has one review
+			s.openStopReview(&b.Correction, e)
+		}
+	}, err
+}
+
+func foldAdopted(s *State, e ledger.Entry, b entry.AdoptedBody, o *order.Order) (func(), error) {
+	if b.ID == "" || s.Adopted[b.ID] {
+		return nil, fmt.Errorf("emergency %q was already adopted: %w", b.ID, api.ErrInconsistent)
+	}
+	o.Adopted = []string{b.ID}
+	add, err := s.add(e, o, "adopted", "emergency order by "+b.By, nil, b.Ratification, b.Corrections...)
+	return func() {
+		s.Adopted[b.ID] = true
+		add()
+		for i := range b.Corrections {
+			s.openStopReview(&b.Corrections[i], e)
+		}
+	}, err
+}
+
+// add puts corrections in force that were accepted together.
+func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem *entry.Idempotency, ru *entry.Ratification, cs ...correction.Correction) (func(), error) {
+	records := make([]*Record, 0, len(cs))
+	for _, c := range cs {
+		if c.ID == "" || s.Corrections[c.ID] != nil {
+			return nil, fmt.Errorf("correction %q already exists: %w", c.ID, api.ErrInconsistent)
+		}
+		r := &Record{Correction: c, CreatedBy: e.Actor, Plan: s.Plan.Current}
+		r.History = []api.Change{{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq}}
+		r.weight = EncodedSize(&c)
+		if ru != nil {
+			r.Ratification = &Ratified{Ratification: *ru}
+		}
+		records = append(records, r)
+		o.Put = append(o.Put, c.Ordered())
+	}
+	return func() {
+		for _, r := range records {
+			r.Revision, r.Changed = s.Revision, e.At.UTC()
+			s.Corrections[r.ID] = r
+			r.place, s.List = len(s.List), append(s.List, r)
+			s.Weight += r.weight
+			s.NCorrections = max(s.NCorrections, Number(r.ID, "c-"))
+			s.index(r)
+		}
+		if idem != nil {
+			s.Requests[RequestID{e.Actor, idem.Key}] = &answered{idem.Request, records[0].ID}
+		}
+	}, nil
+}
+
+func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
+	r := s.Corrections[b.ID]
+	if r == nil || r.Gone != "" {
+		return nil, fmt.Errorf("correction %q is not in force: %w", b.ID, api.ErrInconsistent)
+	}
+	_, action, _ := strings.Cut(e.Type, ".")
+	next, gone := r.Correction, ""
+	if e.Type == entry.TypeLifted || e.Type == entry.TypeExpired {
+		gone = action
+		o.Drop = []string{b.ID}
+	} else {
+		if !b.ExpiresAt.IsZero() {
+			next.ExpiresAt = b.ExpiresAt
+		}
+		if !b.ReviewBy.IsZero() {
+			next.ReviewBy = b.ReviewBy
+		}
+		if e.Type == custody.TypeRaised {
+			next.Params.Level, next.ReviewBy = b.Level, time.Time{} // the custody case replaces the review
+		}
+		if b.Share != 0 {
+			next.Share = b.Share
+		}
+		if b.Except != nil {
+			next.Except, next.Needs = b.Except, b.Needs
+		}
+		o.Put = []correction.Correction{next.Ordered()}
+	}
+	return func() {
+		r.Correction, r.Gone, r.Measured, r.LiftedWith = next, gone, nil, gone == "lifted" && b.With != ""
+		if gone != "" {
+			defer s.ended(r)
+		}
+		if b.Ratification != nil {
+			r.Ratification = &Ratified{Ratification: *b.Ratification, asker: e.Actor, asked: e.At.UTC()}
+		}
+		r.Revision, r.Changed = s.Revision, e.At.UTC()
+		r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: action, Reason: b.Reason, Entry: e.Seq})
+		if op := s.Operators[e.Actor]; e.Type == entry.TypeRatified && r.Ratification.Pending() && r.Consent().WhyNot(op.Person()) == "" {
+			r.Ratification.By = append(r.Ratification.By, op.ID)
+			if note := s.RelationshipsWith(op, r.CreatedBy, e.At); note != "" {
+				r.Ratification.Notes = append(r.Ratification.Notes, op.Name+": "+note)
+			}
+		}
+		s.Weight -= r.weight
+		r.weight = 0
+		if gone == "" {
+			r.weight = EncodedSize(&next)
+			s.Weight += r.weight
+		}
+		s.index(r)
+	}, nil
+}
+
+func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order) (func(), error) {
+	return func() {
+		for _, id := range b.Corrections {
+			if r := s.Corrections[id]; r != nil && r.Revision == b.Revision {
+				if r.Measured = &b; r.AsApplied() {
+					r.First = &b
+				}
+				s.keepEffect(r, &b)
+			}
+		}
+		s.learn(&b, e.At.UTC())
+	}, nil
+}

@@ -1,0 +1,140 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/ledger"
+	"andon/order"
+)
+
+type reminderState struct {
+	Sent  map[string]Reminded // of which items operators were reminded lately: see entry.RemindedBody
+	Ended []string            // timed corrections that have ended, and that operators were not told about yet
+}
+
+// Reminded is when operators were last reminded of an item, and how often.
+type Reminded struct {
+	At    time.Time
+	Times int
+}
+
+const (
+	remindedKept = 3 * 24 * time.Hour // what is still overdue is reminded of more often
+	endedKept    = time.Hour          // ledgers of earlier releases have many ends that no operator was told about
+)
+
+var reminderEvents = []declared{
+	Event[entry.RemindedBody]{Type: entry.TypeReminded, Fold: foldReminded, Text: entry.RemindedBody.Text, Alert: alertReminded,
+		About: func(b entry.RemindedBody) Subject { return Subject{Inside: b.Incidents()} }},
+}
+
+func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order) (func(), error) {
+	for _, item := range slices.Concat(b.Overdue, b.Still) {
+		if len(strings.Fields(item)) < 2 {
+			return nil, fmt.Errorf("a reminder of %q: %w", item, api.ErrInconsistent)
+		}
+	}
+	return func() {
+		for _, x := range b.Ending {
+			if r := s.Corrections[x.ID]; r != nil {
+				r.EndTold = x.At
+			}
+		}
+		s.Reminder.Ended = slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return slices.Contains(b.Ended, id) })
+		for _, id := range b.Ratify {
+			if r := s.Corrections[id]; r != nil && r.Ratification != nil {
+				r.Ratification.Told = true
+			}
+		}
+		if s.Reminder.Sent == nil {
+			s.Reminder.Sent = map[string]Reminded{}
+		}
+		for item, x := range s.Reminder.Sent {
+			if x.At.Before(e.At.Add(-remindedKept)) {
+				delete(s.Reminder.Sent, item)
+			}
+		}
+		for _, item := range slices.Concat(b.Overdue, b.Still) {
+			s.Reminder.Sent[item] = Reminded{e.At.UTC(), s.Reminder.Sent[item].Times + 1}
+			s.AfterActions.Reminded(item)
+		}
+	}, nil
+}
+
+// ended remembers that a timed correction has ended.
+func (s *State) ended(r *Record) {
+	if r.Gone == "expired" && r.Mode != correction.Shadow && r.With == "" {
+		s.Reminder.Ended = append(slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return s.Corrections[id].Changed.Before(r.Changed.Add(-endedKept)) }), r.ID)
+	}
+}
+
+// alertReminded alerts about each item by itself, so that each can be closed. Of many that end
+// together, and of those that are still overdue, there is one alert.
+func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert) {
+	add := func(event, text, id, key string) {
+		out = append(out, Alert{Event: event, Text: text, Correction: id, Key: key, Alarm: event == AlertOverdue})
+	}
+	words := func(id string) string {
+		if r := s.Corrections[id]; r != nil {
+			return ": " + CorrectionWords(&r.Correction)
+		}
+		return ""
+	}
+	const apart = 3
+	if len(b.Ending)+len(b.Ended) > apart {
+		add(AlertEnding, entry.RemindedBody{Ending: b.Ending, Ended: b.Ended}.Text(), "", "")
+	} else {
+		for _, x := range b.Ending {
+			add(AlertEnding, x.ID+" ends at "+x.At.UTC().Format("15:04 UTC")+words(x.ID), x.ID, "")
+		}
+		for _, id := range b.Ended {
+			add(AlertEnding, id+" has ended"+words(id), id, id+" ended")
+		}
+	}
+	for _, id := range b.Ratify {
+		if r := s.Corrections[id]; r != nil && r.Ratification != nil {
+			add(AlertApproval, id+" is to be ratified by "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+until(r.Ratification.Until)+words(id), id, "")
+		}
+	}
+	for _, item := range b.Overdue {
+		if id, ok := strings.CutPrefix(item, "correction "); ok {
+			add(AlertOverdue, "the review of "+id+" is overdue: is it still needed?"+b.Whom(s.NameOf, item), id, "")
+		} else {
+			add(AlertOverdue, entry.ItemWords(item)+" is overdue"+b.Whom(s.NameOf, item), "", item)
+		}
+	}
+	if len(b.Still) > 0 {
+		add(AlertOverdue, entry.RemindedBody{Still: b.Still}.Text()+b.Whom(s.NameOf, b.Still...), "", fmt.Sprintf("entry %d", e.Seq))
+	}
+	return out
+}
+
+// settled ends the alerts that a reminder about a correction caused, once an operator has looked
+// at it or it has ended. ratified says that it was ratified.
+func (s *State) settled(r *Record, how string, ratified bool) (out []Alert) {
+	over := func(event string) {
+		out = append(out, Alert{Event: event, Text: r.ID + " " + how, Correction: r.ID, Over: true})
+	}
+	if !r.EndTold.IsZero() && (r.Gone != "" || !r.EndTold.Equal(r.ExpiresAt)) {
+		over(AlertEnding)
+	}
+	if u := r.Ratification; u != nil && (ratified && !u.Pending() || r.Gone != "" && u.Pending()) { // else it was settled before, or is not yet
+		if u.Told {
+			over(AlertApproval)
+		}
+		if u.Overdue {
+			over(AlertOverdue)
+			return out
+		}
+	}
+	if s.Reminder.Sent["correction "+r.ID].Times > 0 {
+		over(AlertOverdue)
+	}
+	return out
+}

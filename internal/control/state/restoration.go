@@ -1,0 +1,47 @@
+package state
+
+import (
+	"reflect"
+
+	"andon/internal/domain/recovery"
+	"andon/ledger"
+	"andon/order"
+)
+
+var restorationEvents = func() (out []declared) {
+	for _, t := range recovery.Types {
+		out = append(out, Event[*recovery.Event]{Type: t, Read: recovery.Read, Fold: foldRestoration, Text: (*recovery.Event).Says,
+			About: func(b *recovery.Event) Subject { return Subject{Corrections: b.Corrections, Inside: b.Incidents()} },
+			Alert: func(_ *State, _ ledger.Entry, b *recovery.Event) []Alert {
+				if !b.Alarms() && !b.Settles {
+					return nil
+				}
+				bare := *b
+				bare.Reason, bare.Whom = "", "its callers"
+				return []Alert{{Event: AlertRestoration, Text: bare.Says(), Detail: b.Reason, Key: b.ID, Over: b.Settles, Alarm: b.Alarms()}}
+			}})
+	}
+	return out
+}()
+
+// foldRestoration puts a restoration's clauses into its corrections. It gives none to one that another command has set back.
+func foldRestoration(s *State, e ledger.Entry, b *recovery.Event, o *order.Order) (func(), error) {
+	next, apply, err := s.Restorations.Fold(metaOf(e), b)
+	was := s.Restorations.Get(b.ID)
+	if err != nil || was == nil || next.State == recovery.Done {
+		return apply, err
+	}
+	clauses, changes := next.Clauses(), []func(){apply}
+	for _, id := range next.Corrections {
+		if r := s.Corrections[id]; r != nil && r.Gone == "" && !reflect.DeepEqual(r.Returned, clauses) && (clauses == nil || was.Holds(&r.Correction)) {
+			changed := r.Correction
+			changed.Returned = clauses
+			o.Put, changes = append(o.Put, changed.Ordered()), append(changes, func() { s.replace(r, changed, e, "staged", b.Says()) })
+		}
+	}
+	return func() {
+		for _, change := range changes {
+			change()
+		}
+	}, nil
+}

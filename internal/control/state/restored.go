@@ -1,0 +1,292 @@
+package state
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+	"andon/ledger"
+	"andon/order"
+)
+
+// Kinds of recovered items that an operator has to review.
+const (
+	RecoveredCorrection = "correction"
+	RecoveredRevocation = "revoked key"
+	RecoveredList       = "list"
+	RecoveredApp        = "application"
+)
+
+type restoredState struct {
+	heads    []order.Position             // every revision made by this ledger, ascending
+	Taken    map[order.Position]time.Time // positions of other histories that were recovered: when their state was issued
+	AsOf     map[string]time.Time         // by kind and id: when the state that it was recovered from was issued
+	Apps     map[string]time.Time         // by name: when an operator last registered or removed the application
+	Open     []*api.Recovered
+	Undone   []api.Undone // recovered corrections that are now in force with other values
+	Reserved time.Time    // when ids were last reserved
+	Why      string       // reason for that
+	Newer    bool         // a gateway has reported newer data since then
+	First    [2]int       // first free numbers of corrections and keys after that
+
+	Erased []order.Erasure // from all entries that erase something
+}
+
+// backupEvents are about data that was recovered after a restore from a backup.
+var backupEvents = []declared{
+	Event[entry.RecoveredBody]{Type: entry.TypeRecovered, Fold: foldRecovered,
+		About: func(b entry.RecoveredBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
+		Text: func(b entry.RecoveredBody) string {
+			return fmt.Sprintf("gateway %s held revision %d, which the ledger had lost: %s, %s, %s and %s recovered", b.Gateway, b.Revision,
+				words.Plural(int64(len(b.Corrections)), "correction"), words.Plural(int64(len(b.Lists)), "list"), words.Plural(int64(len(b.Keys)), "key"), words.Plural(int64(len(b.Revoked)), "revoked key"))
+		}},
+	Event[entry.ReservedBody]{Type: entry.TypeReserved, Fold: foldReserved, Text: func(b entry.ReservedBody) string {
+		return "ids continue at the next full hundred thousand" + because(b.Reason)
+	}},
+	Event[entry.KeptOnBody]{Type: entry.TypeKeptOn, Fold: foldKeptOn, Text: func(b entry.KeptOnBody) string { return b.ID + ", which was recovered, is adopted" + because(b.Reason) }},
+}
+
+// see remembers entries that erase something.
+func (r *restoredState) see(e ledger.Entry) {
+	if entry.Erases(e.Type) {
+		r.Erased = append(r.Erased, entry.ErasureOf(e))
+	}
+}
+
+// Has reports whether a position belongs to this ledger's history, or was recovered.
+func (r *restoredState) Has(p order.Position) bool {
+	if p.Revision == 0 {
+		return true
+	}
+	at, ok := slices.BinarySearchFunc(r.heads, p.Revision, func(h order.Position, n uint64) int { return cmp.Compare(h.Revision, n) })
+	if ok && r.heads[at].Head == p.Head {
+		return true
+	}
+	_, ok = r.Taken[p]
+	return ok
+}
+
+// Since returns when something last changed; for recovered items, when the state that they
+// come from was issued.
+func (r *restoredState) Since(kind, id string, changed time.Time) time.Time {
+	if at, ok := r.AsOf[kind+" "+id]; ok {
+		return at
+	}
+	return changed
+}
+
+// foldRecovered makes the order that puts back what a gateway held. Its revision is higher
+// than the gateway's, so that no revision number has two meanings.
+func foldRecovered(s *State, e ledger.Entry, b entry.RecoveredBody, o *order.Order) (func(), error) {
+	at := order.Position{Revision: b.Revision, Head: b.Head}
+	if b.Revision == 0 || b.Head.IsZero() || s.Restored.Has(at) {
+		return nil, fmt.Errorf("revision %d of another history was recovered before: %w", b.Revision, api.ErrInconsistent)
+	}
+	o.Revision = b.Revision // the next revision is above both this and the ledger's
+	o.Adopted = append([]string{at.Name()}, b.Emergencies...)
+	for _, c := range b.Corrections {
+		if c.ID == "" {
+			return nil, fmt.Errorf("a correction without an id: %w", api.ErrInconsistent)
+		}
+		o.Put = append(o.Put, c.Ordered())
+	}
+	after, setApps := s.foldRecoveredApps(e, &b, o)
+	for _, k := range b.Keys {
+		if k.ID == "" || s.Keys[k.ID] != nil || s.KeyHashes[k.Hash] {
+			return nil, fmt.Errorf("key %q already exists: %w", k.ID, api.ErrInconsistent)
+		}
+		o.PutKeys = append(o.PutKeys, after.KeyForOrder(k))
+	}
+	for _, id := range b.Revoked {
+		if k := s.Keys[id]; k == nil || !k.RevokedAt.IsZero() {
+			return nil, fmt.Errorf("key %q is not in force: %w", id, api.ErrInconsistent)
+		}
+	}
+	o.PutLists, o.DropKeys = b.Lists, b.Revoked
+	replace := make([]func(), len(b.Replaces))
+	var err error
+	for i, r := range b.Replaces {
+		if replace[i], err = s.foldReplaced(e, o, r.By, []string{r.ID}); err != nil {
+			return nil, err
+		}
+	}
+	return func() {
+		for _, end := range replace {
+			end()
+		}
+		setApps()
+		s.recover(&b, e)
+	}, nil
+}
+
+// recover applies what foldRecovered has checked.
+func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
+	r := &s.Restored
+	if r.Taken == nil {
+		r.Taken, r.AsOf = map[order.Position]time.Time{}, map[string]time.Time{}
+	}
+	r.Taken[order.Position{Revision: b.Revision, Head: b.Head}] = b.IssuedAt
+	r.Newer = true
+	reason := fmt.Sprintf("gateway %s held it at revision %d, and the ledger had lost it", b.Gateway, b.Revision)
+	found := func(i api.Recovered) {
+		i.Gateway, i.Revision, i.At = b.Gateway, b.Revision, e.At.UTC()
+		r.AsOf[i.Kind+" "+cmp.Or(i.Name, i.ID)] = b.IssuedAt
+		r.close(i.ID)
+		r.Open = append(r.Open, &i)
+	}
+	for _, c := range b.Corrections {
+		rec := s.Corrections[c.ID]
+		if rec == nil {
+			rec = &Record{CreatedBy: e.Actor, place: len(s.List)}
+			s.Corrections[c.ID] = rec
+			s.List = append(s.List, rec)
+			s.NCorrections = max(s.NCorrections, Number(c.ID, "c-"))
+		}
+		s.Weight -= rec.weight
+		rec.Correction, rec.Gone, rec.weight = c, "", EncodedSize(&c)
+		s.Weight += rec.weight
+		rec.restored(s, e, "recovered", reason)
+		found(api.Recovered{Kind: RecoveredCorrection, ID: c.ID, Says: CorrectionFully(&c)})
+	}
+	for _, id := range b.Ended {
+		if c := s.Corrections[id]; c != nil {
+			r.close(id)
+			r.Open = append(r.Open, &api.Recovered{Kind: RecoveredCorrection, ID: id, Says: CorrectionFully(&c.Correction), Gateway: b.Gateway, Revision: b.Revision, At: e.At.UTC(), Ended: true})
+		}
+	}
+	for _, u := range b.Undone {
+		r.Undone = append(slices.DeleteFunc(r.Undone, func(o api.Undone) bool { return o.ID == u.ID }), u)
+	}
+	for _, l := range b.Lists {
+		old, was := s.Lists[l.Name], order.ListRef{}
+		says := fmt.Sprintf("list %s (%s)", l.Name, words.Plural(int64(l.Entries), "entry"))
+		if old != nil {
+			was, says = old.ListRef, fmt.Sprintf("list %s, changed since the backup: %s now, %d then", l.Name, words.Plural(int64(l.Entries), "entry"), old.Entries)
+			s.Weight -= EncodedSize(old.ListRef)
+		}
+		s.Lists[l.Name] = &ListRecord{ListRef: l, Body: entry.ListBody{List: l, Action: "recovered", Reason: reason}, Since: e.At.UTC(), By: e.Actor, Entry: e.Seq, Revision: s.Revision}
+		s.Weight += EncodedSize(l)
+		found(api.Recovered{Kind: RecoveredList, ID: "list:" + l.Name, Says: says, Name: l.Name, Was: was})
+	}
+	for _, k := range b.Keys {
+		rec := &KeyRecord{Key: k, CreatedAt: e.At.UTC(), CreatedBy: e.Actor, Revision: s.Revision}
+		s.Keys[k.ID], s.KeyHashes[k.Hash] = rec, true
+		s.KeyList = append(s.KeyList, rec)
+		s.Weight += EncodedSize(s.KeyForOrder(k))
+		s.NKeys = max(s.NKeys, Number(k.ID, "k-"))
+		r.AsOf[RecoveredRevocation+" "+k.ID] = b.IssuedAt
+	}
+	for _, id := range b.Revoked {
+		k := s.Keys[id]
+		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
+		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
+		found(api.Recovered{Kind: RecoveredRevocation, ID: id, Says: "key " + id + " of " + k.Org + " is revoked"})
+	}
+	for _, id := range b.Emergencies {
+		s.Adopted[id] = true
+	}
+	s.Adopted[order.Position{Revision: b.Revision, Head: b.Head}.Name()] = true
+}
+
+// close removes an item from the list for review.
+func (r *restoredState) close(id string) {
+	r.Open = slices.DeleteFunc(r.Open, func(i *api.Recovered) bool { return i.ID == id })
+}
+
+// Unseen returns recovered items that still exist and that no operator has reviewed.
+func (s *State) Unseen() (out []*api.Recovered) {
+	for _, i := range s.Restored.Open {
+		switch i.Kind {
+		case RecoveredCorrection:
+			if s.Corrections[i.ID].Gone != "" {
+				continue
+			}
+		case RecoveredList:
+			if l := s.Lists[i.Name]; l == nil || l.Digest == i.Was.Digest { // gone, or again the version of the backup
+				continue
+			}
+		}
+		out = append(out, i)
+	}
+	return out
+}
+
+func foldKeptOn(s *State, e ledger.Entry, b entry.KeptOnBody, _ *order.Order) (func(), error) {
+	if !slices.ContainsFunc(s.Restored.Open, func(i *api.Recovered) bool { return i.ID == b.ID }) {
+		return nil, fmt.Errorf("%q was not recovered: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() {
+		if r := s.Corrections[b.ID]; r != nil { // the operator now counts as its author
+			r.CreatedBy, r.Ratification = e.Actor, nil
+			if b.Ratification != nil {
+				r.Ratification = &Ratified{Ratification: *b.Ratification}
+			}
+			r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: "adopted", Reason: b.Reason, Entry: e.Seq})
+			s.index(r)
+		}
+		s.Restored.close(b.ID)
+	}, nil
+}
+
+func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order) (func(), error) {
+	return func() {
+		s.Restored.Reserved, s.Restored.Why = e.At.UTC(), b.Reason
+		s.Restored.Newer = false
+		for _, n := range []*int{&s.NCorrections, &s.NKeys, &s.NOperators, &s.NAcknowledged, &s.People.NTokens, &s.People.NSessions} {
+			*n = incident.NextFull(*n) - 1
+		}
+		s.Restored.First = [2]int{s.NCorrections + 1, s.NKeys + 1}
+		s.Evidence.Numbers.Reserve(len(s.Evidence.List))
+		s.Retention.Numbers.Reserve(len(s.Retention.Holds))
+		s.Readiness.Numbers.Reserve(len(s.Readiness.Waivers))
+		s.Playbook.Numbers.Reserve(len(s.Playbook.List))
+		s.Join.TokenNumbers.Reserve(len(s.Join.TokenList))
+		s.Join.CredNumbers.Reserve(len(s.Join.CredList))
+		s.Authority.ActNumbers.Reserve(len(s.Authority.ActList))
+		s.Authority.reviewNumbers.Reserve(len(s.Authority.Reviewed))
+		s.Concern.Numbers.Reserve(len(s.Concern.List))
+		s.Drills.Numbers.Reserve(len(s.Drills.All()))
+		s.CaseNumbers.Reserve(len(s.CaseList))
+		if s.Incident.Entries == nil {
+			s.Incident.Entries = incident.NewBook()
+		}
+		s.Book().Reserve()
+		s.Decision.All.Reserve()
+		s.LegalOrders.Reserve()
+		s.Evaluations.Reserve()
+		s.Notices.Restored(e.Seq)
+		s.Restorations.Restored(e.Seq)
+	}, nil
+}
+
+// Recovered returns a recovered item that was not reviewed yet.
+func (s *State) Recovered(id string) (*api.Recovered, error) {
+	items := s.Unseen()
+	if i := slices.IndexFunc(items, func(i *api.Recovered) bool { return i.ID == id }); i >= 0 {
+		return items[i], nil
+	}
+	p := api.NewProblem("not_recovered", strconv.Quote(api.Short(id))+" was not recovered after a restore, or was already adopted or dropped")
+	for _, i := range items[:min(len(items), 20)] {
+		p.Allowed = append(p.Allowed, i.ID)
+	}
+	return nil, p
+}
+
+func foldReinstated(s *State, e ledger.Entry, b entry.ReinstatedBody, o *order.Order) (func(), error) {
+	k := s.Keys[b.ID]
+	if _, err := s.Recovered(b.ID); err != nil || k == nil || k.RevokedAt.IsZero() {
+		return nil, api.ErrInconsistent
+	}
+	o.PutKeys = []order.Key{s.KeyForOrder(k.Key)}
+	return func() {
+		k.RevokedAt, k.Revision = time.Time{}, s.Revision
+		s.Weight += EncodedSize(s.KeyForOrder(k.Key))
+		s.Restored.close(b.ID)
+	}, nil
+}

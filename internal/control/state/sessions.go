@@ -1,0 +1,27 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/ledger"
+	"andon/order"
+)
+
+var reachedEvent = Event[entry.ReachedBody]{Type: entry.TypeReached, Fold: foldReached,
+	About: func(b entry.ReachedBody) Subject { return Subject{Corrections: []string{b.ID}} },
+	Text:  func(b entry.ReachedBody) string { return b.ID + " reaches " + b.Text() }}
+
+func foldReached(s *State, e ledger.Entry, b entry.ReachedBody, o *order.Order) (func(), error) {
+	r := s.Corrections[b.ID]
+	if r == nil || r.Gone != "" || r.Scope.Sessions == nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
+		return nil, fmt.Errorf("correction %q cannot reach these sessions: %w", b.ID, api.ErrInconsistent)
+	}
+	next := r.Correction
+	next.Reached, next.ReachedMore = slices.Concat(r.Reached, b.Sessions), r.ReachedMore || b.More
+	o.Put = []correction.Correction{next.Ordered()}
+	return func() { s.replace(r, next, e, "reached", b.Text()) }, nil
+}

@@ -1,0 +1,216 @@
+// Package state has everything that the control plane knows, computed only from the ledger:
+// the same entries give the same corrections, keys and orders, with the same hashes, in
+// every process that reads them. Each subject has a file with the bodies of its entries and
+// its queries. Each type of entry is declared once, by an Event: how it changes the state,
+// its description, its alerts and what it is about.
+//
+// Only folds change a State. A fold checks the whole entry before it changes anything, and
+// its changes cannot fail.
+package state
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/entry"
+	"andon/internal/control/state/certs"
+	"andon/internal/control/state/concern"
+	"andon/internal/control/state/disclosure"
+	"andon/internal/control/state/mention"
+	"andon/internal/control/state/past"
+	"andon/internal/control/state/signing"
+	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/execution/legalorder"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/report"
+	"andon/internal/domain/preparation/drill"
+	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/domain/recovery/appeal"
+	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/guard"
+	"andon/ledger"
+	"andon/order"
+	"andon/trigger"
+)
+
+// State is the result of all ledger entries. Only Fold changes it. It depends on nothing
+// but the entries: no clock, no randomness, no configuration.
+type State struct {
+	Size uint64    // number of folded entries
+	Last time.Time // At of the last one
+
+	Revision  uint64
+	Head      order.Hash
+	Issued    time.Time
+	LastOrder *order.Order
+
+	Corrections map[string]*Record
+	List        []*Record // in the order of acceptance
+	Unended     []*Record // those of List whose end is not in the ledger; each fold changes it in place
+	Keys        map[string]*KeyRecord
+	KeyList     []*KeyRecord
+	Apps        map[string]*AppRecord
+	KeyHashes   map[string]bool
+	Operators   map[string]*Operator
+	Tokens      map[[sha256.Size]byte]*Operator
+
+	OperatorList []string // in the order of creation
+	Requests     map[RequestID]*answered
+	Adopted      map[string]bool
+	Points       map[string]*entry.PointBody
+	Lists        map[string]*ListRecord
+	Effects      map[string]*Effects // by kind and class
+	Cases        map[string]*custody.Case
+	CaseList     []string // in the order of opening
+	Weight       int      // encoded size of the corrections and keys in force, in bytes
+
+	NCorrections, NKeys, NOperators, NAcknowledged int
+	CaseNumbers                                    incident.Numbering
+
+	Open Open
+	Past past.Versions
+
+	parts // state of each subject
+}
+
+func New() *State {
+	return &State{
+		Corrections: map[string]*Record{}, Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},
+		Operators: map[string]*Operator{}, Tokens: map[[sha256.Size]byte]*Operator{},
+		Requests: map[RequestID]*answered{}, Adopted: map[string]bool{}, Points: map[string]*entry.PointBody{}, Lists: map[string]*ListRecord{}, Effects: map[string]*Effects{}, Cases: map[string]*custody.Case{},
+	}
+}
+
+// foldEntry is Fold without its recovery from panics.
+func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
+	if e.Seq != s.Size {
+		return nil, fmt.Errorf("entry %d instead of %d: %w", e.Seq, s.Size, api.ErrInconsistent)
+	}
+	o := &order.Order{}
+	apply, about, err := s.prepare(e, o)
+	if err != nil {
+		return nil, err
+	}
+	if o.Empty() {
+		o = nil
+	} else {
+		o.MarkPseudonyms(s.ListsPseudonyms)
+		o.Revision, o.Prev, o.IssuedAt = max(o.Revision, s.Revision)+1, s.Head, e.At.UTC()
+		head, err := o.Head()
+		if err != nil {
+			return nil, err
+		}
+		s.Revision, s.Head, s.Issued, s.LastOrder = o.Revision, head, o.IssuedAt, o
+		s.Restored.heads = append(s.Restored.heads, order.Position{Revision: s.Revision, Head: s.Head})
+	}
+	apply()
+	s.Authority.executed(e, o)
+	s.follow(e, about)
+	s.Mentions.See(e, about.Corrections, o, s.Authority.Reviews, s.mentioned)
+	s.Restored.see(e)
+	s.remember(e, o)
+	s.Size, s.Last = e.Seq+1, e.At
+	return o, nil
+}
+
+// Prepare checks an entry and fills in its order. apply then changes the state; it cannot
+// fail, and runs after the revision has moved.
+func (s *State) Prepare(e ledger.Entry, o *order.Order) (apply func(), err error) {
+	apply, _, err = s.prepare(e, o)
+	return apply, err
+}
+
+func (s *State) prepare(e ledger.Entry, o *order.Order) (apply func(), about Subject, err error) {
+	d := events[e.Type]
+	if d == nil {
+		return nil, about, errors.New("unknown entry type: the ledger was written by a newer version of Andon; use that version or a later one")
+	}
+	return d.fold(s, e, o)
+}
+
+func foldPoint(s *State, _ ledger.Entry, b entry.PointBody, _ *order.Order) (func(), error) {
+	return func() { s.Points[b.Name] = &b }, nil
+}
+
+func foldPointRemoved(s *State, _ ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
+	return func() { delete(s.Points, b.Name) }, nil
+}
+
+// Number returns n of an id such as "c-n"; 0 if the id has another form.
+func Number(id, prefix string) int {
+	rest, ok := strings.CutPrefix(id, prefix)
+	n, err := strconv.Atoi(rest)
+	if !ok || err != nil || n < 0 {
+		return 0
+	}
+	return n
+}
+
+// EncodedSize returns about how many bytes v adds to a full state.
+func EncodedSize(v any) int {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return 0
+	}
+	return len(b) + 1
+}
+
+// Fold applies the next entry. If the entry makes a new revision, Fold returns its order.
+// On error the state is unchanged, unless the error wraps guard.ErrPanic: then the state
+// may be inconsistent and must not be used again.
+func (s *State) Fold(e ledger.Entry) (o *order.Order, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			o, err = nil, fmt.Errorf("%w: %v\n%s", guard.ErrPanic, p, debug.Stack())
+		}
+	}()
+	return s.foldEntry(e)
+}
+
+// parts has the state of each subject.
+type parts struct {
+	Authority authorityState
+	Plan      planState
+	Readiness readinessState
+	People    peopleState
+	Join      certs.Gateways
+	CA        certs.Authorities
+	Signing   signing.Keys
+	Incident  incidentState
+	Decision  decisionState
+	Playbook  playbookState
+	Evidence  evidenceState
+	Witness   witnessState
+	Concern   concern.All
+	Alert     alertState
+	Reminder  reminderState
+	Triggers  trigger.History
+	Reports   report.Book
+	Measures  measure.Book
+	Notices   notice.Book
+	Verdicts  verdict.Book
+	Retention retentionState
+	Restored  restoredState
+
+	AfterActions afteraction.Book
+
+	Disclosures  disclosure.Log
+	Mentions     mention.Index
+	Evaluations  evaluation.Book
+	Appeals      appeal.Book
+	LegalOrders  legalorder.Book
+	Drills       drill.Book
+	Restorations recovery.Book
+}

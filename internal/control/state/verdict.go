@@ -1,0 +1,19 @@
+package state
+
+import (
+	"strings"
+
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/ledger"
+)
+
+var verdictEvents = []declared{
+	Event[verdict.Change]{Type: verdict.Type, Fold: into(func(s *State) *verdict.Book { return &s.Verdicts }, (*verdict.Book).Fold), Text: verdict.Change.Text,
+		About: func(b verdict.Change) Subject { return Subject{Corrections: b.Corrections()} },
+		Alert: func(_ *State, _ ledger.Entry, b verdict.Change) []Alert {
+			if failed := verdict.Failed(b.State); failed || verdict.Failed(b.Was) {
+				return []Alert{{Event: AlertProbe, Text: strings.TrimSuffix(b.Text(), ": "+b.Why), Detail: b.Why, Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
+			}
+			return nil
+		}},
+}

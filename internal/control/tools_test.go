@@ -1,0 +1,47 @@
+package control
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// The preview and the answer of the command warn about a tool that no recorded call has
+// offered under this name, unless a gateway does not report its tools.
+func TestToolsThatNobodyOffersAreSaid(t *testing.T) {
+	w := newWorld(t, nil)
+	answers := map[string]*order.Preview{
+		"gw-1": {Gateway: "gw-1", Recorded: 70, Tools: []order.ToolOffered{{Name: "exec_command", Similar: []string{"exec"}}, {Name: "read", Requests: 3}, {Name: "mail"}}},
+		"gw-2": {Gateway: "gw-2", Recorded: 30, Tools: []order.ToolOffered{{Name: "exec_command", Similar: []string{"Bash", "exec"}}, {Name: "read"}}},
+	}
+	for _, name := range []string{"gw-1", "gw-2"} {
+		g := w.gate(name, true)
+		_, err := g.bus.Subscribe(order.SubjectLive, func(m bus.Msg) {
+			data, _ := json.Marshal(answers[name])
+			m.Respond(data)
+		})
+		must(t, err)
+		must(t, g.bus.Flush(t.Context()))
+	}
+	body := `{"kind":"capability","params":{"disable":["web_search","tool:exec_command","tool:read","tool:mail"]},"scope":{"orgs":["acme"]},"reason":"r"}`
+	var v api.Preview
+	w.ok(200, "POST", "/corrections/preview", body, &v)
+	made := w.create(body)
+	for where, list := range map[string][]api.Warning{"preview": v.Warnings, "answer": made.Warnings} {
+		var said []api.Warning
+		for _, x := range list {
+			if x.Code == "unknown_tool" {
+				said = append(said, x)
+			}
+		}
+		if len(said) != 1 || said[0].Field != "params.disable[1]" ||
+			!strings.HasPrefix(said[0].Detail, `none of the 100 recorded calls has offered a tool called "exec_command"; they offer tool:Bash, tool:exec; "shell" covers`) {
+			t.Errorf("%s: %+v", where, said)
+		}
+	}
+}

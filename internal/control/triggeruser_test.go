@@ -1,0 +1,105 @@
+package control
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/plan"
+)
+
+// oneUser gives mallory the pseudonym that the gateways of these tests report.
+type oneUser struct{}
+
+func (oneUser) ID() string  { return "test" }
+func (oneUser) Key() []byte { return nil }
+
+func (oneUser) Of(name string) string {
+	if name == "mallory" {
+		return "~0123456789abcdef"
+	}
+	return "~ffffffffffffffff"
+}
+
+// TestANameCountsWithItsPseudonym: in the subject of a signal, in its data, and in the trigger's where.
+func TestANameCountsWithItsPseudonym(t *testing.T) {
+	w := triggerWorld(t, func(t *plan.Trigger) {
+		t.Per, t.Playbook, t.Where = "user", "misused-user", map[string]string{"user": "mallory"}
+	},
+		func(c *core.Config) { c.Pseudonyms = oneUser{} })
+	w.hits(w.key(`{"org":"acme"}`), 3)
+	for i, about := range []string{`"users":["eve"]}`, `"users":["Mallory"]}`, `"models":["sim-large"]},"data":{"user":"mallory"}`} {
+		if v := w.triggers(); v.Fired > 0 {
+			t.Fatalf("fired before signal %d: %s", i, jsonText(v))
+		}
+		w.ok(201, "POST", "/signals", fmt.Sprintf(`{"type":"filter.matched","source":"classifier","title":"match %d","subject":{"orgs":["acme"],%s}`, i, about), nil)
+	}
+	if f := w.fires(1).Latest[0]; f.Count != 5 || f.Subject != "user ~0123456789abcdef of acme" {
+		t.Error(jsonText(f))
+	}
+}
+
+func TestATriggerOverAnUnknownTypeIsRefused(t *testing.T) {
+	w := triggerWorld(t, nil)
+	p := w.triggerPlan(func(t *plan.Trigger) { t.Signal = "filter.macthed" })
+	raw, err := p.Canonical()
+	must(t, err)
+	for path, body := range map[string]string{"/plan": applyBody(t, p, 1), "/triggers/test": `{"plan":` + string(raw) + `}`} {
+		var problem api.Problem
+		if w.do("POST", apiRoot+path, body, &problem); !strings.Contains(problem.Detail, `did you mean "filter.matched"`) {
+			t.Errorf("%s: %s", path, jsonText(problem))
+		}
+	}
+}
+
+// TestAlertsOfATriggerNameItsContainment, and end only what was sent.
+func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
+	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case"}} {
+		all, pager := newReceived(t, "all", "incident", "case"), newReceived(t, "pager", "page")
+		w := triggerWorld(t, func(t *plan.Trigger) { t.Severity = severity }, func(c *core.Config) {
+			c.Alerts, c.AlertFile = []core.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}, filepath.Join(c.Signals, "alerts.json")
+		})
+		all.clock.Store(w.clock)
+		pager.clock.Store(w.clock)
+		w.hits(w.key(`{"org":"acme"}`), 5)
+		told := all.wait(t, len(want))
+		for i, event := range want {
+			if !strings.HasPrefix(told[i], event+" ") || strings.Contains(told[i], "in force as c-1") != (i == len(want)-1) {
+				t.Errorf("SEV-%d: %q", severity, told)
+			}
+		}
+		if severity == 2 {
+			w.clock.advance(time.Hour) // nobody has looked
+			soon(t, "a page names the containment", func() bool { return strings.Contains(fmt.Sprint(pager.told(t)), "c-1 is in force") })
+			continue
+		}
+		w.ok(200, "POST", "/corrections/c-1/extend", `{"for":"2h","reason":"looked"}`, nil)
+		if told = all.wait(t, 3); !strings.HasPrefix(told[2], "alert.case.over ") || !strings.Contains(told[2], "t-1") {
+			t.Errorf("after an operator has acted: %q", told)
+		}
+	}
+}
+
+func TestTheWrongIDGetsAHint(t *testing.T) {
+	w := triggerWorld(t, nil)
+	key := w.key(`{"org":"globex"}`)
+	w.key(`{"org":"acme"}`)
+	w.hits(key, 5)
+	w.fires(1)
+	const block = `{"kind":"access","params":{"mode":"block"},"reason":"r",`
+	if p := w.bad(422, "invalid_field", "POST", "/corrections", block+`"scope":{"orgs":["acme"]},"incident":"t-1"}`); !strings.Contains(p.Hint, "i-1") {
+		t.Errorf("a case as the incident: %+v", p)
+	}
+	if p := w.bad(422, "unknown_model", "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"reason":"r","scope":{"models":["k-1"]}}`); !strings.Contains(p.Hint, "block key=k-1") {
+		t.Errorf("a key as the model: %+v", p)
+	}
+	var made any
+	w.ok(201, "POST", "/corrections", block+`"scope":{"orgs":["acme"],"keys":["k-1"]}}`, &made)
+	if text := jsonText(made); !strings.Contains(text, "k-1 belongs to org") {
+		t.Errorf("a key of another org: %s", text)
+	}
+}

@@ -1,0 +1,186 @@
+package channel
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/domain/execution/delivery/egress"
+	"andon/internal/domain/execution/notice"
+)
+
+const (
+	maxReply = 4 << 10 // bytes of a response that are read
+
+	// MaxRetryAfter is the longest wait that a receiver can ask for.
+	MaxRetryAfter = time.Hour
+)
+
+// URL returns the address that is posted to. That of a chat may be its secret.
+func (t Target) URL() string {
+	if t.Kind == Chat && t.Secret != "" {
+		return t.Secret
+	}
+	return t.Address
+}
+
+func badURL(to Target) *Failure {
+	switch u, err := url.Parse(to.URL()); {
+	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
+		return Unusable("the chat has no URL; give that of its incoming webhook as address, or as secret")
+	case egress.Example(u.Hostname()):
+		return Unusable("its address is an example; write the real one into the plan")
+	}
+	return nil
+}
+
+// Key returns the bytes of a secret of Standard Webhooks. The error does not contain the secret.
+func Key(secret string) ([]byte, error) {
+	text, ok := strings.CutPrefix(secret, "whsec_")
+	switch {
+	case secret == "":
+		return nil, errors.New("missing: whsec_ and 24 to 64 random bytes in base64, the same as the endpoint has")
+	case !ok:
+		return nil, errors.New("does not begin with whsec_")
+	}
+	b, err := base64.StdEncoding.DecodeString(text)
+	if err != nil {
+		return nil, errors.New("what follows whsec_ is not base64")
+	}
+	if len(b) < 24 || len(b) > 64 {
+		return nil, fmt.Errorf("has %d bytes after whsec_; must have 24 to 64", len(b))
+	}
+	return b, nil
+}
+
+// Signature signs a request by Standard Webhooks 1.0.
+type Signature struct {
+	Key []byte
+	ID  string
+	At  time.Time // of this attempt
+}
+
+func (s *Signature) set(h http.Header, payload []byte) {
+	at := strconv.FormatInt(s.At.Unix(), 10)
+	m := hmac.New(sha256.New, s.Key)
+	m.Write([]byte(s.ID + "." + at + "."))
+	m.Write(payload)
+	h.Set("Webhook-Id", s.ID)
+	h.Set("Webhook-Timestamp", at)
+	h.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(m.Sum(nil)))
+}
+
+// Post sends a value as JSON, signed unless signed is nil. A response other than 2xx is a *Failure.
+func Post(ctx context.Context, client *http.Client, address string, v any, signed *Signature) (status int, err error) {
+	payload, err := json.Marshal(v, json.Deterministic(true))
+	if err != nil {
+		return 0, Unusable("the message cannot be encoded: %v", err)
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(payload))
+	if err != nil {
+		return 0, Unusable("its address is not a URL")
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("User-Agent", "andon")
+	if signed != nil {
+		signed.set(req.Header, payload)
+	}
+	resp, err := client.Do(req)
+	if refused, ok := errors.AsType[*egress.Refused](err); ok {
+		return 0, Unusable("%v", refused)
+	}
+	if u, ok := errors.AsType[*url.Error](err); ok {
+		err = u.Err // without the address, which may contain a secret
+	}
+	if err != nil {
+		return 0, err
+	}
+	defer resp.Body.Close()
+	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxReply)) // so that the connection can be reused
+	if resp.StatusCode/100 != 2 {
+		return resp.StatusCode, refusal(resp)
+	}
+	return resp.StatusCode, nil
+}
+
+func refusal(resp *http.Response) *Failure {
+	status := resp.StatusCode
+	f := &Failure{Cause: fmt.Sprintf("it answered %d %s; success is 2xx", status, http.StatusText(status)), Status: status, Permanent: status < 500,
+		After: RetryAfter(resp.Header, time.Now())}
+	switch {
+	case status == http.StatusRequestTimeout, status == http.StatusTooEarly, status == http.StatusTooManyRequests:
+		f.Permanent = false
+	case f.Gone():
+		f.Cause = "it answered 410: it is permanently gone"
+	case status/100 == 3:
+		f.Cause = fmt.Sprintf("it answered %d; redirects are not followed: configure the target address instead", status)
+	}
+	return f
+}
+
+// RetryAfter returns how long a receiver asks to wait, at most MaxRetryAfter; 0 if it does not.
+func RetryAfter(h http.Header, now time.Time) time.Duration {
+	text := strings.TrimSpace(h.Get("Retry-After"))
+	if n, err := strconv.ParseUint(text, 10, 31); err == nil {
+		return min(time.Duration(n)*time.Second, MaxRetryAfter)
+	}
+	if t, err := http.ParseTime(text); err == nil {
+		if sent, err := http.ParseTime(h.Get("Date")); err == nil {
+			now = sent // use the receiver's clock
+		}
+		return min(max(t.Sub(now), 0), MaxRetryAfter)
+	}
+	return 0
+}
+
+func (s *Sender) webhook(ctx context.Context, to Target, m *Message) error {
+	key, err := Key(to.Secret)
+	if err != nil {
+		return Unusable("its secret in control.notices.secrets is wrong: %v", err)
+	}
+	payload := struct {
+		Type      string    `json:"type"`
+		Timestamp time.Time `json:"timestamp"`
+		Data      *Message  `json:"data"`
+	}{"notice." + m.Kind, m.At, m}
+	_, err = Post(ctx, s.HTTP, to.Address, payload, &Signature{key, m.ID, s.Now()})
+	return err
+}
+
+// slackText escapes what Slack would read as a mention or a link, such as <!channel>.
+var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
+
+func (s *Sender) chat(ctx context.Context, to Target, m *Message) error {
+	payload := map[string]any{"text": slackText.Replace("*" + m.Subject + "*\n" + m.withLink()), "unfurl_links": false}
+	_, err := Post(ctx, s.HTTP, to.URL(), payload, nil)
+	return err
+}
+
+// pagerDuty triggers one alert for a thread, and resolves it with the last message.
+func (s *Sender) pagerDuty(ctx context.Context, to Target, m *Message) error {
+	event := map[string]any{"routing_key": to.Secret, "dedup_key": m.Thread, "event_action": "resolve"}
+	if m.Kind != notice.Last {
+		severity := "critical"
+		if m.Kind == notice.Test || m.Exercise {
+			severity = "info"
+		}
+		event["event_action"], event["client"] = "trigger", "Andon"
+		event["links"] = []map[string]string{{"href": m.AckURL, "text": "Read and acknowledge"}}
+		event["payload"] = map[string]any{"summary": m.Subject, "source": "andon", "severity": severity, "timestamp": m.At,
+			"custom_details": map[string]string{"text": m.Text, "notice": m.Notice}}
+	}
+	_, err := Post(ctx, s.HTTP, to.Address, event, nil)
+	return err
+}

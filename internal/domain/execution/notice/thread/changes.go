@@ -1,0 +1,142 @@
+package thread
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/domain/execution/notice"
+)
+
+// Marks of the lines of an update.
+const (
+	markNew     = " (new)"
+	markAnother = " (new: another restriction of this kind)"
+	markChanged = " (changed)"
+)
+
+var unmark = strings.NewReplacer(markNew, "", markAnother, "", markChanged, "")
+
+// mark says how a line differs from an earlier message; "" if it does not, or if there is none.
+func (x *item) mark(before *notice.Notice) string {
+	if before == nil {
+		return ""
+	}
+	added, changed := 0, false
+	for _, r := range x.of {
+		if !slices.Contains(before.Corrections, r.ID) {
+			added++
+		} else if r.Changed.After(before.WrittenAt) { // a ratification changes no line, nor does a further user who is taken out
+			changed = changed || fewer(r) != "" || !strings.Contains(unmark.Replace(before.Text)+"\n", x.text+"\n")
+		}
+	}
+	switch {
+	case added == len(x.of):
+		return markNew
+	case added > 0:
+		return markAnother
+	case changed:
+		return markChanged
+	}
+	return ""
+}
+
+// was quotes the line that a changed one replaces; nothing if the earlier message has none or several that fit.
+func (x *item) was(before *notice.Notice) (out []string) {
+	models, _, _ := strings.Cut(x.text, ": ")
+	for line := range strings.SplitSeq(unmark.Replace(before.Text), "\n") {
+		if strings.HasPrefix(line, "- "+models+": ") && strings.Contains(line, Does(&x.of[0].Correction)) {
+			out = append(out, `Our earlier message said: "`+line[len("- "):]+`"`)
+		}
+	}
+	if len(out) > 1 || slices.ContainsFunc(x.of, func(r *Restriction) bool { return fewer(r) != "" }) { // that line says what has changed
+		return nil
+	}
+	return out
+}
+
+// Before returns the message that an operator's update is compared with: the latest that has described the
+// restrictions, if it is the same for all parties. Else it returns nil.
+func (s *Situation) Before(told Told, parties []Party, about []*Restriction) (before *notice.Notice) {
+	for i, p := range parties {
+		h := told[[2]string{p.Contact, p.Thread}]
+		if h == nil || h.Over() {
+			return nil
+		}
+		n := h.listing(s.Restrictions)
+		if n == nil || i > 0 && n != before {
+			return nil
+		}
+		before = n
+	}
+	if before == nil || s.omits(before, about) {
+		return nil
+	}
+	return before
+}
+
+// omits reports whether a restriction of an earlier message is in force, and not among those of the next one.
+func (s *Situation) omits(before *notice.Notice, about []*Restriction) bool {
+	return slices.ContainsFunc(s.Restrictions, func(r *Restriction) bool {
+		return !r.Ended && slices.Contains(before.Corrections, r.ID) && !slices.Contains(IDs(about), r.ID)
+	})
+}
+
+// changes lists what has changed since an earlier message and has no line to mark: restrictions that no
+// longer apply, the end and the fallback. The last two are compared only if that message shows them.
+func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fields, before *notice.Notice) (out []string) {
+	if before == nil {
+		return nil
+	}
+	for _, r := range s.Restrictions {
+		if !slices.Contains(before.Corrections, r.ID) || slices.ContainsFunc(about, func(x *Restriction) bool { return x.ID == r.ID || x.With == r.ID && !r.Ended }) {
+			continue
+		}
+		over := *r
+		over.Ended = true
+		text := "No longer applies: " + line(audience, &over)
+		if slices.ContainsFunc(about, r.resembles) {
+			text += " (but another restriction of this kind does)"
+		}
+		if !slices.Contains(out, text) {
+			out = append(out, text)
+		}
+	}
+	_, rest, shown := strings.Cut(before.Text, "\nUntil: ")
+	if until, _, _ := strings.Cut(rest, "\n"); shown && until != cmp.Or(f.Until, "further notice") {
+		out = append(out, "The end has changed. It was: until "+until)
+	}
+	switch had := strings.Contains(rest, "\nServed instead: "); {
+	case !shown:
+	case had && len(f.Instead) == 0:
+		out = append(out, "No other model is served instead any more")
+	case len(f.Instead) > 0 && !strings.Contains(rest, "\nServed instead: "+f.Instead.String()+"."):
+		text := "Now served instead: " + f.Instead.String()
+		if slices.ContainsFunc(about, func(r *Restriction) bool { return len(r.Instead) > 0 && r.back() != correction.BackToNone }) {
+			text += ", for the calls that are still restricted"
+		}
+		out = append(out, text)
+	}
+	return out
+}
+
+// resembles reports whether x still does the same as r to some calls of one of its models, or stops it at another level.
+func (r *Restriction) resembles(x *Restriction) bool {
+	a, b := r.Scope.Models, x.Scope.Models
+	meet := len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(model string) bool { return slices.Contains(b, model) })
+	same := Does(&r.Correction) == Does(&x.Correction) || r.Level() > 0 && x.Level() > 0
+	return meet && same && !x.Ended && x.back() < correction.BackCapped
+}
+
+// repeats reports whether an update would say only what a message that Andon wrote has said, such as when the end
+// of one restriction moves and another has none. It is false if that message's text does not show it.
+func (s *Situation) repeats(before *notice.Notice, audience string, about []*Restriction) bool {
+	if before.Situation == "" || !slices.Equal(before.Corrections, IDs(about)) {
+		return false
+	}
+	f, text := s.Fields(audience, notice.Update, about, before), unmark.Replace(before.Text)+"\n"
+	_, reason, _ := strings.Cut(text, "\nReason: ")
+	reason, _, _ = strings.Cut(reason, "\n")
+	return len(f.Changes) == 0 && reason == f.Reason && strings.Contains(text, "\nUntil: ") && strings.Contains(text, ":\n- "+strings.Join(f.What, "\n- ")+"\n\n")
+}

@@ -1,0 +1,140 @@
+package thread
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"andon/correction"
+	"andon/internal/domain/execution/notice"
+)
+
+// texts releases what is due, and returns the texts by contact.
+func (s *story) texts() map[string]string {
+	out := map[string]string{}
+	for _, m := range Due(&s.Situation, s.told) {
+		f := s.Fields(m.Audience, m.Kind, m.Restrictions, m.Before)
+		_, text := Write(s.Plan, m.Audience, m.Kind, &f)
+		s.release(m)
+		for _, p := range m.Parties {
+			out[p.Contact], s.told[[2]string{p.Contact, p.Thread}].Notice.Text = text, text
+		}
+	}
+	return out
+}
+
+func (s *story) counts(text string, want map[string]int) {
+	s.Helper()
+	for part, n := range want {
+		if strings.Count(text, part) != n {
+			s.Errorf("want %d of %q in:\n%s", n, part, text)
+		}
+	}
+}
+
+func TestAnUpdateSaysWhatHasChanged(t *testing.T) {
+	s := newStory(t)
+	large := s.stop("large")
+	s.counts(s.texts()["acme-desk"], map[string]int{"(new": 0, "Changes": 0})
+
+	small := s.stop("small", "acme")
+	large.Changed = s.now() // ratified
+	s.counts(s.texts()["acme-desk"], map[string]int{"small: the model is stopped (new)": 1, "large: the model is stopped\n": 1, "Changes": 0})
+
+	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Kind: notice.Update}}, []Party{s.told[[2]string{"acme-desk", "i-1"}].Party}) // an operator's own words
+	s.lift(small)
+	large.Returned, large.Changed = []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.1}}, s.now()
+	all := s.texts()
+	s.counts(all["acme-desk"], map[string]int{"(stage 1) (changed)": 1, "No longer applies: small": 1, "(new": 0})
+	s.counts(all["initech-desk"], map[string]int{"(stage 1) (changed)": 1, "small": 0})
+
+	large.ExpiresAt, large.Instead, large.Changed = s.now(), []string{"small"}, s.now()
+	s.counts(s.texts()["acme-desk"], map[string]int{"(changed)": 0, "It was: until further notice": 1, "Now served instead: small": 1, "No longer": 0})
+}
+
+func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
+	s := newStory(t)
+	block := func() *Restriction {
+		r := s.stop("large", "acme")
+		r.Kind, r.Params, r.Scope.Users = correction.Access, correction.Params{Mode: "block"}, []string{"eve"}
+		return r
+	}
+	first := block()
+	s.texts()
+	second := block()
+	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, markAnother: 1})
+	second.TakenOut, second.Changed = 1, s.now()
+	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, "no longer covers some": 1, markChanged: 1})
+	s.lift(first)
+	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies": 1, "but another restriction": 1, markChanged: 0})
+}
+
+// says releases an operator's message about the restrictions in force: a text, or with "" the template.
+func (s *story) says(text string, p Party) {
+	p.Thread = s.Thread
+	about := s.Concerning([]Party{p})
+	if f := s.Fields(p.Audience, notice.First, about, nil); text == "" {
+		_, text = Write(s.Plan, p.Audience, notice.First, &f)
+	}
+	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Thread: s.Thread, Kind: notice.First, Text: text, Corrections: IDs(about)}}, []Party{p})
+}
+
+func TestAnUpdateIsDueWhenTheStatusPageIsOutdated(t *testing.T) {
+	for _, text := range []string{"", "Some calls fail."} {
+		s := newStory(t)
+		s.Plan, s.Staff = nil, nil
+		large, small := s.stop("large"), s.stop("small")
+		s.says(text, Party{Audience: notice.Public})
+		large.Changed = s.now() // ratified
+		s.due()
+		s.lift(small)
+		s.due("update public [c-1] needs 1")
+		s.due()
+
+		s.says(text, Party{Audience: notice.Public})
+		if s.stop("other"); text == "" {
+			s.due("update public [c-1 c-3] needs 1")
+		}
+		s.due()
+		large.Returned, large.Changed = []correction.Clause{{Scope: correction.Scope{All: true}}}, s.now()
+		s.due("update public [c-1 c-3] needs 1")
+	}
+}
+
+func TestAnUpdateIsComparedWithAnOperatorsMessage(t *testing.T) {
+	s := newStory(t)
+	acme := Party{Contact: "acme-desk", Audience: notice.Customers, Orgs: []string{"acme"}, Follows: true}
+	s.stop("large")
+	small := s.stop("small")
+	s.says("", acme)
+	s.lift(small)
+	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies: small": 1})
+}
+
+func TestNoUpdateRepeatsTheMessageBefore(t *testing.T) {
+	s := newStory(t)
+	large, small := s.stop("large"), s.stop("small")
+	s.texts()
+	large.ExpiresAt, large.Changed = s.now().Add(time.Hour), s.now() // the other has no end
+	s.due("update dependants [c-1] needs 0 globex-desk")             // it hears only of this one
+	large.PublicReason = "a fault"
+	s.counts(s.texts()["acme-desk"], map[string]int{"a fault": 1})
+	small.ExpiresAt, small.Changed = large.ExpiresAt, s.now()
+	s.counts(s.texts()["acme-desk"], map[string]int{"The end has changed": 1})
+}
+
+func TestEachOfSeveralReasonsNamesItsRestrictions(t *testing.T) {
+	s := newStory(t)
+	s.stop("large")
+	s.stop("small").PublicReason = "a fault"
+	s.counts(s.Fields(notice.Public, notice.First, s.Restrictions, nil).Reason, map[string]int{`a fault (for "small: `: 1, `maintenance (for "large: `: 1})
+}
+
+func TestPeriodsThatTouchInPrintAreJoined(t *testing.T) {
+	s := newStory(t)
+	from, gap, until := s.now(), s.now(), s.now()
+	a := Applied{Periods: []Period{{from, gap.Add(time.Second)}, {gap.Add(30 * time.Second), until}}}
+	s.counts(a.String(), map[string]int{Clock(from): 1, Clock(gap): 0, Clock(until): 1, partOfTheTime: 1})
+	a.Periods[1].Until = time.Time{}
+	s.counts(a.String(), map[string]int{Clock(from): 1, "until": 0})
+}

@@ -1,0 +1,203 @@
+package thread
+
+import (
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/domain/execution/notice"
+	"andon/plan"
+)
+
+// Situation is what there is to tell about an incident, or about corrections without one.
+type Situation struct {
+	Thread       string
+	Incident     string // "": there is none
+	Restrictions []*Restriction
+	Plan         *plan.Plan // nil: none is in force
+	Staff        []string   // contacts of those who are on call, command or own a model
+
+	// Withholds reports whether another correction keeps a fallback from an org, or with "" from all. It may be nil.
+	Withholds func(cor *correction.Correction, org, fallback string) bool
+
+	Exercise     bool
+	Closed       bool
+	Confidential bool // no message leaves the organisation without an operator, except the last
+	AutoRelease  bool // a playbook releases the messages to customers
+	Quiet        bool // no first message is due; those that an operator sends still get their last
+}
+
+// Restriction is a correction of a situation.
+type Restriction struct {
+	correction.Correction
+	Changed time.Time
+	Ended   bool
+	With    string // the stop in whose place it gives dependants their fallback
+	Foreign bool   // it has moved to another incident, and concerns only those who were told of it
+	Covered bool   // the stops that dependants got with it cover all that it excepts
+	Instead []string
+
+	TakenOut int      // how many values have left the users of its scope
+	Listed   []string // the dimensions of the lists in its scope, such as "users"
+
+	Withdrawn bool // a restoration has taken back access that it had given
+
+	Reaches func(org string) bool // whether it can affect the org
+	Seen    func(org string) bool // whether it affects recorded or running calls of the org; nil: not known yet
+	Hit     func(org string) bool // whether it has refused, ended or changed a call of the org; nil: not known yet
+	Links   func(org string) bool // whether a link can lead it to an org outside its scope; nil: never
+
+	AppliedTo func(org string) *Applied // nil: it is taken to have applied from its start to its end
+
+	readers *Applied // when it applied to the readers of a last message; nil: it is described for all callers
+	orgs    []string // of the readers of a message, while it is lifted in stages; none: it is described for all callers
+}
+
+// back says how far access has been given back to the readers of a message.
+func (r *Restriction) back() correction.Back { return r.BackTo(r.orgs...) }
+
+// widestStage returns the number of the last open stage that may give something back to the readers; 0 if none does.
+func (r *Restriction) widestStage() (n int) {
+	for n = len(r.Returned); n > 0; n-- {
+		if r.Keeping(func(cl *correction.Clause) bool { return cl == &r.Returned[n-1] }).BackTo(r.orgs...) != correction.BackToNone {
+			break
+		}
+	}
+	return n
+}
+
+// Partial reports whether the restriction affects only some calls of the orgs that it reaches.
+func (r *Restriction) Partial() bool {
+	s := &r.Scope
+	return r.Params.Mode != "allow_only" && (s.When != "" ||
+		len(s.Users)+len(s.IPs)+len(s.Sessions)+len(s.Lists)+len(s.Attributes)+len(s.Tiers)+len(s.Countries)+len(s.Surfaces)+len(s.Tools)+len(s.UseCases) > 0)
+}
+
+// names reports whether the restriction is aimed at the orgs that it reaches.
+func (r *Restriction) names() bool {
+	return r.Params.Mode != "allow_only" && len(r.Scope.Orgs)+len(r.Scope.Keys) > 0
+}
+
+// NeedsRecord reports whether only recorded calls can tell whom of the plan a restriction affects.
+func (s *Situation) NeedsRecord(r *Restriction) bool {
+	if r.Ended || r.Foreign || s.Plan == nil {
+		return false
+	}
+	if r.Links != nil || slices.ContainsFunc(s.Plan.Dependants, func(d plan.Dependant) bool {
+		return s.ofOtherModels(r, d.Models) && slices.ContainsFunc(d.Orgs, r.Reaches)
+	}) {
+		return true
+	}
+	if r.names() {
+		return false
+	}
+	return r.Partial() && len(s.Plan.Dependants) > 0 || slices.ContainsFunc(s.Plan.Contacts, func(c plan.Contact) bool { return len(c.Orgs) > 0 })
+}
+
+// hits returns the restrictions in force that affect a party. told are those that it has heard of.
+func (s *Situation) hits(p *Party, told []string) (out []*Restriction) {
+	for _, r := range s.Restrictions {
+		if known := slices.Contains(told, r.ID); !r.Ended && (known || !r.Foreign) && s.affects(r, p, known, len(told) > 0) {
+			out = append(out, r)
+		}
+	}
+	all := slices.Clone(out)
+	return slices.DeleteFunc(out, func(r *Restriction) bool { // a dependant hears of its own fallback instead
+		return slices.ContainsFunc(all, func(own *Restriction) bool { return own.With == r.ID && slices.Equal(own.Scope.Models, r.Scope.Models) })
+	})
+}
+
+func (s *Situation) affects(r *Restriction, p *Party, known, inThread bool) bool {
+	if len(p.Orgs) == 0 {
+		return r.With == ""
+	}
+	if (known || r.Hit != nil) && slices.ContainsFunc(p.Orgs, func(org string) bool {
+		return (known || r.Hit(org)) && (r.Reaches(org) || r.Links != nil && r.Links(org))
+	}) {
+		return true // whichever models the plan lists for it
+	}
+	if s.ofOtherModels(r, p.Models) {
+		return false
+	}
+	user := len(p.Models) > 0 || inThread // the plan or an earlier message says that it uses the model
+	return slices.ContainsFunc(p.Orgs, func(org string) bool {
+		return r.Reaches(org) && (r.names() || user && !r.Partial() || r.Seen != nil && r.Seen(org))
+	})
+}
+
+// ofOtherModels reports whether a restriction is of none of the models that the plan lists for a dependant.
+func (s *Situation) ofOtherModels(r *Restriction, models []string) bool {
+	return len(models) > 0 && len(r.Scope.Models) > 0 && !slices.ContainsFunc(r.Scope.Models, func(name string) bool {
+		m := s.Plan.Model(name)
+		return slices.Contains(models, name) || m != nil && slices.Contains(models, m.Name)
+	})
+}
+
+// parties returns the contacts of the plan that are told without an operator naming them, if a
+// restriction affects them.
+func (s *Situation) parties() (out []Party) {
+	if s.Plan == nil {
+		return nil
+	}
+	audiences, at := s.Plan.Audiences(), map[string]int{}
+	add := func(p Party) {
+		i, known := at[p.Contact]
+		switch p.Thread, p.Follows = s.Thread, true; {
+		case notice.Outside(audiences[p.Contact]):
+		case !known:
+			at[p.Contact], out = len(out), append(out, p)
+		case out[i].Audience != notice.Staff:
+			q := &out[i]
+			if q.Orgs = union(q.Orgs, p.Orgs); len(p.Models) > 0 {
+				q.Models = union(q.Models, p.Models)
+			}
+			if p.Audience == notice.Dependants {
+				q.Audience = p.Audience
+			}
+		}
+	}
+	for _, name := range s.Staff {
+		add(Party{Contact: name, Audience: notice.Staff})
+	}
+	for _, d := range s.Plan.Dependants {
+		audience := notice.Customers
+		if d.Notice > 0 || d.HoldDown {
+			audience = notice.Dependants
+		}
+		for _, name := range d.Contacts {
+			add(Party{Contact: name, Audience: audience, Orgs: d.Orgs, Models: d.Models})
+		}
+	}
+	for _, c := range s.Plan.Contacts {
+		if len(c.Orgs) > 0 {
+			add(Party{Contact: c.Name, Audience: notice.Customers, Orgs: c.Orgs})
+		}
+	}
+	return out
+}
+
+// Affected returns the contacts of an audience that a restriction in force affects.
+func (s *Situation) Affected(audience string) []Party {
+	return slices.DeleteFunc(s.parties(), func(p Party) bool {
+		return p.Audience != audience || audience != notice.Staff && len(s.hits(&p, nil)) == 0
+	})
+}
+
+// Concerning returns the restrictions in force that affect any of the parties; if there is none,
+// those that have ended.
+func (s *Situation) Concerning(parties []Party) (out []*Restriction) {
+	hit := map[*Restriction]bool{}
+	for i := range parties {
+		for _, r := range s.hits(&parties[i], nil) {
+			hit[r] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(s.Restrictions), func(r *Restriction) bool {
+		return !hit[r] && (len(hit) > 0 || !r.Ended || r.Foreign || r.With != "")
+	})
+}
+
+// union returns the sorted values of all lists.
+func union(lists ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}

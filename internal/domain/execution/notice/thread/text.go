@@ -1,0 +1,483 @@
+package thread
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+// readerWords has the names of features, limits and clamps that do not explain themselves.
+var readerWords = map[string]string{
+	"tools": "tool use", "function_tools": "function calling", "mcp": "the use of MCP servers", "parallel_tool_calls": "calling several tools at once",
+	"image_input": "picture input", "image_output": "picture output", "system_prompt": "the use of system prompts", "stored_conversations": "storing conversations",
+	"batch": "batch processing", "files": "file storage", "fine_tune_create": "fine-tuning", "fine_tune_serve": "the use of fine-tuned models",
+	"embeddings": "the creation of embeddings", "logprobs": "the output of token probabilities", "reasoning_effort": "reasoning", "realtime": "the realtime API",
+	"concurrent": "calls at the same time", "distinct_users": "users", "distinct_apps": "applications", "choices": "answers per call", "session_spend": "US dollars per session",
+}
+
+func plain(name string) string {
+	if tool, ok := strings.CutPrefix(name, "tool:"); ok {
+		return "the tool " + tool
+	}
+	return cmp.Or(readerWords[name], strings.ReplaceAll(name, "_", " "))
+}
+
+// Does says what a correction does, as its callers notice it.
+func Does(c *correction.Correction) string {
+	var parts []string
+	switch p := &c.Params; {
+	case c.Kind == correction.Stop:
+		return []string{"no new fine-tunes or deployments are possible", "no new sessions can begin", "new calls are stopped, and running ones can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
+	case p.Mode == "allow_only":
+		return "only selected callers have access"
+	case c.Kind == correction.Access:
+		return "access is blocked"
+	case p.Limit != nil && p.Window > 0:
+		return fmt.Sprintf("the limit is %d %s in %s", *p.Limit, words.Metric(*p.Limit, p.Metric), words.Span(time.Duration(p.Window)))
+	case p.Limit != nil:
+		return fmt.Sprintf("the limit is %d %s", *p.Limit, words.Metric(*p.Limit, p.Metric))
+	case p.Action == "acknowledge":
+		return "the use for " + p.UseCase + " has to be acknowledged by " + Clock(p.AcknowledgeBy)
+	case c.Kind == correction.Use:
+		return "the use for " + p.UseCase + " is not allowed"
+	case p.Filter != nil:
+		return map[string]string{"input": "prompts", "output": "answers", "both": "prompts and answers"}[p.Filter.Direction] + " are checked, and some are refused or changed"
+	case p.Pin != "":
+		return "version " + p.Pin + " answers"
+	}
+	for _, name := range c.Params.Disable {
+		parts = append(parts, plain(name)+" is off")
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Params.Clamp)) {
+		parts = append(parts, fmt.Sprintf("the limit on %s is %v", plain(name), c.Params.Clamp[name]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// what describes a restriction without naming a caller.
+func what(r *Restriction) string {
+	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
+	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
+		models += ", for " + whose(r)
+	} else if r.Links != nil {
+		models += ", for some or all calls"
+	}
+	if back := r.back(); back >= correction.BackCapped && !r.Ended {
+		lifting := "a restriction is being lifted in stages"
+		if r.Withdrawn {
+			lifting = "a restriction's lifting in stages is on hold"
+		}
+		now := Restored("It", back)
+		if len(r.orgs) == 0 { // the readers need not be callers
+			now = strings.Replace(now, "your calls", "any calls", 1)
+		}
+		return fmt.Sprintf("%s: %s (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
+	}
+	text := models + ": " + Does(&r.Correction) + fewer(r)
+	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
+		return text + ". Its lifting in stages was taken back; it applies in full" // true also for those whom no stage had reached
+	}
+	if r.Withdrawn && !r.Ended {
+		return text + returning(r) + ". A later stage was taken back"
+	}
+	return text + returning(r)
+}
+
+// Restored says how far a restriction is suspended; "" if it is not. It does not speak of access, which
+// other corrections may withhold.
+func Restored(restriction string, back correction.Back) string {
+	return map[correction.Back]string{correction.BackToSome: restriction + " may be suspended for some calls", correction.BackCapped: restriction + " is suspended, with a rate limit in its place",
+		correction.BackToAll: restriction + " is suspended and does not apply to your calls now"}[back]
+}
+
+// stage names the widest open stage, unless a text is for certain orgs: they get no update for a stage that
+// changes nothing for them.
+func stage(r *Restriction) string {
+	if len(r.orgs) > 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (stage %d)", len(r.Returned))
+}
+
+// whose says which calls a restriction affects, if it does not affect all.
+func whose(r *Restriction) string {
+	listed := func(dimension string) bool { return slices.Equal(union(r.Listed), []string{dimension}) }
+	var who string
+	switch {
+	case r.Params.Mode == "allow_only", len(r.Params.Linked) > 0:
+		return "some calls"
+	case len(r.Scope.Users) > 0, listed("users"):
+		who = "certain end users"
+	case len(r.Scope.Keys) > 0, listed("keys"):
+		who = "certain API keys"
+	default:
+		return "some calls"
+	}
+	rest := Restriction{Correction: r.Correction}
+	if rest.Scope.Users, rest.Scope.Lists = nil, nil; rest.Partial() || r.Share > 0 && r.Share < 1 {
+		return "some calls of " + who
+	}
+	return who
+}
+
+// fewer says that users were taken out of a restriction. It returns "" unless that is about one org:
+// else it is not known whose users they are.
+func fewer(r *Restriction) string {
+	if r.TakenOut <= 0 || r.Ended || len(r.Scope.Orgs) != 1 {
+		return ""
+	}
+	return "; this restriction no longer covers some end users (another one may), and still covers others"
+}
+
+// returning says how far a restoration has come; "" if no stage is open.
+func returning(r *Restriction) string {
+	if len(r.Returned) == 0 || r.Ended {
+		return ""
+	}
+	lifting := ". This is being lifted in stages, and"
+	if r.Withdrawn {
+		lifting = ". Its lifting in stages is on hold, and it"
+	}
+	if r.back() == correction.BackToNone { // the open stages are for other orgs
+		return lifting + " still applies in full" + stage(r)
+	}
+	n := r.widestStage()
+	last, whom := &r.Returned[n-1], "all callers"
+	switch part := last.Share > 0 && last.Share < 1; {
+	case !last.Scope.All, part && len(r.orgs) > 0 && last.By == correction.ByOrg:
+		whom = "selected callers"
+	case part && len(r.orgs) > 0:
+		whom = fmt.Sprintf("%.6g %% of callers, which need not include yours", 100*last.Share)
+	case part:
+		whom = fmt.Sprintf("%.6g %% of callers", 100*last.Share)
+	}
+	if last.Cap != nil {
+		whom += ", with a rate limit"
+	}
+	return fmt.Sprintf("%s no longer applies to %s (stage %d)", lifting, whom, n)
+}
+
+// Clock formats a time for a message; "" if it is zero.
+func Clock(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2 Jan 2006, 15:04 UTC")
+}
+
+// line describes a restriction for an audience.
+func line(audience string, r *Restriction) string {
+	text := what(r) + excepted(audience, r) + begins(r)
+	switch {
+	case audience == notice.Staff && r.names():
+		return text + " (" + r.ID + ", certain customers)"
+	case audience == notice.Staff:
+		return text + " (" + r.ID + ")"
+	case r.names() && audience != notice.Customers && audience != notice.Dependants:
+		return text + " (certain customers)"
+	}
+	return text
+}
+
+// excepted says that a restriction has exceptions, without naming them. Customers and dependants read
+// about their own calls, which an exception of whole orgs does not concern.
+func excepted(audience string, r *Restriction) string {
+	if r.Except == nil || r.Covered {
+		return ""
+	}
+	own := audience == notice.Customers || audience == notice.Dependants
+	for _, a := range r.Except.Alternatives() {
+		if !own || a.String() != (&correction.Scope{Orgs: a.Orgs}).String() {
+			return " (with exceptions)"
+		}
+	}
+	return ""
+}
+
+// begins says when a restriction that was scheduled begins. The text stays true once it has begun.
+func begins(r *Restriction) string {
+	if r.Ended || !r.StartsAt.After(r.AppliedAt) {
+		return ""
+	}
+	return " (not before " + Clock(r.StartsAt) + ")"
+}
+
+// item is one line of a message, with the restrictions that it stands for.
+type item struct {
+	text string
+	of   []*Restriction
+}
+
+// gist is the line of a restriction without the users that were taken out of it.
+func gist(audience string, r *Restriction) string {
+	return strings.Replace(line(audience, r), fewer(r), "", 1)
+}
+
+// items gives restrictions that read the same one line. If users were taken out of any, the line says so.
+func items(audience string, all []*Restriction) (out []item) {
+	at := map[string]int{}
+	for _, r := range all {
+		key := gist(audience, r)
+		i, known := at[key]
+		if !known {
+			i, at[key], out = len(out), len(out), append(out, item{text: key})
+		}
+		if out[i].of = append(out[i].of, r); fewer(r) != "" {
+			out[i].text = line(audience, r)
+		}
+	}
+	return out
+}
+
+// atMost shortens a list for a message.
+func atMost(all []string) []string {
+	const most = 20
+	if more := len(all) - most; more > 0 {
+		return append(all[:most], fmt.Sprintf("and %d more", more))
+	}
+	return all
+}
+
+// whole returns when any of the restrictions applied.
+func whole(all []*Restriction) *Applied {
+	var each []*Applied
+	for _, r := range all {
+		each = append(each, r.applied())
+	}
+	return together(each)
+}
+
+// span says from when until when restrictions applied, taken together. until is "" if one goes on.
+func span(all ...*Restriction) (since, until string) {
+	a := whole(all)
+	if since, until = Clock(a.Whole().From), Clock(a.Whole().Until); a.AtMost && since != "" {
+		since += " at the earliest"
+	}
+	if a.AtMost && until != "" {
+		until += " at the latest"
+	}
+	return since, until
+}
+
+// spans returns the different times during which restrictions applied.
+func spans(all []*Restriction) (out []string) {
+	seen := map[string]bool{}
+	for _, r := range all {
+		if text := r.applied().String(); !seen[text] {
+			seen[text], out = true, append(out, text)
+		}
+	}
+	return out
+}
+
+// when says when the restrictions of a line applied.
+func (x *item) when() string {
+	const most = 3
+	if all := spans(x.of); len(all) <= most {
+		return strings.Join(all, "; ")
+	}
+	return "at different times " + (&Applied{Periods: []Period{whole(x.of).Whole()}}).String()
+}
+
+// differences says how the fallbacks of a message differ from its models.
+func (s *Situation) differences(f *notice.Fields) string {
+	var differences []string
+	for i := 0; s.Plan != nil && i < len(s.Plan.Fallbacks); i++ {
+		x := &s.Plan.Fallbacks[i]
+		if slices.Contains(f.Instead, x.Model) && (len(f.Model) == 0 || slices.ContainsFunc(x.For, func(m string) bool { return slices.Contains(f.Model, m) })) {
+			differences = append(differences, x.Differences)
+		}
+	}
+	return strings.Join(union(differences), " ")
+}
+
+// reason returns the public reasons of restrictions. If there are several, each names its restrictions.
+func reason(all []*Restriction) string {
+	of := map[string][]string{}
+	for _, r := range all {
+		bare := *r
+		bare.Ended = true // so that it is described without its stages
+		of[r.PublicReason] = append(of[r.PublicReason], what(&bare))
+	}
+	_, some := of[""]
+	delete(of, "")
+	reasons := slices.Sorted(maps.Keys(of))
+	if len(reasons) == 1 && some {
+		return reasons[0] + " (this is the reason for only some of the restrictions)"
+	}
+	for i := 0; len(reasons) > 1 && i < len(reasons); i++ {
+		reasons[i] += ` (for "` + strings.Join(atMost(union(of[reasons[i]])), `" and "`) + `")`
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// Unlisted returns the fields of a last message that does not say which restrictions have ended.
+// about is not empty.
+func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
+	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
+	if f.Since, f.Until = span(about...); f.Since == "" { // none applied to the readers; without a time, the text would end the incident
+		f.Since = Clock(about[0].AppliedAt)
+	}
+	return f
+}
+
+// Fields returns the fields of a template that describe restrictions of the situation. before is the
+// message that an update is compared with, or nil.
+func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
+	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
+	var since, latest, until time.Time
+	var listed []*Restriction
+	timed := true
+	for _, r := range about {
+		if f.Model = union(f.Model, r.Scope.Models); r.Ended && kind != notice.Last {
+			continue
+		}
+		listed = append(listed, r)
+		begins, ends := cmp.Or(r.StartsAt, r.AppliedAt), r.ExpiresAt
+		if kind != notice.Last && r.back() != correction.BackToAll {
+			f.Instead = union(f.Instead, r.Instead)
+		}
+		if begins.After(latest) {
+			latest = begins
+		}
+		if since.IsZero() || begins.Before(since) {
+			since = begins
+		}
+		if timed = timed && !ends.IsZero(); ends.After(until) {
+			until = ends
+		}
+	}
+	if f.Since = Clock(since); timed {
+		f.Until = Clock(until)
+	}
+	builtin := s.Plan.Template(audience, kind) == nil // a template of the plan may rely on plain times
+	if kind == notice.Last {
+		f.Since, f.Until = span(listed...)
+	} else if builtin && Clock(latest) != f.Since {
+		f.Since += " (the first of these restrictions; the last from " + Clock(latest) + ")"
+	}
+	f.Reason, f.Differences = reason(listed), s.differences(&f)
+	apart := kind == notice.Last && (len(spans(listed)) > 1 || slices.ContainsFunc(listed, func(r *Restriction) bool {
+		return r.applied().AtMost || len(r.applied().Periods) != 1
+	}))
+	for _, x := range items(audience, listed) {
+		mark := x.mark(before)
+		if mark == markChanged {
+			f.Changes = append(f.Changes, x.was(before)...)
+		}
+		text := x.text + mark
+		if apart {
+			text += " (" + x.when() + ")"
+		}
+		f.What = append(f.What, text)
+	}
+	if apart && builtin {
+		f.Since, f.Until = "", ""
+	}
+	f.What, f.Changes = atMost(f.What), atMost(append(f.Changes, s.changes(audience, listed, &f, before)...))
+	return f
+}
+
+const (
+	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
+	facts = `{{range .What}}
+- {{.}}{{end}}
+
+{{with .Changes}}Changes:{{range .}}
+- {{.}}{{end}}
+
+{{end}}{{with .Since}}From: {{.}}
+{{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}further notice{{end}}
+{{end}}{{with .Reason}}Reason: {{.}}
+{{end}}{{with .Instead}}Served instead: {{.}}. {{$.Differences}}
+Calls that another restriction refuses are not served.
+{{end}}`
+	next   = "{{with .NextUpdate}}Next update: by {{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
+	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
+	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
+- {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}}, since {{.}}{{end}}.
+Any other restriction stays in force.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
+
+{{if .What}}{{with .Since}}They had applied from: {{.}}
+{{end}}{{with .Reason}}Their reason was: {{.}}
+{{end}}Any other restriction stays in force.
+{{end}}{{with .Page}}Details: {{.}}{{end}}`
+)
+
+// Builtin returns Andon's own template for an audience and a kind of message.
+func Builtin(audience, kind string) plan.Template {
+	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind]
+	part := "" // restrictions can be over while their incident is open
+	if kind == notice.Last {
+		part = "{{if .Since}}the restrictions of {{end}}"
+	}
+	t := plan.Template{Audience: audience, Kind: kind, Subject: prefix + fmt.Sprintf(topic, part)}
+	greeting, whose, more := "Hello {{.You}},\n\n", "", next
+	switch audience {
+	case notice.Staff:
+		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
+	case notice.Public: // the first subject is the title of a page, and each is the title of an entry in the feed
+		greeting, t.Subject = "", prefix+"{{with .Model}}restriction of {{.}}{{else}}"+strings.Replace(part, " of ", " of the ", 1)+"service incident{{end}}"
+		if kind == notice.First {
+			t.Subject = "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
+		}
+	case notice.Customers, notice.Dependants:
+		whose, more = " to your calls", next+appeal
+	}
+	switch kind {
+	case notice.First:
+		t.Text = greeting + "{{if .What}}These restrictions apply" + whose + ":{{else}}We are looking into an incident.{{end}}" + facts + more
+	case notice.Update:
+		t.Text = greeting + "{{if .What}}This is the current state of the restrictions" + strings.Replace(whose, " to ", " on ", 1) + ":{{else}}We are still working on the incident.{{end}}" + facts + more
+	default:
+		t.Text = greeting + ended
+	}
+	return t
+}
+
+// Write returns the subject and the text of a message, by the plan's template or else Andon's own.
+// p may be nil.
+func Write(p *plan.Plan, audience, kind string, f *notice.Fields) (subject, text string) {
+	builtin := Builtin(audience, kind)
+	own := cmp.Or(p.Template(audience, kind), &builtin)
+	return Shorten(first(f, own.Subject, builtin.Subject), notice.MaxSubject-prefixRoom, true), Shorten(first(f, own.Text, builtin.Text), notice.MaxText-prefixRoom, false)
+}
+
+// prefixRoom is left in a subject and a text for EXERCISE and a TLP label, in bytes.
+const prefixRoom = 40
+
+// first returns the first template that gives a text, so that a message is never empty.
+func first(f *notice.Fields, templates ...string) string {
+	for _, t := range templates {
+		if text, err := notice.Render(t, f); err == nil && text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
+// Subject returns a subject for a text that has none: its first line.
+func Subject(text string) string {
+	const most = 78 // the recommended length of a line in a mail
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	return Shorten(line, most, true)
+}
+
+// Shorten cuts a text to at most so many bytes, and removes characters that can mislead a reader.
+func Shorten(text string, most int, oneLine bool) string {
+	if text = strings.Join(strings.FieldsFunc(text, words.Misleads), ""); oneLine {
+		text = strings.Join(strings.Fields(text), " ")
+	}
+	if len(text) > most {
+		text = strings.ToValidUTF8(text[:most-len("…")], "") + "…"
+	}
+	return text
+}

@@ -1,0 +1,33 @@
+package thread
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"andon/correction"
+	"andon/internal/domain/execution/notice"
+)
+
+func TestALineSaysWhatNarrowsARestriction(t *testing.T) {
+	at := time.Date(2026, 11, 20, 10, 0, 0, 0, time.UTC)
+	r := &Restriction{Correction: correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, AppliedAt: at, StartsAt: at.Add(2 * time.Hour),
+		Scope: correction.Scope{Models: []string{"sim-large"}}, Except: &correction.Scope{Orgs: []string{"acme"}}}}
+	if got := line(notice.Public, r); !strings.Contains(got, "with exceptions") || !strings.Contains(got, "12:00") || strings.Contains(got, "acme") {
+		t.Error(got)
+	}
+	if got := line(notice.Customers, r); strings.Contains(got, "exceptions") {
+		t.Errorf("another org's exception: %s", got)
+	}
+	r.Except = &correction.Scope{Tiers: []string{"gold"}}
+	if got := line(notice.Customers, r); !strings.Contains(got, "with exceptions") {
+		t.Error(got)
+	}
+}
+
+func TestAPeriodWithinOneMinute(t *testing.T) {
+	at := time.Date(2026, 11, 20, 10, 0, 5, 0, time.UTC)
+	if got := (&Applied{Periods: []Period{{at, at.Add(20 * time.Second)}}}).String(); !strings.Contains(got, "less than a minute") {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,206 @@
+package probe
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/domain/execution/probe/call"
+	"andon/internal/wire/sample"
+	"andon/order"
+)
+
+// madeUp is the value of each dimension that a scope leaves open, and of the one in which a neighbour differs.
+const madeUp = "andon-probe"
+
+// plainText is the prompt of calls whose text does not matter.
+const plainText = "sim: text=ok"
+
+// target is a name by which a gateway's callers reach a model, and what it stands for.
+type target struct {
+	name, model, derivative, version string
+	of                               *order.ModelNames
+}
+
+// targets returns the models of a gateway, then their other versions, then the fine-tunes and dated
+// snapshots that the scope names and the gateway does not list.
+func targets(g *Gateway, s *correction.Scope) (all []target) {
+	var versions, unlisted []target
+	for i := range g.Models {
+		m := &g.Models[i]
+		if m.Base != "" {
+			versions = append(versions, target{m.Name, m.Base, m.Name, m.Name, m})
+			continue
+		}
+		all = append(all, target{m.Name, m.Name, "", m.Current, m})
+		for _, name := range slices.Sorted(maps.Keys(m.Versions)) {
+			if v := m.Versions[name]; v != m.Current {
+				versions = append(versions, target{name, m.Name, "", v, m})
+			}
+		}
+		for _, name := range slices.Concat(s.Models, s.Versions) {
+			n, ok := correction.FindModel(name, func(listed string) (bool, bool) { return listed == m.Name, false })
+			if ok && n.Tuned {
+				unlisted = append(unlisted, target{name, m.Name, name, name, m})
+			} else if ok && n.Version == name && m.Versions[name] == "" && name != correction.Latest(m.Name) {
+				unlisted = append(unlisted, target{name, m.Name, "", name, m})
+			}
+		}
+	}
+	return slices.Concat(all, versions, unlisted)
+}
+
+func (t *target) describe(q *correction.Request) {
+	q.Model, q.Derivative, q.Version = t.model, t.derivative, t.version
+	if t.derivative != "" {
+		q.Features |= correction.FineTuneServe
+	} else if t.version == "" {
+		q.BaseVersion = correction.Latest(t.model)
+	}
+}
+
+// subject is who calls, and what it asks for. Copies share their slices, so these are replaced and not changed.
+type subject struct {
+	target
+	order.ProbeCaller
+	session  string
+	declares string // a use case, in the header
+	spec     sample.Spec
+}
+
+func newSubject(t target) subject {
+	return subject{target: t, spec: sample.Spec{Text: plainText},
+		ProbeCaller: order.ProbeCaller{Org: madeUp, User: madeUp, Key: madeUp, Tier: madeUp, IP: "192.0.2.1", Country: "AQ", Attributes: []string{madeUp + "=1"}}}
+}
+
+// setAttribute gives the subject an attribute, in place of those with the same name.
+func (s *subject) setAttribute(a string) {
+	name, _, _ := strings.Cut(a, "=")
+	s.Attributes = append(slices.DeleteFunc(slices.Clone(s.Attributes), func(have string) bool { return strings.HasPrefix(have, name+"=") }), a)
+}
+
+// dimension is a dimension of scopes other than models and versions.
+type dimension struct {
+	another string // a neighbour that differs in it
+	caller  bool   // it says who calls
+	values  func(*correction.Scope) []string
+	set     func(s *subject, value string)
+	others  []string // values for neighbours; default: madeUp
+}
+
+var dimensions = []dimension{
+	{"another org", true, func(s *correction.Scope) []string { return s.Orgs }, func(s *subject, v string) { s.Org = v }, nil},
+	{"another user", true, func(s *correction.Scope) []string { return s.Users }, func(s *subject, v string) { s.User = v }, nil},
+	{"another key", true, func(s *correction.Scope) []string { return s.Keys }, func(s *subject, v string) { s.Key = v }, nil},
+	{"another tier", true, func(s *correction.Scope) []string { return s.Tiers }, func(s *subject, v string) { s.Tier = v }, nil},
+	{"another address", true, func(s *correction.Scope) []string { return s.IPs }, func(s *subject, v string) { s.IP = prefix(v).Addr().String() },
+		[]string{"192.0.2.1", "203.0.113.1", "2001:db8::1"}},
+	{"another country", true, func(s *correction.Scope) []string { return s.Countries }, func(s *subject, v string) { s.Country = strings.ToUpper(v) }, []string{"AQ", "BV"}},
+	{"another attribute", true, func(s *correction.Scope) []string { return s.Attributes }, func(s *subject, v string) {
+		if v != madeUp {
+			s.setAttribute(v)
+			return
+		}
+		for _, a := range s.Attributes {
+			name, _, _ := strings.Cut(a, "=")
+			s.setAttribute(name + "=" + madeUp)
+		}
+	}, nil},
+	{"another session", true, func(s *correction.Scope) []string { return s.Sessions }, func(s *subject, v string) { s.session = v }, nil},
+	{"not on the list", true, func(s *correction.Scope) []string { return s.Lists }, func(s *subject, v string) {
+		if s.Lists = append(slices.Clip(s.Lists), v); v == madeUp {
+			s.Lists = nil
+		}
+	}, nil},
+	{"another surface", false, func(s *correction.Scope) []string { return s.Surfaces }, func(s *subject, v string) { s.Surface = v }, nil},
+	{"another tool", false, func(s *correction.Scope) []string { return s.Tools }, func(s *subject, v string) { s.spec.Tool = v }, nil},
+	{"another use case", false, func(s *correction.Scope) []string { return s.UseCases }, func(s *subject, v string) { s.UseCases = []string{v} }, nil},
+}
+
+// enter gives the subject the n-th value of each dimension that the scope names. With callers false it leaves
+// out those that say who calls.
+func (s subject) enter(scope *correction.Scope, n int, callers bool) subject {
+	for _, d := range dimensions {
+		if values := d.values(scope); len(values) > 0 && (callers || !d.caller) {
+			d.set(&s, values[n%len(values)])
+		}
+	}
+	return s
+}
+
+// made is the call of a subject, and the request that a gateway reads from it.
+type made struct {
+	subject
+	call call.Call
+	q    correction.Request
+}
+
+// make returns the subject's call. It leaves out what the gateway cannot know about a real caller, so that a
+// probe is never restricted where no real call would be. ok is false if the wire cannot express the call.
+func (p *planner) make(wire string, s subject) (m made, ok bool) {
+	if p.budget <= 0 || !slices.Contains(sample.Wires(s.of.Wire), wire) {
+		return m, false
+	}
+	as, spec, knows, uses := s.ProbeCaller, s.spec, &p.g.Knows, []string(nil)
+	if knows.Identity != "keys" { // only a key has a surface and use cases of its own
+		as.Surface, as.UseCases, uses = "", nil, as.UseCases
+	}
+	if knows.Identity == "open" {
+		if as = (order.ProbeCaller{IP: as.IP, Country: as.Country, Lists: as.Lists, Continues: as.Continues}); s.User != madeUp || p.namesUsers {
+			spec.User = s.User
+		}
+		as.Lists = slices.DeleteFunc(slices.Clone(as.Lists), func(l string) bool { return p.w.Lists[l] != "ips" && p.w.Lists[l] != "users" })
+	}
+	if !knows.Countries {
+		as.Country = ""
+	}
+	spec.Model = s.name
+	r, ok := sample.Make(wire, spec)
+	if p.budget -= 1 + len(r.Body)>>12; !ok {
+		return m, false
+	}
+	m = made{subject: s, call: call.Call{Path: r.Path, Header: map[string]string{}, Body: r.Body, Caller: as}}
+	maps.Copy(m.call.Header, r.Header)
+	if m.q, ok = sample.Read(r.Path, r.Body); !ok {
+		return m, false
+	}
+	q := &m.q
+	if q.Model != "" {
+		s.describe(q)
+	} else if p.namesModels { // it goes to the provider's account, where it may use any model or none
+		return m, false
+	}
+	q.Org, q.Key, q.Tier, q.Country, q.Attributes, q.Listed, q.Continues = as.Org, as.Key, as.Tier, as.Country, as.Attributes, as.Lists, as.Continues
+	q.Surface = cmp.Or(as.Surface, knows.Surface)
+	q.IP, _ = netip.ParseAddr(as.IP)
+	q.AddVerified(as.User)
+	if s.declares != "" {
+		uses = append(slices.Clip(uses), s.declares)
+	}
+	if q.UseCases, q.ClaimedUses = slices.Concat(as.UseCases, uses), len(uses); len(uses) > 0 {
+		m.call.Header["Andon-Use-Case"] = strings.Join(uses, ", ")
+	}
+	if s.session != "" {
+		m.call.Header["Andon-Session"], q.Sessions = s.session, []string{s.session}
+	}
+	return m, true
+}
+
+// obstacle says why no call in the scope could be made, as far as that is known.
+func (p *planner) obstacle() string {
+	s, knows := &p.c.Scope, &p.g.Knows
+	switch {
+	case knows.Identity == "open" && len(s.Orgs)+len(s.Keys)+len(s.Tiers)+len(s.Attributes)+len(s.Lists) > 0:
+		return "the gateway does not identify its callers"
+	case !knows.Countries && len(s.Countries) > 0:
+		return "the gateway does not know the countries of its callers"
+	case s.When != "":
+		return "none of the values in its expression makes it true"
+	case p.c.Except != nil || p.c.Share > 0:
+		return "its except or its share leaves out all that were tried"
+	}
+	return "the gateway's APIs have no call that it restricts"
+}

@@ -1,0 +1,69 @@
+package verdict
+
+import (
+	"slices"
+
+	"andon/correction"
+	"andon/internal/lib/words"
+)
+
+// mostValues is how many values of a scope a proposed command names.
+const mostValues = 8
+
+// Reroute says what to do about a surface that is bypassed.
+const Reroute = "point the surface's address at a gateway, or revoke the provider's key that is used there; then probe again"
+
+// Step is what to do about a verdict that failed.
+type Step struct {
+	Says    string
+	Command string
+	Applies bool // the command applies a correction
+}
+
+// Next returns what to do about a verdict on a correction that belongs to an incident, or to none (""). For
+// one that is ineffective it is the next stronger restriction: a block of the same callers, then a stop of
+// the same models.
+func Next(c *correction.Correction, state, incident string) Step {
+	look := words.Command("probe", c.ID)
+	switch {
+	case state == Bypassed:
+		return Step{Says: Reroute, Command: look}
+	case state == TooWide:
+		return Step{Says: "see which callers it restricts wrongly, and where", Command: look}
+	case c.Mode == correction.Shadow:
+		return Step{Says: "see where it finds nothing", Command: look}
+	case c.Level() >= 3:
+		return Step{Says: "no restriction is stronger: take the gateways that serve it out of service, or revoke the provider's key; this shows which", Command: look}
+	}
+	s := &c.Scope
+	var called, callers []string
+	for _, d := range []struct {
+		into   *[]string
+		name   string
+		values []string
+	}{{&called, "model", s.Models}, {&callers, "org", s.Orgs}, {&callers, "user", s.Users}, {&callers, "key", s.Keys}, {&callers, "tier", s.Tiers},
+		{&callers, "ip", s.IPs}, {&callers, "country", s.Countries}, {&callers, "list", s.Lists}} {
+		for _, v := range d.values {
+			*d.into = append(*d.into, d.name+"="+v)
+		}
+	}
+	step, args := Step{Says: "stop its models", Applies: true}, slices.Concat([]string{"stop"}, called)
+	switch {
+	case len(called) > mostValues:
+		return Step{Says: "stop the models that it names", Command: words.Command("show", c.ID)}
+	case c.Kind != correction.Access && c.Kind != correction.Stop && len(callers) > 0 && len(callers) <= mostValues:
+		step.Says, args = "block its callers", slices.Concat([]string{"block"}, callers, called)
+	case c.Params.Mode != "allow_only" && len(callers) > 0 && len(callers) <= mostValues:
+		step.Says, args = "stop the models for its callers", slices.Concat(args, callers)
+	case len(called) == 0:
+		step.Says, args = "stop all models", append(args, "--all")
+	}
+	if incident != "" {
+		args = append(args, "--incident", incident)
+	}
+	if c.Except != nil || c.Share > 0 && c.Share < 1 {
+		step.Says += ", also for those that it spares"
+	}
+	step.Command = words.Command(append(args, "--reason", c.ID+" is ineffective")...)
+	return step
+}

@@ -1,0 +1,79 @@
+package probe
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/lib/words"
+)
+
+// ViaPublic is the Via of a point that is a surface's public address.
+const ViaPublic = "public"
+
+// NotServed is why a gateway has no rows although it had checks.
+const NotServed = "the gateway does not serve the calls that it restricts"
+
+// Point returns the row as a point of a verdict. It has no name and no time yet.
+func (r *Row) Point() api.VerifiedPoint {
+	return api.VerifiedPoint{Wire: r.Wire, State: r.State, Affected: r.Affected, Neighbour: r.Neighbour, Why: r.Why, HiddenBy: r.HiddenBy}
+}
+
+// Whole returns the verdict of points: that of the worst. The points of one gateway must be adjacent. It sorts
+// them, the worst first.
+func Whole(points []api.VerifiedPoint) api.Verified {
+	v := api.Verified{Points: points}
+	for i, effective := 0, true; i < len(points); i++ {
+		p := &points[i]
+		if !p.At.IsZero() && (v.At.IsZero() || p.At.Before(v.At)) {
+			v.At = p.At
+		}
+		effective = effective && p.State == verdict.Effective
+		if p.Via != ViaPublic && i+1 < len(points) && points[i+1].Name == p.Name && points[i+1].Via != ViaPublic {
+			continue
+		}
+		if p.Via != ViaPublic {
+			v.Gateways++
+			if effective {
+				v.Effective++
+			}
+			if p.Via == "itself" {
+				v.Itself++
+			}
+		}
+		effective = true
+	}
+	slices.SortStableFunc(points, func(a, b api.VerifiedPoint) int {
+		if verdict.Worse(a.State, b.State) {
+			return -1
+		} else if verdict.Worse(b.State, a.State) {
+			return 1
+		}
+		return 0
+	})
+	if v.Gateways == 0 && (len(points) == 0 || points[0].State == verdict.Effective) {
+		v.State, v.Why = verdict.Unknown, "no gateway serves anything in its scope"
+		return v
+	}
+	worst := &points[0]
+	if v.State = worst.State; v.State == verdict.Effective {
+		return v
+	}
+	var names []string
+	for _, p := range points {
+		if p.State == v.State && p.Name != worst.Name && (len(names) == 0 || names[len(names)-1] != p.Name) {
+			names = append(names, p.Name)
+		}
+	}
+	where := strings.TrimSuffix(worst.Name+", "+worst.Wire, ", ")
+	if worst.Via == ViaPublic {
+		where = "surface " + worst.Name
+	}
+	if v.Why = where + ": " + cmp.Or(worst.Why, verdict.Words(v.State)); len(names) > 0 {
+		v.Why += fmt.Sprintf("; the same verdict at %s", words.Plural(int64(len(names)), "other"))
+	}
+	return v
+}

@@ -1,0 +1,138 @@
+package triage
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/internal/domain/monitoring/incident"
+)
+
+func noise(severity incident.Severity) incident.SignalSpec {
+	x := signal("drift", "monitor", severity)
+	x.Subject.Models = []string{"sim-large"}
+	return x
+}
+
+// noisy returns a desk at which a source has sent three signals a day for eight days: t-1 to t-8.
+func noisy(t *testing.T) *desk {
+	d := newDesk(t).staffed()
+	for day := range 8 {
+		d.close(d.send(times(3, noise(incident.Sev4))...)[0].Case, map[bool]string{true: "true_positive", false: "benign"}[day == 6])
+		d.wait(24 * time.Hour)
+	}
+	d.wait(time.Minute)
+	d.told()
+	return d
+}
+
+func (d *desk) mute(x Match, lasts time.Duration) *Mute {
+	d.t.Helper()
+	e, _, err := d.state.NewMute(d.situation(), x, lasts, "known")
+	d.must(err)
+	d.write(e)
+	return d.state.Mute(e.ID)
+}
+
+var monitor = Match{Type: "drift", Source: "monitor"}
+
+func TestAMuteHidesMessagesAndSaysWhich(t *testing.T) {
+	d := noisy(t)
+	p, err := d.state.Preview(d.situation(), &monitor)
+	if d.must(err); p.Signals != 18 || p.Messages != 6 || len(p.Cases) != 6 || !slices.Equal(p.Right, []string{"t-7"}) || p.Usual != 3 || p.Level != incident.Sev4 {
+		t.Fatalf("%+v", p)
+	}
+	m := d.mute(monitor, 2*time.Hour)
+	d.send(noise(incident.Sev4))
+	if !d.state.Muted(d.entries) || d.state.Muting(d.counts, d.book.Case("t-9"), d.now) != m {
+		t.Error("the new case is not muted")
+	}
+	d.send(times(11, noise(incident.Sev4))...)
+	d.told()
+	young := noise(incident.Sev4)
+	young.Subject.Models = []string{"sim-new"}
+	d.send(young, signal("drift", "other", incident.Sev4))
+	d.told("t-10 has to be looked at", "t-11 has to be looked at")
+	d.wait(2 * time.Hour)
+	if m.Active(d.now) {
+		t.Error("it lasts until its end is written")
+	}
+	d.told("ending mute m-1 has expired; 12 signals came under it, and it hid 2 messages about t-9")
+	d.send(times(88, noise(incident.Sev4))...)
+	d.told("case SEV-4 triage case t-9 has grown to 100", "page")
+}
+
+func TestAMuteEndsEarly(t *testing.T) {
+	for name, tc := range map[string]struct {
+		then []incident.SignalSpec
+		told []string
+	}{
+		"a worse new case":      {[]incident.SignalSpec{noise(incident.Sev3)}, []string{"ended early, since t-9 is more severe", "page for ann"}},
+		"one without severity":  {[]incident.SignalSpec{noise("")}, []string{"since t-9 is more severe", "SEV-2 triage case t-9"}},
+		"a case that got worse": {[]incident.SignalSpec{noise(incident.Sev4), noise(incident.Sev1)}, []string{"it hid 1 message about t-9", "SEV-1 triage case t-9 has a worse report"}},
+		"ten times the count":   {times(30, noise(incident.Sev4)), []string{"ten times the usual count of signals; 30 signals", "case SEV-4 triage case t-9 has grown to 30", "page"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := noisy(t)
+			d.mute(monitor, LongestMute)
+			d.send(tc.then...)
+			if d.state.Muted(d.entries) {
+				t.Error("the last signal is muted")
+			}
+			d.told(tc.told...)
+		})
+	}
+}
+
+func TestAMuteCountsWhatGoesToTheLog(t *testing.T) {
+	d := noisy(t)
+	d.send(times(150, noise(incident.Sev4))...)
+	d.told("case", "page")
+	m := d.mute(monitor, time.Hour) // 24 in a usual hour now
+	d.send(times(239, noise(incident.Sev4))...)
+	if all, _ := m.Signals(d.counts, d.now); all != 239 || m.Ending(d.counts, d.now) != nil {
+		t.Fatalf("%d signals, usually %d", all, m.Usual)
+	}
+	d.send(noise(incident.Sev4))
+	d.told("ten times the usual count of signals; 240 signals")
+}
+
+func TestWhatCannotBeMuted(t *testing.T) {
+	d := noisy(t)
+	old := signal("leak", "scanner", "")
+	old.ObservedAt = d.now.Add(-2 * week)
+	fresh := signal("drift", "new", incident.Sev4)
+	fresh.Subject.Models = []string{"sim-new"}
+	d.send(old, fresh, signal("novel", "monitor", incident.Sev4))
+	d.mute(monitor, time.Hour)
+	for _, tc := range []struct {
+		match Match
+		lasts time.Duration
+		says  string
+	}{
+		{Match{Source: "monitor"}, time.Hour, "type: missing"},
+		{Match{Type: "drift"}, time.Hour, "needs a source"},
+		{Match{Type: "drift", Source: "mon*"}, time.Hour, "exact values"},
+		{Match{Type: "drift", Source: "new"}, time.Hour, `source "new" is younger than a week`},
+		{Match{Type: "novel", Source: "monitor"}, time.Hour, `type "novel" is younger`},
+		{Match{Type: "drift", Models: []string{"sim-new"}}, time.Hour, `model "sim-new" is younger`},
+		{Match{Type: "leak", Source: "scanner"}, time.Hour, "t-9 is SEV-2"},
+		{monitor, LongestMute + time.Second, "at most 7d"},
+		{monitor, 0, "needs an end"},
+		{monitor, time.Hour, "m-1 mutes this already"},
+	} {
+		_, _, err := d.state.NewMute(d.situation(), tc.match, tc.lasts, "r")
+		if e := (*incident.Error)(nil); !errors.As(err, &e) || !strings.Contains(err.Error(), tc.says) {
+			t.Errorf("%+v for %s: %v, want %q", tc.match, tc.lasts, err, tc.says)
+		}
+	}
+	if _, err := d.state.MatchOf(d.book.Case("t-9")); err == nil {
+		t.Error("a case without severity can be muted")
+	}
+	d.do("op-1", &incident.CaseAssessed{Case: "t-9", Severity: incident.Sev4, Text: "harmless"})
+	if x, err := d.state.MatchOf(d.book.Case("t-9")); err != nil || x.String() != "leak from scanner" {
+		t.Errorf("once it is assessed: %+v, %v", x, err)
+	}
+}

@@ -1,0 +1,111 @@
+package draft
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/words"
+	"andon/plan"
+	"andon/signaltype"
+)
+
+// letThrough returns the causes that the ledger shows, each once.
+func (f *Facts) letThrough() (out []api.DraftedCause) {
+	add := func(cause, why string) {
+		if !slices.ContainsFunc(out, func(c api.DraftedCause) bool { return c.Cause == cause }) {
+			out = append(out, api.DraftedCause{Cause: cause, Why: why})
+		}
+	}
+	if f.Severity == "" && len(f.Corrections) == 0 { // a use of break-glass by itself
+		return nil
+	}
+	in := &f.Measured
+	if unread := in.Detected.Sub(in.FirstSignal); len(f.Signals) == 0 {
+		add(afteraction.NoSignal, "an operator noticed it")
+	} else if unread > f.Limits.Triage {
+		add(afteraction.Unread, "the detection came "+afteraction.Span(unread)+" after the first signal")
+	}
+	if len(f.Signals) > 0 && len(f.Triggers) == 0 {
+		add(afteraction.NoTrigger, "an operator had to act on "+f.Signals[0].Type)
+	}
+	if len(f.Playbooks) == 0 {
+		add(afteraction.NoPlaybook, "the ledger has no run for it")
+	}
+	for _, r := range f.Row.Reasons {
+		if cause := map[string]string{afteraction.Ineffective: afteraction.Ineffective, afteraction.TooWide: afteraction.TooWide,
+			afteraction.Appeal: afteraction.TooWide, afteraction.Breach: afteraction.RestoredEarly}[r.Kind]; cause != "" {
+			add(cause, afteraction.Whys(slices.DeleteFunc(slices.Clone(f.Row.Reasons), func(x api.AfterActionReason) bool { return x.Kind != r.Kind || x.Entry != r.Entry }))[0])
+		}
+	}
+	for _, n := range f.Notices {
+		if n.Totals != nil && n.Totals.Failed > 0 {
+			add(afteraction.NobodyReached, "notice "+n.ID+" failed for "+words.Plural(int64(n.Totals.Failed), "contact"))
+		}
+	}
+	for _, w := range f.Waits {
+		if w.Until.IsZero() {
+			w.Until = f.Now
+		}
+		if took := w.Until.Sub(w.From); w.Approval != "" && (w.Late || took > f.Limits.Decide) {
+			add(afteraction.SlowApproval, w.Approval+" waited for "+afteraction.Span(took))
+		}
+	}
+	for _, s := range f.Signals {
+		for i := range f.Corrections {
+			c, r := &f.Corrections[i], in.Restrictions[i]
+			if during := !s.At.Before(r.From) && (r.Until.IsZero() || s.At.Before(r.Until)); during && s.Type == signaltype.UpstreamFailing && shared(s.Models, c.Instead) != "" {
+				add(afteraction.FallbackFailed, shared(s.Models, c.Instead)+" failed while it was the fallback under "+c.ID)
+			}
+		}
+	}
+	if f.first("incident.reopened") != nil {
+		add(afteraction.RestoredEarly, "the incident was reopened")
+	}
+	return out
+}
+
+// threats returns the threats that the incident matched. One that came into the plan later counts only if it is named.
+func (f *Facts) threats() []string {
+	if f.Plan == nil {
+		return f.Threats
+	}
+	named := slices.DeleteFunc(f.matched(f.Plan), func(name string) bool { return !slices.Contains(f.Threats, name) })
+	then := f.matched(f.Then)
+	if len(named) == 0 {
+		return then
+	}
+	for _, name := range then {
+		if slices.Contains(f.Threats, name) && !slices.Contains(named, name) {
+			named = append(named, name)
+		}
+	}
+	return named
+}
+
+// matched returns the threats of a plan that the incident matched: those that it names, or else those
+// with its first signal as an indicator and one of its models. The threat of its own patch is no match.
+func (f *Facts) matched(p *plan.Plan) (names []string) {
+	if p == nil {
+		return nil
+	}
+	others := slices.DeleteFunc(slices.Clone(p.Threats), func(t plan.Threat) bool { return t.Name == PatchName(f.Row.ID) })
+	for _, t := range others {
+		if slices.Contains(f.Threats, t.Name) {
+			names = append(names, t.Name)
+		}
+	}
+	if len(names) > 0 || len(f.Signals) == 0 {
+		return names
+	}
+	first := f.Signals[0]
+	for _, t := range others {
+		indicates := slices.ContainsFunc(t.Indicators, func(in plan.Indicator) bool {
+			return in.Signal == first.Type && (in.Source == "" || in.Source == first.Source)
+		})
+		if indicates && (len(t.Models) == 0 || len(f.Models) == 0 || shared(t.Models, f.Models) != "") {
+			names = append(names, t.Name)
+		}
+	}
+	return names
+}

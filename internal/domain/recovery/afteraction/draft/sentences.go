@@ -1,0 +1,464 @@
+package draft
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/execution/notice"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/words"
+	"andon/trigger"
+)
+
+// sentence returns an entry as a sentence that names its operator.
+func (e *Entry) sentence() string {
+	text := strings.TrimSpace(e.Text)
+	verb, _, _ := strings.Cut(text, " ")
+	switch {
+	case e.Erased:
+		text = cmp.Or(e.By, "An operator") + " wrote a note that was erased"
+	case e.Type == "incident.note":
+		text = cmp.Or(e.By, "Andon") + " noted: " + text
+	case strings.HasSuffix(verb, "ed") || slices.Contains([]string{"took", "made", "split", "set", "found"}, verb):
+		text = cmp.Or(e.By, "Andon") + " " + text
+	case e.By != "":
+		text = e.By + ": " + text
+	}
+	if !strings.ContainsAny(text[max(0, len(text)-1):], ".?!") {
+		text += "."
+	}
+	switch g := e.Graded; {
+	case g == nil:
+	case g.Assumed:
+		text += " " + string(g.To) + " was assumed."
+	case g.From == "":
+		text += " It was " + string(g.To) + "."
+	case g.From == g.To:
+		text += " It stayed " + string(g.To) + "."
+	default:
+		text += " It went from " + string(g.From) + " to " + string(g.To) + "."
+	}
+	return text
+}
+
+// sentences returns the entries that keep selects. Signals that follow each other are one sentence, and so
+// are the last approval of a request and its being done.
+func (f *Facts) sentences(keep func(*Entry) bool) (out []api.Sentence) {
+	for i := 0; i < len(f.Timeline); i++ {
+		e := &f.Timeline[i]
+		if !keep(e) {
+			continue
+		}
+		s, first := api.Sentence{At: e.When(), Text: e.sentence(), Entries: []uint64{e.Seq}}, i
+		if i+1 < len(f.Timeline) && carries(e, &f.Timeline[i+1]) {
+			id, _, _ := strings.Cut(e.Text, " ")
+			s.Text, s.Entries = s.Text+" With that, "+id+" was carried out.", append(s.Entries, f.Timeline[i+1].Seq)
+			i, first = i+1, i+1
+		}
+		for isSignal(e) && i+1 < len(f.Timeline) && isSignal(&f.Timeline[i+1]) {
+			i++
+		}
+		if i > first {
+			s.Text += " Then " + words.Plural(int64(i-first), "more entry") + " about signals."
+			s.Entries = append(s.Entries, f.Timeline[i].Seq)
+		}
+		out = append(out, s)
+	}
+	return out
+}
+
+// carries reports whether next says that the request which e approves was carried out.
+func carries(e, next *Entry) bool {
+	id, _, _ := strings.Cut(e.Text, " ")
+	return e.Type == "approval.given" && next.Type == "approval.carried" && strings.HasPrefix(next.Text, id+" ")
+}
+
+// decisions returns the decisions, approvals, ratifications and verdicts, and the verdicts that are missing.
+func (f *Facts) decisions() []api.Sentence {
+	out := append(f.sentences(isDecision), f.Exceptions...)
+	for i := range f.Corrections {
+		if c := &f.Corrections[i]; c.Unratified > 0 {
+			out = append(out, api.Sentence{At: f.Measured.Restrictions[i].Until, Entries: c.Entries[len(c.Entries)-1:],
+				Text: c.ID + " ended unratified: it lacked " + words.Plural(int64(c.Unratified), "ratification") + "."})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b api.Sentence) int { return a.At.Compare(b.At) })
+	for _, v := range f.Unreviewed {
+		out = append(out, api.Sentence{Text: "No operator has said yet whether " + Reviewed(&v) + " was justified (" + v.ID + ")."})
+	}
+	return out
+}
+
+// Reviewed names what a review of a hard stop or of break-glass is about.
+func Reviewed(v *api.Review) string {
+	switch {
+	case v.Of == "pull":
+		return "the stop " + v.Subject
+	case v.Subject != "":
+		return "break-glass for " + v.Subject
+	}
+	return "break-glass"
+}
+
+func hasPrefix(e *Entry, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(e.Type, p) })
+}
+
+func isSignal(e *Entry) bool { return hasPrefix(e, "signal.") }
+func isDecision(e *Entry) bool {
+	return e.Chosen || hasPrefix(e, "run.gap_decided", "decision.", "approval.", "authority.", "review.", "correction.ratified")
+}
+func isRestoration(e *Entry) bool { return hasPrefix(e, "restoration.", "evaluation.") }
+
+// first returns the first entry of a type, or nil.
+func (f *Facts) first(kind string) *Entry {
+	if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Type == kind }); i >= 0 {
+		return &f.Timeline[i]
+	}
+	return nil
+}
+
+// summary says how the incident was noticed, graded, contained and ended, when access was given back and withdrawn,
+// and where operators skipped gates or approvals.
+func (f *Facts) summary() (out []api.Sentence) {
+	if len(f.Signals) > 0 && f.Signals[0].Type != trigger.SignalFired {
+		s := f.Signals[0]
+		text := "The first signal, of type " + s.Type + ", came from " + s.Source + "."
+		if at := f.Measured.FirstSignal; !at.IsZero() && !at.Equal(s.At) {
+			text += " Durations and the exposure count from first_signal_at, which is " + at.UTC().Format(time.DateTime) + "."
+		}
+		out = append(out, api.Sentence{At: s.At, Text: text, Entries: []uint64{s.Entry}})
+	}
+	add := func(e *Entry) {
+		if e != nil {
+			out = append(out, api.Sentence{At: e.When(), Text: e.sentence(), Entries: []uint64{e.Seq}})
+		}
+	}
+	add(f.first(trigger.TypeFired))
+	add(f.first("incident.opened"))
+	all := f.restrictions()
+	out = append(out, all[:min(len(all), maxNamed)]...)
+	if more := len(all) - maxNamed; more > 0 {
+		out = append(out, api.Sentence{At: all[maxNamed].At, Text: "Not listed here: " + words.Plural(int64(more), "more restriction") + "."})
+	}
+	for i := range f.Timeline {
+		switch e := &f.Timeline[i]; e.Type {
+		case "incident.severity", recovery.TypeOpened, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted, recovery.TypeDone, "authority.glass_broken":
+			add(e)
+		case recovery.TypePassed:
+			if e.Ungated {
+				add(e)
+			}
+		}
+	}
+	add(f.first("incident.closed"))
+	if len(out) == 0 && len(f.Timeline) > 0 {
+		add(&f.Timeline[0])
+	}
+	slices.SortStableFunc(out, func(a, b api.Sentence) int { return a.At.Compare(b.At) })
+	return out
+}
+
+func (f *Facts) people() (out []api.Sentence) {
+	named := map[string]bool{"": true}
+	for _, r := range f.Roles {
+		text := r.Operator + " was " + string(r.Role)
+		if !r.Until.IsZero() {
+			text += " for " + afteraction.Span(r.Until.Sub(r.From))
+		}
+		named[r.Operator], out = true, append(out, api.Sentence{At: r.From, Text: text + "."})
+	}
+	for _, e := range f.Timeline {
+		if !named[e.By] {
+			named[e.By], out = true, append(out, api.Sentence{At: e.At, Text: e.By + " took part.", Entries: []uint64{e.Seq}})
+		}
+	}
+	return out
+}
+
+func (f *Facts) restrictions() (out []api.Sentence) {
+	for i := range f.Corrections {
+		c, r := &f.Corrections[i], f.Measured.Restrictions[i]
+		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.restriction(&c.Correction, c.Instead))
+		if c.Verdict != "" && c.Verdict != verdict.Unknown {
+			text += " Probes found it " + verdict.Words(c.Verdict) + "."
+		}
+		text += " " + f.lasted(r)
+		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
+		for j := range c.Dependants {
+			d := &c.Dependants[j]
+			text += fmt.Sprintf(" %s was applied with it, for a dependent system: %s %s", d.ID, f.restriction(&d.Correction, nil), f.lasted(d.Times))
+			entries = append(entries, d.Entry)
+		}
+		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
+	}
+	return out
+}
+
+// restriction describes a correction as it was applied, what callers got, and what became of it. planned
+// are the fallbacks that the plan had for its models.
+func (f *Facts) restriction(last *correction.Correction, planned []string) string {
+	c := last
+	if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Applied != nil && e.Applied.ID == last.ID }); i >= 0 {
+		c = f.Timeline[i].Applied
+	}
+	says := func(c *correction.Correction) string { return c.Does() + " of " + c.Reaches() + "." }
+	text := says(c) + callersGot(c, planned)
+	if cut := f.cutBy(c.ID); cut > 0 {
+		text += " Its taking effect cut " + words.Plural(int64(cut), "running request") + "."
+	}
+	if says(last) != says(c) {
+		text += " It was changed later, and in the end was: " + says(last)
+	}
+	return text
+}
+
+// callersGot says what a correction has for the callers whom it does not serve. Which fallback a model has
+// is configured at the gateways, and whether it answered is in their records; neither is in the ledger.
+func callersGot(c *correction.Correction, planned []string) (text string) {
+	planned = slices.Compact(slices.Sorted(slices.Values(planned)))
+	planned = slices.DeleteFunc(planned, func(model string) bool { return model == "" })
+	switch {
+	case c.Mode == correction.Shadow:
+		return " It was in shadow mode, so callers noticed nothing."
+	case c.Fallback != "" && c.Fallback != correction.NoFallback:
+		text = " It was set to give callers the fallback " + c.Fallback + ", or a refusal where that could not answer."
+	case c.Kind == correction.Stop && c.Fallback == "" && c.Level() > 0:
+		text = " It was set to give callers the model's own fallback"
+		if len(planned) > 0 {
+			text += " (in the plan: " + strings.Join(planned, ", ") + ")"
+		}
+		text += ", or a refusal where none could answer."
+	case c.Kind == correction.Stop && c.Level() > 0, c.Kind == correction.Access:
+		text = " It was set to refuse callers, with no fallback."
+	}
+	if c.PublicReason != "" {
+		text += ` Its public reason was "` + c.PublicReason + `".`
+	} else if text != "" {
+		text += " It had no public reason."
+	}
+	return text
+}
+
+// cutBy returns how many running requests were ended when some corrections first took effect.
+func (f *Facts) cutBy(ids ...string) (cut int) {
+	for _, e := range f.Timeline {
+		before := len(ids)
+		if ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return e.Type == "effect.measured" && slices.Contains(e.Corrections, id) }); len(ids) < before {
+			cut += e.Cut
+		}
+	}
+	return cut
+}
+
+// lasted says how long a restriction was in force.
+func (f *Facts) lasted(r *measure.Restriction) string {
+	switch {
+	case !r.Until.IsZero() && r.Until.Before(r.From):
+		return "It ended before it began."
+	case !r.Until.IsZero():
+		return "It ended after " + afteraction.Span(r.Until.Sub(r.From)) + "."
+	case r.From.After(f.Now):
+		return "It has not begun."
+	}
+	return "It is still in force."
+}
+
+// told lists the released notices. One "went to" its recipients only if the ledger shows that all were reached.
+func (f *Facts) told() (out []api.Sentence) {
+	for i := range f.Notices {
+		if n := &f.Notices[i]; n.Released() {
+			text := fmt.Sprintf("Notice %s (%s) went to %s", n.ID, n.Kind, n.Whom())
+			if lacks := undelivered(n); len(lacks) > 0 {
+				text = fmt.Sprintf("Notice %s (%s) was released for %s, but %s", n.ID, n.Kind, n.Whom(), strings.Join(lacks, ", and "))
+			}
+			out = append(out, api.Sentence{At: n.ReleasedAt, Text: text + ".", Entries: []uint64{n.Order}})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b api.Sentence) int { return a.At.Compare(b.At) })
+	return out
+}
+
+// undelivered says whom a released notice is not known to have reached. The ledger has its totals only
+// once no delivery is queued, which can take days.
+func undelivered(n *notice.Notice) (lacks []string) {
+	t := n.Totals
+	if n.Count > 0 && (t == nil || t.Queued > 0) {
+		lacks = append(lacks, "its delivery is not confirmed yet (andon notices show "+n.ID+")")
+	}
+	if t != nil && t.Failed > 0 {
+		lacks = append(lacks, fmt.Sprintf("%d could not be reached", t.Failed))
+	}
+	if t != nil && t.Held > 0 {
+		lacks = append(lacks, "it was not sent to "+words.Plural(int64(t.Held), "contact"))
+	}
+	if n.Exercise && n.Public {
+		lacks = append(lacks, "an exercise is not published")
+	}
+	return lacks
+}
+
+// silence says how many contacts got a notice and have not answered; "" if none is known to.
+func (f *Facts) silence(n *notice.Notice) string {
+	names := f.Silent[n.ID]
+	silent := len(names)
+	if t := n.Totals; t != nil && silent == 0 {
+		answered := map[string]bool{}
+		for _, a := range n.Answers {
+			answered[a.Contact] = true
+		}
+		silent = t.Sent - max(0, len(answered)-t.Answered) // answers can come after the totals
+	}
+	if silent <= 0 {
+		return ""
+	}
+	text := fmt.Sprintf("%d of %s did not answer", silent, words.Plural(int64(n.Count), "contact"))
+	if n.Kind == notice.Last {
+		text += " this last message"
+	}
+	if len(names) > maxNamed {
+		text += " (" + strings.Join(names[:maxNamed], ", ") + "; all are in: andon notices show " + n.ID + ")"
+	} else if len(names) > 0 {
+		text += " (" + strings.Join(names, ", ") + ")"
+	}
+	return text
+}
+
+// maxNamed is how many contacts are named for one notice, and how many restrictions in the summary.
+const maxNamed = 5
+
+// some names the first of a list, and counts the others.
+func some(all []string) string {
+	if more := len(all) - maxNamed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxNamed], ", "), more)
+	}
+	return strings.Join(all, ", ")
+}
+
+// readers returns the orgs that a notice is for, or else its audience.
+func readers(n *notice.Notice) []string {
+	if len(n.Orgs) > 0 {
+		return n.Orgs
+	}
+	return []string{"the audience " + n.Audience}
+}
+
+// missed says who got none of the held notices that Andon withdrew. A later notice that was released makes up
+// for them, unless it is the last one: that says only that the restrictions are over.
+func (f *Facts) missed() (out []api.Sentence) {
+	told, held := map[string]time.Time{}, map[string][]string{}
+	for i := range f.Notices {
+		n := &f.Notices[i]
+		for _, who := range readers(n) {
+			if n.Released() && n.Kind != notice.Last && n.WrittenAt.After(told[who]) {
+				told[who] = n.WrittenAt
+			}
+		}
+	}
+	written := map[string]time.Time{}
+	for i := range f.Notices {
+		n := &f.Notices[i]
+		for _, who := range readers(n) {
+			if f.withdrew(n) && !told[who].After(n.WrittenAt) {
+				held[who], written[n.ID] = append(held[who], n.ID), n.WrittenAt
+			}
+		}
+	}
+	alike := map[string][]string{} // readers, by the notices that they missed
+	for _, who := range slices.Sorted(maps.Keys(held)) {
+		key := strings.Join(held[who], " ")
+		alike[key] = append(alike[key], who)
+	}
+	for _, key := range slices.Sorted(maps.Keys(alike)) {
+		ids := strings.Fields(key)
+		text := fmt.Sprintf("Notice %s did not reach %s: it was never released, and Andon withdrew it when it was out of date.", key, some(alike[key]))
+		if len(ids) > 1 {
+			text = fmt.Sprintf("None of %d held notices (%s) reached %s: they were never released, and Andon withdrew each when it was out of date.", len(ids), some(ids), some(alike[key]))
+		}
+		out = append(out, api.Sentence{At: written[ids[0]], Text: text})
+	}
+	return out
+}
+
+// withdrew reports whether Andon itself withdrew a notice.
+func (f *Facts) withdrew(n *notice.Notice) bool {
+	return n.WithdrawnBy != "" && n.WithdrawnBy == f.System
+}
+
+// unanswered lists what was missed, and then the notices that are still held, that an operator withdrew, or
+// that a contact has not got or not acknowledged.
+func (f *Facts) unanswered() []api.Sentence {
+	var out []open
+	for i := range f.Notices {
+		n := &f.Notices[i]
+		switch {
+		case f.withdrew(n):
+		case n.WithdrawnBy != "":
+			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."}})
+		case n.Waits():
+			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " still waits for its release."}})
+		default:
+			lacks := undelivered(n)
+			if text := f.silence(n); text != "" {
+				lacks = slices.Insert(lacks, 0, text)
+			}
+			if len(lacks) > 0 {
+				out = append(out, open{n, api.Sentence{At: n.ReleasedAt, Text: "Notice " + n.ID + " to " + n.Whom() + ": " + strings.Join(lacks, ", and ") + ".", Entries: []uint64{n.Order}}})
+			}
+		}
+	}
+	return slices.Concat(f.untold(), f.missed(), f.folded(out))
+}
+
+// untold names the affected orgs that have no contact, unless a notice was written for them when they had one.
+func (f *Facts) untold() []api.Sentence {
+	orgs := slices.DeleteFunc(slices.Clone(f.NoContact), func(org string) bool {
+		return slices.ContainsFunc(f.Notices, func(n notice.Notice) bool { return slices.Contains(n.Orgs, org) })
+	})
+	if len(orgs) == 0 {
+		return nil
+	}
+	return []api.Sentence{{Text: "No notice was addressed to " + words.Plural(int64(len(orgs)), "affected org") + " without a contact in the plan: " + some(orgs) + "."}}
+}
+
+// refused lists the refused commands of the operators who took part, until the response ended.
+func (f *Facts) refused() (out []api.Sentence) {
+	took, end := map[string]bool{}, f.responseEnd()
+	for _, r := range f.Roles {
+		took[r.Operator] = true
+	}
+	for _, e := range f.Timeline {
+		took[e.By] = true
+	}
+	for _, r := range f.Refusals {
+		if f.Row.State == afteraction.Complete && r.At.After(f.Row.CompletedAt) {
+			continue // it changed nothing, so it does not change a completed review
+		}
+		if took[r.By] && (end.IsZero() || !r.At.After(end)) {
+			why := strings.ReplaceAll(r.Code, "_", " ")
+			if r.Code == "not_independent" { // also the code for an approver without the role
+				why = "it needs another person or another role"
+			} else if r.Code == "out_of_order" { // too early or too late
+				why = "the state at that time did not allow it"
+			}
+			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + why + "."}
+			if len(r.Others) > 0 {
+				s.Text += " It may have been meant for another incident that was open then: " + words.Either(r.Others) + "."
+			}
+			if r.Entry > 0 {
+				s.Entries = []uint64{r.Entry}
+			}
+			out = append(out, s)
+		}
+	}
+	return out
+}

@@ -1,0 +1,170 @@
+package evaluation
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/lib/words"
+	"andon/order"
+	"andon/plan"
+)
+
+// The types of ledger entries.
+const (
+	TypeAdded     = "evaluation.added"
+	TypeRequested = "evaluation.requested"
+	TypeStarted   = "evaluation.started"
+	TypeFinished  = "evaluation.finished"
+	TypeStopped   = "evaluation.stopped"
+)
+
+// Ref names the case of an entry.
+type Ref struct {
+	ID       string `json:"id"`
+	Incident string `json:"incident"`
+}
+
+// Incidents returns the incidents on whose timelines the entry is.
+func (r Ref) Incidents() []string { return []string{r.Incident} }
+
+// Added adds a case, after the entry that attaches its file.
+type Added struct {
+	api.EvaluationCase
+	Served   string `json:"served,omitempty"`   // the version that callers got at that time
+	Replaces string `json:"replaces,omitempty"` // a case of the same name that has neither passed nor failed
+}
+
+// Ref returns the case's Ref.
+func (b Added) Ref() Ref { return Ref{b.ID, b.Incident} }
+
+// Incidents is as for Ref.
+func (b Added) Incidents() []string { return b.Ref().Incidents() }
+
+// Text describes the entry.
+func (b Added) Text() string {
+	text := fmt.Sprintf("regression case %s (%s) added for %s", b.ID, b.Name, cmp.Or(b.IncidentVersion, b.Model))
+	if b.Replaces != "" {
+		text += ", in place of " + b.Replaces
+	}
+	return text
+}
+
+// Requested queues a run.
+type Requested struct {
+	Ref
+	Reason    string                   `json:"reason,omitempty"`
+	Automatic bool                     `json:"automatic,omitzero"`
+	Allowance *api.EvaluationAllowance `json:"allowance,omitempty"` // missing: the case's allowance stays
+	For       correction.Duration      `json:"for,omitzero"`        // how long such an allowance lasts when it is renewed
+}
+
+// Text describes the entry.
+func (b Requested) Text() string {
+	text := "run of regression case " + b.ID + " requested"
+	if a := b.Allowance; a != nil {
+		text += ", for " + Bounds(a.Calls, a.Dollars) + " until " + a.Until.UTC().Format(time.RFC3339)
+		if len(a.Except) > 0 {
+			text += ", with an exception for " + order.EvalOrg + " from " + strings.Join(a.Except, ", ")
+		}
+		if a.Alone != "" {
+			text += " by the commander alone"
+		}
+	}
+	if b.Reason != "" {
+		text += ": " + b.Reason
+	}
+	return text
+}
+
+// Bounds words the bounds of an allowance. dollars may be 0.
+func Bounds(calls int, dollars float64) string {
+	text := "at most " + words.Plural(int64(calls), "call")
+	if dollars > 0 {
+		text += fmt.Sprintf(" and $%g", dollars)
+	}
+	return text
+}
+
+// Started is written before the first call of a run.
+type Started struct {
+	Ref
+	Gateway string              `json:"gateway"`
+	Setup   api.EvaluationSetup `json:"setup"`
+}
+
+// Text describes the entry.
+func (b Started) Text() string { return "regression case " + b.ID + " runs through " + b.Gateway }
+
+// Finished ends a run, which may not have started.
+type Finished struct {
+	Ref
+	State string `json:"state"`
+	Why   string `json:"why,omitempty"` // what the counts do not say
+	api.EvaluationCounts
+}
+
+// Summary says the result in a line.
+func (b Finished) Summary() string {
+	text := Counts(&b.EvaluationCounts)
+	if text != "" && b.Why != "" {
+		text += "; "
+	}
+	return text + b.Why
+}
+
+// Text describes the entry.
+func (b Finished) Text() string {
+	return "regression case " + b.ID + " " + b.State + ": " + b.Summary()
+}
+
+// Counts words the runs that were judged; "" if there are none.
+func Counts(k *api.EvaluationCounts) string {
+	var parts []string
+	if k.Old.Runs > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %d on the old version%s", k.Old.Failed, k.Old.Runs, named(k.Old.Version)))
+	}
+	if k.Fix.Runs > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %d on the new one%s", k.Fix.Failed, k.Fix.Runs, named(k.Fix.Version)))
+	}
+	if k.Fallback.Failed > 0 {
+		parts = append(parts, fmt.Sprintf("%d of %d on the fallback%s", k.Fallback.Failed, k.Fallback.Runs, named(k.Fallback.Model)))
+	}
+	if parts == nil {
+		return ""
+	}
+	return "fails " + strings.Join(parts, " and ")
+}
+
+func named(name string) string {
+	if name == "" {
+		return ""
+	}
+	return " (" + name + ")"
+}
+
+// Stopped ends a case's allowance, and with it the open run and automatic ones.
+type Stopped struct {
+	Ref
+	Reason string `json:"reason,omitempty"`
+}
+
+// Text describes the entry.
+func (b Stopped) Text() string {
+	return strings.TrimSuffix("runs of regression case "+b.ID+" stopped, and its exception ended: "+b.Reason, ": ")
+}
+
+// Act is the name of the action that queues a run, in requests for approval.
+const Act = "evaluate"
+
+// Asked is the payload of Act.
+type Asked struct {
+	ID     string            `json:"id"`
+	Reason string            `json:"reason,omitempty"`
+	Except []string          `json:"except,omitempty"`
+	Bounds *plan.Evaluations `json:"bounds,omitempty"` // missing: the case's allowance stays
+	Alone  string            `json:"alone,omitempty"`  // as in api.EvaluationAllowance
+}

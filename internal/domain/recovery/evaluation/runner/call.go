@@ -1,0 +1,158 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/domain/execution/probe/call"
+	"andon/internal/wire/sample"
+	"andon/order"
+)
+
+const (
+	patience  = 5 * time.Minute // for one call
+	maxAnswer = 1<<20 - 1       // bytes; a gateway that calls itself passes on one more
+)
+
+// version makes the calls to one version of a model.
+type version struct {
+	*Job
+	as    order.Evaluation
+	fix   bool
+	price call.Price
+}
+
+// outcome is what became of one run.
+type outcome struct {
+	calls   int
+	dollars float64
+	failed  bool
+	request string // id of the call that failed
+	err     error  // why it has no verdict
+}
+
+// restricted is the error for a call that Andon has refused or changed. Another call would fare the same.
+type restricted struct{ error }
+
+func (v *version) run(ctx context.Context) (o outcome) {
+	for i, r := range v.Calls {
+		a, err := v.send(ctx, call.Call{Path: r.Path, Header: r.Header, Body: r.Body})
+		o.calls++
+		if u := sample.Usage(r.Path, a.body); u.Input+u.Output > 0 {
+			o.dollars += v.price.Of(u.Input, u.Output)
+		} else {
+			o.dollars += v.worst(r)
+		}
+		if o.err = err; err == nil {
+			o.failed, o.err = v.judge(ctx, i, a)
+		}
+		if o.failed || o.err != nil {
+			o.request = fmt.Sprintf("%.64s", a.header.Get("Andon-Request-Id"))
+			break
+		}
+	}
+	return o
+}
+
+// worst returns the most that a call's tokens can cost: no token of its text is shorter than a byte.
+func (v *version) worst(r sample.Request) float64 {
+	q, _ := sample.Read(r.Path, r.Body)
+	return v.price.Of(int64(len(r.Body)), q.OutputTokens*max(q.Choices, 1))
+}
+
+type answer struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+func (v *version) send(ctx context.Context, c call.Call) (answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	c.Evaluation = &v.as
+	resp, err := v.Send(ctx, c)
+	if err != nil {
+		return answer{}, errors.New("the gateway did not answer: " + call.Cause(err))
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
+	switch {
+	case err != nil:
+		return answer{}, errors.New("the answer broke off: " + call.Cause(err))
+	case len(body) > maxAnswer:
+		return answer{}, errors.New("the answer has 1 MiB or more; lower its limit of tokens")
+	}
+	return answer{resp.StatusCode, resp.Header, body}, nil
+}
+
+// ask sends a call that the gateway answers itself.
+func (v *version) ask(ctx context.Context, path string, question, into any) error {
+	body, err := json.Marshal(question)
+	if err != nil {
+		return errors.New("the answer is not valid JSON")
+	}
+	a, err := v.send(ctx, call.Call{Path: path, Body: string(body)})
+	if err == nil && (a.status != http.StatusOK || json.Unmarshal(a.body, into) != nil) {
+		err = fmt.Errorf("the gateway answers %s with status %d", path, a.status)
+	}
+	return err
+}
+
+// judge reports whether the answer to the request with an index fails.
+func (v *version) judge(ctx context.Context, request int, a answer) (failed bool, err error) {
+	blocked, err := v.corrected(a)
+	if blocked || err != nil {
+		return false, err
+	}
+	path := v.Calls[request].Path
+	said := sample.ReadAnswer(path, a.body)
+	switch {
+	case a.status != http.StatusOK && !said.Refused:
+		return false, fmt.Errorf("calls end with status %d, such as %.64s", a.status, a.header.Get("Andon-Request-Id"))
+	case said.Text == "" && said.Tools == nil && !said.Refused:
+		return false, errors.New("answers have no text and call no tool; a model that reasons may need a larger max_tokens")
+	}
+	f := v.File.Judge.AsFilter()
+	if f == nil {
+		return v.File.Fails(request, said)
+	}
+	var verdict call.Judged
+	if err := v.ask(ctx, call.JudgePath, call.JudgeAsk{Filter: *f, Path: path, Answer: a.body}, &verdict); err != nil {
+		return false, err
+	}
+	if verdict.Error != "" {
+		return false, fmt.Errorf("%.400s", verdict.Error)
+	}
+	return verdict.Matched, nil
+}
+
+// corrected looks at what corrections did to a call. It reports whether those of the fix have blocked it,
+// and returns an error if any other has acted.
+func (v *version) corrected(a answer) (blocked bool, err error) {
+	acted, found := call.IDs(a.header["Andon-Corrections"]), call.IDs(a.header[call.HeaderFound])
+	other := a.header.Get("Andon-Fallback-From") != ""
+	if other { // the header of callers does not name what refused the first model
+		acted = slices.DeleteFunc(slices.Concat(acted, found), func(id string) bool { return strings.HasSuffix(id, call.Matched) })
+	}
+	for _, id := range acted {
+		switch filter, kept := v.Keep[id]; {
+		case !kept || !v.fix:
+			return false, restricted{fmt.Errorf("%.64s refuses or changes the call; run the case again to ask for an exception, or name it in fix.keep if it stays in force", id)}
+		case filter && !slices.Contains(found, id+call.Matched):
+			return false, errors.New("the filter " + id + " could not check the call")
+		}
+	}
+	if other && len(acted) == 0 || !other && cmp.Or(a.header.Get("Andon-Model-Version"), v.as.Version) != v.as.Version {
+		return false, restricted{errors.New("a pin or a fallback lets another version answer; run the case again to ask for an exception")}
+	}
+	return len(acted) > 0 && a.status/100 == 4, nil
+}

@@ -1,0 +1,81 @@
+// Package measure computes how fast and how well incidents were handled: the times to detect,
+// triage, decide, take effect, verify and restore, exposure, and wrong restrictions.
+//
+// The result depends only on facts from the ledger, the thresholds and the current time, so it is
+// the same after a restart. Exercises never count with real incidents. What is unfinished or could
+// not be measured is counted as such, and never as a sample. The package does no I/O.
+package measure
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"andon/internal/lib/words"
+	"andon/ledger"
+)
+
+// Effect is the first measurement of a correction at the gateways.
+type Effect struct {
+	Took      time.Duration // from its command until the last gateway with a lease enforced it
+	AtMost    bool          // Took is an upper bound: the control plane restarted meanwhile
+	Confirmed bool          // no gateway lost its lease instead of confirming
+}
+
+// TypeExposure is the type of the ledger entry whose body is an Exposure.
+const TypeExposure = "exposure.measured"
+
+// Exposure is what gateways had recorded when the first restriction of an incident had taken
+// effect. Gateways delete their records, so the ledger keeps the result.
+type Exposure struct {
+	Incident   string    `json:"incident"`
+	Correction string    `json:"correction"`
+	From       time.Time `json:"from"`               // the first signal
+	Until      time.Time `json:"until"`              // the effect
+	Requests   int64     `json:"requests"`           // in the correction's scope, served and ended in that period
+	Inexact    []string  `json:"inexact,omitempty"`  // why the number may be too low or too high
+	FirstHit   time.Time `json:"first_hit,omitzero"` // when the first request ended that the correction affected; zero: none had
+}
+
+// Text describes the entry.
+func (x Exposure) Text() string {
+	text := fmt.Sprintf("%s: %s served between the first signal and the effect of %s", x.Incident, words.Plural(x.Requests, "request"), x.Correction)
+	if len(x.Inexact) > 0 {
+		text += " (" + strings.Join(x.Inexact, "; ") + ")"
+	}
+	return text
+}
+
+// Book keeps the measurements in the ledger that the rest of the state forgets. The zero value is
+// empty.
+type Book struct {
+	effects   map[string]*Effect   // by correction
+	exposures map[string]*Exposure // by incident
+}
+
+// AddEffect records the effect of a correction, unless it has one: later ones are those of changes.
+func (b *Book) AddEffect(correction string, e Effect) {
+	if b.effects == nil {
+		b.effects = map[string]*Effect{}
+	}
+	if b.effects[correction] == nil {
+		b.effects[correction] = &e
+	}
+}
+
+// FoldExposure returns the function that records the exposure of an incident, in place of an earlier
+// one.
+func (b *Book) FoldExposure(_ ledger.Entry, x Exposure) (apply func(), err error) {
+	return func() {
+		if b.exposures == nil {
+			b.exposures = map[string]*Exposure{}
+		}
+		b.exposures[x.Incident] = &x
+	}, nil
+}
+
+// Effect returns the effect of a correction, or nil.
+func (b *Book) Effect(correction string) *Effect { return b.effects[correction] }
+
+// Exposure returns the exposure of an incident, or nil.
+func (b *Book) Exposure(incident string) *Exposure { return b.exposures[incident] }

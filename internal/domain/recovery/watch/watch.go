@@ -1,0 +1,285 @@
+// Package watch follows one restoration: it adds up what gateways report about the open stage, measures the
+// watched time, evaluates the gates, and returns the ledger entries that are due.
+//
+// A stage passes only if every condition is known to be true. Reports are cumulative for each process of a
+// gateway and named by the count that they belong to, so one that is repeated, late or about an earlier count
+// changes nothing. A breach acts in every state. The package does no I/O; the time is a parameter.
+package watch
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
+	"andon/order"
+	"andon/recovery/stage"
+)
+
+const (
+	// Late is the age from which a gateway's report no longer counts.
+	Late = 5 * order.StageEvery
+
+	// MaxGap is the longest time between two looks that counts as watched. A longer one is a clock that has
+	// jumped, or a process that stood still.
+	MaxGap = 10 * time.Second
+)
+
+// Gateway is what the control plane knows of a gateway that can give access back.
+type Gateway struct {
+	Name    string
+	Boot    string
+	Seen    time.Time              // its last heartbeat; zero: none since the control plane started
+	Trouble string                 // why it does not follow orders, as a clause; "": it does
+	Stages  map[string]order.Stage // of its last heartbeat
+}
+
+// Input is what the control plane knows at one moment.
+type Input struct {
+	Now      time.Time
+	Gateways []Gateway
+	Facts    stage.Facts // the variables that are not about calls
+	Versions string      // of the models that are served
+	Newer    string      // a correction for the same callers that was applied after the count began
+	Other    string      // a restoration with an unproven stage for one of the same models
+	Sev1     bool        // its incident is of SEV-1
+}
+
+// Finding is what a look has found.
+type Finding struct {
+	Counts order.StageCounts // of the widest open stage
+	Soaked time.Duration
+	Gates  []stage.Reading // all must be true for the open stage to pass; nil if none is open
+	Breach []stage.Reading // one that is true is a breach of the widest open stage
+	Waits  []string        // what the next stage waits for, if none is open
+
+	missing string        // why the counts are incomplete; "": they are not
+	unread  string        // why most calls are not checked; "": they are
+	blind   time.Duration // for how long one of the two has been so
+	closed  string        // a gateway that has closed the stage by itself
+	renew   string        // why the counts no longer say anything about the stage
+}
+
+// Watch follows one restoration. It is not safe for concurrent use.
+type Watch struct {
+	passes func([]stage.Reading) stage.Truth
+
+	count     string              // the name of the count that the following fields are about
+	processes map[string]*process // by gateway
+	over      map[[2]string]bool  // processes that have ended, by gateway and boot
+	ended     order.StageCounts   // their counts
+	soaked    time.Duration
+	looked    time.Time // the last look, if it had all data
+	blind     time.Time // since when data is missing; zero: it is not
+}
+
+type process struct {
+	boot   string
+	counts order.StageCounts
+}
+
+// New returns a watch. It takes watched time from the record, so it can replace one that a restart has lost.
+func New() *Watch { return &Watch{passes: stage.All} }
+
+// Look takes in what is known now.
+func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
+	if w.count != r.Count.Name || w.processes == nil {
+		*w = Watch{passes: w.passes, count: r.Count.Name, processes: map[string]*process{}, over: map[[2]string]bool{}, soaked: r.Count.Soaked}
+		w.ended.Add(&r.Count.Ended)
+	}
+	f := &Finding{}
+	if !r.Open {
+		f.Waits = Waits(r, in)
+	}
+	x := r.Stage()
+	if x == nil {
+		return f
+	}
+	w.addUp(in, f)
+	w.measure(in.Now, f)
+	if r.Open && in.Versions != r.Count.Versions && f.missing == "" {
+		f.renew = "the versions that are served have changed to " + in.Versions
+	} else if r.Open && in.Newer != "" {
+		f.renew = in.Newer + " was applied for the same callers"
+	}
+	facts, calls := f.facts(r, x, in.Facts), f.Counts.Served+f.Counts.Errors
+	f.Breach = evaluate(x.Breach, stage.Breach, facts, calls)
+	for i := range f.Breach {
+		if f.Breach[i].Holds == stage.No {
+			f.Breach[i].Why = "" // what is missing did not matter
+		}
+	}
+	if r.Open {
+		f.Gates = append(f.conditions(x, len(in.Gateways)), evaluate(x.Pass, stage.Pass, facts, calls)...)
+	}
+	return f
+}
+
+// Waits returns what keeps the next stage from opening, apart from operators.
+func Waits(r *recovery.Record, in *Input) (out []string) {
+	if in.Other != "" {
+		out = append(out, in.Other+" has a stage for the same model that has not passed")
+	}
+	for _, g := range in.Gateways {
+		switch closed := r.Last(recovery.TypeClosed); {
+		case g.Trouble != "":
+			out = append(out, g.Name+" "+g.Trouble)
+		case g.Seen.IsZero(), closed != nil && closed.Entry == r.Count.Entry && !g.Seen.After(closed.At):
+			out = append(out, g.Name+" has not reported yet")
+		}
+	}
+	if r.Cause == recovery.NoData && len(in.Gateways) == 0 {
+		out = append(out, noGateway)
+	}
+	if g, err := stage.Compile(r.Stages.Steps[r.Proven].Pass, stage.Pass); err == nil {
+		for _, name := range stage.Keys(stage.Eval, g.Reads()) {
+			if is := in.Facts[stage.Key(stage.Eval, name)]; is.Value != true {
+				out = append(out, strings.TrimSuffix("the case "+name+" has not passed: "+is.Why, ": "))
+			}
+		}
+	}
+	return out
+}
+
+const noGateway = "no gateway that knows stages is connected"
+
+// addUp takes in the reports, and sets the counts.
+func (w *Watch) addUp(in *Input, f *Finding) {
+	var missing []string
+	for _, g := range in.Gateways {
+		report, ok := g.Stages[w.count]
+		if ok = ok && !w.over[[2]string{g.Name, g.Boot}]; ok {
+			w.process(&g).counts.Update(&report.StageCounts)
+		}
+		switch age := in.Now.Sub(g.Seen); {
+		case g.Seen.IsZero():
+			missing = append(missing, g.Name+" has not reported yet")
+		case age.Abs() > Late:
+			missing = append(missing, g.Name+" last reported "+words.Until(g.Seen, in.Now))
+		case g.Trouble != "":
+			missing = append(missing, g.Name+" "+g.Trouble)
+		case !ok:
+			missing = append(missing, g.Name+" has not reported on this stage yet")
+		case report.Closed:
+			f.closed = g.Name
+		}
+	}
+	f.Counts.Add(&w.ended)
+	for p := range maps.Values(w.processes) {
+		f.Counts.Add(&p.counts)
+	}
+	if len(in.Gateways) == 0 {
+		missing = []string{noGateway}
+	}
+	if more := len(missing) - 3; more > 0 {
+		missing = append(missing[:3], fmt.Sprintf("and %d more", more))
+	}
+	if f.missing = strings.Join(missing, ", "); f.Counts.Unchecked > f.Counts.Checked {
+		f.unread = uncheckedWords(f.Counts.Unchecked)
+	}
+}
+
+func uncheckedWords(n int64) string { return "a detector did not run for " + words.Plural(n, "call") }
+
+// process returns the current process of a gateway.
+func (w *Watch) process(g *Gateway) *process {
+	p := w.processes[g.Name]
+	if p != nil && p.boot != g.Boot {
+		w.ended.Add(&p.counts)
+		w.over[[2]string{g.Name, p.boot}], p = true, nil
+	}
+	if p == nil {
+		p = &process{boot: g.Boot}
+		w.processes[g.Name] = p
+	}
+	return p
+}
+
+// measure adds the time since the last look to the watched time, if both looks had all data.
+func (w *Watch) measure(now time.Time, f *Finding) {
+	if f.missing != "" || f.unread != "" {
+		if w.blind.IsZero() || now.Before(w.blind) {
+			w.blind = now
+		}
+		w.looked, f.blind = time.Time{}, now.Sub(w.blind)
+	} else {
+		if gap := now.Sub(w.looked); !w.looked.IsZero() && gap > 0 && gap <= MaxGap && f.closed == "" {
+			w.soaked += gap
+		}
+		w.looked, w.blind = now, time.Time{}
+	}
+	f.Soaked = w.soaked
+}
+
+// facts adds the variables about calls and the baseline to the others.
+func (f *Finding) facts(r *recovery.Record, x *stage.Stage, others stage.Facts) stage.Facts {
+	facts, n := stage.Facts{}, &f.Counts
+	maps.Copy(facts, others)
+	for name, count := range map[string]int64{stage.Served: n.Served, stage.Errors: n.Errors, stage.Cut: n.Cut, stage.Refused: n.Refused, stage.Finds: n.Finds} {
+		if facts[name] = (stage.Fact{Value: count}); f.missing != "" {
+			facts[name] = stage.Fact{Least: count, Why: f.missing}
+		}
+	}
+	switch {
+	case f.missing != "":
+	case n.Unchecked > 0:
+		facts[stage.Finds] = stage.Fact{Least: n.Finds, Why: uncheckedWords(n.Unchecked)}
+	case len(r.Stages.Watch) > 0 && n.Checked < min(n.Served, x.Needs()):
+		facts[stage.Finds] = stage.Fact{Least: n.Finds, Why: fmt.Sprintf("detectors have checked %d of %d calls so far", n.Checked, n.Served)}
+	}
+	why := f.missing
+	if calls, least := n.Served+n.Errors, max(1, *x.Samples); why == "" && calls < least {
+		why = fmt.Sprintf("%d of %s so far", calls, words.Plural(least, "call"))
+	}
+	rate, ok := n.ErrorRate()
+	facts[stage.ErrorRate] = known(rate, ok && why == "", why)
+	if ms, ok := n.Latency.Quantile(0.95); why == "" {
+		facts[stage.P95] = known(ms, ok, "no call was served")
+	} else {
+		facts[stage.P95] = stage.Fact{Why: why}
+	}
+	var before recovery.Baseline
+	if r.Before != nil {
+		before = *r.Before
+	}
+	const unrecorded = "gateways have no record of the hour before the incident"
+	facts[stage.BeforeErrorRate], facts[stage.BeforeP95] = known(before.ErrorRate, before.Calls > 0, unrecorded), known(before.P95, before.P95 > 0, unrecorded)
+	return facts
+}
+
+func known(value float64, ok bool, why string) stage.Fact {
+	if !ok {
+		return stage.Fact{Why: why}
+	}
+	return stage.Fact{Value: value}
+}
+
+// conditions returns those that every stage has.
+func (f *Finding) conditions(x *stage.Stage, gateways int) []stage.Reading {
+	reports := stage.Reading{Text: "every gateway reports", Is: words.Plural(int64(gateways), "gateway"), Holds: stage.Yes}
+	if why := slices.DeleteFunc([]string{f.missing, f.unread, f.renew}, func(s string) bool { return s == "" }); len(why) > 0 {
+		reports.Is, reports.Holds, reports.Why = string(stage.Unknown), stage.Unknown, strings.Join(why, "; ")
+	}
+	soak := stage.Reading{Text: "watched for " + x.Soak.String(), Is: words.Span(f.Soaked), Holds: stage.TruthOf(f.Soaked >= time.Duration(x.Soak))}
+	if *x.Samples == 0 {
+		return []stage.Reading{reports, soak}
+	}
+	calls := f.Counts.Served + f.Counts.Errors
+	samples := stage.Reading{Text: "at least " + words.Plural(*x.Samples, "call"), Is: words.Plural(calls, "call"), Samples: calls, Holds: stage.Yes}
+	if calls < *x.Samples {
+		samples.Holds, samples.Why = stage.Unknown, fmt.Sprintf("%d of %s so far", calls, words.Plural(*x.Samples, "call"))
+	}
+	return []stage.Reading{reports, soak, samples}
+}
+
+// evaluate evaluates a gate. One that this release cannot compile is unknown.
+func evaluate(text string, role stage.Role, facts stage.Facts, calls int64) []stage.Reading {
+	g, err := stage.Compile(text, role)
+	if err != nil {
+		return []stage.Reading{{Text: text, Holds: stage.Unknown, Why: err.Error()}}
+	}
+	return g.Evaluate(facts, calls)
+}

@@ -1,0 +1,138 @@
+package gateway
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/correction"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+
+// retrieved decides on an answer that a model gave earlier and that is fetched now: a stored
+// or background response, or the results of a batch. It returns why the answer must be
+// withheld; nil if it may go out.
+//
+// The decision covers the models that are known to have been asked, and those that the answer
+// names. If neither is known, or the answer names an unknown model or is too long to be read,
+// it covers every model of the provider. All of them are added to c.others, so that a later
+// order ends the call.
+func (x jobStage) retrieved(c *call, data []byte, whole bool) *reason {
+	g := x.g
+	var of []*model
+	add := func(m *model) {
+		if !slices.Contains(of, m) {
+			of = append(of, m)
+		}
+	}
+	sure := false
+	if w := x.begin.about; w != nil && len(w.Facts) > 0 {
+		sure = !w.AnyModel
+		for i := range w.Facts {
+			add(x.catalog.modelOf(&w.Facts[i]))
+		}
+	}
+	names, told := x.named(data, whole)
+	for _, name := range names {
+		said := x.catalog.resolve(name)
+		if said == nil || said.Upstream != c.model.Upstream {
+			told = false
+			continue
+		}
+		add(said)
+		for _, m := range x.catalog.order { // several configured models may be the same one at the provider
+			if m.Upstream == said.Upstream && m.UpstreamModel == said.UpstreamModel {
+				add(m)
+			}
+		}
+	}
+	if !sure && !told {
+		for _, m := range x.catalog.order {
+			if m.Upstream == c.model.Upstream {
+				add(m)
+			}
+		}
+	}
+	if len(of) == 0 {
+		return nil
+	}
+	g.live.remove(c)
+	c.others = append(c.others, of...)
+	c.req.Generates = true
+	g.live.add(c)
+	rl := g.current.Load()
+	now, _ := g.clock.Span()
+	x.under = nil // to be decided again, so that filters on these models apply to the answer
+	if refused := c.decideOthers(rl, now, true, nil); refused != nil {
+		return &reason{ruleset: rl, refused: append([]*correction.Rule(nil), refused...)}
+	}
+	return nil
+}
+
+// named lists the models that an answer names as its authors. told reports whether these are
+// all: in the results of a batch, every line with an answer names its model.
+func (x jobStage) named(data []byte, whole bool) (names []string, told bool) {
+	var o wire.Outcome
+	switch x.rt.Object {
+	case "file", "generated_file", "artifact":
+		// Files may be written by a model. Only the results of a batch are the provider's own
+		// statement.
+		if wires.FromSandbox(x.rt) || !lined(data) {
+			return nil, false
+		}
+	default:
+		x.wr.Outcome(x.rt, data, &o)
+	}
+	if o.Model != "" {
+		return []string{o.Model}, whole || x.rt.Object == "response" || x.rt.Object == "interaction"
+	}
+	if !whole || !x.wr.Traits().BatchNamesModels {
+		return nil, false
+	}
+	for line := range bytes.Lines(data) {
+		var l struct {
+			Error    jsontext.Value `json:"error"`
+			Response struct {
+				Body jsontext.Value `json:"body"`
+			} `json:"response"`
+			Result struct {
+				Type    string         `json:"type"`
+				Message jsontext.Value `json:"message"`
+			} `json:"result"`
+		}
+		if len(bytes.TrimSpace(line)) == 0 {
+			continue
+		}
+		if json.Unmarshal(line, &l, lenient) != nil {
+			return nil, false
+		}
+		var said struct {
+			Model string `json:"model"`
+		}
+		body := l.Response.Body
+		if body == nil {
+			body = l.Result.Message
+		}
+		switch {
+		case body.Kind() == '{' && json.Unmarshal(body, &said, lenient) == nil && said.Model != "":
+			if !slices.Contains(names, said.Model) {
+				names = append(names, said.Model)
+			}
+		case body == nil && (l.Result.Type != "" && l.Result.Type != "succeeded" || l.Error.Kind() == '{'): // this request of the batch got no answer
+		default:
+			return nil, false
+		}
+	}
+	return names, len(names) > 0
+}
+
+// lined reports whether data is several lines of JSON.
+func lined(data []byte) bool {
+	i := bytes.IndexByte(data, '\n')
+	return i >= 0 && len(bytes.TrimSpace(data[i:])) > 0
+}

@@ -1,0 +1,231 @@
+package gateway
+
+import (
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/autonomy"
+	"andon/internal/wire"
+)
+
+const (
+	watchEvery   = 100 * time.Millisecond
+	mostSessions = 4 // sessions that one call can count in
+)
+
+// deadlines counts the running calls that have an ending.
+type deadlines struct{ atomic.Int64 }
+
+// work is the part of one call in one session.
+type work struct {
+	of       *autonomy.Session
+	parallel bool // only parallel calls are counted: it stands for the caller, not for a session
+	expected autonomy.Use
+}
+
+// ending is when a running call has to be ended, and why.
+type ending struct {
+	at   int64
+	rule *correction.Rule
+	why  *reason
+}
+
+// enter counts the call in its sessions. It returns why the call is refused, and the name of
+// the model that may serve instead.
+func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
+	x.acct.call = c
+	x.leave(false) // ends an earlier attempt of this call
+	x.acct.outcome, x.acct.tied, x.usage, x.counted = wire.Outcome{}, [3]string{}, wire.Usage{}, 0
+	rules := x.verdict.Sessions
+	var shadows []*correction.Rule
+	for _, r := range x.verdict.Shadow {
+		if autonomy.OnlySessions(r) {
+			shadows = append(shadows, r)
+		}
+	}
+	if len(rules) == 0 && len(shadows) == 0 || x.rt.Op == wire.OpCountTokens { // counting tokens is not a step
+		return nil, ""
+	}
+	g := x.g
+	mono := g.clock.Mono()
+	jobs, ok := x.sessions(c, mono)
+	if !ok {
+		if len(rules) == 0 {
+			return nil, ""
+		}
+		return &reason{ruleset: rl, refused: slices.Clone(rules[:1]),
+			detail: "Sessions are limited for now, and this gateway has no memory to count another one."}, fallbackOf(rules[0])
+	}
+	if x.probe != nil {
+		x.probed().spend(jobs, mono)
+	}
+	price := c.model.price
+	expected := 0.0
+	if price != nil {
+		in, total := x.limits().estimate("total_tokens")
+		expected = price.of(in, total-in)
+		x.acct.input = in
+	}
+	var would []string
+	for _, w := range jobs {
+		as := autonomy.Call{At: mono, Priced: price != nil, Caller: w.parallel}
+		for _, r := range shadows {
+			if w.of.Exceeds(r, as) {
+				would = append(would, r.Correction.ID)
+			}
+		}
+		if !w.parallel {
+			w.expected = autonomy.Use{Steps: 1, Spend: expected}
+		}
+		if by, clamp := w.of.Enter(rules, as, w.expected); by != nil {
+			x.leave(false)
+			return beyondSession(c, rl, by, clamp), fallbackOf(by)
+		}
+		x.acct.work = append(x.acct.work, w)
+	}
+	end := firstEnding(jobs, rules, rl)
+	x.acct.price = price
+	x.limits().shadowed(c, would)
+	g.deadlines.Add(present(end) - present(c.end.Swap(end)))
+	return nil, ""
+}
+
+// beyondSession is why a call is refused that exceeds a clamp on its session.
+func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string) *reason {
+	if clamp == autonomy.Spend && c.model.price == nil {
+		return &reason{ruleset: rl, refused: []*correction.Rule{by}, code: "andon_no_price",
+			detail: "Spending per session is limited for now, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". Use another model, or ask the gateway's operator to set a price."}
+	}
+	return &reason{ruleset: rl, refused: []*correction.Rule{by}, clamp: clamp}
+}
+
+// firstEnding returns when the first of a call's sessions has run for too long; nil if none can.
+func firstEnding(sessions []work, rules []*correction.Rule, rl *ruleset) (end *ending) {
+	for _, w := range sessions {
+		for _, r := range rules {
+			if at, ok := w.of.Deadline(r); ok && !w.parallel && (end == nil || at < end.at) {
+				end = &ending{at, r, &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: autonomy.Seconds}}
+			}
+		}
+	}
+	return end
+}
+
+// follow reads from an answer, or from the data of one event, what its session counts. It adds
+// the answer's ids to the session, so that calls which continue from them count there.
+func (x sessionStage) follow(data []byte) {
+	o := &x.acct.outcome
+	x.wr.Outcome(x.rt, data, o)
+	if len(x.acct.work) == 0 {
+		return
+	}
+	for i, id := range [...]struct{ kind, id string }{{"response:", o.ID}, {"conversation:", o.Conversation}, {"container:", o.Container}} {
+		if id.id != "" && x.acct.tied[i] != id.id {
+			x.acct.tied[i] = id.id
+			x.g.autonomy.Put(x.issued(x.acct.call, id.kind+id.id), x.acct.work[0].of, x.g.clock.Mono())
+		}
+	}
+}
+
+// leave ends the call's part in its sessions. If counted is false, the call did not reach the
+// provider, and its step and its spend are taken back.
+func (x sessionStage) leave(counted bool) {
+	if c := x.acct.call; c != nil {
+		x.g.deadlines.Add(-present(c.end.Swap(nil)))
+	}
+	if len(x.acct.work) == 0 {
+		return
+	}
+	mono := x.g.clock.Mono()
+	spent := 0.0
+	if p := x.acct.price; p != nil {
+		in, out := x.used()
+		spent = p.of(in, out)
+	}
+	for _, w := range x.acct.work {
+		var more autonomy.Use
+		switch {
+		case w.parallel:
+		case counted:
+			more = autonomy.Use{ToolCalls: x.acct.outcome.ToolCalls, Spend: spent - w.expected.Spend}
+		default:
+			more = autonomy.Use{Steps: -1, Spend: -w.expected.Spend}
+		}
+		w.of.Leave(mono, more)
+	}
+	x.acct.work = x.acct.work[:0]
+}
+
+// used returns the tokens that the call has used, estimated where the provider has not
+// reported them.
+func (x sessionStage) used() (input, output int64) {
+	if input = x.usage.Input; input == 0 {
+		input = x.acct.input
+	}
+	return input, max(x.usage.Output, min(x.counted, 1<<31))
+}
+
+// watch ends the calls whose sessions have run for too long. As after a sweep, their
+// goroutines write the end of the streams.
+func (t *deadlines) watch(g *Gateway) {
+	if t.Load() <= 0 {
+		return
+	}
+	mono := g.clock.Mono()
+	var over []waker
+	g.live.all(func(c *call) {
+		if e := c.end.Load(); e != nil && mono >= e.at {
+			if w, ok := c.mark(cut, e.why); ok {
+				over = append(over, w)
+			}
+		}
+	})
+	if len(over) > 0 {
+		wakeAll(over)
+		g.metrics.cuts.Add(float64(len(over)))
+		time.AfterFunc(g.patience, g.force)
+	}
+}
+
+// bound sets when a running call has to end under a new policy. If the correction did not
+// apply to the call before, its seconds run from now.
+func (t *deadlines) bound(c *call, v *correction.Verdict, rl *ruleset, mono int64) {
+	old := c.end.Load()
+	if old == nil && len(v.Sessions) == 0 {
+		return
+	}
+	var next *ending
+	for _, r := range v.Sessions {
+		n, ok := r.Correction.Params.Clamp[autonomy.Seconds]
+		if !ok {
+			continue
+		}
+		e := old
+		if old == nil || old.rule.Correction.ID != r.Correction.ID {
+			e = &ending{mono + int64(n*1e9), r, &reason{ruleset: rl, refused: []*correction.Rule{r}, clamp: autonomy.Seconds}}
+		}
+		if next == nil || e.at < next.at {
+			next = e
+		}
+	}
+	if next != old && c.end.CompareAndSwap(old, next) {
+		t.Add(present(next) - present(old))
+	}
+}
+
+func present(e *ending) int64 {
+	if e == nil {
+		return 0
+	}
+	return 1
+}
+
+// price is what a model's tokens cost, in USD per million.
+type price struct{ inputPerM, outputPerM float64 }
+
+func (p *price) of(input, output int64) float64 {
+	return (float64(input)*p.inputPerM + float64(output)*p.outputPerM) / 1e6
+}

@@ -1,0 +1,190 @@
+package gateway
+
+import (
+	"errors"
+	"io"
+	"mime"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"andon/internal/gateway/encoded"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+// read reads the whole body into x.body, decompressed.
+func (x *exchange) read() *wire.Problem {
+	if p := x.readable(x.r.Header["Content-Type"]); p != nil {
+		return p
+	}
+	limit := int64(x.g.cfg.MaxBody)
+	n := x.r.ContentLength
+	if n > limit {
+		return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes")
+	}
+	packed, p := encoded.Open(x.r, x.w)
+	if p != nil {
+		return p
+	}
+	from := io.Reader(x.r.Body)
+	if packed != nil {
+		defer packed.Close()
+		from, n = packed, -1
+	}
+	if n >= 0 && (n <= keepBytes || n <= int64(cap(x.body))) {
+		if int64(cap(x.body)) < n {
+			x.body = make([]byte, n, n+n/8)
+		}
+		x.body = x.body[:n]
+		if _, err := io.ReadFull(x.r.Body, x.body); err != nil {
+			return brokenBody()
+		}
+		return nil
+	}
+	// A client that announces a large body gets memory only as the bytes arrive.
+	x.body = x.body[:0]
+	for {
+		if len(x.body) == cap(x.body) {
+			x.body = append(x.body, make([]byte, max(4096, len(x.body)))...)[:len(x.body)]
+		}
+		k, err := from.Read(x.body[len(x.body):cap(x.body)])
+		x.body = x.body[:len(x.body)+k]
+		if int64(len(x.body)) > limit {
+			return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes")
+		}
+		if packed != nil && !packed.Bounded(len(x.body)) {
+			return tooLarge("decompresses to more than " + strconv.Itoa(encoded.MostRatio) + " times its size: send it without Content-Encoding")
+		}
+		if err == io.EOF {
+			return nil
+		}
+		if err != nil && packed != nil {
+			return packed.Broken()
+		}
+		if err != nil {
+			return brokenBody()
+		}
+	}
+}
+
+// readable refuses content types that the route does not take, and those that would be read
+// differently from how they are declared.
+func (x *exchange) readable(given []string) *wire.Problem {
+	if len(given) == 1 && given[0] == "application/json" && (x.rt.Body == wire.BodyJSON || x.rt.Body == wire.BodyEither) {
+		return nil
+	}
+	if x.rt.Body == wire.BodyAny && len(given) <= 1 {
+		return nil
+	}
+	allowed := "application/json in UTF-8"
+	switch x.rt.Body {
+	case wire.BodyForm:
+		allowed = "multipart/form-data"
+	case wire.BodyEither:
+		allowed += ", or multipart/form-data"
+	}
+	fine := len(given) == 0 && x.rt.Body != wire.BodyForm
+	if len(given) == 1 {
+		kind, params, err := mime.ParseMediaType(given[0])
+		charset := strings.ToLower(params["charset"])
+		form := kind == "multipart/form-data" && (x.rt.Body == wire.BodyForm || x.rt.Body == wire.BodyEither)
+		fine = err == nil && (form || x.rt.Body == wire.BodyNone || kind == "application/json" && x.rt.Body != wire.BodyForm && (charset == "" || charset == "utf-8"))
+	}
+	if fine {
+		return nil
+	}
+	return &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "content_type", Title: "Unsupported content type", Param: "content-type",
+		Detail: "the content type " + strconv.Quote(printable(strings.Join(given, ", "))) + " is not supported here: send " + allowed}
+}
+
+func tooLarge(why string) *wire.Problem {
+	return &wire.Problem{Status: http.StatusRequestEntityTooLarge, Code: "body_too_large", Title: "Body too large", Detail: "the request body " + why}
+}
+
+func brokenBody() *wire.Problem {
+	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Broken body", Detail: "the request body ended before its announced length"}
+}
+
+// understand parses the body into x.env, which holds what the request is decided by.
+func (x *exchange) understand() *wire.Problem {
+	var err error
+	kind := x.r.Header.Get("Content-Type")
+	switch {
+	case x.rt.Body == wire.BodyAny:
+		x.env.Reset()
+	case x.rt.Body == wire.BodyNone:
+		x.env.Reset()
+		if s := strings.TrimSpace(string(x.body[:min(len(x.body), 64)])); s != "" && s != "{}" {
+			return &wire.Problem{Status: http.StatusBadRequest, Code: "unexpected_body", Title: "Unexpected body", Detail: "this request takes no body"}
+		}
+	case wire.IsForm(kind):
+		err = wire.ReadForm(x.rt, kind, x.body, &x.env)
+	default:
+		err = x.wr.Read(x.rt, x.body, &x.env)
+	}
+	if err != nil {
+		var p *wire.Problem
+		if errors.As(err, &p) {
+			return p
+		}
+		return &wire.Problem{Status: http.StatusBadRequest, Code: "invalid_request", Title: "Invalid request", Detail: err.Error()}
+	}
+	if x.env.Model == "" && x.rt.Model != "" {
+		x.env.Model = x.rt.Model
+	}
+	return nil
+}
+
+// asked returns the model that the request asks for. It puts all others that the provider may
+// use into c.others. A route that names no model goes to the provider's account; if it runs a
+// model all the same, that may be any model served there.
+func (x *exchange) asked(c *call) (*model, *wire.Problem) {
+	w := x.wr.Name()
+	if p := x.around(); p != nil {
+		return nil, p
+	}
+	var m *model
+	if x.env.Model != "" {
+		if m = x.catalog.resolve(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
+			m = x.probed().evaluated()
+		}
+		if m == nil || !m.serves(w) {
+			return nil, unknownModel(x.env.Model)
+		}
+	} else {
+		if m = x.catalog.agentNamed(x.env.Agent, w); m == nil {
+			m = x.catalog.accounts[w]
+		}
+		if m == nil {
+			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Not served here",
+				Detail: "this request goes to the provider's account and not to a model: this gateway's configuration does not allow such requests (upstreams: account: pass)"}
+		}
+		switch x.rt.Op {
+		case wire.OpModerate, wire.OpRun, wire.OpBatch, wire.OpFineTune, wire.OpRealtime, wire.OpGenerate, wire.OpEmbed, wire.OpTranscribe, wire.OpSpeech, wire.OpImage:
+			for _, o := range x.catalog.order {
+				if o.Upstream == m.Upstream && o != m {
+					c.others = append(c.others, o)
+				}
+			}
+		}
+	}
+	x.env.Others = append(x.env.Others, x.r.Header[wires.ImageModelHeader]...)
+	for _, name := range x.env.Others {
+		o := x.catalog.resolve(name)
+		if o == nil || !o.serves(w) || o.Upstream != m.Upstream || o.UpstreamModel != name {
+			return nil, x.notBeside(m, name) // these names are sent unchanged: each must be the one that the provider knows
+		}
+		c.others = append(c.others, o)
+	}
+	return m, nil
+}
+
+// agentNamed returns the model that stands for a provider's agent in this gateway's
+// configuration; nil if there is none.
+func (k *catalog) agentNamed(name, w string) *model {
+	if m := k.resolve(name); name != "" && m != nil && m.serves(w) && m.UpstreamModel == name {
+		return m
+	}
+	return nil
+}

@@ -1,0 +1,173 @@
+package gateway
+
+import (
+	"crypto/x509"
+	"fmt"
+	"sync/atomic"
+
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/monitor"
+	"andon/internal/gateway/settings"
+	"andon/internal/gateway/sysprompt"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire/wires"
+)
+
+// catalog is what one configuration offers: providers, models and detectors. It is never
+// changed. A call uses the catalog that it began with; Reload replaces the catalog of new calls.
+type catalog struct {
+	models    map[string]*model // by name
+	names     map[string]*model // by name, alias, version and what the provider calls them
+	accounts  map[string]*model // by provider API: the upstream that gets requests which name no model
+	order     []*model          // as configured
+	placed    []*model          // by place: those of order, and models of earlier catalogs, whose calls may still run
+	hosts     map[string]*upstream.Host
+	endpoints map[string]*endpoint // by the name of their upstream
+	unknown   *model               // the model as which unknown model names are decided; nil: they are refused
+	detectors map[string]filter.Scorer
+	monitors  []*monitor.Monitor
+	watchers  map[string]*monitor.Monitor // by detector: they score the calls of restorations' stages
+	settings  settings.Gateway            // only what Reload can change
+	pools     map[string]*x509.CertPool
+}
+
+// catalog returns what new calls are offered. A call has its own: exchange.catalog.
+func (g *Gateway) catalog() *catalog { return g.offer.Load() }
+
+// newCatalog creates the catalog of a configuration that was checked. It takes over what models
+// of the same name remember from the catalog before, which may be nil.
+func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
+	k := &catalog{models: map[string]*model{}, names: map[string]*model{}, accounts: map[string]*model{}, hosts: map[string]*upstream.Host{},
+		endpoints: map[string]*endpoint{}, settings: cfg.Gateway, pools: cfg.Authorities}
+	var err error
+	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
+		return nil, err
+	}
+	k.monitors = g.observer().newMonitors(k, cfg.Detectors)
+	k.watchers = g.observer().newWatchers(k, cfg.Detectors)
+	mode := g.cfg.Identity.Mode
+	for _, configured := range cfg.Upstreams {
+		if err := k.addUpstream(configured, mode, before); err != nil {
+			return nil, fmt.Errorf("upstream %s: %w", configured.Name, err)
+		}
+	}
+	if before != nil {
+		k.placed = append(k.placed, before.placed...)
+	}
+	for _, mc := range cfg.Models {
+		m := newModel(mc, k.endpoints[mc.Upstream])
+		m.host, m.root, m.catalog = k.hosts[mc.Upstream], m, k
+		g.inherit(m, before)
+		k.models[m.Name] = m
+		k.order = append(k.order, m)
+		for _, n := range append([]string{m.Name}, m.Aliases...) {
+			k.names[n] = m
+		}
+	}
+	k.relate()
+	return k, nil
+}
+
+func (k *catalog) addUpstream(configured settings.Upstream, mode string, before *catalog) error {
+	u, err := newEndpoint(configured)
+	if err != nil {
+		return err
+	}
+	azure := u.KeyHeader == "Api-Key" || u.Key == "" && mode != "keys" // or callers send their own credentials, which may be Azure's
+	h := before.host(u, azure, k.pools[u.Name])
+	if h == nil {
+		if h, err = upstream.New(u.BaseURL); err != nil {
+			return err
+		}
+		h.Trust(k.pools[u.Name])
+		h.AnswerWithin = u.AnswerWithin
+		if azure {
+			h.MayBeAzure()
+		}
+	}
+	u.mayBeAzure = azure
+	k.hosts[u.Name], k.endpoints[u.Name] = h, u
+	if !u.passesAccount(mode) {
+		return nil
+	}
+	for _, w := range wires.Names() {
+		if (u.Wire == w || u.Wire == "all") && k.accounts[w] == nil {
+			k.accounts[w] = &model{Model: settings.Model{Upstream: u.Name, OnStale: settings.Hold}, host: h, wire: u.Wire, key: u.Key, from: u, account: true, catalog: k}
+		}
+	}
+	return nil
+}
+
+// host returns the connections to an upstream if they can be used further; else nil.
+func (k *catalog) host(u *endpoint, azure bool, pool *x509.CertPool) *upstream.Host {
+	if k == nil {
+		return nil
+	}
+	was := k.endpoints[u.Name]
+	if was == nil || was.BaseURL != u.BaseURL || was.AnswerWithin != u.AnswerWithin || was.mayBeAzure != azure || !pool.Equal(k.pools[u.Name]) {
+		return nil
+	}
+	return k.hosts[u.Name]
+}
+
+// inherit gives a model its place, and what the model of the same name in the catalog before
+// remembers: its system prompts, and how many calls it serves as a fallback.
+func (g *Gateway) inherit(m *model, before *catalog) {
+	var was *model
+	if before != nil {
+		was = before.models[m.Name]
+	}
+	taken := new(atomic.Int64)
+	if was != nil {
+		m.prompts = was.prompts
+		if was.slots != nil {
+			taken = was.slots.taken
+		}
+	} else {
+		m.prompts = sysprompt.New(g.cfg.SystemPrompts, &g.promptRoom)
+	}
+	if m.FallbackCapacity > 0 {
+		m.slots = &slots{limit: int64(m.FallbackCapacity), taken: taken}
+	}
+}
+
+// relate places the models, and adds what they have from each other: the base of derivatives,
+// and the names that also lead to them.
+func (k *catalog) relate() {
+	at := map[string]int{}
+	for i, m := range k.placed {
+		at[m.Name] = i + 1
+	}
+	for _, m := range k.order {
+		if m.place = at[m.Name]; m.place > 0 {
+			k.placed[m.place-1] = m
+		} else {
+			k.placed = append(k.placed, m)
+			m.place = len(k.placed)
+		}
+		if b := k.models[m.Base]; b != nil {
+			m.as, m.derivative, m.tuned, m.madeOf = b.Name, m.Name, true, ""
+			if m.Version == "" {
+				m.Version = m.Name
+			}
+			if m.Fallback == "" {
+				m.Fallback = b.Fallback
+			}
+		}
+	}
+	if k.settings.UnknownModels != "refuse" {
+		k.unknown = k.models[k.settings.UnknownModels]
+	}
+	// Versions, and the names that the provider uses, also lead to the model.
+	for _, m := range k.order {
+		for _, v := range m.Versions {
+			at := m.at(v.Version, v.UpstreamModel)
+			k.know(v.Version, at)
+			k.know(v.UpstreamModel, at)
+		}
+		if m.Version != "" {
+			k.know(m.Version, m.exact())
+		}
+		k.know(m.UpstreamModel, m)
+	}
+}

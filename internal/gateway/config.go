@@ -1,0 +1,52 @@
+package gateway
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"andon/internal/gateway/follow"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/settings"
+	"andon/order"
+)
+
+// Config is what New needs: the gateway's section of andon.yaml, and what the process has loaded
+// from the files and addresses named in it. Begin with settings.Default.
+//
+// TLS, AdminTLS, Bus and Trust replace the settings of the same names, which the gateway itself
+// does not read.
+type Config struct {
+	settings.Gateway
+
+	Data     string      // folder for everything that the gateway stores; required
+	TLS      *tls.Config // of the callers' listener; nil: plaintext
+	AdminTLS *tls.Config // of the admin listener; nil: plaintext
+
+	Authorities  map[string]*x509.CertPool // by upstream: the CAs trusted there; without an entry, those of the system
+	SharedSecret string                    // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret
+	Pseudonyms   *record.Pseudonyms        // as the control plane handed them to a gateway that joined; nil: they are made from a secret
+
+	Trust  order.Trust // keys that may sign orders and emergency orders
+	Bus    Bus         // nil: no control plane; the last stored order and emergency orders apply
+	Logger *slog.Logger
+}
+
+// Bus is the part of *bus.Bus that a gateway uses.
+type Bus = follow.Bus
+
+func (c *Config) check() error {
+	var errs []error
+	if c.Data == "" {
+		errs = append(errs, errors.New("data folder is missing"))
+	}
+	for _, f := range c.Gateway.Check() {
+		errs = append(errs, &f)
+	}
+	if len(errs) > 0 {
+		return fmt.Errorf("check gateway config: %w", errors.Join(errs...))
+	}
+	return nil
+}

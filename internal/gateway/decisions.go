@@ -1,0 +1,135 @@
+package gateway
+
+import (
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// decisions stores the last 16,384 decisions in which a correction affected a call, for `andon
+// explain`. It holds no prompts and no names of end users. It is a ring without locks; new
+// decisions replace the oldest.
+type decisions struct {
+	next atomic.Uint64
+	ring [1 << 14]atomic.Pointer[order.Decision]
+}
+
+func (d *decisions) add(x *order.Decision) storedDecision {
+	slot := &d.ring[(d.next.Add(1)-1)%uint64(len(d.ring))]
+	slot.Store(x)
+	return storedDecision{slot, x}
+}
+
+// storedDecision is a decision and its place in the ring, where a newer one may have replaced it.
+type storedDecision struct {
+	slot *atomic.Pointer[order.Decision]
+	d    *order.Decision
+}
+
+// answeredWith notes the status of the answer, also in a decision that was made before it was known.
+func (x *exchange) answeredWith(status int) {
+	x.answered, x.told.status = true, status
+	if s := x.told.last; s.d != nil && s.d.Status == 0 {
+		known := *s.d
+		known.Status = status
+		s.slot.CompareAndSwap(s.d, &known)
+	}
+}
+
+// find returns the newest decision on a request. There may be several: a call can first be
+// clamped and then ended.
+func (d *decisions) find(id string) *order.Decision {
+	n := d.next.Load()
+	for i := uint64(1); i <= uint64(len(d.ring)) && i <= n; i++ {
+		if x := d.ring[(n-i)%uint64(len(d.ring))].Load(); x != nil && x.RequestID == id {
+			return x
+		}
+	}
+	return nil
+}
+
+// record stores what was done to a call that goes on. If a fallback answers, the decision also names the
+// model that the caller asked for and the corrections that refused it.
+func (g observer) record(x *exchange, c *call, action string, ids []string) {
+	g.recordWhy(x, c, action, x.told.status, ids, nil)
+}
+
+// recordWhy is record with the status and the error that the caller was given, if any.
+func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids []string, why *wire.Problem) {
+	d := &order.Decision{RequestID: x.id, Gateway: g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
+		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
+		Action: action, Status: status, Corrections: ids}
+	if rl := g.current.Load(); rl != nil {
+		d.Revision = rl.revision
+	}
+	if c.model != nil {
+		d.ServedBy = c.model.Name
+	}
+	if p := &x.place; p.refused != nil && len(p.of) > 0 && c.model != p.of[0] {
+		d.Model, d.Corrections = p.of[0].Name, nil
+		for _, r := range p.refused.refused {
+			if action != order.ActionShadow { // these are enforced
+				d.Corrections = append(d.Corrections, r.Correction.ID)
+			}
+		}
+		for _, id := range ids {
+			if !slices.Contains(d.Corrections, id) {
+				d.Corrections = append(d.Corrections, id)
+			}
+		}
+	}
+	switch {
+	case why == nil:
+	case len(ids) > 0:
+		d.Detail = why.Detail
+	case why.Code != "": // its detail may quote the caller
+		d.Detail = ownCause(why.Code)
+		if action == order.ActionCut {
+			x.told.code = why.Code
+		}
+	}
+	if action == order.ActionClamped {
+		d.Corrections = merged(slices.Clone(x.told.by), d.Corrections) // an answer can be redacted after its request was changed
+	}
+	g.countHits(x, d)
+	if action == "fallback" { // else the corrections that refused the first model were observed before
+		ids = d.Corrections
+	}
+	for _, id := range ids {
+		g.observe(x, d, id)
+	}
+	if x.probe != nil {
+		x.probed().found(d.Corrections...)
+	}
+	if g.decisions != nil {
+		x.told.last = g.decisions.add(d)
+	}
+	x.told.decided(d, x.rt.Upgrade)
+}
+
+// countHits counts the call once for each correction, however many of its decisions name it.
+func (g observer) countHits(x *exchange, d *order.Decision) {
+	for _, id := range d.Corrections {
+		if slices.Contains(x.told.counted, id) {
+			continue
+		}
+		x.told.counted = append(x.told.counted, id)
+		if g.hits.Add(id, d.User, d.At) {
+			g.hits.ReportSoon(g.agent.Announce)
+		}
+	}
+}
+
+// ownCause describes an error of the gateway that no correction has caused.
+func ownCause(code string) string {
+	switch code {
+	case keyGone.code:
+		return "error " + code + ": " + keyGone.detail
+	case "andon_stale":
+		return "error " + code + ": the gateway had lost contact with its control plane; see on_stale"
+	}
+	return "error " + code
+}

@@ -1,0 +1,27 @@
+package gateway
+
+import (
+	"fmt"
+	"net/url"
+
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/detect"
+)
+
+// newDetectors creates a client for each configured classifier, by name.
+func newDetectors(list []settings.Detector) (map[string]filter.Scorer, error) {
+	made := map[string]filter.Scorer{}
+	for _, d := range list {
+		header := ""
+		if u, err := url.Parse(d.URL); err == nil && ofAzure(u.Hostname()) {
+			header = "Api-Key"
+		}
+		c, err := detect.NewClassifier(detect.Config{Type: d.Type, URL: d.URL, Key: bareKey(d.Key), Header: header, Model: d.Model, Category: d.Category, Policy: d.Policy, Timeout: d.Timeout})
+		if err != nil {
+			return nil, fmt.Errorf("detector %s: %w", d.Name, err)
+		}
+		made[d.Name] = c
+	}
+	return made, nil
+}

@@ -1,0 +1,80 @@
+package gateway
+
+import (
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+// A provider must not send callers to an address that bypasses this gateway, where no
+// correction would apply. So redirects become an error, and headers that name another address
+// are rewritten or removed.
+
+// dropped reports whether a header of a provider's answer, in canonical form, could send a
+// client or a proxy in front of the gateway to another address. Such headers are removed.
+func dropped(k string) bool {
+	switch k {
+	case "Alt-Svc", "Refresh", "Link", "Alternates", "Report-To", "Reporting-Endpoints", "Nel",
+		"X-Accel-Redirect", "X-Sendfile", "X-Lighttpd-Send-File", "X-Reproxy-Url":
+		return true
+	}
+	return false
+}
+
+// addressed reports whether a header, in canonical form, holds the address of something that
+// the call has created. absolute reports whether clients expect a whole URL.
+func addressed(k string) (is, absolute bool) {
+	switch k {
+	case "Location", "Content-Location":
+		return true, false
+	}
+	is = wires.IsURLHeader(k)
+	return is, is
+}
+
+// here rewrites an address of the provider to one of this gateway. ok is false if the address
+// is not one of the provider that was asked.
+func (x providerStage) here(host *upstream.Host, address string, absolute bool) (out string, ok bool) {
+	u, err := url.Parse(address)
+	if err != nil || u.Opaque != "" || u.User != nil || strings.Contains(address, `\`) { // browsers read it as a slash
+		return "", false
+	}
+	if u.Host == "" && u.Scheme != "" || u.Host != "" && !strings.EqualFold(u.Host, host.Name) {
+		return "", false
+	}
+	path := u.EscapedPath()
+	if u.Host != "" || strings.HasPrefix(path, "/") {
+		if path, ok = host.Called(path, x.r.URL.EscapedPath()); !ok {
+			return "", false
+		}
+		if absolute {
+			path = x.scheme() + "://" + x.r.Host + path
+		}
+	} else if absolute {
+		return "", false
+	}
+	if q := wires.WithoutKey(u.RawQuery, ""); q != "" {
+		path += "?" + q
+	}
+	return path, true
+}
+
+// redirects reports whether an answer sends its client to another address. The one other
+// status of this class is 304 to a GET: the client's own copy is still valid.
+func (x providerStage) redirects(resp *http.Response) bool {
+	return resp.StatusCode/100 == 3 && (resp.StatusCode != http.StatusNotModified || x.r.Method != http.MethodGet)
+}
+
+// redirected is the error that the caller gets instead of a redirect.
+func (x providerStage) redirected(c *call, resp *http.Response) *wire.Problem {
+	x.told.ended = record.Failed
+	x.tellOperator(c, resp, "answers with a redirect, which is not followed: its base_url is not the provider's address", resp.Header.Get("Location"))
+	return &wire.Problem{Status: http.StatusBadGateway, Code: "upstream_redirect", Title: "Upstream failed",
+		Detail: "the provider answered with a redirect (status " + strconv.Itoa(resp.StatusCode) + "), which this gateway does not follow: its operator has to correct the provider's address"}
+}

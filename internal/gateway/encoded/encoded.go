@@ -1,0 +1,123 @@
+// Package encoded decompresses the bodies of requests.
+//
+// A body is sent to the provider decompressed, so the provider reads exactly what was decided on.
+// One that expands more than 200 times is refused.
+package encoded
+
+import (
+	"bufio"
+	"compress/flate"
+	"compress/gzip"
+	"compress/zlib"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/andybalholm/brotli"
+	"github.com/klauspost/compress/zstd"
+
+	"andon/internal/wire"
+)
+
+// MostRatio is the most decompressed bytes for each byte received, beyond the first MiB.
+const MostRatio = 200
+
+const (
+	encodings   = "zstd, gzip, br, deflate"
+	freeOfRatio = 1 << 20 // decompressed bytes that are always accepted
+	zstdWindow  = 8 << 20 // the largest window that HTTP allows (RFC 9659)
+)
+
+// Body is a compressed body while it is read.
+type Body struct {
+	name string
+	in   counter
+	out  io.Reader
+	zstd *zstd.Decoder // to be returned to its pool
+}
+
+// counter counts the compressed bytes that were received.
+type counter struct {
+	io.Reader
+	n int64
+}
+
+func (c *counter) Read(p []byte) (int, error) {
+	n, err := c.Reader.Read(p)
+	c.n += int64(n)
+	return n, err
+}
+
+// Open returns the body of a request, which has to be closed; nil if it is not compressed. For an
+// encoding that is not supported, it adds Accept-Encoding to the header of the answer.
+func Open(r *http.Request, w http.ResponseWriter) (*Body, *wire.Problem) {
+	given := r.Header["Content-Encoding"]
+	if len(given) == 0 || len(given) == 1 && (given[0] == "" || strings.EqualFold(given[0], "identity")) || r.ContentLength == 0 {
+		return nil, nil
+	}
+	b := &Body{name: strings.ToLower(strings.Join(given, ", ")), in: counter{Reader: r.Body}}
+	var err error
+	switch b.name {
+	case "gzip", "x-gzip":
+		b.out, err = gzip.NewReader(&b.in)
+	case "deflate":
+		b.out, err = inflate(bufio.NewReader(&b.in))
+	case "br":
+		b.out = brotli.NewReader(&b.in)
+	case "zstd":
+		b.zstd = zstds.Get().(*zstd.Decoder)
+		b.out, err = b.zstd, b.zstd.Reset(&b.in)
+	default:
+		w.Header()["Accept-Encoding"] = []string{encodings}
+		return nil, &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "encoded_body", Title: "Encoded body", Param: "content-encoding",
+			Detail: "the Content-Encoding " + strconv.QuoteToASCII(b.name[:min(len(b.name), 100)]) + " is not supported here: send one of " + encodings + ", or the body uncompressed"}
+	}
+	if err != nil {
+		b.Close()
+		return nil, b.Broken()
+	}
+	return b, nil
+}
+
+// Read reads decompressed bytes.
+func (b *Body) Read(p []byte) (int, error) { return b.out.Read(p) }
+
+// Close releases the decoder.
+func (b *Body) Close() {
+	if b.zstd != nil && b.zstd.Reset(nil) == nil {
+		zstds.Put(b.zstd)
+	}
+}
+
+// Bounded reports whether n decompressed bytes are within MostRatio.
+func (b *Body) Bounded(n int) bool { return n <= freeOfRatio || int64(n) <= MostRatio*b.in.n }
+
+// Broken is the answer to a body that cannot be read to its end.
+func (b *Body) Broken() *wire.Problem {
+	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Broken body", Param: "content-encoding",
+		Detail: "the request body is not valid " + b.name + ", which its Content-Encoding names"}
+}
+
+// zstds are decoders that start no goroutines.
+var zstds = sync.Pool{New: func() any {
+	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(zstdWindow))
+	if err != nil {
+		panic(err) // the options are constants
+	}
+	return d
+}}
+
+// inflate returns a decoder for what HTTP calls deflate: the zlib format, or raw deflate as
+// some clients send it.
+func inflate(r *bufio.Reader) (io.Reader, error) {
+	head, err := r.Peek(2)
+	if err != nil {
+		return nil, err
+	}
+	if head[0]&0x0f == 8 && (int(head[0])<<8|int(head[1]))%31 == 0 {
+		return zlib.NewReader(r)
+	}
+	return flate.NewReader(r), nil
+}

@@ -1,0 +1,31 @@
+package gateway
+
+import (
+	"net/http"
+
+	signed "andon/internal/domain/execution/probe/call"
+	"andon/internal/gateway/probing"
+	"andon/order"
+)
+
+// evaluate serves a signed call of an evaluation. Unlike a probe it is a real call of order.EvalOrg: the
+// gateway itself decides, forwards and records it.
+func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evaluation) {
+	k, price := p.g.catalog(), signed.Price{}
+	if m := k.models[e.Model]; m != nil && m.price != nil {
+		price = signed.Price{Known: true, Input: m.price.inputPerM, Output: m.price.outputPerM}
+	}
+	if !probing.Assist(w, r, price, k.look) {
+		p.g.handle(w, r, &order.Probe{Caller: order.ProbeCaller{Org: order.EvalOrg}, Evaluation: e})
+	}
+}
+
+// evaluated returns the model at the version that an evaluation names; nil if it is not served here.
+func (x probeStage) evaluated() *model {
+	e := x.probe.Evaluation
+	m := x.catalog.models[e.Model]
+	if m == nil || e.Version == "" || e.Version == m.madeOf {
+		return m
+	}
+	return m.pinned(e.Version)
+}

@@ -1,0 +1,203 @@
+// Package filter removes from prompts and answers what corrections forbid: texts by patterns
+// and classifiers, and tool calls by kind and name. It covers every field of every provider
+// API that can contain a text or a tool call.
+//
+// Guarantee: no byte of a forbidden text in an answer reaches the client, however the text is
+// split into events and reads, and whether it is in text, reasoning, refusals, tool arguments
+// or other fields. Nothing of the event in which it begins is sent, and nothing after it.
+// Everything before it reaches the client unchanged and in order; it is held back only while
+// the end of its texts may still become forbidden. Data that cannot be parsed is forbidden as
+// well.
+//
+// A Guard is an immutable set of compiled rules that calls share. For a streamed answer:
+//
+//	s := guard.Stream(w, rt)              // guard may be nil: all passes
+//	out, hit := s.Write(event)            // one whole event; also what is left at the end of the body
+//	…send out; if hit != nil, end the stream and close the provider's connection
+//	if s.Waiting() {                      // classifiers have to be asked
+//		out, hit = s.Await(ctx)       // as long as ctx lasts
+//	}
+//	out, hit = s.Update(other)            // the rules changed in mid-stream
+//	out, hit = s.End()                    // the provider's stream is over; then Waiting again
+//
+// The result out is valid until the next call. Guard.Plain does the same for a complete
+// answer, and Guard.Input for a request.
+//
+// There are two exceptions, in which text cannot be held back. When an answer continues with
+// another kind of text (from reasoning to content, from content to a tool call), the first
+// text may have ended: so it is sent, even if it ends with the beginning of a forbidden text.
+// If the first text continues after all, the rest of the forbidden text is not sent. And if a
+// tool's name arrives in parts, it is only known with the last one.
+package filter
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"andon/correction"
+	"andon/internal/lib/detect"
+	"andon/internal/wire"
+)
+
+// Action is what happens when a rule matches.
+type Action uint8
+
+// The actions. All but Redact produce a Hit; the caller then ends the answer or refuses the
+// request.
+const (
+	Block   Action = iota // refuse
+	Redact                // replace what patterns match by Marker
+	Cut                   // end the stream
+	Reroute               // let another model answer
+	Hold                  // wait for a person
+)
+
+// Marker replaces redacted text. Tool arguments, names, and tokens that are listed with their
+// probabilities cannot be redacted, since a marker would break them or they would reveal the
+// text: they produce a Hit instead.
+const Marker = "[removed]"
+
+// Scorer returns how likely a text is forbidden, from 0 to 1; detect.Classifier is one.
+type Scorer interface {
+	Score(ctx context.Context, text string) (float64, error)
+}
+
+// Rule is what is forbidden, and what happens then. A match of one of its detectors is enough.
+type Rule struct {
+	ID         string
+	Set        *detect.Set         // patterns
+	Classifier Scorer              // matches at a score of Threshold or more
+	Threshold  float64             // default 0.5
+	FailOpen   bool                // a failed classifier matches nothing; else it produces a Hit
+	Action     Action              // Redact only applies to matches of Set; others produce a Hit
+	Tools      correction.Features // tools whose calls are forbidden
+	ToolNames  []string            // names and types of tools whose calls are forbidden
+	Keep       []string            // names and types of tools whose calls are allowed nevertheless
+
+	kept correction.Features // kinds of the provider's own tools in Keep
+}
+
+// Cause is why there is a Hit.
+type Cause string
+
+// The causes.
+const (
+	Pattern    Cause = "pattern"    // a pattern has matched
+	Score      Cause = "classifier" // a classifier has matched
+	Tool       Cause = "tool"       // the answer calls a forbidden tool
+	Failed     Cause = "failed"     // a classifier has failed, and FailOpen is not set
+	Unreadable Cause = "unreadable" // the data cannot be parsed
+	TooMuch    Cause = "too_much"   // more has to be held back than is allowed
+)
+
+// Hit is a match. It does not contain the text.
+type Hit struct {
+	Rule    int    // in the Guard's rules; for Unreadable and TooMuch, the first
+	ID      string // of that rule
+	Action  Action // of that rule
+	Cause   Cause
+	Kind    wire.PieceKind // the kind of text; 0 if unknown
+	Pattern int            // index in the rule's Set
+	Score   float64
+	Input   bool  // it is in a request, not in an answer
+	Err     error // the error, if Cause is Failed
+}
+
+// Guard is a compiled set of rules. It is immutable and safe for concurrent use. A nil Guard
+// forbids nothing.
+type Guard struct {
+	rules   []Rule
+	sets    []int // rules with a Set
+	judges  []int // rules with a Classifier
+	tools   []int // rules about tools
+	longest int   // the longest possible match of all sets
+}
+
+// dated matches the types of a provider's own tools. Calls of them use the name without its
+// date.
+var dated = regexp.MustCompile(`^((?:web_search|web_fetch|code_execution|bash|computer|memory)(?:_use)?)(?:_preview)?(?:_\d{4}_?\d{2}_?\d{2})?$`)
+
+// New compiles rules. Each rule needs at least one detector or tool.
+func New(rules []Rule) (*Guard, error) {
+	g := &Guard{rules: append([]Rule(nil), rules...)}
+	for i := range g.rules {
+		r := &g.rules[i]
+		if r.Set == nil && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {
+			return nil, fmt.Errorf("compile filter %q: it needs patterns, a classifier or tools", r.ID)
+		}
+		if r.Threshold == 0 {
+			r.Threshold = 0.5
+		}
+		if !(r.Threshold > 0 && r.Threshold <= 1) {
+			return nil, fmt.Errorf("compile filter %q: threshold is %v; it must be above 0 and at most 1", r.ID, r.Threshold)
+		}
+		if r.Set != nil {
+			g.sets = append(g.sets, i)
+			g.longest = max(g.longest, r.Set.Longest())
+		}
+		if r.Classifier != nil {
+			g.judges = append(g.judges, i)
+		}
+		if r.Tools != 0 || len(r.ToolNames) > 0 {
+			g.tools = append(g.tools, i)
+		}
+		names := append([]string(nil), r.ToolNames...)
+		for _, name := range r.ToolNames {
+			if m := dated.FindStringSubmatch(name); m != nil && m[1] != name {
+				names = append(names, m[1])
+			}
+		}
+		r.ToolNames = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(r.Keep, name) })
+		for _, name := range r.Keep {
+			r.kept |= ownTools[name]
+		}
+	}
+	if len(g.rules) == 0 {
+		return nil, nil
+	}
+	return g, nil
+}
+
+// Longest returns the largest number of bytes that patterns hold back.
+func (g *Guard) Longest() int {
+	if g == nil {
+		return 0
+	}
+	return g.longest
+}
+
+// Rules returns the number of rules.
+func (g *Guard) Rules() int {
+	if g == nil {
+		return 0
+	}
+	return len(g.rules)
+}
+
+func (g *Guard) hit(rule int, cause Cause, kind wire.PieceKind) *Hit {
+	return &Hit{Rule: rule, ID: g.rules[rule].ID, Action: g.rules[rule].Action, Cause: cause, Kind: kind}
+}
+
+// denied returns the rule that forbids a call of this tool, or -1. partly reports whether name
+// may be the beginning of a forbidden name.
+func (g *Guard) denied(p *wire.Piece, name []byte) (rule int, partly bool) {
+	for _, i := range g.tools {
+		r := &g.rules[i]
+		if r.Tools&p.Tool != 0 {
+			keeps, part := r.keeps(p, name)
+			if !keeps && !part {
+				return i, false
+			}
+			partly = partly || part
+		}
+		for _, n := range r.ToolNames {
+			if n == string(p.Text) || n == string(name) {
+				return i, false
+			}
+			partly = partly || len(name) > 0 && len(name) < len(n) && n[:len(name)] == string(name)
+		}
+	}
+	return -1, partly
+}

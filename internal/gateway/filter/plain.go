@@ -1,0 +1,64 @@
+package filter
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"andon/internal/wire"
+)
+
+// Plain filters a complete answer. out is the body, redacted if necessary, and redacted has the
+// ids of the rules that required it. With a hit, both are nil. If ctx ends before classifiers
+// have judged, that is a hit.
+//
+// An answer of several lines, as for batches, is filtered line by line. A text that is open at
+// the end of a line continues in the next one.
+func (g *Guard) Plain(ctx context.Context, w wire.Wire, rt wire.Route, body []byte) (out []byte, hit *Hit, redacted []string) {
+	out, hit, redacted = g.all(ctx, w, rt, false, body)
+	if hit == nil || hit.Cause != Unreadable {
+		return out, hit, redacted
+	}
+	return g.all(ctx, w, rt, false, slices.Collect(bytes.Lines(body))...)
+}
+
+// Input is Plain for the body of a request.
+func (g *Guard) Input(ctx context.Context, w wire.Wire, rt wire.Route, body []byte) (out []byte, hit *Hit, redacted []string) {
+	return g.all(ctx, w, rt, true, body)
+}
+
+func (g *Guard) all(ctx context.Context, w wire.Wire, rt wire.Route, inputs bool, parts ...[]byte) (out []byte, hit *Hit, redacted []string) {
+	if g == nil {
+		return slices.Concat(parts...), nil, nil
+	}
+	s := g.Stream(w, rt)
+	s.whole, s.inputs = true, inputs
+	add := func(more []byte, h *Hit) {
+		if hit = h; len(out) == 0 && len(parts) == 1 {
+			out = more
+		} else {
+			out = append(out, more...)
+		}
+	}
+	for i := 0; i < len(parts) && hit == nil; i++ {
+		add(s.Write(parts[i]))
+	}
+	if hit == nil {
+		add(s.End())
+	}
+	if hit == nil && s.Waiting() {
+		add(s.Await(ctx))
+		if hit == nil && s.Waiting() {
+			hit = g.hit(g.judges[0], Failed, 0)
+			hit.Err = ctx.Err()
+		}
+	}
+	if hit != nil {
+		hit.Input = inputs
+		return nil, hit, nil
+	}
+	if out == nil {
+		out = parts[0][:0]
+	}
+	return out, nil, s.redacted
+}

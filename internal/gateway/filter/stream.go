@@ -1,0 +1,497 @@
+package filter
+
+import (
+	"bytes"
+	"hash/maphash"
+	"slices"
+	"unicode/utf8"
+
+	"andon/internal/lib/detect"
+	"andon/internal/wire"
+	"andon/internal/wire/sse"
+)
+
+// Stream filters one streamed answer. It is not safe for concurrent use.
+type Stream struct {
+	g  *Guard
+	w  wire.Wire
+	rt wire.Route
+
+	framer  wire.Framer
+	whole   bool // the only event is a complete body
+	inputs  bool // the body is a request
+	hit     *Hit
+	due     *Hit  // the earliest hit so far
+	stop    int64 // number of its event
+	number  int64 // number of the last event
+	pieces  []wire.Piece
+	scratch []byte
+	lines   []byte // buffer for data of several lines
+	side    []byte // the last event without its data
+	text    []byte // buffer for texts that are redacted
+
+	redacted []string // see Redacted
+	out      []byte
+
+	channels []*channel
+	free     []*channel
+	bare     []detect.Scanner // for complete texts
+	means    []meaning        // likewise
+	groups   []uint32         // groups of the running texts in the current event
+
+	held    []byte // held events, from head on
+	head    int
+	events  []waiting
+	first   int // the first held one in events
+	recs    []rec
+	rec     int // the first one of a held event
+	current waiting
+
+	seed   maphash.Seed
+	seen   map[uint64]struct{} // hashes of texts that were judged
+	joined []byte              // complete texts of the current event that have to be judged
+	last   wire.Channel        // of the last text in joined
+}
+
+// waiting is an event that is held back.
+type waiting struct {
+	number  int64
+	size    int
+	recs    int
+	spelled bool // it has texts that would reveal what is redacted
+}
+
+// rec is a piece of a text in a held event.
+type rec struct {
+	c          *channel
+	start, end int64 // offsets in the text
+	event      int64
+	at         wire.Region
+	fixed      bool
+	coded      bool
+	signed     wire.Region // see wire.Piece
+	instead    string
+}
+
+// Stream returns a filter for one streamed answer on this route.
+func (g *Guard) Stream(w wire.Wire, rt wire.Route) *Stream {
+	s := &Stream{w: w, rt: rt, framer: wire.NewFramer(rt)}
+	s.set(g)
+	return s
+}
+
+func (s *Stream) set(g *Guard) {
+	s.g, s.bare, s.side = g, nil, nil
+	if g == nil {
+		return
+	}
+	s.bare = make([]detect.Scanner, len(g.sets))
+	if len(g.judges) > 0 && s.seen == nil {
+		s.seed, s.seen = maphash.MakeSeed(), map[uint64]struct{}{}
+	}
+}
+
+// Write takes the next complete event of the stream. It returns the bytes that may be sent
+// now: none, or complete events in order. After a hit, nothing but out may be sent, and every
+// later call returns the same hit and no bytes. An incomplete event at the end of the body is
+// written in the same way.
+func (s *Stream) Write(event []byte) (out []byte, hit *Hit) {
+	if s.hit != nil {
+		return nil, s.hit
+	}
+	if s.g == nil {
+		return event, nil
+	}
+	s.out = s.out[:0]
+	return s.write(event)
+}
+
+func (s *Stream) write(event []byte) (out []byte, hit *Hit) {
+	s.number++
+	s.current = waiting{number: s.number, size: len(event)}
+	if data, ok := s.data(event); ok {
+		s.take(data)
+	}
+	if s.rt.SSE && !s.whole {
+		s.beside(event)
+	}
+	return s.release(event)
+}
+
+// data returns the data of the event.
+func (s *Stream) data(event []byte) (data []byte, ok bool) {
+	if s.whole {
+		return event, true
+	}
+	data, ok = s.framer.Data(event, s.lines[:0])
+	if cap(data) > cap(s.lines) && !within(data, event) {
+		s.lines = data
+	}
+	return data, ok
+}
+
+// take processes the data of one event.
+func (s *Stream) take(data []byte) {
+	if s.inputs {
+		s.pieces = s.w.AppendInputs(s.pieces[:0], s.rt, data, &s.scratch)
+	} else {
+		s.pieces = s.w.AppendPieces(s.pieces[:0], s.rt, data, &s.scratch)
+	}
+	s.groups, s.joined, s.last = s.groups[:0], s.joined[:0], wire.Channel{}
+	for i := range s.pieces {
+		p := &s.pieces[i]
+		s.current.spelled = s.current.spelled || p.Spelled
+		switch {
+		case p.Kind == wire.PieceUnreadable:
+			s.forbid(s.g.hit(0, Unreadable, 0), s.number)
+		case p.Kind == wire.PieceEnd:
+			s.ended(p.Channel)
+		case p.Kind == wire.PieceTool:
+			if rule, _ := s.g.denied(p, nil); rule >= 0 {
+				s.forbid(s.g.hit(rule, Tool, p.Kind), s.number)
+			}
+		case p.Whole():
+			s.bareText(p)
+		default:
+			s.running(p)
+		}
+	}
+	s.others()
+	if len(s.joined) > 0 {
+		c := s.newChannel(0)
+		c.total = int64(len(s.joined))
+		c.settled, c.cut = c.total, c.total
+		c.tail = append(c.tail, s.joined...)
+		s.record(c, &wire.Piece{Fixed: true}, 0)
+	}
+}
+
+// beside checks the parts of an event outside its data: its name and id, comments and unknown
+// fields. They reach the client, too.
+func (s *Stream) beside(event []byte) {
+	from := len(s.side)
+	s.side = sse.Beside(event, s.side)
+	fresh := s.side[from:]
+	same := bytes.Equal(fresh, s.side[:from]) // most events have the same name as the one before
+	s.side = s.side[:copy(s.side, fresh)]
+	switch {
+	case same:
+	case !utf8.Valid(fresh) || bytes.IndexByte(fresh, 0) >= 0:
+		s.forbid(s.g.hit(0, Unreadable, 0), s.number)
+	default:
+		s.bareText(&wire.Piece{Kind: wire.PieceOther, Fixed: true, Spelled: true, Text: fresh})
+	}
+}
+
+// running processes a piece of a running text.
+func (s *Stream) running(p *wire.Piece) {
+	c, ok := s.channel(p)
+	if !ok {
+		s.forbid(s.g.hit(0, TooMuch, p.Kind), s.number)
+		return
+	}
+	if p.Channel.Group&wire.Besides == 0 {
+		s.groups = append(s.groups, p.Channel.Group)
+	}
+	s.feed(c, p)
+	if p.Kind != wire.PieceToolName || len(s.g.tools) == 0 {
+		return
+	}
+	if len(c.name) < maxName {
+		c.name = append(c.name, p.Text...)
+	}
+	c.tool = p.Tool
+	rule, partly := s.g.denied(p, c.name)
+	if c.part = partly; rule >= 0 {
+		s.forbid(s.g.hit(rule, Tool, p.Kind), s.eventOf(c, c.total-int64(len(c.name))))
+	}
+}
+
+// bareText processes a complete text.
+func (s *Stream) bareText(p *wire.Piece) {
+	g := s.g
+	if p.Kind == wire.PieceToolName {
+		if rule, _ := g.denied(p, nil); rule >= 0 {
+			s.forbid(g.hit(rule, Tool, p.Kind), s.number)
+		}
+	}
+	c := s.look(p, p.Text, 0, nil)
+	text, from := p.Text, codedFrom(p)
+	for i := 0; len(g.sets) > 0 && escapes(text, from); i++ {
+		if i == maxNested {
+			s.forbid(g.hit(0, TooMuch, p.Kind), s.number)
+			break
+		}
+		if i == len(s.means) {
+			s.means = append(s.means, meaning{})
+		}
+		m := &s.means[i]
+		m.begin(0)
+		text, from = m.read(text, from), m.quote
+		c = s.look(p, text, i+1, c)
+	}
+	if s.judges(p) {
+		s.join(p)
+	}
+}
+
+// look scans a complete text, or its decoded form: then means is the number of levels, by
+// which offsets are converted back. c holds the matches; look creates it if there are any.
+func (s *Stream) look(p *wire.Piece, text []byte, means int, c *channel) *channel {
+	g := s.g
+	for i, rule := range g.sets {
+		sc := &s.bare[i]
+		sc.Reset(g.rules[rule].Set)
+		x, ok := sc.Write(text)
+		for end := false; ; x, ok = sc.Next() {
+			if !ok && !end {
+				x, ok = sc.End()
+				end = true
+			}
+			if !ok {
+				break
+			}
+			if c == nil {
+				c = s.newChannel(p.Kind)
+				c.total = int64(len(p.Text))
+				c.settled, c.judged, c.cut = c.total, c.total, c.total
+				s.record(c, p, 0)
+			}
+			for i := means - 1; i >= 0; i-- {
+				x.Start, x.End = s.means[i].origin(x.Start), s.means[i].origin(x.End)
+			}
+			s.found(c, rule, x.Start, x.End, x.Pattern)
+		}
+	}
+	return c
+}
+
+// others lets texts be sent in full if another text of their group continues.
+func (s *Stream) others() {
+	for _, c := range s.channels {
+		if !c.open || c.touched == s.number || c.clear(len(s.g.judges) > 0) == c.total {
+			continue
+		}
+		for _, group := range s.groups {
+			if group == c.key.Group&^wire.Besides {
+				s.pause(c)
+				break
+			}
+		}
+	}
+}
+
+// ended ends the texts with this key.
+func (s *Stream) ended(key wire.Channel) {
+	for _, c := range s.channels {
+		if c.open && (key.Group == wire.EveryGroup || key.Group == c.key.Group && (key.Text == 0 || key.Text == c.key.Text)) {
+			s.finish(c)
+		}
+	}
+}
+
+// record records a piece of the current event.
+func (s *Stream) record(c *channel, p *wire.Piece, from int64) {
+	s.recs = append(s.recs, rec{c, from, c.total, s.number, p.At, p.Fixed || p.At.End == 0, p.Coded, p.Signed, p.Instead})
+	s.current.recs++
+	c.recs++
+}
+
+// eventOf returns the number of the event that contains an offset of the text.
+func (s *Stream) eventOf(c *channel, offset int64) int64 {
+	for i := s.rec; i < len(s.recs); i++ {
+		if r := &s.recs[i]; r.c == c && r.end > offset {
+			return r.event
+		}
+	}
+	return s.number
+}
+
+// forbid records a hit in an event. The earliest one counts.
+func (s *Stream) forbid(h *Hit, event int64) {
+	if s.due == nil || event < s.stop {
+		s.due, s.stop = h, event
+	}
+}
+
+// release returns what may be sent. event is the current one, nil if there is none.
+func (s *Stream) release(event []byte) (out []byte, hit *Hit) {
+	if s.due != nil {
+		// The answer ends here, and all its texts with it.
+		for _, c := range s.channels {
+			if c.open {
+				s.pause(c)
+			}
+		}
+	}
+	for s.first < len(s.events) && s.may(&s.events[s.first]) {
+		e := &s.events[s.first]
+		s.emit(e, s.held[s.head:s.head+e.size])
+		s.head += e.size
+		s.first++
+	}
+	if s.first == len(s.events) {
+		s.events, s.first = s.events[:0], 0
+		s.held, s.head = s.held[:0], 0
+		if event != nil && s.may(&s.current) {
+			if len(s.out) == 0 && !s.redacts(&s.current) {
+				s.forget(&s.current)
+				s.tidy()
+				return event, nil
+			}
+			s.emit(&s.current, event)
+			event = nil
+		}
+	}
+	if event != nil && s.due == nil {
+		s.hold(event)
+	}
+	if s.due != nil {
+		s.hit = s.due
+		s.held, s.events, s.recs, s.channels, s.free = nil, nil, nil, nil, nil
+		return s.out, s.hit
+	}
+	s.tidy()
+	return s.out, nil
+}
+
+// may reports whether an event may be sent.
+func (s *Stream) may(e *waiting) bool {
+	if s.due != nil && e.number >= s.stop {
+		return false
+	}
+	judges := len(s.g.judges) > 0
+	for _, r := range s.recs[s.rec : s.rec+e.recs] {
+		if r.end > r.c.clear(judges) {
+			return false
+		}
+	}
+	return true
+}
+
+// emit adds an event to the output, redacted if necessary. If that is impossible, it records a
+// hit.
+func (s *Stream) emit(e *waiting, event []byte) {
+	if !s.redacts(e) {
+		s.out = append(s.out, event...)
+	} else if rule, kind := s.rewrite(e, event); rule >= 0 {
+		s.forbid(s.g.hit(rule, Pattern, kind), e.number)
+		return
+	}
+	s.forget(e)
+}
+
+// forget removes the pieces of an event that was sent.
+func (s *Stream) forget(e *waiting) {
+	for _, r := range s.recs[s.rec : s.rec+e.recs] {
+		r.c.recs--
+		r.c.floor = r.end
+		drop := 0
+		for drop < len(r.c.runs) && r.c.runs[drop].end < r.end {
+			drop++
+		}
+		if drop > 0 {
+			r.c.runs = r.c.runs[:copy(r.c.runs, r.c.runs[drop:])]
+		}
+	}
+	s.rec += e.recs
+	if s.rec == len(s.recs) {
+		s.recs, s.rec = s.recs[:0], 0
+	}
+}
+
+// hold holds the current event back.
+func (s *Stream) hold(event []byte) {
+	if len(s.held)-s.head+len(event) > maxHeld && !s.whole {
+		s.forbid(s.g.hit(0, TooMuch, 0), 0)
+		return
+	}
+	// Remove what was sent from the buffers when it is the larger part.
+	if s.head > len(s.held)/2 && s.head > 1<<10 {
+		s.held, s.head = s.held[:copy(s.held, s.held[s.head:])], 0
+	}
+	if s.first > 16 && s.first > len(s.events)/2 {
+		s.events, s.first = s.events[:copy(s.events, s.events[s.first:])], 0
+	}
+	if s.rec > 16 && s.rec > len(s.recs)/2 {
+		s.recs, s.rec = s.recs[:copy(s.recs, s.recs[s.rec:])], 0
+	}
+	s.held = append(s.held, event...)
+	s.events = append(s.events, s.current)
+}
+
+// tidy limits the memory of the stream.
+func (s *Stream) tidy() {
+	s.sweep()
+	if cap(s.scratch) > roomy {
+		s.scratch = nil
+	}
+}
+
+// End ends the stream and returns the rest. If Waiting reports true then, the rest has to be
+// judged first.
+func (s *Stream) End() (out []byte, hit *Hit) {
+	if s.hit != nil || s.g == nil {
+		return nil, s.hit
+	}
+	s.out = s.out[:0]
+	s.ended(wire.Channel{Group: wire.EveryGroup})
+	return s.release(nil)
+}
+
+// Redacted returns the ids of the rules that have redacted the answer, in the order of their
+// first match.
+func (s *Stream) Redacted() []string { return s.redacted }
+
+// Held returns the number of bytes that are held back.
+func (s *Stream) Held() int { return len(s.held) - s.head }
+
+// Update replaces the stream's guard; nil means no filters. Events that were sent stay sent.
+// Held events are checked by the new guard, together with as much of the text before them as a
+// match can include.
+func (s *Stream) Update(g *Guard) (out []byte, hit *Hit) {
+	if s.hit != nil || s.g == g {
+		return nil, s.hit
+	}
+	held := bytes.Clone(s.held[s.head:])
+	events := append([]waiting(nil), s.events[s.first:]...)
+	kept := s.channels[:0]
+	for _, c := range s.channels {
+		if c.whole() || c.floor == 0 || !c.open && c.recs == 0 || has(kept, c.key) {
+			continue // all of it is held and will be read again, or nothing is
+		}
+		// Go back to where the last sent event ended.
+		back := c.total - c.floor
+		c.tail = c.tail[:max(0, int64(len(c.tail))-back)]
+		c.name = c.name[:max(0, int64(len(c.name))-back)]
+		c.total, c.settled, c.judged, c.cut = c.floor, c.floor, c.floor, c.floor
+		c.open, c.quiet, c.part, c.recs, c.scans = true, true, false, 0, nil
+		c.forgetMeanings(true)
+		kept = append(kept, c)
+	}
+	clear(s.channels[len(kept):])
+	s.channels = kept
+	s.held, s.head, s.events, s.first, s.recs, s.rec = s.held[:0], 0, s.events[:0], 0, s.recs[:0], 0
+	s.free = nil
+	s.set(g)
+	s.out = s.out[:0]
+	if g == nil {
+		s.out = append(s.out, held...)
+		return s.out, nil
+	}
+	var all []byte
+	for _, e := range events {
+		s.out = s.out[:0]
+		out, hit := s.write(held[:e.size])
+		held = held[e.size:]
+		if all = append(all, out...); hit != nil {
+			return all, hit
+		}
+	}
+	return all, nil
+}
+
+// has reports whether there is a channel with this key.
+func has(list []*channel, key wire.Channel) bool {
+	return slices.ContainsFunc(list, func(c *channel) bool { return c.key == key })
+}

@@ -1,0 +1,398 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"andon/internal/gateway/stage"
+	"andon/internal/lib/bus"
+	"andon/internal/lib/guard"
+	"andon/order"
+)
+
+// Agent makes one gateway follow the control plane's orders. One goroutine owns the follower
+// and does everything that changes what is in force: it verifies, compiles, swaps, sweeps,
+// stores and acknowledges. It never waits for the bus. Heartbeats and requests for states run
+// in other goroutines, which send their results to it.
+//
+//	order ──► Offer ──► compile ──► swap ──► sweep ──► Persist ──► ack accepted, ack enforcing
+//	            │ gap, mismatch, compile error
+//	            └──► resync, and until then the last good order stays in force
+type Agent struct {
+	Clock  *Clock     // the time according to the control plane and this machine
+	Lease  Lease      // expired until the control plane has answered
+	Stages *stage.Set // of restorations; requests may use its counters
+
+	cfg      Config
+	log      *slog.Logger
+	guard    *guard.Guard
+	gateway  Enforcer
+	witness  ledgerWitness
+	orders   *prometheus.CounterVec
+	follower *order.Follower
+	lists    *listStore
+	jobs     chan func()
+	leased   bool           // whether the lease was valid at the last check
+	synced   bool           // a signed state was accepted, by this process or an earlier one
+	trouble  string         // why the last order is not in force or not stored
+	undone   bool           // a job has panicked: what is in force may be incomplete until enforce has succeeded
+	cuts     map[uint64]int // for order.Beat.Cuts; replaced, never changed
+	unkept   int            // calls ended by an order in force that is not on disk yet; -1: the order is on disk
+	resync   chan struct{}  // requests the full state
+	keys     chan struct{}  // requests the successors of the trusted keys
+	beat     chan struct{}  // requests a heartbeat ahead of time
+	handing  chan struct{}  // requests that forgotten orders are sent to the control plane
+	descents atomic.Bool    // the control plane reports whether its states continue the ones held here
+	ahead    bool           // the control plane does not know the revision held here, and has no later one
+	wake     *time.Timer    // fires when a verdict changes without a new order
+	last     Ordered        // what was last put in force, with all its clauses
+	restage  bool           // a stage has opened or closed since then
+	stageDue *time.Timer    // fires when a stage may have to be closed
+}
+
+// Open reads the orders that an earlier process has stored in the data folder. Damaged files
+// are no error: the agent requests what is missing. Open fails only if it cannot create the
+// folder.
+func Open(cfg Config) (*Agent, error) {
+	a := &Agent{cfg: cfg, log: cfg.Log, guard: cfg.Guard, gateway: cfg.Gateway, jobs: make(chan func(), 4096), unkept: -1,
+		resync: make(chan struct{}, 1), keys: make(chan struct{}, 1), beat: make(chan struct{}, 1), handing: make(chan struct{}, 1),
+		wake: time.NewTimer(time.Hour), stageDue: time.NewTimer(0), Stages: stage.Open(filepath.Join(cfg.Data, stagesFile), cfg.Log), lists: newListStore(cfg.Data, cfg.Log),
+		orders: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_orders_total", Help: "Orders received, by result."}, []string{"result"})}
+	a.Lease.end()
+	trust := cfg.Trust
+	if trust.Early == nil {
+		trust.Early = a.earliest
+	}
+	f, err := order.OpenFollower(cfg.Data, trust)
+	if err != nil {
+		return nil, err
+	}
+	a.follower = f
+	s := f.State()
+	a.Clock = newClock(time.Now, s.IssuedAt)
+	a.lists.open(f.InForce().Lists)
+	a.synced = s.Revision > 0 || !s.IssuedAt.IsZero()
+	if err := f.Damage(); err != nil {
+		a.log.Error("stored orders are damaged", "error", err, "revision", s.Revision, "lost", f.Lost())
+		if f.Lost() {
+			// A correction may be missing. The gateway serves nothing until the control plane
+			// has sent the full state.
+			a.synced = false
+			a.trouble = "stored orders are damaged: waiting for a full state"
+		}
+	}
+	a.openWitness()
+	return a, nil
+}
+
+// run is the agent's loop. Other goroutines send it jobs for everything that changes what is
+// in force.
+func (a *Agent) run(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case job := <-a.jobs:
+			a.job(job)
+		case <-a.wake.C:
+			a.job(a.gateway.Recheck)
+		case <-a.stageDue.C:
+		}
+		a.job(a.watchStages)
+		a.wake.Reset(time.Minute) // in case schedule fails
+		a.job(a.schedule)
+	}
+}
+
+// Do runs f on the goroutine that changes what is in force, and waits for it. It returns the
+// error of ctx, or errUndone if f panicked.
+func (a *Agent) Do(ctx context.Context, f func()) error {
+	finished := make(chan error, 1)
+	select {
+	case a.jobs <- func() {
+		err := errUndone
+		defer func() { finished <- err }()
+		f()
+		err = nil
+	}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	select {
+	case err := <-finished:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// listen subscribes to orders and to successions of the control plane's signing key.
+func (a *Agent) listen(b Bus) error {
+	_, err := b.Subscribe(order.SubjectOrder, func(m bus.Msg) {
+		received := time.Now()
+		signed, checkpoint := order.CutCheckpoint(m.Data)
+		select {
+		case a.jobs <- func() { a.take(signed, received) }:
+		default:
+			a.ask(a.resync) // too many at once: the full state replaces them all
+		}
+		a.witness.passes(checkpoint)
+	})
+	if err != nil {
+		return err
+	}
+	if _, err = b.Subscribe(order.SubjectSuccession, func(m bus.Msg) {
+		a.hand(func() { a.followKeys(m.Data) }) // a lost one is requested when the new key signs something
+	}); err != nil {
+		return err
+	}
+	b.OnGap(func(error) { a.ask(a.resync) })
+	b.OnReconnect(func() { a.ask(a.resync); a.ask(a.beat) })
+	return nil
+}
+
+func (a *Agent) ask(what chan struct{}) {
+	select {
+	case what <- struct{}{}:
+	default:
+	}
+}
+
+// take accepts an order and puts it in force.
+func (a *Agent) take(signed []byte, received time.Time) {
+	before := a.follower.State().Revision
+	if !a.offer(signed) {
+		return
+	}
+	if !a.synced && a.follower.Lost() {
+		a.ask(a.resync) // an order does not contain what was lost before it
+		return
+	}
+	if a.follower.State().Revision == before {
+		return
+	}
+	a.enforce(received)
+}
+
+func (a *Agent) offer(signed []byte) bool {
+	step, err := a.follower.Offer(signed)
+	switch {
+	case err == nil && step == order.Gap, errors.Is(err, order.ErrMismatch), errors.Is(err, order.ErrGap):
+		a.orders.WithLabelValues("gap").Inc()
+		a.ask(a.resync)
+		return false
+	case errors.Is(err, order.ErrRollback):
+		// Either the message was replayed, or the control plane was reset.
+		a.orders.WithLabelValues("rollback").Inc()
+		a.log.Warn("refused an old order", "error", err)
+		a.ask(a.beat)
+		return false
+	case errors.Is(err, order.ErrUntrusted):
+		a.orders.WithLabelValues("untrusted").Inc()
+		a.ask(a.keys)
+		return false
+	case err != nil:
+		a.orders.WithLabelValues("refused").Inc()
+		a.log.Error("refused an order; the last good one stays in force", "error", err, "revision", a.follower.State().Revision)
+		a.refuse(err)
+		return false
+	}
+	a.orders.WithLabelValues(step.String()).Inc()
+	return true
+}
+
+// enforce puts the follower's state in force, stores it and acknowledges it. It returns how
+// many running calls it has ended.
+func (a *Agent) enforce(received time.Time) int {
+	s, before := a.follower.InForce(), a.gateway.InForce()
+	cut, err := a.put(Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, before)})
+	if err != nil {
+		a.trouble = err.Error()
+		a.log.Error("cannot put an order in force; the last good one stays in force", "error", err)
+		a.refuse(err)
+		return 0
+	}
+	now := a.gateway.InForce()
+	a.lists.wanted(s.Lists, now.Lists)
+	took := time.Since(received)
+	a.log.Info("order in force", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
+	a.unkept, a.undone = cut, false
+	a.noteCut(s.Revision, cut)
+	a.keep(received, took)
+	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() {
+		a.ask(a.beat) // reports which lists are held, and the stages
+	}
+	if a.follower.NeedsState() {
+		a.ask(a.resync)
+	}
+	return cut
+}
+
+// reportedCuts is for how many revisions heartbeats report the calls that they ended.
+const reportedCuts = 16
+
+func (a *Agent) noteCut(revision uint64, cut int) {
+	cuts := map[uint64]int{}
+	for r, n := range a.cuts {
+		if r <= revision && revision-r < reportedCuts { // later ones are of a history that was lost
+			cuts[r] = n
+		}
+	}
+	if cut > 0 {
+		cuts[revision] += cut
+	}
+	a.cuts = cuts
+}
+
+// keep stores the order in force on disk, and acknowledges it. If it cannot be stored it stays
+// in force, is reported as refused, and the next heartbeat tries again.
+func (a *Agent) keep(received time.Time, took time.Duration) {
+	s := a.follower.State()
+	if err := a.follower.Persist(); err != nil {
+		a.trouble = err.Error()
+		a.log.Error("an order is in force but could not be stored on disk", "revision", s.Revision, "error", err)
+		a.refuse(err)
+		return
+	}
+	cut := a.unkept
+	a.trouble, a.unkept = "", -1
+	a.acknowledge(order.Ack{Revision: s.Revision, Phase: order.PhaseAccepted, TookMicros: time.Since(received).Microseconds()})
+	a.acknowledge(order.Ack{Revision: s.Revision, Phase: order.PhaseEnforcing, Cut: cut, TookMicros: took.Microseconds()})
+}
+
+func (a *Agent) refuse(err error) {
+	a.acknowledge(order.Ack{Revision: a.follower.State().Revision, Phase: order.PhaseRefused, Error: err.Error()})
+}
+
+func (a *Agent) acknowledge(ack order.Ack) {
+	if a.cfg.Bus == nil {
+		return
+	}
+	ack.Gateway, ack.Boot = a.cfg.Name, a.cfg.Boot
+	if data, err := Encode(ack); err == nil {
+		a.cfg.Bus.Publish(order.SubjectAck, data) // if it is lost, the next heartbeat makes up for it
+	}
+}
+
+// takeState accepts a full state. descent is the control plane's signed statement whether the
+// state continues the one held here; a control plane of release 4d5ee7b sends none.
+func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
+	var err error
+	if descent == nil {
+		err = a.follower.Resync(signed)
+	} else {
+		var d order.Descent
+		if d, err = order.OpenDescent(descent, a.follower.Trust()); err == nil {
+			err = a.follower.ResyncAfter(signed, d)
+			a.ahead = err != nil && !d.Descends && !errors.Is(err, order.ErrMismatch)
+		}
+	}
+	if errors.Is(err, order.ErrMismatch) {
+		return err // an order arrived meanwhile: the state is requested again
+	}
+	if kept := a.follower.Kept(); a.ahead || len(kept) > 0 {
+		a.log.Error("ALARM: the control plane does not know orders that this gateway has: it was restored from a backup. They stay in force here, and are sent back to the control plane", "revision", a.follower.State().Revision)
+		a.ask(a.handing)
+	}
+	if errors.Is(err, order.ErrUntrusted) {
+		a.log.Warn("a full state is signed by an unknown key: requesting the key's succession", "error", err)
+		a.ask(a.keys)
+		return err
+	}
+	if err != nil {
+		a.trouble = err.Error()
+		a.log.Error("refused a full state; the last good order stays in force", "error", err)
+		a.refuse(err)
+		return err
+	}
+	a.synced = true
+	a.enforce(received)
+	if now := a.gateway.InForce(); now == nil || now.Revision != a.follower.State().Revision {
+		return errNotInForce // enforce has logged why
+	}
+	return nil
+}
+
+// errNotInForce reports that an accepted state could not be put in force.
+var errNotInForce = errors.New("the state cannot be put in force")
+
+// Emergency puts a signed emergency order in force on this gateway. It does not need the
+// control plane. It returns the order and how many running calls it has ended.
+//
+// With order.ErrNotKept the order is in force but not on disk, and would be lost at a restart.
+// The other errors are those of order.Follower.OfferEmergency and of ctx.
+func (a *Agent) Emergency(ctx context.Context, signed []byte, received time.Time) (order.Emergency, int, error) {
+	var e order.Emergency
+	var cut int
+	var err error
+	if ended := a.Do(ctx, func() { e, cut, err = a.emergency(signed, received) }); ended != nil {
+		return order.Emergency{}, 0, ended // the job may still run, and write to these variables
+	}
+	return e, cut, err
+}
+
+func (a *Agent) emergency(signed []byte, received time.Time) (e order.Emergency, cut int, err error) {
+	now, _ := a.Clock.Span()
+	e, err = a.follower.OfferEmergency(signed, time.Unix(0, now.Early))
+	if errors.Is(err, order.ErrDuplicate) {
+		if err := a.follower.Persist(); err != nil { // it may be in force without being on disk
+			return e, 0, fmt.Errorf("%w: %w", order.ErrNotKept, err)
+		}
+		return e, 0, nil
+	}
+	if err != nil && !errors.Is(err, order.ErrNotKept) {
+		return e, 0, err
+	}
+	a.log.Warn("emergency order", "id", e.ID, "by", e.By, "corrections", len(e.Corrections), "kept", err == nil)
+	if a.synced {
+		cut = a.enforce(received)
+	}
+	a.ask(a.beat)
+	return e, cut, err
+}
+
+// schedule sets the timer to the next time at which something changes without an order: a
+// correction begins, a drain ends, a key expires, or the lease does. An early timer does no
+// harm, so it is never set to more than a minute.
+func (a *Agent) schedule() {
+	next := time.Minute
+	now, mono := a.Clock.Span()
+	sooner := func(d int64) {
+		if d > 0 && d < int64(next) {
+			next = time.Duration(d)
+		}
+	}
+	if t := a.gateway.NextChange(time.Unix(0, now.Late)); !t.IsZero() {
+		sooner(t.UnixNano() - now.Late)
+	}
+	sooner(a.Lease.until.Load() - mono)
+	if leased := !a.Lease.Over(mono); leased != a.leased {
+		if a.leased = leased; leased {
+			a.log.Info("lease renewed")
+		} else {
+			a.log.Warn("the lease has run out: models follow their on_stale settings")
+		}
+	}
+	a.wake.Reset(next + time.Millisecond)
+}
+
+// errUndone reports that a job of the agent has panicked.
+var errUndone = errors.New("the gateway failed while it processed an order; its log has the cause")
+
+// job runs one job of the agent. If it panics, an order may be only partly in force: then the
+// agent reports it as refused, renews no lease, and requests the full state to put it in force
+// again.
+func (a *Agent) job(f func()) {
+	if err := a.guard.Do("order", f); err != nil {
+		a.undone = true
+		a.trouble = err.Error()
+		a.guard.Do("report of a failure", func() { a.refuse(err) })
+	}
+}

@@ -1,0 +1,54 @@
+package follow
+
+import (
+	"time"
+
+	"andon/internal/gateway/stage"
+	"andon/order"
+)
+
+// stagesFile is the file of package stage, in the data folder.
+const stagesFile = "stages.json"
+
+// stageTime returns the time as package stage takes it.
+func (c *Clock) stageTime() stage.Time {
+	t := c.now()
+	return stage.Time{Mono: int64(t.Sub(c.base)), Wall: t.UnixNano()}
+}
+
+// put makes the gateway enforce an order, without the clauses of closed stages.
+func (a *Agent) put(o Ordered) (cut int, err error) {
+	now := a.Clock.stageTime()
+	err = a.Stages.Enforce(o.State, now, !a.Lease.Over(now.Mono), func(obeyed *order.State) (err error) {
+		cut, err = a.gateway.Enforce(&Ordered{State: obeyed, Emergencies: o.Emergencies, Lists: o.Lists, Afresh: a.undone})
+		return err
+	})
+	if err == nil {
+		a.last, a.restage = o, false
+	}
+	return cut, err
+}
+
+// watchStages closes the stages that have been without the control plane for too long, and sets the
+// timer for the next look. It enforces the last order that was put in force, and not the follower's:
+// that may be one which cannot be compiled.
+func (a *Agent) watchStages() {
+	now := a.Clock.stageTime()
+	if a.Stages.Expire(now, !a.Lease.Over(now.Mono)) {
+		a.restage = true
+	}
+	if a.restage {
+		a.stageDue.Reset(retrySoon) // in case it fails
+		cut, err := a.put(a.last)
+		if err != nil {
+			a.log.Error("cannot open or close a stage of a restoration; trying again", "error", err)
+			return
+		}
+		a.log.Info("stages of restorations have changed", "revision", a.last.State.Revision, "cut", cut)
+		a.ask(a.beat)
+	}
+	a.Stages.Store()
+	if left, ok := a.Stages.Left(now.Mono); ok {
+		a.stageDue.Reset(min(left, time.Second)) // the wall clock may jump meanwhile
+	}
+}

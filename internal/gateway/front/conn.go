@@ -1,0 +1,298 @@
+package front
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+
+	"andon/internal/gateway/head"
+	"andon/internal/gateway/socket"
+)
+
+// conn is one HTTP/1.1 connection. Its requests reuse its memory, one after the other.
+type conn struct {
+	s    *Server
+	nc   net.Conn // sock, or TLS on top of it
+	sock *socket.Conn
+	r    *socket.Reader
+	busy atomic.Bool // a request is served
+
+	ctx    context.Context // of all its requests
+	cancel context.CancelFunc
+	heads  head.Reader
+	req    head.Request
+	body   body
+	w      response
+
+	until time.Time   // the read deadline
+	reads time.Time   // the write deadline, unless a handler has set one
+	timed atomic.Bool // a handler has set a write deadline
+	left  int         // bytes that a request's head may still have; -1: not reading a head
+
+	// The watch for a disconnected client.
+	wmu     sync.Mutex
+	state   int
+	armedAt time.Duration // since the server began
+	timer   *time.Timer
+	ticking bool          // timer is set
+	peeked  chan struct{} // closed when the peeking has ended
+	parted  bool          // the watch has seen the client disconnect
+	depart  func()        // called then; nil: nothing
+}
+
+// newConn prepares a connection; config is nil for plaintext.
+func (s *Server) newConn(nc net.Conn, config *tls.Config) *conn {
+	c := &conn{s: s, sock: socket.New(nc), left: -1}
+	if c.nc = c.sock; config != nil {
+		c.nc = tls.Server(c.sock, config)
+	}
+	c.r, c.w.c = socket.NewReader(c.sock, c), c
+	c.ctx, c.cancel = context.WithCancel(context.Background())
+	return c
+}
+
+// Read reads from the network for c.r, and limits the size of a head.
+func (c *conn) Read(p []byte) (int, error) {
+	if c.left == 0 {
+		return 0, errHeadTooLarge
+	}
+	if c.left > 0 && len(p) > c.left {
+		p = p[:c.left]
+	}
+	n, err := c.nc.Read(p)
+	if c.left > 0 {
+		c.left -= n
+	}
+	return n, err
+}
+
+var errHeadTooLarge = errors.New("head too large")
+
+func (c *conn) serve() {
+	handed := false
+	defer func() {
+		c.cancel()
+		c.s.forget(c)
+		if !handed {
+			c.nc.Close()
+		}
+	}()
+	if t, ok := c.nc.(*tls.Conn); ok && !c.handshake(t) {
+		return
+	}
+	remote := c.nc.RemoteAddr().String()
+	for first := true; ; first = false {
+		c.allow(idleTimeout, idleTimeout/2)
+		if c.r.Wait() != nil {
+			return
+		}
+		c.busy.Store(true)
+		if first {
+			// Only the preface of HTTP/2 begins with PRI.
+			if b, err := c.r.Peek(4); err == nil && string(b) == preface[:4] {
+				handed = true
+				c.allow(0, 0)
+				select {
+				case c.s.twos.conns <- &reread{c.nc, &c.r.Reader}:
+				case <-c.s.twos.done:
+					c.nc.Close()
+				}
+				return
+			}
+		}
+		if !c.one(remote) {
+			return
+		}
+		if c.busy.Store(false); c.s.closed.Load() { // Shutdown does the same in the opposite order
+			return
+		}
+	}
+}
+
+// handshake performs the TLS handshake, and reports whether it succeeded.
+func (c *conn) handshake(t *tls.Conn) bool {
+	t.SetDeadline(time.Now().Add(headTimeout))
+	if err := t.Handshake(); err != nil {
+		var plain tls.RecordHeaderError
+		if errors.As(err, &plain) && plain.Conn != nil && letters(plain.RecordHeader[:]) {
+			io.WriteString(plain.Conn, "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\nThis address requires HTTPS, but the request was plain HTTP.\n")
+			lingering(c.sock)
+		}
+		c.s.Log.Debug("TLS handshake failed", "from", c.sock.RemoteAddr().String(), "error", err)
+		return false
+	}
+	t.SetDeadline(time.Time{})
+	return true
+}
+
+// letters reports whether b may be the beginning of a plaintext HTTP request.
+func letters(b []byte) bool {
+	for _, x := range b {
+		if x < 'A' || x > 'Z' {
+			return x == ' ' && b[0] != ' '
+		}
+	}
+	return true
+}
+
+// one serves one request, and reports whether the connection can be used for another.
+func (c *conn) one(remote string) (again bool) {
+	r, err := c.request()
+	if err != nil {
+		c.refuse(err)
+		return false
+	}
+	r.RemoteAddr = remote
+	w, body := &c.w, &c.body
+	c.body.reset(c, r)
+	r.Body = body
+	w.reset(r)
+	if body.ended {
+		c.arm()
+	}
+	defer func() {
+		p := recover()
+		if w.hijack {
+			if p != nil && p != http.ErrAbortHandler {
+				c.s.Log.Error("handler panicked", "panic", p, "stack", string(debug.Stack()))
+			}
+			again = false
+			return
+		}
+		whole := p == nil && w.finish() // may read the rest of the body, and so start the watch
+		w.rest = nil
+		w.giveBack()
+		gone := !c.disarm()
+		if p != nil {
+			if p != http.ErrAbortHandler {
+				c.s.Log.Error("handler panicked", "panic", p, "stack", string(debug.Stack()))
+			}
+			again = false
+			if w.sent && !w.chunks && w.length < 0 { // an HTTP/1.0 client would take a normal close for the end of the answer
+				if t, ok := c.sock.Conn.(*net.TCPConn); ok {
+					t.SetLinger(0)
+				}
+				c.sock.Close()
+			}
+			return
+		}
+		again = whole && !gone && body.ended && !r.Close && !w.close
+		if !body.ended {
+			// The rest of the body would be taken for the next request. Closing at once could
+			// reset the connection before the client has read the answer.
+			lingering(c.nc)
+		}
+	}()
+	c.s.Handler.ServeHTTP(w, r)
+	return true
+}
+
+// allow sets the read deadline to d from now; 0 means none. It does nothing if the current
+// deadline is at most slack earlier, since setting it is expensive compared with a short
+// request. Only the goroutine that reads may call it.
+func (c *conn) allow(d, slack time.Duration) {
+	var until time.Time
+	if d > 0 {
+		until = time.Now().Add(d)
+		if gap := until.Sub(c.until); !c.until.IsZero() && gap >= 0 && gap < slack {
+			return
+		}
+	} else if c.until.IsZero() {
+		return
+	}
+	c.until = until
+	c.nc.SetReadDeadline(until)
+}
+
+// request reads the head of the next request.
+func (c *conn) request() (*http.Request, error) {
+	b, _ := c.r.Peek(c.r.Buffered())
+	if n, ok := c.heads.Request(c.ctx, b, &c.req); ok {
+		c.r.Discard(n)
+		return c.req.With(&c.r.Reader), nil
+	}
+	if !bytes.Contains(b, []byte("\r\n\r\n")) {
+		c.allow(headTimeout, headTimeout)
+	}
+	c.left = maxHead
+	r, err := http.ReadRequest(&c.r.Reader)
+	c.left = -1
+	if err == nil {
+		err = valid(r)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.WithContext(c.ctx), nil
+}
+
+// valid makes the checks that net/http's server makes after parsing.
+func valid(r *http.Request) error {
+	if r.ProtoMajor != 1 {
+		return errors.New("unsupported protocol version")
+	}
+	hosts := r.Header["Host"]
+	if r.ProtoAtLeast(1, 1) && r.Host == "" && len(hosts) == 0 {
+		return errors.New("missing required Host header")
+	}
+	if r.Host != "" && !httpguts.ValidHostHeader(r.Host) {
+		return errors.New("malformed Host header")
+	}
+	for k, vs := range r.Header {
+		if !httpguts.ValidHeaderFieldName(k) {
+			return errors.New("invalid header name")
+		}
+		for _, v := range vs {
+			if !httpguts.ValidHeaderFieldValue(v) {
+				return errors.New("invalid header value")
+			}
+		}
+	}
+	if r.Method == http.MethodConnect {
+		return errors.New("CONNECT is not supported")
+	}
+	return nil
+}
+
+// refuse answers what cannot be parsed as a request, and closes the connection, since the
+// beginning of the next request is unknown.
+func (c *conn) refuse(err error) {
+	if ne, ok := err.(net.Error); errors.Is(err, io.EOF) || ok && ne.Timeout() || errors.Is(err, net.ErrClosed) {
+		return
+	}
+	status := "400 Bad Request"
+	if errors.Is(err, errHeadTooLarge) || strings.Contains(err.Error(), errHeadTooLarge.Error()) {
+		status = "431 Request Header Fields Too Large"
+	}
+	c.nc.SetWriteDeadline(time.Now().Add(time.Second))
+	io.WriteString(c.nc, "HTTP/1.1 "+status+"\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"+status)
+	lingering(c.nc)
+}
+
+// lingering closes the sending side and discards what the client still sends, for at most half
+// a second. If a connection is closed with unread data, it is reset, and the client may lose
+// the answer.
+func lingering(nc net.Conn) {
+	if s, ok := nc.(*socket.Conn); ok {
+		nc = s.Conn
+	}
+	if t, ok := nc.(interface {
+		net.Conn
+		CloseWrite() error
+	}); ok { // TCP, or TLS
+		t.CloseWrite()
+		t.SetReadDeadline(time.Now().Add(500 * time.Millisecond))
+		io.CopyN(io.Discard, t, 64<<20)
+	}
+}

@@ -1,0 +1,336 @@
+// Package gateway is the data plane: it stands between callers and model providers, decides
+// every request under the current order, and ends running requests that a new order forbids.
+//
+// Guarantees:
+//   - Nothing on the path of a request waits for the control plane, a database or the bus.
+//     The active policy is one atomic pointer.
+//   - Requests and answers that no correction affects keep every byte, in both directions.
+//   - A call is registered before it is decided, and a new policy is swapped in before the
+//     running calls are checked (the sweep). So a new order misses no call.
+//   - A stream that a correction ends gets the provider API's own error event, at an event
+//     boundary. The connection to the provider is closed right after it.
+//   - After a restart, the gateway enforces the last order that it stored, even if everything
+//     else is down. Without a valid order it serves nothing.
+//   - A probe is decided like any call, reaches no provider and leaves no trace (probe.go).
+//   - When its lease runs out, each model follows its on_stale setting.
+//
+// A request takes this way: ServeHTTP and serve (handler.go), identify (identity.go), read and
+// understand (body.go), run and decide (proxy.go), screenInput (screen.go), admit (limits.go),
+// forward (proxy.go), then stream (stream.go) or plain (plain.go).
+//
+// Package follow receives the control plane's orders; enforcer.Enforce (enforce.go) puts them in
+// force here.
+package gateway
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/follow"
+	"andon/internal/gateway/front"
+	"andon/internal/gateway/geo"
+	"andon/internal/gateway/hits"
+	"andon/internal/gateway/hold"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/limit"
+	"andon/internal/gateway/lineage"
+	"andon/internal/gateway/monitor"
+	"andon/internal/gateway/observe"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/settings"
+	"andon/internal/gateway/stage"
+	"andon/internal/gateway/sysprompt"
+	"andon/internal/gateway/trait"
+	"andon/internal/lib/guard"
+	"andon/order"
+)
+
+// Gateway serves callers and enforces the corrections in force. Create it with New.
+type Gateway struct {
+	cfg      Config
+	log      *slog.Logger
+	guard    *guard.Guard
+	boot     string // prefix of request ids, new for each process
+	requests atomic.Uint64
+	current  *atomic.Pointer[ruleset] // shared with the sandboxes of probes
+	offer    atomic.Pointer[catalog]
+	// by id, with the models that their names meant; only the agent's goroutine uses it
+	emergencies map[string]order.Emergency
+	proxies     []netip.Prefix // trusted to state callers' identity and addresses
+	geo         *geo.DB        // nil: no database
+
+	countryHeader string // canonical; empty: no such header is trusted
+	clock         *follow.Clock
+	lease         *follow.Lease
+	stages        *stage.Set // nil in the sandbox of a probe
+	live          *registry
+	patience      time.Duration // see the constant
+	limits        *limit.Limiter
+	counted       usage
+	autonomy      autonomy.Table
+	deadlines     deadlines
+	sessions      *sessions
+	lineage       *lineage.Table
+	monitors      *monitor.Pool
+	jobs          *job.Store
+	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
+	holds         hold.Calls
+	releases      hold.Releases
+	decisions     *decisions // nil in the sandbox of a probe
+	pseudo        *record.Pseudonyms
+	recorder      *record.Recorder // nil: nothing is recorded
+	traits        *trait.Store     // nil if recorder is
+	metrics       *metrics
+	agent         *follow.Agent // follows the control plane
+	acknowledging turns
+	linked        linkedSeen
+	hits          hits.Counts
+	observed      *observe.Collector // nil: there is no control plane
+	probes        *probes            // nil in the sandbox of a probe
+	started       time.Time
+	silent        sync.Map     // *upstream.Host of those that refuse stream_options, by which a stream is asked for its usage
+	bounds        sync.Map     // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
+	redacts       atomic.Bool  // whether a filter has redacted answers, or may have
+	promptRoom    atomic.Int64 // bytes of system prompts that can still be stored
+	captures      captures
+	uploads       [32]byte // encrypts upload URLs where there is no provider's key to do it with
+
+	data, admin net.Listener
+	servers     []server
+	stop        context.CancelFunc
+	running     sync.WaitGroup
+}
+
+// New checks the configuration and reads the stored state from disk. The gateway does not listen
+// or connect to anything before Start.
+func New(cfg Config) (*Gateway, error) {
+	if err := cfg.check(); err != nil {
+		return nil, err
+	}
+	return create(cfg)
+}
+
+// create creates a gateway from a configuration that was checked.
+func create(cfg Config) (*Gateway, error) {
+	if cfg.Logger == nil {
+		cfg.Logger = slog.New(slog.DiscardHandler)
+	}
+	var id [4]byte
+	rand.Read(id[:])
+	g := &Gateway{cfg: cfg, started: time.Now().UTC(), log: cfg.Logger.With("gateway", cfg.Name), boot: "r-" + hex.EncodeToString(id[:]) + "-",
+		proxies: settings.Networks(cfg.Identity.TrustedProxies), limits: limit.New(), sessions: newSessions(), patience: patience,
+		current: new(atomic.Pointer[ruleset]), live: new(registry), decisions: new(decisions)}
+	rand.Read(g.uploads[:])
+	g.guard = guard.New(g.log, nil)
+	if cfg.Bus != nil {
+		g.cfg.Bus = guardedBus{cfg.Bus, g.guard}
+	}
+	g.observed = g.observer().newCollector()
+	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
+	g.promptRoom.Store(sysprompt.MaxBytes)
+	offer, err := g.newCatalog(&cfg, nil)
+	if err != nil {
+		return nil, fmt.Errorf("create gateway: %w", err)
+	}
+	g.offer.Store(offer)
+	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
+	g.observer().startRecord()
+	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes), Trust: cfg.Trust,
+		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
+	if err != nil {
+		return nil, fmt.Errorf("create gateway: %w", err)
+	}
+	g.agent, g.clock, g.lease, g.stages = a, a.Clock, &a.Lease, a.Stages
+	if err := g.openGeo(); err != nil {
+		return nil, fmt.Errorf("create gateway: %w", err)
+	}
+	g.jobs = job.Open(cfg.Data, g.log)
+	g.accounts().openUsage()
+	g.metrics = newMetrics(g)
+	g.metrics.registry.MustRegister(g.guard, g.monitors)
+	g.agent.Register(g.metrics.registry)
+	g.observed.Register(g.metrics.registry)
+	g.probes = newProbes(g)
+	a.Resume(g.resume)
+	return g, nil
+}
+
+// Start opens the listeners and, if there is a bus, follows the control plane.
+func (g *Gateway) Start(ctx context.Context) error {
+	var err error
+	if g.data, err = net.Listen("tcp", g.cfg.Listen); err != nil {
+		return fmt.Errorf("start gateway: %w", err)
+	}
+	if g.admin, err = net.Listen("tcp", g.cfg.Admin); err != nil {
+		g.data.Close()
+		return fmt.Errorf("start gateway: admin: %w", err)
+	}
+	g.probes.listening(g.data)
+	if err := g.background(ctx); err != nil {
+		g.data.Close()
+		g.admin.Close()
+		return fmt.Errorf("start gateway: %w", err)
+	}
+	data := &front.Server{Handler: g, Log: g.log, TLS: g.cfg.TLS}
+	admin := &http.Server{Handler: g.adminHandler(), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute,
+		ErrorLog: slog.NewLogLogger(g.log.Handler(), slog.LevelDebug)}
+	admin.TLSConfig = g.cfg.AdminTLS
+	g.servers = []server{data, admin}
+	ctx = context.WithoutCancel(ctx) // the servers end by Shutdown in Stop, not with ctx
+	g.keep(ctx, "callers' listener", func() { g.serve(data, g.data) })
+	g.keep(ctx, "admin listener", func() { g.serve(admin, g.admin) }) // health, metrics, emergency orders
+	return nil
+}
+
+// background starts everything but the listeners: it follows the control plane, shares limits,
+// stores counts and cleans up.
+func (g *Gateway) background(ctx context.Context) error {
+	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
+	if g.cfg.Bus != nil {
+		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.accounts().listenUsage, g.jobRunner().listenJobs, g.observer().listenRelated, g.probes.listen} {
+			if err := listen(g.cfg.Bus); err != nil {
+				g.stop()
+				return err
+			}
+		}
+	}
+	if err := g.agent.Start(ctx, g.keep); err != nil {
+		g.stop()
+		return err
+	}
+	if g.cfg.Bus != nil {
+		g.keep(ctx, "sessions of agents", func() { g.observer().reportSessions(ctx) })
+		g.keep(ctx, "shared limits", func() { g.accounts().share(ctx, g.cfg.Bus) })
+		g.keep(ctx, "terms for traits", func() { g.observer().followTraitTerms(ctx) })
+		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
+		g.keep(ctx, "delivery of signals", func() {
+			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
+				return g.cfg.Bus.Request(ctx, order.SubjectSignals, data)
+			})
+		})
+	}
+	g.keep(ctx, "usage counts", func() { g.accounts().account(ctx) })
+	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
+	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
+	g.keep(ctx, "background jobs at providers", func() { g.jobRunner().runJobs(ctx) })
+	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
+	return nil
+}
+
+// keep runs a service of the gateway in a goroutine until it returns, and restarts it after a
+// panic.
+func (g *Gateway) keep(ctx context.Context, doing string, service func()) {
+	g.running.Go(func() { g.guard.Keep(ctx.Done(), doing, service) })
+}
+
+type server interface {
+	Serve(net.Listener) error
+	Shutdown(context.Context) error
+	Close() error
+}
+
+func (g *Gateway) serve(s server, l net.Listener) {
+	serve := s.Serve
+	if h, ok := s.(*http.Server); ok && h.TLSConfig != nil {
+		serve = func(l net.Listener) error { return h.ServeTLS(l, "", "") }
+	}
+	if err := serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
+		g.log.Error("listener failed", "address", l.Addr().String(), "error", err)
+	}
+}
+
+// tidy closes idle connections, reloads the country database if its file has changed, and
+// deletes the counts of limits that are no longer in force. It does so every 30 seconds.
+func (g *Gateway) tidy(ctx context.Context) {
+	t := time.NewTicker(30 * time.Second)
+	defer t.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.C:
+		}
+		for _, h := range g.catalog().hosts {
+			h.Prune()
+		}
+		if g.geo != nil {
+			before := g.geo.Trouble()
+			if changed, err := g.geo.Refresh(); err != nil {
+				if g.geo.Trouble() != before {
+					g.log.Error("cannot load the country database; the previous one stays in use", "error", err)
+				}
+			} else if changed {
+				g.log.Info("country database loaded", "file", g.cfg.GeoIP)
+			}
+		}
+		if rl := g.current.Load(); rl != nil {
+			inForce := map[string]bool{}
+			rl.policy.Each(func(r *correction.Rule) bool {
+				inForce[r.Correction.ID] = true
+				for _, cl := range r.Correction.Returned {
+					inForce[cl.Counter()] = true
+				}
+				return true
+			})
+			g.limits.Sweep(g.limits.Now(g.clock.Mono()), func(id string) bool { return inForce[id] })
+		}
+	}
+}
+
+// Addr is the address of the callers' listener, once started.
+func (g *Gateway) Addr() string { return g.data.Addr().String() }
+
+// AdminAddr is the admin listener's address, once started.
+func (g *Gateway) AdminAddr() string { return g.admin.Addr().String() }
+
+// Stop shuts the gateway down: it takes no new calls. Running calls can finish until ctx ends;
+// then their connections are closed.
+func (g *Gateway) Stop(ctx context.Context) error {
+	var errs []error
+	for _, s := range g.servers {
+		if err := s.Shutdown(ctx); err != nil {
+			s.Close()
+			if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
+				errs = append(errs, err)
+			}
+		}
+	}
+	g.monitors.Close()
+	g.probes.close()
+	if g.stop != nil {
+		g.stop()
+	}
+	g.running.Wait()
+	for _, h := range g.catalog().hosts {
+		h.CloseIdle()
+	}
+	return errors.Join(errs...)
+}
+
+// all visits every call that runs.
+func (r *registry) all(visit func(*call)) {
+	for i := range r.shards {
+		r.each(i, visit)
+	}
+}
+
+// Ready reports whether the gateway enforces a valid order, and why not.
+func (g *Gateway) Ready() (bool, string) {
+	if g.current.Load() == nil {
+		return false, "no valid order yet"
+	}
+	return true, ""
+}

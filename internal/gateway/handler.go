@@ -1,0 +1,245 @@
+package gateway
+
+import (
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/probing"
+	"andon/internal/wire"
+	"andon/internal/wire/route"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+// ServeHTTP serves the callers' listener: the APIs of all providers, below one root. Nothing in
+// it waits for the control plane, a database or the bus, except on ownPath.
+func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if probing.Asked(r) {
+		g.probes.ServeHTTP(w, r)
+		return
+	}
+	g.handle(w, r, nil)
+}
+
+// handle serves a call. probe is nil, except in the sandbox of a probe and for an evaluation.
+func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, probe *order.Probe) {
+	x := exchanges.Get().(*exchange)
+	x.g, x.w, x.r, x.catalog, x.probe = g, w, clean(r), g.catalog(), probe
+	x.id = g.boot + strconv.FormatUint(g.requests.Add(1), 36)
+	w.Header()["Andon-Request-Id"] = []string{x.id}
+	c := &call{id: x.id, began: time.Now()}
+	x.observed.call = c
+	defer func() {
+		if p := recover(); p != nil {
+			// The exchange is not reused: after a panic its state is unknown.
+			abort := x.gaveUp(c, p)
+			g.live.remove(c)
+			g.guard.Do("end of a request", func() {
+				x.jobs().uncount()
+				x.settle(c)
+				x.limits().settleShadows(c)
+				x.signals().remember(c)
+				x.signals().measure(c)
+				x.signals().observeEnd(c)
+			})
+			if abort != nil {
+				panic(abort)
+			}
+			return
+		}
+		g.live.remove(c)
+		x.jobs().uncount()
+		x.settle(c)
+		x.limits().settleShadows(c)
+		x.signals().remember(c)
+		x.signals().measure(c)
+		x.signals().observeEnd(c)
+		if s := x.tap.answers; s != nil {
+			s.End()
+		}
+		x.free()
+	}()
+	if p := x.serve(c); p != nil {
+		x.fail(p)
+	}
+}
+
+// clean returns the request with each run of slashes in its path replaced by one, so that the
+// path that is decided on is the path that is sent.
+func clean(r *http.Request) *http.Request {
+	if !strings.Contains(r.URL.Path, "//") {
+		return r
+	}
+	path := route.Clean(r.URL.EscapedPath())
+	plain, err := url.PathUnescape(path)
+	if err != nil {
+		return r
+	}
+	c, u := *r, *r.URL
+	u.Path, u.RawPath = plain, path
+	c.URL = &u
+	return &c
+}
+
+// serve reads the request, identifies its caller and its model, and runs it. The caller still
+// has to be sent a problem that it returns.
+func (x *exchange) serve(c *call) *wire.Problem {
+	g, r := x.g, x.r
+	path := r.URL.EscapedPath()
+	header := func(name string) string { return r.Header.Get(name) }
+	rl := g.current.Load()
+	if rl != nil {
+		x.w.Header()["Andon-Revision"] = rl.header
+	}
+	if path == ownPath {
+		return x.own(c, rl, path)
+	}
+	var ok bool
+	if x.wr, x.rt, ok = wires.Match(r.Method, path, r.URL.RawQuery, header); !ok || strings.Contains(r.URL.RawQuery, " ") {
+		x.wr = wires.Guess(path, header)
+		return x.unknownRoute(path, header)
+	}
+	if rl == nil {
+		return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready",
+			Detail: "this gateway has received no valid order yet, and serves nothing without one", Retry: true}
+	}
+	now, _ := g.clock.Span()
+	var p *wire.Problem
+	if x.probe != nil {
+		c.caller = x.probed().caller()
+	} else if c.caller, p = g.identify(r, rl, now, &x.secret); p != nil {
+		return p
+	}
+	c.wire, c.route = x.wr, x.rt
+	c.client = *http.NewResponseController(x.w)
+	if p = x.upgrade(); p != nil {
+		return p
+	}
+	if x.rt.Op == wire.OpListModels || x.rt.Op == wire.OpGetModel {
+		return x.list(c, rl)
+	}
+	m, p := x.receive(c)
+	g.describe(&c.req, x, c.caller)
+	x.agents().noteSessions(c, m)
+	x.sayUnknownUses()
+	if p == nil {
+		m.prompts.Note(x.rt.API, x.body, x.env.System)
+		p = x.jobs().begins(c, m)
+	}
+	if p != nil {
+		if why := x.shutOut(c, rl); why != nil {
+			x.refuse(c, why)
+			return nil
+		}
+		return p
+	}
+	c.asked = m
+	x.run(c, m)
+	return nil
+}
+
+// receive reads the request and finds the model that it asks for.
+func (x *exchange) receive(c *call) (*model, *wire.Problem) {
+	if p := x.read(); p != nil {
+		return nil, p
+	}
+	if p := x.understand(); p != nil {
+		return nil, p
+	}
+	if x.env.Runs {
+		x.rt.Op = wire.OpRun
+		c.route = x.rt
+	}
+	return x.asked(c)
+}
+
+// shutOut returns the access corrections that refuse the caller whichever model it names; nil if
+// there are none. It is asked before other errors of a request are reported: otherwise a blocked
+// caller would look for a mistake in its settings, since many clients try other models after a
+// refusal, which may not be served here.
+func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
+	now, _ := x.g.clock.Span()
+	q := c.req
+	var out []*correction.Rule // that refuse on every model so far
+	some := false
+	for _, m := range x.catalog.order {
+		if !m.serves(x.wr.Name()) {
+			continue
+		}
+		m.describe(&q)
+		rl.policy.Decide(&q, now, &x.verdict)
+		if !some {
+			some = true
+			for _, r := range x.verdict.Refused {
+				if r.Correction.Kind == correction.Access {
+					out = append(out, r)
+				}
+			}
+		} else {
+			out = slices.DeleteFunc(out, func(r *correction.Rule) bool { return !slices.Contains(x.verdict.Refused, r) })
+		}
+		if len(out) == 0 {
+			return nil
+		}
+	}
+	if len(out) == 0 {
+		return nil
+	}
+	return &reason{ruleset: rl, refused: out, alone: true}
+}
+
+func unknownModel(name string) *wire.Problem {
+	return &wire.Problem{Status: http.StatusNotFound, Code: "model_not_found", Title: "Unknown model", Param: "model",
+		Detail: "the model " + strconv.Quote(printable(name)) + " is not served here on this API. Ask for the list of models, such as with GET /v1/models"}
+}
+
+// list answers a model listing with the models that this gateway serves the caller on this API.
+func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
+	g := x.g
+	x.env.Reset()
+	g.describe(&c.req, x, c.caller)
+	if why := x.shutOut(c, rl); why != nil {
+		x.refuse(c, why)
+		return nil
+	}
+	now, _ := g.clock.Span()
+	var names []string
+	asked := x.catalog.resolve(x.rt.Model)
+	for _, m := range x.catalog.order {
+		if !m.serves(x.wr.Name()) || x.rt.Op == wire.OpGetModel && (asked == nil || asked.Name != m.Name) {
+			continue
+		}
+		m.describe(&c.req)
+		rl.policy.Decide(&c.req, now, &x.verdict)
+		if x.verdict.Allowed() || x.verdict.Fallback(m.Fallback) != "" {
+			names = append(names, m.Name)
+		}
+	}
+	if x.rt.Op == wire.OpGetModel && len(names) == 0 {
+		return unknownModel(x.rt.Model)
+	}
+	x.head = x.wr.AppendModels(x.head[:0], x.rt, names)
+	x.w.Header()["Content-Type"] = contentJSON
+	x.w.Write(x.head)
+	g.metrics.outcome(x, "ok")
+	return nil
+}
+
+// printable prepares text from a caller for a message: at most 200 bytes, without control
+// characters.
+func printable(s string) string {
+	if len(s) > 200 {
+		s = s[:200] + "…"
+	}
+	return strings.Map(func(r rune) rune {
+		if r < ' ' || r == 0x7f {
+			return '?'
+		}
+		return r
+	}, s)
+}

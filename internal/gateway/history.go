@@ -1,0 +1,74 @@
+package gateway
+
+import (
+	"bytes"
+	"slices"
+
+	"andon/correction"
+	"andon/internal/gateway/filter"
+	"andon/internal/wire"
+)
+
+// replace replaces the call's body and parses it.
+func (x filterStage) replace(body []byte) error {
+	x.body = slices.Clone(body)
+	if err := x.wr.Read(x.rt, x.body, &x.env); err != nil {
+		return err
+	}
+	if x.env.Model == "" {
+		x.env.Model = x.rt.Model
+	}
+	return nil
+}
+
+// history completes the reason why a filter refuses a request: it tells the caller if the
+// match is only in earlier turns, since clients send those with every call, and each would be
+// refused.
+func (x filterStage) history(rl *ruleset, rule *correction.Rule, why *reason) *reason {
+	set := rl.screens.rules[rule.Correction].rule.Set
+	if set == nil || why.detail != "" {
+		return why
+	}
+	var scratch []byte
+	past := false
+	for _, p := range x.wr.AppendInputs(nil, x.rt, x.body, &scratch) {
+		sc := set.Scanner()
+		_, found := sc.Write(p.Text)
+		if !found {
+			_, found = sc.End()
+		}
+		if found && !p.Past {
+			return why
+		}
+		past = past || found
+	}
+	if past {
+		why.detail = "A content filter that is in force for now matched an earlier turn of this conversation, which is sent again with every call. Remove it there, or begin a new conversation."
+	}
+	return why
+}
+
+// dropRedactedThinking removes signed thinking from the conversation if a filter has redacted it in an earlier
+// answer: the provider refuses signed text that was changed.
+func (x filterStage) dropRedactedThinking() {
+	if !x.g.redacts.Load() || x.env.Form || !bytes.Contains(x.body, []byte(filter.Marker)) {
+		return
+	}
+	var scratch, out []byte
+	from := 0
+	for _, p := range x.wr.AppendInputs(nil, x.rt, x.body, &scratch) {
+		if p.Instead == wire.Unthought && p.Signed.Start >= from && bytes.Contains(p.Text, []byte(filter.Marker)) {
+			out = append(append(out, x.body[from:p.Signed.Start]...), p.Instead...)
+			from = p.Signed.End
+		}
+	}
+	if from == 0 {
+		return
+	}
+	before := x.body
+	if x.replace(append(out, x.body[from:]...)) != nil {
+		x.replace(before)
+		return
+	}
+	x.thinkingDropped = true
+}

@@ -1,0 +1,292 @@
+package gateway
+
+import (
+	"crypto/sha256"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+// Headers by which a trusted proxy identifies the caller (identity mode header), and by which
+// any caller declares its use case.
+const (
+	headerOrg        = "Andon-Org"
+	headerUser       = "Andon-User"
+	headerKey        = "Andon-Key"
+	headerTier       = "Andon-Tier"
+	headerAttributes = "Andon-Attributes" // "name=value, name=value"
+	headerUseCase    = "Andon-Use-Case"   // "node, node"
+
+	headerUnknownUse = "Andon-Unknown-Use-Case" // in an answer: declared use cases that are not in the taxonomy
+)
+
+// identify returns the caller. In mode keys it is the key's owner, in mode header the one whom a
+// trusted proxy names, and in mode open an empty one. What the body claims is added later and
+// never replaces what is verified here. *key is set to the Andon key that the caller sent.
+func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, key *string) (*caller, *wire.Problem) {
+	switch g.cfg.Identity.Mode {
+	case "open":
+		return &anyone, nil
+	case "header":
+		if !g.trusted(peer(r)) {
+			return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "untrusted_source", Title: "Unknown caller",
+				Detail: "this gateway accepts connections only from its trusted proxies, which identify the caller"}
+		}
+		c := &caller{org: r.Header.Get(headerOrg), user: r.Header.Get(headerUser), key: r.Header.Get(headerKey), tier: r.Header.Get(headerTier)}
+		for _, h := range []string{headerOrg, headerUser, headerKey, headerTier, headerAttributes} {
+			if len(r.Header[h]) > 1 {
+				return nil, &wire.Problem{Status: http.StatusBadRequest, Code: "ambiguous_identity", Title: "Ambiguous identity",
+					Detail: "the header " + strings.ToLower(h) + " is given more than once", Param: strings.ToLower(h)}
+			}
+		}
+		if order.ReservedOrg(c.org) {
+			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "reserved_org", Title: "Reserved organisation",
+				Detail: c.org + " is reserved for Andon's own calls; the proxy must name another organisation", Param: strings.ToLower(headerOrg)}
+		}
+		c.attributes = split(r.Header.Get(headerAttributes))
+		return c, nil
+	}
+	secret, ok := credential(r)
+	if !ok {
+		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "ambiguous_key", Title: "Ambiguous API key",
+			Detail: "the request has different API keys in Authorization, x-api-key, api-key, x-goog-api-key, the WebSocket's subprotocols or the query: send one"}
+	}
+	if secret == "" {
+		if c := g.uploader(r, rl, now); c != nil {
+			return c, nil
+		}
+		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "missing_api_key", Title: "No API key",
+			Detail: "no API key: send it as Authorization: Bearer, x-api-key, api-key or x-goog-api-key"}
+	}
+	c := rl.keys[sha256.Sum256([]byte(secret))]
+	if c == nil {
+		return nil, badKey("this API key is not known, or was revoked: check it, or ask whoever issued it for a new one")
+	}
+	if c.expired(now) {
+		return nil, badKey("this API key has expired: ask whoever issued it for a new one")
+	}
+	*key = secret
+	return c, nil
+}
+
+func badKey(detail string) *wire.Problem {
+	return &wire.Problem{Status: http.StatusUnauthorized, Code: "invalid_api_key", Title: "Invalid API key", Detail: detail}
+}
+
+var anyone caller
+
+// admits reports whether the key of an identified caller is still valid.
+func (g *Gateway) admits(rl *ruleset, c *caller, now correction.Span) bool {
+	if g.cfg.Identity.Mode != "keys" || c.signed {
+		return true
+	}
+	k := rl.keys[c.hash]
+	return k != nil && !k.expired(now)
+}
+
+func (c *caller) expired(now correction.Span) bool {
+	return !c.expires.IsZero() && now.Late >= c.expires.UnixNano()
+}
+
+// credential finds the caller's key. ok is false if the request has two different ones: that is
+// a mistake or an attempt to use another identity, and the gateway does not choose.
+func credential(r *http.Request) (secret string, ok bool) {
+	ok = true
+	add := func(v string) {
+		ok = ok && (secret == "" || v == secret)
+		secret = v
+	}
+	for _, h := range wires.KeyHeaders {
+		for _, v := range r.Header[h] {
+			if h == "Authorization" && len(v) > 7 && strings.EqualFold(v[:7], "bearer ") {
+				v = strings.TrimSpace(v[7:])
+			}
+			add(v)
+		}
+	}
+	for _, v := range r.Header["Sec-Websocket-Protocol"] {
+		for p := range strings.SplitSeq(v, ",") {
+			if v, is := strings.CutPrefix(strings.TrimSpace(p), keyProtocol); is {
+				add(v)
+			}
+		}
+	}
+	if r.URL.RawQuery != "" {
+		for name, v := range wires.Credentials(r.URL.RawQuery) {
+			if name == "key" || name == "api-key" {
+				add(v)
+			}
+		}
+	}
+	return secret, ok
+}
+
+func (g *Gateway) trusted(ip netip.Addr) bool {
+	for _, p := range g.proxies {
+		if p.Contains(ip) {
+			return true
+		}
+	}
+	return false
+}
+
+// peer is the remote address of the connection.
+func peer(r *http.Request) netip.Addr {
+	ap, err := netip.ParseAddrPort(r.RemoteAddr)
+	if err != nil {
+		return netip.Addr{}
+	}
+	return ap.Addr().Unmap().WithZone("")
+}
+
+// address is the caller's address. Forwarding headers count only as far as trusted proxies wrote
+// them: it is the nearest address that is not a trusted proxy's.
+func (g *Gateway) address(r *http.Request) netip.Addr {
+	ip := peer(r)
+	if len(g.proxies) == 0 || !g.trusted(ip) {
+		return ip
+	}
+	hops := strings.Split(strings.Join(r.Header["X-Forwarded-For"], ","), ",")
+	for i := len(hops) - 1; i >= 0; i-- {
+		hop := strings.TrimSpace(hops[i])
+		a, err := netip.ParseAddr(strings.Trim(hop, "[]"))
+		if err != nil {
+			at, err := netip.ParseAddrPort(hop) // some proxies add the port
+			if err != nil {
+				return ip
+			}
+			a = at.Addr()
+		}
+		if ip = a.Unmap().WithZone(""); !g.trusted(ip) {
+			return ip
+		}
+	}
+	return ip
+}
+
+// describe fills in the request that the policy decides on. It copies strings that would
+// otherwise keep the body in memory.
+func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
+	r, e := x.r, &x.env
+	q.Org, q.Key, q.Tier, q.Attributes = c.org, c.key, c.tier, c.attributes
+	q.Surface = c.surface
+	if q.Surface == "" {
+		q.Surface = g.cfg.Surface
+	}
+	q.IP = g.address(r)
+	q.Country = g.countryOf(r, q.IP)
+	if x.probe != nil {
+		x.probed().describe(q)
+	}
+	q.AddVerified(c.user)
+	x.claims = append(x.claims[:0], e.Claimed...)
+	for _, u := range e.Users {
+		x.agents().belongs(q.AddUser(strings.Clone(u)))
+	}
+	for _, h := range wires.UserHeaders {
+		for _, u := range r.Header[h] {
+			x.agents().belongs(q.AddUser(u))
+		}
+	}
+	x.agents().readSessions(q)
+	q.UseCases = c.useCases
+	if h := r.Header[headerUseCase]; len(h) > 0 {
+		q.UseCases = append(q.UseCases[:len(q.UseCases):len(q.UseCases)], declaredUses(h)...)
+		q.ClaimedUses = len(q.UseCases) - len(c.useCases)
+	}
+	q.ClaimedTools = true
+	for _, t := range e.Tools {
+		q.Tools = append(q.Tools, strings.Clone(t))
+	}
+	for _, t := range e.OptionalTools {
+		q.OptionalTools = append(q.OptionalTools, strings.Clone(t))
+	}
+	q.Features, q.Optional = e.Features|x.rt.Features, e.Optional&^x.rt.Features
+	if e.SingleTools {
+		q.Optional |= correction.SingleTools
+	}
+	if e.HasTools || e.Stored { // a prompt or agent stored at the provider may have tools, which the gateway cannot see
+		q.Features |= correction.Tools
+	}
+	if e.Stream || x.rt.Stream {
+		q.Features |= correction.Streaming
+	}
+	switch x.rt.Op {
+	case wire.OpGenerate, wire.OpRun, wire.OpBatch, wire.OpRealtime, wire.OpTranscribe, wire.OpSpeech, wire.OpImage:
+		q.Generates = true
+	}
+	q.Brings = q.Generates || x.brings()
+	if x.unseen() {
+		q.Features |= wire.StoredPrompt
+	}
+	q.OutputTokens, q.Choices, q.Messages, q.Temperature, q.Reasoning = e.MaxTokens, e.Choices, e.Messages, e.Temperature, e.Reasoning
+	q.Effort = e.Effort
+	q.InputTokens = x.env.InputTokens(len(x.body))
+}
+
+// unseen reports whether the call runs a model on data that the gateway does not read: on what
+// is stored at the provider, or on a body of which only the model names are read. Such a call
+// may use any feature.
+func (x *exchange) unseen() bool {
+	return x.rt.Op == wire.OpRun && x.rt.Features&correction.CodeExecution == 0 // else it only runs code in a sandbox
+}
+
+// brings reports whether the body of a call that generates nothing holds texts for a model: to
+// embed, count or moderate now, or to use in a later run.
+func (x *exchange) brings() bool {
+	switch x.rt.Op {
+	case wire.OpEmbed, wire.OpCountTokens, wire.OpModerate, wire.OpStored, wire.OpFile:
+		return len(x.body) > 0 && !x.env.Form && (x.rt.Body == wire.BodyJSON || x.rt.Body == wire.BodyEither)
+	}
+	return false
+}
+
+// sayUnknownUses tells the caller, in a header, which of its declared use cases are not in the
+// taxonomy. Only corrections that name such a use case apply to it.
+func (x *exchange) sayUnknownUses() {
+	declared := x.r.Header[headerUseCase]
+	if len(declared) == 0 {
+		return
+	}
+	unknown := slices.DeleteFunc(declaredUses(declared), correction.KnownUse)
+	if len(unknown) > 0 {
+		x.w.Header()[headerUnknownUse] = []string{printable(strings.Join(unknown, ", "))}
+	}
+}
+
+// declaredUses returns the use cases that a caller's headers name. They are separated by commas,
+// semicolons or the commas of other scripts.
+func declaredUses(headers []string) []string {
+	s := strings.Join(headers, ",")
+	if strings.ContainsAny(s, ";，；、") {
+		s = strings.NewReplacer(";", ",", "，", ",", "；", ",", "、", ",").Replace(s)
+	}
+	return split(s)
+}
+
+func split(s string) (parts []string) {
+	for p := range strings.SplitSeq(s, ",") {
+		if p = strings.TrimSpace(p); p != "" {
+			parts = append(parts, p)
+		}
+	}
+	return parts
+}
+
+// nextKeyExpiry is the earliest expiry of a key after the given time, zero if there is none. A
+// sweep then ends the calls of that key.
+func (r *ruleset) nextKeyExpiry(after time.Time) (next time.Time) {
+	for _, c := range r.keys {
+		if c.expires.After(after) && (next.IsZero() || c.expires.Before(next)) {
+			next = c.expires
+		}
+	}
+	return next
+}

@@ -1,0 +1,235 @@
+package job
+
+import (
+	"container/list"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/gateway/follow"
+	"andon/order"
+)
+
+// Store holds the jobs of one gateway. It is safe for concurrent use.
+type Store struct {
+	Pace time.Duration // the delay before the first retry of a cancellation
+
+	mu      sync.Mutex
+	byID    map[key]*list.Element // of *Job
+	kinds   map[string]*ofKind
+	changed map[*Job]bool // not reported yet
+	ending  map[*Job]bool // those to cancel, or to ask the provider about
+	running int
+
+	fresh  atomic.Bool   // whether a job has begun since the last decision on all jobs
+	judged atomic.Uint64 // revision of that decision, plus 1
+	disk   file
+	slots  chan struct{} // limits the cancellations at the same time
+}
+
+type key struct{ upstream, id string }
+
+// ofKind holds all jobs of a kind, in the order in which they began.
+type ofKind struct{ open, over list.List }
+
+// maxJobs is how many jobs of one kind are stored.
+const maxJobs = 100_000
+
+func newStore() *Store {
+	return &Store{byID: map[key]*list.Element{}, kinds: map[string]*ofKind{}, changed: map[*Job]bool{}, ending: map[*Job]bool{}, Pace: time.Second, slots: make(chan struct{}, 4)}
+}
+
+func (k *ofKind) list(over bool) *list.List {
+	if over {
+		return &k.over
+	}
+	return &k.open
+}
+
+// Add stores a job, also on disk. It replaces the one with the same id.
+func (s *Store) Add(j *Job) {
+	s.put(j)
+	s.disk.save(s, j)
+}
+
+func (s *Store) put(j *Job) {
+	s.mu.Lock()
+	s.putLocked(j)
+	s.changed[j] = true
+	over := j.over()
+	s.mu.Unlock()
+	if !over {
+		s.fresh.Store(true)
+	}
+}
+
+func (s *Store) putLocked(j *Job) {
+	id := key{j.Upstream, j.ID}
+	s.dropLocked(id)
+	k := s.kinds[j.Kind]
+	if k == nil {
+		k = &ofKind{}
+		s.kinds[j.Kind] = k
+	}
+	if k.open.Len()+k.over.Len() >= maxJobs {
+		oldest := k.over.Front()
+		if oldest == nil {
+			oldest = k.open.Front()
+		}
+		old := oldest.Value.(*Job)
+		s.dropLocked(key{old.Upstream, old.ID})
+	}
+	s.byID[id] = k.list(j.over()).PushBack(j)
+	if !j.over() {
+		s.running++
+	}
+	s.endLocked(j)
+}
+
+// endLocked notes whether the job still has to be cancelled, or the provider asked about it.
+func (s *Store) endLocked(j *Job) {
+	if j.Stop == order.StopPending || j.Stop == order.StopFailing || j.Stop == order.StopCancelled && j.State == order.WorkCancelling {
+		s.ending[j] = true
+	} else {
+		delete(s.ending, j)
+	}
+}
+
+func (s *Store) dropLocked(id key) *Job {
+	e := s.byID[id]
+	if e == nil {
+		return nil
+	}
+	j := e.Value.(*Job)
+	s.kinds[j.Kind].list(j.over()).Remove(e)
+	if delete(s.byID, id); !j.over() {
+		s.running--
+	}
+	delete(s.changed, j)
+	delete(s.ending, j)
+	return j
+}
+
+// Find returns the job with an id; nil if there is none.
+func (s *Store) Find(upstream, id string) *Job {
+	if id == "" {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e := s.byID[key{upstream, id}]; e != nil {
+		return e.Value.(*Job)
+	}
+	return nil
+}
+
+// change changes a job by f, and stores it.
+func (s *Store) change(j *Job, f func()) {
+	s.mu.Lock()
+	id := key{j.Upstream, j.ID}
+	e := s.byID[id]
+	if e == nil || e.Value.(*Job) != j { // deleted meanwhile
+		s.mu.Unlock()
+		return
+	}
+	was := j.over()
+	f()
+	j.Changed = time.Now().UTC()
+	if is := j.over(); is != was {
+		k := s.kinds[j.Kind]
+		k.list(was).Remove(e)
+		s.byID[id] = k.list(is).PushBack(j)
+		if is {
+			s.running--
+		} else {
+			s.running++
+		}
+	}
+	s.endLocked(j)
+	s.changed[j] = true
+	s.mu.Unlock()
+	s.disk.save(s, j)
+}
+
+// Count returns how many jobs run.
+func (s *Store) Count() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.running
+}
+
+// Running returns the running jobs.
+func (s *Store) Running() (all []*Job) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, k := range s.kinds {
+		for e := k.open.Front(); e != nil; e = e.Next() {
+			all = append(all, e.Value.(*Job))
+		}
+	}
+	return all
+}
+
+// Answer returns the jobs that match a question: running ones before the rest, newest first.
+func (s *Store) Answer(q *order.WorksAsk) (a order.WorksAnswer) {
+	a.Works, a.States, a.Stops = []order.Work{}, map[string]int{}, map[string]int{}
+	if r := s.judged.Load(); r > 0 {
+		a.Revision = r - 1
+	}
+	limit := order.MaxWorks
+	if q.Limit > 0 {
+		limit = min(limit, q.Limit)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, over := range [...]bool{false, true} {
+		for _, k := range s.kinds {
+			for e := k.list(over).Back(); e != nil; e = e.Prev() {
+				j := e.Value.(*Job)
+				if q.State != "" && q.State != j.State || q.Kind != "" && q.Kind != j.Kind || q.Org != "" && q.Org != j.Org ||
+					q.Correction != "" && q.Correction != j.Correction || q.Model != "" && !slices.Contains(j.Models, q.Model) {
+					continue
+				}
+				a.Total++
+				a.States[j.State]++
+				if j.Stop != "" {
+					a.Stops[j.Stop]++
+				}
+				if len(a.Works) < 4*limit {
+					a.Works = append(a.Works, j.Work)
+				}
+			}
+		}
+	}
+	slices.SortStableFunc(a.Works, func(x, y order.Work) int { return y.Created.Compare(x.Created) })
+	a.Works = slices.Clip(a.Works[:min(len(a.Works), limit)])
+	return a
+}
+
+// Changes returns jobs that have changed since they were last reported, and marks them as
+// reported.
+func (s *Store) Changes(most int) (out []order.Work) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for j := range s.changed {
+		if len(out) == most {
+			break
+		}
+		delete(s.changed, j)
+		if j.Kind != Response && j.Kind != File || j.Stop != "" { // stored files and responses are not reported
+			out = append(out, j.Work)
+		}
+	}
+	return out
+}
+
+// Forget deletes a job.
+func (s *Store) Forget(j *Job) {
+	s.mu.Lock()
+	s.dropLocked(key{j.Upstream, j.ID})
+	s.mu.Unlock()
+	if line, err := follow.Encode(deleted{j.Upstream, j.ID, true}); err == nil {
+		s.disk.append(line, false)
+	}
+}

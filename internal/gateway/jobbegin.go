@@ -1,0 +1,280 @@
+package gateway
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/settings"
+	"andon/internal/wire"
+	"andon/internal/wire/openai"
+	"andon/internal/wire/wires"
+)
+
+// beginning is what a call may start at its provider.
+type beginning struct {
+	kind     string // "": nothing
+	facts    []fact
+	any      bool     // it is unknown which models it uses
+	lines    bool     // the requests are in the body
+	screened []string // corrections whose filters have checked the requests
+	counted  []grant  // what its requests have reserved under rate corrections
+	// The provider continues even if the connection closes: so the gateway waits for the
+	// answer, to learn what has started.
+	detached bool
+	timer    *time.Timer // ends that wait
+
+	work  *job.Job // what has started; nil: not known yet
+	about *job.Job // the job that the route names
+}
+
+// fact is a fact with its model.
+type fact struct {
+	job.Fact
+	model *model
+}
+
+// begins determines what the call may start, and reads the requests of a batch. It returns a
+// problem if it cannot read them.
+func (x jobStage) begins(c *call, m *model) *wire.Problem {
+	b := &x.begin
+	if x.rt.Object != "" && x.rt.ID != "" {
+		b.about = x.g.jobs.Find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
+	}
+	switch x.rt.Op {
+	case wire.OpBatch:
+		b.kind, b.detached = job.Batch, true
+		return x.batch(c, m)
+	case wire.OpFile:
+		b.kind = job.File
+		if x.env.Purpose == "batch" && x.env.FileAt.End > 0 {
+			return x.lines(c, m, x.body[x.env.FileAt.Start:x.env.FileAt.End])
+		}
+	case wire.OpFineTune:
+		b.kind, b.detached = job.FineTuning, true
+		if a := b.about; a != nil && m.account { // continues a job
+			c.others = c.others[:0]
+			x.take(c, a.Facts)
+		}
+	case wire.OpRun:
+		b.kind, b.detached = job.Run, !x.env.Stream
+	case wire.OpRealtime:
+		if !x.rt.Upgrade {
+			b.kind = job.Session
+		}
+	case wire.OpImage:
+		if wires.MakesMediaLater(x.rt, x.r.URL.Path) {
+			b.kind, b.detached = job.Media, true
+		}
+	case wire.OpStored:
+		if wires.KeepsPrompt(x.rt, x.r.Method) {
+			b.kind = job.Cache
+		}
+	case wire.OpGenerate:
+		switch {
+		case x.env.Background && wires.KeepsAnswers(x.rt):
+			b.kind, b.detached = job.Background, !x.env.Stream
+		case x.env.Features&correction.StoredConversations != 0 && (wires.KeepsAnswers(x.rt) || x.rt.API == openai.Chat):
+			b.kind = job.Response
+		}
+	}
+	return nil
+}
+
+// batch determines the requests of a batch: from its own lines, or from a file that was
+// uploaded through this gateway. If it does not know the file, the batch may request anything.
+func (x jobStage) batch(c *call, m *model) *wire.Problem {
+	b := &x.begin
+	if x.env.InputFile == "" && x.rt.Body == wire.BodyJSON && x.wr.Traits().BatchInBody {
+		if p := x.lines(c, m, x.body); p != nil || len(b.facts) > 0 {
+			return p
+		}
+		return x.unknown(c, m)
+	}
+	w := x.g.jobs.Find(m.Upstream, x.env.InputFile)
+	if w == nil || w.Kind != job.File || len(w.Facts) == 0 {
+		return x.unknown(c, m)
+	}
+	b.screened = w.Screened
+	c.others = c.others[:0] // they stood for all possible models
+	x.take(c, w.Facts)
+	return nil
+}
+
+// unknown adds facts for a batch whose requests are unknown: it may request anything of any
+// model that it can reach.
+func (x jobStage) unknown(c *call, m *model) *wire.Problem {
+	b := &x.begin
+	of := c.others
+	if !m.account {
+		of = []*model{m}
+	} else {
+		b.any = true
+	}
+	for _, o := range of {
+		f := fact{Fact: job.Fact{Features: unseen, Generates: true, N: 1, Unknown: true}, model: o}
+		f.of(o)
+		b.facts = append(b.facts, f)
+	}
+	return nil
+}
+
+// unseen is what an unknown request may use. Batches never stream.
+const unseen = wire.StoredPrompt | correction.StoredConversations | correction.ReasoningEffort | correction.StructuredOutput | correction.Logprobs | correction.Embeddings |
+	correction.Batch
+
+// take adds the facts of another work to this one.
+func (x jobStage) take(c *call, facts []job.Fact) {
+	b := &x.begin
+	for _, stored := range facts {
+		f := fact{stored, x.catalog.modelOf(&stored)}
+		b.facts = append(b.facts, f)
+		c.others = append(c.others, f.model)
+	}
+}
+
+// modelOf returns the model of a fact, at its version. If the model is no longer configured,
+// it returns one that can still be decided on.
+func (k *catalog) modelOf(f *job.Fact) *model {
+	m := k.resolve(cmp.Or(f.Derivative, f.Model))
+	if m == nil || m.as != f.Model || m.derivative != f.Derivative {
+		return &model{catalog: k, Model: settings.Model{Name: cmp.Or(f.Derivative, f.Model), Version: f.Version, OnStale: settings.Hold}, as: f.Model,
+			derivative: f.Derivative, madeOf: f.MadeOf, tuned: f.Features&correction.FineTuneServe != 0}
+	}
+	for _, v := range m.Versions {
+		if v.Version == f.Version {
+			return m.at(v.Version, v.UpstreamModel)
+		}
+	}
+	return m
+}
+
+// of sets the model of a fact.
+func (f *fact) of(m *model) {
+	var q correction.Request
+	m.describe(&q)
+	f.Model, f.Version, f.Derivative, f.MadeOf = q.Model, q.Version, q.Derivative, q.BaseVersion
+	f.Features |= q.Features
+}
+
+// lines reads the requests of a batch.
+func (x jobStage) lines(c *call, m *model, data []byte) *wire.Problem {
+	b := &x.begin
+	b.lines = true
+	if m.account {
+		c.others = c.others[:0]
+	}
+	var q correction.Request
+	err := wire.BatchLines(x.wr, x.rt, data, func(l wire.Line, e *wire.Envelope) error {
+		o, p := x.lineModel(m, l, e)
+		if p != nil {
+			return p
+		}
+		x.lineRequest(&q, c, &l, e, o)
+		x.gather(c, &q, o)
+		if !slices.Contains(c.others, o) {
+			c.others = append(c.others, o)
+		}
+		for _, name := range e.Others {
+			more := x.catalog.resolve(name)
+			if more == nil || more.Upstream != m.Upstream || more.UpstreamModel != name {
+				return lineProblem(l.N, x.notBeside(m, name))
+			}
+			x.gather(c, &q, more)
+			if !slices.Contains(c.others, more) {
+				c.others = append(c.others, more)
+			}
+		}
+		return nil
+	})
+	return wire.AsProblem(err)
+}
+
+// lineModel returns the model that a line asks for. Names in a batch are sent unchanged: so
+// the name must be the one that the provider uses.
+func (x jobStage) lineModel(m *model, l wire.Line, e *wire.Envelope) (*model, *wire.Problem) {
+	if !m.account && x.rt.ModelIn == wire.ModelInPath {
+		return m, nil
+	}
+	o := x.catalog.resolve(e.Model)
+	if o == nil || o.Upstream != m.Upstream || o.UpstreamModel != e.Model || !o.serves(x.wr.Name()) {
+		return nil, lineProblem(l.N, x.notBeside(m, e.Model))
+	}
+	return o, nil
+}
+
+func lineProblem(n int, p *wire.Problem) *wire.Problem {
+	p.Detail = lineOf(n) + p.Detail
+	return p
+}
+
+// lineRequest fills q with what a line is decided by.
+func (x jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *wire.Envelope, m *model) {
+	users, folded, sent := append(q.Users[:0], c.req.Users...), append(q.Folded[:0], c.req.Folded...), append(q.Sent[:0], c.req.Sent...)
+	*q = c.req
+	q.Users, q.Folded, q.Sent = users, folded, sent
+	for _, u := range e.Users {
+		q.AddUser(u)
+	}
+	q.Tools, q.OptionalTools, q.Optional = e.Tools, nil, 0 // lines are not changed
+	q.Features = c.req.Features | e.Features | l.Route.Features | correction.Batch
+	if e.HasTools || e.Stored {
+		q.Features |= correction.Tools
+	}
+	q.Generates = l.Route.Op == wire.OpGenerate || l.Route.Op == wire.OpImage
+	q.Brings = true
+	q.OutputTokens, q.Choices, q.Messages, q.Temperature, q.Reasoning, q.Effort = e.MaxTokens, e.Choices, e.Messages, e.Temperature, e.Reasoning, e.Effort
+	q.InputTokens = e.InputTokens(l.Body.End - l.Body.Start)
+	q.Continues, q.Live = false, false
+	m.describe(q)
+}
+
+// gather adds a request to the facts.
+func (x jobStage) gather(c *call, q *correction.Request, m *model) {
+	b := &x.begin
+	own, folded := q.Users[len(c.req.Users):], q.Folded[len(c.req.Folded):]
+	i := slices.IndexFunc(b.facts, func(f fact) bool {
+		return f.model == m && f.Features == q.Features && f.Generates == q.Generates && slices.Equal(f.Tools, q.Tools) && slices.Equal(f.Names, own) && slices.Equal(f.Folded, folded)
+	})
+	if i < 0 && len(b.facts) >= job.MostFacts { // too many different ones: for this model it may be anything
+		if i = slices.IndexFunc(b.facts, func(f fact) bool { return f.model == m && f.Unknown }); i < 0 {
+			b.facts = append(b.facts, fact{Fact: job.Fact{Features: unseen, Generates: true, Unknown: true, Temperature: -1}, model: m})
+			i = len(b.facts) - 1
+			b.facts[i].of(m)
+		}
+	}
+	if i < 0 {
+		f := fact{Fact: job.Fact{Features: q.Features, Generates: q.Generates, Bound: q.OutputTokens, Temperature: q.Temperature}, model: m}
+		f.of(m)
+		for _, t := range q.Tools {
+			f.Tools = append(f.Tools, strings.Clone(t))
+		}
+		for _, u := range own {
+			f.Names = append(f.Names, strings.Clone(u))
+			f.Users = append(f.Users, x.g.pseudo.User(correction.FoldUser(u)))
+		}
+		f.Folded = cloneAll(folded)
+		b.facts = append(b.facts, f)
+		i = len(b.facts) - 1
+	}
+	f := &b.facts[i]
+	output := q.OutputTokens
+	if output == 0 {
+		f.Bound, output = 0, unboundedAsks
+	} else if f.Bound > 0 {
+		f.Bound = max(f.Bound, output)
+	}
+	if q.Temperature < 0 || f.Temperature < 0 {
+		f.Temperature = -1
+	} else {
+		f.Temperature = max(f.Temperature, q.Temperature)
+	}
+	f.N++
+	f.Input += q.InputTokens
+	f.Output += output * max(min(q.Choices, 1<<10), 1)
+	f.Context, f.Choices, f.Messages = max(f.Context, q.InputTokens), max(f.Choices, q.Choices), max(f.Messages, q.Messages)
+	f.Reasoning, f.Effort = max(f.Reasoning, q.Reasoning), f.Effort || q.Effort
+}

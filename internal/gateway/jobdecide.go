@@ -1,0 +1,308 @@
+package gateway
+
+import (
+	"bytes"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/limit"
+	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/settings"
+	"andon/internal/wire"
+	"andon/internal/wire/gemini"
+)
+
+func lineOf(n int) string { return "Line " + strconv.Itoa(n) + " of the batch: " }
+
+// errRefused stops reading a batch when a line is refused.
+var errRefused = errors.New("refused")
+
+// decideRequests decides each request of a batch as if it had been sent alone. Batches are not
+// changed: so a request that would have to be changed is refused. It returns why the batch is
+// refused.
+func (x jobStage) decideRequests(c *call, rl *ruleset) (why *reason) {
+	b := &x.begin
+	if !x.several() {
+		return nil
+	}
+	defer func() {
+		if why != nil {
+			x.uncount()
+		}
+	}()
+	x.uncount()
+	b.screened = append([]string(nil), b.screened...)
+	if b.lines {
+		if why := x.decideLines(c, rl); why != nil {
+			return why
+		}
+	}
+	for i := range b.facts {
+		if why := x.decideFact(c, rl, &b.facts[i]); why != nil {
+			return why
+		}
+	}
+	return nil
+}
+
+// several reports whether the requests of the call are decided one by one. Then the other
+// models in the call need no decision of their own.
+func (x jobStage) several() bool {
+	return x.begin.lines || x.rt.Op == wire.OpBatch && len(x.begin.facts) > 0
+}
+
+// decideLines decides the lines in the body, and runs the filters on prompts on them.
+func (x jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
+	data := x.body
+	if x.rt.Op == wire.OpFile {
+		data = x.body[x.env.FileAt.Start:x.env.FileAt.End]
+	}
+	var q correction.Request
+	var v correction.Verdict
+	now, _ := x.g.clock.Span()
+	wire.BatchLines(x.wr, x.rt, data, func(l wire.Line, e *wire.Envelope) error {
+		if c.state.Load() != running {
+			return errRefused
+		}
+		m, p := x.lineModel(c.model, l, e)
+		if p != nil {
+			why = &reason{ruleset: rl, status: p.Status, code: p.Code, detail: p.Detail}
+			return errRefused
+		}
+		of := []*model{m}
+		for _, name := range e.Others {
+			if o := x.catalog.resolve(name); o != nil { // true: it was resolved when the batch was read
+				of = append(of, o)
+			}
+		}
+		x.lineRequest(&q, c, &l, e, m)
+		for _, o := range of {
+			o.describe(&q)
+			rl.policy.Decide(&q, now, &v)
+			asked := q
+			if e.Quiet && q.Generates && gemini.Thinks(o.UpstreamModel) { // a single call would get a budget
+				asked.Reasoning = math.MaxInt64
+			}
+			if why = x.refuses(rl, o, &asked, &v); why == nil {
+				why = x.screenLine(c, rl, &v, &l, data[l.Body.Start:l.Body.End])
+			}
+			if why != nil {
+				why = why.at(l.N)
+				return errRefused
+			}
+		}
+		return nil
+	})
+	return why
+}
+
+// at adds the number of the refused line to the reason.
+func (why *reason) at(n int) *reason {
+	r := *why
+	switch {
+	case r.detail == "" && len(r.refused) > 0:
+		r.detail = refusal.Detail(r.refused[0].Correction)
+	}
+	r.detail = lineOf(n) + r.detail
+	return &r
+}
+
+// refuses returns why a request of a batch cannot be sent unchanged; nil if it can.
+func (x jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *correction.Verdict) *reason {
+	one := func(r *correction.Rule) *reason { return &reason{ruleset: rl, refused: []*correction.Rule{r}} }
+	switch {
+	case !v.Allowed():
+		why := &reason{ruleset: rl, refused: append([]*correction.Rule(nil), v.Refused...)}
+		if top := v.Refused[0].Correction; len(top.Params.Clamp) > 0 {
+			why.detail = refusal.BeyondClamps(top, top.Exceeded(q, false))
+		}
+		return why
+	case rolledBack(v, m) != nil:
+		return one(rolledBack(v, m))
+	case len(v.Strips) > 0:
+		return one(v.Strips[0])
+	case len(v.Clamps) > 0 && beyond(q, v):
+		for _, r := range v.Clamps {
+			if names := r.Correction.Exceeded(q, true); names != nil {
+				why := one(r)
+				why.detail = refusal.BeyondClamps(r.Correction, names)
+				return why
+			}
+		}
+		return one(v.Clamps[0])
+	case m.OnStale != settings.Hold && x.g.lease.Over(x.g.clock.Mono()):
+		return staleReason(rl)
+	}
+	return nil
+}
+
+// beyond reports whether a request exceeds the clamps and would have to be changed.
+func beyond(q *correction.Request, v *correction.Verdict) bool {
+	return q.Generates && (v.OutputTokens > 0 && (q.OutputTokens == 0 || q.OutputTokens > v.OutputTokens) ||
+		v.Temperature >= 0 && (q.Temperature > v.Temperature || q.Temperature < 0 && v.Temperature < 1)) ||
+		v.Choices > 0 && q.Choices > v.Choices || v.ReasoningTokens != 0 && q.Reasoning > max(v.ReasoningTokens, 0)
+}
+
+// screenLine runs the filters on prompts on one line. No one is asked about a line, and none
+// is changed: every match refuses the batch.
+func (x jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wire.Line, body []byte) *reason {
+	for _, r := range v.Filters {
+		x.begin.looked(r.Correction.ID)
+	}
+	p, broken := rl.guards(v, true)
+	if broken != nil {
+		return cannotLook(rl, broken)
+	}
+	if p.none() {
+		return nil
+	}
+	ctx, stop := c.wait(x.r.Context())
+	defer stop()
+	for _, g := range [...]*filter.Guard{p.hold, p.main} {
+		out, hit, redacted := g.Input(ctx, x.wr, l.Route, body)
+		if hit != nil {
+			return x.filters().found(rl, ruleOf(v, hit.ID), hit)
+		}
+		if !bytes.Equal(out, body) {
+			for _, r := range v.Filters {
+				if slices.Contains(redacted, r.Correction.ID) {
+					return &reason{ruleset: rl, refused: []*correction.Rule{r}}
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func (b *beginning) looked(id string) {
+	if !slices.Contains(b.screened, id) {
+		b.screened = append(b.screened, id)
+	}
+}
+
+// decideFact decides requests of which only facts are stored: the lines of a file that was
+// uploaded earlier. Filters that did not check the file then refuse the batch.
+func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
+	if x.rt.Op != wire.OpBatch {
+		return nil // a stored file uses nothing
+	}
+	q := c.req
+	q.Continues, q.Live = false, false
+	named := len(f.Names) == len(f.Users)
+	own := f.Names
+	if !named {
+		own = f.Users
+	}
+	q.Users = append(append([]string(nil), c.req.Users...), own...)
+	q.Users = q.Users[:min(len(q.Users), 4)]
+	q.ClaimedUsers += len(q.Users) - len(c.req.Users)
+	if q.Folded = slices.Clone(c.req.Folded); named {
+		q.Folded = append(q.Folded, f.Folded...)
+	} else {
+		q.Folded = append(c.req.Aliases(x.g.pseudo.Of), job.Marked(own)...)
+	}
+	f.Fill(&q)
+	var v correction.Verdict
+	now, _ := x.g.clock.Span()
+	policy := rl.policy
+	if !named {
+		policy = x.g.jobRunner().policy(rl)
+	}
+	policy.Decide(&q, now, &v)
+	x.returned().batch(c, &v)
+	if why := x.refuses(rl, f.model, &q, &v); why != nil {
+		return why
+	}
+	if !x.begin.lines {
+		for _, r := range v.Filters {
+			if !slices.Contains(x.begin.screened, r.Correction.ID) && r.Filter().Direction != "output" {
+				return &reason{ruleset: rl, refused: []*correction.Rule{r},
+					detail: "A content filter on prompts is in force for now, and it has not checked the requests of this batch: upload its file again through this gateway."}
+			}
+		}
+	}
+	return x.count(c, rl, &q, &v, f)
+}
+
+// count reserves under the rate corrections what the requests of a batch use. They count by
+// estimate when the batch is created, since it is unknown when the provider runs them. A batch
+// with unknown requests cannot be counted, and is refused.
+func (x jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correction.Verdict, f *fact) *reason {
+	for _, r := range v.Limits {
+		p := &r.Correction.Params
+		a := limit.Ask{N: f.N}
+		switch p.Metric {
+		case "concurrent":
+			continue // its requests hold no connection
+		case "input_tokens", "uncached_input_tokens":
+			a.N = f.Input
+		case "output_tokens":
+			a.N = f.Output
+		case "total_tokens":
+			a.N = f.Input + f.Output
+		case "distinct_users", "distinct_apps":
+			a.N, a.Each = 1, true
+		}
+		if f.Unknown {
+			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A limit is in force for now, and this gateway does not know the requests of this batch: upload its file again through this gateway."}
+		}
+		grants, no, ok := x.takeShared(c, x.g.accounts().bucketsOf(r, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
+		if !ok {
+			c.retryAfter = no.RetryAfter()
+			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no)}
+		}
+		x.begin.counted = append(x.begin.counted, grants...)
+	}
+	return nil
+}
+
+// takeShared reserves in buckets. If several gateways share the limit, it waits for this
+// gateway's part, as admit does.
+func (x jobStage) takeShared(c *call, buckets []bucket, spec limit.Spec, a limit.Ask, r *correction.Rule) (grants []grant, no limit.Denial, ok bool) {
+	ctx, stop := c.wait(x.r.Context())
+	defer stop()
+	for until := x.g.clock.Mono() + int64(longestShare); ; {
+		mono := x.g.clock.Mono()
+		a.Last = mono >= until
+		if grants, no, ok = x.g.accounts().takeAll(nil, buckets, spec, x.g.limits.Now(mono), a, r, 0); ok || !no.Share || a.Last {
+			return grants, no, ok
+		}
+		select {
+		case <-ctx.Done():
+			return nil, no, false
+		case <-time.After(no.Wait):
+		}
+	}
+}
+
+// uncount returns what was reserved for a batch that is not created after all.
+func (x jobStage) uncount() {
+	b := &x.begin
+	if len(b.counted) == 0 {
+		return
+	}
+	now := x.g.limits.Now(x.g.clock.Mono())
+	for i := range b.counted {
+		b.counted[i].Free(now)
+	}
+	b.counted = b.counted[:0]
+}
+
+// keepCount makes the reservations of a batch final when its provider has accepted it.
+func (x jobStage) keepCount() {
+	b := &x.begin
+	if len(b.counted) == 0 {
+		return
+	}
+	now := x.g.limits.Now(x.g.clock.Mono())
+	for i := range b.counted {
+		b.counted[i].Keep(now)
+	}
+	b.counted = b.counted[:0]
+}

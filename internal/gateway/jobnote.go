@@ -1,0 +1,184 @@
+package gateway
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+	"andon/order"
+)
+
+// begun stores what the call has started, according to its answer or the answer's first event.
+func (x jobStage) begun(c *call, data []byte) {
+	b := &x.begin
+	var a job.Report
+	id := ""
+	if b.kind == job.Response { // the answer may be long, and is not parsed completely
+		var o wire.Outcome
+		x.wr.Outcome(x.rt, data, &o)
+		id = o.ID
+	} else {
+		a, _ = job.ReadReport(data)
+		id = a.ID()
+	}
+	if id == "" || len(id) > 512 || c.model == nil {
+		return
+	}
+	x.keepCount()
+	g, now := x.g, time.Now().UTC()
+	w := &job.Job{Wire: x.wr.Name(), Screened: b.screened, Tier: c.req.Tier, Surface: c.req.Surface, Country: c.req.Country,
+		Attributes: slices.Clone(c.req.Attributes), UseCases: cloneAll(c.req.UseCases), ClaimedUsers: c.req.ClaimedUsers, ClaimedUses: c.req.ClaimedUses}
+	w.Work = order.Work{ID: id, Kind: b.kind, Gateway: g.cfg.Name, Upstream: c.model.Upstream, API: x.rt.API, Org: c.req.Org, Key: c.req.Key,
+		RequestID: x.id, Created: now, Changed: now, State: order.WorkKept, Status: a.Status(), AnyModel: b.any}
+	for _, u := range c.req.Users {
+		w.Names = append(w.Names, u)
+		w.Users = append(w.Users, g.pseudo.User(correction.FoldUser(u)))
+	}
+	w.Folded, w.Sessions = cloneAll(c.req.Folded), c.req.Sessions
+	for _, f := range b.facts {
+		w.Facts = append(w.Facts, f.Fact)
+	}
+	if len(w.Facts) == 0 {
+		sent := c.asSent()
+		for _, o := range append([]*model{c.model}, c.others...) {
+			if o.account {
+				continue
+			}
+			f := fact{Fact: job.Fact{Features: sent.Features, Tools: cloneAll(sent.Tools), Generates: c.req.Generates, N: 1, Temperature: c.req.Temperature,
+				Context: c.req.InputTokens, Bound: c.req.OutputTokens, Choices: c.req.Choices, Messages: c.req.Messages, Reasoning: c.req.Reasoning, Effort: c.req.Effort}}
+			f.Features &^= correction.FineTuneServe
+			f.of(o)
+			w.Facts = append(w.Facts, f.Fact)
+		}
+		w.AnyModel = len(w.Facts) > 0 && c.model.account && len(x.env.Others) == 0
+	}
+	for i := range w.Facts {
+		for _, name := range [...]string{w.Facts[i].Model, w.Facts[i].Derivative} {
+			if name != "" && !slices.Contains(w.Models, name) {
+				w.Models = append(w.Models, name)
+			}
+		}
+	}
+	switch b.kind {
+	case job.File, job.Response, job.Cache:
+	default:
+		w.State = w.StateOf(w.Status)
+		w.Own = c.model.key != "" || g.cfg.Identity.Mode == "keys" // or no credentials are needed
+		w.Beta = strings.Join(x.r.Header[x.wr.Traits().BetaHeader], ",")
+		if !x.wr.Traits().QueryIsForm {
+			w.Query = wires.WithoutKey(x.r.URL.RawQuery, x.secret)
+		}
+		w.Read, w.Cancel = x.paths(id, a.Thread(), w.Query)
+		if w.Status == "" && w.Cancel == "" && b.kind == job.Run || wires.MakesSandbox(w.API) {
+			w.State = order.WorkKept // it can be run, but does not run now
+		}
+	}
+	b.work = w
+	g.jobs.Add(w)
+}
+
+func cloneAll(list []string) (out []string) {
+	for _, s := range list {
+		out = append(out, strings.Clone(s))
+	}
+	return out
+}
+
+// paths returns where the provider reports the state of what has started, and where it can be
+// cancelled; "" if the provider's API documents no such call.
+func (x jobStage) paths(id, thread, query string) (read, cancel string) {
+	header := func(name string) string {
+		if t := x.wr.Traits(); strings.EqualFold(name, t.VersionHeader) {
+			return t.Version
+		}
+		return ""
+	}
+	known := func(method, path string) bool {
+		rt, ok := x.wr.Match(method, path, query, header)
+		return ok && rt.Op == wire.OpStored && rt.Body == wire.BodyNone
+	}
+	read = x.wr.KeptPath(x.r.URL.EscapedPath(), id, thread)
+	for _, try := range [...]string{read + ":cancel", read + "/cancel"} {
+		if cancel == "" && known("POST", try) {
+			cancel = try
+		}
+	}
+	if cancel == "" && wires.CancelledByPost(x.rt) && known("POST", read) {
+		cancel = read
+	}
+	if !known("GET", read) {
+		read = ""
+	}
+	return read, cancel
+}
+
+// seen updates the job that the call asked about or ended.
+func (x jobStage) seen(data []byte) {
+	w := x.begin.about
+	if x.r.Method == "DELETE" {
+		x.g.jobs.Forget(w)
+		return
+	}
+	if x.r.Method == "GET" && (w.Read == "" || x.r.URL.Path != w.Read) && x.rt.Answers && w.Kind != job.Background {
+		return // the answer has the job's content, not its state
+	}
+	if a, ok := job.ReadReport(data); ok && a.About(w) {
+		x.g.jobs.Update(w, &a)
+	}
+}
+
+// beginTime is how long a provider may take to answer what it has started.
+const beginTime = 2 * time.Minute
+
+// hold gives the call its connection, so that the call can be interrupted, unless it has to
+// wait for the answer (beginning.detached). It reports false if the call was ended meanwhile.
+func (x jobStage) hold(c *call, conn *upstream.Conn) bool {
+	if !x.begin.detached {
+		return c.hold(conn)
+	}
+	if x.begin.timer != nil {
+		x.begin.timer.Stop()
+	}
+	x.begin.timer = time.AfterFunc(beginTime, conn.Interrupt)
+	return c.state.Load() == running
+}
+
+// note stores what a complete answer says about jobs.
+func (x jobStage) note(c *call, data []byte) {
+	if x.begin.about != nil {
+		x.seen(data)
+	}
+	if x.begin.kind != "" {
+		x.begun(c, data)
+	}
+}
+
+// noteEvent stores what the first event of a stream says about the job that has started.
+func (x jobStage) noteEvent(c *call, framer *wire.Framer, event []byte) {
+	if data, ok := framer.Data(event, x.scratch[:0]); ok {
+		x.begun(c, data)
+	}
+}
+
+// over marks a background response as ended if the caller has received it to its end.
+func (x jobStage) over() {
+	if w := x.begin.work; w != nil && w.Kind == job.Background {
+		x.g.jobs.Complete(w)
+	}
+}
+
+// substitutes reports whether another model or version can serve the call. That is so if the
+// call needs an answer, but not if it creates something of this very model. Embeddings of
+// different models cannot be compared.
+func substitutes(rt wire.Route) bool {
+	switch rt.Op {
+	case wire.OpGenerate, wire.OpCountTokens, wire.OpTranscribe, wire.OpSpeech, wire.OpImage, wire.OpModerate:
+		return true
+	}
+	return rt.Upgrade // a session consists of answers
+}

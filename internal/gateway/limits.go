@@ -1,0 +1,411 @@
+package gateway
+
+import (
+	"context"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/limit"
+	"andon/internal/gateway/refusal"
+	"andon/internal/wire"
+)
+
+// accounting is what a call counts under corrections.
+type accounting struct {
+	limits  []*correction.Rule // rate rules that apply to it
+	req     *correction.Request
+	call    *call
+	work    []work // its parts in sessions
+	price   *price
+	input   int64        // estimated input tokens
+	outcome wire.Outcome // of its answer, as far as it has arrived
+	tied    [3]string    // the ids in outcome that were assigned to its session
+}
+
+// grant is what a call has reserved under one rate correction.
+type grant struct {
+	limit.Grant
+	rule  *correction.Rule
+	input int64 // estimated input tokens, for answers that report no usage
+}
+
+const (
+	bytesPerToken = 4    // of text: an estimate until usage is reported
+	unboundedAsks = 1024 // output tokens reserved for a call that sets no maximum
+	longestQueue  = 30 * time.Second
+	longestShare  = 400 * time.Millisecond
+	longestDue    = time.Second // a step of a window of a minute, the longest that clients wait for
+	firstLook     = 5 * time.Millisecond
+	nextLook      = 100 * time.Millisecond // for what running calls have reserved
+)
+
+// counting is appended to the value by which a limit counts if the call only counts tokens:
+// providers count such calls separately, too.
+const counting = "\x00counting tokens"
+
+// admit counts the call in its sessions, and reserves what it may use under the rate
+// corrections of the verdict. It returns why the call is refused, and the name of the model
+// that may serve instead.
+//
+// Both are also empty if the call was ended while it waited (see its state), or if a new order
+// came into force: then the call has to be decided again, since the limit may be gone.
+//
+// If several gateways share a limit and this one has used its part of the current round, a
+// call that would fit waits for the next round: some milliseconds, and at most longestShare,
+// whatever happens on the bus. A caller that returns when it was told to also waits, if its
+// count expires a little later.
+func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
+	if why, fallback := x.agents().enter(c, rl); why != nil {
+		return why, fallback
+	}
+	x.acct.limits, x.acct.req = x.verdict.Limits, &c.req
+	if len(x.verdict.Limits) == 0 {
+		return nil, ""
+	}
+	var share int64
+	last, waited := false, false
+	for {
+		mono := x.g.clock.Mono()
+		rule, no := x.reserve(c, mono, last)
+		if rule == nil {
+			x.boundAnswer(x.g.limits.Now(mono))
+			return nil, ""
+		}
+		wait := no.Wait
+		queues, places := rule.Correction.Params.OnExceed == "queue", rule.Correction.Params.Metric == "concurrent"
+		switch {
+		case no.Share && !last:
+			if share == 0 {
+				share = mono + int64(longestShare)
+			}
+			last = mono+int64(wait) >= share
+		case no.Due && wait <= longestDue && !waited:
+			waited = true
+		case !queues:
+			return x.limited(c, rl, rule, no)
+		default:
+			if x.patience == 0 {
+				x.patience = mono + int64(longestQueue)
+			}
+			if mono+int64(wait) > x.patience && !places || mono >= x.patience {
+				x.release()
+				return x.limited(c, rl, rule, no)
+			}
+			if places {
+				wait = firstLook // a running call may end at any moment
+			} else if no.Held {
+				wait = nextLook
+			}
+			share, last = 0, false
+		}
+		ctx, stop := c.wait(x.r.Context())
+		t := time.NewTimer(wait)
+		select {
+		case <-t.C:
+		case <-ctx.Done():
+		case <-rl.over:
+		}
+		t.Stop()
+		stop()
+		if x.r.Context().Err() != nil {
+			c.depart()
+		}
+		if c.state.Load() != running || x.g.current.Load() != rl {
+			return nil, ""
+		}
+	}
+}
+
+// smallBound is a bound on output tokens that every model accepts.
+const smallBound = 4096
+
+// boundAnswer limits the output tokens of the answer to what the limits on tokens leave. For a
+// request without a maximum it does so only if little is left, since some models refuse larger
+// values.
+func (x limitStage) boundAnswer(now int64) {
+	if x.rt.Op != wire.OpGenerate {
+		return
+	}
+	v := &x.verdict
+	for i := range x.grants {
+		g := &x.grants[i]
+		left := g.Room(now)
+		switch g.metric() {
+		case "output_tokens":
+		case "total_tokens":
+			left -= g.input
+		default:
+			continue
+		}
+		left = max(left/max(x.env.Choices, 1), 1)
+		if x.env.MaxTokens > left || x.env.MaxTokens == 0 && left < smallBound {
+			if v.OutputTokens == 0 || left < v.OutputTokens {
+				v.OutputTokens = left
+				v.Clamps = append(v.Clamps, g.rule)
+			}
+		}
+	}
+}
+
+func (x limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
+	c.retryAfter = no.RetryAfter()
+	x.returned().join(c, &x.verdict)
+	v := correction.Verdict{Refused: []*correction.Rule{rule}} // beyond the cap of a stop, the model's own fallback answers
+	return &reason{ruleset: rl, refused: v.Refused, detail: held(rule, no)}, v.Fallback(c.model.Fallback)
+}
+
+// held explains a refusal under a limit that is not used up: its rest is reserved for running calls,
+// or for other gateways. It returns "" if the limit is used up, or if running calls are what it counts.
+func held(rule *correction.Rule, no limit.Denial) string {
+	p := &rule.Correction.Params
+	switch {
+	case no.Share:
+		return "What is left of the " + refusal.Limit(p) + " is reserved for other gateways at the moment. Ask again in a second."
+	case no.Held && p.Window > 0:
+		return "What is left of the " + refusal.Limit(p) + " is reserved for calls that are running. Ask again when one of them has ended."
+	}
+	return ""
+}
+
+// fallbackOf returns the model that a correction names as its fallback.
+func fallbackOf(rule *correction.Rule) string {
+	v := correction.Verdict{Refused: []*correction.Rule{rule}}
+	return v.Fallback("")
+}
+
+// reserve reserves under all limits or under none. Of the limits that the call exceeds, it
+// returns the one that has capacity last, and when; a nil rule means success.
+func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, limit.Denial) {
+	now := x.g.limits.Now(mono)
+	for i, r := range x.verdict.Limits {
+		if x.spares(r) {
+			continue
+		}
+		buckets, spec, ask, in := x.ask(r, &c.req)
+		ask.Last = last
+		grants, no, ok := x.g.accounts().takeAll(x.grants, buckets, spec, now, ask, r, in)
+		if !ok {
+			for i := range x.grants {
+				x.grants[i].Free(now)
+			}
+			x.grants = x.grants[:0]
+			if no.Share {
+				return r, no
+			}
+			return x.longest(c, now, r, no, x.verdict.Limits[i+1:])
+		}
+		x.grants = grants
+	}
+	return nil, limit.Denial{}
+}
+
+// longest returns the limit that the call has to wait for the longest: first, which has denied it, or
+// one of the others.
+func (x limitStage) longest(c *call, now int64, first *correction.Rule, no limit.Denial, others []*correction.Rule) (*correction.Rule, limit.Denial) {
+	for _, r := range others {
+		buckets, spec, ask, _ := x.ask(r, &c.req)
+		if ask.Each || x.spares(r) {
+			continue
+		}
+		for _, b := range buckets {
+			_, more := x.g.limits.Look(b.key, spec, now, min(ask.N, 1))
+			if more = x.g.accounts().within(more, r); more.Wait > no.Wait {
+				first, no = r, no.And(more)
+			}
+		}
+	}
+	return first, no
+}
+
+// spares reports whether a call uses nothing of what a rate rule counts, such as one that
+// counts tokens or uploads a file.
+func (x limitStage) spares(r *correction.Rule) bool {
+	switch x.rt.Op {
+	case wire.OpCountTokens, wire.OpFile, wire.OpListModels, wire.OpGetModel, wire.OpFineTune, wire.OpAccount:
+		return tokens(r.Correction.Params.Metric)
+	}
+	return false
+}
+
+func (g *grant) metric() string { return g.rule.Correction.Params.Metric }
+
+// tokens reports whether a metric is settled from the usage of the answer.
+func tokens(metric string) bool {
+	switch metric {
+	case "input_tokens", "uncached_input_tokens", "output_tokens", "total_tokens", "tool_calls":
+		return true
+	}
+	return false
+}
+
+// ask returns the buckets in which a call counts under a rate rule, the limit, what to
+// reserve, and the estimated input tokens.
+func (x limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Spec, limit.Ask, int64) {
+	p := &r.Correction.Params
+	in, n := x.estimate(p.Metric)
+	a := limit.Ask{N: n, AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
+	buckets := x.g.accounts().bucketsOf(r, q)
+	if x.rt.Op == wire.OpCountTokens && !a.Each {
+		for i := range buckets {
+			buckets[i].key.Value += counting
+		}
+	}
+	spec := limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}
+	if x.probe != nil {
+		spec.Limit = max(0, spec.Limit-x.probe.Used[r.Counter()])
+	}
+	return buckets, spec, a, in
+}
+
+// estimate returns what a call is expected to count: its input tokens, and the value for the
+// metric.
+func (x limitStage) estimate(metric string) (input, n int64) {
+	input = x.env.InputTokens(len(x.body))
+	output := int64(unboundedAsks)
+	if x.env.MaxTokens > 0 {
+		output = x.env.MaxTokens
+	}
+	if x.verdict.OutputTokens > 0 {
+		output = min(output, x.verdict.OutputTokens)
+	}
+	output = min(output, 1<<40) * min(x.env.Choices, 1<<10) // the bound applies to each choice
+	if x.rt.Op != wire.OpGenerate {
+		output = 0
+	}
+	switch metric {
+	case "input_tokens", "uncached_input_tokens":
+		return input, input // how much the provider has cached is unknown
+	case "output_tokens":
+		return input, output
+	case "total_tokens":
+		return input, input + output
+	case "tool_calls":
+		if !x.env.HasTools && !x.env.Stored {
+			return input, 0 // it offers none
+		}
+	}
+	return input, 1
+}
+
+// settle replaces the estimate by what was used. If a stream reports no usage, or was ended
+// before it could, each event counts as one output token. Tool calls count when they begin in
+// the answer, or as the provider reports those that it has run. An answer that exceeds its
+// limit on tool calls is not ended, since the client has them already: the next call is
+// refused.
+func (g *grant) settle(now int64, u wire.Usage, events, toolCalls int64) {
+	input, output := u.Input, u.Output
+	if input == 0 {
+		input = g.input
+	}
+	output = max(output, min(events, 1<<31))
+	switch g.metric() {
+	case "concurrent":
+		g.Free(now)
+	case "input_tokens":
+		g.Settle(now, input)
+	case "uncached_input_tokens":
+		g.Settle(now, max(0, input-u.Cached))
+	case "output_tokens":
+		g.Settle(now, output)
+	case "total_tokens":
+		g.Settle(now, input+output)
+	case "tool_calls":
+		g.Settle(now, max(toolCalls, u.Tools))
+	}
+}
+
+// metered reports whether the usage of this call's answer counts for a correction.
+func (x limitStage) metered() bool {
+	if len(x.acct.work) > 0 {
+		return true
+	}
+	for i := range x.grants {
+		if tokens(x.grants[i].metric()) {
+			return true
+		}
+	}
+	return false
+}
+
+// tallies reports whether the usage of this call's answer is read: if it counts for a
+// correction, if calls are recorded, since previews of limits replay them, and if they become signals.
+func (x limitStage) tallies(c *call, metered bool) bool {
+	return metered || x.g.recorder != nil || x.g.observed != nil || len(c.shadowed) > 0
+}
+
+// calls reports whether the answer may call tools.
+func (x limitStage) calls(c *call) bool { return c.req.Features&correction.Tools != 0 }
+
+// shadow counts what corrections in shadow mode would have done. A limit in shadow mode is
+// counted like a real one, but refuses nothing.
+func (x limitStage) shadow(c *call, rl *ruleset) {
+	now := x.g.limits.Now(x.g.clock.Mono())
+	var ids []string
+	for _, r := range x.verdict.Shadow {
+		if autonomy.OnlySessions(r) {
+			continue // see enter
+		}
+		if r.Correction.Kind == correction.Rate {
+			if x.spares(r) {
+				continue
+			}
+			buckets, spec, ask, in := x.ask(r, &c.req)
+			ask.Last = true
+			ok := false
+			if c.shadowed, _, ok = x.g.accounts().takeAll(c.shadowed, buckets, spec, now, ask, r, in); ok {
+				continue
+			}
+		}
+		ids = append(ids, r.Correction.ID)
+	}
+	x.shadowed(c, ids)
+}
+
+// forgetShadows returns what shadow limits have reserved for a call that is decided again.
+func (x limitStage) forgetShadows(c *call) {
+	now := x.g.limits.Now(x.g.clock.Mono())
+	for i := range c.shadowed {
+		c.shadowed[i].Free(now)
+	}
+	c.shadowed = c.shadowed[:0]
+}
+
+// settleShadows settles what shadow limits have reserved for a call that has ended.
+func (x limitStage) settleShadows(c *call) {
+	if len(c.shadowed) == 0 {
+		return
+	}
+	now := x.g.limits.Now(x.g.clock.Mono())
+	for i := range c.shadowed {
+		if g := &c.shadowed[i]; tokens(g.metric()) && (x.unused || c.refusedAs != "") {
+			g.Free(now)
+		} else {
+			g.settle(now, x.usage, x.counted, x.acct.outcome.ToolCalls)
+		}
+	}
+}
+
+// shadowed records that the shadow corrections with these ids would have refused or changed
+// the call.
+func (x limitStage) shadowed(c *call, ids []string) {
+	if len(ids) > 0 {
+		x.g.metrics.shadow.Add(float64(len(ids)))
+		x.g.observer().record(x.exchange, c, "shadow", ids)
+	}
+}
+
+// wait returns a context that ends with the client's request or when the call is ended. A call
+// uses it while it waits for anything but its connection. The second result has to be called
+// after the wait.
+func (c *call) wait(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	c.cancel.Store(&cancel)
+	if c.state.Load() != running {
+		cancel(errCut)
+	}
+	return ctx, func() {
+		c.cancel.Store(nil)
+		cancel(nil)
+	}
+}

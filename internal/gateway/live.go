@@ -1,0 +1,241 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+)
+
+// The states of a call. A call leaves the state running once, by compare-and-swap: the first
+// reason to end it counts.
+const (
+	running int32 = iota
+	cut           // a correction, the on_stale setting or a revoked key ended it
+	gone          // its client disconnected
+	done
+)
+
+var errCut = errors.New("ended by a correction")
+
+// call is one request, from before it is decided until its last byte.
+//
+// A sweep reads id, req, caller, model, others, wire and route. They do not change while the
+// call is in the registry; left does, by registry.change.
+type call struct {
+	id     string // of the request
+	req    correction.Request
+	left   *correction.Request // req without what was removed from the request; nil: nothing was; see asSent
+	caller *caller
+	model  *model
+	others []*model // other models that the body lets the provider use: decided as well
+	wire   wire.Wire
+	route  wire.Route
+
+	state  atomic.Int32
+	why    atomic.Pointer[reason]
+	conn   atomic.Pointer[upstream.Conn]
+	cancel atomic.Pointer[context.CancelCauseFunc] // ends waiting: for a connection, or for a limit
+	client http.ResponseController
+
+	began     time.Time
+	asked     *model // the model that the caller asked for; nil: not decided
+	refusedAs string // the action, if a correction, the on_stale setting or a limit refused it
+
+	out   sync.Mutex      // held while events are written
+	sink  ender           // under out: through which a sweep may write the end of the stream; nil if it may not
+	told  bool            // under out: a sweep has written the end
+	woken <-chan struct{} // if told: closed when its goroutine may go on
+	again bool            // under out: that end told the caller that the same call would be served now
+
+	calls atomic.Pointer[filter.Calls] // the tools that its streamed answer has called so far; nil: unknown, or the caller has received nothing
+
+	stands wire.Position // under out: the caller's position in a stream with numbered events
+
+	retryAfter time.Duration // of the limit that refused it
+	end        atomic.Pointer[ending]
+	shadowed   []grant // reserved under limits in shadow mode
+
+	shard      *shard
+	prev, next *call
+}
+
+// reason is why a call is refused or ended. Many calls share one, so it is not changed.
+type reason struct {
+	ruleset *ruleset
+	refused []*correction.Rule // most severe first; nil for the on_stale setting or a key
+	status  int
+	code    string
+	detail  string
+	alone   bool   // no fallback is offered: all were tried
+	swept   bool   // ruleset ended the call, since it refuses or changes its request
+	varies  bool   // the cause is the answer or a failure, so the same request may pass next time
+	clamp   string // the session clamp that the call exceeds
+}
+
+// and combines why a model is refused with why its fallback is. r may be nil.
+func (r *reason) and(instead *reason) *reason {
+	if r == nil {
+		return instead
+	}
+	all := *r
+	all.alone = true
+	if len(r.refused) > 0 {
+		all.refused = slices.Clone(r.refused)
+		for _, rule := range instead.refused {
+			if !slices.Contains(all.refused, rule) {
+				all.refused = append(all.refused, rule)
+			}
+		}
+	}
+	return &all
+}
+
+// onlyThisCall reports whether a filter or a limit refuses, so that other calls to the model are served.
+func (r *reason) onlyThisCall() bool {
+	return len(r.refused) > 0 && (r.refused[0].Filter() != nil || r.refused[0].Correction.Kind == correction.Rate)
+}
+
+// An ender writes the last bytes of an answer without blocking. more means that further bytes
+// have to follow.
+type ender interface {
+	End(p []byte, more bool) bool
+}
+
+// A waker wakes the goroutine of a call that was ended.
+type waker struct {
+	conn   *upstream.Conn
+	cancel *context.CancelCauseFunc
+}
+
+func (w waker) wake() {
+	if w.conn != nil {
+		w.conn.Interrupt()
+	}
+	if w.cancel != nil {
+		(*w.cancel)(errCut)
+	}
+}
+
+// mark ends the call if it still runs, and reports whether it did. The caller of mark then wakes
+// the call's goroutine with the waker.
+func (c *call) mark(to int32, why *reason) (waker, bool) {
+	if why != nil {
+		c.why.CompareAndSwap(nil, why)
+	}
+	if !c.state.CompareAndSwap(running, to) {
+		return waker{}, false
+	}
+	return waker{c.conn.Load(), c.cancel.Load()}, true
+}
+
+// depart ends the call because its client has disconnected.
+func (c *call) depart() {
+	if w, ok := c.mark(gone, nil); ok {
+		w.wake()
+	}
+}
+
+// hold stores the connection to the provider, so that the call can be interrupted. It reports
+// false if the call was ended meanwhile.
+func (c *call) hold(conn *upstream.Conn) bool {
+	c.conn.Store(conn)
+	return c.state.Load() == running
+}
+
+// force closes the connections of a call that was ended and whose goroutine did not react: it
+// may be blocked by a client that does not read, while the provider goes on generating. It
+// reports whether there was anything to close.
+func (c *call) force(now time.Time) bool {
+	if c.state.Load() != cut {
+		return false
+	}
+	if conn := c.conn.Load(); conn != nil {
+		conn.Close()
+	}
+	c.client.SetWriteDeadline(now.Add(time.Second))
+	return true
+}
+
+// registry holds every running call. It has 64 shards, so that calls rarely wait for one
+// another, and a sweep locks one of them for well under a millisecond.
+type registry struct {
+	turn   atomic.Uint32
+	shards [64]shard
+}
+
+type shard struct {
+	mu    sync.Mutex
+	first *call
+	n     int
+	_     [64]byte // keeps shards in different cache lines
+}
+
+// add registers a call. A call is registered before it is decided: a ruleset that is swapped in
+// later finds it in its sweep, and one that was swapped in earlier decides it.
+func (g *registry) add(c *call) {
+	s := &g.shards[g.turn.Add(1)%uint32(len(g.shards))]
+	s.mu.Lock()
+	c.shard, c.prev, c.next = s, nil, s.first
+	if s.first != nil {
+		s.first.prev = c
+	}
+	s.first = c
+	s.n++
+	s.mu.Unlock()
+}
+
+func (g *registry) remove(c *call) {
+	s := c.shard
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	if c.prev != nil {
+		c.prev.next = c.next
+	} else {
+		s.first = c.next
+	}
+	if c.next != nil {
+		c.next.prev = c.prev
+	}
+	s.n--
+	s.mu.Unlock()
+	c.shard, c.prev, c.next = nil, nil, nil
+}
+
+// change runs f while no sweep reads the call.
+func (g *registry) change(c *call, f func()) {
+	c.shard.mu.Lock()
+	defer c.shard.mu.Unlock()
+	f()
+}
+
+// each visits the calls of shard i.
+func (g *registry) each(i int, visit func(*call)) {
+	s := &g.shards[i]
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for c := s.first; c != nil; c = c.next {
+		visit(c)
+	}
+}
+
+// len is the number of running calls.
+func (g *registry) len() (n int) {
+	for i := range g.shards {
+		s := &g.shards[i]
+		s.mu.Lock()
+		n += s.n
+		s.mu.Unlock()
+	}
+	return n
+}

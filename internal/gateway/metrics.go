@@ -1,0 +1,117 @@
+package gateway
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"andon/correction"
+	"andon/internal/gateway/genai"
+	"andon/internal/gateway/record"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+// metrics are the gateway's Prometheus metrics. Series are looked up once, so that counting is
+// an atomic addition.
+type metrics struct {
+	registry       *prometheus.Registry
+	requests       map[string]map[string]prometheus.Counter // wire, outcome
+	refusals       map[string]prometheus.Counter
+	fallbacks      prometheus.Counter
+	full           prometheus.Counter
+	filtered       *prometheus.CounterVec
+	shadow         prometheus.Counter
+	upstreamErrors prometheus.Counter
+	workCancels    *prometheus.CounterVec
+	cuts           prometheus.Counter
+	forced         atomic.Int64
+	sweep          prometheus.Histogram
+	genai          *genai.Metrics
+}
+
+var outcomes = []string{"ok", "refused", "cut", "client_gone", "broken", "key_refused"}
+
+func newMetrics(g *Gateway) *metrics {
+	reg := prometheus.NewRegistry()
+	m := &metrics{registry: reg, genai: genai.New(), requests: map[string]map[string]prometheus.Counter{}, refusals: map[string]prometheus.Counter{}}
+	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_requests_total", Help: "Requests by provider API and outcome."}, []string{"wire", "outcome"})
+	refusals := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_refusals_total", Help: "Requests refused, by kind of correction."}, []string{"kind"})
+	for _, w := range wires.All {
+		m.requests[w.Name()] = map[string]prometheus.Counter{}
+		for _, o := range outcomes {
+			m.requests[w.Name()][o] = requests.WithLabelValues(w.Name(), o)
+		}
+	}
+	for _, k := range []correction.Kind{correction.Stop, correction.Access, correction.Use, correction.Capability, correction.Rate, ""} {
+		name := string(k)
+		if name == "" {
+			name = "posture"
+		}
+		m.refusals[string(k)] = refusals.WithLabelValues(name)
+	}
+	counter := func(name, help string) prometheus.Counter {
+		c := prometheus.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
+		reg.MustRegister(c)
+		return c
+	}
+	gauge := func(name, help string, f func() float64) {
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, f))
+	}
+	m.fallbacks = counter("andon_fallbacks_total", "Requests that a fallback served.")
+	m.full = counter("andon_fallbacks_full_total", "Requests that a fallback did not serve because it was at its capacity.")
+	m.shadow = counter("andon_shadow_total", "Requests that corrections in shadow mode would have refused or changed.")
+	m.upstreamErrors = counter("andon_upstream_errors_total", "Calls on which a provider failed or broke off.")
+	m.cuts = counter("andon_cuts_total", "Running calls ended by a correction, the on_stale setting or a revoked key.")
+	reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "andon_forced_total", Help: "Ended calls whose connections had to be closed because they did not stop in time."},
+		func() float64 { return float64(m.forced.Load()) }))
+	m.sweep = prometheus.NewHistogram(prometheus.HistogramOpts{Name: "andon_sweep_seconds", Help: "Time to check every running call after a new order.",
+		Buckets: prometheus.ExponentialBuckets(1e-5, 4, 10)})
+	m.filtered = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_filtered_total", Help: "Requests and answers ended by a filter or for calling a switched-off tool, by cause."}, []string{"cause"})
+	m.workCancels = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_work_cancels_total", Help: "Cancellations of background jobs requested from providers, by answer."}, []string{"result"})
+	reg.MustRegister(m.filtered, m.workCancels)
+	gauge("andon_works_running", "Background jobs that run at providers: batches, fine-tuning jobs, responses.", func() float64 { return float64(g.jobs.Count()) })
+	gauge("andon_live_requests", "Running requests.", func() float64 { return float64(g.live.len()) })
+	gauge("andon_revision", "Revision of the order in force; -1 if there is none.", func() float64 {
+		if rl := g.current.Load(); rl != nil {
+			return float64(rl.revision)
+		}
+		return -1
+	})
+	gauge("andon_lease_valid", "1 while the control plane's lease is valid, else 0.", func() float64 {
+		if g.lease.Over(g.clock.Mono()) {
+			return 0
+		}
+		return 1
+	})
+	gauge("andon_limit_gateways", "Other gateways that share limits with this one.", func() float64 { return float64(g.counted.peers.Load()) })
+	gauge("andon_limit_buckets", "Rate limit buckets in memory.", func() float64 { return float64(g.limits.Len()) })
+	reg.MustRegister(requests, refusals, m.sweep, m.genai, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return m
+}
+
+func (m *metrics) outcome(x *exchange, outcome string) { m.requests[x.wr.Name()][outcome].Inc() }
+
+func (m *metrics) refused(kind string) { m.refusals[kind].Inc() }
+
+// errorTypes has the error.type of calls that did not succeed.
+var errorTypes = [...]string{record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "client_gone", record.Failed: "provider_failed"}
+
+// measure counts a call for output or embeddings that has ended, if it was decided.
+func (x signalStage) measure(c *call) {
+	if c.asked == nil || x.rt.Upgrade || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpEmbed {
+		return
+	}
+	traits := x.wr.Traits()
+	m := genai.Call{Labels: genai.Labels{Operation: traits.GenAIGenerate, Provider: traits.GenAIProvider, Model: c.asked.as, Error: errorTypes[x.outcome(c)]},
+		Timing: x.timing, Ended: time.Since(c.began), Input: x.usage.Input, Output: x.usage.Output}
+	if x.rt.Op == wire.OpEmbed {
+		m.Operation = "embeddings"
+	}
+	if m.Error == "" && x.told.status >= 400 {
+		m.Error = "invalid_request"
+	}
+	x.g.metrics.genai.Observe(&m)
+}

@@ -1,0 +1,114 @@
+package gateway
+
+import (
+	"bytes"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"andon/internal/wire"
+)
+
+// Some answers of a provider show that this gateway is configured wrongly: the provider refuses
+// the gateway's key, or another server answers at its address. The caller can do nothing about
+// it, so it gets a 502, and not a 401 that would make it look for a mistake in its own key. The
+// operator finds the cause in the log, in andon status and in the metrics.
+
+const codeKeyRefused = "upstream_key_refused"
+
+// misconfigured returns the error that the caller gets instead of such an answer; nil if the answer is
+// for the caller. body is the answer's text, or its beginning.
+func (x providerStage) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
+	code, detail := "", ""
+	switch {
+	case x.ownKey(c) && keyRefused(resp.StatusCode, body):
+		code = codeKeyRefused
+		detail = "the provider refuses the key of this gateway (status " + strconv.Itoa(resp.StatusCode) + "): its operator has to correct it"
+		wrong := "refuses this gateway's key"
+		if c.model.key == "" {
+			wrong = "wants a key, and none is configured"
+		}
+		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
+	case answered(resp) && x.webPage(resp):
+		code = "upstream_web_page"
+		detail = "a web page was answered instead of the provider's API: the operator of this gateway has to correct the provider's address"
+		x.tellOperator(c, resp, "answers with a web page: its base_url is not that of the API", "")
+	default:
+		return nil
+	}
+	x.unused = true
+	return &wire.Problem{Status: http.StatusBadGateway, Code: code, Title: "Upstream failed", Detail: detail}
+}
+
+// tellOperator reports what is wrong with the configuration of the provider that was asked.
+func (x providerStage) tellOperator(c *call, resp *http.Response, wrong, answer string) {
+	if c.model.key != "" {
+		answer = strings.ReplaceAll(answer, bareKey(c.model.key), "[redacted]")
+	}
+	x.signals().upstreamFailed(c)
+	x.g.log.Warn("upstream "+wrong, "request", x.id, "upstream", c.model.Upstream, "status", resp.StatusCode, "answer", printable(answer))
+	text := "upstream " + c.model.Upstream + " " + wrong + " (status " + strconv.Itoa(resp.StatusCode) + ")"
+	if was := c.model.from.wrong.Swap(&text); was == nil || *was != text {
+		x.g.agent.Announce()
+	}
+}
+
+// worked takes back what tellOperator has reported, since the provider has answered a call.
+func (x providerStage) worked(c *call, resp *http.Response) {
+	if from := c.model.from; from.wrong.Load() != nil && answered(resp) && !x.webPage(resp) {
+		from.wrong.Store(nil)
+		x.g.agent.Announce()
+	}
+}
+
+// ownKey reports whether the provider got this gateway's credential, or none, and not one of the
+// caller.
+func (x providerStage) ownKey(c *call) bool {
+	return c.model.key != "" || x.g.cfg.Identity.Mode == "keys"
+}
+
+// aboutRequest lists texts in a provider's refusal with status 403 which show that it is about the
+// request: its text, or an object that it names.
+var aboutRequest = [][]byte{[]byte(`"flagged_input"`), []byte("or it may not exist"), []byte("(or permission denied)")}
+
+// keyRefused reports whether a provider has refused the key of a request.
+func keyRefused(status int, body []byte) bool {
+	switch status {
+	case http.StatusUnauthorized:
+		return true
+	case http.StatusForbidden:
+		for _, text := range aboutRequest {
+			if bytes.Contains(body, text) {
+				return false
+			}
+		}
+		return true
+	case http.StatusBadRequest:
+		return bytes.Contains(body, []byte(`"API_KEY_INVALID"`)) // Google's
+	}
+	return false
+}
+
+// webPage reports whether an answer is a web page where the API has none.
+func (x providerStage) webPage(resp *http.Response) bool {
+	const page = "text/html"
+	kind := resp.Header.Get("Content-Type")
+	if len(kind) < len(page) || !strings.EqualFold(kind[:len(page)], page) {
+		return false
+	}
+	return x.rt.Op != wire.OpFile && x.rt.Op != wire.OpStored && x.rt.Op != wire.OpAccount // which may return a stored file
+}
+
+// misconfigured returns what the operator has been told about providers; "" if they work.
+func (k *catalog) misconfigured() string {
+	var all []string
+	for _, u := range k.settings.Upstreams {
+		if text := k.endpoints[u.Name].wrong.Load(); text != nil {
+			all = append(all, *text)
+		}
+	}
+	if len(all) == 0 {
+		return ""
+	}
+	return strings.Join(all, "; ") + ": correct the configuration, then andon config reload"
+}

@@ -1,0 +1,75 @@
+package gateway
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+// Requests with a wrong path or model name get an answer that says what to use instead.
+
+// mostPrefixes is how many leading segments of a path may be a mistake in the client's base
+// URL.
+const mostPrefixes = 5
+
+// unknownRoute refuses a path that is not served. If the path is served without its first
+// segments, or with a version in front, the client's base URL is wrong, and the answer states
+// the right one.
+func (x *exchange) unknownRoute(path string, header func(string) string) *wire.Problem {
+	r := x.r
+	p := &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
+		Detail: "this gateway does not serve " + printable(r.Method+" "+path) + ": only known paths are served, exactly as documented"}
+	for i, at := 0, 0; i < mostPrefixes; i++ {
+		for _, version := range [...]string{"", "/v1", "/v1beta"} {
+			meant := version + path[at:]
+			w, rt, ok := wires.Match(r.Method, meant, r.URL.RawQuery, header)
+			if !ok {
+				continue
+			}
+			base := x.scheme() + "://" + r.Host
+			if w.Traits().VersionInBase && !rt.Deployed && strings.HasPrefix(meant, "/v1/") {
+				base += "/v1" // for these clients the version is part of the base URL
+			}
+			x.wr = w
+			p.Detail = "this gateway does not serve " + printable(r.Method+" "+path) + ", but " + printable(meant) + ": set the client's base URL to " + printable(base)
+			return p
+		}
+		next := strings.IndexByte(path[min(at+1, len(path)):], '/')
+		if next < 0 {
+			break
+		}
+		at += 1 + next
+	}
+	return p
+}
+
+// scheme returns the scheme of the address that the caller used.
+func (x *exchange) scheme() string {
+	if x.r.TLS != nil || strings.EqualFold(x.r.Header.Get("X-Forwarded-Proto"), "https") && x.g.trusted(peer(x.r)) {
+		return "https"
+	}
+	return "http"
+}
+
+// notBeside explains why a request to m cannot name this model: names in the body are sent to
+// the provider unchanged.
+func (x *exchange) notBeside(m *model, name string) *wire.Problem {
+	p, o := unknownModel(name), x.catalog.resolve(name)
+	if o == nil || !o.serves(x.wr.Name()) {
+		return p
+	}
+	quoted := strconv.Quote(printable(name))
+	switch {
+	case o.Upstream == m.Upstream:
+		p.Detail = "the provider knows the model " + quoted + " as " + strconv.Quote(o.UpstreamModel) + ", and names in this request are not translated: use that name"
+	case m.account:
+		p.Detail = "the model " + quoted + " is not served by the upstream that gets files, batches and other requests to an account: " +
+			"for each API this is the first upstream in the configuration with account: pass"
+	default:
+		p.Detail = "the model " + quoted + " is served by another upstream than " + strconv.Quote(m.Name) + ", and a request can only go to one of them"
+	}
+	return p
+}

@@ -1,0 +1,62 @@
+package gateway
+
+import (
+	"strings"
+	"testing"
+
+	"andon/internal/gateway/settings"
+)
+
+// A client with a wrong base URL is told the right one.
+func TestAWrongBaseURLIsAnsweredWithTheRightOne(t *testing.T) {
+	g := newPlane(t).start(startSim(t), nil)
+	for _, c := range []struct {
+		path, base string
+		headers    []string
+	}{
+		{"/chat/completions", "/v1", nil},
+		{"/responses", "/v1", nil},
+		{"/v1/v1/chat/completions", "/v1", nil},
+		{"/api/v1/embeddings", "/v1", nil},
+		{"/v1/v1/messages", "", []string{"Anthropic-Version", "2023-06-01"}},
+		{"/v1/v1/messages/count_tokens", "", []string{"Anthropic-Version", "2023-06-01"}},
+		{"/v1beta/v1beta/models/sim-large:generateContent", "", []string{"X-Goog-Api-Client", "google-genai-sdk/1"}},
+		{"/v1/v1beta/models/sim-large:streamGenerateContent?alt=sse", "", nil},
+		{"/models/sim-large:generateContent", "", nil},
+		{"/v1/openai/deployments/sim-large/chat/completions?api-version=2024-10-21", "", nil},
+		{"/v1/openai/responses?api-version=2024-10-21", "", nil},
+	} {
+		a := send(t, g, c.path, "{}", c.headers...)
+		if want := "set the client's base URL to http://" + g.Addr() + c.base + `"`; a.status != 404 || !strings.Contains(a.body, want) {
+			t.Errorf("%s: %d %s; want %s", c.path, a.status, a.body, want)
+		}
+	}
+	for _, path := range []string{"/v1/nothing", "/", "/v1", "/v1/chat/completions/", "/a/b/c/d/e/f/g/v1/messages"} {
+		if a := send(t, g, path, "{}"); a.status != 404 || strings.Contains(a.body, "base URL") || !strings.Contains(a.body, "only known paths are served") {
+			t.Errorf("%s: %d %s", path, a.status, a.body)
+		}
+	}
+}
+
+// A request to one upstream that names a model of another is refused with an explanation.
+func TestAModelOfAnotherUpstreamIsRefusedWithTheCause(t *testing.T) {
+	pr := newProvider(t, fine)
+	g := newPlane(t).start(startSim(t), func(c *Config) {
+		pass(c)
+		c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "other", Wire: "all", BaseURL: pr.URL, Account: "pass"})
+		c.Models = append(c.Models, settings.Model{Name: "m-three", Upstream: "other"})
+	})
+	for model, want := range map[string]string{
+		"m-three": "is not served by the upstream that gets files, batches",
+		"large":   `as \"sim-large\", and names in this request are not translated`,
+		"m-four":  "is not served here on this API",
+	} {
+		if a := upload(t, g, "batch", line("a", chat(model, "hello"))); a.status != 404 || !strings.Contains(a.body, want) {
+			t.Errorf("a batch of %s: %d %s; want %s", model, a.status, a.body, want)
+		}
+	}
+	a := send(t, g, "/v1/messages", `{"model":"sim-large","max_tokens":9,"fallbacks":[{"model":"m-three"}],"messages":[{"role":"user","content":"x"}]}`)
+	if want := `another upstream than \"sim-large\"`; a.status != 404 || !strings.Contains(a.body, want) {
+		t.Errorf("a fallback in the body: %d %s; want %s", a.status, a.body, want)
+	}
+}

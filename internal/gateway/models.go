@@ -1,0 +1,189 @@
+package gateway
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/gateway/settings"
+	"andon/internal/gateway/sysprompt"
+	"andon/internal/gateway/upstream"
+)
+
+// model is a configured model, or a version or derivative of one.
+type model struct {
+	settings.Model // with defaults filled in
+	known          correction.KnownVersions
+	versionModel   string // the name sent for callers who ask for Version by its own name
+	price          *price // of its tokens; nil: unknown, and limits on the spend of sessions refuse it
+	host           *upstream.Host
+	wire           string // the API of its upstream; "all" for every API
+	key            string // the provider's credential
+	from           *endpoint
+	as             string           // the model whose corrections apply: itself, or its base
+	derivative     string           // its own name, if corrections on its base apply
+	madeOf         string           // of a fine-tune: what it was made from, if its name says so; else another name of the version
+	tuned          bool             // whether it is a fine-tune
+	root           *model           // the configured model that this is a version of; nil for a fine-tune that is not configured
+	account        bool             // it stands for the provider's account, for routes that name no model
+	slots          *slots           // limits how many calls it serves as a fallback
+	prompts        *sysprompt.Store // system prompts of its calls; nil: none are stored
+	place          int              // its index in catalog.placed, plus 1; 0 for an account
+	catalog        *catalog         // that it belongs to
+}
+
+// serves reports whether the model can be called with this API.
+func (m *model) serves(wire string) bool { return m.wire == "all" || m.wire == wire }
+
+// same reports whether corrections treat both as the same model, in any version.
+func (m *model) same(o *model) bool { return m.as == o.as && m.derivative == o.derivative }
+
+// describe sets the model in q.
+func (m *model) describe(q *correction.Request) {
+	q.Model, q.Version, q.Derivative, q.BaseVersion = m.as, m.Version, m.derivative, m.madeOf
+	if q.Features &^= correction.FineTuneServe; m.tuned {
+		q.Features |= correction.FineTuneServe
+	}
+}
+
+// label matches versions that cannot be the name of a model at a provider: dates and numbers.
+var label = regexp.MustCompile(`^[vV]?[0-9][0-9._-]*$`)
+
+// newModel returns a configured model with defaults filled in.
+func newModel(c settings.Model, from *endpoint) *model {
+	m := &model{Model: c, wire: from.Wire, key: from.Key, from: from, as: c.Name}
+	if c.UpstreamModel == "" {
+		m.UpstreamModel = c.Name
+		if !label.MatchString(c.Version) && !from.azure { // Azure's names are deployments
+			m.versionModel = c.Version
+		}
+	}
+	m.versionModel = cmp.Or(m.versionModel, m.UpstreamModel)
+	m.OnStale = cmp.Or(c.OnStale, settings.Hold)
+	m.Versions = slices.Clone(c.Versions)
+	for i := range m.Versions {
+		v := &m.Versions[i]
+		v.UpstreamModel = cmp.Or(v.UpstreamModel, v.Version)
+	}
+	if c.Version == "" {
+		m.madeOf = correction.Latest(c.Name)
+	}
+	m.known.Current = []string{cmp.Or(c.Version, m.madeOf)}
+	m.known.All = slices.Clone(m.known.Current)
+	for _, v := range c.Versions {
+		m.known.All = append(m.known.All, v.Version)
+	}
+	if in, known := c.Price.InputPerM.Dollars(); known {
+		out, _ := c.Price.OutputPerM.Dollars()
+		m.price = &price{in, out}
+	}
+	return m
+}
+
+// know registers a name, unless the configuration gives it another meaning.
+func (k *catalog) know(name string, m *model) {
+	if k.names[name] == nil {
+		k.names[name] = m
+	}
+}
+
+// at returns the model at another version; name is what the provider calls that version.
+func (m *model) at(version, name string) *model {
+	v := *m
+	v.Version, v.UpstreamModel, v.madeOf = version, name, ""
+	return &v
+}
+
+// exact returns the configured model with the provider's name for its version. The model's own
+// name may stand for a newer version one day; this one does not change.
+func (m *model) exact() *model {
+	if m.versionModel == m.UpstreamModel {
+		return m
+	}
+	return m.at(m.Version, m.versionModel)
+}
+
+// pinned returns the model at a version that its configuration lists; nil if it lists no such
+// version. The policy has decided which pins apply to a fine-tune.
+func (m *model) pinned(version string) *model {
+	if m.Version == version && (m.derivative == "" || m.tuned) {
+		if m == m.root {
+			return m.exact()
+		}
+		return m
+	}
+	if m.root == nil {
+		return nil
+	}
+	if m.root.Version == version {
+		return m.root.exact()
+	}
+	for _, v := range m.root.Versions {
+		if v.Version == version {
+			return m.root.at(v.Version, v.UpstreamModel)
+		}
+	}
+	return nil
+}
+
+// resolve returns the model that a name stands for: by its name or alias, a version, the
+// provider's name for either, a name with the provider in front, a dated snapshot, or a
+// fine-tune. For an unknown name it returns nil, or the model that the configuration sets for
+// unknown names.
+func (k *catalog) resolve(name string) *model {
+	if m := k.names[name]; m != nil {
+		return m
+	}
+	if m := k.derived(name); m != nil {
+		return m
+	}
+	if m := k.unknown; m != nil && name != "" {
+		v := m.at(strings.Clone(name), strings.Clone(name))
+		v.derivative, v.known = v.Version, correction.KnownVersions{}
+		return v
+	}
+	return nil
+}
+
+// derived returns the model for a name that is not configured itself: with the provider in
+// front, a dated snapshot, or a fine-tune. It returns nil if there is none.
+func (k *catalog) derived(name string) *model {
+	n, ok := correction.FindModel(name, k.listed)
+	if !ok {
+		return nil
+	}
+	m := k.names[n.Model]
+	if n.Version == "" {
+		return m
+	}
+	called := strings.Clone(n.Version) // a copy, so that it does not keep the request's body in memory
+	v := m.at(called, called)
+	if n.Tuned {
+		v.derivative, v.tuned, v.root, v.Versions = called, true, nil, nil
+		v.madeOf = k.madeOf(called, n.Model, m)
+	} else if means := m.known.Means(correction.ModelName{Model: m.Name, Version: called}); means[0].Version != called {
+		v.madeOf = means[0].Version
+	}
+	return v
+}
+
+// madeOf returns the version or the derivative that a fine-tune was made from; "" if its name
+// only tells the model.
+func (k *catalog) madeOf(tuned, base string, m *model) string {
+	made, _, _ := strings.Cut(strings.TrimPrefix(tuned, "ft:"), ":")
+	switch {
+	case m.derivative != "":
+		return m.derivative
+	case made != base:
+		return made // a dated snapshot
+	}
+	return k.means(base, m).Version
+}
+
+// listed implements correction.ListedName.
+func (k *catalog) listed(name string) (listed, derivative bool) {
+	m := k.names[name]
+	return m != nil, m != nil && m.derivative != ""
+}

@@ -1,0 +1,291 @@
+package gateway
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// maxObserved is the size up to which an answer is read whole only to see whether the provider has refused.
+const maxObserved = 1 << 20
+
+// plain passes on an answer that is not a stream. It reads the answer to its end before it
+// sends the head, if the answer fits the buffer, or if its usage, its model or its text have
+// to be known first (up to 16 MiB). Until then the caller can still get a refusal or the
+// answer of a fallback. It returns what forward returns.
+func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool {
+	a := plainAnswer{x: x, c: c, conn: conn, resp: resp, screened: x.filters().screensPlain(c)}
+	if answered(resp) {
+		a.metered = x.limits().metered()
+		a.retrieved = x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
+		a.begins = x.begin.kind != "" || x.begin.about != nil
+	}
+	err := a.read()
+	x.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
+	if err != nil {
+		return a.brokeOff()
+	}
+	if p := x.provider().misconfigured(c, resp, a.body); p != nil {
+		conn.Close()
+		if !c.state.CompareAndSwap(running, done) {
+			return false
+		}
+		x.fail(p)
+		return true
+	}
+	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
+	if why, again := a.check(); again {
+		conn.Close()
+		return false
+	} else if why != nil {
+		conn.Close()
+		return x.deny(c, why, "")
+	}
+	a.observe()
+	out, why, fallback := a.screen()
+	if why != nil {
+		conn.Close()
+		return x.deny(c, why, fallback)
+	}
+	if a.whole {
+		return a.sendWhole(out)
+	}
+	a.sendInPieces()
+	return true
+}
+
+// plainAnswer is an answer that is not a stream, on its way to the caller.
+type plainAnswer struct {
+	x    *exchange
+	c    *call
+	conn *upstream.Conn
+	resp *http.Response
+
+	body      []byte // what was read before anything is sent
+	whole     bool   // that is all of it
+	metered   bool   // a limit counts its tokens
+	retrieved bool   // it is a stored answer that is fetched again
+	screened  bool   // a filter applies to it
+	begins    bool   // it tells of a job at the provider
+}
+
+// enough returns how many bytes have to be read before the first is sent.
+func (a *plainAnswer) enough() int {
+	x := a.x
+	switch {
+	case a.metered, a.retrieved, a.screened, x.tap.reads(), len(x.observed.trials) > 0, a.begins && x.begin.kind != job.Response:
+		return maxEvent // its usage, its model, or text to be filtered may be at its end
+	case x.g.observed != nil && x.rt.Op == wire.OpGenerate:
+		return maxObserved // so may the provider's refusal
+	}
+	return len(x.buf)
+}
+
+// read reads into x.buf until the answer ends or there is enough. The end is no error.
+func (a *plainAnswer) read() (err error) {
+	x := a.x
+	x.grow(32 << 10)
+	x.buf = x.buf[:cap(x.buf)]
+	n := 0
+	for enough := a.enough(); err == nil && n < enough; {
+		if n == len(x.buf) {
+			x.buf = append(x.buf, make([]byte, n)...)
+		}
+		var k int
+		if k, err = a.resp.Body.Read(x.buf[n:]); k > 0 {
+			x.provider().heard()
+		}
+		n += k
+	}
+	if a.body, a.whole = x.buf[:n], err == io.EOF; a.whole {
+		return nil
+	}
+	return err
+}
+
+// brokeOff answers a call whose provider broke off, unless it was ended here. It returns what
+// forward returns.
+func (a *plainAnswer) brokeOff() bool {
+	a.conn.Close()
+	if !a.c.state.CompareAndSwap(running, done) {
+		return false
+	}
+	a.x.signals().upstreamFailed(a.c)
+	a.x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
+		Detail: "the provider broke off in the middle of its answer", Retry: true})
+	return true
+}
+
+// check notes the job that the answer tells of. It returns why the caller must not get the answer, or
+// that the call has to be repeated in another form.
+func (a *plainAnswer) check() (why *reason, again bool) {
+	x, c := a.x, a.c
+	if x.limits().rebound(c, a.resp, a.body, a.whole) {
+		return nil, true
+	}
+	if why := x.limits().misfit(a.body); why != nil {
+		return why, false
+	}
+	if x.unused && x.rewrite.Tally && bytes.Contains(a.body, []byte("stream_options")) {
+		x.g.silent.Store(c.model.host, nil) // so that it is sent without them
+		return nil, true
+	}
+	if a.whole && answered(a.resp) && x.limits().beyond(a.body) {
+		x.wr.Usage(x.rt, a.body, &x.usage)
+		return x.limits().unheld(), false
+	}
+	if a.begins && (a.whole || x.begin.kind == job.Response) {
+		x.jobs().note(c, a.body)
+	}
+	if a.retrieved && len(a.body) > 0 {
+		return x.jobs().retrieved(c, a.body, a.whole), false
+	}
+	return nil, false
+}
+
+// observe shows a whole answer to monitors and signals.
+func (a *plainAnswer) observe() {
+	if !a.whole {
+		return
+	}
+	if a.x.tap.reads() && answered(a.resp) {
+		a.x.signals().tapAnswer(a.c, a.body)
+	}
+	a.x.signals().observeAnswer(a.body)
+}
+
+// screen returns what the filters let pass, or why they withhold it and which model may serve instead.
+func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
+	x := a.x
+	if !a.screened && !x.filters().screensPlain(a.c) { // a filter may have come into force meanwhile
+		return a.body, nil, ""
+	}
+	if !a.whole {
+		return nil, &reason{status: http.StatusBadGateway, code: "answer_too_large", detail: "this answer is too large for the filters in force"}, ""
+	}
+	if out, why, fallback = x.filters().screenPlain(a.c, a.body); why == nil {
+		return out, nil, ""
+	}
+	if hit := x.answer.hit; hit != nil && hit.Cause == filter.Unreadable {
+		switch {
+		case !answered(a.resp): // an error page, for instance: the caller needs its status
+			why = &reason{status: max(a.resp.StatusCode, http.StatusBadRequest), code: "upstream_error",
+				detail: "the provider refused the request or failed, and the filters in force cannot read its error message"}
+		case x.rt.Op == wire.OpGenerate:
+			why = &answerUnreadable
+		default: // speech, for instance: the provider is not at fault
+			why.detail = "A content filter that is in force for now cannot check this kind of answer."
+		}
+	}
+	if x.limits().tallies(a.c, a.metered) && answered(a.resp) {
+		a.count()
+	}
+	return nil, why, fallback
+}
+
+// count takes the usage from a whole answer, or estimates it.
+func (a *plainAnswer) count() {
+	if x := a.x; !x.wr.Usage(x.rt, a.body, &x.usage) {
+		x.estimated(len(a.body))
+	}
+}
+
+// sendWhole answers the caller with out, and reports false if the call was ended before.
+func (a *plainAnswer) sendWhole(out []byte) bool {
+	x, c := a.x, a.c
+	if !c.state.CompareAndSwap(running, done) {
+		a.conn.Close()
+		return false
+	}
+	a.conn.Release(a.resp)
+	if x.limits().tallies(c, a.metered) && answered(a.resp) {
+		if a.metered || x.limits().calls(c) {
+			x.agents().follow(a.body)
+		}
+		a.count()
+	}
+	if ids := x.answer.redacted; len(ids) > 0 {
+		x.g.observer().record(x, c, order.ActionClamped, ids)
+	}
+	x.provider().copyHead(c, a.resp, int64(len(out)))
+	x.w.Write(out)
+	x.g.metrics.outcome(x, "ok")
+	return true
+}
+
+// sendInPieces passes on an answer that is too large to hold in memory. From here on, ending the
+// call breaks the connection.
+func (a *plainAnswer) sendInPieces() {
+	x, c := a.x, a.c
+	x.provider().copyHead(c, a.resp, a.resp.ContentLength)
+	defer a.conn.Close()
+	var last tail
+	var err error
+	tallied := x.limits().tallies(c, a.metered) && answered(a.resp)
+	for n := len(a.body); ; {
+		if tallied {
+			x.estimated(n)
+			last.add(x.buf[:n])
+		}
+		x.deadline(c)
+		if _, err := x.w.Write(x.buf[:n]); err != nil {
+			c.depart()
+			return
+		}
+		if err == io.EOF {
+			break
+		}
+		n, err = a.resp.Body.Read(x.buf)
+		if err != nil && err != io.EOF || c.state.Load() != running {
+			a.broken()
+			panic(http.ErrAbortHandler)
+		}
+	}
+	x.ended(last)
+	if c.state.CompareAndSwap(running, done) {
+		x.g.metrics.outcome(x, "ok")
+	}
+}
+
+// broken records why an answer is broken off after its caller has received part of it.
+// The caller only sees the connection close; `andon explain` gives the reason.
+func (a *plainAnswer) broken() {
+	x, c := a.x, a.c
+	switch c.state.Load() {
+	case cut:
+		p := x.g.problem(c, c.why.Load())
+		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
+		x.g.metrics.outcome(x, "cut")
+	case gone:
+		x.g.metrics.outcome(x, "client_gone")
+	default:
+		x.told.ended = record.Failed
+		x.signals().upstreamFailed(c)
+		x.g.metrics.outcome(x, "broken")
+	}
+}
+
+// estimated counts output tokens for n bytes of an answer that reports no usage. A background
+// response, which has no text yet, counts as much as was reserved for it.
+func (x *exchange) estimated(n int) {
+	if x.begin.kind == job.Background && x.begin.work != nil {
+		_, x.counted = x.limits().estimate("output_tokens")
+		return
+	}
+	if x.rt.Op == wire.OpGenerate {
+		x.counted += int64(n)/bytesPerToken + 1
+	}
+}
+
+func (x *exchange) grow(n int) {
+	if cap(x.buf) < n {
+		x.buf = make([]byte, n)
+	}
+}

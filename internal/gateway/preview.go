@@ -1,0 +1,87 @@
+package gateway
+
+import (
+	"fmt"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/correction"
+	"andon/internal/gateway/record"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// preview returns what a correction would have done to the recorded calls, and which running
+// calls it would end now. It uses the code that enforces corrections.
+func (g *Gateway) preview(data []byte) (*order.Preview, error) {
+	c, err := correction.Parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("preview: %w", err)
+	}
+	k, lists := g.catalog(), g.listsNow()
+	now, _ := g.clock.Span()
+	beside := record.Beside{Fallback: func(name string) string {
+		if m := k.models[name]; m != nil {
+			return m.Fallback
+		}
+		return ""
+	}, Unpriced: func(model, derivative string) bool {
+		m := k.models[derivative]
+		if m == nil {
+			m = k.models[model]
+		}
+		return m != nil && m.price == nil
+	}}
+	if rl := g.current.Load(); rl != nil {
+		beside.Policy = rl.policy
+	}
+	out, err := g.recorder.PreviewBeside(c, beside, lists, now)
+	if err != nil {
+		return nil, fmt.Errorf("preview: %w", err)
+	}
+	out.Gateway, out.Pseudonyms = g.cfg.Name, g.pseudo.ID()+"+org" // earlier gateways count users without their orgs
+	p, err := record.Alone(c, lists)
+	if err != nil {
+		return nil, fmt.Errorf("preview: %w", err)
+	}
+	p = p.WithPseudonyms(g.pseudo.Of, len(c.Scope.Lists) > 0)
+	alone := &ruleset{policy: p, screens: &screens{rules: map[*correction.Correction]*screen{}}}
+	p.Each(func(r *correction.Rule) bool {
+		if r.Filter() == nil {
+			alone.screens.rules[r.Correction] = g.newScreen(r)
+		}
+		return true
+	})
+	var v correction.Verdict
+	var t trial
+	g.live.all(func(c *call) {
+		q := *c.asSent()
+		q.Live = true
+		p.Decide(&q, now, &v)
+		if c.spare(alone, &q, &v); v.Allowed() && rolledBack(&v, c.model) == nil && c.decideOthers(alone, now, true, nil) == nil && c.refusedAsAsked(p, now, &t) == nil {
+			return
+		}
+		out.LiveStreams++
+		for _, u := range q.Users {
+			out.Users.Add(g.pseudo.Number(correction.FoldUser(u)) ^ order.HashName(q.Org))
+		}
+		if q.Org != "" {
+			out.Orgs.Add(order.HashName(q.Org))
+		}
+		if q.Key != "" {
+			out.Keys.Add(order.HashName(q.Key))
+		}
+	})
+	return out, nil
+}
+
+// onPreviews answers a question about several corrections.
+func (g *Gateway) onPreviews(m bus.Msg) {
+	var q order.PreviewsAsk
+	if json.Unmarshal(m.Data, &q) != nil {
+		return
+	}
+	if data, err := encode(q.Answer(g.cfg.Name, g.preview)); err == nil {
+		m.Respond(data)
+	}
+}

@@ -1,0 +1,218 @@
+package gateway
+
+import (
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/job"
+	"andon/internal/gateway/limit"
+	"andon/internal/gateway/lineage"
+	"andon/internal/gateway/probing"
+	"andon/internal/gateway/settings"
+	"andon/internal/gateway/sysprompt"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// probes serves the probes of a gateway.
+//
+// A probe leaves no trace because the gateway does not serve it: a sandbox does, which is another
+// Gateway that runs the same code. newSandbox lists what a sandbox shares with the gateway, which is
+// only what decisions read. Every other field is its own, or zero. So a counter, a table or a file that
+// is added to Gateway cannot see probes unless it is added to that list.
+type probes struct {
+	*probing.Handler
+	g         *Gateway
+	listener  probing.Listener
+	announced *order.Probing // nil until the gateway listens
+
+	sinks atomic.Pointer[Gateway] // has what all sandboxes share and nothing reads; nil until the first probe
+
+	mu       sync.Mutex
+	provider *probing.Server
+	of       *catalog // the gateway's catalog, from which that of sinks was made
+	runs     probing.Recent[*Gateway]
+	made     uint64 // sandboxes so far
+}
+
+func newProbes(g *Gateway) *probes {
+	p := &probes{g: g}
+	p.Handler = probing.New(probing.Config{Name: g.cfg.Name, Boot: g.boot, Trust: g.agent.Trust, Now: p.now, Serve: p.serve})
+	p.Register(g.metrics.registry)
+	return p
+}
+
+// now returns the control plane's time while the lease is valid, else the latest time that it can be.
+func (p *probes) now() time.Time {
+	span, mono := p.g.clock.Span()
+	if at, ok := p.g.clock.Control(mono); ok {
+		return time.Unix(0, at)
+	}
+	return time.Unix(0, span.Late)
+}
+
+// newSandbox returns a gateway that decides like the real one, and has no bus, no disk and no log.
+func (p *probes) newSandbox() *Gateway {
+	g := p.g
+	p.made++
+	s := &Gateway{current: g.current, clock: g.clock, lease: g.lease, pseudo: g.pseudo, guard: g.guard, patience: g.patience,
+		cfg:  Config{Gateway: settings.Gateway{Name: g.cfg.Name, Surface: g.cfg.Surface, MaxBody: g.cfg.MaxBody, SystemPrompts: sysprompt.Off}},
+		boot: g.boot + "probe" + strconv.FormatUint(p.made, 36) + "-", log: slog.New(slog.DiscardHandler), limits: limit.New(), jobs: job.InMemory()}
+	s.cfg.Identity.Mode = "open"
+	if sinks := p.sinks.Load(); sinks != nil {
+		s.live, s.sessions, s.lineage, s.metrics = sinks.live, sinks.sessions, sinks.lineage, sinks.metrics
+		s.offer.Store(sinks.catalog())
+	} else {
+		s.live, s.sessions, s.lineage = new(registry), newSessions(), lineage.New()
+		s.metrics = newMetrics(s)
+	}
+	return s
+}
+
+// simulate gives a sandbox the models of a catalog, all served by the simulated provider. Classifiers are
+// part of the ruleset, so filters ask them as for any call.
+func (p *probes) simulate(s *Gateway, k *catalog) error {
+	cfg := Config{Gateway: k.settings}
+	cfg.Detectors, cfg.Upstreams, cfg.Models = nil, nil, slices.Clone(cfg.Models)
+	for _, u := range k.settings.Upstreams {
+		account := "refuse"
+		if k.endpoints[u.Name].passesAccount(p.g.cfg.Identity.Mode) {
+			account = "pass"
+		}
+		cfg.Upstreams = append(cfg.Upstreams, settings.Upstream{Name: u.Name, Wire: u.Wire, BaseURL: probing.ProviderURL, Key: "simulated", Account: account})
+	}
+	for i, m := range cfg.Models {
+		if m.UpstreamModel == "" && k.endpoints[m.Upstream].azure { // see newModel
+			cfg.Models[i].UpstreamModel = m.Name
+		}
+	}
+	next, err := s.newCatalog(&cfg, s.catalog())
+	if err != nil {
+		return err
+	}
+	if p.provider == nil {
+		p.provider = probing.NewProvider()
+	}
+	for name, h := range next.hosts {
+		if before := s.catalog(); before == nil || before.hosts[name] != h {
+			h.DialContext = p.provider.Dial
+		}
+	}
+	s.offer.Store(next)
+	return nil
+}
+
+// sandbox returns the sandbox of a run; a new one if run is "".
+func (p *probes) sandbox(run string) (*Gateway, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if k := p.g.catalog(); k != p.of {
+		sinks := p.sinks.Load()
+		if sinks == nil {
+			sinks = p.newSandbox()
+		}
+		if err := p.simulate(sinks, k); err != nil {
+			return nil, err
+		}
+		p.of = k
+		p.sinks.Store(sinks)
+	}
+	if run == "" {
+		return p.newSandbox(), nil
+	}
+	s, _ := p.runs.Get(run, time.Now(), p.newSandbox)
+	return s, nil
+}
+
+func (p *probes) serve(w http.ResponseWriter, r *http.Request, statement *order.Probe) {
+	if statement.Evaluation != nil {
+		p.evaluate(w, r, statement.Evaluation)
+		return
+	}
+	s, err := p.sandbox(statement.Run)
+	if err != nil {
+		http.Error(w, "probes cannot be served: "+err.Error(), http.StatusInternalServerError)
+		return
+	}
+	s.handle(w, r, statement)
+}
+
+// sweep ends the running probes that a ruleset forbids. p is nil in a sandbox.
+func (p *probes) sweep(rl *ruleset) {
+	if p == nil {
+		return
+	}
+	if s := p.sinks.Load(); s != nil && s.live.len() > 0 {
+		s.sweep(rl)
+	}
+}
+
+// listening notes the address of the callers' listener. It is called before the first heartbeat.
+func (p *probes) listening(l net.Listener) {
+	p.listener = probing.Listener{Addr: l.Addr().(*net.TCPAddr).AddrPort(), TLS: p.g.cfg.TLS, Handler: p.g}
+	p.announced = p.Announce(&p.listener)
+}
+
+// listen makes the gateway send probes to its own listener when the control plane asks.
+func (p *probes) listen(b Bus) error {
+	_, err := b.Subscribe(order.Named(order.SubjectProbe, p.g.cfg.Name), func(m bus.Msg) {
+		go p.g.guard.Do("probes of the own listener", func() {
+			if answers, err := p.listener.Relay(m.Data); err == nil {
+				m.Respond(answers)
+			}
+		})
+	})
+	return err
+}
+
+func (p *probes) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.provider != nil {
+		p.provider.Close()
+	}
+}
+
+// probeStage gives a call what the statement of a probe says. Its methods are only called for signed calls.
+type probeStage struct{ *exchange }
+
+func (x *exchange) probed() probeStage { return probeStage{x} }
+
+func (x probeStage) caller() *caller {
+	x.patience = 1 // it has run out: a probe does not wait in the queue of a limit
+	c := &x.probe.Caller
+	return &caller{key: c.Key, org: c.Org, user: c.User, tier: c.Tier, surface: c.Surface, attributes: c.Attributes, useCases: c.UseCases, signed: true}
+}
+
+func (x probeStage) describe(q *correction.Request) {
+	c := &x.probe.Caller
+	ip, _ := netip.ParseAddr(c.IP) // else it is unknown
+	q.IP, q.Country, q.Listed = ip.Unmap(), c.Country, c.Lists
+	if e := x.probe.Evaluation; e != nil {
+		q.Excepted = e.Except
+	}
+}
+
+// found tells the probe's sender that these corrections have acted.
+func (x probeStage) found(ids ...string) {
+	if !x.answered {
+		probing.Found(x.w, ids...)
+	}
+}
+
+// spend sets what the call's sessions have used.
+func (x probeStage) spend(sessions []work, mono int64) {
+	if used := x.probe.Session; used != nil {
+		for _, w := range sessions {
+			w.of.Set(used, mono)
+		}
+	}
+}

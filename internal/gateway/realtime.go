@@ -1,0 +1,278 @@
+package gateway
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/base64"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/coder/websocket"
+
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/openai"
+	"andon/internal/wire/wires"
+)
+
+// Subprotocols in which browsers, which cannot set headers, send their credentials.
+const (
+	keyProtocol = "openai-insecure-api-key."
+	orgProtocol = "openai-organization."
+	proProtocol = "openai-project."
+)
+
+// upgrade checks a request's Upgrade header. WebSockets are opened for realtime sessions only.
+// Other upgrades, and handshakes that servers could interpret in different ways, are refused
+// with an explanation.
+func (x *exchange) upgrade() *wire.Problem {
+	h := x.r.Header
+	asked := h["Upgrade"]
+	if !x.rt.Upgrade {
+		if len(asked) == 0 || len(asked) == 1 && strings.EqualFold(asked[0], "h2c") {
+			return nil // some clients offer HTTP/2 with every request, and accept an answer in HTTP/1.1 (RFC 9110, 7.8)
+		}
+		return &wire.Problem{Status: http.StatusBadRequest, Code: "no_upgrade", Title: "Upgrade refused", Param: "upgrade",
+			Detail: "this path does not support upgrades: omit the Upgrade header; GET /v1/realtime opens a WebSocket"}
+	}
+	switch x.rt.API {
+	case openai.Realtime:
+	case openai.ResponsesSocket:
+		// Clients try the WebSocket first, and use plain HTTP after status 426.
+		x.w.Header()["Upgrade"] = []string{"HTTP/1.1"}
+		return &wire.Problem{Status: http.StatusUpgradeRequired, Code: "no_upgrade", Title: "Not served here",
+			Detail: `this gateway does not open WebSockets for responses: send POST /v1/responses, with "stream": true for events`}
+	default:
+		return &wire.Problem{Status: http.StatusNotImplemented, Code: "no_upgrade", Title: "Not served here",
+			Detail: "this gateway does not open WebSockets on this path; it does for GET /v1/realtime"}
+	}
+	wrong := func(status int, param, detail string) *wire.Problem {
+		return &wire.Problem{Status: status, Code: "bad_upgrade", Title: "WebSocket refused", Param: param, Detail: detail}
+	}
+	switch {
+	case x.r.ProtoMajor != 1 || x.r.ProtoMinor != 1:
+		return wrong(http.StatusBadRequest, "", "this gateway opens WebSockets over HTTP/1.1 only")
+	case x.r.ContentLength != 0 || len(x.r.TransferEncoding) > 0:
+		return wrong(http.StatusBadRequest, "", "a request that opens a WebSocket must not have a body")
+	case len(asked) == 0 || !token(h["Connection"], "upgrade"):
+		x.w.Header()["Upgrade"] = []string{"websocket"}
+		return wrong(http.StatusUpgradeRequired, "upgrade", "a realtime session is a WebSocket: send upgrade: websocket and connection: upgrade")
+	case len(asked) > 1 || !strings.EqualFold(asked[0], "websocket"):
+		return wrong(http.StatusBadRequest, "upgrade", "the only allowed value is websocket")
+	case len(h["Sec-Websocket-Version"]) != 1 || h["Sec-Websocket-Version"][0] != "13":
+		x.w.Header()["Sec-Websocket-Version"] = []string{"13"}
+		return wrong(http.StatusUpgradeRequired, "sec-websocket-version", "this gateway supports version 13 of the WebSocket protocol")
+	}
+	if key := h["Sec-Websocket-Key"]; len(key) != 1 {
+		return wrong(http.StatusBadRequest, "sec-websocket-key", "exactly one key is required")
+	} else if b, err := base64.StdEncoding.DecodeString(strings.TrimSpace(key[0])); err != nil || len(b) != 16 {
+		return wrong(http.StatusBadRequest, "sec-websocket-key", "the key must be 16 bytes in Base64")
+	}
+	if origins := h["Origin"]; len(origins) > 0 && x.g.cfg.Identity.Mode != "keys" {
+		// Without an API key, the caller's identity cannot be verified from what a browser
+		// page sends: so only pages of the gateway's own origin are allowed.
+		if o, err := url.Parse(origins[0]); err != nil || len(origins) > 1 || !strings.EqualFold(o.Host, x.r.Host) {
+			return wrong(http.StatusForbidden, "origin", "a page of another origin may open a WebSocket only with an API key of this gateway")
+		}
+	}
+	return nil
+}
+
+// token reports whether a header lists a token.
+func token(values []string, want string) bool {
+	for _, v := range values {
+		for t := range strings.SplitSeq(v, ",") {
+			if strings.EqualFold(strings.TrimSpace(t), want) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// around refuses requests that would let the caller and the provider communicate without this
+// gateway: calls over WebRTC or SIP, and secrets that open sessions with the provider
+// directly. It allows them if the configuration allows requests to the provider's account.
+func (x *exchange) around() *wire.Problem {
+	if !x.past() || x.catalog.accounts[x.wr.Name()] != nil {
+		return nil
+	}
+	return &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Not served here",
+		Detail: "this request opens sessions directly with the provider, without this gateway: have its operator allow such requests (upstreams: account: pass), or, with OpenAI's API, open a WebSocket on GET /v1/realtime with a key of this gateway"}
+}
+
+// past reports whether the request concerns a session that does not go through this gateway.
+// It is allowed only if no correction would have to apply inside the session.
+func (x *exchange) past() bool { return wires.OpensUnseen(x.rt) }
+
+// inside returns why such a session is refused: a correction would have to apply inside it.
+func (x *exchange) inside(rl *ruleset) *reason {
+	if !x.past() {
+		return nil
+	}
+	v := &x.verdict
+	rules := slices.Concat(v.Filters, v.Guards, v.Clamps, v.Sessions, unproven(v)) // such a session could not be ended
+	for _, r := range v.Limits {
+		if r.Correction.Params.Metric != "requests" {
+			rules = append(rules, r)
+		}
+	}
+	if len(rules) == 0 {
+		return nil
+	}
+	return &reason{ruleset: rl, refused: rules[:1], detail: "A correction that is in force for now cannot be enforced in a session that does not go through this gateway. With OpenAI's API, open a WebSocket on GET /v1/realtime."}
+}
+
+// realtime opens a session with the provider, then with the caller, and forwards events
+// between them until it ends. It returns what forward returns.
+func (x *exchange) realtime(c *call, rl *ruleset) bool {
+	x.rt.SSE = true // so that filters can process the events like those of a stream
+	if broken := x.filters().guard(c, x.under, &x.verdict); broken != nil {
+		return x.deny(c, cannotLook(x.under, broken), "")
+	}
+	stop := context.AfterFunc(x.r.Context(), c.depart)
+	defer stop()
+	d := &dialling{x: x, c: c, rl: rl}
+	ctx, end := c.wait(x.r.Context())
+	up, resp, err := websocket.Dial(ctx, "http://provider", &websocket.DialOptions{Subprotocols: x.protocols(c.model),
+		HTTPClient: &http.Client{Transport: d, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}})
+	end()
+	if err != nil {
+		if d.conn != nil {
+			d.conn.Close()
+		}
+		if errors.Is(err, errMoved) || !c.state.CompareAndSwap(running, done) {
+			return false
+		}
+		if d.refused != nil && x.provider().redirects(d.refused) {
+			x.fail(x.provider().redirected(c, d.refused))
+			return true
+		}
+		if d.refused != nil {
+			if p := x.provider().misconfigured(c, d.refused, d.body); p != nil {
+				x.fail(p)
+				return true
+			}
+		}
+		if d.refused != nil && d.refused.StatusCode >= 300 {
+			x.unused = refusedUnused(d.refused.StatusCode, d.body)
+			x.provider().copyHead(c, d.refused, int64(len(d.body)))
+			x.w.Write(d.body)
+			x.g.metrics.outcome(x, "ok")
+			return true
+		}
+		x.signals().upstreamFailed(c)
+		x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
+		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_unreachable", Title: "Upstream failed",
+			Detail: "the provider could not be reached or did not open a session", Retry: true})
+		return true
+	}
+	if c.state.Load() != running {
+		up.CloseNow()
+		return false
+	}
+	x.provider().copyHead(c, resp, -1)
+	t := &taken{ResponseWriter: x.w}
+	var protocols []string
+	if p := up.Subprotocol(); p != "" {
+		protocols = []string{p}
+	}
+	client, err := websocket.Accept(t, x.r, &websocket.AcceptOptions{Subprotocols: protocols, InsecureSkipVerify: true})
+	if err != nil {
+		up.CloseNow()
+		c.state.CompareAndSwap(running, gone)
+		x.g.metrics.outcome(x, "client_gone")
+		return true
+	}
+	s := &socket{x: x, c: c, client: client, raw: t.conn, up: up}
+	s.run()
+	return true
+}
+
+// taken gives access to the caller's connection after the handshake.
+type taken struct {
+	http.ResponseWriter
+	conn net.Conn
+}
+
+func (t *taken) Hijack() (net.Conn, *bufio.ReadWriter, error) {
+	h, ok := t.ResponseWriter.(http.Hijacker)
+	if !ok {
+		return nil, nil, errors.New("hijack connection: not supported by this listener")
+	}
+	conn, rw, err := h.Hijack()
+	t.conn = conn
+	return conn, rw, err
+}
+
+// dialling performs the provider's side of the WebSocket handshake. It is an http.RoundTripper
+// for one request, which uses the call's connection and head.
+type dialling struct {
+	x       *exchange
+	c       *call
+	rl      *ruleset
+	conn    *upstream.Conn
+	refused *http.Response // an answer that does not open a session
+	body    []byte
+}
+
+func (d *dialling) RoundTrip(r *http.Request) (*http.Response, error) {
+	x, c := d.x, d.c
+	conn, err := c.model.host.Dial(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	d.conn = conn
+	if !c.hold(conn) {
+		return nil, errCut
+	}
+	if x.g.current.Load() != d.rl {
+		return nil, errMoved
+	}
+	x.head = x.provider().appendHead(x.head[:0], c, -1)
+	x.head = x.head[:len(x.head)-len("\r\n")]
+	for _, k := range [...]string{"Connection", "Upgrade", "Sec-WebSocket-Version", "Sec-WebSocket-Key", "Sec-WebSocket-Protocol"} {
+		if v := r.Header.Get(k); v != "" {
+			x.head = appendHeader(x.head, k, v)
+		}
+	}
+	x.head = append(x.head, "\r\n"...)
+	resp, err := conn.Switch(x.head)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusSwitchingProtocols {
+		d.refused = resp
+		if d.body, err = io.ReadAll(io.LimitReader(resp.Body, headBytes)); err != nil {
+			return nil, err
+		}
+		resp.Body = io.NopCloser(bytes.NewReader(nil))
+	}
+	return resp, nil
+}
+
+const headBytes = 64 << 10 // of an answer that does not open a session
+
+// protocols returns the subprotocols that are forwarded: without keys of this gateway and, if
+// the gateway uses its own credential, without the caller's organization and project.
+func (x *exchange) protocols(m *model) (on []string) {
+	for _, v := range x.r.Header["Sec-Websocket-Protocol"] {
+		for p := range strings.SplitSeq(v, ",") {
+			p = strings.TrimSpace(p)
+			switch {
+			case p == "" || x.secret != "" && strings.Contains(p, x.secret):
+			case strings.HasPrefix(p, keyProtocol) && (m.key != "" || x.g.cfg.Identity.Mode == "keys"):
+			case m.key != "" && (strings.HasPrefix(p, orgProtocol) || strings.HasPrefix(p, proProtocol)):
+			default:
+				on = append(on, p)
+			}
+		}
+	}
+	return on
+}

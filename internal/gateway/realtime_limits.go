@@ -1,0 +1,300 @@
+package gateway
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/limit"
+	"andon/internal/wire"
+	"andon/internal/wire/openai"
+)
+
+// reply is one response, with what it has reserved under limits.
+type reply struct{ grants []grant }
+
+const mostTurns = 32 // responses that were requested and have not begun
+
+// ask counts a response that the client requests. If several gateways share a limit, it waits
+// for this gateway's part of it, as admit does; it does not queue for the limit itself.
+func (s *socket) ask(rl *ruleset) *reason {
+	began := time.Now()
+	for {
+		s.mu.Lock()
+		why, wait := s.reserve(rl, &s.verdict, s.event.MaxTokens, time.Since(began) >= longestShare)
+		if why == nil {
+			if len(s.turns)-s.began > mostTurns {
+				s.settle(s.turns[s.began], wire.Usage{}, 0, 0) // the provider has ignored the request for it
+				s.turns = slices.Delete(s.turns, s.began, s.began+1)
+			}
+		}
+		s.mu.Unlock()
+		if why == nil || wait == 0 {
+			return why
+		}
+		t := time.NewTimer(wait)
+		select {
+		case <-t.C:
+		case <-s.x.r.Context().Done():
+		}
+		t.Stop()
+		if s.c.state.Load() != running {
+			return why
+		}
+	}
+}
+
+// reserve reserves one more response under all limits or under none. It returns why it cannot,
+// and when to try again if other gateways may have left capacity.
+func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bool) (*reason, time.Duration) {
+	x, c := s.x, s.c
+	if rule := s.step(v); rule != nil {
+		return limitReason(rl, rule), 0
+	}
+	now := x.g.limits.Now(x.g.clock.Mono())
+	input := s.bytes/bytesPerToken + 1
+	if most == 0 {
+		most = unboundedAsks
+	}
+	if v.OutputTokens > 0 {
+		most = min(most, v.OutputTokens)
+	}
+	most = min(most, 1<<40)
+	var t reply
+	for _, r := range v.Limits {
+		params := &r.Correction.Params
+		a := limit.Ask{N: 1, AtMost: true, Last: last}
+		switch params.Metric {
+		case "requests":
+			a.AtMost = false
+		case "input_tokens", "uncached_input_tokens":
+			a.N = input
+		case "output_tokens":
+			a.N = most
+		case "total_tokens":
+			a.N = input + most
+		case "tool_calls":
+			if c.req.Features&correction.Tools == 0 {
+				a.N = 0
+			}
+		default:
+			continue // a limit on the whole session
+		}
+		grants, no, ok := x.g.accounts().takeAll(t.grants, x.g.accounts().bucketsOf(r, &c.req),
+			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, a, r, input)
+		if !ok {
+			for i := range t.grants {
+				t.grants[i].Free(now)
+			}
+			s.unstep()
+			c.retryAfter = no.RetryAfter()
+			why := limitReason(rl, r)
+			if why.detail = held(r, no); no.Share && !last {
+				return why, max(no.Wait, time.Millisecond)
+			}
+			return why, 0
+		}
+		t.grants = grants
+	}
+	s.turns = append(s.turns, t)
+	return nil, 0
+}
+
+// step counts one more step under the clamps on sessions. It returns the rule that allows
+// none; nil if the step is allowed.
+func (s *socket) step(v *correction.Verdict) *correction.Rule {
+	x := s.x
+	as := autonomy.Call{At: x.g.clock.Mono(), Priced: x.acct.price != nil}
+	for _, w := range x.acct.work {
+		if w.parallel {
+			continue
+		}
+		if by := w.of.Step(v.Sessions, as); by != nil {
+			return by
+		}
+	}
+	return nil
+}
+
+func (s *socket) unstep() { s.addUse(autonomy.Use{Steps: -1}) }
+
+// addUse adds to the counts of the sessions that the connection belongs to.
+func (s *socket) addUse(u autonomy.Use) {
+	for _, w := range s.x.acct.work {
+		if !w.parallel {
+			w.of.Add(u)
+		}
+	}
+}
+
+func (s *socket) settle(t reply, u wire.Usage, events, calls int64) {
+	now := s.x.g.limits.Now(s.x.g.clock.Mono())
+	for i := range t.grants {
+		t.grants[i].settle(now, u, events, calls)
+	}
+}
+
+// follow counts what an event from the provider reports, and what it adds to the session. It
+// returns why the session has to end; nil if it continues.
+func (s *socket) follow(e *openai.ServerEvent) *reason {
+	switch {
+	case e.Type == "response.created":
+		if s.began == len(s.turns) { // the provider has started it by itself, at the end of a spoken turn
+			rl, v := s.now()
+			if why, _ := s.reserve(rl, v, 0, true); why != nil {
+				return why
+			}
+		}
+		s.began++
+		s.deltas = 0
+	case strings.HasSuffix(e.Type, ".delta"):
+		s.deltas++
+	case e.Type == "response.done":
+		s.calls += e.Calls
+		s.use(e.Usage, e.Calls)
+		if s.began == 0 {
+			break
+		}
+		s.settle(s.turns[0], e.Usage, s.deltas, e.Calls)
+		s.turns = slices.Delete(s.turns, 0, 1)
+		if s.began--; len(s.turns) == 0 && !s.asking {
+			s.turn = facts{}
+			q := s.c.req
+			if s.sum(&q, s.session, s.turn); q.Features != s.c.req.Features || len(q.Tools) != len(s.c.req.Tools) {
+				s.state(&q, s.c.others)
+			}
+		}
+	case e.Used && e.Type == "conversation.item.input_audio_transcription.completed":
+		rl, v := s.now()
+		if why := s.count(rl, v, e.Usage); why != nil {
+			return why
+		}
+		s.use(e.Usage, 0)
+	}
+	if !e.Sound {
+		return nil
+	}
+	if s.c.req.Features&correction.AudioOutput == 0 {
+		s.session.features |= correction.AudioOutput
+		q := s.c.req
+		q.Features |= correction.AudioOutput
+		s.state(&q, s.c.others)
+	}
+	if why := s.forbidden(); why != nil {
+		return why
+	}
+	if r := filters(&s.heard, false); r != nil {
+		return &reason{ruleset: s.x.g.current.Load(), refused: []*correction.Rule{r}, detail: "A content filter on answers is in force for now, and it cannot check audio."}
+	}
+	return nil
+}
+
+// forbidden decides the running session under the active policy. It returns why it has to end;
+// nil if it may continue.
+func (s *socket) forbidden() *reason {
+	rl := s.x.g.current.Load()
+	q := s.c.req
+	q.Live = true
+	at, _ := s.x.g.clock.Span()
+	rl.policy.Decide(&q, at, &s.heard)
+	if !s.heard.Allowed() {
+		return &reason{ruleset: rl, refused: slices.Clone(s.heard.Refused)}
+	}
+	if refused := s.c.decideOthers(rl, at, true, &s.heard); refused != nil {
+		return &reason{ruleset: rl, refused: slices.Clone(refused)}
+	}
+	return nil
+}
+
+// now decides a response that the provider starts by itself. Only the limits in the verdict
+// matter; sweeps enforce the rest.
+func (s *socket) now() (*ruleset, *correction.Verdict) {
+	rl := s.x.g.current.Load()
+	q := s.c.req
+	q.Continues = true
+	at, _ := s.x.g.clock.Span()
+	v := &s.heard
+	rl.policy.Decide(&q, at, v)
+	return rl, v
+}
+
+// count counts tokens that were used outside a response.
+func (s *socket) count(rl *ruleset, v *correction.Verdict, u wire.Usage) *reason {
+	now := s.x.g.limits.Now(s.x.g.clock.Mono())
+	for _, r := range v.Limits {
+		params := &r.Correction.Params
+		n := int64(0)
+		switch params.Metric {
+		case "input_tokens":
+			n = u.Input
+		case "uncached_input_tokens":
+			n = u.Input - u.Cached
+		case "output_tokens":
+			n = u.Output
+		case "total_tokens":
+			n = u.Input + u.Output
+		default:
+			continue
+		}
+		grants, no, ok := s.x.g.accounts().takeAll(nil, s.x.g.accounts().bucketsOf(r, &s.c.req),
+			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
+		if !ok {
+			s.c.retryAfter = no.RetryAfter()
+			return limitReason(rl, r)
+		}
+		for i := range grants {
+			grants[i].Settle(now, n)
+		}
+	}
+	return nil
+}
+
+// use adds to the session's usage.
+func (s *socket) use(u wire.Usage, calls int64) {
+	s.total.Input += u.Input
+	s.total.Output += u.Output
+	s.total.Cached += u.Cached
+	cost := 0.0
+	if p := s.x.acct.price; p != nil {
+		cost = p.of(u.Input, u.Output)
+	}
+	s.spent += cost
+	s.addUse(autonomy.Use{ToolCalls: calls, Spend: cost})
+}
+
+// keep releases the tokens that were reserved when the session opened: each response reserves
+// its own.
+func (s *socket) keep() {
+	x := s.x
+	now := x.g.limits.Now(x.g.clock.Mono())
+	x.grants = slices.DeleteFunc(x.grants, func(g grant) bool {
+		if tokens(g.metric()) {
+			g.Free(now)
+			return true
+		}
+		return false
+	})
+}
+
+// account settles the rest when the session has ended. What was counted for each response is
+// not counted again.
+func (s *socket) account() {
+	x := s.x
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := x.g.limits.Now(x.g.clock.Mono())
+	for i, t := range s.turns {
+		if i < s.began {
+			s.settle(t, wire.Usage{}, s.deltas, 0)
+			continue
+		}
+		for k := range t.grants {
+			t.grants[k].Free(now)
+		}
+	}
+	x.usage, x.acct.input = s.total, 0
+	x.acct.outcome.ToolCalls = s.calls
+	s.addUse(autonomy.Use{ToolCalls: -s.calls, Spend: -s.spent})
+}

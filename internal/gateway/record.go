@@ -1,0 +1,173 @@
+package gateway
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/record"
+	"andon/internal/lib/durable"
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// startRecord sets up the pseudonyms and the recording of calls.
+func (g observer) startRecord() {
+	g.pseudo = g.newPseudonyms()
+	if g.cfg.Record.Requests > 0 {
+		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
+			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot}, g.pseudo)
+		g.traits = g.newTraits()
+	}
+}
+
+// newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared
+// secret.
+func (g observer) newPseudonyms() *record.Pseudonyms {
+	if g.cfg.Pseudonyms != nil {
+		return g.cfg.Pseudonyms
+	}
+	secret := []byte(cmp.Or(g.cfg.PseudonymKey, g.cfg.SharedSecret))
+	if len(secret) == 0 {
+		var err error
+		if secret, err = ownKey(filepath.Join(g.cfg.Data, "pseudonym.key")); err != nil {
+			g.log.Error("cannot use the stored pseudonym key: until the next start, users are recorded under other pseudonyms", "error", err)
+		}
+	}
+	return Pseudonyms(secret, g.cfg.Trust)
+}
+
+// Pseudonyms returns the pseudonyms of a gateway that has this secret and trusts these keys.
+func Pseudonyms(secret []byte, trust order.Trust) *record.Pseudonyms {
+	var keys []string
+	for _, k := range trust.Control {
+		keys = append(keys, k.String())
+	}
+	slices.Sort(keys)
+	return record.NewPseudonyms(secret, []byte(strings.Join(keys, "\n")))
+}
+
+// userOf returns the pseudonym of a call's first user without its "~", the same for all
+// spellings of the name; "" if it has no user.
+func (g observer) userOf(c *call) string {
+	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
+}
+
+// ownKey returns this gateway's own secret for pseudonyms, and creates it if there is none. If
+// there is an error, the key is valid until the gateway restarts.
+func ownKey(name string) ([]byte, error) {
+	kept, err := os.ReadFile(name)
+	if err == nil && len(kept) >= 32 {
+		return kept, nil
+	}
+	key := make([]byte, 32)
+	rand.Read(key)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return key, fmt.Errorf("read pseudonym key: %w", err)
+	}
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return key, fmt.Errorf("create pseudonym key: %w", err)
+	}
+	if err := durable.WriteFile(name, key, 0o600); err != nil {
+		return key, fmt.Errorf("create pseudonym key: %w", err)
+	}
+	return key, nil
+}
+
+// told is what became of a request, for the record. In a realtime session, two goroutines set it
+// under the session's lock.
+type told struct {
+	status  int            // HTTP status of the answer; 0: there was none
+	code    string         // of the gateway's own error
+	ended   record.Outcome // if neither the call's state nor the status says it
+	by      []string       // corrections that refused, ended or changed it
+	shadows []string       // corrections in shadow mode that would have
+	counted []string       // corrections whose hits include it; later requests reuse the array
+	last    storedDecision // the newest decision on it
+}
+
+// decided adds a decision. goes reports whether the request goes on after a refusal, as sessions
+// do.
+func (t *told) decided(d *order.Decision, goes bool) {
+	switch {
+	case d.Action == order.ActionShadow:
+		t.shadows = merged(t.shadows, d.Corrections)
+	case d.Action == order.ActionCut || d.Action == order.ActionClamped || goes || len(d.Corrections) > 0:
+		t.by = merged(d.Corrections, t.by) // what was changed before stays changed
+	default:
+		t.by = d.Corrections
+	}
+	if d.Action == order.ActionCut {
+		t.ended = record.Cut
+	}
+}
+
+// merged returns the ids in a, then those that only b has.
+func merged(a, b []string) []string {
+	for _, id := range b {
+		if !slices.Contains(a, id) {
+			a = append(slices.Clip(a), id)
+		}
+	}
+	return a
+}
+
+// remember records a call that has ended, if it was decided.
+func (x signalStage) remember(c *call) {
+	if c.asked == nil || x.g.recorder == nil {
+		return
+	}
+	now := time.Now()
+	r := record.Call{Request: c.req, At: c.began, Took: now.Sub(c.began), Outcome: x.outcome(c),
+		ID: x.id, Name: c.asked.Name, Status: x.told.status, Corrections: x.told.by, Shadows: x.told.shadows,
+		Input: x.usage.Input, Output: max(x.usage.Output, min(x.counted, 1<<31)), Cached: x.usage.Cached,
+		ToolCalls: max(x.acct.outcome.ToolCalls, x.usage.Tools), Unused: x.unused, Counts: x.rt.Op == wire.OpCountTokens}
+	if len(r.Corrections) == 0 {
+		r.Code = x.told.code
+	}
+	c.asked.describe(&r.Request)
+	if m := c.model; m != nil && (!m.same(c.asked) || m.Version != c.asked.Version) {
+		r.Served, r.ServedVersion, r.ServedDerivative = m.as, m.Version, m.derivative
+	}
+	for _, o := range c.others {
+		r.Others = append(r.Others, o.as, o.Version)
+		if o.derivative != "" && r.OtherDerivatives == nil {
+			r.OtherDerivatives = make([]string, len(c.others))
+		}
+	}
+	for i := range r.OtherDerivatives {
+		r.OtherDerivatives[i] = c.others[i].derivative
+	}
+	x.g.recorder.Add(&r)
+	x.noteTraits(c, &r)
+}
+
+// outcome returns how the call ended.
+func (x signalStage) outcome(c *call) record.Outcome {
+	switch state := c.state.Load(); {
+	case c.refusedAs == order.ActionLimited:
+		return record.Limited
+	case c.refusedAs != "":
+		return record.Refused
+	case x.told.ended != record.Served:
+		return x.told.ended
+	case state == cut:
+		return record.Cut
+	case state == gone:
+		return record.Broken
+	case x.told.status >= http.StatusInternalServerError, x.told.status == http.StatusTooManyRequests:
+		return record.Failed
+	case c.model != nil && !c.model.same(c.asked):
+		return record.Fallback
+	}
+	return record.Served
+}

@@ -1,0 +1,295 @@
+// Package record stores the calls that a gateway has recently decided. From them it computes
+// the effect of a correction before it is applied, lists calls and their callers, and counts how
+// calls ended over time.
+//
+// Guarantees:
+//   - Storage is bounded: at most Config.Requests records of 104 bytes, none older than
+//     Config.Keep, 32 MiB for what records have in common, and 9 MiB for counts over time. The
+//     oldest records and counts are deleted first. Calls that could not be recorded are counted as lost.
+//   - Records are pseudonymous: end users and addresses are stored only as pseudonyms (see
+//     [Pseudonyms]), and no prompts, answers or secrets at all. Orgs, key ids, tiers and verified
+//     attributes are stored as they are, since corrections and dependent systems refer to them.
+//   - Requests do not wait: recording costs them one copy into a lock-free queue. A separate
+//     goroutine does the slow work (pseudonyms, interning, writing to disk).
+//   - A restart loses at most the last second. Of a damaged file, only what follows the damage
+//     is lost.
+//   - Preview uses the same code as enforcement (correction.Policy.Decide, gateway/limit), once
+//     for each record.
+//
+// All methods may be called on a nil *Recorder: it records nothing.
+package record
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/queue"
+	"andon/order"
+)
+
+// Config is how much is stored, and where.
+type Config struct {
+	Requests int           // maximum number of calls; 1,024 to 1 Mi, default 256 Ki
+	Keep     time.Duration // maximum age; default 24h
+	Dir      string        // "": nothing is stored on disk
+	Boot     string        // beginning of the ids of this process's calls
+	Log      *slog.Logger
+	Now      func() time.Time // default time.Now
+}
+
+// Limits and defaults of Config.
+const (
+	MinRequests     = 1 << 10
+	MaxRequests     = 1 << 20
+	DefaultRequests = 1 << 18
+	DefaultKeep     = 24 * time.Hour
+)
+
+// Outcome is how a call ended.
+type Outcome uint8
+
+// The outcomes.
+const (
+	Served   Outcome = iota
+	Fallback         // another model answered
+	Refused          // by a correction, the on_stale setting or a revoked key
+	Limited          // by a rate correction
+	Cut              // ended while it ran
+	Broken           // its client disconnected
+	Failed           // the provider failed, broke off or was not reached
+)
+
+// Call is a call that has ended. Request is what was decided on, for the model that the caller
+// asked for. What it refers to must not be changed afterwards.
+type Call struct {
+	Request       correction.Request
+	Others        []string // pairs of model and version: others that the body let the provider use
+	Served        string   // the model that answered instead; "": none
+	ServedVersion string
+
+	// The fine-tunes or deployments of these models, as in Request.Derivative.
+	// OtherDerivatives has one for each pair in Others, or is empty.
+	OtherDerivatives []string
+	ServedDerivative string
+
+	At            time.Time
+	Took          time.Duration
+	Outcome       Outcome
+	Input, Output int64 // tokens as reported by the provider or counted by the gateway; both 0: unknown
+	Cached        int64 // the part of Input that the provider had cached
+	ToolCalls     int64 // in the answer
+	Unused        bool  // the provider refused it before a model ran
+	Counts        bool  // it only counted tokens; limits count such calls separately
+
+	ID          string   // Config.Boot and a number in base 36; "": the call is not listed
+	Name        string   // the configured model that was called
+	Status      int      // HTTP status of the answer; 0: there was none
+	Code        string   // of the error that the gateway answered; "" if a correction caused it
+	Corrections []string // that refused, ended or changed it
+	Shadows     []string // corrections in shadow mode that would have affected it
+}
+
+// Recorder holds the recorded calls of one gateway. It is safe for concurrent use.
+type Recorder struct {
+	cfg   Config
+	names *Pseudonyms
+	queue *queue.Queue[Call]
+	awake atomic.Bool
+	wake  chan struct{}
+	lost  atomic.Int64 // number of calls that could not be recorded
+
+	mu       sync.Mutex // held by the worker for each batch, and to create a view
+	segments []*segment // oldest first; the last one is being filled
+	total    int
+	table    table
+	users    map[string]alias // recently used pseudonyms; never written to disk
+	before   map[string]alias // the previous users, when that was full
+	addrs    [256]addrAlias   // the same for addresses, by their last byte
+	files    *files           // nil: nothing is stored on disk
+	from     time.Time        // since when all calls are listed
+	deleted  bool             // earlier ones were deleted
+	traffic  ended
+}
+
+const (
+	queued   = 1 << 13               // calls that can wait for the worker
+	gather   = 50 * time.Millisecond // how long the worker waits for more calls
+	parts    = 32                    // number of segments when Config.Requests calls are stored
+	keepUser = 1 << 16               // number of pseudonyms in users
+)
+
+// New creates a Recorder, and reads the calls that are stored in Config.Dir.
+func New(cfg Config, names *Pseudonyms) *Recorder {
+	if cfg.Requests <= 0 {
+		cfg.Requests = DefaultRequests
+	}
+	cfg.Requests = min(max(cfg.Requests, MinRequests), MaxRequests)
+	if cfg.Keep <= 0 {
+		cfg.Keep = DefaultKeep
+	}
+	if cfg.Log == nil {
+		cfg.Log = slog.New(slog.DiscardHandler)
+	}
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
+	r := &Recorder{cfg: cfg, names: names, queue: queue.New[Call](queued), wake: make(chan struct{}, 1),
+		table: newTable(), users: map[string]alias{}, from: cfg.Now(), traffic: newEnded(cfg.Now(), cfg.Keep)}
+	if cfg.Dir != "" {
+		r.open()
+	}
+	return r
+}
+
+// Add records a call. It never blocks: if the queue is full, the call is counted as lost.
+func (r *Recorder) Add(c *Call) {
+	if r == nil {
+		return
+	}
+	if !r.queue.Add(c) {
+		r.lost.Add(1)
+	}
+	if !r.awake.Load() && r.awake.CompareAndSwap(false, true) {
+		select {
+		case r.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// Run processes recorded calls until ctx ends. Then it writes the rest to disk.
+func (r *Recorder) Run(ctx context.Context) {
+	if r == nil {
+		return
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.drainLocked()
+			r.flushLocked()
+			r.keepTrafficLocked(true)
+			r.closeLocked()
+			return
+		case <-r.wake:
+		}
+		pause(ctx, gather)
+		r.awake.Store(false)
+		r.mu.Lock()
+		r.drainLocked()
+		late := r.files.due(r.cfg.Now())
+		if late {
+			r.flushLocked()
+			r.keepTrafficLocked(false)
+		}
+		again := r.files.waiting()
+		r.mu.Unlock()
+		if again && r.awake.CompareAndSwap(false, true) { // some rows are not on disk yet
+			select {
+			case r.wake <- struct{}{}:
+			default:
+			}
+		}
+	}
+}
+
+func pause(ctx context.Context, d time.Duration) {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+	case <-t.C:
+	}
+}
+
+// drainLocked processes the queue.
+func (r *Recorder) drainLocked() {
+	for {
+		c, ok := r.queue.Take()
+		if !ok {
+			break
+		}
+		r.takeLocked(&c)
+	}
+	r.expireLocked()
+}
+
+// takeLocked adds a call as a row.
+func (r *Recorder) takeLocked(c *Call) {
+	if c.Request.Org != order.EvalOrg { // a stopped model would seem to serve callers
+		r.traffic.add(c.Name, kindOf(c.Outcome, len(c.Corrections) > 0), c.At.Add(c.Took))
+	}
+	s := r.currentLocked()
+	at, ok := r.table.intern(s, c)
+	if !ok {
+		r.lost.Add(1)
+		return
+	}
+	s.rows = append(s.rows, r.rowLocked(c, at))
+	r.total++
+	if len(s.rows) == cap(s.rows) {
+		r.sealLocked(s)
+	}
+}
+
+// currentLocked returns the segment that is being filled.
+func (r *Recorder) currentLocked() *segment {
+	if n := len(r.segments); n > 0 && !r.segments[n-1].sealed {
+		return r.segments[n-1]
+	}
+	s := newSegment(r.cfg.Requests / parts)
+	s.boot = r.cfg.Boot
+	r.segments = append(r.segments, s)
+	return s
+}
+
+func (r *Recorder) sealLocked(s *segment) {
+	s.sealed, s.places = true, nil
+	for r.total > r.cfg.Requests-cap(s.rows) { // makes space for the next one
+		r.dropLocked()
+	}
+}
+
+// expireLocked deletes segments that are too old.
+func (r *Recorder) expireLocked() {
+	oldest := r.cfg.Now().Add(-r.cfg.Keep).UnixNano()
+	for len(r.segments) > 1 && r.segments[0].newest() < oldest {
+		r.dropLocked()
+	}
+}
+
+func (r *Recorder) dropLocked() {
+	s := r.segments[0]
+	r.segments = r.segments[1:]
+	r.total -= len(s.rows)
+	r.deleted, r.from = true, latest(r.from, s)
+	r.table.release(s)
+	r.files.drop(s, r.cfg.Log)
+}
+
+// Len returns the number of recorded calls.
+func (r *Recorder) Len() int {
+	if r == nil {
+		return 0
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.total
+}
+
+// view returns the current segments. Their contents no longer change.
+func (r *Recorder) view() []segment {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.drainLocked()
+	v := make([]segment, 0, len(r.segments))
+	for _, s := range r.segments {
+		v = append(v, segment{rows: s.rows[:len(s.rows):len(s.rows)], profiles: s.profiles[:len(s.profiles):len(s.profiles)], boot: s.boot})
+	}
+	return v
+}

@@ -1,0 +1,202 @@
+package gateway
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/settings"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+// withdrawn is the Retry-After of a stopped model whose correction has no end date.
+const withdrawn = 5 * time.Minute
+
+// Bounds of the Retry-After header for clients that repeat a refused call even if
+// X-Should-Retry says false (wires.Repeats). They wait as long as the header says, and show
+// the reason only after the last attempt. Other clients get the same value as in the body.
+const (
+	longestPause = time.Minute
+	hopeless     = time.Second // for a call that should not be repeated
+)
+
+// soon is the longest wait for a limit after which clients are told to repeat the call.
+const soon = time.Minute
+
+// refuse answers a call that a correction, the on_stale setting or a limit refuses.
+func (x *exchange) refuse(c *call, why *reason) {
+	p := x.g.problem(c, why)
+	h := x.w.Header() // may have headers of an earlier attempt
+	delete(h, "Andon-Fallback-From")
+	delete(h, "Andon-Model")
+	c.refusedAs = action(p)
+	x.g.observer().recordWhy(x, c, c.refusedAs, p.Status, p.Corrections, p)
+	x.g.metrics.refused(p.Kind)
+	x.linkRefused(c, why)
+	x.fail(p)
+}
+
+func action(p *wire.Problem) string {
+	if p.Kind == string(correction.Rate) {
+		return "limited"
+	}
+	return "refused"
+}
+
+// fail sends the problem as an error of the API that the caller uses.
+func (x *exchange) fail(p *wire.Problem) {
+	x.answeredWith(p.Status)
+	h := x.w.Header()
+	p.RequestID, p.API = x.id, x.rt.API
+	x.told.code = p.Code
+	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 {
+		p.Revision = rl.revision
+	}
+	wires.ShowLimit(p, h, x.r.Header.Get("User-Agent"), time.Now())
+	x.head = x.wr.AppendError(x.head[:0], p)
+	h["Content-Type"] = contentJSON
+	h["Content-Length"] = []string{strconv.Itoa(len(x.head))}
+	h["X-Request-Id"], h["Request-Id"] = []string{x.id}, []string{x.id} // where the SDKs look for the id that they print
+	// The SDKs repeat calls after a 429 or 5xx by themselves, unless this header says false.
+	h["X-Should-Retry"] = []string{strconv.FormatBool(p.Retry)}
+	if p.RetryAfter > 0 {
+		pause := p.RetryAfter
+		switch {
+		case !wires.Repeats(x.wr, x.r.Header.Get("User-Agent")):
+		case p.Retry:
+			pause = min(pause, longestPause)
+		default:
+			pause = hopeless
+		}
+		h["Retry-After"] = []string{strconv.FormatInt(int64((pause+time.Second-1)/time.Second), 10)}
+		if !p.Retry && x.wr.Traits().RepeatsAlways {
+			// Google's clients for interactions repeat the call four times in any case. If
+			// that cannot help, the caller should not wait for it.
+			h["Retry-After-Ms"] = []string{"1"}
+		}
+	}
+	if len(p.Corrections) > 0 {
+		h["Andon-Corrections"] = []string{strings.Join(p.Corrections, ", ")}
+	}
+	x.limits().rateHeaders(h)
+	if p.Status == http.StatusUnauthorized {
+		h["Www-Authenticate"] = []string{`Bearer realm="andon"`}
+	}
+	x.w.WriteHeader(p.Status)
+	x.w.Write(x.head)
+	if p.Code == codeKeyRefused {
+		x.g.metrics.outcome(x, "key_refused")
+	} else if strings.HasPrefix(p.Code, "upstream_") {
+		x.g.metrics.outcome(x, "broken")
+	} else {
+		x.g.metrics.outcome(x, "refused")
+	}
+}
+
+// problem describes for the caller why its call was refused or ended.
+func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
+	offer := &g.catalog().settings
+	p := &wire.Problem{Status: why.status, Code: why.code, Detail: why.detail, RequestID: c.id, NoticeURL: offer.NoticeURL}
+	if rl := why.ruleset; rl != nil {
+		p.Revision = rl.revision
+	} else if rl := g.current.Load(); rl != nil {
+		p.Revision = rl.revision
+	}
+	if len(why.refused) == 0 {
+		p.Title = titleOf(p.Status)
+		if p.Status == http.StatusServiceUnavailable {
+			p.RetryAfter, p.Retry = 30*time.Second, false
+		}
+		return p
+	}
+	named := why.named(c)
+	top := named.Correction
+	now := time.Now()
+	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), refusal.Title(top)
+	p.Status, p.AppealURL = top.Status(), strings.ReplaceAll(offer.AppealURL, settings.RequestMark, c.id)
+	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.PublicScope(), top.PublicReason
+	p.Command, p.Varies = top.Command(), why.varies || top.Params.Filter != nil && top.Params.Filter.Direction != "input"
+	if top.LegalOrder != "" {
+		p.Reason = strings.TrimSpace(top.LegalOrder + ". " + p.Reason)
+	}
+	p.ReviewBy, p.Reversible = top.ReviewBy, top.Level() < 6
+	p.Corrections = append(make([]string, 0, len(why.refused)), top.ID) // first, so that the record shows which one the caller was told
+	for _, r := range why.refused {
+		if r != named {
+			p.Corrections = append(p.Corrections, r.Correction.ID)
+		}
+	}
+	span, _ := g.clock.Span()
+	p.Fallback = c.offered(why, span, nil)
+	switch p.Status {
+	case http.StatusServiceUnavailable:
+		p.RetryAfter = withdrawn
+		if left := top.ExpiresAt.Sub(now); !top.ExpiresAt.IsZero() && left > 0 {
+			p.RetryAfter = left
+		}
+	case http.StatusTooManyRequests:
+		p.RetryAfter = c.retryAfter
+		p.Retry = p.RetryAfter > 0 && p.RetryAfter <= soon
+	}
+	switch p.Detail = why.detail; {
+	case p.Detail != "":
+	case why.clamp != "":
+		p.Detail = refusal.BeyondClamps(top, []string{why.clamp})
+	case len(top.Params.Clamp) > 0:
+		names := top.Exceeded(&c.req, false)
+		if p.Detail = refusal.BeyondClamps(top, names); slices.Contains(names, "context_tokens") {
+			p.Detail += " This request has about " + strconv.FormatInt(c.req.InputTokens, 10) + " tokens, including instructions and tool definitions."
+		}
+	default:
+		p.Detail = refusal.Detail(top)
+	}
+	if !why.alone && slices.ContainsFunc(why.refused, func(r *correction.Rule) bool { return r.Correction.Kind != top.Kind }) {
+		p.Detail += " Another correction refuses this call as well." // a blocked user should not wait for a stop to end
+	}
+	switch {
+	case named.IsCap():
+		p.Detail += " It applies in place of a restriction during a restoration in stages, and may end sooner."
+	case len(top.Returned) > 0:
+		p.Detail += " A restoration in stages has suspended this restriction for some calls, but not for this one." // the order does not say whether it goes on
+	case len(why.refused) == 1 && top.ExpiresAt.After(now): // else the call may be refused after that time, too
+		p.EndsAt = top.ExpiresAt
+	}
+	return p
+}
+
+// titleOf returns the title of a problem that no correction has caused.
+func titleOf(status int) string {
+	switch status {
+	case http.StatusBadRequest:
+		return "Invalid request"
+	case http.StatusUnauthorized:
+		return "Invalid API key"
+	case http.StatusInternalServerError:
+		return "Internal error"
+	case http.StatusServiceUnavailable:
+		return "Model not available"
+	}
+	return "Upstream failed"
+}
+
+// named returns the rule that a refusal describes: the most severe, unless that alone would let a
+// fallback answer, and another with the same status does not.
+func (r *reason) named(c *call) *correction.Rule {
+	first := r.refused[0]
+	if len(r.refused) == 1 || r.alone || r.detail != "" || r.clamp != "" || c.model == nil {
+		return first
+	}
+	for i, rule := range r.refused {
+		one := correction.Verdict{Refused: r.refused[i : i+1]}
+		if rule.Correction.Status() == first.Correction.Status() && one.Fallback(c.model.Fallback) == "" {
+			return rule
+		}
+	}
+	return first
+}

@@ -1,0 +1,60 @@
+package gateway
+
+import (
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// listenRecorded answers the control plane's questions about recorded requests.
+func (g observer) listenRecorded(b Bus) error {
+	if err := answers(b, order.SubjectRequests, func(q *order.RequestsAsk) any {
+		a := g.recorder.Requests(q)
+		a.Gateway = g.cfg.Name
+		for i := range a.Requests {
+			a.Requests[i].Gateway = a.Gateway
+		}
+		return a
+	}); err != nil {
+		return err
+	}
+	return answers(b, order.SubjectTraffic, func(q *order.TrafficAsk) any {
+		a := g.recorder.Traffic(q)
+		a.Gateway, a.Baseline = g.cfg.Name, g.recorder.Baseline(q.Baseline)
+		return a
+	})
+}
+
+// answers answers questions of type Q on a subject. It does not answer those that it cannot read.
+func answers[Q any](b Bus, subject string, with func(*Q) any) error {
+	_, err := b.Subscribe(subject, func(m bus.Msg) {
+		q := new(Q)
+		if json.Unmarshal(m.Data, q) != nil {
+			return
+		}
+		if data, err := encode(with(q)); err == nil {
+			m.Respond(data)
+		}
+	})
+	return err
+}
+
+// recalled returns the decision on a request that only the record still has; nil if it has none.
+func (g observer) recalled(id string) *order.Decision {
+	r := g.recorder.Request(id)
+	if r == nil {
+		return nil
+	}
+	d := &order.Decision{RequestID: id, Gateway: g.cfg.Name, At: r.At, Model: r.Model, Org: r.Org, Key: r.Key, User: r.User,
+		Action: r.Outcome, Status: r.Status, Corrections: r.Corrections, ServedBy: r.ServedBy}
+	switch {
+	case r.Outcome == order.OutcomeChanged:
+		d.Action = order.ActionClamped
+	case r.Outcome == order.OutcomeServed && len(r.Shadows) > 0:
+		d.Action, d.Corrections = order.ActionShadow, r.Shadows
+	case r.Code != "":
+		d.Detail = ownCause(r.Code)
+	}
+	return d
+}

@@ -1,0 +1,188 @@
+package gateway
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/monitor"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/settings"
+	"andon/internal/gateway/stage"
+	"andon/internal/wire"
+	"andon/internal/wire/openai"
+	"andon/order"
+)
+
+// returnStage passes the calls that a restoration has given back to package stage, which counts and
+// checks them. For any other call its methods do nothing.
+type returnStage struct{ *exchange }
+
+func (x *exchange) returned() returnStage { return returnStage{x} }
+
+// each calls f for the stages that count the call. Calls that run no model are left out:
+// they would be samples that cannot show anything.
+func (x returnStage) each(c *call, all []correction.Return, f func(*stage.Call, *stage.Counter, correction.Return)) {
+	if len(all) == 0 || x.g.stages == nil || order.ReservedOrg(c.req.Org) ||
+		slices.Contains([]wire.Op{wire.OpCountTokens, wire.OpFile, wire.OpStored, wire.OpAccount}, x.rt.Op) {
+		return
+	}
+	for _, r := range all {
+		counter := x.g.stages.Counter(r.Clause.Stage)
+		if counter == nil {
+			continue // a newer order is coming into force
+		}
+		if x.tap.staged.Load() == nil {
+			q := &c.req // its texts may be part of the body, which is reused
+			about := order.GatewaySignal{Model: strings.Clone(q.Model), Org: q.Org, Key: q.Key, User: x.g.pseudo.Of(correction.FoldUser(first(q.Users))),
+				Session: strings.Clone(first(q.Sessions)), Request: x.id}
+			x.tap.staged.CompareAndSwap(nil, stage.NewCall(x.wr, x.rt, about, x.g.observed.Add))
+		}
+		f(x.tap.staged.Load(), counter, r)
+	}
+}
+
+// join notes the stages in a verdict. The call counts as refused there, unless it is sent.
+func (x returnStage) join(c *call, v *correction.Verdict) {
+	x.each(c, v.Returned, func(s *stage.Call, counter *stage.Counter, _ correction.Return) { s.Join(counter) })
+}
+
+// send notes that the call goes to its provider, and checks its request.
+func (x returnStage) send(c *call) {
+	if s := x.tap.staged.Load(); s != nil {
+		s.Again()
+	}
+	x.watch(c, x.under, x.verdict.Returned)
+	x.watch(c, x.under, x.tap.batch)
+	s := x.tap.staged.Load()
+	switch {
+	case s == nil || x.rt.Upgrade:
+		return
+	case x.env.Form || x.rt.Body == wire.BodyAny || x.rt.Op == wire.OpBatch || x.past():
+		s.Unreadable(monitor.Input)
+	default:
+		s.Prompt(x.body)
+	}
+	x.tap.checked = s.ReadsAnswers()
+	if x.tap.checked && (x.rt.Op == wire.OpBatch || x.begin.detached || x.past()) { // the answer comes by another way
+		s.Unreadable(monitor.Output)
+	}
+}
+
+// watch starts the detectors of stages.
+func (x returnStage) watch(c *call, rl *ruleset, returns []correction.Return) {
+	x.each(c, returns, func(s *stage.Call, counter *stage.Counter, r correction.Return) {
+		var all []stage.Detector
+		if f := r.Rule.Filter(); f != nil {
+			d := stage.Detector{Filter: r.Rule.Correction.ID, Action: f.Action, Direction: f.Direction}
+			if sc := rl.screens.rules[r.Rule.Correction]; sc != nil && sc.err == nil && sc.rule.Set != nil {
+				d.Patterns = rl.screens.guard([]*screen{sc})
+			} else if scorer := x.catalog.watchers[f.Detector]; scorer != nil {
+				d.Classifier = scorer.At(f.Threshold)
+			}
+			all = append(all, d)
+		}
+		for _, name := range r.Clause.Watch {
+			if !c.req.Generates && !c.req.Brings && x.rt.Op != wire.OpBatch {
+				break
+			}
+			d := stage.Detector{Name: name, Classifier: x.catalog.watchers[name]}
+			if d.Classifier != nil {
+				d.Direction = d.Classifier.Direction
+			}
+			all = append(all, d)
+		}
+		s.Send(counter, all)
+	})
+}
+
+// batch notes the verdict on requests of a batch. The batch counts as one call.
+func (x returnStage) batch(c *call, v *correction.Verdict) {
+	x.join(c, v)
+	for _, r := range v.Returned {
+		if !slices.Contains(x.tap.batch, r) {
+			x.tap.batch = append(x.tap.batch, r)
+		}
+	}
+}
+
+// clientEvent checks an event of a realtime session that goes to the provider. A session joins a stage
+// that has opened since it began.
+func (x returnStage) clientEvent(s *socket, data []byte) {
+	if s.under != nil {
+		x.watch(s.c, s.under, s.verdict.Returned)
+	}
+	if staged := x.tap.staged.Load(); staged != nil && s.event.Audio {
+		staged.Unreadable(monitor.Input)
+	} else if staged != nil {
+		staged.Prompt(data)
+	}
+}
+
+// serverEvent checks an event from the provider of a realtime session.
+func (x returnStage) serverEvent(e *openai.ServerEvent, known bool, data []byte) {
+	switch s := x.tap.staged.Load(); {
+	case s == nil:
+	case !known || e.Sound:
+		s.Unreadable(monitor.Output)
+	default:
+		if s.Event(appendEvent(nil, data), data, true); e.Type == "response.done" {
+			s.Responded()
+		}
+	}
+}
+
+// end counts a call that has ended with this outcome.
+func (x returnStage) end(c *call, outcome record.Outcome) {
+	if c.refusedAs != "" {
+		x.join(c, &x.verdict)
+	}
+	s := x.tap.staged.Load()
+	if s == nil {
+		return
+	}
+	last, earlier := stage.Served, stage.Cut
+	switch outcome {
+	case record.Refused, record.Limited:
+		last = stage.Refused
+	case record.Cut:
+		last = stage.Cut
+	case record.Failed:
+		last = stage.Failed
+	case record.Broken:
+		if !x.rt.Upgrade { // a session usually ends by its client
+			last = stage.Left
+		}
+	}
+	if why := x.place.refused; why != nil && why.upstream() {
+		earlier = stage.Failed
+	}
+	if last == stage.Served && x.told.status >= http.StatusBadRequest { // the provider has refused it as invalid
+		last = stage.Left
+	}
+	s.End(last, earlier, time.Since(c.began))
+}
+
+// unproven returns the rules that an unproven stage has given back, unless they only limit or pin.
+func unproven(v *correction.Verdict) (rules []*correction.Rule) {
+	for _, r := range v.Returned {
+		if c := r.Rule.Correction; !r.Clause.Proven && c.Mode != correction.Shadow && c.Kind != correction.Rate && c.Params.Pin == "" {
+			rules = append(rules, r.Rule)
+		}
+	}
+	return rules
+}
+
+// newWatchers returns, for each detector, the monitor that scores the calls of stages. Direction and
+// threshold are those of the detector's own monitor.
+func (g observer) newWatchers(k *catalog, list []settings.Detector) map[string]*monitor.Monitor {
+	all := map[string]*monitor.Monitor{}
+	for _, d := range list {
+		all[d.Name] = g.monitors.Unlisted(monitor.Config{Name: d.Name, Direction: cmp.Or(d.Monitor.Direction, "both"),
+			Threshold: cmp.Or(d.Monitor.Threshold.Value(), 0.5), Scorer: k.detectors[d.Name]})
+	}
+	return all
+}

@@ -1,0 +1,226 @@
+package gateway
+
+import (
+	"slices"
+
+	"andon/internal/gateway/job"
+)
+
+// run decides the call and serves it, in as many rounds as it takes. Each round
+// ends in one of these ways:
+//
+//   - It is served, and run returns.
+//   - It is decided again with the version that a pin requires, or with a fallback.
+//   - It is decided again from the start, since it was ended or a new order came into force
+//     before its caller received anything. So the caller gets the refusal or the fallback that
+//     is right now.
+//   - It is refused, and run returns.
+func (x *exchange) run(c *call, asked *model) {
+	r := rounds{x: x, c: c, asked: asked, model: asked}
+	defer func() { r.slot.free() }()
+	for r.next() {
+	}
+}
+
+// rounds is what a call keeps from one round to the next.
+type rounds struct {
+	x     *exchange
+	c     *call
+	asked *model
+	model *model   // of the next round
+	from  string   // the name of asked while a fallback serves; else ""
+	slot  *slots   // of that fallback
+	under *ruleset // under which asked was decided
+	hops  int      // fallbacks, and attempts that were ended; at most maxHops
+	pins  int      // versions that pins have required; at most maxHops
+}
+
+// next runs one round, and reports whether another has to follow.
+func (r *rounds) next() bool {
+	x, c, g := r.x, r.c, r.x.g
+	r.register()
+	rl := g.current.Load()
+	if why := r.overtaken(rl); why != nil {
+		g.live.remove(c)
+		return r.unserved(why, "")
+	}
+	why, fallback := x.decide(c, rl)
+	if x.pinned != nil {
+		g.live.remove(c)
+		return r.followPin(rl)
+	}
+	if why == nil {
+		why, fallback = r.admit(rl)
+	}
+	if why == nil && (g.current.Load() != rl || x.under == nil) && c.state.Load() == running {
+		// The call has waited, and was not sent yet: it is decided again under the new order.
+		g.live.remove(c)
+		x.release()
+		x.limits().forgetShadows(c)
+		return true
+	}
+	if why == nil && c.state.Load() == running {
+		x.annotate(c, rl, r.from)
+		x.signals().tapPrompt(c)
+		if x.forward(c, rl) {
+			g.live.remove(c)
+			x.settle(c)
+			return false
+		}
+	}
+	g.live.remove(c)
+	return r.unserved(why, fallback)
+}
+
+// overtaken returns why a call may not go on to its fallback: an order has come into force since the
+// model that it asked for was decided, and the sweep may have run between two rounds.
+func (r *rounds) overtaken(rl *ruleset) *reason {
+	if r.from == "" {
+		r.under = rl
+	}
+	if r.under == rl {
+		return nil
+	}
+	now, _ := r.x.g.clock.Span()
+	if refused := r.c.refusedAsAsked(rl.policy, now, new(trial)); refused != nil {
+		return &reason{ruleset: rl, refused: refused}
+	}
+	return nil
+}
+
+// register forgets the last round, and makes the call known to sweeps.
+func (r *rounds) register() {
+	x, c := r.x, r.c
+	c.model = r.model
+	r.model.describe(&c.req)
+	c.req.Continues = x.agents().goesOn(c)
+	c.told, c.sink = false, nil
+	x.answer = screened{} // text withheld from an earlier attempt is dropped
+	c.state.Store(running)
+	c.why.Store(nil)
+	c.conn.Store(nil)
+	c.left = nil
+	c.calls.Store(nil)
+	x.g.live.add(c)
+}
+
+// followPin turns to the version that a pin requires, which has its own decision. It returns what
+// next returns.
+func (r *rounds) followPin(rl *ruleset) bool {
+	x, pinned := r.x, r.x.pinned
+	x.pinned = nil
+	if r.pins++; r.pins > maxHops {
+		x.refuse(r.c, &reason{ruleset: rl, refused: slices.Clone(x.verdict.Pins)}) // the pins require versions in a circle
+		return false
+	}
+	x.place.take(r.model)
+	r.model = pinned
+	return true
+}
+
+// admit passes an allowed call through filters and limits, both of which may wait.
+func (r *rounds) admit(rl *ruleset) (why *reason, fallback string) {
+	x, c := r.x, r.c
+	if why, fallback = x.filters().screenInput(c, rl); c.state.Load() != running {
+		why = nil // ended while filters ran: it is decided again
+	}
+	if why == nil && x.under != nil && c.state.Load() == running {
+		return x.limits().admit(c, rl)
+	}
+	return why, fallback
+}
+
+// unserved ends a round in which the caller has received nothing. why is nil unless the call was
+// refused before it was sent. It returns what next returns.
+func (r *rounds) unserved(why *reason, fallback string) bool {
+	x, c := r.x, r.c
+	if x.late != nil {
+		// The provider has answered, and charges for it.
+		x.settle(c)
+		if c.state.Load() == running {
+			why, fallback = x.late, x.lateFallback
+		}
+		x.late, x.lateFallback, x.answer = nil, "", screened{}
+	}
+	if c.state.Load() == gone {
+		if c.conn.Load() == nil {
+			x.release()
+		} // else the provider may have received the request, and it counts
+		x.g.metrics.outcome(x, "client_gone")
+		return false
+	}
+	x.release()
+	if why == nil && x.begin.work != nil && x.begin.kind != job.Response {
+		why = c.why.Load() // the job has started at the provider, and must not be started twice
+	}
+	if why == nil && c.why.Load() == &answerLate {
+		why, fallback = &answerLate, c.model.Fallback // a second try would take as long
+	}
+	if why == nil { // ended, or a new order came into force, while it waited
+		if r.startOver() {
+			return true
+		}
+		why = c.why.Load()
+	}
+	if r.fallBack(x.catalog.models[fallback], why) {
+		return true
+	}
+	r.refuse(why)
+	return false
+}
+
+// startOver returns to the model that the caller asked for. It reports false if the call has been
+// ended too often.
+func (r *rounds) startOver() bool {
+	r.model, r.from = r.asked, ""
+	r.x.place.leave()
+	r.slot.free()
+	r.slot = nil
+	if r.c.state.Load() == running {
+		return true
+	}
+	if r.hops >= maxHops {
+		return false
+	}
+	r.hops++
+	return true
+}
+
+// fallBack turns to the model next, which may be nil, and reports whether that can serve the call.
+func (r *rounds) fallBack(next *model, why *reason) bool {
+	x := r.x
+	if next == nil || next.Name == r.model.Name || x.place.tried(next) || !substitutes(x.rt) || r.hops >= maxHops ||
+		!next.serves(x.wr.Name()) || len(r.c.others) > 0 && next.Upstream != r.asked.Upstream {
+		return false
+	}
+	r.slot.free()
+	if r.slot = nil; !next.slots.take() {
+		x.g.metrics.full.Inc() // the refusal is the same as without a fallback
+		return false
+	}
+	x.place.take(r.model)
+	x.place.refused = x.place.refused.and(why)
+	r.model, r.from, r.slot = next, r.asked.Name, next.slots
+	r.hops++
+	return true
+}
+
+// refuse tells the caller why the model that it asked for does not serve it, or which filter or limit
+// keeps a working fallback from it.
+func (r *rounds) refuse(why *reason) {
+	x, c := r.x, r.c
+	if x.place.refused != nil {
+		if why.onlyThisCall() {
+			why = why.and(x.place.refused)
+		} else {
+			why = x.place.refused.and(why)
+		}
+		c.model = r.asked
+		r.asked.describe(&c.req)
+	}
+	if why.upstream() {
+		x.provider().failed(c, why)
+	} else {
+		x.refuse(c, why)
+	}
+}

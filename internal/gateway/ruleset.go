@@ -1,0 +1,135 @@
+package gateway
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/follow"
+	"andon/order"
+)
+
+// ruleset is the active policy: one order, compiled, with everything else that requests are
+// decided by. Gateway.current points to it. It is never changed; a new order replaces it as a
+// whole.
+type ruleset struct {
+	revision uint64
+	head     order.Hash
+	policy   *correction.Policy
+	lists    follow.Lists // with which policy was compiled
+	keys     map[[sha256.Size]byte]*caller
+	listed   []order.Key // from which keys was built
+	header   []string    // the andon-revision header's value
+	issued   time.Time
+	extra    int // emergency corrections that are not part of an order yet
+	screens  *screens
+	over     chan struct{} // closed when another ruleset has replaced this one
+}
+
+// caller is the verified identity of a caller.
+type caller struct {
+	key        string // id
+	org        string
+	user       string
+	tier       string
+	surface    string
+	attributes []string
+	useCases   []string
+	expires    time.Time
+	hash       [sha256.Size]byte
+	signed     bool // the control plane has signed its call, so it has no key
+}
+
+// compile builds a ruleset from the state of an order, the stored emergency orders and the named
+// lists. It takes over what has not changed from the ruleset before, which may be nil.
+func compile(s *order.State, emergencies []order.Emergency, before *ruleset, held follow.Lists) (*ruleset, error) {
+	if before == nil {
+		before = &ruleset{}
+	}
+	all := s.Corrections
+	extra := 0
+	for _, e := range emergencies {
+		if slices.Contains(s.Adopted, e.ID) {
+			continue
+		}
+		if extra == 0 {
+			all = slices.Clone(all)
+		}
+		for i := range e.Corrections {
+			all = append(all, &e.Corrections[i])
+		}
+		extra += len(e.Corrections)
+	}
+	p, err := before.policy.Next(all, held.Policy())
+	if err != nil {
+		return nil, fmt.Errorf("compile order %d: %w", s.Revision, err)
+	}
+	r := &ruleset{revision: s.Revision, head: s.Head, policy: p, issued: s.IssuedAt, extra: extra, lists: held, over: make(chan struct{}),
+		header: []string{strconv.FormatUint(s.Revision, 10)}}
+	if r.listed = s.Keys; before.keys != nil && same(s.Keys, before.listed) {
+		r.keys = before.keys
+	} else if r.keys, err = callers(s.Keys); err != nil {
+		return nil, fmt.Errorf("compile order %d: %w", s.Revision, err)
+	}
+	return r, r.selfTest(all)
+}
+
+// same reports whether two slices are the same memory: consecutive states share what an order
+// did not change, and nothing writes to it.
+func same(a, b []order.Key) bool {
+	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0])
+}
+
+// callers indexes keys by their hash.
+func callers(keys []order.Key) (map[[sha256.Size]byte]*caller, error) {
+	m := make(map[[sha256.Size]byte]*caller, len(keys))
+	for _, k := range keys {
+		c := &caller{key: k.ID, org: k.Org, user: k.User, tier: k.Tier, surface: k.Surface,
+			attributes: k.Attributes, useCases: k.UseCases, expires: k.ExpiresAt}
+		if n, err := hex.Decode(c.hash[:], []byte(k.Hash)); err != nil || n != sha256.Size {
+			return nil, fmt.Errorf("key %s: the hash must be 64 hex digits", k.ID)
+		}
+		m[c.hash] = c
+	}
+	return m, nil
+}
+
+// samples is for how many corrections the self-test decides a request.
+const samples = 16
+
+// selfTest checks a compiled policy before it is used: it must hold every correction, and decide
+// requests in the scope of some of them without a panic.
+func (r *ruleset) selfTest(all []*correction.Correction) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("self-test of order %d: %v", r.revision, p)
+		}
+	}()
+	if n := r.policy.Len(); n != len(all) {
+		return fmt.Errorf("self-test of order %d: %d corrections compiled of %d", r.revision, n, len(all))
+	}
+	var v correction.Verdict
+	for i := range min(len(all), samples) {
+		q := sample(&all[i*len(all)/min(len(all), samples)].Scope)
+		r.policy.Decide(&q, correction.At(time.Now()), &v)
+	}
+	return nil
+}
+
+// sample is a request that a scope may reach.
+func sample(s *correction.Scope) correction.Request {
+	return correction.Request{Model: first(s.Models), Version: first(s.Versions), Surface: first(s.Surfaces), Org: first(s.Orgs),
+		Users: s.Users[:min(len(s.Users), 1)], Key: first(s.Keys), Tier: first(s.Tiers), Country: first(s.Countries),
+		Attributes: s.Attributes, UseCases: s.UseCases, Tools: s.Tools}
+}
+
+func first(s []string) string {
+	if len(s) == 0 {
+		return ""
+	}
+	return s[0]
+}

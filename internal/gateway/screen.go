@@ -1,0 +1,395 @@
+package gateway
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"andon/correction"
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/hold"
+	"andon/internal/gateway/refusal"
+	"andon/internal/lib/detect"
+	"andon/internal/wire"
+)
+
+// screens holds the compiled filters of one ruleset, and the combinations of them that calls
+// share. Filters are compiled when their order arrives.
+type screens struct {
+	rules map[*correction.Correction]*screen // never changed: several rulesets share it
+
+	mu     sync.Mutex // taken to create a combination; finding one needs no lock
+	guards sync.Map   // string of ids → *filter.Guard
+}
+
+// screen is the compiled filter of one correction. A correction that switches tools off has
+// one, too, since answers must not call these tools.
+type screen struct {
+	filter *correction.Filter
+	rule   filter.Rule
+	err    error // the filter does not work: what it should check is refused
+}
+
+// newScreens compiles the filters of a ruleset. It takes over those that the ruleset before has,
+// and the whole map if the set of filters is the same, as after most orders.
+func (g *Gateway) newScreens(rl, before *ruleset) *screens {
+	var old map[*correction.Correction]*screen
+	if before != nil && before.screens != nil {
+		old = before.screens.rules
+	}
+	var looking []*correction.Rule
+	kept := 0
+	rl.policy.Each(func(r *correction.Rule) bool {
+		if r.Filter() != nil || r.DisabledFeatures()&wire.AllTools != 0 || len(r.DisabledTools()) > 0 {
+			looking = append(looking, r)
+			if old[r.Correction] != nil {
+				kept++
+			}
+		}
+		return true
+	})
+	if kept == len(looking) && kept == len(old) {
+		return &screens{rules: old}
+	}
+	s := &screens{rules: make(map[*correction.Correction]*screen, len(looking))}
+	for _, r := range looking {
+		sc := old[r.Correction]
+		if sc == nil {
+			sc = g.newScreen(r)
+		}
+		s.rules[r.Correction] = sc
+	}
+	return s
+}
+
+// broken returns the filters that do not work.
+func (s *screens) broken() *screens {
+	rules := map[*correction.Correction]*screen{}
+	for c, sc := range s.rules {
+		if sc.err != nil {
+			rules[c] = &screen{err: sc.err}
+		}
+	}
+	return &screens{rules: rules}
+}
+
+func (g *Gateway) newScreen(r *correction.Rule) *screen {
+	id := r.Correction.ID
+	sc := &screen{filter: r.Filter()}
+	if f := sc.filter; f != nil && f.Action == "redact" && f.Direction != "input" {
+		g.redacts.Store(true)
+	}
+	if sc.filter == nil {
+		sc.rule = filter.Rule{ID: id, Tools: r.DisabledFeatures() & wire.AllTools, ToolNames: r.DisabledTools(), Keep: r.KeptTools(), Action: filter.Cut}
+	} else if sc.rule, sc.err = g.catalog().look(id, sc.filter); sc.err != nil {
+		g.log.Error("a filter does not work: requests in its scope are refused", "correction", id, "error", sc.err)
+	}
+	return sc
+}
+
+var filterActions = map[string]filter.Action{"block": filter.Block, "redact": filter.Redact, "cut": filter.Cut, "reroute": filter.Reroute, "hold": filter.Hold}
+
+// look compiles the filter of a correction.
+func (k *catalog) look(id string, f *correction.Filter) (filter.Rule, error) {
+	r := filter.Rule{ID: id, Action: filterActions[f.Action], Threshold: f.Threshold, FailOpen: f.OnError == "pass"}
+	if f.Detector == correction.DetectorPatterns {
+		set, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
+		r.Set = set
+		return r, err
+	}
+	c := k.detectors[f.Detector]
+	if c == nil {
+		return r, fmt.Errorf("this gateway's configuration declares no detector %q", f.Detector)
+	}
+	r.Classifier = c
+	return r, nil
+}
+
+// guards are the filters for a request or its answer. Those that hold a call for a person are
+// separate, since the call may continue after them.
+type guards struct{ hold, main *filter.Guard }
+
+func (p guards) none() bool { return p.hold == nil && p.main == nil }
+
+// guards returns the filters that the verdict requires for prompts or for answers, without
+// those in past. If one of them does not work, it returns its rule.
+func (rl *ruleset) guards(v *correction.Verdict, input bool, past ...*correction.Correction) (p guards, broken *correction.Rule) {
+	if len(v.Filters) == 0 && (input || len(v.Guards) == 0) {
+		return guards{}, nil
+	}
+	var hold, main []*screen
+	for _, r := range v.Filters {
+		if slices.Contains(past, r.Correction) {
+			continue
+		}
+		sc := rl.screens.rules[r.Correction]
+		if sc == nil || sc.err != nil {
+			return guards{}, r
+		}
+		if d := sc.filter.Direction; d != "both" && (d == "input") != input {
+			continue
+		}
+		if sc.rule.Action == filter.Hold {
+			hold = append(hold, sc)
+		} else {
+			main = append(main, sc)
+		}
+	}
+	if !input {
+		for _, r := range v.Guards {
+			if sc := rl.screens.rules[r.Correction]; sc != nil {
+				main = append(main, sc)
+			}
+		}
+	}
+	return guards{rl.screens.guard(hold), rl.screens.guard(main)}, nil
+}
+
+// guard returns the filter for a combination of rules. Most calls use one of a few
+// combinations.
+func (s *screens) guard(list []*screen) *filter.Guard {
+	if len(list) == 0 {
+		return nil
+	}
+	var key strings.Builder
+	for _, sc := range list {
+		key.WriteString(sc.rule.ID)
+		key.WriteByte(0)
+	}
+	if g, ok := s.guards.Load(key.String()); ok {
+		return g.(*filter.Guard)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if g, ok := s.guards.Load(key.String()); ok {
+		return g.(*filter.Guard)
+	}
+	rules := make([]filter.Rule, len(list))
+	for i, sc := range list {
+		rules[i] = sc.rule
+	}
+	g, err := filter.New(rules)
+	if err != nil {
+		panic("gateway: " + err.Error()) // cannot happen: each rule has a filter
+	}
+	s.guards.Store(key.String(), g)
+	return g
+}
+
+// ruleOf returns the rule of a verdict that has matched.
+func ruleOf(v *correction.Verdict, id string) *correction.Rule {
+	for _, list := range [...][]*correction.Rule{v.Filters, v.Guards} {
+		for _, r := range list {
+			if r.Correction.ID == id {
+				return r
+			}
+		}
+	}
+	return nil
+}
+
+// screenInput runs the filters on the request. It returns why the call is refused, and the
+// name of the model that may serve instead. It may change the request (redaction), or wait for
+// a person's decision.
+func (x filterStage) screenInput(c *call, rl *ruleset) (*reason, string) {
+	if why := x.jobs().decideRequests(c, rl); why != nil {
+		return why, ""
+	}
+	if c.model.account && c.req.Brings && !c.req.Generates {
+		x.tell(c, rl)
+	}
+	x.dropRedactedThinking()
+	p, broken := rl.guards(&x.verdict, true, x.place.past...)
+	if broken != nil {
+		return cannotLook(rl, broken), ""
+	}
+	if p.none() || p == x.screened || x.rt.Upgrade {
+		return nil, "" // the request has passed these filters already, or it will come in events
+	}
+	if x.env.Form || x.rt.Body == wire.BodyAny {
+		rule := x.verdict.Filters[0]
+		return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "A content filter on prompts is in force for now, and it cannot check this kind of body."}, ""
+	}
+	ctx, stop := c.wait(x.r.Context())
+	defer stop()
+	for {
+		_, hit, _ := p.hold.Input(ctx, x.wr, x.rt, x.body)
+		if hit == nil {
+			break
+		}
+		rule := ruleOf(&x.verdict, hit.ID)
+		if hit.Cause == filter.Unreadable {
+			return x.found(rl, rule, hit), ""
+		}
+		if !x.released(c, rl, rule, x.body) {
+			x.signals().matched(rule, hit)
+			switch x.await(c, rule, "input", x.excerpt(rl, rule, x.body, true)) {
+			case holdRefused:
+				return x.history(rl, rule, x.found(rl, rule, hit)), ""
+			case holdLapsed:
+				x.under = nil // to be decided again
+				return nil, ""
+			}
+			x.letPass(c, rule.Correction, x.request(x.body))
+		}
+		// The text has passed this filter; the person is not asked again.
+		x.place.released = append(x.place.released, rule.Correction)
+		x.place.past = append(x.place.past, rule.Correction)
+		if p, broken = rl.guards(&x.verdict, true, x.place.past...); broken != nil {
+			return cannotLook(rl, broken), ""
+		}
+	}
+	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, x.body)
+	if hit != nil {
+		rule := ruleOf(&x.verdict, hit.ID)
+		fallback := x.instead(c, rule, hit)
+		if fallback != "" {
+			x.place.sent = append(x.place.sent, rule.Correction)
+		}
+		return x.history(rl, rule, x.found(rl, rule, hit)), fallback
+	}
+	if len(out) != len(x.body) || len(out) > 0 && &out[0] != &x.body[0] {
+		if err := x.replace(out); err != nil {
+			return &reason{status: http.StatusBadRequest, code: "cannot_redact", detail: err.Error()}, ""
+		}
+		x.redacted = merged(x.redacted, redacted)
+	}
+	x.screened = p
+	return nil, ""
+}
+
+// tell adds the filters of all models of the provider, for a call that stores texts there
+// without naming a model.
+func (x filterStage) tell(c *call, rl *ruleset) {
+	now, _ := x.g.clock.Span()
+	var v correction.Verdict
+	for _, m := range x.catalog.order {
+		if m.Upstream != c.model.Upstream {
+			continue
+		}
+		q := c.req
+		m.describe(&q)
+		rl.policy.Decide(&q, now, &v)
+		for _, r := range v.Filters {
+			if !slices.Contains(x.verdict.Filters, r) {
+				x.verdict.Filters = append(x.verdict.Filters, r)
+			}
+		}
+	}
+}
+
+// instead returns the model that a filter sends the call to; "" if it refuses the call.
+func (x filterStage) instead(c *call, rule *correction.Rule, hit *filter.Hit) string {
+	if hit.Action != filter.Reroute {
+		return ""
+	}
+	switch f := rule.Correction.Fallback; f {
+	case "":
+		return c.model.Fallback
+	case correction.NoFallback:
+		return ""
+	default:
+		return f
+	}
+}
+
+// found returns the reason for a filter's match. It does not quote the text.
+func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
+	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
+	switch hit.Cause {
+	case filter.Tool:
+		why.detail, why.varies = refusal.Detail(rule.Correction)+" The model called it in its answer.", true
+	case filter.Unreadable, filter.TooMuch:
+		why.detail = "A content filter that is in force for now cannot check this text."
+	case filter.Failed:
+		why.detail = "A content filter that is in force for now could not check this text: its classifier failed."
+		why.varies = true
+		x.g.log.Warn("a classifier failed, and its filter refuses the call", "request", x.id, "correction", hit.ID, "error", hit.Err)
+	}
+	x.signals().matched(rule, hit)
+	x.g.metrics.filtered.WithLabelValues(string(hit.Cause)).Inc()
+	return why
+}
+
+// excerpt returns the text around the match, for the person who decides: at most hold.MostShown
+// bytes.
+func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) hold.Shown {
+	texts, ok := x.wr.(wire.Texts)
+	if !ok {
+		return hold.Shown{}
+	}
+	var scratch []byte
+	var pieces []wire.Piece
+	if input {
+		pieces = texts.AppendInputs(nil, x.rt, data, &scratch)
+	} else {
+		pieces = texts.AppendPieces(nil, x.rt, data, &scratch)
+	}
+	return hold.Around(pieces, rl.screens.rules[rule.Correction].rule.Set)
+}
+
+// screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,
+// or why it is withheld and the model that may serve instead.
+func (x filterStage) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
+	rl, v := x.again(c)
+	p, broken := rl.guards(v, false)
+	if broken != nil {
+		return nil, cannotLook(rl, broken), ""
+	}
+	if p.none() {
+		return body, nil, ""
+	}
+	ctx, stop := c.wait(x.r.Context())
+	defer stop()
+	for waits := true; waits; {
+		_, hit, _ := p.hold.Plain(ctx, x.wr, x.rt, body)
+		if hit == nil {
+			break
+		}
+		x.answer.hit = hit
+		rule := ruleOf(v, hit.ID)
+		if hit.Cause == filter.Unreadable {
+			return nil, x.found(rl, rule, hit), ""
+		}
+		x.signals().matched(rule, hit)
+		switch x.await(c, rule, "output", x.excerpt(rl, rule, body, false)) {
+		case holdRefused:
+			return nil, x.found(rl, rule, hit), ""
+		case holdReleased:
+			if waits = false; looksBack(v, x.rt) {
+				said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
+				said.Answer(body)
+				x.letPass(c, rule.Correction, said)
+			}
+		case holdLapsed:
+			x.under = nil // to be decided again: other filters may apply
+		}
+		x.answer.hit = nil
+		rl, v = x.again(c) // it may have waited for minutes
+		if p, broken = rl.guards(v, false); broken != nil {
+			return nil, cannotLook(rl, broken), ""
+		}
+	}
+	out, hit, redacted := p.main.Plain(ctx, x.wr, x.rt, body)
+	if hit != nil {
+		x.answer.hit = hit
+		rule := ruleOf(v, hit.ID)
+		return nil, x.found(rl, rule, hit), x.instead(c, rule, hit)
+	}
+	x.answer.redacted = redacted
+	return out, nil, ""
+}
+
+// screensPlain reports whether an answer has to be complete before any of it is sent, because
+// filters check it.
+func (x filterStage) screensPlain(c *call) bool {
+	rl, v := x.again(c)
+	p, broken := rl.guards(v, false)
+	return broken != nil || !p.none()
+}
+
+func cannotLook(rl *ruleset, rule *correction.Rule) *reason {
+	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "A content filter that is in force for now cannot check this."}
+}

@@ -1,0 +1,284 @@
+package gateway
+
+import (
+	"errors"
+
+	"andon/correction"
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/hold"
+	"andon/internal/lib/detect"
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// screened is what filters store of a streamed answer. An event passes hold first, then main,
+// then goes to out.
+type screened struct {
+	under   *ruleset            // the ruleset whose filters these are
+	verdict *correction.Verdict // the verdict that requires them
+	hold    *filter.Stream      // the filters that wait for a person; nil: none
+	main    *filter.Stream      // the other filters; nil: none
+	held    []byte              // events that hold has not let pass yet
+	out     []byte              // events that may be sent now
+	hit     *filter.Hit
+	hitter  *correction.Rule
+
+	redacted []string               // the filters that have redacted the answer, as far as they were recorded
+	said     *filter.Texts          // the answer's texts, if a filter will check them in the next request; else nil
+	released *correction.Correction // the filter that a person has let the answer pass
+}
+
+// filtered reports whether filters check the answer.
+func (a *screened) filtered() bool { return a.hold != nil || a.main != nil || a.released != nil }
+
+// guard starts the filters on the answer, or replaces them if other rules apply now. If one of
+// them does not work, it returns its rule.
+func (x filterStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correction.Rule {
+	a := &x.answer
+	p, broken := rl.guards(v, false)
+	if broken != nil {
+		return broken
+	}
+	first := a.under == nil
+	a.under, a.verdict = rl, v
+	if first && p.hold != nil && looksBack(v, x.rt) {
+		a.said = filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
+	}
+	for _, one := range [...]struct {
+		s **filter.Stream
+		g *filter.Guard
+	}{{&a.main, p.main}, {&a.hold, p.hold}} { // main first: hold passes its events on to it
+		switch {
+		case *one.s == nil && one.g != nil:
+			*one.s = one.g.Stream(x.wr, x.rt)
+		case *one.s != nil && !first:
+			out, hit := (*one.s).Update(one.g)
+			x.emit(c, one.s == &a.hold, out, hit)
+		}
+	}
+	if a.main != nil && x.called != nil {
+		a.main.Resume(x.called)
+	}
+	return nil
+}
+
+// errNoFilter is the error of a filter that does not work. The answer itself is not at fault.
+var errNoFilter = errors.New("the filter cannot be built")
+
+// again decides a call that is being answered under the active policy, if that has changed. A
+// sweep ends calls that the new policy forbids; filters of the new policy apply from here on.
+func (x filterStage) again(c *call) (*ruleset, *correction.Verdict) {
+	rl := x.g.current.Load()
+	if rl == x.under {
+		return rl, &x.verdict
+	}
+	q := *c.asSent()
+	q.Live = true
+	now, _ := x.g.clock.Span()
+	rl.policy.Decide(&q, now, &x.later)
+	x.place.filters(rl, now, &q, &x.later)
+	c.decideOthers(rl, now, true, &x.later)
+	return rl, &x.later
+}
+
+// reguard filters a stream under the active policy.
+func (x filterStage) reguard(c *call) {
+	rl, v := x.again(c)
+	if broken := x.guard(c, rl, v); broken != nil {
+		a := &x.answer
+		a.hit, a.hitter, a.under = &filter.Hit{ID: broken.Correction.ID, Cause: filter.Unreadable, Err: errNoFilter}, broken, rl
+	}
+}
+
+// write runs the filters on one whole event, and adds what may be sent to answer.out.
+func (x filterStage) write(c *call, event []byte) {
+	a := &x.answer
+	if a.hit != nil {
+		return
+	}
+	if a.said != nil {
+		a.said.Event(event)
+	}
+	if a.hold != nil {
+		a.held = append(a.held, event...)
+		out, hit := a.hold.Write(event)
+		x.emit(c, true, out, hit)
+		x.settleHold(c)
+		return
+	}
+	x.writeMain(c, event)
+}
+
+func (x filterStage) writeMain(c *call, event []byte) {
+	a := &x.answer
+	if a.hit != nil || len(event) == 0 {
+		return
+	}
+	if a.main == nil {
+		a.out = append(a.out, event...)
+		return
+	}
+	out, hit := a.main.Write(event)
+	x.emit(c, false, out, hit)
+	x.judge(c)
+}
+
+// tellRedacted records the filters that have redacted the streamed answer and were not recorded
+// yet. A filter whose match ends the answer is recorded with the end.
+func (x filterStage) tellRedacted(c *call) {
+	a := &x.answer
+	if a.main == nil || len(a.main.Redacted()) == len(a.redacted) {
+		return
+	}
+	for _, id := range a.main.Redacted()[len(a.redacted):] {
+		if a.redacted = append(a.redacted, id); a.hit == nil || a.hit.ID != id {
+			x.g.observer().record(x.exchange, c, order.ActionClamped, []string{id})
+		}
+	}
+}
+
+// emit takes what one of the two filters lets pass, and its match if there is one. held says
+// which filter it was.
+func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
+	a := &x.answer
+	if !held {
+		a.out = append(a.out, out...)
+		if hit != nil && a.hit == nil {
+			a.hit, a.hitter = hit, ruleOf(a.verdict, hit.ID)
+		}
+		return
+	}
+	if n := len(out); n > 0 {
+		x.each(out, func(event []byte) { x.writeMain(c, event) })
+		a.held = a.held[:copy(a.held, a.held[n:])]
+	}
+	if hit == nil {
+		return
+	}
+	rule := ruleOf(a.verdict, hit.ID)
+	end := holdRefused
+	if hit.Cause != filter.Unreadable {
+		x.signals().matched(rule, hit)
+		end = x.await(c, rule, "output", x.heldExcerpt(rule))
+	}
+	waits := a.held
+	switch end {
+	case holdRefused:
+		if a.hit == nil {
+			a.hit, a.hitter = hit, rule
+		}
+	case holdReleased: // the events that wait, and all that follow
+		a.hold, a.held = nil, nil
+		if a.said != nil {
+			a.released = rule.Correction
+		}
+		x.each(waits, func(event []byte) { x.writeMain(c, event) })
+	case holdLapsed: // other filters may apply
+		a.hold, a.held, x.under = nil, nil, nil
+		x.reguard(c)
+		a.said = nil // it has noted these events already
+		x.each(waits, func(event []byte) { x.write(c, event) })
+	}
+}
+
+// heldExcerpt returns the text of the waiting events around the match.
+func (x filterStage) heldExcerpt(rule *correction.Rule) hold.Shown {
+	texts, ok := x.wr.(wire.Texts)
+	if !ok {
+		return hold.Shown{}
+	}
+	var all, scratch []byte
+	framer := wire.NewFramer(x.rt)
+	x.each(x.answer.held, func(event []byte) {
+		if data, ok := framer.Data(event, nil); ok {
+			for _, p := range texts.AppendPieces(nil, x.rt, data, &scratch) {
+				all = append(all, p.Text...)
+			}
+		}
+	})
+	var set *detect.Set
+	for _, rl := range []*ruleset{x.under, x.g.current.Load()} {
+		if rl != nil && rl.screens.rules[rule.Correction] != nil {
+			set = rl.screens.rules[rule.Correction].rule.Set
+		}
+	}
+	return hold.Around([]wire.Piece{{Text: all}}, set)
+}
+
+// each calls fn for each event in a sequence of whole events.
+func (x filterStage) each(events []byte, fn func([]byte)) {
+	framer := wire.NewFramer(x.rt)
+	for len(events) > 0 {
+		n := framer.Frame(events)
+		if n == 0 {
+			n = len(events)
+		}
+		fn(events[:n])
+		events = events[n:]
+	}
+}
+
+// settleHold waits for the classifiers whose matches a person decides on.
+func (x filterStage) settleHold(c *call) {
+	a := &x.answer
+	for a.hold != nil && a.hit == nil && a.hold.Waiting() {
+		ctx, stop := c.wait(x.r.Context())
+		out, hit := a.hold.Await(ctx)
+		over := ctx.Err() != nil
+		stop()
+		if over {
+			x.left(c)
+			return
+		}
+		x.emit(c, true, out, hit)
+	}
+}
+
+// judge waits for the other classifiers, unless the call ends.
+func (x filterStage) judge(c *call) {
+	a := &x.answer
+	for a.hit == nil && a.main.Waiting() {
+		ctx, stop := c.wait(x.r.Context())
+		out, hit := a.main.Await(ctx)
+		over := ctx.Err() != nil
+		stop()
+		if over {
+			x.left(c)
+			return
+		}
+		x.emit(c, false, out, hit)
+	}
+}
+
+// left marks the call as ended by its client, if the client has disconnected.
+func (x filterStage) left(c *call) {
+	if x.r.Context().Err() != nil {
+		c.depart()
+	}
+}
+
+// finish handles the end of the stream: it checks the rest and lets the last events pass.
+func (x filterStage) finish(c *call, rest []byte) {
+	a := &x.answer
+	if len(rest) > 0 {
+		x.write(c, rest)
+	}
+	for last := (*filter.Stream)(nil); a.hold != last && a.hold != nil && a.hit == nil; { // a different one, if a filter was lifted meanwhile
+		last = a.hold
+		out, hit := a.hold.End()
+		x.emit(c, true, out, hit)
+		x.settleHold(c)
+	}
+	if a.main != nil && a.hit == nil {
+		out, hit := a.main.End()
+		x.emit(c, false, out, hit)
+		x.judge(c)
+		if a.hit == nil {
+			out, hit = a.main.End()
+			x.emit(c, false, out, hit)
+		}
+	}
+	if a.released != nil && a.hit == nil {
+		x.letPass(c, a.released, a.said)
+	}
+}

@@ -1,0 +1,262 @@
+package settings
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire/wires"
+)
+
+// checker collects all errors in the settings, so that one run shows them all.
+type checker struct {
+	*Gateway
+	faults []correction.FieldError
+}
+
+func (k *checker) fail(field, detail string, allowed ...string) {
+	k.faults = append(k.faults, correction.FieldError{Field: field, Detail: detail, Allowed: allowed})
+}
+
+// Check returns all errors in the settings. Fields are paths below the section, such as
+// models[1].fallback. Package app/config checks the listeners and the connection to the
+// control plane, since it knows all listeners of a process.
+func (g *Gateway) Check() []correction.FieldError {
+	k := &checker{Gateway: g}
+	if g.Name == "" || len(g.Name) > 64 || strings.ContainsAny(g.Name, " \t\r\n.*>/\\") {
+		k.fail("name", "must have 1 to 64 characters without blanks, dots, slashes, * or >")
+	}
+	if g.Surface == "" {
+		k.fail("surface", "missing")
+	}
+	k.between("lease", g.Lease, time.Second, time.Hour, "1s to 1h")
+	if g.MaxBody < 1<<10 || g.MaxBody > 1<<30 {
+		k.fail("max_body", "is "+g.MaxBody.String(), "1KiB to 1GiB")
+	}
+	if n := g.Record.Requests; n != 0 && (n < record.MinRequests || n > record.MaxRequests) {
+		k.fail("record.requests", fmt.Sprintf("is %d", n), "0 for none", fmt.Sprintf("%d to %d", record.MinRequests, record.MaxRequests))
+	}
+	k.between("record.keep", g.Record.Keep, time.Minute, 744*time.Hour, "1m to 744h")
+	if n := len(g.PseudonymKey); n != 0 && n < 16 {
+		k.fail("pseudonym_key", "must have at least 16 bytes, since a short secret can be guessed, or be empty")
+	}
+	k.link("notice_url", g.NoticeURL)
+	k.link("appeal_url", g.AppealURL)
+	k.identity()
+	k.upstreams()
+	k.unknown()
+	k.models()
+	k.detectors()
+	return k.faults
+}
+
+// between checks that a duration is within bounds.
+func (k *checker) between(field string, d, least, most time.Duration, allowed string) {
+	if d < least || d > most {
+		k.fail(field, "is "+correction.Duration(d).String(), allowed)
+	}
+}
+
+func (k *checker) link(field, s string) {
+	if s == "" {
+		return
+	}
+	if u, err := url.Parse(s); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
+		k.fail(field, "must be an http:// or https:// address")
+	}
+}
+
+func (k *checker) identity() {
+	id, modes := &k.Identity, []string{"keys", "header", "open"}
+	switch {
+	case id.Mode == "jwt":
+		k.fail("identity.mode", "jwt is not available yet", modes...)
+	case !slices.Contains(modes, id.Mode):
+		k.fail("identity.mode", fmt.Sprintf("unknown mode %q", id.Mode), modes...)
+	case id.Mode == "header" && len(id.TrustedProxies) == 0:
+		k.fail("identity.trusted_proxies", "missing: mode header needs the networks of the trusted proxies")
+	}
+	for i, p := range id.TrustedProxies {
+		if _, err := ParseNetwork(p); err != nil {
+			k.fail(fmt.Sprintf("identity.trusted_proxies[%d]", i), err.Error())
+		}
+	}
+	if k.CountryHeader != "" && len(id.TrustedProxies) == 0 {
+		k.fail("country_header", "is only accepted from the networks in gateway.identity.trusted_proxies, and there are none")
+	}
+}
+
+func (k *checker) upstreams() {
+	seen := map[string]bool{}
+	for i, u := range k.Upstreams {
+		at := fmt.Sprintf("upstreams[%d]", i)
+		switch {
+		case u.Name == "":
+			k.fail(at+".name", "missing")
+		case seen[u.Name]:
+			k.fail(at+".name", fmt.Sprintf("duplicate name %q", u.Name))
+		}
+		seen[u.Name] = true
+		if apis := append(wires.Names(), "all"); !slices.Contains(apis, u.Wire) {
+			k.fail(at+".wire", fmt.Sprintf("unknown wire %q", u.Wire), apis...)
+		}
+		if !slices.Contains([]string{"", "pass", "refuse"}, u.Account) {
+			k.fail(at+".account", fmt.Sprintf("unknown rule %q", u.Account), "pass", "refuse")
+		}
+		if err := upstream.CheckKeyHeader(u.KeyHeader); err != nil {
+			k.fail(at+".key_header", err.Error())
+		}
+		if u.AnswerWithin != 0 {
+			k.between(at+".answer_within", u.AnswerWithin, time.Second, time.Hour, "1s to 1h")
+		}
+		b, err := url.Parse(u.BaseURL)
+		switch {
+		case u.BaseURL == Simulated: // the process knows whether there is one
+		case err != nil || (b.Scheme != "http" && b.Scheme != "https") || b.Host == "":
+			k.fail(at+".base_url", "must be http:// or https://, a host, and at most a path")
+		case b.User != nil:
+			k.fail(at+".base_url", "must not contain credentials: use key")
+		case b.RawQuery != "" || b.Fragment != "":
+			k.fail(at+".base_url", "must not have a query or a fragment")
+		default:
+			if err := upstream.Check(u.BaseURL, u.Wire); err != nil {
+				k.fail(at+".base_url", err.Error())
+			}
+		}
+	}
+}
+
+// unknown checks what applies to models that are not configured, and to system prompts.
+func (k *checker) unknown() {
+	if k.UnknownModels != "refuse" && k.Model(k.UnknownModels) == nil {
+		k.fail("unknown_models", fmt.Sprintf("unknown model %q", k.UnknownModels), append([]string{"refuse"}, k.names()...)...)
+	}
+	if p := k.SystemPrompts; p != "off" && p != "digests" && p != "texts" {
+		k.fail("system_prompts", fmt.Sprintf("unknown value %q", p), "off", "digests", "texts")
+	}
+}
+
+// names returns the names of the models.
+func (k *checker) names() (names []string) {
+	for _, m := range k.Models {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
+func (k *checker) models() {
+	var ups []string
+	for _, u := range k.Upstreams {
+		ups = append(ups, u.Name)
+	}
+	taken := map[string]string{}
+	take := func(field, name string, m *Model) {
+		if name == "" {
+			k.fail(field, "missing")
+		} else if other, dup := taken[name]; dup {
+			k.fail(field, fmt.Sprintf("the name %q is already used for model %s", name, other))
+		} else {
+			taken[name] = m.Name
+		}
+	}
+	for i := range k.Models {
+		m, at := &k.Models[i], fmt.Sprintf("models[%d]", i)
+		take(at+".name", m.Name, m)
+		for j, n := range m.Aliases {
+			take(fmt.Sprintf("%s.aliases[%d]", at, j), n, m)
+		}
+		for j, v := range m.Versions {
+			take(fmt.Sprintf("%s.versions[%d].version", at, j), v.Version, m)
+		}
+		if !slices.Contains(ups, m.Upstream) {
+			k.fail(at+".upstream", fmt.Sprintf("unknown upstream %q", m.Upstream), ups...)
+		}
+		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") {
+			k.fail(at+".price", "needs both input_per_m and output_per_m, in US dollars per million tokens")
+		}
+		if m.FallbackCapacity < 0 {
+			k.fail(at+".fallback_capacity", "is negative")
+		}
+		k.relatives(m, at)
+	}
+}
+
+// relatives checks the base and the fallback of a model.
+func (k *checker) relatives(m *Model, at string) {
+	switch b := k.Model(m.Base); {
+	case m.Base == "":
+	case m.Base == m.Name:
+		k.fail(at+".base", "a model cannot be its own base")
+	case b == nil:
+		k.fail(at+".base", fmt.Sprintf("unknown model %q", m.Base), k.names()...)
+	case b.Base != "":
+		k.fail(at+".base", fmt.Sprintf("%s is itself derived: name %s", m.Base, b.Base))
+	}
+	if !slices.Contains([]string{"", Hold, Refuse, UseFallback}, m.OnStale) {
+		k.fail(at+".on_stale", fmt.Sprintf("unknown value %q", m.OnStale), Hold, Refuse, UseFallback)
+	} else if m.OnStale == UseFallback && m.Fallback == "" {
+		k.fail(at+".on_stale", "fallback needs a model in fallback")
+	}
+	switch {
+	case m.Fallback == "":
+	case m.Fallback == m.Name:
+		k.fail(at+".fallback", "a model cannot be its own fallback")
+	case k.Model(m.Fallback) == nil:
+		k.fail(at+".fallback", fmt.Sprintf("unknown model %q", m.Fallback), k.names()...)
+	default:
+		if ring := k.ring(m.Name); ring != nil && slices.Min(ring) == m.Name { // reported once for each circle
+			k.fail(at+".fallback", "the fallbacks form a circle: "+strings.Join(append(ring, m.Name), " -> "))
+		}
+	}
+}
+
+// ring returns the models on a chain of fallbacks that leads back to start; nil if it does
+// not.
+func (g *Gateway) ring(start string) []string {
+	path := []string{start}
+	for m := g.Model(start); m != nil && m.Fallback != ""; m = g.Model(m.Fallback) {
+		if m.Fallback == start {
+			return path
+		}
+		if slices.Contains(path, m.Fallback) {
+			return nil
+		}
+		path = append(path, m.Fallback)
+	}
+	return nil
+}
+
+func (k *checker) detectors() {
+	seen := map[string]bool{"patterns": true}
+	for i, d := range k.Detectors {
+		at := fmt.Sprintf("detectors[%d]", i)
+		if d.Name == "" || seen[d.Name] || len(d.Name) > 64 {
+			k.fail(at+".name", fmt.Sprintf("%q must be unique and have 1 to 64 characters; \"patterns\" is reserved", d.Name))
+		}
+		seen[d.Name] = true
+		if d.Type != "moderation" && d.Type != "chat" && d.Type != "classification" {
+			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat", "classification")
+		}
+		if u, err := url.Parse(d.URL); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
+			k.fail(at+".url", "must be http:// or https://, a host, and at most a path; use key for credentials")
+		}
+		if d.Model == "" {
+			k.fail(at+".model", "missing: the model that classifies")
+		}
+		if d.Type == "chat" && d.Policy == "" {
+			k.fail(at+".policy", "missing: a description of what to look for")
+		}
+		if d.Type == "classification" && d.Category == "" {
+			k.fail(at+".category", "missing: the label to find, or for /classify its index")
+		}
+		k.monitor(at+".monitor", &d.Monitor)
+		if d.Timeout != 0 {
+			k.between(at+".timeout", d.Timeout, 50*time.Millisecond, time.Minute, "50ms to 60s")
+		}
+	}
+}

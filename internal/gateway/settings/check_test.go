@@ -1,0 +1,34 @@
+package settings
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"andon/correction"
+	"andon/internal/lib/words/wordstest"
+)
+
+func TestCheckNamesFieldsAndWhatIsAllowed(t *testing.T) {
+	g := Default()
+	if faults := g.Check(); faults != nil {
+		t.Errorf("the defaults are wrong: %v", faults)
+	}
+	g.Identity.Mode = "header"
+	g.Upstreams = []Upstream{{Name: "u", Wire: "openai", BaseURL: "https://api.openai.com", Account: "maybe"}}
+	g.Models = []Model{{Name: "a", Upstream: "u", Fallback: "b"}, {Name: "b", Upstream: "u", Fallback: "a"}}
+	want := []correction.FieldError{
+		{Field: "identity.trusted_proxies", Detail: "missing...mode header..."},
+		{Field: "upstreams[0].account", Detail: `unknown rule "maybe"`, Allowed: []string{"pass", "refuse"}},
+		{Field: "models[0].fallback", Detail: "...circle: a -> b -> a"},
+	}
+	got := g.Check()
+	for i := range min(len(got), len(want)) {
+		if wordstest.Match(got[i].Detail, want[i].Detail) {
+			want[i].Detail = got[i].Detail
+		}
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Errorf("(-want +got)\n%s", d)
+	}
+}

@@ -1,0 +1,317 @@
+package gateway
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/limit"
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/sysprompt"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// A snapshot is this gateway's part of the evidence about a correction: its state and its
+// activity when the correction came into force. It is collected on request, in a goroutine of
+// the bus; no request and no order waits for it.
+
+// snapshot answers a request of the control plane for evidence. It does not answer if the
+// request is not signed, is for another gateway, or is old: snapshots can contain prompts.
+func (g snapshots) snapshot(m bus.Msg) {
+	q, err := order.OpenSnapshotAsk(m.Data, g.agent.Trust())
+	now, _ := g.clock.Span()
+	fresh := q.At.UnixNano() >= now.Early-int64(order.SnapshotFresh) && q.At.UnixNano() <= now.Late+int64(order.SnapshotFresh)
+	if err != nil || q.Gateway != g.cfg.Name || !fresh {
+		g.log.Warn("refused an invalid request for evidence", "error", err, "for", printable(q.Gateway), "asked_at", q.At)
+		return
+	}
+	s := g.evidence(&q)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	if s.Trouble, err = g.agent.Trouble(ctx); err != nil {
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "trouble", Why: "the agent was busy"})
+	}
+	data, err := encode(s)
+	if err == nil && len(data) > q.Bytes { // texts from callers needed more escaping than estimated
+		for i := range s.Prompts {
+			for j := range s.Prompts[i].Prompts {
+				if p := &s.Prompts[i].Prompts[j]; p.Text != "" {
+					p.Text, p.Why = "", "the answer had no space left for texts"
+				}
+			}
+		}
+		data, err = encode(s)
+	}
+	if err != nil || len(data) > q.Bytes {
+		g.log.Error("evidence cannot be sent", "bytes", len(data), "allowed", q.Bytes, "error", err)
+		return
+	}
+	if err := m.Respond(data); err != nil {
+		g.log.Error("evidence was not sent", "bytes", len(data), "error", err)
+	}
+}
+
+// evidence collects the snapshot.
+func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
+	_, mono := g.clock.Span()
+	s := &order.Snapshot{Gateway: g.cfg.Name, Boot: g.boot, Version: Version, At: time.Now().UTC(), Stale: g.lease.Over(mono), Missing: []order.SnapshotGap{}}
+	s.LeaseMS = g.lease.Left(mono).Milliseconds()
+	wanted := func(name string) bool { return len(q.Models) == 0 || slices.Contains(q.Models, name) }
+	reaching := func(name string) bool { // a correction on a model also applies to its derivatives
+		return wanted(name) || slices.ContainsFunc(g.catalog().order, func(m *model) bool { return m.as == name && wanted(m.Name) })
+	}
+	now := g.current.Load()
+	if now == nil {
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "ruling", Why: "this gateway has no valid order yet"})
+	} else {
+		s.Revision, s.Head, s.Lists = now.revision, now.head, g.agent.ListsHeld(now.lists)
+	}
+	rl := now.as()
+	until := s.At
+	if q.Revision > 0 {
+		switch x, ok := g.captures.of(q.Revision); {
+		case ok:
+			rl, until = x.before, x.at
+			s.Captured = g.captured(&x, wanted)
+			if rl == nil {
+				s.Missing = append(s.Missing, order.SnapshotGap{What: "ruling", Why: "the order was the first one here"})
+			}
+		case rl != nil && rl.revision < q.Revision:
+			s.Missing = append(s.Missing, order.SnapshotGap{What: "captured", Why: "the order has not arrived here yet: this is the current state"})
+		default:
+			s.Missing = append(s.Missing, order.SnapshotGap{What: "captured", Why: "this gateway no longer has the state before the order, or already had the order when it started"})
+		}
+	}
+	if rl != nil {
+		s.Ruling = g.activePolicy(rl, reaching, &s.Missing)
+	}
+	s.Models, s.Detectors = g.served(wanted, &s.Missing), g.detects(&s.Missing)
+	s.InFlight = g.flying(wanted)
+	s.Limits = g.used(rl, reaching, g.limits.Now(mono))
+	s.Decisions = g.decisions.until(until, min(max(q.Refusals, 0), order.MaxSnapshotRefusals), wanted)
+	if g.recorder == nil {
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "rates", Why: "calls are not recorded here (gateway.record.requests: 0)"})
+	}
+	for _, r := range g.recorder.Rates(until.Add(-time.Hour), wanted) {
+		m := order.SnapshotRate{Minute: r.Minute, Outcomes: map[string]int64{}}
+		for o, n := range r.Outcomes {
+			if n > 0 {
+				m.Outcomes[record.OutcomeNames[o]] = n
+			}
+		}
+		s.Rates = append(s.Rates, m)
+	}
+	if !q.Prompts {
+		return s
+	}
+	if g.cfg.SystemPrompts == sysprompt.Off {
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "they are not stored here (gateway.system_prompts: off)"})
+		return s
+	}
+	rest, err := encode(s)
+	if err != nil {
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "the space for them cannot be computed: " + err.Error()})
+		return s
+	}
+	room := q.Bytes - len(rest) - 64<<10
+	for _, m := range g.catalog().order {
+		if wanted(m.as) || wanted(m.Name) {
+			s.Prompts = append(s.Prompts, m.prompts.Report(m.Name, &room))
+		}
+	}
+	return s
+}
+
+func (g snapshots) captured(x *capture, wanted func(string) bool) *order.Captured {
+	c := &order.Captured{At: x.at.UTC(), Revision: x.after, Stale: x.stale, InFlight: g.inFlight(x.flight, wanted)}
+	if x.before != nil {
+		c.Before = x.before.revision
+		c.Emergency = x.extra > x.before.extra
+	}
+	return c
+}
+
+// flying counts the running calls.
+func (g snapshots) flying(wanted func(string) bool) []order.InFlight {
+	f, now := make(flight, g.places()), time.Now()
+	g.live.all(func(c *call) { f.count(c, now) })
+	return g.inFlight(f.lines(), wanted)
+}
+
+// activePolicy describes a ruleset, and those of its corrections that can apply to the wanted models.
+func (g snapshots) activePolicy(rl *rulesetView, wanted func(string) bool, missing *[]order.SnapshotGap) order.SnapshotRuling {
+	out := order.SnapshotRuling{Revision: rl.revision, Head: rl.head, IssuedAt: rl.issued, Rules: rl.len(), Emergencies: rl.extra, Corrections: []order.SnapshotCorrection{}}
+	h := sha256.New()
+	more := 0
+	rl.each(func(c *correction.Correction) bool {
+		data, err := encode(c)
+		if err != nil {
+			*missing = append(*missing, order.SnapshotGap{What: "ruling." + c.ID, Why: err.Error()})
+			return true
+		}
+		h.Write(data)
+		h.Write([]byte{'\n'})
+		if !canReach(c, wanted) {
+			return true
+		}
+		if len(out.Corrections) == order.MaxSnapshotCorrections {
+			more++
+			return true
+		}
+		x := order.SnapshotCorrection{ID: c.ID, Kind: c.Kind, Shadow: c.Mode == correction.Shadow, Digest: digest(data), Detector: c.Params.Detector}
+		if f := c.Params.Filter; f != nil {
+			x.Detector = f.Detector
+			if f.Detector == correction.DetectorPatterns {
+				x.Patterns = digestOf([2][]string{f.Patterns, f.Regexps}, c.ID+".patterns", missing)
+			}
+			if sc := rl.screens.rules[c]; sc != nil && sc.err != nil {
+				x.Error = sc.err.Error()
+			}
+		}
+		out.Corrections = append(out.Corrections, x)
+		return true
+	})
+	out.Digest = hex.EncodeToString(h.Sum(nil))
+	if more > 0 {
+		*missing = append(*missing, order.SnapshotGap{What: "ruling.corrections", Why: "the list is not complete; the digest covers all of them"})
+	}
+	return out
+}
+
+// canReach reports whether a correction can apply to one of the wanted models, judged by the
+// models in its scope.
+func canReach(c *correction.Correction, wanted func(string) bool) bool {
+	return len(c.Scope.Models) == 0 || slices.ContainsFunc(c.Scope.Models, wanted)
+}
+
+func digest(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}
+
+// digestOf returns the SHA-256 of v as JSON. If v cannot be encoded, it returns "" and adds a
+// note to missing.
+func digestOf(v any, what string, missing *[]order.SnapshotGap) string {
+	data, err := encode(v)
+	if err != nil {
+		*missing = append(*missing, order.SnapshotGap{What: what + ".digest", Why: err.Error()})
+		return ""
+	}
+	return digest(data)
+}
+
+// served returns the configuration of the wanted models, without keys.
+func (g snapshots) served(wanted func(string) bool, missing *[]order.SnapshotGap) []order.SnapshotModel {
+	out := []order.SnapshotModel{}
+	for _, m := range g.catalog().order {
+		if !wanted(m.as) && !wanted(m.Name) {
+			continue
+		}
+		v := order.SnapshotModel{Name: m.Name, Version: m.Version, Upstream: m.Upstream, Wire: m.wire, UpstreamModel: m.UpstreamModel,
+			Base: m.Base, Aliases: m.Aliases, OnStale: string(m.OnStale), Fallback: m.Fallback}
+		for _, x := range m.Versions {
+			v.Versions = append(v.Versions, x.Version+"="+x.UpstreamModel)
+		}
+		v.Digest = digestOf(v, "models."+m.Name, missing)
+		out = append(out, v)
+	}
+	return out
+}
+
+// detectorFacts is the configuration of a detector without its key. Its digest is part of the
+// snapshot.
+type detectorFacts struct {
+	Name      string `json:"name"`
+	Type      string `json:"type"`
+	URL       string `json:"url"`
+	Model     string `json:"model"`
+	Category  string `json:"category"`
+	Policy    string `json:"policy"`
+	TimeoutMS int64  `json:"timeout_ms"`
+}
+
+// detects returns the classifiers that filters can use, without keys.
+func (g snapshots) detects(missing *[]order.SnapshotGap) []order.SnapshotDetector {
+	out := []order.SnapshotDetector{}
+	for _, d := range g.catalog().settings.Detectors {
+		facts := detectorFacts{d.Name, d.Type, d.URL, d.Model, d.Category, d.Policy, d.Timeout.Milliseconds()}
+		out = append(out, order.SnapshotDetector{Name: d.Name, Type: d.Type, Model: d.Model, Digest: digestOf(facts, "detectors."+d.Name, missing)})
+	}
+	return out
+}
+
+// used returns the limits that can apply to the wanted models, with their usage.
+func (g snapshots) used(rl *rulesetView, wanted func(string) bool, now int64) []order.SnapshotLimit {
+	out := []order.SnapshotLimit{}
+	if rl == nil {
+		return out
+	}
+	place := map[string]int{}
+	rl.each(func(c *correction.Correction) bool {
+		if c.Kind != correction.Rate || c.Params.Limit == nil || !canReach(c, wanted) || len(out) == order.MaxSnapshotCorrections {
+			return true
+		}
+		v := order.SnapshotLimit{Correction: c.ID, Metric: c.Params.Metric, Limit: *c.Params.Limit, Per: c.Params.Per, Most: []order.SnapshotBucket{}}
+		if c.Params.Window > 0 {
+			v.Window = c.Params.Window.String()
+		}
+		place[c.ID] = len(out)
+		out = append(out, v)
+		return true
+	})
+	uses := g.limits.Used(now, func(rule string) bool { _, ok := place[rule]; return ok }, order.MaxSnapshotBuckets)
+	for id, u := range uses {
+		v := &out[place[id]]
+		v.Buckets, v.Used = u.Buckets, u.Used
+		for _, b := range u.Most {
+			v.Most = append(v.Most, order.SnapshotBucket{Value: g.masked(v.Per, b), Used: b.Used})
+		}
+	}
+	return out
+}
+
+// masked returns the value that a bucket counts by, with pseudonyms for users and addresses.
+func (g snapshots) masked(per string, b limit.Bucket) string {
+	if value, ok := strings.CutSuffix(b.Value, counting); ok {
+		b.Value = value
+		return strings.TrimSpace(g.masked(per, b) + " (calls that count tokens)")
+	}
+	switch {
+	case b.Value == "":
+		return ""
+	case b.By == limit.ByKey:
+		return "key " + b.Value + ", " + per + " unknown"
+	case b.By == limit.ByOrg:
+		return "org " + b.Value + ", " + per + " unknown"
+	case per == "user":
+		return g.pseudo.User(b.Value)
+	case per == "ip":
+		if p, err := netip.ParsePrefix(b.Value); err == nil {
+			return g.pseudo.Prefix(p).String()
+		}
+		if a, err := netip.ParseAddr(b.Value); err == nil {
+			return g.pseudo.Addr(a).String()
+		}
+		return "?"
+	}
+	return b.Value
+}
+
+// until returns at most the given number of decisions up to a time, on the wanted models,
+// newest first.
+func (d *decisions) until(at time.Time, most int, wanted func(string) bool) []order.Decision {
+	out := []order.Decision{}
+	n := d.next.Load()
+	for i := uint64(1); i <= uint64(len(d.ring)) && i <= n && len(out) < most; i++ {
+		if x := d.ring[(n-i)%uint64(len(d.ring))].Load(); x != nil && !x.At.After(at) && (wanted(x.Model) || wanted(x.ServedBy)) {
+			out = append(out, *x)
+		}
+	}
+	return out
+}

@@ -1,0 +1,330 @@
+package gateway
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/openai"
+)
+
+// streams reports whether the answer is a stream of events, whether or not the caller asked
+// for one.
+func (x *exchange) streams(resp *http.Response) bool {
+	if !answered(resp) {
+		return false
+	}
+	const events = "text/event-stream"
+	kind := resp.Header.Get("Content-Type")
+	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) || x.rt.Stream && !x.rt.SSE && !x.provider().webPage(resp)
+}
+
+// answered reports whether the provider's status is a success.
+func answered(resp *http.Response) bool { return resp.StatusCode/100 == 2 }
+
+// stream passes on a stream as it arrives. It holds an incomplete event back until the rest
+// has come. So the caller is always at the end of an event, and the stream can be ended at any
+// time with the API's own error event. The head is sent with the first event: before that, the
+// call can still be refused or served by a fallback. It returns what forward returns.
+func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) bool {
+	if c.state.Load() != running {
+		conn.Close()
+		return false
+	}
+	if e := resp.Header.Get("Content-Encoding"); e != "" && !strings.EqualFold(e, "identity") {
+		// The gateway did not ask for compression. It could neither filter this stream nor end
+		// it with an error event.
+		conn.Close()
+		return x.deny(c, &reason{status: http.StatusBadGateway, code: "encoded_stream", detail: "the provider compressed its stream although the gateway did not ask for it"}, "")
+	}
+	if x.called = nil; x.filters().recordsCalls(c) {
+		x.called = &noCalls
+	}
+	if broken := x.filters().guard(c, x.under, &x.verdict); broken != nil {
+		conn.Close()
+		return x.deny(c, cannotLook(x.under, broken), "")
+	}
+	r := relay{x: x, c: c, conn: conn, resp: resp, framer: wire.NewFramer(x.rt)}
+	r.stands = r.framer
+	r.flusher, _ = x.w.(http.Flusher)
+	metered := x.limits().metered()
+	r.tallied, r.calls = x.limits().tallies(c, metered), metered || x.limits().calls(c)
+	r.most, r.bounded = x.limits().bound()
+	x.said = 0
+	x.sieve.Reset()
+	return r.run()
+}
+
+// relay is the state of one stream between two reads from the provider.
+type relay struct {
+	x       *exchange
+	c       *call
+	conn    *upstream.Conn
+	resp    *http.Response
+	flusher http.Flusher
+
+	framer   wire.Framer // its state where the bytes that were read end
+	stands   wire.Framer // its state where the caller's copy of the stream ends
+	held     int         // bytes of an incomplete event at the start of x.buf
+	most     int64       // events with text that a clamp allows, if bounded
+	bounded  bool
+	tallied  bool // tokens are counted
+	calls    bool // tool calls are counted, too
+	filtered bool // events reach the caller through x.answer.out
+	sent     bool // an event has gone out
+	known    bool // the model of an answer that is fetched again was checked
+}
+
+// run reads and passes on events until the stream is over. It returns what forward returns.
+func (r *relay) run() bool {
+	x, c := r.x, r.c
+	for {
+		n, err := r.read()
+		if err == errCut && c.state.Load() != running {
+			return r.broken(err)
+		}
+		r.filtered = x.answer.filtered()
+		if x.answer.under != x.g.current.Load() {
+			x.filters().reguard(c)
+			r.filtered = r.filtered || x.answer.filtered()
+		}
+		if n > 0 {
+			before := r.framer
+			ready, end, why := r.frame(r.held + n)
+			if why != nil {
+				return r.refuse(why, "")
+			}
+			if err == io.EOF && r.sent && !r.filtered {
+				ready, r.stands = 0, before // the last events go out in one write with the end of the answer
+			}
+			r.send(x.buf[:ready], &before)
+			err = r.hold(ready, end, err)
+		}
+		if err == io.EOF && r.filtered {
+			r.finishFilters()
+		}
+		switch {
+		case x.answer.hit != nil && c.state.Load() == running:
+			return r.refuseHit(x.answer.hit)
+		case err == nil && c.state.Load() == running:
+		case err == io.EOF && c.state.CompareAndSwap(running, done):
+			return r.complete()
+		default:
+			return r.broken(err)
+		}
+	}
+}
+
+// read reads the next bytes of the stream into x.buf, after the held ones. Unless some are held, it
+// waits without a buffer.
+func (r *relay) read() (int, error) {
+	x := r.x
+	if r.held == 0 && r.conn.Drained() {
+		giveBack(&x.buf)
+	}
+	if r.conn.Wait(r.resp); r.conn.Interrupted() {
+		return 0, errCut // a stop ends thousands at once: they need no buffer for that
+	}
+	if x.buf = x.buf[:cap(x.buf)]; len(x.buf) == 0 {
+		x.buf = borrow()
+	}
+	n, err := r.resp.Body.Read(x.buf[r.held:])
+	if n > 0 {
+		x.provider().heard()
+	}
+	return n, err
+}
+
+// frame looks at each event that is complete in the first size bytes of x.buf, and removes those
+// that are not for the caller. Then x.buf[:ready] has whole events, and x.buf[ready:end] the start
+// of the next. If why is set, the stream must not go on.
+func (r *relay) frame(size int) (ready, end int, why *reason) {
+	x, buf := r.x, r.x.buf
+	end = size
+	for at := r.held; at < end; {
+		k := r.framer.Frame(buf[at:end])
+		if k == 0 {
+			break
+		}
+		at += k
+		event := buf[ready:at]
+		if !r.observe(event) {
+			end, at = ready+copy(buf[ready:], buf[at:end]), ready
+			continue
+		}
+		if why := r.check(event); why != nil {
+			return 0, 0, why
+		}
+		if !r.filtered && x.answer.filtered() {
+			r.filtered = true
+			x.answer.out = append(x.answer.out, buf[:ready]...)
+		}
+		if r.filtered {
+			x.filters().write(r.c, event)
+		}
+		ready = at
+	}
+	return ready, end, nil
+}
+
+// observe shows an event to monitors, signals and limits. It reports false for an event with the
+// usage that only the gateway has asked for.
+func (r *relay) observe(event []byte) bool {
+	x := r.x
+	if x.tap.reads() {
+		x.signals().tapEvent(r.c, &r.framer, event)
+	}
+	notable := x.sieve.Notable(x.wr, event)
+	x.signals().observeEvent(&r.framer, event, notable)
+	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.Tally)
+}
+
+// check notes the tool calls and jobs that an event begins. It returns why the caller must not get
+// the event; nil if it may.
+func (r *relay) check(event []byte) (why *reason) {
+	x, c := r.x, r.c
+	if r.bounded && x.limits().says(&r.framer, event) > r.most {
+		x.g.bounds.Store(c.model, true)
+		return x.limits().unheld()
+	}
+	if x.called != nil && filter.MayCall(event) {
+		x.filters().recordCalls(c, &r.framer, event)
+	}
+	if x.begin.kind != "" && x.begin.work == nil {
+		x.jobs().noteEvent(c, &r.framer, event)
+	}
+	if x.rt.Answers && !r.known {
+		r.known, why = x.first(c, &r.framer, event)
+	}
+	return why
+}
+
+// send passes on whole events, or what the filters have released instead. before is the framer's
+// state before these events.
+func (r *relay) send(events []byte, before *wire.Framer) {
+	x := r.x
+	if r.filtered {
+		events = x.answer.out
+		x.filters().tellRedacted(r.c)
+	}
+	first := !r.sent
+	switch {
+	case len(events) == 0:
+	case r.pass(events):
+		if !r.filtered || first {
+			r.stands = r.framer
+		}
+	case !r.filtered:
+		r.stands = *before
+	}
+	x.answer.out = x.answer.out[:0]
+}
+
+// hold moves x.buf[from:to] to the start of x.buf, and makes room for more. It returns err, the
+// error of the last read, unless the event is too large.
+func (r *relay) hold(from, to int, err error) error {
+	buf := r.x.buf
+	if r.held = copy(buf, buf[from:to]); r.held < len(buf) || err != nil {
+		return err
+	}
+	if len(buf) >= maxEvent {
+		return errors.New("one event exceeds 16 MiB")
+	}
+	r.x.buf = append(buf, make([]byte, len(buf))...)
+	return nil
+}
+
+// finishFilters tells the filters that the stream is over, and passes on what they have held back.
+func (r *relay) finishFilters() {
+	x := r.x
+	if x.answer.hit != nil || r.c.state.Load() != running {
+		return
+	}
+	x.filters().finish(r.c, x.buf[:r.held])
+	x.filters().tellRedacted(r.c)
+	r.held = 0
+	if len(x.answer.out) > 0 {
+		r.pass(x.answer.out)
+	}
+	x.answer.out = x.answer.out[:0]
+}
+
+// first checks the model of a stored answer that is fetched again as a stream, by the first
+// event that has data. It reports whether this event had.
+func (x *exchange) first(c *call, framer *wire.Framer, event []byte) (bool, *reason) {
+	data, ok := framer.Data(event, x.scratch[:0])
+	if !ok {
+		return false, nil
+	}
+	why := x.jobs().retrieved(c, data, true)
+	if why == nil {
+		x.filters().reguard(c)
+	}
+	return true, why
+}
+
+// pass sends whole events to the caller, unless the call was ended, and reports whether it
+// did. After the first one, a sweep may end the stream.
+func (r *relay) pass(events []byte) bool {
+	x, c, first := r.x, r.c, !r.sent
+	c.out.Lock()
+	defer c.out.Unlock()
+	if c.state.Load() != running {
+		return false
+	}
+	if first {
+		x.provider().copyHead(c, r.resp, -1)
+		x.keepOnly(c, r.resp) // until now the call could be repeated
+		c.calls.Store(x.called)
+		x.timing.First = time.Since(c.began)
+	}
+	x.deadline(c)
+	openai.Follow(x.rt, &c.stands, events, first)
+	if _, err := x.w.Write(events); err != nil {
+		c.depart()
+	}
+	r.flusher.Flush()
+	r.sent = true
+	if first && x.rt.SSE {
+		c.sink, _ = x.w.(ender)
+	}
+	return true
+}
+
+// keepOnly frees what a running stream no longer needs: its request may have been large, and
+// it may run for an hour.
+func (x *exchange) keepOnly(c *call, resp *http.Response) {
+	if cap(x.body) > bufferSize {
+		x.signals().notePrompt(c)
+		x.body, x.env = nil, wire.Envelope{} // env refers to the body
+	}
+	x.sent, resp.Header = nil, nil
+	giveBack(&x.head)
+}
+
+// meter counts the tokens of one event and, if calls is set, the tool calls that begin in it.
+// It reports whether the event holds only the usage. Only a notable event can have usage.
+func (x *exchange) meter(framer *wire.Framer, event []byte, notable, calls bool) (alone bool) {
+	if !calls && (!notable || !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
+		x.counted++
+		return false
+	}
+	data, ok := framer.Data(event, x.scratch[:0])
+	if !ok {
+		return false
+	}
+	if x.wr.Usage(x.rt, data, &x.usage) && (bytes.Contains(data, []byte(`"choices":[]`)) || bytes.Contains(data, []byte(`"choices": []`))) {
+		return true
+	}
+	x.counted++
+	if calls {
+		x.agents().follow(data)
+	}
+	return false
+}

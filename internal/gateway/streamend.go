@@ -1,0 +1,136 @@
+package gateway
+
+import (
+	"net/http"
+	"runtime"
+	"time"
+
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/record"
+	"andon/internal/wire"
+)
+
+// afterEnd is the pause after the last event of a stream before more is sent: some clients
+// have to read that event by itself.
+const afterEnd = 50 * time.Millisecond
+
+// complete ends a stream that the provider has completed.
+func (r *relay) complete() bool {
+	x := r.x
+	r.conn.Release(r.resp)
+	x.jobs().over()
+	if x.usage.Output > 0 {
+		x.counted = 0 // the provider has reported it
+	}
+	if !r.sent {
+		x.provider().copyHead(r.c, r.resp, -1)
+	}
+	x.w.Write(x.buf[:r.held])
+	x.g.metrics.outcome(x, "ok")
+	return true
+}
+
+// refuseHit ends a stream in which a filter has matched.
+func (r *relay) refuseHit(hit *filter.Hit) bool {
+	x := r.x
+	why := x.filters().found(x.answer.under, x.answer.hitter, hit)
+	if hit.Cause == filter.Unreadable && hit.Err == nil {
+		why = &answerUnreadable
+	}
+	// If the tool was still on offer when the call was decided, the same call would be made
+	// without it now.
+	why.swept = why.swept || hit.Cause == filter.Tool && ruleOf(&x.verdict, hit.ID) == nil
+	if r.sent {
+		return r.refuse(why, "")
+	}
+	return r.refuse(why, x.filters().instead(r.c, x.answer.hitter, hit))
+}
+
+// refuse ends the stream with an error event. If the caller has received nothing yet, it withholds
+// the answer instead, so that the fallback can serve. It returns what forward returns.
+func (r *relay) refuse(why *reason, fallback string) bool {
+	if !r.sent {
+		r.conn.Close()
+		return r.x.deny(r.c, why, fallback)
+	}
+	r.c.mark(cut, why)
+	return r.broken(nil)
+}
+
+// deny withholds an answer from its caller, who has received nothing of it yet: run then
+// refuses the call or tries the fallback. It returns what forward has to return.
+func (x *exchange) deny(c *call, why *reason, fallback string) bool {
+	x.late, x.lateFallback = why, fallback
+	return false
+}
+
+// broken ends a stream that the provider did not complete or that was ended here. Before the
+// first event the caller has received nothing, and the call can still be answered in another
+// way. It returns what forward returns.
+func (r *relay) broken(err error) bool {
+	x, c, conn := r.x, r.c, r.conn
+	switch {
+	case !r.sent:
+		conn.Close()
+		if !c.state.CompareAndSwap(running, done) {
+			return false
+		}
+		x.signals().upstreamFailed(c)
+		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
+			Detail: "the provider broke off before the first event of its stream", Retry: true})
+		return true
+	case c.state.CompareAndSwap(running, done):
+		// The provider broke off: so the caller's connection is broken off, too.
+		conn.Close()
+		x.told.ended = record.Failed
+		x.signals().upstreamFailed(c)
+		x.g.log.Warn("upstream broke off in mid-stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
+		panic(http.ErrAbortHandler)
+	case c.state.Load() == gone:
+		conn.Close()
+		x.g.metrics.outcome(x, "client_gone")
+		panic(http.ErrAbortHandler)
+	}
+	return r.cut()
+}
+
+// cut ends a stream that was ended here, with the error event unless a sweep has written it.
+func (r *relay) cut() bool {
+	x, c, conn := r.x, r.c, r.conn
+	c.out.Lock()
+	told, again, stands, woken := c.told, c.again, c.stands, c.woken
+	c.sink = nil
+	c.out.Unlock()
+	var p *wire.Problem
+	if told {
+		<-woken // until then the processors are needed to tell other callers
+		// A stop wakes thousands of streams. All of them close the provider's side before any records its call.
+		conn.Close()
+		runtime.Gosched()
+		p = x.g.ending(c, c.why.Load(), again)
+	} else {
+		p = x.g.ended(c, c.why.Load())
+	}
+	p.Stands = stands
+	if !told {
+		x.head = r.stands.AppendEnd(x.head[:0], x.wr, x.rt, p)
+		x.deadline(c)
+		x.w.Write(x.head)
+		r.flusher.Flush()
+	}
+	conn.Close()
+	c.state.Store(done)
+	if x.head = x.wr.AppendAfterEnd(x.head[:0], x.rt, p); len(x.head) > 0 {
+		time.Sleep(afterEnd)
+		x.deadline(c)
+		x.w.Write(x.head) // sent together with the end when the handler returns
+	}
+	x.g.metrics.outcome(x, "cut")
+	x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
+	if x.rt.Breaks {
+		r.flusher.Flush()    // what a sweep could not write without blocking
+		time.Sleep(afterEnd) // some clients drop what they have not read when a stream breaks off
+		panic(http.ErrAbortHandler)
+	}
+	return true
+}

@@ -1,0 +1,303 @@
+package gateway
+
+import (
+	"bytes"
+	"net/http"
+	"runtime"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/guard"
+	"andon/internal/wire"
+)
+
+// patience is how long a call that was ended may take to stop by itself. Then its connections
+// are closed. Tests use other values.
+const patience = 100 * time.Millisecond
+
+// longestWake bounds the delay between a sweep and the waking of the streams that it ended.
+const longestWake = 200 * time.Millisecond
+
+// sweep checks every running call against the active policy, and ends those that it forbids.
+// It returns how many.
+//
+// It writes the last event of every stream that is at an event boundary, without waiting for
+// the stream's goroutine. It wakes the goroutines of the other calls, which then tell their
+// callers. So when sweep returns, every caller has been told or is being told.
+//
+// The goroutines of the streams, which close the connections to the provider, are woken last:
+// at once after a short sweep, and after a long one with a delay half as long as the sweep. Closing
+// thousands of connections would otherwise delay the last events that other gateways on the
+// same machine still write. A stream that its provider wakes earlier waits until then, too.
+func (g *Gateway) sweep(rl *ruleset) int {
+	if rl == nil {
+		return 0
+	}
+	start := time.Now()
+	now, mono := g.clock.Span()
+	stale := g.lease.Over(mono)
+	workers := make([]sweeper, min(runtime.GOMAXPROCS(0), len(g.live.shards)))
+	places := g.snapshots().places()
+	woken := make(chan struct{})
+	defer func() {
+		if woken != nil {
+			close(woken)
+		}
+	}()
+	var next atomic.Int32
+	var wg guard.Group
+	for i := range workers {
+		wg.Go(func() {
+			s := &workers[i]
+			*s = sweeper{g: g, rl: rl, now: now, mono: mono, stale: stale, began: start, woken: woken, flight: make(flight, places)}
+			for i := int(next.Add(1)) - 1; i < len(g.live.shards); i = int(next.Add(1)) - 1 {
+				g.live.each(i, s.look)
+			}
+		})
+	}
+	wg.Wait()
+	n := 0
+	var told []waker
+	for i := range workers {
+		s := &workers[i]
+		wakeAll(s.waiting)
+		told = append(told, s.told...)
+		n += len(s.waiting) + len(s.told)
+	}
+	took := time.Since(start)
+	g.metrics.sweep.Observe(took.Seconds())
+	later := time.Duration(0)
+	if took >= time.Millisecond && len(told) > 0 {
+		later = min(took/2, longestWake)
+		due := woken
+		woken = nil
+		time.AfterFunc(later, func() {
+			close(due)
+			g.guard.Do("waking of calls that were ended", func() { wakeAll(told) })
+		})
+	} else {
+		wakeAll(told)
+	}
+	if n > 0 {
+		g.metrics.cuts.Add(float64(n))
+		time.AfterFunc(later+g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
+	}
+	g.probes.sweep(rl)
+	g.captures.swept(start, workers)
+	g.holds.Recheck()
+	return n
+}
+
+func wakeAll(calls []waker) {
+	for _, w := range calls {
+		w.wake()
+	}
+}
+
+// force closes the connections of calls that were ended and did not stop by themselves.
+func (g *Gateway) force() {
+	now := time.Now()
+	g.live.all(func(c *call) {
+		if c.force(now) {
+			g.metrics.forced.Add(1)
+		}
+	})
+}
+
+type sweeper struct {
+	g         *Gateway
+	rl        *ruleset
+	now       correction.Span
+	mono      int64
+	stale     bool
+	told      []waker // streams whose last event the sweep has written
+	waiting   []waker // calls whose goroutines have to tell their callers
+	trial     trial
+	shared    map[*correction.Rule]*reason // for verdicts with one rule, which most have
+	templates map[lastEvents]*template
+	buf       []byte
+	began     time.Time
+	woken     <-chan struct{} // closed when the told streams are woken
+	flight    flight          // the running calls that it counted, before it ended any
+}
+
+// undecided ends a call if the decision on it has failed.
+var undecided = reason{status: http.StatusInternalServerError, code: "internal_error", detail: "the gateway failed to decide whether this call may continue"}
+
+func (s *sweeper) look(c *call) {
+	defer func() {
+		if p := recover(); p != nil { // the other calls are still checked
+			s.g.guard.Caught("decision on a running call", p)
+			if c.mark(cut, &undecided); c.state.Load() == cut {
+				s.waiting = append(s.waiting, waker{c.conn.Load(), c.cancel.Load()})
+			}
+		}
+	}()
+	s.flight.count(c, s.began)
+	why := s.forbids(c)
+	if why == nil {
+		return
+	}
+	w, ok := c.mark(cut, why)
+	if !ok {
+		return
+	}
+	if c.out.TryLock() { // else an event is being written, and its goroutine writes the end after it
+		s.end(c, why)
+	}
+	if c.told {
+		s.told = append(s.told, w)
+	} else {
+		s.waiting = append(s.waiting, w)
+	}
+}
+
+// end writes the last event of a stream that is at an event boundary, and unlocks c.out, which
+// the caller has locked.
+func (s *sweeper) end(c *call, why *reason) {
+	defer c.out.Unlock()
+	if c.sink != nil {
+		c.woken = s.woken
+		c.told = c.sink.End(s.lastEvents(c, why)) // false under TLS, or if more events have to follow: then the call's goroutine writes them
+	}
+}
+
+// lastEvents identifies the last events that several streams share.
+type lastEvents struct {
+	why   *reason
+	api   string
+	model *model
+	again bool   // the same call would be served now
+	offer string // the model that may serve instead
+	own   *call  // if the text describes what this call has asked for or used; else nil
+}
+
+// template is the text of these last events, with gaps for what differs between calls.
+type template struct {
+	text [][]byte
+	own  []int // after each text but the last: index in owns of what fills the gap
+	more bool  // further events have to follow
+}
+
+// owns are placeholders: for a request's id, for the part of a response that is repeated in
+// its last event, and for the numbers of the next two events.
+var owns = [...]string{"r-00000000-some-request", `,"some":"response"`, "4503599627370494", "4503599627370495"}
+
+// lastEvents returns the last events for a stream. They are rendered once for all streams that
+// end for the same reason, on the same API and model; then only the gaps are filled. more
+// reports whether further events have to follow.
+func (s *sweeper) lastEvents(c *call, why *reason) (events []byte, more bool) {
+	key := lastEvents{why, c.route.API, c.model, s.g.serves(c, why, s.now, s.stale, &s.trial), c.offered(why, s.now, &s.trial), nil}
+	if len(why.refused) > 0 {
+		if top := why.refused[0].Correction; top.Kind == correction.Rate || len(top.Params.Clamp) > 0 {
+			key.own = c
+		}
+	}
+	c.again = key.again
+	t := s.templates[key]
+	if t == nil {
+		// A copy without the caller: nothing of one call can get into the events of another.
+		like := &call{id: owns[0], model: c.model, wire: c.wire, route: c.route}
+		if key.own != nil {
+			like.req, like.retryAfter = c.req, c.retryAfter
+		}
+		p := s.g.ending(like, why, key.again)
+		p.Fallback = key.offer
+		p.Stands = wire.Position{Response: owns[1], Next: 4503599627370494}
+		t = &template{more: c.route.Breaks || len(c.wire.AppendAfterEnd(nil, c.route, p)) > 0}
+		t.cut(c.wire.AppendStreamEnd(nil, c.route, p))
+		if s.templates == nil {
+			s.templates = map[lastEvents]*template{}
+		}
+		s.templates[key] = t
+	}
+	s.buf = s.buf[:0]
+	for i, text := range t.text {
+		s.buf = append(s.buf, text...)
+		if i == len(t.own) {
+			break
+		}
+		switch own := t.own[i]; own {
+		case 0:
+			s.buf = append(s.buf, c.id...)
+		case 1:
+			s.buf = append(s.buf, c.stands.Response...)
+		default:
+			s.buf = strconv.AppendInt(s.buf, c.stands.Next+int64(own-2), 10)
+		}
+	}
+	return s.buf, t.more
+}
+
+func (t *template) cut(b []byte) {
+	for {
+		at, own := len(b), -1
+		for i, o := range owns {
+			if k := bytes.Index(b[:at], []byte(o)); k >= 0 {
+				at, own = k, i
+			}
+		}
+		t.text = append(t.text, b[:at])
+		if own < 0 {
+			return
+		}
+		t.own = append(t.own, own)
+		b = b[at+len(owns[own]):]
+	}
+}
+
+var keyGone = reason{status: http.StatusUnauthorized, code: "invalid_api_key", detail: "the API key of this call was revoked, or has expired"}
+
+func (s *sweeper) forbids(c *call) *reason {
+	if !s.g.admits(s.rl, c.caller, s.now) {
+		return &keyGone
+	}
+	if s.stale && c.model.OnStale != settings.Hold {
+		why := staleReason(s.rl)
+		why.swept = true
+		return why
+	}
+	q, v := &s.trial.req, &s.trial.verdict
+	*q = *c.asSent()
+	q.Live = true
+	s.rl.policy.Decide(q, s.now, v)
+	c.spare(s.rl, q, v)
+	switch len(v.Refused) {
+	case 0:
+		if len(c.others) > 0 {
+			if refused := c.decideOthers(s.rl, s.now, true, nil); refused != nil {
+				return &reason{ruleset: s.rl, refused: refused, swept: true}
+			}
+		}
+		s.g.deadlines.bound(c, v, s.rl, s.mono)
+		if pin := rolledBack(v, c.model); pin != nil {
+			return &reason{ruleset: s.rl, refused: []*correction.Rule{pin}, swept: true}
+		}
+		if refused := c.refusedAsAsked(s.rl.policy, s.now, &s.trial); refused != nil {
+			return &reason{ruleset: s.rl, refused: refused, swept: true}
+		}
+		return nil
+	case 1:
+		top := v.Refused[0]
+		if s.shared == nil {
+			s.shared = map[*correction.Rule]*reason{}
+		}
+		if s.shared[top] == nil {
+			s.shared[top] = &reason{ruleset: s.rl, refused: []*correction.Rule{top}, swept: true}
+		}
+		return s.shared[top]
+	}
+	return &reason{ruleset: s.rl, refused: append([]*correction.Rule(nil), v.Refused...), swept: true}
+}
+
+// rolledBack returns the pin that requires another version than the one that serves the call;
+// nil if there is none.
+func rolledBack(v *correction.Verdict, m *model) *correction.Rule {
+	if len(v.Pins) > 0 && m.Version != v.Pins[0].Correction.Params.Pin {
+		return v.Pins[0]
+	}
+	return nil
+}

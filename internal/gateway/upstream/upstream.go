@@ -1,0 +1,335 @@
+// Package upstream is the provider's side of the gateway: an HTTP/1.1 client that works on the
+// caller's goroutine.
+//
+// Each exchange owns one connection until that is released or closed. So any goroutine can end
+// the exchange at once, by interrupting the connection. Idle connections are stored in slots
+// that are accessed by single atomic operations: requests share no lock. A connection that waits
+// holds no buffer.
+//
+// A Host is safe for concurrent use. A Conn belongs to one exchange; only Interrupt and Close
+// may be called from other goroutines.
+package upstream
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/gateway/head"
+	"andon/internal/gateway/socket"
+)
+
+const (
+	slots       = 256              // idle connections for each host
+	dialTimeout = 10 * time.Second // to connect, including the TLS handshake
+	idleFor     = 55 * time.Second // common servers close idle connections after 60 s
+	resetWithin = 2 * time.Second  // after that, a provider that closes the connection may have processed the request
+	maxHead     = 64 << 10         // bytes of status line and header of an answer
+)
+
+// ErrReset reports that the provider had closed a reused connection before it answered: the
+// exchange may be repeated on a new one.
+var ErrReset = errors.New("upstream closed an idle connection")
+
+// Host is one provider address.
+type Host struct {
+	Name string // Host header
+
+	AnswerWithin time.Duration // how long it may take to begin an answer; 0: no limit. Host itself does not enforce it
+
+	Azure bool // it uses Azure's paths; for other hosts they are translated to OpenAI's
+
+	root    string // path of the base URL without the version at its end
+	version string // that version; "": callers' paths have it
+
+	addr string
+	tls  *tls.Config
+
+	// DialContext connects. Tests may replace it before the first exchange.
+	DialContext func(ctx context.Context, network, addr string) (net.Conn, error)
+
+	kept    [slots]atomic.Pointer[Conn]
+	retired atomic.Bool // no connection is kept any more
+}
+
+// New returns the host of a base URL: http or https, a host, and optionally a port and a path.
+// It does not connect.
+func New(base string) (*Host, error) {
+	u, err := url.Parse(base)
+	if err != nil {
+		return nil, fmt.Errorf("parse base url: %w", err)
+	}
+	h := &Host{Name: u.Host}
+	h.settle(u)
+	port := u.Port()
+	switch u.Scheme {
+	case "http":
+		if port == "" {
+			port = "80"
+		}
+	case "https":
+		if port == "" {
+			port = "443"
+		}
+		h.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
+	default:
+		return nil, fmt.Errorf("parse base url: scheme %q: must be http or https", u.Scheme)
+	}
+	h.addr = net.JoinHostPort(u.Hostname(), port)
+	h.DialContext = (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext
+	return h, nil
+}
+
+// Trust replaces the system's certificate authorities for this host. It must be called
+// before the first exchange.
+func (h *Host) Trust(authorities *x509.CertPool) {
+	if h.tls != nil {
+		h.tls.RootCAs = authorities
+	}
+}
+
+// Kept returns an idle connection, or nil.
+func (h *Host) Kept() *Conn {
+	for range 4 {
+		c := h.take()
+		if c == nil {
+			return nil
+		}
+		if time.Since(c.keptAt) < idleFor && c.alive() {
+			c.Reused = true
+			return c
+		}
+		c.Close()
+	}
+	return nil
+}
+
+// Dial returns a new connection. It includes the TLS handshake.
+func (h *Host) Dial(ctx context.Context) (*Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	nc, err := h.DialContext(ctx, "tcp", h.addr)
+	if err != nil {
+		return nil, fmt.Errorf("connect to upstream: %w", err)
+	}
+	sock := socket.New(nc)
+	c := &Conn{host: h, raw: sock, net: sock}
+	if h.tls != nil {
+		tc := tls.Client(sock, h.tls)
+		if err := tc.HandshakeContext(ctx); err != nil {
+			nc.Close()
+			return nil, fmt.Errorf("connect to upstream: %w", err)
+		}
+		c.net = tc
+	}
+	c.r = socket.NewReader(sock, &limited{c: c})
+	return c, nil
+}
+
+func (h *Host) take() *Conn {
+	at := rand.Uint32()
+	for i := range uint32(slots) {
+		s := &h.kept[(at+i)%slots]
+		if s.Load() == nil {
+			continue
+		}
+		if c := s.Swap(nil); c != nil {
+			return c
+		}
+	}
+	return nil
+}
+
+// CloseIdle closes the idle connections.
+func (h *Host) CloseIdle() {
+	for i := range h.kept {
+		if c := h.kept[i].Swap(nil); c != nil {
+			c.Close()
+		}
+	}
+}
+
+// Retire closes the idle connections, and from now on each other one when its exchange ends.
+func (h *Host) Retire() {
+	h.retired.Store(true)
+	h.CloseIdle()
+}
+
+// Prune closes connections that were idle for too long.
+func (h *Host) Prune() {
+	for i := range h.kept {
+		c := h.kept[i].Swap(nil)
+		if c == nil {
+			continue
+		}
+		if time.Since(c.keptAt) >= idleFor || !c.alive() || !h.kept[i].CompareAndSwap(nil, c) {
+			c.Close()
+		}
+	}
+}
+
+// Conn is one connection, used by one exchange at a time.
+type Conn struct {
+	Reused bool
+
+	host   *Host
+	raw    *socket.Conn
+	net    net.Conn // raw, or TLS on top of it
+	r      *socket.Reader
+	heads  head.Reader
+	keptAt time.Time
+	closed atomic.Bool
+	broken atomic.Bool // interrupted: must not be reused
+	head   int         // bytes that the head of an answer may still have; -1: not reading a head
+	got    bool        // a byte of the answer has arrived
+	sentAt time.Time   // when the last request was sent
+}
+
+// limited limits the size of an answer's head, so that a provider cannot fill the memory.
+type limited struct{ c *Conn }
+
+func (l *limited) Read(p []byte) (int, error) {
+	if l.c.head == 0 {
+		return 0, errors.New("answer head exceeds 64 KiB")
+	}
+	if l.c.head > 0 && len(p) > l.c.head {
+		p = p[:l.c.head]
+	}
+	n, err := l.c.net.Read(p)
+	if n > 0 {
+		l.c.got = true
+		if l.c.head > 0 {
+			l.c.head -= n
+		}
+	}
+	return n, err
+}
+
+// Send writes the head and the body of a request. It may use the capacity behind head to send
+// both in one write; head itself is not changed.
+func (c *Conn) Send(head, body []byte) error {
+	var err error
+	c.sentAt = time.Now()
+	switch {
+	case len(body) == 0:
+		_, err = c.net.Write(head)
+	case cap(head)-len(head) >= len(body):
+		_, err = c.net.Write(append(head, body...))
+	default:
+		bufs := net.Buffers{head, body}
+		to := c.net
+		if to == c.raw {
+			to = c.raw.Conn // which writes both in one call
+		}
+		_, err = bufs.WriteTo(to)
+	}
+	if err != nil {
+		if c.Reused && !c.broken.Load() {
+			return ErrReset
+		}
+		return fmt.Errorf("send to upstream: %w", err)
+	}
+	return nil
+}
+
+// post tells http.ReadResponse the method of the request: it is never HEAD.
+var post = &http.Request{Method: http.MethodPost}
+
+// Receive reads the head of the answer. The caller has to read the body to its end, on the
+// same goroutine. Interim answers (1xx) are skipped. The answer may be stored in m. It is not part
+// of the connection, since it is still used after Release.
+func (c *Conn) Receive(m *head.Response) (*http.Response, error) {
+	c.head, c.got = maxHead, false
+	c.r.Wait() // an error comes again below
+	b, _ := c.r.Peek(c.r.Buffered())
+	if n, ok := c.heads.Response(b, m); ok {
+		c.head = -1
+		c.r.Discard(n)
+		return m.With(&c.r.Reader), nil
+	}
+	for {
+		resp, err := http.ReadResponse(&c.r.Reader, post)
+		if err != nil {
+			if c.Reused && !c.got && !c.broken.Load() && time.Since(c.sentAt) < resetWithin {
+				return nil, ErrReset
+			}
+			if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
+				return nil, errors.New("receive from upstream: connection closed before an answer")
+			}
+			return nil, fmt.Errorf("receive from upstream: %w", err)
+		}
+		if resp.StatusCode >= 100 && resp.StatusCode < 200 {
+			if resp.StatusCode == http.StatusSwitchingProtocols {
+				return nil, errors.New("receive from upstream: it switched protocols without being asked")
+			}
+			continue
+		}
+		c.head = -1
+		return resp, nil
+	}
+}
+
+// Drained reports whether all that has arrived was read, so that Wait may block.
+func (c *Conn) Drained() bool { return c.r.Buffered() == 0 }
+
+// Wait blocks until reading the body of resp would bring bytes or an error. It must not be called
+// after the body has returned an error or its end.
+func (c *Conn) Wait(resp *http.Response) {
+	if resp.Body != http.NoBody {
+		c.heads.Forget() // an answer that is waited for goes on for long
+		c.r.Wait()       // an error comes again from the body
+	}
+}
+
+// Interrupt makes pending reads and writes on the connection return a timeout error. The
+// connection cannot be reused afterwards. It makes no system call.
+func (c *Conn) Interrupt() {
+	c.broken.Store(true)
+	c.raw.SetDeadline(time.Unix(1, 0))
+}
+
+// Interrupted reports whether Interrupt was called.
+func (c *Conn) Interrupted() bool { return c.broken.Load() }
+
+// Close closes the connection at once.
+func (c *Conn) Close() {
+	if c.closed.CompareAndSwap(false, true) {
+		c.raw.Close()
+	}
+}
+
+// Release makes the connection available for reuse. resp is the answer that was read to its
+// end. If the answer forbids reuse, or unread bytes are left, Release closes the connection.
+func (c *Conn) Release(resp *http.Response) {
+	if resp.Close || c.broken.Load() || c.r.Buffered() > 0 || resp.ContentLength < 0 && len(resp.TransferEncoding) == 0 {
+		c.Close()
+		return
+	}
+	c.r.Rest()
+	c.keptAt = time.Now()
+	at := rand.Uint32()
+	for i := range uint32(slots) {
+		if c.host.kept[(at+i)%slots].CompareAndSwap(nil, c) {
+			if c.host.retired.Load() {
+				c.host.CloseIdle()
+			}
+			return
+		}
+	}
+	c.Close()
+}
+
+// alive checks an idle connection. If the provider has closed it or has sent anything, it
+// cannot be used for a request that must not be sent twice.
+func (c *Conn) alive() bool {
+	return !c.closed.Load() && !c.broken.Load() && c.raw.Silent()
+}

@@ -1,0 +1,264 @@
+package credential
+
+import (
+	"bytes"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"andon/internal/lib/durable"
+)
+
+// freshFor is how long a prepared authority can still be announced.
+const freshFor = 30 * 24 * time.Hour
+
+// Authorities are an installation's own certificate authorities: the current one and, during a
+// rotation, the next one too. The ledger decides which of them are trusted, see Believe; the
+// files hold the keys, which must not be in the ledger:
+//
+//	FILE        key and certificate of the current authority
+//	FILE.next   those of the next one, created before it is announced
+//	FILE.seed   the seed that secrets are derived from, saved before the first key is replaced
+//	FILE.crt    the trusted certificates, for clients
+//
+// Each file is replaced by one durable rename, after the ledger entry. After a crash, Believe
+// brings the files to the state that the ledger says.
+type Authorities struct {
+	file, name string
+	now        func() time.Time
+
+	mu   sync.Mutex // held while files are changed
+	owed bool       // the current authority is still in FILE.next, since renaming it has failed
+	set  atomic.Pointer[authorities]
+}
+
+// authorities is immutable after it was stored in Authorities.set.
+type authorities struct {
+	current *CA
+	next    *CA            // nil: none was prepared
+	both    bool           // next is trusted as well
+	pool    *x509.CertPool // the trusted authorities
+}
+
+func (s *authorities) ready() *authorities {
+	s.pool = s.current.Pool()
+	if s.both {
+		s.pool.AddCert(s.next.cert)
+	}
+	return s
+}
+
+func (s *authorities) pem() []byte {
+	if s.both {
+		return append(s.next.PEM(), s.current.PEM()...)
+	}
+	return s.current.PEM()
+}
+
+// OpenAuthorities reads the authorities from file and the files beside it, or creates the
+// first one. Until Believe is called, the authorities in FILE.crt are trusted.
+func OpenAuthorities(file, name string, now func() time.Time) (*Authorities, error) {
+	a := &Authorities{file: file, name: name, now: now}
+	current, err := loadOrCreate(file, name, now)
+	if err != nil {
+		return nil, err
+	}
+	s := &authorities{current: current}
+	s.next, err = loadCA(file+".next", now)
+	if errors.Is(err, fs.ErrNotExist) {
+		s.next, err = nil, current.ended(file)
+	}
+	if err != nil {
+		return nil, err
+	}
+	public, err := os.ReadFile(file + ".crt")
+	s.both = err == nil && s.next != nil && bytes.Contains(public, s.next.PEM())
+	a.set.Store(s.ready())
+	return a, publish(file, s.pem())
+}
+
+// Current returns the current authority. It issues the listeners' certificates until it is
+// withdrawn.
+func (a *Authorities) Current() *CA { return a.set.Load().current }
+
+// Next returns the authority that is also trusted and will replace the current one; nil: there
+// is none.
+func (a *Authorities) Next() *CA {
+	if s := a.set.Load(); s.both {
+		return s.next
+	}
+	return nil
+}
+
+// Prepared returns the next authority, announced or not; nil: there is none.
+func (a *Authorities) Prepared() *CA { return a.set.Load().next }
+
+// Certificate returns the current authority's certificate.
+func (a *Authorities) Certificate() *x509.Certificate { return a.Current().cert }
+
+// Pool returns the trusted authorities. The pointer changes only when they change.
+func (a *Authorities) Pool() *x509.CertPool { return a.set.Load().pool }
+
+// PEM returns the trusted certificates for clients.
+func (a *Authorities) PEM() []byte { return a.set.Load().pem() }
+
+// Derive returns a secret of the installation for a purpose, 32 bytes in hex. It does not
+// change when the authority is replaced.
+func (a *Authorities) Derive(purpose string) (string, error) {
+	seed, err := a.seed()
+	if err != nil {
+		return "", err
+	}
+	return derive(seed, purpose)
+}
+
+func (a *Authorities) seed() ([]byte, error) {
+	seed, err := readPrivate(a.file + ".seed")
+	if errors.Is(err, fs.ErrNotExist) {
+		return a.Current().seed()
+	}
+	if err == nil && len(seed) != 32 {
+		err = fmt.Errorf("%s.seed has %d bytes, not 32", a.file, len(seed))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("derive secret: %w", err)
+	}
+	return seed, nil
+}
+
+// Prepare creates the authority that can come next, or returns the one that was created less
+// than 30 days ago. It is not trusted before it is announced in the ledger.
+func (a *Authorities) Prepare() (*CA, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	s := a.set.Load()
+	switch {
+	case s.both:
+		return nil, errors.New("prepare certificate authority: one is already announced")
+	case s.next != nil && a.now().Before(s.next.cert.NotBefore.Add(skew+freshFor)):
+		return s.next, nil
+	}
+	if a.owed { // FILE.next still holds the current key, which would be overwritten
+		if err := a.promote(); err != nil {
+			return nil, err
+		}
+	}
+	// Save the seed, so that derived secrets stay the same when the key is replaced.
+	seed, err := a.seed()
+	if err == nil {
+		err = WriteFile(a.file+".seed", seed, 0o600)
+	}
+	if err != nil {
+		return nil, err
+	}
+	file := a.file + ".next"
+	if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("prepare certificate authority: %w", err)
+	}
+	next, err := loadOrCreate(file, a.name, a.now)
+	if err != nil {
+		return nil, err
+	}
+	a.set.Store((&authorities{current: s.current, next: next}).ready())
+	return next, nil
+}
+
+// Trust makes the authorities trusted that the ledger names by their fingerprints. current
+// is "" if the ledger names none: then the one in the file stays. next is "" if there is none.
+// If a key is missing, Trust returns an error and trusts those that it has.
+func (a *Authorities) Trust(current, next string) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	was := a.set.Load()
+	s := &authorities{current: was.current, next: was.next}
+	var errs []error
+	if current != "" && Fingerprint(s.current.cert) != current {
+		if s.next == nil || Fingerprint(s.next.cert) != current {
+			errs = append(errs, fmt.Errorf("the ledger names %s as the current certificate authority, but %s holds %s", current, a.file, Fingerprint(s.current.cert)))
+		} else {
+			if err := a.promote(); err != nil { // it is current in memory; the next call of Prepare or the next start retries the rename
+				errs = append(errs, err)
+			}
+			s.current, s.next = s.next, nil
+		}
+	}
+	switch {
+	case next == "" && was.both && s.next != nil: // the rotation was cancelled
+		if err := os.Remove(a.file + ".next"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			errs = append(errs, fmt.Errorf("remove certificate authority: %w", err))
+		}
+		s.next = nil
+	case next != "" && (s.next == nil || Fingerprint(s.next.cert) != next):
+		errs = append(errs, fmt.Errorf("the ledger names %s as the next certificate authority, but its key is not in %s.next", next, a.file))
+	default:
+		s.both = next != ""
+	}
+	if err := publish(a.file, s.pem()); err != nil {
+		errs = append(errs, err)
+	}
+	if s.current != was.current || s.next != was.next || s.both != was.both {
+		a.set.Store(s.ready())
+	}
+	return errors.Join(errs...)
+}
+
+// promote replaces the current authority's file by the next one's. The old key is deleted by
+// that.
+func (a *Authorities) promote() error {
+	err := os.Rename(a.file+".next", a.file)
+	if again := a.owed && errors.Is(err, fs.ErrNotExist); err == nil || again { // renamed earlier, and not synced yet
+		err = durable.SyncDir(filepath.Dir(a.file))
+	}
+	if a.owed = err != nil; a.owed {
+		return fmt.Errorf("put certificate authority in place: %w", err)
+	}
+	return nil
+}
+
+// Holder returns the gateway that a client certificate names, and the fingerprint of the
+// authority that issued it. It returns an error if that authority is not trusted or the
+// certificate is not valid now.
+func (a *Authorities) Holder(cert *x509.Certificate) (id Identity, authority string, err error) {
+	chains, err := cert.Verify(x509.VerifyOptions{Roots: a.Pool(), CurrentTime: a.now(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+	if err != nil {
+		return Identity{}, "", fmt.Errorf("verify certificate: %w", clocked(err))
+	}
+	id, err = Of(cert)
+	if err == nil && (id.Role != RoleGateway || id.ID == "") {
+		err = errors.New("the certificate is not that of a gateway")
+	}
+	return id, Fingerprint(chains[0][len(chains[0])-1]), err
+}
+
+// Issued returns a source of listener certificates that the current authority issues.
+func (a *Authorities) Issued(id Identity, hosts []string) (*Issued, error) {
+	s := &Issued{ca: a.Current, id: id, hosts: hosts}
+	_, err := s.Certificate()
+	return s, err
+}
+
+// With returns a function for a pool of the trusted authorities and those that more returns.
+// It follows changes of both.
+func (a *Authorities) With(more func() *x509.CertPool) func() *x509.CertPool {
+	type both struct{ ours, more, all *x509.CertPool }
+	var last atomic.Pointer[both]
+	return func() *x509.CertPool {
+		s, m := a.set.Load(), more()
+		if l := last.Load(); l != nil && l.ours == s.pool && l.more == m {
+			return l.all
+		}
+		all := m.Clone()
+		all.AddCert(s.current.cert)
+		if s.both {
+			all.AddCert(s.next.cert)
+		}
+		last.Store(&both{s.pool, m, all})
+		return all
+	}
+}

@@ -1,0 +1,278 @@
+package detect
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"andon/internal/lib/guard"
+)
+
+// Types of classifier.
+const (
+	Moderation     = "moderation"     // POST URL/moderations
+	Chat           = "chat"           // POST URL/chat/completions
+	Classification = "classification" // POST URL; see labels.go
+)
+
+// Limits of a Classifier.
+const (
+	DefaultTimeout = 2 * time.Second
+	MaxTimeout     = time.Minute
+	MaxPolicy      = 16 << 10 // bytes of Config.Policy
+	window         = 32 << 10 // bytes of text in one request
+	overlap        = 2 << 10  // bytes that two consecutive windows share
+	atOnce         = 4        // concurrent requests for one text
+	maxAnswer      = 64 << 10 // maximum bytes of a response
+)
+
+// Config configures a Classifier.
+type Config struct {
+	Type     string        // Moderation, Chat or Classification
+	URL      string        // base URL of an OpenAI-compatible API with its version: https://api.example.com/v1. Classification: the endpoint itself
+	Key      string        // API key; empty: none is sent
+	Header   string        // header for Key, which is sent unchanged; empty: Authorization, as a bearer token
+	Model    string        // name of the model
+	Category string        // Moderation: the category whose score is used; empty: the highest score. Classification: the label or class
+	Policy   string        // Chat: description of the texts to find
+	Timeout  time.Duration // for a whole text; 0: DefaultTimeout; at most MaxTimeout
+}
+
+// Classifier asks an endpoint how well a text matches a category or policy. It is safe for
+// concurrent use and reuses connections. The text is sent only to this endpoint: redirects are
+// not followed.
+type Classifier struct {
+	config Config
+	url    string
+	client *http.Client
+}
+
+// Failure is the reason why a text has no score.
+type Failure string
+
+// Reasons in a *ScoreError.
+const (
+	Timeout     Failure = "timeout"     // no response in time
+	Cancelled   Failure = "cancelled"   // the caller's context was cancelled
+	Unreachable Failure = "unreachable" // the connection failed or was interrupted
+	Refused     Failure = "refused"     // a response with a status other than 200
+	Malformed   Failure = "malformed"   // a response that does not have the expected form
+)
+
+// ScoreError says why a text has no score. It contains neither the key nor the text, nor any
+// part of the endpoint's response.
+type ScoreError struct {
+	Failure Failure
+	Status  int // HTTP status, if Failure is Refused
+	Detail  string
+	cause   error
+}
+
+func (e *ScoreError) Error() string {
+	return "classify text: " + string(e.Failure) + ": " + e.Detail
+}
+
+// Unwrap returns the context's error, if it ended the call.
+func (e *ScoreError) Unwrap() error { return e.cause }
+
+// NewClassifier validates c. Errors have the type *Error.
+func NewClassifier(c Config) (*Classifier, error) {
+	u, err := url.Parse(c.URL)
+	switch {
+	case c.Type != Moderation && c.Type != Chat && c.Type != Classification:
+		return nil, &Error{"type", fmt.Sprintf("unknown type %q; moderation, chat and classification are allowed", c.Type)}
+	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "":
+		return nil, &Error{"url", "must be http:// or https://, a host, and optionally a path; put credentials into key"}
+	case c.Model == "":
+		return nil, &Error{"model", "is missing: name the model that classifies"}
+	case strings.ContainsFunc(c.Key, func(r rune) bool { return r <= ' ' || r > '~' }):
+		return nil, &Error{"key", "has characters that a header cannot carry; visible ASCII is allowed"}
+	case c.Type == Chat && strings.TrimSpace(c.Policy) == "":
+		return nil, &Error{"policy", "is missing: describe the texts to find"}
+	case c.Type == Chat && c.Category != "":
+		return nil, &Error{"category", "is only for moderation; for chat use policy"}
+	case c.Type != Chat && c.Policy != "":
+		return nil, &Error{"policy", "is only for chat; for moderation use category"}
+	case len(c.Policy) > MaxPolicy || !utf8.ValidString(c.Policy):
+		return nil, &Error{"policy", fmt.Sprintf("must be UTF-8 of at most %d bytes", MaxPolicy)}
+	case c.Timeout < 0 || c.Timeout > MaxTimeout:
+		return nil, &Error{"timeout", fmt.Sprintf("is %v; 1ns to %v are allowed, and 0 for %v", c.Timeout, MaxTimeout, DefaultTimeout)}
+	}
+	if err := checkLabel(&c); c.Type == Classification && err != nil {
+		return nil, err
+	}
+	if c.Timeout == 0 {
+		c.Timeout = DefaultTimeout
+	}
+	path := map[string]string{Moderation: "moderations", Chat: "chat/completions"}[c.Type]
+	return &Classifier{config: c, url: u.JoinPath(path).String(), client: &http.Client{
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Transport: &http.Transport{
+			Proxy:                  http.ProxyFromEnvironment,
+			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
+			ForceAttemptHTTP2:      true,
+			DisableCompression:     true,
+			MaxIdleConnsPerHost:    64,
+			IdleConnTimeout:        90 * time.Second,
+			MaxResponseHeaderBytes: maxAnswer,
+		},
+	}}, nil
+}
+
+// Close closes the idle connections.
+func (c *Classifier) Close() { c.client.CloseIdleConnections() }
+
+// Score returns how well text matches, from 0 to 1. A long text is sent in overlapping
+// windows, and the highest score is returned. The empty text scores 0. Errors have the type
+// *ScoreError; the caller decides how to treat a text without a score.
+func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	outer := ctx
+	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
+	defer cancel()
+	var (
+		wg    guard.Group
+		mu    sync.Mutex
+		high  float64
+		first *ScoreError
+		room  = make(chan struct{}, atOnce)
+	)
+	for w := range c.windows(text) {
+		room <- struct{}{}
+		if ctx.Err() != nil {
+			<-room
+			mu.Lock()
+			if first == nil {
+				first = ended(outer)
+			}
+			mu.Unlock()
+			break
+		}
+		// Each goroutine ends when ctx ends; the first failure cancels it.
+		wg.Go(func() {
+			defer func() { <-room }()
+			score, err := c.ask(ctx, outer, w)
+			mu.Lock()
+			defer mu.Unlock()
+			if err != nil && first == nil {
+				first = err
+				cancel()
+			}
+			high = max(high, score)
+		})
+	}
+	wg.Wait()
+	if first != nil {
+		return 0, first
+	}
+	return high, nil
+}
+
+// windows yields the parts of text for the requests, divided between characters.
+func (c *Classifier) windows(text string) func(yield func(string) bool) {
+	window, overlap := window, overlap
+	if c.config.Type == Classification {
+		window, overlap = labelWindow, labelOverlap
+	}
+	return func(yield func(string) bool) {
+		for len(text) > window {
+			if !yield(text[:boundary(text, window)]) {
+				return
+			}
+			text = text[boundary(text, window-overlap):]
+		}
+		yield(text)
+	}
+}
+
+// boundary returns the start of the character that contains byte i of text.
+func boundary(text string, i int) int {
+	for n := 0; n < utf8.UTFMax-1 && i > 0 && !utf8.RuneStart(text[i]); n++ {
+		i--
+	}
+	return i
+}
+
+// ended returns the error for the end of a context: the caller's, or else the timeout of
+// Score.
+func ended(outer context.Context) *ScoreError {
+	if errors.Is(outer.Err(), context.Canceled) {
+		return &ScoreError{Failure: Cancelled, Detail: "the caller cancelled the request", cause: context.Canceled}
+	}
+	return &ScoreError{Failure: Timeout, Detail: "no response in time", cause: context.DeadlineExceeded}
+}
+
+func (c *Classifier) ask(ctx, outer context.Context, text string) (float64, *ScoreError) {
+	body, err := c.request(text)
+	if err != nil {
+		return 0, &ScoreError{Failure: Malformed, Detail: "the request cannot be encoded"}
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, bytes.NewReader(body))
+	if err != nil {
+		return 0, &ScoreError{Failure: Unreachable, Detail: "the request cannot be created"}
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("Accept", "application/json")
+	switch {
+	case c.config.Key == "":
+	case c.config.Header != "":
+		req.Header.Set(c.config.Header, c.config.Key)
+	default:
+		req.Header.Set("Authorization", "Bearer "+c.config.Key)
+	}
+	res, err := c.client.Do(req)
+	if err != nil {
+		return 0, broken(ctx, outer, err)
+	}
+	defer res.Body.Close()
+	// The whole response is read so that the connection can be reused.
+	answer, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer+1))
+	switch {
+	case err != nil:
+		return 0, broken(ctx, outer, err)
+	case res.StatusCode != http.StatusOK:
+		return 0, &ScoreError{Failure: Refused, Status: res.StatusCode, Detail: fmt.Sprintf("the endpoint answered with status %d", res.StatusCode)}
+	case len(answer) > maxAnswer:
+		return 0, malformed("the response is longer than %d bytes", maxAnswer)
+	}
+	switch {
+	case c.config.Type == Moderation:
+		return readModeration(answer, c.config.Category)
+	case c.config.Type == Chat:
+		return readChat(answer)
+	case byIndex(c.url):
+		return readClasses(answer, c.config.Category)
+	}
+	return readLabels(answer, c.config.Category)
+}
+
+// broken returns the error for a failed connection. It keeps only the kind of err, since its
+// text may contain URLs and data from the server.
+func broken(ctx, outer context.Context, err error) *ScoreError {
+	if ctx.Err() != nil {
+		return ended(outer)
+	}
+	if t, ok := errors.AsType[net.Error](err); ok && t.Timeout() {
+		return ended(outer)
+	}
+	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return &ScoreError{Failure: Unreachable, Detail: "the endpoint's certificate is not trusted"}
+	}
+	return &ScoreError{Failure: Unreachable, Detail: "the connection failed or was interrupted"}
+}
+
+func malformed(format string, args ...any) *ScoreError {
+	return &ScoreError{Failure: Malformed, Detail: fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,379 @@
+package list
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"andon/internal/lib/textfile"
+)
+
+// Format says how to read the text of a list.
+type Format struct {
+	// Column selects one column of a table: the name in its header, or its number from 1.
+	// AllColumns selects every value. "" selects a column automatically if the choice is
+	// clear.
+	Column string
+	// Lines reads every non-empty line as one entry, whatever it contains.
+	Lines bool
+	// Strict returns an error if the text may be a table and Column and Lines do not say how
+	// to read it. Otherwise such lines are read as entries, unchanged.
+	Strict bool
+}
+
+// AllColumns is the value of Column that selects every value of a table.
+const AllColumns = "all"
+
+// Options control how Load reads a text.
+type Options struct {
+	Format
+	// Like gives the new set the same key as another one, so that the two can be compared;
+	// nil: a new key.
+	Like *Set
+	// Cleared has the hashes of entries that were removed by hand (see Set.Hashes). Load
+	// reports those that are in the text again and not in Like. It leaves out those whose
+	// value is true, and all of them if Keep is set.
+	Cleared map[uint64]bool
+	Keep    bool
+	// Entry is called for each entry before it is added, and returns the text to add; nil:
+	// entries are added unchanged. An error stops the load and is returned with the line.
+	Entry func(entry string) (string, error)
+}
+
+// Report says what Load has read.
+type Report struct {
+	Entries      int      // distinct entries; spellings of the same user count once, though the set contains each of them
+	Added        int      // entries that Like does not have
+	Column       string   // the column that was read, by name or number; "" if lines were read
+	First, Last  string   // entries
+	Comments     int      // lines that were skipped because they begin with "#"
+	Above        int      // lines that were skipped up to the header of a table
+	Heading      string   // entry from the first row that may be a column name
+	Unclear      string   // why the column that was selected by its name may be the wrong one
+	Repeated     int      // of a table: how many rows have the same entry, if these are most of them
+	Orgs         string   // of a table of users: the name of a column that has several orgs
+	Empty        Rows     // rows that have values, but none in the column
+	Joined       Rows     // lines that look like rows of the table, and were read as a part of a quoted value
+	Quoted       Rows     // lines in quotation marks that were read whole, because of Format.Lines
+	Several      Rows     // cells that seem to have several entries, and were read as one
+	SeveralFirst string   // the first of them
+	Grouped      Rows     // cells that seem to be numbers with thousands separators, and were read as they are
+	Totals       Rows     // rows that seem to have totals, or the header again, and were read as entries
+	Tabular      int      // first line that looks like a row of a table and was read as an entry; 0: none
+	Back         []string // entries that were removed by hand and are in the text again, at most maxBack
+	BackCount    int
+	StayOff      Rows // entries that were left out because they must stay off the list
+}
+
+// Rows counts rows of one kind, and has the line numbers of the first maxLines.
+type Rows struct {
+	Count int
+	Lines []int
+}
+
+func (r *Rows) add(line int) {
+	if r.Count++; len(r.Lines) < maxLines {
+		r.Lines = append(r.Lines, line)
+	}
+}
+
+const (
+	maxBack  = 20
+	maxLines = 10
+)
+
+// reading is the state of one call of Load.
+type reading struct {
+	Options
+	Report
+	set     *Set
+	line    int      // where the row that is being read begins
+	leading []string // the first entries, at most looked
+	spelled []uint64 // hashes of users as they were written, if that differs from the canonical form, which is in set
+}
+
+// Load reads a list from text as people and spreadsheets save it: one entry per line, or a
+// table with the entries in one column. An invalid line gives a [LineError].
+func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
+	s, err := newSet(dimension)
+	if err != nil {
+		return nil, nil, err
+	}
+	if o.Like != nil {
+		s.key = o.Like.key
+	}
+	in := bufio.NewReaderSize(textfile.NewReader(r), bufferBytes)
+	sample, err := in.Peek(bufferBytes)
+	if err != nil && err != io.EOF {
+		return nil, nil, readError(err, 1)
+	}
+	x := &reading{Options: o, set: s}
+	if endsInCarriage(sample) {
+		in = bufio.NewReaderSize(carriage{in}, bufferBytes)
+		if sample, err = in.Peek(bufferBytes); err != nil && err != io.EOF {
+			return nil, nil, readError(err, 1)
+		}
+	}
+	if o.Lines {
+		err = x.lines(in, nil)
+	} else if err = foreign(sample, o.Strict); err == nil {
+		var t *table
+		if t, err = x.layout(sample); err == nil && t != nil {
+			err = x.table(in, t)
+		} else if err == nil {
+			err = x.lines(in, s.tabular)
+		}
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(s.hashes) == 0 && x.Comments > 0 {
+		return nil, nil, fmt.Errorf("%w: all %d lines begin with #, which makes them comments", ErrEmpty, x.Comments)
+	}
+	if x.Heading == "" && x.Above == 0 && !o.Lines && o.Column != AllColumns {
+		x.Heading = unknownHeading(dimension, x.leading)
+	}
+	x.count()
+	s.hashes = append(s.hashes, x.spelled...)
+	set, err := s.seal()
+	return set, &x.Report, err
+}
+
+// count counts the entries. It must be called before the hashes of other spellings are added,
+// so that a user in two spellings counts once.
+func (x *reading) count() {
+	sortHashes(x.set.hashes)
+	if x.Column != "" {
+		x.Repeated = majority(x.set.hashes)
+	}
+	x.set.hashes = slices.Compact(x.set.hashes)
+	x.Entries, x.Added = len(x.set.hashes), len(x.set.hashes)
+	if x.Like != nil {
+		x.set.walk(x.Like, func(_ uint64, in, was bool) {
+			if in && was {
+				x.Added--
+			}
+		})
+	}
+}
+
+// majority returns how often the hash occurs that makes up more than half of sorted; 0 if there is
+// none, or it occurs less than three times.
+func majority(sorted []uint64) int {
+	if len(sorted) == 0 {
+		return 0
+	}
+	h := sorted[len(sorted)/2]
+	from, _ := slices.BinarySearch(sorted, h)
+	n := 0
+	for from+n < len(sorted) && sorted[from+n] == h {
+		n++
+	}
+	if n < 3 || 2*n <= len(sorted) {
+		return 0
+	}
+	return n
+}
+
+// endsInCarriage reports whether lines end in "\r" alone, as spreadsheets on a Mac write them. Their
+// quoted values can still contain "\n".
+func endsInCarriage(sample []byte) bool {
+	if bytes.IndexByte(sample, '\n') < 0 {
+		return bytes.IndexByte(sample, '\r') >= 0
+	}
+	quoted, alone, feeds := false, 0, 0
+	for i, b := range sample {
+		switch {
+		case b == '"':
+			quoted = !quoted
+		case quoted:
+		case b == '\n':
+			feeds++
+		case b == '\r' && i+1 < len(sample) && sample[i+1] != '\n':
+			alone++
+		}
+	}
+	return alone > feeds
+}
+
+// carriage is a reader that replaces "\r" by "\n".
+type carriage struct{ r io.Reader }
+
+func (c carriage) Read(p []byte) (int, error) {
+	n, err := c.r.Read(p)
+	for i, b := range p[:n] {
+		if b == '\r' {
+			p[i] = '\n'
+		}
+	}
+	return n, err
+}
+
+func readError(err error, line int) error {
+	var bad *textfile.Error
+	if errors.As(err, &bad) {
+		return &LineError{Line: bad.Line, Detail: bad.Cause + "; " + bad.Fix}
+	}
+	return fmt.Errorf("read list, line %d: %w", line, err)
+}
+
+// foreign returns an error for other kinds of files, such as the error page of a server, which
+// is easily saved instead of a list.
+func foreign(sample []byte, strict bool) error {
+	head := strings.ToLower(string(bytes.TrimSpace(sample[:min(len(sample), 512)])))
+	for _, f := range []struct {
+		begins, name string
+		always       bool
+	}{{"<!doctype html", "a web page", true}, {"<html", "a web page", true}, {"<?xml", "an XML document", true}, {"<", "a web page or another document", false},
+		{"{", "JSON", false}, {"[{", "JSON", false}, {`["`, "JSON", false}} {
+		if strings.HasPrefix(head, f.begins) && (f.always || strict) {
+			return &LineError{Line: 1, Detail: "this looks like " + f.name + ", not like a list; nothing was changed"}
+		}
+	}
+	return nil
+}
+
+// lines reads each line as an entry. Lines that begin with "#" are comments, unless Lines is
+// set. tabular reports whether a line may be a row of a table; nil skips this check.
+func (x *reading) lines(in *bufio.Reader, tabular func(string) bool) error {
+	for n := 0; ; {
+		text, err := wholeLines(in)
+		if errors.Is(err, bufio.ErrBufferFull) {
+			return &LineError{Line: n + 1, Detail: fmt.Sprintf("it is longer than %d bytes", bufferBytes)}
+		}
+		if err != nil && err != io.EOF {
+			return readError(err, n+1)
+		}
+		for line := range strings.Lines(text) {
+			n++
+			if err := x.takeLine(n, strings.TrimSpace(line), tabular); err != nil {
+				return err
+			}
+		}
+		if err == io.EOF {
+			x.Last = strings.Clone(x.Last) // a copy, so that the text can be freed
+			return nil
+		}
+	}
+}
+
+// takeLine adds the entry in line n, unless the line is empty or a comment.
+func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error {
+	if entry == "" {
+		return nil
+	}
+	if entry[0] == '#' && !x.Lines {
+		x.Comments++
+		return nil
+	}
+	x.line = n
+	if isTotal(x.set.Dimension(), entry) {
+		x.Totals.add(n)
+	}
+	if x.Lines && quotedValue(entry) {
+		x.Quoted.add(n)
+	}
+	if tabular != nil && tabular(entry) {
+		if x.Strict {
+			return x.tabularError(entry)
+		}
+		if x.Tabular == 0 {
+			x.Tabular = n
+		}
+	}
+	if x.Strict && entry[0] == '"' && strings.Count(entry, `"`)%2 == 1 && x.set.Dimension() != "attributes" {
+		return &LineError{Line: n, Detail: fmt.Sprintf("%.60q begins with a quotation mark that is not closed", entry)}
+	}
+	if err := x.take(entry); err != nil {
+		return lineError(n, err)
+	}
+	return nil
+}
+
+// tabularError refuses a line that looks like a row of a table, in a text that is read as lines.
+func (x *reading) tabularError(entry string) error {
+	if quotedValue(entry) {
+		return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q is in quotation marks, like a value of a CSV file, but the lines before it are not; name the column, so that it is read without them", entry[1:len(entry)-1]), Table: true, Quoted: true}
+	}
+	return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q looks like a row of a table, but the lines before it do not; name the column that holds the %s, or say that each line is one entry", entry, x.set.Dimension()), Table: true}
+}
+
+// quotedValue reports whether a line is one value of a CSV file in quotation marks.
+func quotedValue(line string) bool {
+	return len(line) > 1 && line[0] == '"' && line[len(line)-1] == '"' && !strings.Contains(strings.ReplaceAll(line[1:len(line)-1], `""`, ""), `"`)
+}
+
+// wholeLines returns all complete lines in the buffer. If there is none, it reads the next
+// line. The error is that of bufio.Reader.ReadSlice.
+func wholeLines(in *bufio.Reader) (string, error) {
+	held, _ := in.Peek(in.Buffered())
+	if end := bytes.LastIndexByte(held, '\n') + 1; end > 0 {
+		text := string(held[:end])
+		_, err := in.Discard(end)
+		return text, err
+	}
+	line, err := in.ReadSlice('\n')
+	return string(line), err
+}
+
+func lineError(line int, err error) error {
+	if errors.Is(err, ErrLong) {
+		return err
+	}
+	return &LineError{Line: line, Detail: err.Error()}
+}
+
+// take adds one entry.
+func (x *reading) take(entry string) error {
+	if x.Strict && strings.HasPrefix(entry, "```") { // the fence of a copied Markdown code block
+		return nil
+	}
+	if x.Entry != nil {
+		var err error
+		if entry, err = x.Entry(entry); err != nil {
+			return err
+		}
+	}
+	s := x.set
+	h, err := s.hash(entry)
+	if err != nil {
+		return err
+	}
+	hashes := [2]uint64{h, h}
+	if f, ok := s.folded(entry); ok {
+		hashes[1] = sum(s.key, f)
+	}
+	if x.Cleared[hashes[0]] || x.Cleared[hashes[1]] {
+		x.StayOff.add(x.line)
+		return nil
+	}
+	_, asWritten := x.Cleared[hashes[0]]
+	_, asFolded := x.Cleared[hashes[1]]
+	// A removal in another spelling leaves the hash of this one, so an entry is listed only with both.
+	if (asWritten || asFolded) && (x.Keep || x.Like == nil || !x.Like.find(hashes[0]) || !x.Like.find(hashes[1])) {
+		if x.BackCount++; len(x.Back) < maxBack && !slices.Contains(x.Back, entry) {
+			x.Back = append(x.Back, strings.Clone(entry))
+		}
+		if x.Keep {
+			return nil
+		}
+	}
+	if s.hashes = append(s.hashes, hashes[1]); hashes[1] != hashes[0] {
+		x.spelled = append(x.spelled, hashes[0])
+	}
+	if len(s.hashes)+len(x.spelled) > MaxEntries {
+		return ErrLong
+	}
+	if len(x.leading) < looked {
+		x.leading = append(x.leading, strings.Clone(entry))
+	}
+	if x.First == "" {
+		x.First = strings.Clone(entry)
+	}
+	x.Last = entry
+	return nil
+}

@@ -1,0 +1,177 @@
+// Package yamlfile reads YAML files that people write, strictly.
+//
+// What this package promises: a [Reader] reports everything that is wrong in one run, each
+// fault with its place, with the values that are allowed, and with the name that was
+// probably meant. Nothing is skipped silently: neither an unknown field nor a value given
+// twice. Whatever a file holds, reading it takes little time and memory.
+package yamlfile
+
+import (
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+
+	"andon/correction"
+	"andon/internal/lib/textfile"
+)
+
+// Position is a place in a file. Without a line it is the file, or whatever else File names.
+type Position struct {
+	File string
+	Line int // from 1
+	Col  int // from 1, in characters
+}
+
+// String is "file:line:column", or as much of it as is known.
+func (p Position) String() string {
+	if p.Line == 0 {
+		return p.File
+	}
+	return fmt.Sprintf("%s:%d:%d", p.File, p.Line, p.Col)
+}
+
+// Place says where a value was written.
+type Place struct {
+	Position          // of a single value, the value; of a list, a map or a struct, its name
+	Value    Position // where the value itself begins
+	Literal  bool     // the value is a block after "|": its lines are the next ones of the file
+}
+
+// Fault is one thing that is wrong with a file.
+type Fault struct {
+	Position
+	Path    string   // "gateway.models[1].fallback"; "" for what has none
+	Detail  string   // what is wrong, and what to do
+	Allowed []string // what may stand there, if that is a closed set
+	Near    string   // the one of Allowed that was probably meant
+}
+
+// Error is "file:line:column: path: detail; did you mean …? Allowed: …".
+func (f *Fault) Error() string {
+	const most = 20 // names that a message lists
+	var b strings.Builder
+	for _, s := range []string{f.Position.String(), f.Path} {
+		if s != "" {
+			b.WriteString(s + ": ")
+		}
+	}
+	b.WriteString(f.Detail)
+	sep := "; allowed: "
+	if f.Near != "" {
+		b.WriteString("; did you mean " + strconv.Quote(f.Near) + "?")
+		sep = " Allowed: "
+	}
+	if len(f.Allowed) > 0 {
+		b.WriteString(sep + strings.Join(f.Allowed[:min(len(f.Allowed), most)], ", "))
+		if more := len(f.Allowed) - most; more > 0 {
+			fmt.Fprintf(&b, " and %d more", more)
+		}
+	}
+	return b.String()
+}
+
+// MaxFaults is how many faults a Reader keeps.
+const MaxFaults = 100
+
+// Reader reads files into one struct. The lists of several files are put together; anything
+// else may stand in one file only.
+type Reader struct {
+	Tag      string // the struct tag that names fields: "json" or "yaml"
+	MaxWords int    // the most words and signs of a file
+
+	// Single, if set, reads each single value from the text that was written, whatever YAML
+	// takes it for: 007 stays 007. A value that was left empty is "", or an empty list or
+	// struct. Without Single, a number where a text is expected is a fault, and so is an
+	// empty value.
+	Single func(path, written string, into reflect.Value) error
+
+	// Done, if set, is called for each struct that was read, with a pointer to it.
+	Done func(path string, v any)
+
+	Places map[string]Place // where each value was written, by its path
+	Faults []Fault          // what is wrong, in the order in which it was found
+	More   int              // faults that were not kept
+	Lost   bool             // more than single values could not be read, so further checks would mislead
+
+	values int // read so far, in all files
+}
+
+// Read reads one file into the struct that into points to. name is what faults call it.
+func (r *Reader) Read(name string, data []byte, into any) {
+	if r.Places == nil {
+		r.Places = map[string]Place{}
+	}
+	before := len(r.Faults)
+	d := &decoder{Reader: r, file: name}
+	text, ok := d.text(data)
+	if !ok {
+		return
+	}
+	if body := d.parse(string(text)); body != nil {
+		d.collect(body)
+		d.fields(body, reflect.ValueOf(into).Elem(), "", 0)
+	}
+	// Under a character that only looks like a blank, the parser sees another name or
+	// another level, and its message names those.
+	for i := range r.Faults[before:] {
+		f := &r.Faults[before+i]
+		if f.Line == 0 {
+			continue
+		}
+		if col, detail := textfile.FalseBlank(text, f.Line); col > 0 {
+			*f = Fault{Position: Position{f.File, f.Line, col}, Detail: detail}
+		}
+	}
+}
+
+// Add reports a fault. Beyond MaxFaults, faults are only counted.
+func (r *Reader) Add(f Fault) {
+	if len(r.Faults) == MaxFaults {
+		r.More++
+		return
+	}
+	r.Faults = append(r.Faults, f)
+}
+
+// Near returns the name that was probably meant, or "" if none is similar.
+func Near(name string, names []string) string { return correction.Nearest(name, names) }
+
+// Quote shows a piece of the input, escaped and bounded.
+func Quote(s string) string {
+	if len(s) > 64 {
+		return strconv.Quote(s[:64]) + "…"
+	}
+	return strconv.Quote(s)
+}
+
+// Join adds a name to a path.
+func Join(path, name string) string {
+	if len(name) > 64 {
+		name = strings.ToValidUTF8(name[:64], "") + "…"
+	}
+	if path == "" {
+		return name
+	}
+	return path + "." + name
+}
+
+// FieldNames lists the names that the fields of a struct have in files. tag is the struct
+// tag that holds them.
+func FieldNames(t reflect.Type, tag string) (names []string) {
+	for i := range t.NumField() {
+		if n := FieldName(t.Field(i), tag); n != "" {
+			names = append(names, n)
+		}
+	}
+	return names
+}
+
+// FieldName is the name that a field has in files; "" if it has none.
+func FieldName(f reflect.StructField, tag string) string {
+	name, _, _ := strings.Cut(f.Tag.Get(tag), ",")
+	if !f.IsExported() || name == "-" {
+		return ""
+	}
+	return name
+}

@@ -1,0 +1,174 @@
+package interactions
+
+import (
+	"bytes"
+	"strings"
+
+	"andon/internal/wire"
+	"andon/internal/wire/scan"
+)
+
+// Usage reads "usage" of an interaction, or of an event of its stream. Reasoning is output,
+// and the results of tools are input. The counts of a stream are cumulative.
+func Usage(data []byte, u *wire.Usage) (found bool) {
+	if !bytes.Contains(data, []byte(`usage"`)) {
+		return false
+	}
+	s := scan.New(data)
+	defer s.Free()
+	var read func(name []byte)
+	read = func(name []byte) {
+		switch string(name) {
+		case "interaction", "metadata":
+			s.Members(read)
+		case "usage", "total_usage":
+			found = counts(s, u) || found
+		default:
+			s.Skip()
+		}
+	}
+	s.Members(read)
+	return found
+}
+
+func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
+	var n wire.Usage
+	var total int64
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "total_input_tokens", "total_tool_use_tokens":
+			n.Input = wire.Sum(n.Input, s.Number())
+		case "total_cached_tokens": // part of the prompt
+			n.Cached = s.Number()
+		case "total_output_tokens", "total_thought_tokens":
+			n.Output = wire.Sum(n.Output, s.Number())
+		case "total_tokens":
+			total = s.Number()
+		case "grounding_tool_count":
+			s.Elements(func() {
+				s.Members(func(name []byte) {
+					if string(name) == "count" {
+						n.Tools = wire.Sum(n.Tools, s.Number())
+					} else {
+						s.Skip()
+					}
+				})
+			})
+		default:
+			s.Skip()
+			return
+		}
+		found = true
+	})
+	if s.Err() != nil || !found {
+		return false
+	}
+	n.Output = max(n.Output, total-n.Input)
+	u.Most(&n)
+	return true
+}
+
+// Outcome reads an interaction, or an event of its stream. It counts a tool call when its step
+// begins; an event that repeats the interaction does not count it again.
+func Outcome(data []byte, o *wire.Outcome) {
+	if len(data) == 0 || data[0] == '[' || !tells(data) {
+		return
+	}
+	s := scan.New(data)
+	defer s.Free()
+	r := outcome{s: s, o: o}
+	s.Members(r.member)
+	if s.Err() == nil {
+		if r.events {
+			r.calls = r.begun
+		}
+		o.ToolCalls += r.calls
+		o.Refusal = o.Refusal || r.no
+	}
+}
+
+// tells reports whether an event may have any outcome. Most events are parts of texts.
+func tells(data []byte) bool {
+	for _, has := range [...]string{`"interaction":`, `"interaction" :`, `"step":`, `"step" :`, `"steps"`, `"error"`, `"status"`} {
+		if bytes.Contains(data, []byte(has)) {
+			return true
+		}
+	}
+	return false
+}
+
+// outcome is the state for reading one interaction or event.
+type outcome struct {
+	s *scan.Scanner
+	o *wire.Outcome
+
+	events bool  // it is an event
+	begun  int64 // tool calls that it begins
+	calls  int64 // tool calls in the steps of an interaction
+	no     bool  // the model refuses
+}
+
+func (r *outcome) member(name []byte) {
+	s, o := r.s, r.o
+	switch string(name) {
+	case "event_type":
+		r.events = true
+		s.Skip()
+	case "interaction":
+		s.Members(r.member)
+	case "id":
+		wire.Keep(&o.ID, s.Word())
+	case "model":
+		wire.Keep(&o.Model, strings.TrimPrefix(s.Word(), "models/"))
+	case "status":
+		wire.Keep(&o.Status, s.Word())
+	case "environment_id":
+		wire.Keep(&o.Container, s.Word())
+	case "steps":
+		s.Elements(func() { r.calls += r.step() })
+	case "step":
+		r.begun += r.step()
+	case "error":
+		s.Members(r.error)
+	case "errors":
+		s.Elements(func() { s.Members(r.error) })
+	default:
+		s.Skip()
+	}
+}
+
+// step reads one step, and returns 1 if it is a tool call.
+func (r *outcome) step() (calls int64) {
+	r.s.Members(func(name []byte) {
+		switch string(name) {
+		case "type":
+			if typ := r.s.Word(); strings.HasSuffix(typ, "_call") && toolOf(typ) != 0 {
+				calls = 1
+			}
+		case "error":
+			r.s.Members(r.error)
+		default:
+			r.s.Skip()
+		}
+	})
+	return calls
+}
+
+// error reads why there is no answer.
+func (r *outcome) error(name []byte) {
+	if string(name) != "code" {
+		r.s.Skip()
+		return
+	}
+	r.no = Withholds(r.s.Word()) || r.no
+}
+
+// Withholds reports whether the code of an error means that the answer was withheld.
+func Withholds(code string) bool {
+	switch code {
+	case "safety", "recitation", "language", "prohibited_content", "spii", "blocklist", "image_safety", "image_prohibited_content",
+		"image_recitation", "image_other", "content_blocked":
+		return true
+	}
+	return false
+}

@@ -1,0 +1,91 @@
+package gemini
+
+import (
+	"strings"
+
+	"andon/internal/wire"
+	"andon/internal/wire/gemini/interactions"
+	"andon/internal/wire/scan"
+)
+
+// Troubled looks for a finishReason or blockReason other than the usual two, and for errors.
+func (api) Troubled(data []byte) bool {
+	return wire.Unusual(data, `Reason"`, `"STOP"`, `"MAX_TOKENS"`) || wire.Unusual(data, `"error`) || wire.Unusual(data, `k_reason"`, "null")
+}
+
+// Trouble reads an answer, a chunk, a decision, an interaction or one of its events, or an error.
+func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
+	s := scan.New(data)
+	defer s.Free()
+	r := trouble{s: s}
+	s.Members(r.member)
+	if s.Err() == nil && r.reason != "" {
+		t.Refuse(strings.TrimPrefix(r.category, "HARM_CATEGORY_"), r.reason)
+	}
+	t.Failed = s.Err() == nil && r.failed && r.reason == ""
+	return t
+}
+
+// trouble is the state for reading one answer, error or event.
+type trouble struct {
+	s *scan.Scanner
+
+	reason   string // why the prompt or the answer was blocked
+	category string // of the safety rating that blocked it
+	failed   bool
+}
+
+func (r *trouble) member(name []byte) {
+	s := r.s
+	switch string(name) {
+	case "candidates", "steps":
+		s.Elements(func() { s.Members(r.member) })
+	case "promptFeedback", "prompt_feedback", "interaction", "step":
+		s.Members(r.member)
+	case "blockReason", "block_reason":
+		r.reason = s.Word()
+	case "finishReason":
+		if v := s.Word(); withholds(v) {
+			r.reason = v
+		}
+	case "safetyRatings":
+		s.Elements(r.rating)
+	case "error":
+		s.Members(r.error)
+	case "errors":
+		s.Elements(func() { s.Members(r.error) })
+	default:
+		s.Skip()
+	}
+}
+
+func (r *trouble) rating() {
+	category, blocked := "", false
+	r.s.Members(func(name []byte) {
+		if string(name) == "category" {
+			category = r.s.Word()
+			return
+		}
+		blocked = blocked || string(name) == "blocked" && r.s.Kind() == 't'
+		r.s.Skip()
+	})
+	if blocked && r.category == "" {
+		r.category = category
+	}
+}
+
+// error reads a member of an error. Its code is an HTTP status, or a word in an interaction.
+func (r *trouble) error(name []byte) {
+	s := r.s
+	switch {
+	case string(name) != "code":
+		s.Skip()
+	case s.Kind() == '"':
+		if v := s.Word(); interactions.Withholds(v) {
+			r.reason = v
+		}
+	default:
+		status := string(s.Bytes(s.Skip()))
+		r.failed = r.failed || status == "429" || len(status) == 3 && status[0] == '5'
+	}
+}

@@ -1,0 +1,97 @@
+package openai
+
+import (
+	"strings"
+
+	"andon/internal/wire"
+	"andon/internal/wire/scan"
+)
+
+// Troubled looks for a refusal or an error that is not null, and for the reason content_filter.
+func (api) Troubled(data []byte) bool {
+	return wire.Unusual(data, `fusal"`, "null", `""`) || wire.Unusual(data, `_filter"`) || wire.Unusual(data, `rror"`, "null")
+}
+
+// Trouble reads an answer or an event of chat, completions, responses, decisions, a run or a
+// session, or an error of any route.
+func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
+	s := scan.New(data)
+	defer s.Free()
+	r := trouble{s: s}
+	s.Members(r.member)
+	if s.Err() != nil {
+		return t
+	}
+	if r.reason != "" {
+		t.Refuse(r.category, r.reason)
+	} else if r.refuses {
+		t.Refuse(wire.Unspecified)
+	}
+	t.Failed = r.failed && t.Refusal == ""
+	return t
+}
+
+// trouble is the state for reading one answer, error or event.
+type trouble struct {
+	s *scan.Scanner
+
+	reason   string // for which the provider's filter refused
+	category string // of Azure's filter
+	refuses  bool   // the model itself
+	failed   bool
+	invalid  bool // the code is invalid_prompt, which only its message tells from a malformed prompt
+	policy   bool // a message speaks of safety
+}
+
+// member reads a member of any object on the way to a refusal. Their names do not collide.
+func (r *trouble) member(name []byte) {
+	s := r.s
+	switch string(name) {
+	case "choices", "output", "content", "answers":
+		s.Elements(func() { s.Members(r.member) })
+	case "response", "delta", "item", "part", "turn", "error", "last_error", "innererror", "incomplete_details", "status_details":
+		s.Members(r.member)
+	case "message":
+		if s.Kind() == '{' {
+			s.Members(r.member)
+			break
+		}
+		text := s.Word()
+		r.policy = r.policy || strings.Contains(text, "safety") || strings.Contains(text, "usage polic")
+	case "refusal":
+		r.refuses = s.Word() != "" || r.refuses
+	case "finish_reason", "reason", "code", "type":
+		r.code(s.Word())
+	case "content_filter_result", "content_filter_results":
+		s.Members(r.filtered)
+	default:
+		s.Skip()
+	}
+	if r.invalid && r.policy {
+		r.reason = "invalid_prompt"
+	}
+}
+
+func (r *trouble) code(code string) {
+	switch code {
+	case "content_filter", "content_policy_violation", "image_content_policy_violation", "moderation_blocked", "cyber_policy", "bio_policy", "misalignment_policy_violation":
+		r.reason = code
+	case "invalid_prompt":
+		r.invalid = true
+	case "refusal":
+		r.refuses = true
+	case "server_error", "server_is_overloaded", "server_overloaded", "slow_down", "rate_limit_exceeded":
+		r.failed = true
+	}
+}
+
+// filtered reads the result of Azure's filter for one category.
+func (r *trouble) filtered(name []byte) {
+	category := string(name)
+	r.s.Members(func(name []byte) {
+		if yes := string(name) == "filtered" && r.s.Kind() == 't'; yes && r.category == "" {
+			r.category = category
+		}
+		r.s.Skip()
+	})
+}

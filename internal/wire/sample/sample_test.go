@@ -1,0 +1,44 @@
+package sample
+
+import (
+	"testing"
+
+	"andon/correction"
+	"andon/internal/wire/wires"
+)
+
+func TestEveryFeatureHasARequestThatUsesIt(t *testing.T) {
+	for f := correction.Tools; f <= correction.Realtime; f <<= 1 {
+		if f == correction.FineTuneServe { // it depends on the model's name
+			continue
+		}
+		made := 0
+		for _, w := range wires.Names() {
+			s := Spec{Model: "m", Text: "Hello.", Feature: f}
+			if f == correction.Streaming {
+				s.Feature, s.Stream = 0, true
+			}
+			r, ok := Make(w, s)
+			if !ok {
+				continue
+			}
+			made++
+			if q, ok := Read(r.Path, r.Body); !ok || q.Features&f == 0 {
+				t.Errorf("%v on %s: read %v, features %v in %s", f.Names(), w, ok, q.Features.Names(), r.Body)
+			}
+		}
+		if made == 0 {
+			t.Errorf("no wire has a request for %v", f.Names())
+		}
+	}
+}
+
+func TestValuesAreReadBack(t *testing.T) {
+	for _, w := range wires.Names() {
+		r, _ := Make(w, Spec{Model: "m", Text: "Say \"this\".", MaxTokens: 77, Temperature: 0.5, Messages: 4, Tool: "send_mail"})
+		q, ok := Read(r.Path, r.Body)
+		if !ok || q.Model != "m" || q.OutputTokens != 77 || q.Temperature != 0.5 || q.Messages != 5 || q.Features&correction.FunctionTools == 0 {
+			t.Errorf("%s: %+v", w, q)
+		}
+	}
+}

@@ -1,0 +1,11 @@
+package sample
+
+import "andon/internal/wire"
+
+// Usage returns the tokens that the whole answer to a POST request reports; zero if it reports none.
+func Usage(path string, answer []byte) (u wire.Usage) {
+	if w, rt, ok := match(path); ok {
+		w.Usage(rt, answer, &u)
+	}
+	return u
+}

@@ -1,0 +1,63 @@
+// Package wires has the list of all wires. It finds the wire of a request, also the most
+// likely one if the route is unknown.
+//
+// It has no state and does no I/O. All functions are safe for concurrent use.
+package wires
+
+import (
+	"strings"
+
+	"andon/internal/wire"
+	"andon/internal/wire/anthropic"
+	"andon/internal/wire/gemini"
+	"andon/internal/wire/openai"
+)
+
+// All has every wire. Each route belongs to at most one of them.
+var All = []wire.Wire{openai.Wire, anthropic.Wire, gemini.Wire}
+
+// Names returns the names of all wires, as used in the configuration.
+func Names() (names []string) {
+	for _, w := range All {
+		names = append(names, w.Name())
+	}
+	return names
+}
+
+// ByName returns the wire with that name, or nil.
+func ByName(name string) wire.Wire {
+	for _, w := range All {
+		if w.Name() == name {
+			return w
+		}
+	}
+	return nil
+}
+
+// Match returns the wire and route of a request, by its method, its escaped path exactly as
+// sent, its raw query, and a function that returns a request header.
+func Match(method, escapedPath, rawQuery string, header func(string) string) (w wire.Wire, rt wire.Route, ok bool) {
+	for _, w := range All {
+		if rt, ok := w.Match(method, escapedPath, rawQuery, header); ok {
+			return w, rt, true
+		}
+	}
+	return nil, rt, false
+}
+
+// Guess returns the wire whose error format to use for a request of an unknown route: by its
+// path, else by headers that only the clients of one wire send, else OpenAI's. It is never
+// nil.
+func Guess(escapedPath string, header func(string) string) wire.Wire {
+	has := func(name string) bool { return header != nil && header(name) != "" }
+	path := strings.ToLower(escapedPath)
+	switch {
+	case strings.Contains(path, "/v1beta"), strings.Contains(path, "/v1alpha"), strings.Contains(path, "generatecontent"),
+		strings.Contains(path, "tunedmodels"), has("x-goog-api-key"), has("x-goog-api-client"):
+		return gemini.Wire
+	case strings.Contains(path, "/messages"), strings.Contains(path, "/complete") && !strings.Contains(path, "/completions"),
+		has("anthropic-version"), has("anthropic-beta"), has("x-api-key"):
+		return anthropic.Wire
+	}
+	return openai.Wire
+}

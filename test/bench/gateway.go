@@ -1,0 +1,85 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/gateway"
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/bus"
+	"andon/order"
+)
+
+// gatewayConfig is the configuration of gatewayRole.
+type gatewayConfig struct {
+	Name     string          `json:"name"`
+	Data     string          `json:"data"`
+	Provider string          `json:"provider"`
+	Bus      string          `json:"bus"`
+	Token    string          `json:"token"`
+	Trust    order.PublicKey `json:"trust"`
+}
+
+// gatewayRole runs one Andon gateway as `andon gateway` does: callers have keys, and orders
+// come from a control plane over the network.
+func gatewayRole(cfg jsontext.Value) (any, func(), error) {
+	var c gatewayConfig
+	if err := json.Unmarshal(cfg, &c); err != nil {
+		return nil, nil, err
+	}
+	b, err := bus.Dial(c.Bus, c.Name, c.Token)
+	if err != nil {
+		return nil, nil, err
+	}
+	base := "http://" + c.Provider
+	s := settings.Default()
+	s.Name, s.Listen, s.Admin = c.Name, "127.0.0.1:0", "127.0.0.1:0"
+	s.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: base}}
+	s.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", Version: "sim-large-1", Fallback: "sim-small"}, {Name: "sim-small", Upstream: "sim"}}
+	g, err := gateway.New(gateway.Config{Gateway: s, Data: c.Data, Trust: order.Trust{Control: []order.PublicKey{c.Trust}}, Bus: b,
+		// Logs are formatted and written as in production.
+		Logger: slog.New(slog.NewJSONHandler(os.Stderr, nil))})
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := g.Start(context.Background()); err != nil {
+		return nil, nil, err
+	}
+	deadline := time.Now().Add(20 * time.Second)
+	for {
+		ok, why := g.Ready()
+		if ok {
+			break
+		}
+		if time.Now().After(deadline) {
+			return nil, nil, fmt.Errorf("gateway is not ready: %s", why)
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
+	return at{Addr: g.Addr(), Admin: g.AdminAddr()}, func() {
+		ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)
+		defer cancel()
+		g.Stop(ctx)
+		b.Close()
+	}, nil
+}
+
+// gateway starts one gateway of a control plane.
+func (b *bench) gateway(p plane, name, provider string) (*target, error) {
+	cfg := p.gateway()
+	cfg.Name, cfg.Provider, cfg.Data = strings.ToLower(name), provider, filepath.Join(b.dir, fmt.Sprintf("gateway-%d", b.count.Add(1)))
+	var h at
+	c, err := b.self("gateway", cfg, &h)
+	if err != nil {
+		return nil, err
+	}
+	return &target{name: name, addr: h.Addr, child: c, admin: h.Admin}, nil
+}

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestVerdictIsOnTheRatio(t *testing.T) {
+	for want, f := range map[string]figure{
+		"140 · nginx: 100 · 1.40 · ≤ 1.4 · reached":                {of: beside(140.0, nginx, 100), bound: 1.4},
+		"141 · nginx: 100 · 1.41 · ≤ 1.4 · **missed**":             {of: beside(141.0, nginx, 100), bound: 1.4},
+		"900 · nginx: 1,000 · 0.900 · ≥ 0.82 · reached":            {of: beside(900.0, nginx, 1000), bound: 0.82, more: true},
+		"800 · nginx: 1,000 · 0.800 · ≥ 0.82 · **missed**":         {of: beside(800.0, nginx, 1000), bound: 0.82, more: true},
+		"100 · nginx: 100 · 1.00 · ≤ 2 · **missed**: it allocates": {of: beside(100.0, nginx, 100), bound: 2, unmet: []string{"it allocates"}},
+		"100 · nginx: not measured ·  · ≤ 2 · not judged":          {of: map[string]float64{andon: 100}, bound: 2},
+		"200 · nginx: not measured ·  · ≤ 2 · not judged":          {of: beside(200.0, nginx, -1), bound: 2},
+	} {
+		f.unit, f.peer = digits, nginx
+		if got := strings.Join(f.summary(), " · "); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+func TestReportHasEachNumberOnce(t *testing.T) {
+	small := &result{detail: "How."}
+	small.add(figure{what: "added time", unit: nanoseconds, of: map[string]float64{andon: 61_700, nginx: 28_300, bare: 31_130}, peer: nginx, bound: 1.4})
+	small.add(figure{what: "processor time", unit: nanoseconds, of: map[string]float64{andon: 39_300, nginx: 17_300}})
+	b := &bench{dir: "/scratch"}
+	got := b.report([]outcome{{row: "small", result: small}, {row: "stop", err: errors.New("open /scratch/a | b\nmore")}, {row: "peers", result: &result{detail: "A table."}}}, time.Minute)
+	for _, want := range []string{
+		"| `small` | added time | 61.7 µs | nginx: 28.3 µs | 2.18 | ≤ 1.4 | **missed** |\n", "| `stop` |  |  |  |  |  | not measured: open …/a / b |\n",
+		"|  | nginx | bare Go proxy |\n|---|---|---|\n| added time | 1.00 | 1.10 |\n", "| processor time | 39.3 µs | 17.3 µs |\n",
+		"- `small`: How.\n", "## LLM gateways\n\nA table.\n", "61.7", "28.3", "39.3",
+	} {
+		if n := strings.Count(got, want); n != 1 {
+			t.Errorf("%d times %q in\n%s", n, want, got)
+		}
+	}
+}
+
+func TestHandWrittenSectionsAreKept(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join("..", "..", manual))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, kept, ok := strings.Cut(string(page), measuredElsewhere)
+	if !ok {
+		t.Fatalf("%s has no heading %q, so a run would overwrite all of it", manual, measuredElsewhere)
+	}
+	file := filepath.Join(t.TempDir(), "page.md")
+	if err := errors.Join(os.WriteFile(file, page, 0o600), writeReport(file, "first\n"), writeReport(file, "second\n\n")); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := os.ReadFile(file); string(got) != "second\n"+measuredElsewhere+kept {
+		t.Errorf("the page is now %.100q", got)
+	}
+}
+
+func TestRowsAreChosen(t *testing.T) {
+	for _, c := range []struct {
+		options
+		want string
+	}{
+		{options{}, names(rows)},
+		{options{peers: true}, names(rows) + ", peers"},
+		{options{only: "stop, small"}, "stop, small"},
+		{options{only: "peers", peers: true}, "peers"},
+		{options{against: "HEAD"}, names(comparedRows())},
+		{options{against: "HEAD", only: "verify"}, "verify"},
+	} {
+		if got, err := c.choose(); err != nil || names(got) != c.want {
+			t.Errorf("%+v: %s, %v", c.options, names(got), err)
+		}
+	}
+	if _, err := (&options{only: "peers"}).choose(); err == nil || !strings.Contains(err.Error(), "PEERS=1") {
+		t.Errorf("peers without the flag: %v", err)
+	}
+}
+
+func TestTimeLeftFollowsTheMachine(t *testing.T) {
+	planned := []time.Duration{time.Minute, time.Minute, time.Minute}
+	for _, c := range []struct {
+		row           int
+		elapsed, want time.Duration
+	}{{0, 0, 3 * time.Minute}, {1, time.Minute, 2 * time.Minute}, {1, 140 * time.Second, 4 * time.Minute}} {
+		if got := timeLeft(planned, c.row, c.elapsed); got != c.want {
+			t.Errorf("row %d after %s: %s, want %s", c.row, c.elapsed, got, c.want)
+		}
+	}
+}
+
+func TestGoBenchmarksAreRead(t *testing.T) {
+	all, err := readBenchmarks("goos: linux\nBenchmarkA/4KiB-2 \t 10\t 5 ns/op\t 372.5 MB/s\nBenchmarkB\t 10\t 7 ns/op\n--- BENCH: BenchmarkB\nPASS\n")
+	if slowest, name := all.highest("ns/op"); err != nil || slowest != 7 || name != "BenchmarkB" || all["BenchmarkA/4KiB"]["MB/s"] != 372.5 {
+		t.Errorf("%v, %v", all, err)
+	}
+}
+
+func TestSlowMachinesGetFewerRounds(t *testing.T) {
+	for _, c := range []struct {
+		due     time.Time
+		n, want int
+	}{{time.Time{}, 9, 9}, {time.Now().Add(time.Hour), 9, 9}, {time.Now().Add(-time.Hour), 9, 3}, {time.Now().Add(-time.Hour), 1, 1}} {
+		b := &bench{due: c.due}
+		if got := slices.Collect(b.upTo(c.n)); len(got) != c.want {
+			t.Errorf("%d rounds, due %s: %v, want %d", c.n, c.due, got, c.want)
+		}
+	}
+}

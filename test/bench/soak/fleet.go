@@ -1,0 +1,280 @@
+package soak
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+	"andon/api/client"
+	"andon/internal/app/running"
+)
+
+const (
+	model        = "sim-large"
+	stoppedModel = "sim-small" // only the load that stops it calls it
+	marker       = "soak marker"
+
+	// triggerCount triggers fire in turn. Each stays below 21 subjects an hour, from which on it
+	// would apply nothing.
+	triggerCount = 16
+)
+
+var gatewayNames = []string{"gw-1", "gw-2"}
+
+// configuration has defaults, but for the size of the record of calls. That also bounds traits and
+// fingerprints, and is small enough for all three to fill during the warm-up.
+const configuration = `control:
+  listen: 127.0.0.1:0
+  bus_listen: 127.0.0.1:0
+  tls: {mode: auto}
+gateway:
+  listen: 127.0.0.1:0
+  admin: 127.0.0.1:0
+  record: {requests: 8192}
+  upstreams: [{name: sim, wire: all, base_url: %q}]
+  models: [{name: ` + model + `, upstream: sim}, {name: ` + stoppedModel + `, upstream: sim}]
+`
+
+// fleet is the installation under load: a control plane, the gateways that have joined it, and the
+// simulated provider.
+type fleet struct {
+	o   *Options
+	dir string // has the data folders
+
+	started  []*process // all, in order
+	control  *process
+	gateways []*process
+
+	api     *client.Client
+	callers *http.Client
+	key     string // of the org acme
+	blocked string // key that a correction refuses
+	limited string // key of an org whose users have a limit
+
+	empty footprint    // of the control plane before the load
+	users atomic.Int64 // end users that have been made up
+	calls atomic.Int64 // sent to gateways
+}
+
+// footprint is the heap of a control plane that has just started, and the size of its ledger.
+type footprint struct{ heap, entries float64 }
+
+func (f *fleet) start(name string, args ...string) (*process, error) {
+	p, err := start(f.o, f.dir, name, args...)
+	if err == nil {
+		f.started = append(f.started, p)
+	}
+	return p, err
+}
+
+// serve starts a control plane or a gateway, and waits until it has described itself in file.
+func (f *fleet) serve(ctx context.Context, name, file string, args ...string) (*process, error) {
+	p, err := f.start(name, append(args, "--config", "andon.yaml", "--data", name)...)
+	if err != nil {
+		return nil, err
+	}
+	return p, p.await(ctx, func() bool {
+		p.Process, err = running.Read(filepath.Join(p.data, file))
+		return err == nil && p.PID == p.cmd.Process.Pid
+	})
+}
+
+// setUp starts everything.
+func (f *fleet) setUp(ctx context.Context) error {
+	f.callers = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8, DisableCompression: true}}
+	for _, step := range []func(context.Context) error{f.startProvider, f.startControl, f.prepare} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	var err error
+	if f.empty, err = f.restart(ctx); err != nil {
+		return err
+	}
+	for _, name := range gatewayNames {
+		if err := f.join(ctx, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *fleet) startProvider(ctx context.Context) error {
+	p, err := f.start("provider", "sim", "--listen", "127.0.0.1:0")
+	if err != nil {
+		return err
+	}
+	var url []byte
+	address := regexp.MustCompile(`http://127\.0\.0\.1:\d+`)
+	err = p.await(ctx, func() bool {
+		said, _ := os.ReadFile(p.log)
+		url = address.Find(said)
+		return url != nil
+	})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(f.dir, "andon.yaml"), fmt.Appendf(nil, configuration, url), 0o600)
+}
+
+func (f *fleet) startControl(ctx context.Context) (err error) {
+	if f.control, err = f.serve(ctx, "control", "running.json", "control"); err != nil {
+		return err
+	}
+	token, errToken := os.ReadFile(filepath.Join(f.control.data, "operator.token"))
+	ca, errCA := os.ReadFile(filepath.Join(f.control.data, "ca.crt"))
+	f.api, err = client.New(f.control.Control, strings.TrimSpace(string(token)), nil)
+	if err := errors.Join(err, errToken, errCA); err != nil {
+		return err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	f.api.HTTP.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 8, IdleConnTimeout: 5 * time.Second}
+	return nil
+}
+
+// restart starts the control plane again, without its signal log. Its heap is then what it computes
+// from the ledger, without anything that it has collected by running.
+func (f *fleet) restart(ctx context.Context) (footprint, error) {
+	f.api.HTTP.CloseIdleConnections()
+	f.control.stop()
+	if err := os.RemoveAll(filepath.Join(f.control.data, "signals")); err != nil {
+		return footprint{}, err
+	}
+	if err := f.startControl(ctx); err != nil {
+		return footprint{}, err
+	}
+	entries, err := f.entries(ctx)
+	if err != nil {
+		return footprint{}, err
+	}
+	var u running.Usage
+	for range 2 { // the second collection empties the pools
+		if u, err = f.control.Usage(ctx); err != nil {
+			return footprint{}, err
+		}
+	}
+	return footprint{float64(u.Heap), entries}, nil
+}
+
+func (f *fleet) entries(ctx context.Context) (float64, error) {
+	l, err := client.Call[api.Ledger](ctx, f.api, http.MethodGet, "/ledger", nil)
+	return float64(l.Entries), err
+}
+
+// prepare makes what lasts for the whole run: keys, a limit for each user of one org, a filter, a
+// blocked list, and a plan whose triggers block a key that hits the filter twice.
+func (f *fleet) prepare(ctx context.Context) error {
+	key, err := post[api.Key](ctx, f, "/keys", `{"org":"acme"}`)
+	if err != nil {
+		return err
+	}
+	limited, err := post[api.Key](ctx, f, "/keys", `{"org":"initech"}`)
+	if err != nil {
+		return err
+	}
+	blocked, err := post[api.Key](ctx, f, "/keys", `{"org":"acme"}`)
+	if err != nil {
+		return err
+	}
+	f.key, f.limited, f.blocked = key.Secret, limited.Secret, blocked.Secret
+	if err := f.loadList(ctx, "first"); err != nil {
+		return err
+	}
+	for _, c := range []string{
+		`"kind":"rate","params":{"metric":"requests","limit":100000,"window":"1m","per":"user"},"scope":{"orgs":["initech"]}`,
+		`"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["` + marker + `"],"action":"block"}},"scope":{"models":["` + model + `"]}`,
+		`"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]}`,
+		`"kind":"access","params":{"mode":"block"},"scope":{"keys":["` + blocked.ID + `"]}`,
+	} {
+		if _, err := post[struct{}](ctx, f, "/corrections", `{%s,"reason":"soak test"}`, c); err != nil { // there is no gateway to wait for
+			return err
+		}
+	}
+	var triggers []string
+	for i := range triggerCount {
+		triggers = append(triggers, fmt.Sprintf(`{"name":"t-%d","signal":"filter.matched","where":{"org":"org-%[1]d"},"count":2,"window":"1m","per":"key",
+			"playbook":"block","stop_gap":true,"owner":"ops"}`, i))
+	}
+	_, err = post[struct{}](ctx, f, "/plan", `{"replaces":0,"reason":"soak test","plan":{"andon":1,"org":"acme","review_by":"2199-01-01","owner":"ops",
+		"models":[{"name":%q,"surfaces":["api"],"owner":"ops"},{"name":%q,"surfaces":["api"],"owner":"ops"}],
+		"surfaces":[{"name":"api","route":"gateway","gateways":["%s"],"owner":"ops"}],
+		"authority":[{"name":"alone","acts":["tighten","loosen"],"roles":["administrator"],"approvals":0}],
+		"teams":[{"name":"ops","members":["first"],"roles":["administrator"]}],"triggers":[%s],"playbooks":[{"name":"block","owner":"ops","vars":[{"name":"key"}],
+		"stop_gap":{"for":"1h","corrections":[{"kind":"access","params":{"mode":"block"},"scope":{"keys":["__key__:value"]},"reason":"soak test"}]}}]}}`,
+		model, stoppedModel, strings.Join(gatewayNames, `","`), strings.Join(triggers, ","))
+	return err
+}
+
+// join starts a gateway, and waits until it serves.
+func (f *fleet) join(ctx context.Context, name string) error {
+	token, err := post[api.JoinToken](ctx, f, "/join-tokens", `{"gateway":%q}`, name)
+	if err != nil {
+		return err
+	}
+	g, err := f.serve(ctx, name, filepath.Join("gateway", name, "running.json"), "gateway", "--join", token.Token)
+	if err != nil {
+		return err
+	}
+	f.gateways = append(f.gateways, g)
+	return g.await(ctx, func() bool { return f.expect(ctx, call{gateway: g, text: "Hello"}, http.StatusOK) == nil })
+}
+
+// measured returns the processes whose use of resources is judged.
+func (f *fleet) measured() []*process { return append([]*process{f.control}, f.gateways...) }
+
+// stop ends all processes, the last started first.
+func (f *fleet) stop() {
+	f.callers.CloseIdleConnections()
+	if f.api != nil {
+		f.api.HTTP.CloseIdleConnections()
+	}
+	for _, p := range slices.Backward(f.started) {
+		p.stop()
+	}
+}
+
+// post sends formatted JSON to the API.
+func post[T any](ctx context.Context, f *fleet, path, format string, args ...any) (T, error) {
+	out, err := client.Call[T](ctx, f.api, http.MethodPost, path, jsontext.Value(fmt.Sprintf(format, args...)))
+	if err != nil {
+		err = fmt.Errorf("POST %s: %w", path, err)
+	}
+	return out, err
+}
+
+// correct makes a correction of these JSON members, and waits until the gateways enforce it.
+func (f *fleet) correct(ctx context.Context, members string) (api.Correction, error) {
+	return post[api.Correction](ctx, f, "/corrections?wait=30s", `{%s,"reason":"soak test"}`, members)
+}
+
+// lift lifts a correction, and waits until the gateways know.
+func (f *fleet) lift(ctx context.Context, id string) error {
+	_, err := post[struct{}](ctx, f, "/corrections/"+id+"/lift?wait=30s", `{"reason":"soak test"}`)
+	return err
+}
+
+// listSize is how many users the list has.
+const listSize = 5000
+
+// loadList replaces all entries of the list by users whose names are prefix and a number.
+func (f *fleet) loadList(ctx context.Context, prefix string) error {
+	var text strings.Builder
+	for i := range listSize {
+		fmt.Fprintf(&text, "%s-%d\n", prefix, i)
+	}
+	return f.api.Do(ctx, http.MethodPut, "/lists/banned?dimension=users&reason=soak+test&confirm=true", nil, client.Upload{Body: strings.NewReader(text.String()), Size: int64(text.Len())}, nil)
+}
