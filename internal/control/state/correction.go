@@ -55,8 +55,17 @@ func (s *State) AppliedTo(r *Record) correction.Scope {
 // nothing becomes permanent by default.
 const DefaultReview = 24 * time.Hour
 
-// StateAt returns a correction's state. now is the earliest possible time, see
-// core.Core.Early.
+// Status returns what the correction does at now, which should be core.Core.EarliestNow so that nothing ends early.
+// With orgs, it returns the status that the callers of these organizations see.
+func (r *Record) Status(now time.Time, orgs ...string) api.CorrectionStatus {
+	return api.NewCorrectionStatus(&r.Correction, r.StateAt(now), r.Changed, orgs...)
+}
+
+// EndRecorded reports whether the ledger has the correction's end. Use it where no clock may be read, as in
+// a fold, or to ask what gateways were sent. Otherwise use Status: an expiry is recorded a moment after it happens.
+func (r *Record) EndRecorded() bool { return r.Gone != "" }
+
+// StateAt returns the value of the API's member "state". To decide anything, use Status.
 func (r *Record) StateAt(now time.Time) string {
 	switch {
 	case r.Gone != "":

@@ -23,7 +23,9 @@ import (
 // view returns a correction as the API shows it. The caller holds mu for writing, since
 // computing the effect may complete its measurement.
 func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
-	v := api.Correction{Correction: r.Correction, State: r.StateAt(c.EarliestNow()), Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r)}
+	now := c.EarliestNow()
+	v := api.Correction{Correction: r.Correction, State: r.StateAt(now), Status: r.Status(now),
+		Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r)}
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
 	if v.State == "lifted" || v.State == "expired" {                 // its stages have ended with it
 		v.Returned = nil
