@@ -69,7 +69,7 @@ func Dev(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		if err := a.writeDev(&d); err != nil {
 			return err
 		}
-		printDev(a, out, &d)
+		a.printDev(out, &d)
 		return nil
 	})
 }
@@ -169,7 +169,7 @@ func writePrivate(name string, data []byte) error {
 	return durable.WriteFile(name, data, 0o600)
 }
 
-func printDev(a *App, out io.Writer, d *DevFile) {
+func (a *App) printDev(out io.Writer, d *DevFile) {
 	self := os.Args[0]
 	if wd, err := os.Getwd(); err == nil {
 		if rel, err := filepath.Rel(wd, self); err == nil && filepath.IsAbs(self) && !strings.HasPrefix(rel, "..") {

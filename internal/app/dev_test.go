@@ -37,7 +37,7 @@ func TestServeWarnsOfTheFolderOfATrial(t *testing.T) {
 	_ = os.Remove(file)
 	for _, trial := range []bool{false, true} {
 		var out strings.Builder
-		if printControl(a, &out); strings.Contains(out.String(), file) != trial {
+		if a.printControl(&out); strings.Contains(out.String(), file) != trial {
 			t.Errorf("after a trial: %v: %s", trial, &out)
 		}
 		if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
@@ -51,7 +51,7 @@ func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
 	cfg := *in.a.cfg
 	cfg.Gateway.Models = []settings.Model{{Name: "own"}}
 	var out strings.Builder
-	printDev(&App{cfg: &cfg, control: in.a.control}, &out, &DevFile{})
+	(&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{})
 	in.says(out.String(), `"model":"own"`, "stop own ")
 }
 
@@ -61,7 +61,7 @@ func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
 		cfg := *in.a.cfg
 		cfg.Gateway.Upstreams = []settings.Upstream{{Name: "one", BaseURL: url}}
 		var out strings.Builder
-		if printDev(&App{cfg: &cfg, control: in.a.control}, &out, &DevFile{}); strings.Contains(out.String(), "WARNING") != want {
+		if (&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{}); strings.Contains(out.String(), "WARNING") != want {
 			t.Errorf("%s: %s", url, &out)
 		}
 	}

@@ -2,12 +2,9 @@ package app
 
 import "context"
 
-// Embedded is a started App in a program that runs several, such as andon demo.
-type Embedded struct{ *App }
-
 // Attend lets commands on this machine find the App and reload its configuration, until ctx ends.
 // Wait for the returned channel before calling Stop.
-func (a Embedded) Attend(ctx context.Context) (ended <-chan struct{}) {
+func (a *App) Attend(ctx context.Context) (ended <-chan struct{}) {
 	a.announce()
 	done := make(chan struct{})
 	go func() {
@@ -18,7 +15,7 @@ func (a Embedded) Attend(ctx context.Context) (ended <-chan struct{}) {
 }
 
 // BusURL is the address of the embedded bus; "" if it does not listen in this process.
-func (a Embedded) BusURL() string {
+func (a *App) BusURL() string {
 	if a.server == nil || a.server.Addr() == "" {
 		return ""
 	}
@@ -27,7 +24,7 @@ func (a Embedded) BusURL() string {
 
 // ConsoleURL returns an address that logs any browser on this machine in as the first operator, until
 // Stop; "" if the control plane is not in this process.
-func (a Embedded) ConsoleURL() string {
+func (a *App) ConsoleURL() string {
 	if a.control == nil {
 		return ""
 	}

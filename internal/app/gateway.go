@@ -18,7 +18,7 @@ import (
 
 func (a *App) startGateway(ctx context.Context) error {
 	if a.parts&Control == 0 {
-		if err := a.membership().joinNow(ctx); err != nil {
+		if err := a.joinNow(ctx); err != nil {
 			return err
 		}
 	}
@@ -67,7 +67,7 @@ func (a *App) startGateway(ctx context.Context) error {
 		ended := make(chan struct{})
 		go func() { // renews the certificate before it expires
 			defer close(ended)
-			a.membership().keepJoined(renewing)
+			a.keepJoined(renewing)
 		}()
 		a.onStop("gateway's certificate", func(context.Context) error { stop(); <-ended; return nil })
 	}

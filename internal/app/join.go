@@ -21,11 +21,6 @@ import (
 	"andon/internal/lib/credential"
 )
 
-// membership joins a control plane, and renews the certificate of a gateway that has joined.
-type membership struct{ *App }
-
-func (a *App) membership() membership { return membership{a} }
-
 // Times for a gateway that joins a control plane.
 const (
 	joinTime   = 15 * time.Second // for one request
@@ -37,7 +32,7 @@ const (
 // joinNow makes sure that the gateway has its own credentials, if it has a join token or has
 // joined before. If a new token fails, the gateway keeps using the credentials it has: a bad
 // token must not stop it from enforcing.
-func (a membership) joinNow(ctx context.Context) error {
+func (a *App) joinNow(ctx context.Context) error {
 	c := &a.cfg.Gateway
 	name := a.cfg.JoinedAs()
 	var token credential.Token
@@ -79,7 +74,7 @@ func (a membership) joinNow(ctx context.Context) error {
 
 // take applies the grant's values to settings that the configuration leaves out, and adds its
 // keys to the trusted ones.
-func (a membership) take(g credential.Grant) {
+func (a *App) take(g credential.Grant) {
 	c := &a.cfg.Gateway
 	if c.Bus == "" {
 		c.Bus = g.Bus
@@ -99,7 +94,7 @@ func (a membership) take(g credential.Grant) {
 
 // join exchanges a join token for credentials. It retries while the control plane cannot be
 // reached, until ctx ends. A refusal is final.
-func (a membership) join(ctx context.Context, dir string, t credential.Token) (*credential.Joined, error) {
+func (a *App) join(ctx context.Context, dir string, t credential.Token) (*credential.Joined, error) {
 	key, err := credential.OpenKey(dir)
 	if err != nil {
 		return nil, err
@@ -139,7 +134,7 @@ func (a membership) join(ctx context.Context, dir string, t credential.Token) (*
 
 // keepJoined renews the gateway's certificate before it expires, or when the installation's
 // authority is replaced. It returns when ctx ends.
-func (a membership) keepJoined(ctx context.Context) {
+func (a *App) keepJoined(ctx context.Context) {
 	said := ""
 	for {
 		cert, _ := a.joined.Certificate() // never fails after joining
@@ -178,7 +173,7 @@ func (a membership) keepJoined(ctx context.Context) {
 // followAuthorities fetches the list of authorities that may sign the control plane's certificate, and keeps
 // it. moves reports whether the gateway can get a certificate from another authority than its
 // current one.
-func (a membership) followAuthorities(ctx context.Context) (moves bool, err error) {
+func (a *App) followAuthorities(ctx context.Context) (moves bool, err error) {
 	var now struct {
 		Authorities string `json:"authorities"`
 		Issuer      string `json:"issuer"`
@@ -192,7 +187,7 @@ func (a membership) followAuthorities(ctx context.Context) (moves bool, err erro
 	return now.Issuer != a.joined.Issuer() && slices.Contains(a.joined.Knows(), now.Issuer), nil
 }
 
-func (a membership) renew(ctx context.Context) error {
+func (a *App) renew(ctx context.Context) error {
 	g := a.joined.Grant()
 	body, err := json.Marshal(map[string][]string{"knows": a.joined.Knows()})
 	if err != nil {
@@ -216,7 +211,7 @@ func refusesUs(err error) bool {
 }
 
 // withAdvice adds advice to an error that means that the gateway cannot connect any more.
-func (a membership) withAdvice(err error) error {
+func (a *App) withAdvice(err error) error {
 	if !refusesUs(err) {
 		return err
 	}

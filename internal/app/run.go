@@ -64,9 +64,9 @@ func Serve(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		return err
 	}
 	return run(ctx, a, out, func() error {
-		printControl(a, out)
-		printGateway(a, out)
-		printEmergency(a, out)
+		a.printControl(out)
+		a.printGateway(out)
+		a.printEmergency(out)
 		return nil
 	})
 }
@@ -78,12 +78,12 @@ func RunControl(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		return err
 	}
 	return run(ctx, a, out, func() error {
-		printControl(a, out)
+		a.printControl(out)
 		if a.server != nil && a.server.Addr() != "" {
 			fmt.Fprintf(out, "bus       %s\n", a.server.URL())
 		}
 		fmt.Fprintf(out, "gateways trust it with\n  gateway:\n    trust: [%q]\n", a.control.OrderKey().String())
-		printEmergency(a, out)
+		a.printEmergency(out)
 		return nil
 	})
 }
@@ -95,20 +95,20 @@ func RunGateway(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		return err
 	}
 	return run(ctx, a, out, func() error {
-		printGateway(a, out)
-		printEmergency(a, out)
+		a.printGateway(out)
+		a.printEmergency(out)
 		return nil
 	})
 }
 
 // printEmergency warns if no emergency key is trusted, while there is time to set one.
-func printEmergency(a *App, out io.Writer) {
+func (a *App) printEmergency(out io.Writer) {
 	if len(a.cfg.Gateway.EmergencyTrust) == 0 {
 		fmt.Fprintln(out, "emergency no key is trusted, so emergency orders will not work: run andon emergency keygen -f emergency.key, then set gateway.emergency_trust in every configuration file")
 	}
 }
 
-func printControl(a *App, out io.Writer) {
+func (a *App) printControl(out io.Writer) {
 	if a.missing != nil {
 		fmt.Fprintf(out, "control   DOES NOT RUN; trying again: %v\n", a.missing.why)
 		return
@@ -126,7 +126,7 @@ func printControl(a *App, out io.Writer) {
 	}
 }
 
-func printGateway(a *App, out io.Writer) {
+func (a *App) printGateway(out io.Writer) {
 	fmt.Fprintf(out, "gateway   %s\nadmin     %s\n", a.GatewayURL(), a.AdminURL())
 }
 

@@ -126,7 +126,7 @@ func (c *Control) recall() {
 		// Its lease may have been issued just before the last process ended.
 		c.fleet.Points[name] = &fleet.Point{Gateway: name, PointBody: *d, Known: true, Lease: c.Started.Add(c.Cfg.Lease + fleet.LeaseSlack)}
 		if fleet.Revoked(c.Core, name) {
-			fleet.NoLeaseAfter(c.fleet, name, c.State.Join.Credentials[name].Revoked)
+			c.fleet.NoLeaseAfter(name, c.State.Join.Credentials[name].Revoked)
 		}
 	}
 	c.fleet.Arrange()

@@ -34,7 +34,7 @@ func (c *Control) TokenValid(token string) bool { return c.operators.TokenValid(
 // LocalLink returns the path of a console page that logs a browser on this machine in; "" if
 // there is no such operator. With many it works more than once, until Stop.
 func (c *Control) LocalLink(name string, many bool) string {
-	secret := operators.LocalLink(c.operators, name, many)
+	secret := c.operators.LocalLink(name, many)
 	if secret == "" {
 		return ""
 	}

@@ -168,7 +168,7 @@ func (in *installation) configure(name, text string) (string, error) {
 }
 
 // startApp starts a part from its configuration alone: the environment is not read.
-func (in *installation) startApp(ctx context.Context, name string, part app.Parts, text string) (a app.Embedded, err error) {
+func (in *installation) startApp(ctx context.Context, name string, part app.Parts, text string) (a *app.App, err error) {
 	file, err := in.configure(name, text)
 	if err != nil {
 		return a, err
@@ -184,7 +184,7 @@ func (in *installation) startApp(ctx context.Context, name string, part app.Part
 	if err := check(); err != nil {
 		return a, err
 	}
-	if a.App, err = app.New(cfg, part, in.log.With("part", name)); err != nil {
+	if a, err = app.New(cfg, part, in.log.With("part", name)); err != nil {
 		return a, err
 	}
 	if err := a.Start(ctx); err != nil {

@@ -16,7 +16,7 @@ import (
 	"andon/internal/lib/credential"
 )
 
-func (c trustCommand) caCmds() []*cobra.Command {
+func (c *command) caCmds() []*cobra.Command {
 	cmd := term.Group("ca", "The installation's own certificate authority", c.caShowCmd(), c.caRotateCmd(), c.caWithdrawCmd())
 	cmd.Long = `The installation's own certificate authority (CA). Gateways, the control plane and
 its clients authenticate each other with its certificates. During a rotation both
@@ -26,7 +26,7 @@ rotation has to join again.`
 	return []*cobra.Command{cmd}
 }
 
-func (c trustCommand) caShowCmd() *cobra.Command {
+func (c *command) caShowCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "show", Short: "List the CAs, when they expire, and who depends on them", Args: cobra.NoArgs,
@@ -52,7 +52,7 @@ func (c trustCommand) caShowCmd() *cobra.Command {
 	return cmd
 }
 
-func (c trustCommand) caRotateCmd() *cobra.Command {
+func (c *command) caRotateCmd() *cobra.Command {
 	var issues, withdraw, reason string
 	cmd := &cobra.Command{
 		Use: "rotate", Short: "Replace the CA by a new one", Args: cobra.NoArgs,
@@ -82,7 +82,7 @@ old CA any more, the old CA is withdrawn and its key is deleted.`,
 	return cmd
 }
 
-func (c trustCommand) caWithdrawCmd() *cobra.Command {
+func (c *command) caWithdrawCmd() *cobra.Command {
 	var reason string
 	var cutOff bool
 	cmd := &cobra.Command{
@@ -105,7 +105,7 @@ again.`,
 }
 
 // authority sends a command about CAs and prints the resulting list.
-func (c trustCommand) authority(ctx context.Context, method, path string, body any) (*api.CAList, error) {
+func (c *command) authority(ctx context.Context, method, path string, body any) (*api.CAList, error) {
 	cl, err := c.Client()
 	if err != nil {
 		return nil, err

@@ -13,17 +13,12 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// trustCommand has the commands about certificates, join tokens and signing keys.
-type trustCommand struct{ *command }
-
-func (c *command) trust() trustCommand { return trustCommand{c} }
-
 // Commands are the commands of this package, each in its group of andon --help.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	return slices.Concat(
-		term.In(term.Callers, append(c.trust().joinCmds(), c.keysCmd(), c.appsCmd())...),
+		term.In(term.Callers, append(c.joinCmds(), c.keysCmd(), c.appsCmd())...),
 		term.In(term.Incidents, c.authorityCmds()...),
-		term.In(term.Preparation, append(slices.Concat(c.peopleCmds(), c.trust().caCmds(), c.trust().signingCmds()), c.operatorsCmd())...),
+		term.In(term.Preparation, append(slices.Concat(c.peopleCmds(), c.caCmds(), c.signingCmds()), c.operatorsCmd())...),
 	)
 }

@@ -11,11 +11,11 @@ import (
 	"andon/internal/cli/term"
 )
 
-func (c trustCommand) joinCmds() []*cobra.Command {
+func (c *command) joinCmds() []*cobra.Command {
 	return []*cobra.Command{term.Group("join-token", "One-time tokens with which gateways join", c.joinAddCmd(), c.joinListCmd(), c.joinRevokeCmd())}
 }
 
-func (c trustCommand) joinAddCmd() *cobra.Command {
+func (c *command) joinAddCmd() *cobra.Command {
 	var gateway, control, expires string
 	var hosts []string
 	cmd := &cobra.Command{
@@ -64,7 +64,7 @@ func onlyLocal(address string) bool {
 	return u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
 }
 
-func (c trustCommand) joinListCmd() *cobra.Command {
+func (c *command) joinListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the join tokens, without their secrets", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -75,7 +75,7 @@ func (c trustCommand) joinListCmd() *cobra.Command {
 	}
 }
 
-func (c trustCommand) joinRevokeCmd() *cobra.Command {
+func (c *command) joinRevokeCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "revoke ID", Short: "Revoke an unused join token", Args: term.Exactly(1),

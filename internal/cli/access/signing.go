@@ -13,7 +13,7 @@ import (
 	"andon/internal/cli/term"
 )
 
-func (c trustCommand) signingCmds() []*cobra.Command {
+func (c *command) signingCmds() []*cobra.Command {
 	cmd := term.Group("signing-keys", "The keys that sign orders", c.signingListCmd(), c.signingRotateCmd(), c.signingRevokeCmd())
 	cmd.Long = `The keys that sign orders. One key signs at a time. In a rotation the old and the new
 key both sign the change; gateways that receive it refuse the old key from then on, and
@@ -26,7 +26,7 @@ of the control plane that is valid for 24 hours, so no stop waits for the agent 
 	return []*cobra.Command{cmd}
 }
 
-func (c trustCommand) signingListCmd() *cobra.Command {
+func (c *command) signingListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the keys, and which gateways trust the current one", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -35,7 +35,7 @@ func (c trustCommand) signingListCmd() *cobra.Command {
 	}
 }
 
-func (c trustCommand) signingRotateCmd() *cobra.Command {
+func (c *command) signingRotateCmd() *cobra.Command {
 	var to, reason string
 	cmd := &cobra.Command{
 		Use: "rotate --to SOURCE", Short: "Sign orders with a new key", Args: cobra.NoArgs,
@@ -65,7 +65,7 @@ A key that was replaced cannot be used again.`,
 	return cmd
 }
 
-func (c trustCommand) signingRevokeCmd() *cobra.Command {
+func (c *command) signingRevokeCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: "revoke ID --reason TEXT", Short: "Report that a replaced key was stolen", Args: term.Exactly(1),
@@ -85,7 +85,7 @@ hand in gateway.trust. To revoke the key that signs now, rotate to a new one fir
 }
 
 // signing sends a command about signing keys and prints the resulting list.
-func (c trustCommand) signing(cmd *cobra.Command, method, path string, body any) error {
+func (c *command) signing(cmd *cobra.Command, method, path string, body any) error {
 	return term.Send(c.Command, cmd, method, path, body, func(list *api.SigningKeyList) error {
 		rows := [][]string{{"KEY", "STATE", "SINCE", "BY", "WHERE"}}
 		for _, k := range list.Keys {
@@ -120,7 +120,7 @@ func (c trustCommand) signing(cmd *cobra.Command, method, path string, body any)
 }
 
 // rotate requests the rotation, then waits about 2 seconds for gateways to confirm the new key.
-func (c trustCommand) rotate(cmd *cobra.Command, to, reason string) error {
+func (c *command) rotate(cmd *cobra.Command, to, reason string) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ const reportInGoodFaith = "A report in good faith is never punished."
 // maxConcernText is the most that is read of a text, in bytes; the control plane accepts 16 KiB.
 const maxConcernText = 64 << 10
 
-func (c reportCommand) concernCmds() []*cobra.Command {
+func (c *command) concernCmds() []*cobra.Command {
 	cmd := term.Group("concern", "Report that something is wrong, anonymously if you wish",
 		c.concernRaiseCmd(), c.concernStatusCmd(), c.concernReplyCmd(), c.concernListCmd(), c.concernShowCmd(), c.concernMoveCmd())
 	cmd.Long = "Anyone who sees that something is wrong can report it here. Without --named the report is anonymous: no token is sent, and\nneither name nor address is stored. Keep the receipt: you need it to see the outcome.\n\n" + reportInGoodFaith
@@ -27,7 +27,7 @@ func (c reportCommand) concernCmds() []*cobra.Command {
 }
 
 // longText returns the value of --text, or standard input for "-".
-func (c reportCommand) longText(text string) (string, error) {
+func (c *command) longText(text string) (string, error) {
 	if text != "-" {
 		return text, nil
 	}
@@ -38,7 +38,7 @@ func (c reportCommand) longText(text string) (string, error) {
 	return string(data), nil
 }
 
-func (c reportCommand) concernRaiseCmd() *cobra.Command {
+func (c *command) concernRaiseCmd() *cobra.Command {
 	var topic, text, about, contact string
 	var named bool
 	cmd := &cobra.Command{
@@ -83,7 +83,7 @@ func (c reportCommand) concernRaiseCmd() *cobra.Command {
 }
 
 // receiptOf returns the receipt from the flag, from ANDON_RECEIPT, or from standard input for "-".
-func (c reportCommand) receiptOf(flag string) (string, error) {
+func (c *command) receiptOf(flag string) (string, error) {
 	if flag == "" {
 		flag = c.Getenv("ANDON_RECEIPT")
 	}
@@ -94,7 +94,7 @@ func (c reportCommand) receiptOf(flag string) (string, error) {
 	return strings.TrimSpace(text), err
 }
 
-func (c reportCommand) concernStatusCmd() *cobra.Command {
+func (c *command) concernStatusCmd() *cobra.Command {
 	var receipt string
 	cmd := &cobra.Command{
 		Use: "status --receipt RECEIPT", Short: "Show the state of a concern and the replies", Args: term.NoneBelow,
@@ -106,7 +106,7 @@ func (c reportCommand) concernStatusCmd() *cobra.Command {
 	return cmd
 }
 
-func (c reportCommand) concernReplyCmd() *cobra.Command {
+func (c *command) concernReplyCmd() *cobra.Command {
 	var receipt, text string
 	cmd := &cobra.Command{
 		Use: "reply --receipt RECEIPT --text TEXT", Short: "Add to a concern; this reopens a closed one", Args: term.NoneBelow,
@@ -126,7 +126,7 @@ func (c reportCommand) concernReplyCmd() *cobra.Command {
 	return cmd
 }
 
-func (c reportCommand) asReporter(cmd *cobra.Command, receipt, path, text string) error {
+func (c *command) asReporter(cmd *cobra.Command, receipt, path, text string) error {
 	receipt, err := c.receiptOf(receipt)
 	if err != nil {
 		return err
@@ -151,7 +151,7 @@ func (c reportCommand) asReporter(cmd *cobra.Command, receipt, path, text string
 	return nil
 }
 
-func (c reportCommand) printSaid(k *api.Concern) {
+func (c *command) printSaid(k *api.Concern) {
 	for _, m := range k.Messages {
 		text := m.Text
 		if m.Erased {
@@ -168,7 +168,7 @@ func (c reportCommand) printSaid(k *api.Concern) {
 	}
 }
 
-func (c reportCommand) concernListCmd() *cobra.Command {
+func (c *command) concernListCmd() *cobra.Command {
 	var state string
 	cmd := &cobra.Command{
 		Use: "ls", Short: "List concerns, for auditors", Args: term.NoneBelow,
@@ -201,7 +201,7 @@ func (c reportCommand) concernListCmd() *cobra.Command {
 	return cmd
 }
 
-func (c reportCommand) printConcern(k *api.Concern) {
+func (c *command) printConcern(k *api.Concern) {
 	c.Printf("%s  %s  %s  raised %s\n", k.ID, strings.ReplaceAll(k.State, "_", " "), k.Topic, term.Until(k.Raised, c.Now()))
 	if k.About != "" {
 		c.Printf("  about %s\n", k.About)
@@ -216,7 +216,7 @@ func (c reportCommand) printConcern(k *api.Concern) {
 	c.printSaid(k)
 }
 
-func (c reportCommand) concernShowCmd() *cobra.Command {
+func (c *command) concernShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a concern with all messages, for auditors", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -229,7 +229,7 @@ func (c reportCommand) concernShowCmd() *cobra.Command {
 	}
 }
 
-func (c reportCommand) concernMoveCmd() *cobra.Command {
+func (c *command) concernMoveCmd() *cobra.Command {
 	var message string
 	cmd := &cobra.Command{
 		Use: "move ID [STATE] --message TEXT", Short: "Change the state of a concern, or send its reporter a message",

@@ -13,7 +13,7 @@ import (
 
 // printContainment prints what is in force for the incident of a case, and how to go further. It
 // only adds to the case, so an incident that cannot be read is left out.
-func (c signalCommand) printContainment(ctx context.Context, incidentID string) {
+func (c *command) printContainment(ctx context.Context, incidentID string) {
 	var v api.Incident
 	cl, err := c.Client()
 	if incidentID == "" || err != nil || cl.Do(ctx, http.MethodGet, "/incidents/"+url.PathEscape(incidentID), nil, nil, &v) != nil {

@@ -21,7 +21,7 @@ import (
 	"andon/internal/lib/words"
 )
 
-func (c decisionCommand) decisionCmds() []*cobra.Command {
+func (c *command) decisionCmds() []*cobra.Command {
 	cmd := term.Group("decide", "Decisions: compare options, choose one before a deadline, record why",
 		c.decisionOpenCmd(), c.decisionListCmd(), c.decisionShowCmd(), c.decisionCompareCmd(), c.decisionDoCmd(), c.dissentCmd(), c.criteriaCmd())
 	cmd.Aliases = []string{"decision", "decisions"}
@@ -37,7 +37,7 @@ const maxOptionsFile = 1 << 20
 
 // optionsFrom reads the body of a decision from a file, or from standard input for "-". It is a
 // list of options, or an object as in the API.
-func (c decisionCommand) optionsFrom(name string) (map[string]jsontext.Value, error) {
+func (c *command) optionsFrom(name string) (map[string]jsontext.Value, error) {
 	from := c.Stdin
 	if name != "-" {
 		f, err := os.Open(name)
@@ -70,7 +70,7 @@ func (c decisionCommand) optionsFrom(name string) (map[string]jsontext.Value, er
 	return body, nil
 }
 
-func (c decisionCommand) decisionOpenCmd() *cobra.Command {
+func (c *command) decisionOpenCmd() *cobra.Command {
 	var threat, inc, options, within, standing, known, missing, waiting string
 	var models, values []string
 	cmd := &cobra.Command{
@@ -157,7 +157,7 @@ func questionAndScope(args []string, scope *correction.Scope) (question string, 
 }
 
 // decisionSent sends a command about a decision and prints the decision.
-func (c decisionCommand) decisionSent(cmd *cobra.Command, path string, body any, after func(*api.DecisionRecord) string) error {
+func (c *command) decisionSent(cmd *cobra.Command, path string, body any, after func(*api.DecisionRecord) string) error {
 	method := http.MethodPost
 	if body == nil {
 		method = http.MethodGet
@@ -175,7 +175,7 @@ func (c decisionCommand) decisionSent(cmd *cobra.Command, path string, body any,
 
 func decisionPath(id, rest string) string { return "/decisions/" + url.PathEscape(id) + rest }
 
-func (c decisionCommand) decisionShowCmd() *cobra.Command {
+func (c *command) decisionShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a decision: its options or, once decided, the outcome", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -184,7 +184,7 @@ func (c decisionCommand) decisionShowCmd() *cobra.Command {
 	}
 }
 
-func (c decisionCommand) decisionCompareCmd() *cobra.Command {
+func (c *command) decisionCompareCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "compare ID", Short: "Compare the options again, with current traffic, speed, terms and authority rules", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -203,7 +203,7 @@ func optionNumber(decision, what, text string) (int, error) {
 }
 
 // chosenOption returns the number of the option of a decision that text names, by number or by title.
-func (c decisionCommand) chosenOption(cmd *cobra.Command, decision, text string) (int, error) {
+func (c *command) chosenOption(cmd *cobra.Command, decision, text string) (int, error) {
 	if _, err := strconv.Atoi(text); err == nil {
 		return optionNumber(decision, "an option", text)
 	}
@@ -225,7 +225,7 @@ func (c decisionCommand) chosenOption(cmd *cobra.Command, decision, text string)
 	return found[0], nil
 }
 
-func (c decisionCommand) decisionDoCmd() *cobra.Command {
+func (c *command) decisionDoCmd() *cobra.Command {
 	var reason, narrower, broader, review, wait string
 	var criteria []string
 	var glass bool
@@ -298,7 +298,7 @@ and r-3 is its temporary containment (stop-gap).`,
 }
 
 // decide sends a choice and waits until the corrections that it applied are enforced.
-func (c decisionCommand) decide(cmd *cobra.Command, path string, body any, limit time.Duration) error {
+func (c *command) decide(cmd *cobra.Command, path string, body any, limit time.Duration) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
@@ -334,7 +334,7 @@ func (c decisionCommand) decide(cmd *cobra.Command, path string, body any, limit
 	return late
 }
 
-func (c decisionCommand) dissentCmd() *cobra.Command {
+func (c *command) dissentCmd() *cobra.Command {
 	var prefer int
 	cmd := &cobra.Command{
 		Use: "dissent ID [TEXT]", Short: "Record your dissent, before or after a decision; it is kept permanently", Args: cobra.RangeArgs(1, 2),
@@ -357,7 +357,7 @@ func (c decisionCommand) dissentCmd() *cobra.Command {
 	return cmd
 }
 
-func (c decisionCommand) criteriaCmd() *cobra.Command {
+func (c *command) criteriaCmd() *cobra.Command {
 	var evidence string
 	var unmet bool
 	cmd := &cobra.Command{
@@ -392,7 +392,7 @@ func (c decisionCommand) criteriaCmd() *cobra.Command {
 	return cmd
 }
 
-func (c decisionCommand) showCriteria(cmd *cobra.Command, id string) error {
+func (c *command) showCriteria(cmd *cobra.Command, id string) error {
 	var d api.DecisionRecord
 	if err := c.Fetch(cmd, decisionPath(id, ""), &d); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 )
 
-func (c decisionCommand) decisionListCmd() *cobra.Command {
+func (c *command) decisionListCmd() *cobra.Command {
 	var state, inc string
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List decisions, newest first, and those that playbook runs need", Args: term.NoneBelow,
@@ -40,7 +40,7 @@ func (c decisionCommand) decisionListCmd() *cobra.Command {
 	return cmd
 }
 
-func (c decisionCommand) printDecisions(list *api.DecisionList) error {
+func (c *command) printDecisions(list *api.DecisionList) error {
 	if len(list.Decisions)+len(list.Choices) == 0 {
 		c.Printf("no decisions\nto open one: andon decide open --help\n")
 		return nil
@@ -94,7 +94,7 @@ func or(s, without string) string {
 
 // printQuestion prints a decision: the deadline, the options with what each needs, and the
 // command to decide; or, once it is decided, the outcome.
-func (c decisionCommand) printQuestion(d *api.DecisionRecord) error {
+func (c *command) printQuestion(d *api.DecisionRecord) error {
 	state := strings.ToUpper(d.State)
 	if d.Overdue != "" {
 		state = "OVERDUE"
@@ -166,7 +166,7 @@ func (c decisionCommand) printQuestion(d *api.DecisionRecord) error {
 }
 
 // printAround prints what is in force on the same matter, and the other open decisions about it.
-func (c decisionCommand) printAround(d *api.DecisionRecord, row func(name, text string)) {
+func (c *command) printAround(d *api.DecisionRecord, row func(name, text string)) {
 	open, now := d.State == incident.DecisionOpen, d.Now
 	if !open { // today's corrections would read as the basis of the decision
 		now = nil
@@ -192,7 +192,7 @@ func (c decisionCommand) printAround(d *api.DecisionRecord, row func(name, text 
 }
 
 // printOutcome prints what an option changes about what is in force.
-func (c decisionCommand) printOutcome(x *api.DecisionOutcome) {
+func (c *command) printOutcome(x *api.DecisionOutcome) {
 	line := func(text string, list []string) {
 		if len(list) > 0 {
 			c.Wrapped("  ", "    ", text+strings.Join(list, ", "))
@@ -212,7 +212,7 @@ func optionTitle(d *api.DecisionRecord, n int) string {
 }
 
 // printMade prints who decided, under which rule, and the result.
-func (c decisionCommand) printMade(d *api.DecisionRecord, row func(name, text string)) {
+func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) {
 	m := d.Decided
 	if m == nil {
 		return
@@ -248,7 +248,7 @@ func (c decisionCommand) printMade(d *api.DecisionRecord, row func(name, text st
 }
 
 // printChoices prints the options of a decision in a playbook run, and the steps that follow each.
-func (c decisionCommand) printChoices(d *api.DecisionRecord) {
+func (c *command) printChoices(d *api.DecisionRecord) {
 	for _, o := range d.Options {
 		mark := " "
 		if d.Decided != nil && d.Decided.Option == o.N {
@@ -265,7 +265,7 @@ func (c decisionCommand) printChoices(d *api.DecisionRecord) {
 }
 
 // printOptions prints a table of the options, then the details of each.
-func (c decisionCommand) printOptions(d *api.DecisionRecord) {
+func (c *command) printOptions(d *api.DecisionRecord) {
 	if d.Run != "" {
 		c.printChoices(d)
 		return
@@ -331,7 +331,7 @@ func ifKnown[T any](figure *T, format func(T) string) string {
 }
 
 // printOption prints what an option does, and what it takes to choose it.
-func (c decisionCommand) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) {
+func (c *command) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) {
 	line := func(text string) { c.Wrapped("  ", "    ", text) }
 	c.Printf("%d  %s\n", o.N, term.Shorten(term.Tidy(o.Title), 100))
 	for i := range d.Outcomes {
@@ -413,7 +413,7 @@ func takesWords(t *incident.Takes) string {
 	return "one person"
 }
 
-func (c decisionCommand) printCriteria(d *api.DecisionRecord) {
+func (c *command) printCriteria(d *api.DecisionRecord) {
 	for i, k := range d.Criteria {
 		mark, text := "[ ]", k.Text
 		if !k.MetAt.IsZero() {

@@ -12,7 +12,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 )
 
-func (c signalCommand) signalEvaluationCmd() *cobra.Command {
+func (c *command) signalEvaluationCmd() *cobra.Command {
 	var body api.Evaluation
 	var score, least, most, severity string
 	var check bool

@@ -31,12 +31,12 @@ func erasureWords(x *api.RetentionErasure) string {
 	return fmt.Sprintf("erased under retention %s (kept %s, plan version %d: %s) on %s", x.Class, x.Keep, x.Version, x.Basis, x.At.UTC().Format(time.RFC3339))
 }
 
-func (c evidenceCommand) evidenceCmds() []*cobra.Command {
+func (c *command) evidenceCmds() []*cobra.Command {
 	return []*cobra.Command{term.Group("evidence", "Sealed snapshots of models and settings before a change",
 		c.evidenceTakeCmd(), c.evidenceListCmd(), c.evidenceShowCmd(), c.evidenceGetCmd(), c.evidenceVerifyCmd())}
 }
 
-func (c evidenceCommand) evidenceTakeCmd() *cobra.Command {
+func (c *command) evidenceTakeCmd() *cobra.Command {
 	var body struct {
 		Incident string   `json:"incident,omitempty"`
 		Models   []string `json:"models,omitempty"`
@@ -69,7 +69,7 @@ an incident that alter the system, Andon takes a snapshot by itself.`,
 	return cmd
 }
 
-func (c evidenceCommand) evidenceListCmd() *cobra.Command {
+func (c *command) evidenceListCmd() *cobra.Command {
 	var incident, state string
 	cmd := &cobra.Command{
 		Use: "ls", Short: "List evidence that was taken, is due, was skipped or was missed", Args: cobra.NoArgs,
@@ -123,7 +123,7 @@ func (c evidenceCommand) evidenceListCmd() *cobra.Command {
 	return cmd
 }
 
-func (c evidenceCommand) evidenceRow(v *api.EvidenceView) []string {
+func (c *command) evidenceRow(v *api.EvidenceView) []string {
 	models, points, size, state := strings.Join(v.Models, " "), "", "", v.State
 	if models == "" {
 		models = "all"
@@ -141,7 +141,7 @@ func (c evidenceCommand) evidenceRow(v *api.EvidenceView) []string {
 	return []string{v.ID, state, c.Clock(v.At), v.Incident, c.Cut(models, 20), points, size, c.Cut(v.Reason, 36)}
 }
 
-func (c evidenceCommand) evidenceShowCmd() *cobra.Command {
+func (c *command) evidenceShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show one snapshot: what was sealed, and what is missing", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -154,7 +154,7 @@ func (c evidenceCommand) evidenceShowCmd() *cobra.Command {
 }
 
 // printEvidence prints one snapshot. If it is sealed, next follows, formatted with its id.
-func (c evidenceCommand) printEvidence(v *api.EvidenceView, next string) {
+func (c *command) printEvidence(v *api.EvidenceView, next string) {
 	of := "all models"
 	if len(v.Models) > 0 {
 		of = strings.Join(v.Models, ", ")
@@ -195,7 +195,7 @@ func (c evidenceCommand) printEvidence(v *api.EvidenceView, next string) {
 	}
 }
 
-func (c evidenceCommand) evidenceGetCmd() *cobra.Command {
+func (c *command) evidenceGetCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "get ID [-f FILE]", Short: "Save a document and its proof to new files", Args: term.Exactly(1),
@@ -263,7 +263,7 @@ func readDocument(r io.Reader) ([]byte, error) {
 	return data, err
 }
 
-func (c evidenceCommand) evidenceVerifyCmd() *cobra.Command {
+func (c *command) evidenceVerifyCmd() *cobra.Command {
 	var proof, key, data string
 	cmd := &cobra.Command{
 		Use: "verify FILE [--proof FILE.proof] [--public-key FILE]", Short: "Check a document against the ledger, offline", Args: term.Exactly(1),
@@ -291,7 +291,7 @@ and the entry is in the ledger that the key signed.`,
 	return cmd
 }
 
-func (c evidenceCommand) evidenceVerify(file, proof, key string) error {
+func (c *command) evidenceVerify(file, proof, key string) error {
 	read := func(name string) ([]byte, error) {
 		f, err := os.Open(name)
 		if err != nil {
@@ -329,7 +329,7 @@ func (c evidenceCommand) evidenceVerify(file, proof, key string) error {
 	return nil
 }
 
-func (c evidenceCommand) unsound(file string, err error) error {
+func (c *command) unsound(file string, err error) error {
 	if c.Output == "json" {
 		if jerr := c.JSON(map[string]any{"sound": false, "detail": err.Error()}); jerr != nil {
 			return jerr

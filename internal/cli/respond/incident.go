@@ -31,9 +31,9 @@ facts require. An incident that is restricted to need to know does not exist for
 	for i := range incidentVerbs {
 		inc.AddCommand(c.recordCmd("incident", "/incidents/", &incidentVerbs[i]))
 	}
-	sig := term.Group("signal", "Signals: report observations, and list them", c.signals().signalSendCmd(), c.signals().signalEvaluationCmd(), c.signals().signalListCmd(), c.signals().signalShowCmd(), c.signals().signalTypesCmd(), c.signals().signalSourcesCmd(), c.signals().signalOutcomesCmd(), c.signals().signalReviewedCmd())
+	sig := term.Group("signal", "Signals: report observations, and list them", c.signalSendCmd(), c.signalEvaluationCmd(), c.signalListCmd(), c.signalShowCmd(), c.signalTypesCmd(), c.signalSourcesCmd(), c.signalOutcomesCmd(), c.signalReviewedCmd())
 	sig.Aliases = []string{"signals"}
-	cases := term.Group("cases", "Triage cases: assess signals before they become an incident", c.signals().caseListCmd(), c.signals().caseShowCmd(), c.signals().caseOpenCmd())
+	cases := term.Group("cases", "Triage cases: assess signals before they become an incident", c.caseListCmd(), c.caseShowCmd(), c.caseOpenCmd())
 	cases.Aliases = []string{"triage"} // as the console calls them
 	cases.Aliases = []string{"case"}
 	for i := range caseVerbs {

@@ -23,7 +23,7 @@ import (
 	"andon/internal/lib/words"
 )
 
-func (c signalCommand) signalSendCmd() *cobra.Command {
+func (c *command) signalSendCmd() *cobra.Command {
 	var body incident.SignalSpec
 	var severity, observed, data string
 	var mark markFlags
@@ -85,7 +85,7 @@ func (c signalCommand) signalSendCmd() *cobra.Command {
 
 // dataFile reads a JSON object of at most incident.MaxData bytes from a file, or from standard
 // input for "-".
-func (c signalCommand) dataFile(name string) (jsontext.Value, error) {
+func (c *command) dataFile(name string) (jsontext.Value, error) {
 	var from io.Reader = c.Stdin
 	if name != "-" {
 		f, err := os.Open(name)
@@ -110,7 +110,7 @@ func (c signalCommand) dataFile(name string) (jsontext.Value, error) {
 	return data, nil
 }
 
-func (c signalCommand) signalListCmd() *cobra.Command {
+func (c *command) signalListCmd() *cobra.Command {
 	q := map[string]*string{}
 	cmd := &cobra.Command{Use: "ls", Aliases: []string{"list"}, Short: "List signals, newest first; traffic.calls only if --type names it", Args: cobra.NoArgs}
 	since := c.sinceFlag(cmd, "only those received after this `time`, such as 2h or yesterday")
@@ -151,7 +151,7 @@ func encoded(q map[string]*string) string {
 	return out.Encode()
 }
 
-func (c signalCommand) signalShowCmd() *cobra.Command {
+func (c *command) signalShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a signal, with its text and data", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -183,7 +183,7 @@ func (c signalCommand) signalShowCmd() *cobra.Command {
 	}
 }
 
-func (c signalCommand) caseListCmd() *cobra.Command {
+func (c *command) caseListCmd() *cobra.Command {
 	q := map[string]*string{}
 	var urgent, overdue, all bool
 	cmd := &cobra.Command{
@@ -223,7 +223,7 @@ func (c signalCommand) caseListCmd() *cobra.Command {
 }
 
 // deadline says how a case stands against detect_within.
-func (c signalCommand) deadline(v *api.TriageCase) string {
+func (c *command) deadline(v *api.TriageCase) string {
 	switch d := v.Detection; {
 	case d == nil:
 		return "-"
@@ -237,7 +237,7 @@ func (c signalCommand) deadline(v *api.TriageCase) string {
 	return "met"
 }
 
-func (c signalCommand) caseShowCmd() *cobra.Command {
+func (c *command) caseShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a triage case, with its signals", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -253,7 +253,7 @@ func (c signalCommand) caseShowCmd() *cobra.Command {
 // printedSignals is how many signals of a case are printed.
 const printedSignals = 10
 
-func (c signalCommand) printCaseFacts(v *api.TriageCase) {
+func (c *command) printCaseFacts(v *api.TriageCase) {
 	row := func(name, value string) { c.Printf("%-9s %s\n", name, value) }
 	if v.Key != nil {
 		row("grouping", v.Key.String())
@@ -287,7 +287,7 @@ func (c signalCommand) printCaseFacts(v *api.TriageCase) {
 }
 
 // printTriage prints a triage case.
-func (c signalCommand) printTriage(v *api.TriageCase) error {
+func (c *command) printTriage(v *api.TriageCase) error {
 	exercise := ""
 	if v.Exercise {
 		exercise = "  (exercise)"
@@ -312,7 +312,7 @@ func (c signalCommand) printTriage(v *api.TriageCase) error {
 	return nil
 }
 
-func (c signalCommand) caseNext(v *api.TriageCase) {
+func (c *command) caseNext(v *api.TriageCase) {
 	c.PrintNext(v.NextStep)
 	if v.Status == "new" || v.Status == "triaged" {
 		c.Printf("if it is no incident: andon cases close %s false_positive\n", v.ID)
@@ -320,7 +320,7 @@ func (c signalCommand) caseNext(v *api.TriageCase) {
 }
 
 // caseAct sends a command about a triage case and prints the result briefly.
-func (c signalCommand) caseAct(cmd *cobra.Command, path string, body any, undo func(id string) string) error {
+func (c *command) caseAct(cmd *cobra.Command, path string, body any, undo func(id string) string) error {
 	return term.Send(c.Command, cmd, http.MethodPost, path, body, func(v *api.TriageCase) error {
 		c.Printf("case %s  %s  %s  %s\n", v.ID, v.Status, term.Dash(v.Severity), v.Title)
 		c.caseNext(v)
@@ -331,7 +331,7 @@ func (c signalCommand) caseAct(cmd *cobra.Command, path string, body any, undo f
 	})
 }
 
-func (c signalCommand) caseOpenCmd() *cobra.Command {
+func (c *command) caseOpenCmd() *cobra.Command {
 	var body incident.CaseSpec
 	var severity string
 	var mark markFlags

@@ -265,7 +265,7 @@ func (r *recordCall) send(cmd *cobra.Command, args []string, body map[string]any
 		return r.verb.undo(id, next, args[1:])
 	}
 	if r.noun == "cases" {
-		return r.c.signals().caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
+		return r.c.caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })
 	}
 	return r.c.incidentAct(cmd, http.MethodPost, path, body, func(in *api.Incident) string { return undo(in.ID, in.Next) })
 }

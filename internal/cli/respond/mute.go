@@ -13,7 +13,7 @@ import (
 	"andon/internal/cli/term"
 )
 
-func (c signalCommand) muteCmds() []*cobra.Command {
+func (c *command) muteCmds() []*cobra.Command {
 	mutes := c.muteListCmd("mutes")
 	mutes.AddCommand(c.muteListCmd("ls"), &cobra.Command{
 		Use: "show ID", Short: "Show a mute, with what it has hidden", Args: term.Exactly(1), Example: "  andon mutes show m-1",
@@ -24,7 +24,7 @@ func (c signalCommand) muteCmds() []*cobra.Command {
 	return []*cobra.Command{c.muteCmd(), mutes, c.unmuteCmd()}
 }
 
-func (c signalCommand) muteCmd() *cobra.Command {
+func (c *command) muteCmd() *cobra.Command {
 	var body api.NewMute
 	var lasts string
 	var preview, yes bool
@@ -88,7 +88,7 @@ times the usual count.`,
 }
 
 // confirmMute shows what a mute would have hidden, and returns an error unless the operator agrees.
-func (c signalCommand) confirmMute(cmd *cobra.Command, body *api.NewMute) error {
+func (c *command) confirmMute(cmd *cobra.Command, body *api.NewMute) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
@@ -128,7 +128,7 @@ func listed(ids []string) string {
 	return ": " + strings.Join(ids, ", ")
 }
 
-func (c signalCommand) muteListCmd(use string) *cobra.Command {
+func (c *command) muteListCmd(use string) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use: use, Short: "List the mutes in force, with what they have hidden", Args: term.NoneBelow,
@@ -147,7 +147,7 @@ func (c signalCommand) muteListCmd(use string) *cobra.Command {
 	return cmd
 }
 
-func (c signalCommand) printMute(m *api.Mute) error {
+func (c *command) printMute(m *api.Mute) error {
 	c.Printf("%s  %s  %s, up to %s\nby %s, %s: %s\n", m.ID, strings.ToUpper(m.State), m.Says, m.Level, c.Person(m.CreatedBy), term.Until(m.CreatedAt, c.Now()), m.Reason)
 	if m.Ended != "" {
 		c.Printf("%s\n", m.Ended)
@@ -158,7 +158,7 @@ func (c signalCommand) printMute(m *api.Mute) error {
 	return nil
 }
 
-func (c signalCommand) unmuteCmd() *cobra.Command {
+func (c *command) unmuteCmd() *cobra.Command {
 	var body api.MuteEnd
 	cmd := &cobra.Command{
 		Use: "unmute ID", Short: "End a mute now", Args: term.Exactly(1), Example: "  andon unmute m-1",

@@ -15,7 +15,7 @@ import (
 	"andon/internal/cli/term"
 )
 
-func (c signalCommand) signalOutcomesCmd() *cobra.Command {
+func (c *command) signalOutcomesCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "outcomes", Aliases: []string{"precision"}, Short: "Show how often each source and trigger was right", Args: cobra.NoArgs,
 		Long: `Show how often each source and trigger was right, by how its cases were closed. Right are
@@ -51,7 +51,7 @@ Nothing else counts. If fewer than half of the last ten were right, the owner ge
 	}
 }
 
-func (c signalCommand) signalReviewedCmd() *cobra.Command {
+func (c *command) signalReviewedCmd() *cobra.Command {
 	var body api.DetectorReview
 	cmd := &cobra.Command{
 		Use: "reviewed --source SOURCE --type TYPE", Short: "Record the review of a source that was mostly wrong, which ends its task", Args: cobra.NoArgs,

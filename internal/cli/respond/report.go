@@ -11,13 +11,13 @@ import (
 	"andon/internal/cli/term"
 )
 
-func (c reportCommand) reportsCmd() *cobra.Command {
+func (c *command) reportsCmd() *cobra.Command {
 	cmd := term.Group("reports", "Reports of users and researchers, from the public form", c.reportListCmd(), c.reportShowCmd(), c.reportEraseCmd())
 	cmd.Long = "Reports that users and researchers have sent through the public form (control.reports.listen).\nEach is part of a triage case, and its reporter's status follows that case."
 	return cmd
 }
 
-func (c reportCommand) reportListCmd() *cobra.Command {
+func (c *command) reportListCmd() *cobra.Command {
 	q := map[string]*string{}
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List reports, newest first", Args: cobra.NoArgs,
@@ -33,7 +33,7 @@ func (c reportCommand) reportListCmd() *cobra.Command {
 	return cmd
 }
 
-func (c reportCommand) reportShowCmd() *cobra.Command {
+func (c *command) reportShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a report with its text and contact", Args: term.Exactly(1),
 		Example: "  andon reports show rp-482019375561",
@@ -66,7 +66,7 @@ func (c reportCommand) reportShowCmd() *cobra.Command {
 	}
 }
 
-func (c reportCommand) reportEraseCmd() *cobra.Command {
+func (c *command) reportEraseCmd() *cobra.Command {
 	var reason string
 	var onlyContact bool
 	cmd := &cobra.Command{

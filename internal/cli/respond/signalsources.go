@@ -16,7 +16,7 @@ import (
 )
 
 // sinceFlag adds --since. The function that it returns gives its value as the API takes it; "" if it is not set.
-func (c signalCommand) sinceFlag(cmd *cobra.Command, help string) func() (string, error) {
+func (c *command) sinceFlag(cmd *cobra.Command, help string) func() (string, error) {
 	text := cmd.Flags().String("since", "", help)
 	return func() (string, error) {
 		if *text == "" {
@@ -29,7 +29,7 @@ func (c signalCommand) sinceFlag(cmd *cobra.Command, help string) func() (string
 
 // countedSince returns a command that shows the answer of a route that counts signals since a time.
 func countedSince[T any](c *command, cmd *cobra.Command, path string, show func(*T) error) *cobra.Command {
-	since := c.signals().sinceFlag(cmd, "count signals from this `time` on, such as 2h or yesterday (default: 30d)")
+	since := c.sinceFlag(cmd, "count signals from this `time` on, such as 2h or yesterday (default: 30d)")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		from, err := since()
@@ -44,8 +44,8 @@ func countedSince[T any](c *command, cmd *cobra.Command, path string, show func(
 	return cmd
 }
 
-func (c signalCommand) signalTypesCmd() *cobra.Command {
-	return countedSince(c.command, &cobra.Command{Use: "types", Short: "List the types of signals: who sends each, what it holds, and how many came"}, "/signals/types", func(v *api.SignalTypeList) error {
+func (c *command) signalTypesCmd() *cobra.Command {
+	return countedSince(c, &cobra.Command{Use: "types", Short: "List the types of signals: who sends each, what it holds, and how many came"}, "/signals/types", func(v *api.SignalTypeList) error {
 		for _, t := range v.Types {
 			seen := "none received"
 			if t.Count > 0 {
@@ -69,8 +69,8 @@ func (c signalCommand) signalTypesCmd() *cobra.Command {
 	})
 }
 
-func (c signalCommand) signalSourcesCmd() *cobra.Command {
-	return countedSince(c.command, &cobra.Command{Use: "sources", Short: "Show who sends signals, how late they come, and what gateways have lost"}, "/signals/sources", func(v *api.SignalSources) error {
+func (c *command) signalSourcesCmd() *cobra.Command {
+	return countedSince(c, &cobra.Command{Use: "sources", Short: "Show who sends signals, how late they come, and what gateways have lost"}, "/signals/sources", func(v *api.SignalSources) error {
 		number := func(n int64) string { return strconv.FormatInt(n, 10) }
 		var warnings []string
 		rows := [][]string{{"SOURCE", "TYPE", "COUNT", "LAST", "LATE"}}

@@ -19,9 +19,9 @@ func TestFilesAreReadAsEditorsSaveThem(t *testing.T) {
 	}{
 		"playbook": {"name: p\n", func(file string) (string, error) { v, err := readPlaybook(file); return string(v), err }},
 		"CACAO":    {`{"type":"playbook"}`, func(file string) (string, error) { v, err := readBounded(file, 1<<20); return string(v), err }},
-		"data":     {`{"a":1}`, func(file string) (string, error) { v, err := c.signals().dataFile(file); return string(v), err }},
+		"data":     {`{"a":1}`, func(file string) (string, error) { v, err := c.dataFile(file); return string(v), err }},
 		"options": {`[{"title":"t"}]`, func(file string) (string, error) {
-			v, err := c.decisions().optionsFrom(file)
+			v, err := c.optionsFrom(file)
 			return string(v["options"]), err
 		}},
 	} {

@@ -20,6 +20,6 @@ func Commands(t *term.Command) []*cobra.Command {
 		term.In(term.Corrections, c.correctionVerbs()...),
 		term.In(term.InForce, c.proposeCmd(), c.kindsCmd(), c.worksCmd(), c.holdsCmd(), c.releaseCmd(), c.rejectCmd()),
 		term.In(term.Callers, c.listCmd(), c.linksCmd(), c.acknowledgementsCmd(), c.useCasesCmd()),
-		term.In(term.Incidents, restorer{t}.restoreCmds()...),
+		term.In(term.Incidents, c.restoreCmds()...),
 	)
 }

@@ -20,7 +20,7 @@ import (
 
 func restorationPath(id string) string { return "/restorations/" + url.PathEscape(id) }
 
-func (c restorer) restorationsCmd() *cobra.Command {
+func (c *command) restorationsCmd() *cobra.Command {
 	cmd := &cobra.Command{Use: "restorations", Short: "Follow, pause and tighten access that returns in stages",
 		Long: "andon restore c-31 starts a restoration. Its stages open by themselves, and a breach closes them."}
 	cmd.AddCommand(c.restorationsLsCmd(), &cobra.Command{
@@ -36,7 +36,7 @@ func (c restorer) restorationsCmd() *cobra.Command {
 	return cmd
 }
 
-func (c restorer) restorationsLsCmd() *cobra.Command {
+func (c *command) restorationsLsCmd() *cobra.Command {
 	var open bool
 	var limit int
 	cmd := &cobra.Command{
@@ -66,7 +66,7 @@ func (c restorer) restorationsLsCmd() *cobra.Command {
 }
 
 // restorationVerb returns a command that acts on a restoration. body returns its request; nil sends only the reason.
-func (c restorer) restorationVerb(name, short, example string, loosens bool, body func(ctx context.Context, id, reason string) (any, error)) *cobra.Command {
+func (c *command) restorationVerb(name, short, example string, loosens bool, body func(ctx context.Context, id, reason string) (any, error)) *cobra.Command {
 	var reason, wait string
 	var glass bool
 	cmd := &cobra.Command{
@@ -88,7 +88,7 @@ func (c restorer) restorationVerb(name, short, example string, loosens bool, bod
 	return cmd
 }
 
-func (c restorer) tightenCmd() *cobra.Command {
+func (c *command) tightenCmd() *cobra.Command {
 	var to int
 	var cmd *cobra.Command
 	cmd = c.restorationVerb("tighten", "Restrict again at once: close the widest stage, or all after --to", "complaints are rising", false, func(_ context.Context, _, reason string) (any, error) {
@@ -102,7 +102,7 @@ func (c restorer) tightenCmd() *cobra.Command {
 	return cmd
 }
 
-func (c restorer) resumeCmd() *cobra.Command {
+func (c *command) resumeCmd() *cobra.Command {
 	var flags stageFlags
 	cmd := c.restorationVerb("resume", "Go on after a pause; after a breach, or with other stages, it needs approval again", "the fix is deployed", true, func(ctx context.Context, id, reason string) (any, error) {
 		stages, err := flags.stages(func() (stage.Stages, error) {
@@ -126,7 +126,7 @@ func (c restorer) resumeCmd() *cobra.Command {
 }
 
 // sendRestoration sends a command, waits until gateways enforce its result, and prints that.
-func (c restorer) sendRestoration(ctx context.Context, path string, body any, wait string) error {
+func (c *command) sendRestoration(ctx context.Context, path string, body any, wait string) error {
 	cl, limit, err := c.Waiter(wait)
 	if err != nil {
 		return err
@@ -163,7 +163,7 @@ func (c restorer) sendRestoration(ctx context.Context, path string, body any, wa
 	return err
 }
 
-func (c restorer) printStages(v *api.Restoration) {
+func (c *command) printStages(v *api.Restoration) {
 	rows := [][]string{{"  STAGE", "STATE", "SOAK", "CALLS", "FOR"}}
 	for i, x := range v.Steps {
 		rows = append(rows, []string{"  " + strconv.Itoa(i+1), x.Shown(), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), c.Cut(x.Whom, 120)})
@@ -171,7 +171,7 @@ func (c restorer) printStages(v *api.Restoration) {
 	term.Table(c.Stdout, rows)
 }
 
-func (c restorer) printReadings(title string, all []stage.Reading) {
+func (c *command) printReadings(title string, all []stage.Reading) {
 	if len(all) == 0 {
 		return
 	}
@@ -195,7 +195,7 @@ func (c restorer) printReadings(title string, all []stage.Reading) {
 }
 
 // printRestoration prints a restoration; in full also its gates and its history.
-func (c restorer) printRestoration(v *api.Restoration, full bool) {
+func (c *command) printRestoration(v *api.Restoration, full bool) {
 	c.Printf("%s  %s  %s\n", v.ID, v.State, v.Says)
 	if v.Why != "" {
 		c.Printf("%s: %s\n", strings.ReplaceAll(v.Cause, "_", " "), v.Why)

@@ -18,14 +18,11 @@ import (
 	"andon/internal/cli/term"
 )
 
-// restorer has the commands that give access back.
-type restorer struct{ *term.Command }
-
-func (c restorer) restoreCmds() []*cobra.Command {
+func (c *command) restoreCmds() []*cobra.Command {
 	return []*cobra.Command{c.restoreCmd(), c.restorationsCmd()}
 }
 
-func (c restorer) restoreCmd() *cobra.Command {
+func (c *command) restoreCmd() *cobra.Command {
 	var (
 		before, at, reason, wait string
 		revision                 uint64
@@ -99,7 +96,7 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 }
 
 // restoreState returns to the earlier state that ask names. In a terminal it first shows what that does.
-func (c restorer) restoreState(ctx context.Context, ask map[string]any, wait string, yes, glass bool) error {
+func (c *command) restoreState(ctx context.Context, ask map[string]any, wait string, yes, glass bool) error {
 	preview := ask["preview"] == true
 	cl, limit, err := c.Waiter(wait)
 	if err != nil {
@@ -147,7 +144,7 @@ func (c restorer) restoreState(ctx context.Context, ask map[string]any, wait str
 }
 
 // restoredJSON waits as settle does, and prints the restoration with its effect.
-func (c restorer) restoredJSON(ctx context.Context, cl *term.Client, v *api.Restored, id string, sent time.Time, wait time.Duration) error {
+func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Restored, id string, sent time.Time, wait time.Duration) error {
 	var now api.Correction
 	pending, _, err := term.Await(ctx, cl, "/corrections/"+url.PathEscape(id), sent.Add(wait), func() (any, func() *api.Effect) {
 		now = api.Correction{}
@@ -175,7 +172,7 @@ func undoRestore(v *api.Restored) string {
 }
 
 // printRestored prints each correction that a restoration changes, or has changed.
-func (c restorer) printRestored(v *api.Restored, done bool) {
+func (c *command) printRestored(v *api.Restored, done bool) {
 	c.Printf("back to revision %d\n", v.ToRevision)
 	lift, reinstate := "lift", "bring back"
 	if done {

@@ -156,7 +156,7 @@ type staged struct {
 }
 
 // restoreInStages starts a restoration of corrections, or of those of an incident.
-func (c restorer) restoreInStages(ctx context.Context, ids []string, o *staged) (err error) {
+func (c *command) restoreInStages(ctx context.Context, ids []string, o *staged) (err error) {
 	defer func() { err = o.located(err, c.Output) }()
 	cl, err := c.Client()
 	if err != nil {
@@ -198,7 +198,7 @@ func (c restorer) restoreInStages(ctx context.Context, ids []string, o *staged) 
 }
 
 // correctionsOf replaces the ids of incidents by those of their corrections in force.
-func (c restorer) correctionsOf(ctx context.Context, cl *term.Client, args []string) (ids []string, err error) {
+func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []string) (ids []string, err error) {
 	for _, arg := range args {
 		for id := range strings.SplitSeq(strings.ToLower(arg), ",") {
 			if !strings.HasPrefix(id, "i-") {
@@ -222,7 +222,7 @@ func (c restorer) correctionsOf(ctx context.Context, cl *term.Client, args []str
 }
 
 // printWould prints the preview of a restoration.
-func (c restorer) printWould(v *api.Restoration) {
+func (c *command) printWould(v *api.Restoration) {
 	c.Printf("%s would end in %s, from %s\n", strings.Join(v.Corrections, ", "), term.Plural(int64(len(v.Steps)), "stage"), v.Source)
 	c.printStages(v)
 	for i, x := range v.Steps {

@@ -80,7 +80,7 @@ func (c *Command) PrintAct(a *Act) {
 			why = ": " + a.Why
 		}
 		c.Printf("  %s %s%s\n", a.State, Until(a.EndedAt, c.Now()), why)
-		printExecuted(c, a)
+		c.printExecuted(a)
 		return
 	}
 	c.Printf("  %d of %d approvals; %s, %s (rule %s)\n", a.Counted, a.Takes.Approvals, Either(authority.SetOf(a.Takes.Approvers...).Names()), Until(a.Until, c.Now()), strings.Join(a.Takes.Rules, ", "))
@@ -174,7 +174,7 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 }
 
 // printExecuted prints where an approved and executed command is enforced, and how long that took.
-func printExecuted(c *Command, a *Act) {
+func (c *Command) printExecuted(a *Act) {
 	if a.Revision == 0 {
 		return
 	}

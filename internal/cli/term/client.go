@@ -79,9 +79,9 @@ func (c *Command) Reach() (*Client, error) {
 	var err error
 	if c.dev == "" {
 		if base == "" {
-			base, from = readLastLogin(c), "the last login"
+			base, from = c.readLastLogin(), "the last login"
 		}
-		if kept, err = loginAt(c, base); err != nil && c.token == "" && c.Getenv("ANDON_TOKEN") == "" {
+		if kept, err = c.loginAt(base); err != nil && c.token == "" && c.Getenv("ANDON_TOKEN") == "" {
 			return nil, err
 		}
 		base = cmp.Or(kept.Server, base)

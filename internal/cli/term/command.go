@@ -138,10 +138,10 @@ func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
 	root.AddCommand(cmds...)
 	nameEmpty(root)
 	explainArguments(root)
-	readIDs(c, root)
-	addNouns(c, root)
-	addFirstPage(c, root)
-	addShow(c, root)
+	c.readIDs(root)
+	c.addNouns(root)
+	c.addFirstPage(root)
+	c.addShow(root)
 	spellFlags(root, nil)
 	c.root = root
 	return root
@@ -161,7 +161,7 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 
 // wrongFlag explains an error of the flag parser and names the flags that may be meant.
 func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
-	if wantsJSON(c) { // the parser stops at the invalid flag
+	if c.wantsJSON() { // the parser stops at the invalid flag
 		c.Output = "json"
 	}
 	if name := c.verb(); !cmd.HasParent() && name != "" { // an unknown command has no flags: report the command
@@ -274,7 +274,7 @@ func (c *Command) verb() string {
 }
 
 // wantsJSON reports whether the arguments contain -o json.
-func wantsJSON(c *Command) bool {
+func (c *Command) wantsJSON() bool {
 	for i, a := range c.Args {
 		switch {
 		case a == "-ojson" || a == "-o=json" || a == "--output=json":

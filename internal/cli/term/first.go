@@ -31,7 +31,7 @@ All commands: andon help --all
 `
 
 // addFirstPage makes andon and andon help print the first page, and andon help --all everything.
-func addFirstPage(c *Command, root *cobra.Command) {
+func (c *Command) addFirstPage(root *cobra.Command) {
 	first := func(*cobra.Command, []string) error {
 		c.Printf("%s", firstPage)
 		return nil

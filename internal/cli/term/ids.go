@@ -29,7 +29,7 @@ const noID = "-"
 
 // readIDs makes all commands below root accept ids in upper or lower case and without their prefix,
 // and names instead of ids where there are some. Several ids can be separated by commas.
-func readIDs(c *Command, root *cobra.Command) {
+func (c *Command) readIDs(root *cobra.Command) {
 	for _, first := range root.Commands() {
 		for _, cmd := range append(first.Commands(), first) {
 			own, known := IDPrefix(cmd)

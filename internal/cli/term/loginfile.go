@@ -63,7 +63,7 @@ type lastLogin struct {
 }
 
 // readLastLogin returns the address of the last login; "" if there is none.
-func readLastLogin(c *Command) string {
+func (c *Command) readLastLogin() string {
 	var last lastLogin
 	name := c.loginFile("")
 	if name == "" {
@@ -107,7 +107,7 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 }
 
 // loginAt is KeptLogin for an address that may lack its scheme.
-func loginAt(c *Command, base string) (KeptLogin, error) {
+func (c *Command) loginAt(base string) (KeptLogin, error) {
 	base = strings.TrimRight(base, "/")
 	if strings.Contains(base, "://") {
 		return c.KeptLogin(base)

@@ -31,7 +31,7 @@ var sameVerbs = map[string]string{"add": "create", "create": "add", "rm": "remov
 
 // addNouns makes every command that lists something accept ls, show ID and a bare ID, where it has
 // no such subcommand.
-func addNouns(c *Command, root *cobra.Command) {
+func (c *Command) addNouns(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		if sub := below(cmd, listedBy[cmd.Name()]); sub != nil {
 			sub.Aliases = append(sub.Aliases, "ls")
@@ -181,7 +181,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 		if found > 1 {
 			n.Printf("\n")
 		}
-		err = errors.Join(err, printRecord(n.Command, record))
+		err = errors.Join(err, n.Command.printRecord(record))
 	}
 	if found == 0 {
 		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("nothing has the id or name %q", id), Hint: "the list is in: " + n.list.CommandPath()}
@@ -206,7 +206,7 @@ func records(data jsontext.Value) (out []jsontext.Value) {
 }
 
 // printRecord prints the members of a JSON object, one per line.
-func printRecord(c *Command, record jsontext.Value) error {
+func (c *Command) printRecord(record jsontext.Value) error {
 	in := jsontext.NewDecoder(bytes.NewReader(record))
 	if _, err := in.ReadToken(); err != nil {
 		return err

@@ -31,13 +31,13 @@ var kinds = map[string][]kind{
 var anyID = regexp.MustCompile(`^([a-z]+-)[0-9][0-9a-z-]*$`)
 
 // addShow adds andon show ID, which also works without the word show: andon c-12.
-func addShow(c *Command, root *cobra.Command) {
+func (c *Command) addShow(root *cobra.Command) {
 	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show what an id stands for: a correction, incident, key, approval, …", GroupID: InForce, Args: Exactly(1),
 		Long: `Show what an id stands for, whatever it is. Some kinds share their ids: k-1 can be a key, a
 concern and a task. Then all of them are shown. The word show can be left out.`,
 		Example: "  andon show k-1",
-		RunE:    func(cmd *cobra.Command, args []string) error { return showAny(c, cmd.Context(), root, args[0]) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.showAny(cmd.Context(), root, args[0]) },
 	}
 	root.AddCommand(cmd)
 	first := root.RunE
@@ -49,7 +49,7 @@ concern and a task. Then all of them are shown. The word show can be left out.`,
 	}
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 {
-			return showAny(c, cmd.Context(), root, args[0])
+			return c.showAny(cmd.Context(), root, args[0])
 		}
 		return first(cmd, args)
 	}
@@ -64,7 +64,7 @@ func prefixOf(text string) string {
 }
 
 // showAny shows everything that has an id, each with its kind.
-func showAny(c *Command, ctx context.Context, root *cobra.Command, id string) error {
+func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) error {
 	id = strings.ToLower(id)
 	all := kinds[prefixOf(id)]
 	if strings.HasPrefix(id, "r-") && strings.Count(id, "-") == 2 { // as gateways number them
@@ -116,7 +116,7 @@ func (c *Command) shown(ctx context.Context, root *cobra.Command, k kind, id str
 	c.Stdout = &out
 	defer func() { c.Stdout = stdout }()
 	if k.command == "" {
-		err := showTasks(c, ctx, id)
+		err := c.showTasks(ctx, id)
 		return out.Bytes(), err
 	}
 	cmd, _, err := root.Find([]string{k.command})
@@ -133,7 +133,7 @@ func (c *Command) shown(ctx context.Context, root *cobra.Command, k kind, id str
 }
 
 // showTasks prints the tasks with an id: each incident counts its own.
-func showTasks(c *Command, ctx context.Context, id string) error {
+func (c *Command) showTasks(ctx context.Context, id string) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err

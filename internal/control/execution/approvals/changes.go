@@ -10,7 +10,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 )
 
@@ -32,7 +31,7 @@ func (c *Service) listWarnings(do, subject string) []api.Warning {
 	if do != "list" {
 		return nil
 	}
-	return fleet.ListUseWarnings(c.fleet, strings.TrimPrefix(subject, "list "))
+	return c.fleet.ListUseWarnings(strings.TrimPrefix(subject, "list "))
 }
 
 // addResults adds to a request that was carried out what has become of its corrections. The caller holds no lock.

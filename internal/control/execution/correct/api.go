@@ -218,7 +218,7 @@ func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
 		c.fleet.Probes.Before(ctx, x.Also...)
 		return c.LiftAll(ctx, cl.Op, ids, x.Reason, glass)
 	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
-		return liftedUsersWarnings(c, append([]string{id}, x.Also...))
+		return c.liftedUsersWarnings(append([]string{id}, x.Also...))
 	})
 }
 

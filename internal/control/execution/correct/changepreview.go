@@ -108,7 +108,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	if v.Now.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
 		return err
 	}
-	qualifyReach(c, cl, ask, &v, whole)
+	c.qualifyReach(cl, ask, &v, whole)
 	if v.Command.Outcome == core.WouldRefuse || ask.Do != "except" && (ask.Do != "share" || v.Next.Share == v.Now.Share) {
 		return cl.Reply(http.StatusOK, v)
 	}
@@ -171,7 +171,7 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 				return ok && b.ID == x.Subject
 			})
 		})
-		out = append(out, stricterAfter(c, s, id, ask, drafts)...)
+		out = append(out, c.stricterAfter(s, id, ask, drafts)...)
 		return nil, nil
 	})
 	return out, err
@@ -179,7 +179,7 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 
 // stricterAfter names the gateways that would enforce a stricter form after a change. drafts are those of
 // an exception or a lift.
-func stricterAfter(c *Service, s *state.State, id string, ask *api.ChangeAsk, drafts []core.Draft) []api.ActChange {
+func (c *Service) stricterAfter(s *state.State, id string, ask *api.ChangeAsk, drafts []core.Draft) []api.ActChange {
 	if ask.Do == "share" || ask.Do == "extend" {
 		drafts = []core.Draft{{Body: entry.ChangedBody{ID: id, Share: ask.Share}}}
 	}
@@ -236,7 +236,7 @@ func (c *Service) reachNow(ctx context.Context, whole correction.Correction, par
 }
 
 // qualifyReach adds to the present reach of a correction what depends on the change that is asked for.
-func qualifyReach(c *Service, cl *core.Call, ask api.ChangeAsk, v *api.ChangePreview, whole correction.Correction) {
+func (c *Service) qualifyReach(cl *core.Call, ask api.ChangeAsk, v *api.ChangePreview, whole correction.Correction) {
 	n := v.Now.Reach
 	if ask.Do == "ratify" {
 		n.Warnings = c.ratifyWarnings(cl.R.Context(), cl.Op, v.ID, whole)

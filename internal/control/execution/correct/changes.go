@@ -135,7 +135,7 @@ func StandInWarnings(f *fleet.Service, s *state.State, drafts []core.Draft) (out
 		}
 	}
 	if slices.ContainsFunc(drafts, func(d core.Draft) bool { _, ok := d.Body.(*recovery.Event); return ok }) {
-		out = append(out, fleet.StageWarnings(f)...)
+		out = append(out, f.StageWarnings()...)
 	}
 	return out
 }

@@ -173,12 +173,12 @@ func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
 	if err != nil {
 		return err
 	}
-	v.Warnings = exceptedWarnings(c, id, &x, append(v.Warnings, c.unmetWarnings(cl.Op, id)...))
+	v.Warnings = c.exceptedWarnings(id, &x, append(v.Warnings, c.unmetWarnings(cl.Op, id)...))
 	return cl.Reply(http.StatusOK, v)
 }
 
 // exceptedWarnings adds the warnings about a new exception to those that its correction has.
-func exceptedWarnings(c *Service, id string, x *api.NewExcept, has []api.Warning) []api.Warning {
+func (c *Service) exceptedWarnings(id string, x *api.NewExcept, has []api.Warning) []api.Warning {
 	c.RLock()
 	cor := c.State.Corrections[id].Correction
 	cor.Except = &x.Except

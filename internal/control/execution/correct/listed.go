@@ -112,7 +112,7 @@ func (x listReader) unknown(cor *correction.Correction, rest preview.Remaining) 
 
 // liftedUsersWarnings warns of lists that may have the users of lifted corrections by pseudonym. The
 // caller must not hold mu.
-func liftedUsersWarnings(c *Service, ids []string) []api.Warning {
+func (c *Service) liftedUsersWarnings(ids []string) []api.Warning {
 	var users []string
 	c.RLock()
 	for _, id := range ids {

@@ -14,7 +14,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/audit"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 	"andon/order"
@@ -124,7 +123,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 		return err
 	}
 	v.Changed, v.Warnings = &changed, slices.Concat(cl.PastedWarnings(), warnings)
-	v.Warnings = append(v.Warnings, fleet.ListUseWarnings(c.fleet, name)...)
+	v.Warnings = append(v.Warnings, c.fleet.ListUseWarnings(name)...)
 	return cl.Reply(http.StatusOK, v)
 }
 

@@ -18,7 +18,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/words"
@@ -71,7 +70,7 @@ func (c *Service) putList(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	v.Load, v.Warnings = load, slices.Concat(cl.PastedWarnings(), warnings, fleet.ListUseWarnings(c.fleet, name))
+	v.Load, v.Warnings = load, slices.Concat(cl.PastedWarnings(), warnings, c.fleet.ListUseWarnings(name))
 	return cl.Reply(status, v)
 }
 

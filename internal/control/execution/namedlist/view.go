@@ -76,7 +76,7 @@ func (c *Service) replyList(cl *core.Call, status int, name string) error {
 	if err != nil {
 		return err
 	}
-	v.Warnings = fleet.ListUseWarnings(c.fleet, name)
+	v.Warnings = c.fleet.ListUseWarnings(name)
 	return cl.Reply(status, v)
 }
 

@@ -31,7 +31,7 @@ type directories struct {
 }
 
 // directory returns the contacts of the plan in force. The caller must not hold mu.
-func (c *writer) directory() (*directory, error) {
+func (c *Service) directory() (*directory, error) {
 	c.plans.mu.Lock()
 	defer c.plans.mu.Unlock()
 	c.RLock()
@@ -60,7 +60,7 @@ func (c *writer) directory() (*directory, error) {
 }
 
 // addresses returns the addresses in a version of the plan; nil if they were erased.
-func (c *writer) addresses(version int) (map[string][]string, error) {
+func (c *Service) addresses(version int) (map[string][]string, error) {
 	d, err := c.directory()
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (c *writer) addresses(version int) (map[string][]string, error) {
 	return c.readAddresses(version)
 }
 
-func (c *writer) readAddresses(version int) (map[string][]string, error) {
+func (c *Service) readAddresses(version int) (map[string][]string, error) {
 	c.RLock()
 	sealed := c.State.Plan.Versions[version-1].Sealed
 	c.RUnlock()

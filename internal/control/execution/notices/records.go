@@ -74,7 +74,7 @@ func (all *records) current() int {
 }
 
 // runRecords asks the gateways about one correction at a time, so that no message to staff waits for it.
-func (c *writer) runRecords() {
+func (c *Service) runRecords() {
 	if c.outbox == nil {
 		return
 	}
@@ -108,7 +108,7 @@ func (c *writer) runRecords() {
 	}
 }
 
-func (c *writer) ask(ctx context.Context, x *record) error {
+func (c *Service) ask(ctx context.Context, x *record) error {
 	all := &c.records
 	all.mu.Lock()
 	cor := x.cor
@@ -138,7 +138,7 @@ func (c *writer) ask(ctx context.Context, x *record) error {
 
 // askNow has the gateways asked about the corrections in force of a thread, and waits for them. The
 // caller holds no lock.
-func (c *writer) askNow(ctx context.Context, root string, again bool) error {
+func (c *Service) askNow(ctx context.Context, root string, again bool) error {
 	var wanted []*thread.Restriction
 	c.RLock()
 	ids, _ := members(c.State, root)
@@ -183,7 +183,7 @@ func (all *records) untold(dir *directory, corrections []string) *api.UntoldOrgs
 
 // NoContact returns the orgs without a contact in the plan that corrections name, or whose calls
 // gateways have reported as affected since the control plane started. The caller holds no lock.
-func (c *writer) NoContact(corrections []*correction.Correction) []string {
+func (c *Service) NoContact(corrections []*correction.Correction) []string {
 	if c.outbox == nil {
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // paused returns why nothing is sent; "" if notices are sent. The caller holds mu.
-func (c *writer) paused() string {
+func (c *Service) paused() string {
 	switch {
 	case c.Cfg.Notices.Paused:
 		return "control.notices.paused is set"
@@ -28,7 +28,7 @@ func (c *writer) paused() string {
 }
 
 // queue hands the released notices to the outbox, in the order of their release.
-func (c *writer) queue(ctx context.Context) {
+func (c *Service) queue(ctx context.Context) {
 	c.queuing.Lock()
 	defer c.queuing.Unlock()
 	var fresh []*notice.Notice
@@ -65,7 +65,7 @@ func (c *writer) queue(ctx context.Context) {
 }
 
 // runResults writes the totals of finished notices to the ledger, at most one entry a second.
-func (c *writer) runResults() {
+func (c *Service) runResults() {
 	if c.outbox == nil {
 		return
 	}
@@ -85,7 +85,7 @@ func (c *writer) runResults() {
 	}
 }
 
-func (c *writer) settle(ctx context.Context) error {
+func (c *Service) settle(ctx context.Context) error {
 	c.settling.Lock()
 	defer c.settling.Unlock()
 	c.Priority.Yield(ctx)
@@ -106,7 +106,7 @@ func (c *writer) settle(ctx context.Context) error {
 }
 
 // target returns a contact's channel with its secret, or why nothing can be sent on it.
-func (c *writer) target(contact string, ch *thread.Channel) (channel.Target, *channel.Failure) {
+func (c *Service) target(contact string, ch *thread.Channel) (channel.Target, *channel.Failure) {
 	to := channel.Target{Kind: ch.Kind, Address: ch.Address, Secret: c.Cfg.Notices.Secrets[ch.Secret]}
 	switch {
 	case ch.Secret != "" && to.Secret == "":
@@ -118,7 +118,7 @@ func (c *writer) target(contact string, ch *thread.Channel) (channel.Target, *ch
 }
 
 // send makes an attempt of the outbox.
-func (c *writer) send(ctx context.Context, a *delivery.Attempt) (err error) {
+func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 	if !a.Urgent {
 		c.Priority.Yield(ctx)
 	}
@@ -141,7 +141,7 @@ func (c *writer) send(ctx context.Context, a *delivery.Attempt) (err error) {
 
 // resolveTest resolves the alert that an answered test has opened. It tries once: an alert that stays
 // open does no harm.
-func (c *writer) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
+func (c *Service) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
 	ctx, cancel := c.UntilStopped()
 	defer cancel()
 	if target, unusable := c.target(to.Contact, on); unusable == nil {
@@ -150,7 +150,7 @@ func (c *writer) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.
 }
 
 // filled returns the subject and the text of a notice as a recipient reads them.
-func (c *writer) filled(n *notice.Written, to *thread.Party) (subject, text string) {
+func (c *Service) filled(n *notice.Written, to *thread.Party) (subject, text string) {
 	page := ""
 	if strings.Contains(n.Subject+n.Text, notice.PageMark) {
 		page = c.page(n, to)
@@ -159,7 +159,7 @@ func (c *writer) filled(n *notice.Written, to *thread.Party) (subject, text stri
 }
 
 // page returns the address of the page with the details for a recipient; "" if there is none.
-func (c *writer) page(n *notice.Written, to *thread.Party) string {
+func (c *Service) page(n *notice.Written, to *thread.Party) string {
 	about, org := cmp.Or(n.Incident, n.Thread), ""
 	switch {
 	case about == "":

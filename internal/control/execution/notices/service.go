@@ -22,12 +22,9 @@ import (
 	"andon/internal/domain/execution/notice"
 )
 
-// Service is this package's part of a control plane. It decides which notices are written: by the
-// requests of operators, and by what is due.
-type Service struct{ writer }
-
-// writer reads threads, writes notices, and has them delivered.
-type writer struct {
+// Service is this package's part of a control plane. It writes the notices that operators request or that
+// are due, and has them delivered.
+type Service struct {
 	*core.Core
 
 	// Addresses for the fields Page and Appeal of templates; nil or "": there is none. An empty org
@@ -55,7 +52,7 @@ type writer struct {
 
 // New returns the service.
 func New(c *core.Core, alerts *alerts.Service, preview *preview.Service) *Service {
-	return &Service{writer{Core: c, alerts: alerts, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}}
+	return &Service{Core: c, alerts: alerts, preview: preview, queued: map[string]bool{}, refused: map[[2]string]bool{}}
 }
 
 // Open opens the outbox, after the ledger was read.
@@ -83,14 +80,14 @@ func (c *Service) Open() (err error) {
 }
 
 // complain logs a fault of the background work, unless it was logged lately.
-func (c *writer) complain(text string, err error) {
+func (c *Service) complain(text string, err error) {
 	if err != nil && c.Complaints.First(text) {
 		c.Log.Warn(text, "error", err)
 	}
 }
 
 // configured returns an error unless notices can be written.
-func (c *writer) configured() error {
+func (c *Service) configured() error {
 	if c.outbox == nil {
 		return api.NewProblem("not_found", "this control plane has no folder for notices, or cannot open it; its log says why")
 	}
@@ -146,7 +143,7 @@ func (c *Service) Module() core.Module {
 }
 
 // notice returns a copy of a notice, or nil.
-func (c *writer) notice(id string) *notice.Notice {
+func (c *Service) notice(id string) *notice.Notice {
 	c.RLock()
 	defer c.RUnlock()
 	return snapshot(c.State.Notices.Get(id))

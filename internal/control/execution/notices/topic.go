@@ -82,7 +82,7 @@ func restricts(r *state.Record, exercise bool) bool {
 }
 
 // topic reads a thread; root "" is a notice that stands alone. The caller holds writing, and not mu.
-func (c *writer) topic(root string) (*topic, error) {
+func (c *Service) topic(root string) (*topic, error) {
 	dir, err := c.directory()
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (c *writer) topic(root string) (*topic, error) {
 	return t, c.hear(t)
 }
 
-func (c *writer) readTopic(s *state.State, t *topic) {
+func (c *Service) readTopic(s *state.State, t *topic) {
 	own, threads := members(s, t.Thread)
 	all := slices.Clone(own)
 	for _, name := range threads {
@@ -253,7 +253,7 @@ type heard struct {
 }
 
 // hear sets what the contacts of a topic have heard.
-func (c *writer) hear(t *topic) error {
+func (c *Service) hear(t *topic) error {
 	released := slices.DeleteFunc(slices.Clone(t.notices), func(n *notice.Notice) bool { return !n.Released() })
 	slices.SortFunc(released, func(a, b *notice.Notice) int { return cmp.Compare(a.Order, b.Order) })
 	h := c.watch.heard[t.Thread]

@@ -53,7 +53,7 @@ func (c *Service) seen(cl *core.Call, id string) (*notice.Notice, error) {
 // shown returns the subject and the text as the first recipient reads them. The address of a
 // customer's page is for that customer only.
 func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text string) {
-	if len(to) > 0 && (to[0].Audience == notice.Staff || !hasOwnPage(c, n, &to[0].Party)) {
+	if len(to) > 0 && (to[0].Audience == notice.Staff || !c.hasOwnPage(n, &to[0].Party)) {
 		return c.filled(n, &to[0].Party)
 	}
 	you := "all"
@@ -65,13 +65,13 @@ func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text
 }
 
 // hasOwnPage reports whether a recipient is sent the address of a customer's page, and not the public one or none.
-func hasOwnPage(c *Service, n *notice.Written, to *thread.Party) bool {
+func (c *Service) hasOwnPage(n *notice.Written, to *thread.Party) bool {
 	page := c.page(n, to)
 	return page != "" && page != c.PageURL("", "")
 }
 
 // trouble returns why a channel cannot be used, or failed last time; "" if nothing is known.
-func (c *writer) trouble(contact string, ch *thread.Channel) string {
+func (c *Service) trouble(contact string, ch *thread.Channel) string {
 	if _, unusable := c.target(contact, ch); unusable != nil {
 		return unusable.Cause
 	}
@@ -85,7 +85,7 @@ func (c *writer) trouble(contact string, ch *thread.Channel) string {
 }
 
 // status returns the deliveries of a notice; none if its recipients are lost.
-func (c *writer) status(n *notice.Notice) ([]delivery.Status, error) {
+func (c *Service) status(n *notice.Notice) ([]delivery.Status, error) {
 	all, err := c.outbox.Status(n)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -17,7 +17,7 @@ import (
 
 // write writes events that do not depend on each other, as one command. It gives new notices their
 // ids.
-func (c *writer) write(ctx context.Context, actor string, events ...notice.Event) error {
+func (c *Service) write(ctx context.Context, actor string, events ...notice.Event) error {
 	if len(events) == 0 {
 		return nil
 	}
@@ -48,7 +48,7 @@ type draft struct {
 
 // publish stores the recipients of drafts, writes them after the other events, and queues what is
 // released.
-func (c *writer) publish(ctx context.Context, actor string, drafts []*draft, events ...notice.Event) error {
+func (c *Service) publish(ctx context.Context, actor string, drafts []*draft, events ...notice.Event) error {
 	for _, d := range drafts {
 		if _, err := c.outbox.Save(d.to); err != nil {
 			return err
@@ -66,7 +66,7 @@ func (c *writer) publish(ctx context.Context, actor string, drafts []*draft, eve
 }
 
 // newDraft returns a notice about a topic, without a text.
-func (c *writer) newDraft(t *topic, audience, kind string, parties []thread.Party, about []*thread.Restriction) (*draft, error) {
+func (c *Service) newDraft(t *topic, audience, kind string, parties []thread.Party, about []*thread.Restriction) (*draft, error) {
 	d := &draft{Written: notice.Written{Ref: notice.Ref{Incident: t.Incident}, Thread: t.Thread, Kind: kind, Audience: audience, Exercise: t.Exercise, Corrections: thread.IDs(about)}}
 	for _, r := range about {
 		d.Models = append(d.Models, r.Scope.Models...)
@@ -121,7 +121,7 @@ func route(now []thread.Channel, before *delivery.Status, exercise bool) []threa
 }
 
 // render gives a draft the text of its template.
-func (c *writer) render(t *topic, d *draft, about []*thread.Restriction, before *notice.Notice, nextUpdate string, redact []string) {
+func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before *notice.Notice, nextUpdate string, redact []string) {
 	f := t.Fields(d.Audience, d.Kind, about, before)
 	if d.unlisted {
 		f = t.Unlisted(about)

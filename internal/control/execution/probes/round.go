@@ -65,7 +65,7 @@ func (c *Service) waitsFor(p *fleet.Point, r *state.Record) string {
 	if p.HasClosed(&r.Correction) {
 		return "it has closed the stage, since it was without the control plane"
 	}
-	return fleet.Awaits(c.fleet, p, &r.Correction)
+	return c.fleet.Awaits(p, &r.Correction)
 }
 
 func targetOf(p *fleet.Point) target {
@@ -79,7 +79,7 @@ func targetOf(p *fleet.Point) target {
 // newJob returns the round for the gateways that enforce a correction and are wanted. The caller holds mu.
 func (c *Service) newJob(r *state.Record, wanted func(*fleet.Point) bool) *job {
 	j := &job{correction: r.Correction, revision: r.Revision}
-	for _, p := range fleet.Ordered(c.fleet) {
+	for _, p := range c.fleet.Ordered() {
 		if c.probeable(p) == nil && c.waitsFor(p, r) == "" && (wanted == nil || wanted(p)) {
 			j.gateways = append(j.gateways, targetOf(p))
 		}

@@ -137,7 +137,7 @@ func (s *schedule) settled(now time.Time) bool {
 func (s *schedule) watchFleet() {
 	var h maphash.Hash
 	h.SetSeed(s.seed)
-	for _, p := range fleet.Ordered(s.fleet) {
+	for _, p := range s.fleet.Ordered() {
 		if h.WriteString(p.Gateway + "\n"); s.probeable(p) == nil {
 			h.WriteString(p.Boot())
 		}
@@ -166,7 +166,7 @@ func (s *schedule) consider(r *state.Record, now time.Time, changed bool) int {
 		return 0
 	}
 	k.looked, k.lookedFor, k.summary = s.fleetNow, r.Revision, nil
-	for _, p := range fleet.Ordered(s.fleet) {
+	for _, p := range s.fleet.Ordered() {
 		if res := k.results[p.Gateway]; s.probeable(p) == nil && (res.boot != p.Boot() || res.retry) {
 			k.looked = 0
 		}

@@ -180,7 +180,7 @@ func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
 	case err != nil && other.NoBackend():
 		return silent, err.Error()
 	}
-	for _, p := range fleet.Ordered(c.fleet) {
+	for _, p := range c.fleet.Ordered() {
 		switch {
 		case p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease):
 			return silent, "not all gateways have reported since the control plane started"

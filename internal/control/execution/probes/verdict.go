@@ -80,7 +80,7 @@ func unprobed(r *state.Record) string {
 // probed has no result yet. k may be nil. The caller holds both locks.
 func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint, pending bool) {
 	inForce := r.StateAt(c.EarliestNow()) == "active"
-	for _, p := range fleet.Ordered(c.fleet) {
+	for _, p := range c.fleet.Ordered() {
 		var res result
 		if k != nil && (k.revision == r.Revision || !inForce) {
 			res = k.results[p.Gateway]

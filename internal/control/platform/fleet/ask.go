@@ -121,7 +121,7 @@ const explainTime = 2 * time.Second
 // asked, and each answers whether it remembers the request. So "not found" is never
 // answered while the gateway that knows the request is silent. Without an error there is at
 // least one decision.
-func Explain(ctx context.Context, c *Service, id string) (v api.Request, err error) {
+func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err error) {
 	if err := api.CheckLine("id", id, 200); err != nil {
 		return v, err
 	}
@@ -164,7 +164,7 @@ func Explain(ctx context.Context, c *Service, id string) (v api.Request, err err
 }
 
 func (c *Service) getRequest(cl *core.Call) error {
-	v, err := Explain(cl.R.Context(), c, cl.R.PathValue("id"))
+	v, err := c.Explain(cl.R.Context(), cl.R.PathValue("id"))
 	if err != nil {
 		return err
 	}

@@ -211,7 +211,7 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 			e.AfterMS = seen.AfterMS // as the ledger has it
 		}
 		if e.State == PointSynced {
-			if why := c.awaits(p, &r.Correction); why != "" && r.Gone == "" {
+			if why := c.Awaits(p, &r.Correction); why != "" && r.Gone == "" {
 				e.State, e.Error = PointSent, why
 			}
 		}
@@ -259,7 +259,7 @@ func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64
 				v.Stale++
 			case p.state == PointRefused:
 				v.Refused++
-			case (p.state == PointSynced || p.Revision >= r.Revision) && !(waits && c.awaits(p.Point, &r.Correction) != ""):
+			case (p.state == PointSynced || p.Revision >= r.Revision) && !(waits && c.Awaits(p.Point, &r.Correction) != ""):
 				v.Enforcing++
 			}
 		}

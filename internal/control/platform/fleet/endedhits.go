@@ -10,7 +10,7 @@ import (
 
 // keepEndedHits keeps what a gateway has last reported of corrections that have ended, if its new
 // heartbeat no longer has them. The caller holds mu.
-func keepEndedHits(c *Service, p *Point, b *order.Beat) {
+func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 	for id, h := range p.hits {
 		if _, still := b.Hits[id]; still {
 			continue

@@ -26,8 +26,8 @@ func UnsparedUsers(c *Service, cor *correction.Correction) (out []api.Warning) {
 		}
 		outside := usersOutside(reach, except.Users)
 		warn(outside, "the scope has only other users")
-		if rest := correction.UsersWithout(except.Users, outside); len(rest) > 0 && onlyKeysConfirm(c) {
-			warn(correction.UsersWithout(rest, confirmedUsers(c, reach, except)), "no valid key that it covers was issued to exactly that name, and a name in a request does not count (andon keys list)")
+		if rest := correction.UsersWithout(except.Users, outside); len(rest) > 0 && c.onlyKeysConfirm() {
+			warn(correction.UsersWithout(rest, c.confirmedUsers(reach, except)), "no valid key that it covers was issued to exactly that name, and a name in a request does not count (andon keys list)")
 		}
 	}
 	return out
@@ -54,7 +54,7 @@ func usersOutside(s *correction.Scope, users []string) []string {
 }
 
 // onlyKeysConfirm reports whether it is known that no gateway takes users from a proxy.
-func onlyKeysConfirm(c *Service) bool {
+func (c *Service) onlyKeysConfirm() bool {
 	for _, p := range c.Points {
 		if p.Knows == nil || p.Knows.Identity == "header" {
 			return false
@@ -64,7 +64,7 @@ func onlyKeysConfirm(c *Service) bool {
 }
 
 // confirmedUsers returns the users of the valid keys whose org, id and tier fit both a scope and its exception.
-func confirmedUsers(c *Service, reach, except *correction.Scope) (users []string) {
+func (c *Service) confirmedUsers(reach, except *correction.Scope) (users []string) {
 	fits := func(s *correction.Scope, k *state.KeyRecord) bool {
 		has := func(values []string, v string) bool {
 			return len(values) == 0 || v == "" && s.Unknown == "include" || slices.Contains(values, v)

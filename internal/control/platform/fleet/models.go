@@ -332,7 +332,7 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 	}
 	cor.NameModels(func(name string) []correction.ModelName { return found[name] }, names.aliases)
 	took = append(took, names.nameVersions(cor)...)
-	if m, err := namePin(c, names, cor); err != nil {
+	if m, err := c.namePin(names, cor); err != nil {
 		return nil, err
 	} else if m.Version != "" {
 		took = append(took, m)

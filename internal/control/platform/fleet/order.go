@@ -22,7 +22,7 @@ func (c *Service) Publish(o *order.Order) {
 	c.Last = signed
 	if !c.Send(signed) {
 		c.remind(o)
-	} else if reminder := reminder(c, o); reminder != nil { // gateways then ask for the state, which is sent in parts
+	} else if reminder := c.reminder(o); reminder != nil { // gateways then ask for the state, which is sent in parts
 		c.Last = reminder
 		c.Send(reminder)
 	}
@@ -83,12 +83,12 @@ func (c *Service) remind(o *order.Order) {
 	if needs.Needs == nil || !slices.ContainsFunc(c.Live(), func(p *Point) bool { return needs.Lacks(p.Features) != nil }) {
 		return
 	}
-	c.Send(reminder(c, o))
+	c.Send(c.reminder(o))
 }
 
 // reminder returns a signed order that follows o. Gateways that did not apply o notice the
 // gap and ask for the whole state. It returns nil on error. The caller holds mu.
-func reminder(c *Service, o *order.Order) []byte {
+func (c *Service) reminder(o *order.Order) []byte {
 	signed, err := order.Sign(o.Reminder(c.State.Head), c.Signer())
 	if err != nil {
 		c.Log.Warn("gateways that did not apply an order notice it at their next heartbeat", "revision", o.Revision, "error", err)

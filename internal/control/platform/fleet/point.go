@@ -135,7 +135,7 @@ func Revoked(c *core.Core, gateway string) bool {
 
 // NoLeaseAfter shortens the lease that a gateway is assumed to have at the start: it got none
 // after this time. It must be called before the control plane listens.
-func NoLeaseAfter(c *Service, gateway string, at time.Time) {
+func (c *Service) NoLeaseAfter(gateway string, at time.Time) {
 	if p, end := c.Points[gateway], at.Add(c.Cfg.Lease+LeaseSlack); p != nil && end.Before(p.Lease) {
 		p.Lease = end
 	}
@@ -191,7 +191,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	}
 	p.notice = strings.ToValidUTF8(b.Notice[:min(len(b.Notice), maxNotice)], "")
 	p.Lists, p.Detectors, p.Trusts = b.Lists, b.Detectors, b.Trusts
-	keepEndedHits(c, p, &b)
+	c.keepEndedHits(p, &b)
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
@@ -283,7 +283,7 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 		Name: p.Gateway, State: p.State(now, c.State.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.selfStale,
 		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.boot, LastSeen: core.UTC(p.Seen), Foreign: p.foreign, Error: p.Trouble(now),
 	}
-	v.Error = cmp.Or(newerKey(c, p), v.Error)
+	v.Error = cmp.Or(c.newerKey(p), v.Error)
 	v.Credential, v.CredentialExpires = c.CredentialOf(p.Gateway)
 	if p.Unrecorded && p.Seen.IsZero() && c.State.Join.Credentials[p.Gateway] == nil {
 		v.Credential = "unknown"
@@ -303,7 +303,7 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 
 // newerKey returns the trouble of a gateway that trusts only keys which a restored ledger has never
 // had, so that no succession leads it to the current one; else "". The caller holds mu.
-func newerKey(c *Service, p *Point) string {
+func (c *Service) newerKey(p *Point) string {
 	if c.State.Restored.Reserved.IsZero() || len(p.Trusts) == 0 || slices.Contains(p.Trusts, c.OrderKey().ID()) ||
 		slices.ContainsFunc(c.State.Signing.Links, func(l signing.Link) bool { return slices.Contains(p.Trusts, l.From.ID()) }) {
 		return ""

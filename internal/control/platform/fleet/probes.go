@@ -27,11 +27,7 @@ type Probes interface {
 const listedPoints = 30
 
 // Ordered returns the gateways by name. The caller holds mu, and does not change the result.
-func Ordered(c *Service) []*Point { return c.ordered }
-
-// Awaits returns why a gateway that has a correction's order does not enforce it yet; "" if it does. The caller
-// holds mu.
-func Awaits(c *Service, p *Point, cor *correction.Correction) string { return c.awaits(p, cor) }
+func (c *Service) Ordered() []*Point { return c.ordered }
 
 // RecordedVerdict returns what the ledger says about a correction in force: its own last verdict, or that of a
 // surface on which it has to hold, if that has failed and is worse. The ledger has one entry for a bypassed

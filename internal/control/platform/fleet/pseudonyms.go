@@ -16,12 +16,6 @@ import (
 // report the id of their key, and corrections and lists store the id that was in use when they got
 // their pseudonyms. A gateway with another key does not count as enforcing them.
 
-// pseudonymKeys is the part of the service that compares the gateways' keys.
-type pseudonymKeys struct {
-	*core.Core
-	fleet *Service
-}
-
 const sameKey = "give all gateways the same gateway.pseudonym_key and gateway.trust, or let them join"
 
 // pseudonymKey returns the id of the gateway's key; "" if it does not report one. Such a gateway
@@ -36,16 +30,16 @@ func (p *Point) pseudonymKey() string {
 // PseudonymKey returns the id of the key with which live gateways make pseudonyms; "" if none has
 // reported one. If they differ, it is the control plane's own, or else the most common one. The
 // caller must not hold mu.
-func (c pseudonymKeys) PseudonymKey() string {
+func (c *Service) PseudonymKey() string {
 	c.RLock()
 	defer c.RUnlock()
 	return c.commonKey()
 }
 
 // commonKey is PseudonymKey for callers that hold mu.
-func (c pseudonymKeys) commonKey() (common string) {
+func (c *Service) commonKey() (common string) {
 	now, count := c.Cfg.Now(), map[string]int{}
-	for _, p := range c.fleet.ordered {
+	for _, p := range c.ordered {
 		id := p.pseudonymKey()
 		if id == "" || !now.Before(p.Lease) {
 			continue
@@ -62,7 +56,7 @@ func (c pseudonymKeys) commonKey() (common string) {
 
 // Pseudonyms returns what turns a name into the pseudonym that gateways use for it; nil if the
 // control plane does not have their key. The caller holds mu.
-func (c pseudonymKeys) Pseudonyms() core.Pseudonyms {
+func (c *Service) Pseudonyms() core.Pseudonyms {
 	if own := c.Cfg.Pseudonyms; own != nil && cmp.Or(c.commonKey(), own.ID()) == own.ID() {
 		return own
 	}
@@ -71,7 +65,7 @@ func (c pseudonymKeys) Pseudonyms() core.Pseudonyms {
 
 // otherKey returns why a gateway does not find the users whom a correction names by pseudonym; ""
 // if it does, or the correction names none. The caller holds mu.
-func (c pseudonymKeys) otherKey(p *Point, cor *correction.Correction) string {
+func (c *Service) otherKey(p *Point, cor *correction.Correction) string {
 	has := p.pseudonymKey()
 	differs := func(made string) bool {
 		if made == "" {
@@ -89,7 +83,7 @@ func (c pseudonymKeys) otherKey(p *Point, cor *correction.Correction) string {
 }
 
 // keyNotice says if a gateway's pseudonyms differ from those of the others. The caller holds mu.
-func (c pseudonymKeys) keyNotice(p *Point) string {
+func (c *Service) keyNotice(p *Point) string {
 	has := p.pseudonymKey()
 	if own := c.Cfg.Pseudonyms; has == "" || own != nil && own.ID() == has || has == cmp.Or(c.commonKey(), has) {
 		return ""
@@ -99,7 +93,7 @@ func (c pseudonymKeys) keyNotice(p *Point) string {
 
 // PseudonymWarnings says where the pseudonyms of a correction will not work, and which users look
 // like a pseudonym without being one. The caller holds mu.
-func (c pseudonymKeys) PseudonymWarnings(cor *correction.Correction) (out []api.Warning) {
+func (c *Service) PseudonymWarnings(cor *correction.Correction) (out []api.Warning) {
 	for i, u := range cor.Scope.Users {
 		if len(out) == 0 && correction.IsPseudonym("~"+u) {
 			out = append(out, api.Warning{Code: "pseudonym_mark", Field: fmt.Sprintf("scope.users[%d]", i), Detail: fmt.Sprintf("%q is taken as a user's name; if it is a pseudonym, write ~%s", u, u)})
@@ -113,7 +107,7 @@ func (c pseudonymKeys) PseudonymWarnings(cor *correction.Correction) (out []api.
 
 // ListWarnings says where the pseudonyms of a list do not work as they are meant. The caller must
 // not hold mu.
-func (c pseudonymKeys) ListWarnings(name string) []api.Warning {
+func (c *Service) ListWarnings(name string) []api.Warning {
 	c.RLock()
 	defer c.RUnlock()
 	if !c.State.ListsPseudonyms(name) {
@@ -128,9 +122,9 @@ func (c pseudonymKeys) ListWarnings(name string) []api.Warning {
 }
 
 // liveNames names the live gateways for which is returns true, as Each does. The caller holds mu.
-func (c pseudonymKeys) liveNames(is func(*Point) bool) string {
+func (c *Service) liveNames(is func(*Point) bool) string {
 	var names []string
-	for _, p := range c.fleet.Live() {
+	for _, p := range c.Live() {
 		if is(p) {
 			names = append(names, p.Gateway)
 		}

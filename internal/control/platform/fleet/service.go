@@ -17,7 +17,6 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	pseudonymKeys
 	audit     *audit.Service
 	Points    map[string]*Point
 	ordered   []*Point                   // the same by name, see Arrange
@@ -33,9 +32,7 @@ type Service struct {
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
-	s := &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{}}
-	s.pseudonymKeys = pseudonymKeys{c, s}
-	return s
+	return &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{}}
 }
 
 // Module returns the package's routes, clock and message handlers.

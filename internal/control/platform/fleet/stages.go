@@ -67,7 +67,7 @@ func Lapses(s *state.State, r *state.Record) bool {
 // Baseline asks the gateways how the recorded calls of some models went in a period; models is nil for all.
 // Served, Errors and Latency are set. ok is false if no gateway that has answered has such a call. The
 // caller holds no lock.
-func Baseline(ctx context.Context, c *Service, models []string, from, until time.Time) (sum order.StageCounts, ok bool) {
+func (c *Service) Baseline(ctx context.Context, models []string, from, until time.Time) (sum order.StageCounts, ok bool) {
 	ask, err := json.Marshal(order.TrafficAsk{Baseline: &order.BaselineAsk{Models: models, From: from, Until: until}})
 	if err != nil {
 		return sum, false

@@ -30,7 +30,7 @@ func StandInWarnings(c *Service, cor *correction.Correction) (out []api.Warning)
 
 // ListUseWarnings returns the ListWarnings of a list, and the StandInWarnings of the corrections
 // that name it. The caller must not hold mu.
-func ListUseWarnings(c *Service, name string) []api.Warning {
+func (c *Service) ListUseWarnings(name string) []api.Warning {
 	out := c.ListWarnings(name)
 	c.RLock()
 	defer c.RUnlock()
@@ -47,7 +47,7 @@ func ListUseWarnings(c *Service, name string) []api.Warning {
 }
 
 // StageWarnings names the live gateways that do not follow stages. The caller holds mu.
-func StageWarnings(c *Service) []api.Warning {
+func (c *Service) StageWarnings() []api.Warning {
 	names := c.liveNames(func(p *Point) bool { return !p.KnowsStages() })
 	if names == "" {
 		return nil

@@ -21,7 +21,7 @@ const previousVersion = "previous"
 
 // namePin replaces the version of a pin by the name that gateways use, and returns what it
 // replaced. It is an error if several versions could be the previous one.
-func namePin(c *Service, names *ModelNames, cor *correction.Correction) (took api.NamedModel, err error) {
+func (c *Service) namePin(names *ModelNames, cor *correction.Correction) (took api.NamedModel, err error) {
 	pin := cor.Params.Pin
 	if pin == "" {
 		return took, nil

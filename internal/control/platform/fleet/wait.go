@@ -13,9 +13,9 @@ import (
 	"andon/internal/control/state"
 )
 
-// awaits returns why a gateway does not enforce a correction although it has the order: it
+// Awaits returns why a gateway does not enforce a correction although it has the order: it
 // has not loaded a list yet. "" means that it does. The caller holds mu.
-func (c *Service) awaits(p *Point, cor *correction.Correction) string {
+func (c *Service) Awaits(p *Point, cor *correction.Correction) string {
 	for _, name := range state.ListNames(cor) {
 		switch h, told := p.Lists[name]; {
 		case !told:
@@ -32,11 +32,11 @@ func mayWait(r *state.Record) bool {
 	return len(state.ListNames(&r.Correction)) > 0 || r.NamesPseudonym()
 }
 
-// awaitsAny reports whether awaits applies to any of these corrections.
+// awaitsAny reports whether Awaits applies to any of these corrections.
 func (c *Service) awaitsAny(p *Point, ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool {
 		r := c.State.Corrections[id]
-		return r != nil && r.Gone == "" && c.awaits(p, &r.Correction) != ""
+		return r != nil && r.Gone == "" && c.Awaits(p, &r.Correction) != ""
 	})
 }
 
@@ -96,7 +96,7 @@ func (c *Service) enforcedEverywhere(revision uint64, lists []*state.ListRecord,
 			}
 		}
 		for _, cor := range naming {
-			if c.awaits(p, cor) != "" {
+			if c.Awaits(p, cor) != "" {
 				return false
 			}
 		}

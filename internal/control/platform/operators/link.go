@@ -71,7 +71,7 @@ func (l *links) take(secret string, now time.Time, here bool) (link, bool) {
 
 // LocalLink returns the secret of a link for a browser on this machine, which logs it in as the
 // operator with a name. With many it works more than once, until the control plane stops.
-func LocalLink(c *Service, name string, many bool) string {
+func (c *Service) LocalLink(name string, many bool) string {
 	c.RLock()
 	op := OperatorNamed(c.State, name)
 	c.RUnlock()
@@ -82,7 +82,7 @@ func LocalLink(c *Service, name string, many bool) string {
 }
 
 // postLink makes a link that logs one browser in as the caller.
-func postLink(c *Service, cl *core.Call) error {
+func (c *Service) postLink(cl *core.Call) error {
 	if err := cl.NotByToken("log a browser in"); err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func (c *Service) Module() core.Module {
 			core.OpenPost("/api/v1/session", "session.open", c.postSession).
 				Doc("logIn", "Open a session, by name and password or by the grant of a log-in at the identity provider").Takes(api.LogIn{}).
 				Gives(201, api.Session{}, "The session with its token, which is only shown once"),
-			core.Post("/api/v1/session/link", "session.link", func(cl *core.Call) error { return postLink(c, cl) }).
+			core.Post("/api/v1/session/link", "session.link", func(cl *core.Call) error { return c.postLink(cl) }).
 				Doc("createLoginLink", "Create a link that logs one browser in as you", "It works once, within five minutes. The person who opens it first acts in your name.").Gives(201, api.LoginLink{}, "The link, which is only shown once"),
 			core.Delete("/api/v1/session", "session.close", c.deleteOwnSession).
 				Doc("logOut", "End this session").Gives(200, api.Ended{}, "The session has ended"),

@@ -15,7 +15,6 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
@@ -95,7 +94,7 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 			c.Alarm("access that was ended after the backup was taken works again: end it yourself", "id", r.ID, "entry", r.Type, "error", err)
 		} else if len(entries) > 0 {
 			if r.Type == entry.TypeCredRevoked {
-				fleet.NoLeaseAfter(c.fleet, r.Gateway, r.At)
+				c.fleet.NoLeaseAfter(r.Gateway, r.At)
 			}
 			c.Log.Warn("a change of access after the backup is repeated, as far as it takes access away", "id", r.ID, "entry", entries[0].Type)
 		}

@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
 	"andon/order"
@@ -85,7 +84,7 @@ func (c *Service) ask(ctx context.Context, a *appeal.Appeal) (found appeal.Looke
 	if err != nil {
 		return found, true
 	}
-	v, err := fleet.Explain(ctx, c.fleet, words.Request)
+	v, err := c.fleet.Explain(ctx, words.Request)
 	if err != nil {
 		return found, api.AsProblem(err).Code == "not_found" && c.fleet.LivePoints() > 0
 	}

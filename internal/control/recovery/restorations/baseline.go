@@ -7,7 +7,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/recovery/stage"
@@ -57,7 +56,7 @@ func (c *Service) measure(ctx context.Context, ids []string) *recovery.Baseline 
 	}
 	c.RUnlock()
 	until := slices.MinFunc(times, time.Time.Compare)
-	n, ok := fleet.Baseline(ctx, c.fleet, models, until.Add(-time.Hour), until)
+	n, ok := c.fleet.Baseline(ctx, models, until.Add(-time.Hour), until)
 	if !ok {
 		return nil
 	}

@@ -32,7 +32,7 @@ func (c *Service) look(s *state.State, r *recovery.Record) (*watch.Input, *watch
 func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 	models := modelsOf(s, r.Corrections)
 	in := &watch.Input{Now: c.Cfg.Now(), Facts: c.facts(s, r), Newer: newer(s, r, models), Versions: c.versions(r, models)}
-	for _, p := range fleet.Ordered(c.fleet) {
+	for _, p := range c.fleet.Ordered() {
 		if !p.KnowsStages() {
 			continue
 		}
@@ -150,7 +150,7 @@ func shareCallers(a, b *correction.Scope) bool {
 // of other corrections that pin one.
 func (c *Service) versions(r *recovery.Record, models []string) string {
 	served := map[string]bool{}
-	for _, p := range fleet.Ordered(c.fleet) {
+	for _, p := range c.fleet.Ordered() {
 		for _, m := range p.Names() {
 			if m.Current != "" && p.KnowsStages() && overlap(models, []string{m.Name, m.Base}) {
 				served[m.Current] = true

@@ -293,7 +293,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	out = append(out, c.expiryWarnings(s, r)...)
 	var old []string
 	lacking := map[string][]string{} // gateways, by detector
-	for _, p := range fleet.Ordered(c.fleet) {
+	for _, p := range c.fleet.Ordered() {
 		if !p.KnowsStages() {
 			old = append(old, p.Gateway)
 			continue
