@@ -150,7 +150,7 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 			if r.Created().Before(s.Plan.Limited[l.Name]) {
 				break
 			}
-			if st := r.StateAt(now); st != "active" && st != "scheduled" {
+			if r.Status(now).Ended() {
 				continue
 			}
 			if r.With == "" && r.Mode != correction.Shadow && r.CreatedBy == op.ID && authority.Fits(l.Kinds, string(r.Kind), r.Params.Level) && !r.SeenByOthers() {

@@ -33,7 +33,7 @@ func Restricted(s *state.State, in *incident.Incident, who *incident.Subject, at
 	for _, x := range s.Book().Family(in.ID) {
 		for _, l := range x.Corrections {
 			r := s.Corrections[l.ID]
-			if r != nil && r.Created().Before(at) && r.StateAt(at) == "active" && r.Mode != correction.Shadow &&
+			if r != nil && r.Created().Before(at) && r.Status(at).EnforcedOrSuspended() &&
 				r.BackTo(who.Orgs...) == correction.BackToNone && triage.Covers(&r.Correction, who) {
 				return true
 			}

@@ -24,7 +24,7 @@ func (c *Core) MayUndoAlone(s *state.State, op *state.Operator, r *state.Record)
 // incident that counts as contained, and no correction that it has replaced.
 func UndoAlone(s *state.State, op *state.Operator, r *state.Record) time.Time {
 	p := Planned(s)
-	if p == nil || p.UndoAlone == 0 || r.Gone != "" || r.CreatedBy != op.ID || r.History[0].Action != "created" || r.Replaced || r.With != "" {
+	if p == nil || p.UndoAlone == 0 || r.EndRecorded() || r.CreatedBy != op.ID || r.History[0].Action != "created" || r.Replaced || r.With != "" {
 		return time.Time{}
 	}
 	if slices.ContainsFunc(r.History, func(h api.Change) bool {

@@ -82,7 +82,7 @@ func (c *Service) standing(id string) *correction.Correction {
 	c.RLock()
 	defer c.RUnlock()
 	if r := c.State.Corrections[id]; r != nil {
-		if st := r.StateAt(c.EarliestNow()); st == "active" || st == "scheduled" {
+		if !r.Status(c.EarliestNow()).Ended() {
 			return new(preview.WithDependants(c.State, r, c.EarliestNow()))
 		}
 	}
@@ -95,7 +95,7 @@ func (c *Service) inForce() (n int) {
 	defer c.RUnlock()
 	early := c.EarliestNow()
 	for _, r := range c.Unended() {
-		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
+		if r.Status(early).EnforcedOrSuspended() {
 			n++
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 func foldAcknowledged(s *State, e ledger.Entry, b entry.AcknowledgedBody, o *order.Order) (func(), error) {
 	r := s.Corrections[b.Correction]
-	if r == nil || r.Gone != "" || slices.Contains(r.Acknowledged, b.Who()) {
+	if r == nil || r.EndRecorded() || slices.Contains(r.Acknowledged, b.Who()) {
 		return nil, fmt.Errorf("correction %q cannot be acknowledged by %q: %w", b.Correction, b.Who(), api.ErrInconsistent)
 	}
 	next := r.Correction
@@ -34,7 +34,7 @@ func foldAcknowledged(s *State, e ledger.Entry, b entry.AcknowledgedBody, o *ord
 
 func foldExcepted(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
-	if len(b.UsersOut) == 0 || r == nil || r.Gone != "" {
+	if len(b.UsersOut) == 0 || r == nil || r.EndRecorded() {
 		return foldChanged(s, e, b, o)
 	}
 	next := r.Correction
@@ -68,7 +68,7 @@ func (r *Record) EndRecorded() bool { return r.Gone != "" }
 // StateAt returns the value of the API's member "state". To decide anything, use Status.
 func (r *Record) StateAt(now time.Time) string {
 	switch {
-	case r.Gone != "":
+	case r.EndRecorded():
 		return r.Gone
 	case !r.ExpiresAt.IsZero() && !now.Before(r.ExpiresAt):
 		return "expired"
@@ -115,7 +115,7 @@ func (s *State) learn(b *entry.MeasuredBody, at time.Time) {
 	seen := map[string]bool{}
 	for _, id := range b.Corrections {
 		r := s.Corrections[id]
-		if r == nil || r.Gone != "" || r.Revision != b.Revision {
+		if r == nil || r.EndRecorded() || r.Revision != b.Revision {
 			continue
 		}
 		for _, name := range []string{string(r.Kind), Class(&r.Correction)} {
@@ -134,7 +134,7 @@ func (s *State) learn(b *entry.MeasuredBody, at time.Time) {
 // foldReplaced ends the corrections that a new one replaces, in the same order.
 func (s *State) foldReplaced(e ledger.Entry, o *order.Order, by string, ids []string) (func(), error) {
 	for _, id := range ids {
-		if r := s.Corrections[id]; r == nil || r.Gone != "" {
+		if r := s.Corrections[id]; r == nil || r.EndRecorded() {
 			return nil, fmt.Errorf("correction %q is not in force: %w", id, api.ErrInconsistent)
 		}
 	}

@@ -56,7 +56,7 @@ func foldDecision(s *State, e ledger.Entry, b incident.DecisionEvent, _ *order.O
 			}
 		}
 		for _, id := range m.Lifted {
-			if r := s.Corrections[id]; r == nil || r.Gone == "" {
+			if r := s.Corrections[id]; r == nil || !r.EndRecorded() {
 				return nil, fmt.Errorf("decision %q: correction %q was not lifted: %w", m.ID, id, api.ErrInconsistent)
 			}
 		}

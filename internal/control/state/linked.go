@@ -60,7 +60,7 @@ func foldUnlinked(s *State, e ledger.Entry, b entry.UnlinkedBody, o *order.Order
 // it is.
 func (s *State) relink(e ledger.Entry, o *order.Order, id, action, reason string, apply func(*Links)) (func(), error) {
 	r := s.Corrections[id]
-	if r == nil || r.Gone != "" {
+	if r == nil || r.EndRecorded() {
 		return nil, fmt.Errorf("correction %q is not in force: %w", id, api.ErrInconsistent)
 	}
 	l := r.Learned.clone()

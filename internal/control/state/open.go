@@ -41,12 +41,12 @@ func unless(overdue bool, due time.Time) time.Time {
 // Each fold that changes one of these items calls its method here.
 
 func (s *State) index(r *Record) {
-	s.Unended = open.Keep(s.Unended, r, r.Gone == "", func(a, b *Record) int { return a.place - b.place })
+	s.Unended = open.Keep(s.Unended, r, !r.EndRecorded(), func(a, b *Record) int { return a.place - b.place })
 	o := &s.Open
-	o[OpenEnd].Set(r.ID, r.Gone == "" && !r.ExpiresAt.IsZero(), r.ExpiresAt)
-	o[OpenLook].Set(r.ID, r.Gone == "" && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, r.ReviewBy)
+	o[OpenEnd].Set(r.ID, !r.EndRecorded() && !r.ExpiresAt.IsZero(), r.ExpiresAt)
+	o[OpenLook].Set(r.ID, !r.EndRecorded() && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, r.ReviewBy)
 	var due time.Time
-	pending := r.Gone == "" && r.Ratification.Pending()
+	pending := !r.EndRecorded() && r.Ratification.Pending()
 	if pending {
 		due = unless(r.Ratification.Overdue, r.Ratification.Until)
 	}

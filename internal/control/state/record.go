@@ -40,7 +40,7 @@ type Record struct {
 
 // AsApplied reports whether no command has changed the correction since the one that applied it.
 func (r *Record) AsApplied() bool {
-	return r.Gone == "" && (len(r.History) == 1 || r.First == nil && r.History[len(r.History)-1].Action == "linked")
+	return !r.EndRecorded() && (len(r.History) == 1 || r.First == nil && r.History[len(r.History)-1].Action == "linked")
 }
 
 // RequestID is an idempotency key. Each operator has their own.
@@ -121,7 +121,7 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 
 func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
-	if r == nil || r.Gone != "" {
+	if r == nil || r.EndRecorded() {
 		return nil, fmt.Errorf("correction %q is not in force: %w", b.ID, api.ErrInconsistent)
 	}
 	_, action, _ := strings.Cut(e.Type, ".")

@@ -121,10 +121,10 @@ func (s *State) settled(r *Record, how string, ratified bool) (out []Alert) {
 	over := func(event string) {
 		out = append(out, Alert{Event: event, Text: r.ID + " " + how, Correction: r.ID, Over: true})
 	}
-	if !r.EndTold.IsZero() && (r.Gone != "" || !r.EndTold.Equal(r.ExpiresAt)) {
+	if !r.EndTold.IsZero() && (r.EndRecorded() || !r.EndTold.Equal(r.ExpiresAt)) {
 		over(AlertEnding)
 	}
-	if u := r.Ratification; u != nil && (ratified && !u.Pending() || r.Gone != "" && u.Pending()) { // else it was settled before, or is not yet
+	if u := r.Ratification; u != nil && (ratified && !u.Pending() || r.EndRecorded() && u.Pending()) { // else it was settled before, or is not yet
 		if u.Told {
 			over(AlertApproval)
 		}

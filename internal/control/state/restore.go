@@ -29,7 +29,7 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 		}
 	}
 	for _, id := range b.Lift {
-		if r := s.Corrections[id]; r == nil || r.Gone != "" {
+		if r := s.Corrections[id]; r == nil || r.EndRecorded() {
 			return nil, fmt.Errorf("correction %q is not in force: %w", id, api.ErrInconsistent)
 		}
 	}

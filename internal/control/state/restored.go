@@ -204,7 +204,7 @@ func (s *State) Unseen() (out []*api.Recovered) {
 	for _, i := range s.Restored.Open {
 		switch i.Kind {
 		case RecoveredCorrection:
-			if s.Corrections[i.ID].Gone != "" {
+			if s.Corrections[i.ID].EndRecorded() {
 				continue
 			}
 		case RecoveredList:

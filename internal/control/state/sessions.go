@@ -17,7 +17,7 @@ var reachedEvent = Event[entry.ReachedBody]{Type: entry.TypeReached, Fold: foldR
 
 func foldReached(s *State, e ledger.Entry, b entry.ReachedBody, o *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
-	if r == nil || r.Gone != "" || r.Scope.Sessions == nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
+	if r == nil || r.EndRecorded() || r.Scope.Sessions == nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
 		return nil, fmt.Errorf("correction %q cannot reach these sessions: %w", b.ID, api.ErrInconsistent)
 	}
 	next := r.Correction

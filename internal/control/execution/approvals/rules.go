@@ -21,7 +21,7 @@ func (c *Service) AuthorityClock(s *state.State, early time.Time) []core.Draft {
 		if fleet.Leads(s, r) != r {
 			continue
 		}
-		if fleet.Lapses(s, r) && r.StateAt(early) != "expired" && s.InCustody(r.ID, "lifted") == nil {
+		if fleet.Lapses(s, r) && !r.Status(early).Expired() && s.InCustody(r.ID, "lifted") == nil {
 			out = append(out, correct.DraftLifted(s, r, fmt.Sprintf(state.Unratified+": %d of %d, by rule %s", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", ")), early)...)
 			continue
 		}

@@ -155,7 +155,7 @@ func appLoosens(s *state.State, name string, next *entry.AppBody) (out []*state.
 		return nil
 	}
 	for _, r := range s.List {
-		if r.Gone != "" {
+		if r.EndRecorded() {
 			continue
 		}
 		sc := &r.Scope

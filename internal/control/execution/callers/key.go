@@ -31,7 +31,7 @@ func ActiveCorrection(s *state.State, id string, now time.Time) (*state.Record, 
 	switch st := r.StateAt(now); st {
 	case "lifted", "expired":
 		at := r.Changed
-		if r.Gone == "" {
+		if !r.EndRecorded() {
 			at = r.ExpiresAt
 		}
 		return nil, api.NewProblem("not_in_force", fmt.Sprintf("%s was %s at %s; create a new correction if it is needed again", id, st, at.Format(time.RFC3339)))

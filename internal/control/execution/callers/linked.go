@@ -57,7 +57,7 @@ func (c *Service) onLinked(m bus.Msg) {
 	c.RLock()
 	r := c.State.Corrections[b.Correction]
 	var fresh []string
-	if r != nil && r.Gone == "" && len(r.Params.Linked) > 0 && (b.Via == "" || preview.Find(r.Learned, b.Via) != nil && preview.Find(r.Learned, b.Via).Via == "") {
+	if r != nil && !r.EndRecorded() && len(r.Params.Linked) > 0 && (b.Via == "" || preview.Find(r.Learned, b.Via) != nil && preview.Find(r.Learned, b.Via).Via == "") {
 		for _, v := range preview.LinkValues(&r.Correction, b.Org, b.Attributes) {
 			settled := r.Learned != nil && (slices.Contains(r.Learned.Unlinked, v) || slices.ContainsFunc(r.Learned.Refused, func(m api.LinkMany) bool { return m.Link == v }))
 			if preview.Find(r.Learned, v) == nil && !settled && len(v) <= maxReported && api.CheckLine("link", v, correction.MaxValueBytes) == nil {
@@ -75,7 +75,7 @@ func (c *Service) onLinked(m bus.Msg) {
 	}
 	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		r := s.Corrections[b.Correction]
-		if r == nil || r.Gone != "" {
+		if r == nil || r.EndRecorded() {
 			return nil, nil
 		}
 		l := &preview.Learning{R: r, B: entry.LinkedBody{ID: r.ID}, Shared: map[string]int{}}
@@ -165,7 +165,7 @@ func (c *Service) postUnlink(cl *core.Call, x api.Unlink) error {
 // concerns reports whether a key belongs to a caller that a correction with links blocks,
 // directly or by a link.
 func concerns(r *state.Record, k *order.Key) bool {
-	if len(r.Params.Linked) == 0 || r.Gone != "" {
+	if len(r.Params.Linked) == 0 || r.EndRecorded() {
 		return false
 	}
 	values := preview.LinkValues(&r.Correction, k.Org, k.Attributes)

@@ -187,7 +187,7 @@ func addOnFallback(v *api.PlannedDependant, names *fleet.ModelNames, s *state.St
 	}
 	asked, instead := callsTo(v.Models...), callsTo(v.Fallback)
 	for _, r := range s.Unended {
-		if r.StateAt(now) != "active" || r.Kind == correction.Stop && r.Level() < 2 {
+		if !r.Status(now).Active() || r.Kind == correction.Stop && r.Level() < 2 {
 			continue
 		}
 		refused := instead.RefusedBy(&r.Correction)

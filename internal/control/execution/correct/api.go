@@ -171,12 +171,12 @@ func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time)
 
 // lapsedOnes returns the corrections that have ended because they were not ratified.
 func lapsedOnes(s *state.State) []*state.Record {
-	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return r.Gone == "" || !r.Lapsed() })
+	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return !r.EndRecorded() || !r.Lapsed() })
 }
 
 // isDue reports whether a correction waits for its ratification or its review.
 func isDue(s *state.State, r *state.Record, now time.Time) bool {
-	return r.Gone == "" && (fleet.Leads(s, r).Ratification.Pending() || !r.ReviewBy.IsZero() && now.After(r.ReviewBy))
+	return !r.EndRecorded() && (fleet.Leads(s, r).Ratification.Pending() || !r.ReviewBy.IsZero() && now.After(r.ReviewBy))
 }
 
 // mentions reports whether a correction, as its reader sees it, contains all words, which are in

@@ -25,7 +25,7 @@ func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction
 	var recent []*state.Record
 	first := sort.Search(len(s.List), func(i int) bool { return now.Sub(s.List[i].Created()) <= atOnce })
 	for _, r := range slices.Backward(s.List[first:]) {
-		if r.Kind == cor.Kind && r.CreatedBy != op.ID && r.With == "" && r.StateAt(c.EarliestNow()) == "active" {
+		if r.Kind == cor.Kind && r.CreatedBy != op.ID && r.With == "" && r.Status(c.EarliestNow()).Active() {
 			recent = append(recent, r)
 		}
 	}
@@ -112,7 +112,7 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 		if r == made {
 			break
 		}
-		if r.Kind != cor.Kind || r.With != "" || r.StateAt(now) != "active" || foldedText(r.Scope) != scope {
+		if r.Kind != cor.Kind || r.With != "" || !r.Status(now).Active() || foldedText(r.Scope) != scope {
 			continue
 		}
 		is := preview.WithDependants(c.State, r, now)

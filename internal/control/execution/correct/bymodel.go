@@ -21,7 +21,7 @@ func (c *Service) getByModel(cl *core.Call) error {
 	early, effect := c.EarliestNow(), c.fleet.Tally(c.Cfg.Now())
 	var enforced []*state.Record
 	for _, r := range slices.Backward(c.Unended()) {
-		if r.StateAt(early) == "active" && r.Mode != correction.Shadow {
+		if r.Status(early).EnforcedOrSuspended() {
 			enforced = append(enforced, r)
 		}
 	}

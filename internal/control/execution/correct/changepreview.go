@@ -148,7 +148,7 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		var drafts []core.Draft
 		r := s.Corrections[id]
-		if r == nil || r.Gone != "" {
+		if r == nil || r.EndRecorded() {
 			return nil, nil
 		}
 		switch lead := fleet.Leads(s, r); {

@@ -31,7 +31,7 @@ func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *stat
 		if left := stagesLeft(s, id); left != "" {
 			v.Unmet = append(v.Unmet, left)
 		}
-		if r.StateAt(now) != "scheduled" {
+		if !r.Status(now).Scheduled() {
 			v.Then, v.Still = back(lists, &r.Correction, after)
 		}
 		out = append(out, v)
@@ -254,7 +254,7 @@ func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*co
 		}
 	}
 	for _, r := range s.List {
-		if !over[r.ID] && r.Mode != correction.Shadow && r.StateAt(now) == "active" {
+		if !over[r.ID] && r.Status(now).EnforcedOrSuspended() {
 			out = append(out, &r.Correction)
 		}
 	}

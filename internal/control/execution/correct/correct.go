@@ -346,7 +346,7 @@ func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x a
 func MadeWith(s *state.State, r *state.Record, now time.Time) []*state.Record {
 	var out []*state.Record
 	for _, id := range r.Held {
-		if one := s.Corrections[id]; one != nil && one.Gone == "" && one.StateAt(now) != "expired" {
+		if one := s.Corrections[id]; one != nil && !one.Status(now).Ended() {
 			out = append(out, one)
 		}
 	}
@@ -426,7 +426,7 @@ func asAsked(s *state.State, r *state.Record) correction.Correction {
 	except.Orgs = slices.DeleteFunc(slices.Clone(except.Orgs), func(org string) bool {
 		return slices.ContainsFunc(r.Held, func(id string) bool {
 			one := s.Corrections[id]
-			return one != nil && one.Gone == "" && slices.Contains(one.Scope.Orgs, org)
+			return one != nil && !one.EndRecorded() && slices.Contains(one.Scope.Orgs, org)
 		})
 	})
 	if cor.Except = &except; len(except.Orgs) == 0 {

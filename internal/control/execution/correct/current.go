@@ -62,7 +62,7 @@ func (c *Service) liftNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 		}
 		if h := changedSince(r, p.Entry, "lifted", "expired"); h != nil {
 			ended = changeWords(s, id, h)
-		} else if r.StateAt(c.EarliestNow()) == "expired" {
+		} else if r.Status(c.EarliestNow()).Expired() {
 			ended = id + " has ended: its time was over"
 		} else if h := changedSince(r, p.Entry, reaching...); h != nil {
 			return nil, changeWords(s, id, h)

@@ -82,7 +82,7 @@ func (c *Service) MeasureShare(id string) {
 		}
 		_, err = c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 			r := s.Corrections[id]
-			if r == nil || !r.Ratification.Pending() || r.Gone != "" {
+			if r == nil || !r.Ratification.Pending() || r.EndRecorded() {
 				return nil, nil
 			}
 			a := core.Ask(s, core.Question(s, authority.Tighten, &cor, share))

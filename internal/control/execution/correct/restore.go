@@ -31,7 +31,7 @@ import (
 func InForce(s *state.State, now time.Time) map[string]correction.Correction {
 	out := map[string]correction.Correction{}
 	for _, r := range s.List {
-		if st := r.StateAt(now); st == "active" || st == "scheduled" {
+		if !r.Status(now).Ended() {
 			out[r.ID] = asSet(r.Correction)
 		}
 	}

@@ -75,7 +75,7 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time)
 	}
 	left := slices.DeleteFunc(slices.Clone(e.Corrections), func(id string) bool { // some may have ended without the restoration
 		k := s.Corrections[id]
-		return k != nil && (k.Gone != "" || k.StateAt(at) == "expired")
+		return k != nil && k.Status(at).Ended()
 	})
 	if len(left) == 0 {
 		return out

@@ -197,7 +197,7 @@ func (c *Service) otherListsWarnings(l *state.ListRecord, entries []string, name
 			continue
 		}
 		for _, r := range ListLoosens(c.State, name, "removed") {
-			if r.Mode != correction.Shadow && r.StateAt(now) == "active" {
+			if r.Status(now).EnforcedOrSuspended() {
 				ids[other] = append(ids[other], r.ID)
 			}
 		}

@@ -95,7 +95,7 @@ func (c *Service) PseudonymListWarnings(users []string, skip func(list, id strin
 	c.RLock()
 	for name, l := range c.State.Lists {
 		if l.Pseudonyms && slices.ContainsFunc(ListLoosens(c.State, name, "removed"), func(r *state.Record) bool {
-			return r.Mode != correction.Shadow && r.StateAt(now) == "active" && !skip(name, r.ID)
+			return r.Status(now).EnforcedOrSuspended() && !skip(name, r.ID)
 		}) {
 			lists = append(lists, name)
 		}

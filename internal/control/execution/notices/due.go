@@ -159,7 +159,7 @@ func signOf(s *state.State, root string, records int) sign {
 	}
 	for _, id := range corrections {
 		if r := s.Corrections[id]; r != nil {
-			if x.revision = max(x.revision, r.Revision); r.Gone == "" && preview.OffersFallback(&r.Correction) {
+			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && preview.OffersFallback(&r.Correction) {
 				x.revision = s.Revision // any other correction can withhold its fallback
 			}
 		}
@@ -294,7 +294,7 @@ func (c *Service) releaseTimed(ctx context.Context) error {
 	for _, n := range c.State.Notices.Waiting {
 		switch {
 		case n.ReleaseAt.IsZero() || n.WrittenAt.Before(c.State.Restored.Reserved) || !c.upToDate(c.State, n):
-		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return c.State.Corrections[id].Gone == "" }):
+		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return !c.State.Corrections[id].EndRecorded() }):
 			events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "its restrictions have ended"})
 		case !c.EarliestNow().Before(n.ReleaseAt):
 			due = append(due, n)

@@ -92,7 +92,7 @@ func (c *Service) runRecords() {
 		c.records.mu.Lock()
 		for id, x := range c.records.of {
 			c.RLock()
-			if c.State.Corrections[id].Gone != "" {
+			if c.State.Corrections[id].EndRecorded() {
 				if delete(c.records.of, id); x.orgs != nil {
 					c.records.ended[id] = x.orgs.Shares
 				}
@@ -143,7 +143,7 @@ func (c *Service) askNow(ctx context.Context, root string, again bool) error {
 	c.RLock()
 	ids, _ := members(c.State, root)
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; restricts(r, c.State.InExercise(root)) && r.Gone == "" && r.With == "" {
+		if r := c.State.Corrections[id]; restricts(r, c.State.InExercise(root)) && !r.EndRecorded() && r.With == "" {
 			wanted = append(wanted, restriction(c.State, r, false))
 		}
 	}

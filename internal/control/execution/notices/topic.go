@@ -129,7 +129,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		if r := s.Corrections[id]; restricts(r, t.Exercise) {
 			t.Restrictions = append(t.Restrictions, restriction(s, r, !slices.Contains(own, id)))
 			t.Restrictions[len(t.Restrictions)-1].Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
-			fresh = fresh || r.Gone == "" && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
+			fresh = fresh || !r.EndRecorded() && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
 		}
 	}
 	t.Quiet = !fresh || run != nil
@@ -140,7 +140,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	}
 	for _, id := range s.Playbook.List {
 		if r := s.Playbook.Runs[id]; r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
-			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && s.Corrections[k].Gone == "" })
+			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && !s.Corrections[k].EndRecorded() })
 		}
 	}
 	t.Staff = staff(s, t, in, c.RecordTime(s))
@@ -158,7 +158,7 @@ func appliedSince(r *state.Record, entry uint64) bool {
 }
 
 func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restriction {
-	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.Gone != "", With: r.With, Foreign: foreign}
+	x := &thread.Restriction{Correction: r.Correction, Changed: r.Changed, Ended: r.EndRecorded(), With: r.With, Foreign: foreign}
 	if slices.ContainsFunc(r.History, func(h api.Change) bool { return h.Action == "staged" }) {
 		back := s.Restorations.Of(r.ID)
 		x.Withdrawn = len(r.Returned) == 0 || back != nil && back.State == recovery.Tightened

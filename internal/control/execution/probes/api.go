@@ -125,7 +125,7 @@ func (c *Service) findings(op *state.Operator) api.Probes {
 	}
 	for _, f := range c.State.Verdicts.Failing() {
 		step := verdict.Step{Says: verdict.Reroute, Command: words.Command("probe")}
-		if r := c.State.Corrections[f.Correction]; r != nil && r.StateAt(c.EarliestNow()) != "active" {
+		if r := c.State.Corrections[f.Correction]; r != nil && !r.Status(c.EarliestNow()).Active() {
 			continue
 		} else if r != nil {
 			step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))

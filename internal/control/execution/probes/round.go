@@ -53,7 +53,7 @@ type target struct {
 func (c *Service) probeableNow(r *state.Record) bool {
 	now := c.Cfg.Now()
 	started := !r.StartsAt.After(r.AppliedAt) || now.Sub(r.StartsAt) > margin
-	return r.Gone == "" && started && (r.ExpiresAt.IsZero() || r.ExpiresAt.Sub(now) > margin)
+	return !r.EndRecorded() && started && (r.ExpiresAt.IsZero() || r.ExpiresAt.Sub(now) > margin)
 }
 
 // waitsFor returns why a gateway that can be probed does not enforce a correction yet; "" if it does. The
@@ -106,7 +106,7 @@ func (c *Service) worldNow() *probe.World {
 			w.Lists[name] = l.Dimension
 		}
 		for _, r := range slices.Backward(c.State.List[max(0, len(c.State.List)-mostSearched):]) {
-			if r.Gone == "" && len(newest) < mostHiding {
+			if !r.EndRecorded() && len(newest) < mostHiding {
 				newest = append(newest, r.Correction)
 			}
 		}

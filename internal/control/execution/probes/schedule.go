@@ -105,7 +105,7 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 		examined += s.consider(list[s.cursor], now, false)
 	}
 	for _, v := range s.State.Verdicts.Failing() {
-		if r := s.State.Corrections[v.Correction]; r != nil && r.StateAt(s.EarliestNow()) != "active" {
+		if r := s.State.Corrections[v.Correction]; r != nil && !r.Status(s.EarliestNow()).Active() {
 			ended = append(ended, r.ID)
 		}
 	}
@@ -154,7 +154,7 @@ const keepEnded = 24 * time.Hour
 // consider starts a round for a correction if one is due. It returns 1 if it has looked at each gateway, else 0.
 func (s *schedule) consider(r *state.Record, now time.Time, changed bool) int {
 	if !s.probeableNow(r) {
-		if r.Gone != "" && s.Cfg.Now().Sub(r.Changed) > keepEnded {
+		if r.EndRecorded() && s.Cfg.Now().Sub(r.Changed) > keepEnded {
 			delete(s.known, r.ID)
 		}
 		return 0

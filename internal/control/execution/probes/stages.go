@@ -22,7 +22,7 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 	for _, id := range ids {
 		r := c.State.Corrections[id]
 		v := api.Verified{State: verdict.Unknown, Why: "it is not in force"}
-		if r != nil && r.StateAt(c.EarliestNow()) == "active" {
+		if r != nil && r.Status(c.EarliestNow()).Active() {
 			points, _ := c.points(r, c.known[id])
 			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {
 				return !verdict.Failed(p.State) && !c.fleet.Points[p.Name].KnowsStages()

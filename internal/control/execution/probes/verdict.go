@@ -79,7 +79,7 @@ func unprobed(r *state.Record) string {
 // points returns the verdicts about a correction at the gateways. pending reports whether a gateway that can be
 // probed has no result yet. k may be nil. The caller holds both locks.
 func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint, pending bool) {
-	inForce := r.StateAt(c.EarliestNow()) == "active"
+	inForce := r.Status(c.EarliestNow()).Active()
 	for _, p := range c.fleet.Ordered() {
 		var res result
 		if k != nil && (k.revision == r.Revision || !inForce) {
@@ -108,7 +108,7 @@ func (c *Service) points(r *state.Record, k *standing) (all []api.VerifiedPoint,
 func (c *Service) Verified(r *state.Record, incident string, most int) *api.Verified {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	k, inForce, recorded := c.known[r.ID], r.StateAt(c.EarliestNow()) == "active", c.State.Verdicts.Of(r.ID)
+	k, inForce, recorded := c.known[r.ID], r.Status(c.EarliestNow()).Active(), c.State.Verdicts.Of(r.ID)
 	probed := k != nil && len(k.results) > 0 && (k.revision == r.Revision || !inForce)
 	var surfaces []api.VerifiedPoint
 	if inForce {
@@ -157,7 +157,7 @@ func doubt(s *state.State, r *state.Record, v *api.Verified) {
 // core's lock, or runs a command.
 func (c *Service) change(s *state.State, id string) *verdict.Change {
 	r, was := s.Corrections[id], s.Verdicts.Of(id).State
-	if r.StateAt(c.EarliestNow()) != "active" {
+	if !r.Status(c.EarliestNow()).Active() {
 		if verdict.Failed(was) {
 			return &verdict.Change{Correction: id, State: verdict.Unknown, Was: was, Why: "it was " + verdict.Words(was) + ", and has ended"}
 		}

@@ -207,7 +207,7 @@ func (c *Service) extend(ids []string) {
 	var records []state.Record
 	c.RLock()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && r.Gone == "" {
+		if r := c.State.Corrections[id]; r != nil && !r.EndRecorded() {
 			records = append(records, *r)
 		}
 	}
@@ -220,7 +220,7 @@ func (c *Service) extend(ids []string) {
 		weight := 0
 		for _, b := range bodies {
 			r := s.Corrections[b.ID]
-			if r == nil || r.Gone != "" {
+			if r == nil || r.EndRecorded() {
 				continue
 			}
 			if weight += state.EncodedSize(b.Sessions); namedlist.CheckOrderSize(s, weight) != nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {

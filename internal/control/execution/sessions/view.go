@@ -99,7 +99,7 @@ func (c *Service) getAgent(cl *core.Call) error {
 func reaching(s *state.State, shown []api.Agent, now time.Time) map[correction.Session][]string {
 	by := map[correction.Session][]string{}
 	for _, r := range s.Unended {
-		if r.Scope.Sessions == nil || r.Mode == correction.Shadow || r.StateAt(now) != "active" {
+		if r.Scope.Sessions == nil || !r.Status(now).EnforcedOrSuspended() {
 			continue
 		}
 		add := func(one correction.Session) {

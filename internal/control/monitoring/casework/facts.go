@@ -63,7 +63,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 // heldOf returns what has become of a correction of an incident.
 func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string, now time.Time) incident.Held {
 	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
-	if st := r.StateAt(now); st == "active" || st == "scheduled" {
+	if !r.Status(now).Ended() {
 		h.Stands, h.Staged, h.Misses = true, fleet.NeedsStages(s, r, now), fleet.MatchesNoKey(s, &r.Scope)
 		if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
 			h.Restoration, h.Running = back.ID, back.State == recovery.Running
@@ -147,7 +147,7 @@ func since(r *state.Record, now time.Time) time.Time {
 	if r.StartsAt.After(at) {
 		at = r.StartsAt
 	}
-	if r.Gone != "" {
+	if r.EndRecorded() {
 		end = r.Changed
 	}
 	if at.After(end) {
@@ -159,9 +159,9 @@ func since(r *state.Record, now time.Time) time.Time {
 // until returns when a correction ended; zero if it is in force or scheduled.
 func until(r *state.Record, now time.Time) time.Time {
 	switch {
-	case r.Gone != "":
+	case r.EndRecorded():
 		return r.Changed
-	case r.StateAt(now) == "expired":
+	case r.Status(now).Expired():
 		return r.ExpiresAt
 	}
 	return time.Time{}

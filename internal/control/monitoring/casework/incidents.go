@@ -124,7 +124,7 @@ func endExercise(s *state.State, in *incident.Incident, owners map[string]string
 	for _, f := range s.Book().Family(in.ID) {
 		for _, l := range f.Corrections {
 			r := s.Corrections[l.ID]
-			if r != nil && r.Gone == "" && r.Mode == correction.Shadow && owners[l.ID] == "" && s.InCustody(l.ID, "lifted") == nil {
+			if r != nil && !r.EndRecorded() && r.Mode == correction.Shadow && owners[l.ID] == "" && s.InCustody(l.ID, "lifted") == nil {
 				out = append(out, correct.NotYetLifted(out, correct.DraftLifted(s, r, "the exercise "+in.ID+" has ended", now))...)
 			}
 		}

@@ -85,7 +85,7 @@ func (c *Service) view(name string, live []*fleet.Point) api.Monitor {
 	rating := c.State.Triage().Precision(triage.Kind{Source: v.Source, Type: signaltype.MonitorFlagged})
 	v.Right, v.Judged = rating.Right, rating.Judged
 	for _, r := range c.State.List {
-		if f := r.Params.Filter; r.Gone == "" && r.Mode != correction.Shadow && f != nil && f.Detector == v.Name {
+		if f := r.Params.Filter; !r.EndRecorded() && r.Mode != correction.Shadow && f != nil && f.Detector == v.Name {
 			v.Filters = append(v.Filters, r.ID)
 		}
 	}

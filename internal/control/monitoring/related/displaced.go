@@ -91,7 +91,7 @@ func (c *Service) dueBlocks(blocks map[string]*watched) (ids []string) {
 	return ids
 }
 
-func inForce(r *state.Record, now time.Time) bool { return r != nil && r.StateAt(now) == "active" }
+func inForce(r *state.Record, now time.Time) bool { return r != nil && r.Status(now).Active() }
 
 func blockSource(id string) string { return "block:" + id }
 

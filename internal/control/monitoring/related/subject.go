@@ -52,7 +52,7 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 		c.RLock()
 		defer c.RUnlock()
 		if r := c.State.Corrections[id]; r != nil {
-			if r.StateAt(c.EarliestNow()) == "active" {
+			if r.Status(c.EarliestNow()).Active() {
 				return ofCorrection(r), nil
 			}
 			return ofEnded(r), nil

@@ -120,7 +120,7 @@ func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) str
 func inForce(s *state.State, r *playbook.Run, now time.Time) bool {
 	return r != nil && slices.ContainsFunc(r.Corrections(), func(id string) bool {
 		k := s.Corrections[id]
-		return k.Gone == "" && k.StateAt(now) != "expired"
+		return !k.Status(now).Ended()
 	})
 }
 

@@ -203,9 +203,9 @@ func loosened(s *state.State, in *incident.Incident, now time.Time) (at time.Tim
 		for _, l := range x.Corrections {
 			switch k := s.Corrections[l.ID]; {
 			case k == nil || k.Mode == correction.Shadow:
-			case k.StateAt(now) == "expired":
+			case k.Status(now).Expired():
 				at = later(at, k.ExpiresAt)
-			case k.Gone != "" || len(k.Returned) > 0:
+			case k.EndRecorded() || len(k.Returned) > 0:
 				at = later(at, k.Changed)
 			}
 		}

@@ -211,7 +211,7 @@ func (c *Service) Effect(r *state.Record, now time.Time) (api.Effect, *float64) 
 			e.AfterMS = seen.AfterMS // as the ledger has it
 		}
 		if e.State == PointSynced {
-			if why := c.Awaits(p, &r.Correction); why != "" && r.Gone == "" {
+			if why := c.Awaits(p, &r.Correction); why != "" && !r.EndRecorded() {
 				e.State, e.Error = PointSent, why
 			}
 		}
@@ -252,7 +252,7 @@ func (c *Service) Tally(now time.Time) func(*state.Record) (api.Effect, *float64
 	}
 	return func(r *state.Record) (api.Effect, *float64) {
 		v := api.Effect{Desired: len(all)}
-		waits := r.Gone == "" && mayWait(r)
+		waits := !r.EndRecorded() && mayWait(r)
 		for _, p := range all {
 			switch {
 			case p.state == PointStale:

@@ -45,7 +45,7 @@ func (c *Service) Send(signed []byte) (large bool) {
 // last values.
 func EndedSince(s *state.State, at time.Time) (out []correction.Correction) {
 	for _, r := range s.List {
-		if r.Gone != "" && r.Changed.After(at) {
+		if r.EndRecorded() && r.Changed.After(at) {
 			out = append(out, r.Correction.Ordered())
 		}
 	}

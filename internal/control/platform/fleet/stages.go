@@ -49,7 +49,7 @@ func (p *Point) KnowsStages() bool { return slices.Contains(p.Features, correcti
 // NeedsStages reports whether a correction may only be lifted in one step on explicit request: by the plan in
 // force, or by the one under which it was applied.
 func NeedsStages(s *state.State, r *state.Record, now time.Time) bool {
-	return (r.Plan.RequiresStages() || s.Plan.Current.RequiresStages()) && r.Mode != correction.Shadow && r.StateAt(now) == "active"
+	return (r.Plan.RequiresStages() || s.Plan.Current.RequiresStages()) && r.Status(now).EnforcedOrSuspended()
 }
 
 // Lapses reports whether a correction ends if it is not ratified in time. It does not if it, or one that was
@@ -88,7 +88,7 @@ func (c *Service) Baseline(ctx context.Context, models []string, from, until tim
 // is not an end that customers or the public may be told. Nor is that of such a containment while the run
 // that replaces it is under way: its steps decide how long the restriction lasts.
 func EndMoves(s *state.State, r *state.Record) bool {
-	if r.Gone != "" || r.ExpiresAt.IsZero() {
+	if r.EndRecorded() || r.ExpiresAt.IsZero() {
 		return false
 	}
 	if back := s.Restorations.Of(r.ID); back != nil && back.Live() && back.Last(recovery.TypeAgreed) != nil {
@@ -103,7 +103,7 @@ func EndMoves(s *state.State, r *state.Record) bool {
 // decideBy returns when the decision is due about a temporary containment that stays without one; zero for any
 // other correction.
 func decideBy(s *state.State, r *state.Record) time.Time {
-	if r.Gone != "" || r.ExpiresAt.IsZero() {
+	if r.EndRecorded() || r.ExpiresAt.IsZero() {
 		return time.Time{}
 	}
 	if run := s.Playbook.Runs[ContainmentOf(s, r.ID)]; run != nil && run.Gap.Then != playbook.Lapse {

@@ -43,13 +43,13 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if v.Staged = NeedsStages(c.State, r, c.EarliestNow()); r.Gone == "lifted" {
 		v.LiftedAt = r.Changed
 	}
-	if r.Mode == correction.Shadow && r.Gone == "" {
+	if r.Mode == correction.Shadow && !r.EndRecorded() {
 		v.Counted = new(int64)
 		for _, p := range c.Points {
 			*v.Counted += p.shadows[r.ID]
 		}
 	}
-	if r.Gone == "" {
+	if !r.EndRecorded() {
 		v.Hits = c.hitsOf(r.ID)
 	} else {
 		v.Hits = hitsOfEnded(c, r)
@@ -60,7 +60,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if v.State == "active" || v.State == "scheduled" {
 		v.Warnings = UnsparedUsers(c, &r.Correction)
 	}
-	v.Recovered = r.Gone == "" && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
+	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
 	return v
 }
 
@@ -159,7 +159,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 	}
 	if until := core.UndoAlone(c.State, op, r); c.EarliestNow().Before(until) {
 		v.UndoAlone = until
-	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.Gone != "" {
+	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.EndRecorded() {
 		return v, nil
 	} else if err != nil {
 		v.LiftedBy, v.LiftTakes = authority.SetOf(a.Roles...).Names(), a.Approvals
@@ -223,7 +223,7 @@ func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Rati
 		return nil
 	}
 	v := &api.Ratification{State: "pending", Rules: r.Rules, Approvals: r.Approvals, Approvers: r.Approvers, By: append([]string{}, r.By...), Until: r.Until, Then: r.Then, Share: r.Share, Notes: r.Notes}
-	if r.Then == authority.Lapse && r.Pending() && of.Gone == "" && !Lapses(s, of) {
+	if r.Then == authority.Lapse && r.Pending() && !of.EndRecorded() && !Lapses(s, of) {
 		v.Then = authority.Stay
 	}
 	switch {
@@ -231,7 +231,7 @@ func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Rati
 		v.State = "ratified"
 	case r.Overdue:
 		v.State = "overdue"
-	case r.Share == nil && of.Gone == "" && now.Sub(of.Since()) < measuring:
+	case r.Share == nil && !of.EndRecorded() && now.Sub(of.Since()) < measuring:
 		least := core.Ask(s, core.Question(s, authority.Tighten, &of.Correction, new(0.0)))
 		v.Provisional = least.Approvals < r.Approvals
 	}
@@ -295,7 +295,7 @@ func viewLinks(l *state.Links) *api.Links {
 // Leads returns the stop with which a correction was applied, if both are still in force;
 // otherwise the correction itself.
 func Leads(s *state.State, r *state.Record) *state.Record {
-	if with := s.Corrections[r.With]; with != nil && with.Gone == "" && r.Gone == "" {
+	if with := s.Corrections[r.With]; with != nil && !with.EndRecorded() && !r.EndRecorded() {
 		return with
 	}
 	return r

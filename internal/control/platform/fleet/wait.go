@@ -36,7 +36,7 @@ func mayWait(r *state.Record) bool {
 func (c *Service) awaitsAny(p *Point, ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool {
 		r := c.State.Corrections[id]
-		return r != nil && r.Gone == "" && c.Awaits(p, &r.Correction) != ""
+		return r != nil && !r.EndRecorded() && c.Awaits(p, &r.Correction) != ""
 	})
 }
 

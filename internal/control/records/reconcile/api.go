@@ -72,7 +72,7 @@ func askedToDrop(s *state.State, i *api.Recovered) string {
 func beside(s *state.State, i *api.Recovered) string {
 	id, ok := strings.CutSuffix(i.ID, order.Suffixed("", i.Revision, correction.MaxValueBytes))
 	r := s.Corrections[id]
-	if !ok || i.Kind != state.RecoveredCorrection || r == nil || r.Gone != "" {
+	if !ok || i.Kind != state.RecoveredCorrection || r == nil || r.EndRecorded() {
 		return ""
 	}
 	if r.History[0].At.After(s.Restored.Since(i.Kind, i.ID, i.At)) { // another correction, which got the same id after the restore

@@ -174,7 +174,7 @@ func overtaken(s *state.State, cor *correction.Correction, held time.Time) bool 
 		return false
 	}
 	for _, r := range s.List {
-		if at, ok := s.Restored.AsOf[state.RecoveredCorrection+" "+r.ID]; ok && r.Gone == "" && at.After(held) && exclude(&r.Correction, cor) {
+		if at, ok := s.Restored.AsOf[state.RecoveredCorrection+" "+r.ID]; ok && !r.EndRecorded() && at.After(held) && exclude(&r.Correction, cor) {
 			return true
 		}
 	}
@@ -198,7 +198,7 @@ func overtakes(s *state.State, recovered []correction.Correction, held *order.St
 		there[c.ID] = true
 	}
 	for _, r := range s.List {
-		if r.Gone != "" || there[r.ID] || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) {
+		if r.EndRecorded() || there[r.ID] || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) {
 			continue
 		}
 		for _, c := range later {
@@ -220,7 +220,7 @@ func undoneSince(s *state.State, held *order.State, replaced []entry.Replacement
 		there[c.ID] = c
 	}
 	for _, r := range s.List {
-		if r.Gone != "" || r.StateAt(now) == "expired" || r.History[len(r.History)-1].At.After(held.IssuedAt) || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) ||
+		if r.Status(now).Ended() || r.History[len(r.History)-1].At.After(held.IssuedAt) || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) ||
 			slices.ContainsFunc(replaced, func(p entry.Replacement) bool { return p.ID == r.ID }) {
 			continue
 		}
@@ -254,7 +254,7 @@ func lacking(have, all []string) (out []string) {
 func stillUndone(s *state.State) (out []api.Undone) {
 	for _, u := range s.Restored.Undone {
 		r := s.Corrections[u.ID]
-		if r == nil || r.Gone != "" {
+		if r == nil || r.EndRecorded() {
 			continue
 		}
 		u.Links = slices.DeleteFunc(slices.Clone(u.Links), func(l string) bool { return !slices.Contains(r.Links, l) })

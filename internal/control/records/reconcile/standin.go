@@ -19,7 +19,7 @@ import (
 // ledger's correction of the same id, and cannot hide a change that made that one stricter.
 func onlyStandsIn(s *state.State, held *order.State, c *correction.Correction) bool {
 	r := s.Corrections[c.ID]
-	if r == nil || r.Gone != "" && !r.Changed.After(held.IssuedAt) {
+	if r == nil || r.EndRecorded() && !r.Changed.After(held.IssuedAt) {
 		return false
 	}
 	if first := r.History[0]; first.Action != "recovered" && first.At.After(held.IssuedAt) { // another correction, which got the same id after the restore

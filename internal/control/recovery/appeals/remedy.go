@@ -41,7 +41,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 	}
 	who := &appellant{a.Call(), k, s, "appeal " + a.ID + " was overturned", now}
 	add := func(r *state.Record, note string) {
-		if r.StateAt(now) != "active" || who.sparedBy(r.Except) {
+		if !r.Status(now).Active() || who.sparedBy(r.Except) {
 			return
 		}
 		some, enough := who.removals(r, listsOf(r, now))
@@ -90,7 +90,7 @@ func blocksBeside(s *state.State, a *appeal.Appeal, now time.Time) (out []*state
 	for _, r := range s.Unended {
 		rest := r.Scope
 		rest.Models, rest.Orgs, rest.Keys, rest.Users, rest.Lists = nil, nil, nil, nil, nil
-		blocks := r.Kind == correction.Access && r.Params.Mode == "block" && r.Mode != correction.Shadow && (r.Share == 0 || r.Share == 1) && r.StateAt(now) == "active"
+		blocks := r.Kind == correction.Access && r.Params.Mode == "block" && r.Mode != correction.Shadow && (r.Share == 0 || r.Share == 1) && r.Status(now).Active()
 		if blocks && len(r.Scope.Users)+len(r.Scope.Lists) > 0 && !r.Created().After(a.DecidedAt) && !slices.Contains(skip, r.ID) &&
 			reflect.ValueOf(rest).IsZero() && has(r.Scope.Models, call.Model) && has(r.Scope.Orgs, call.Org) && has(r.Scope.Keys, call.Key) {
 			out = append(out, r)
@@ -148,7 +148,7 @@ func (a *appellant) among(users []string) []string {
 // listsOf returns the lists of a correction in force, if it reaches only callers who are on one of
 // them.
 func listsOf(r *state.Record, now time.Time) []string {
-	if r.StateAt(now) != "active" || preview.AllowsOnly(&r.Correction) || len(r.Links) > 0 {
+	if !r.Status(now).Active() || preview.AllowsOnly(&r.Correction) || len(r.Links) > 0 {
 		return nil
 	}
 	return r.Scope.Lists

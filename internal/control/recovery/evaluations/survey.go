@@ -108,7 +108,7 @@ func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
 	var filters []string
 	w.setup.Version = w.model.Current
 	for _, id := range k.Keep {
-		if r := c.State.Corrections[id]; r.StateAt(now) == "active" && r.Mode != correction.Shadow {
+		if r := c.State.Corrections[id]; r.Status(now).EnforcedOrSuspended() {
 			w.keep[id], filters = r.Params.Filter != nil, append(filters, id)
 			w.setup.Version = cmp.Or(r.Params.Pin, w.setup.Version)
 		}

@@ -101,7 +101,7 @@ func (c *Service) withoutBaseline(seen int) (ids []string, next int) {
 	defer c.RUnlock()
 	s, since := c.State, c.Cfg.Now().Add(-recordedFor)
 	for _, k := range s.List[seen:] {
-		if k.Gone != "" || k.Mode == correction.Shadow || k.Plan == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
+		if k.EndRecorded() || k.Mode == correction.Shadow || k.Plan == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
 			continue
 		}
 		if set, _, err := wayBack(s, []*state.Record{k}); err == nil && readsBaseline(new(set.Filled())) {

@@ -180,7 +180,7 @@ func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record,
 			if other := s.Restorations.Of(r.ID); other != nil && other.Live() {
 				return nil, refused(r.ID+" is being restored by "+other.ID, "andon restorations show "+other.ID)
 			}
-			if r.Mode == correction.Shadow || r.StateAt(now) == "scheduled" {
+			if r.Mode == correction.Shadow || r.Status(now).Scheduled() {
 				return nil, refused(r.ID+" restricts no caller now, so there is nothing to give back", "to end it: andon lift "+r.ID)
 			}
 			if err := s.InCustody(r.ID, "restored"); err != nil {
@@ -230,7 +230,7 @@ func wayBack(s *state.State, records []*state.Record) (set *stage.Stages, source
 // inForce returns those of a restoration's corrections that have not ended.
 func inForce(s *state.State, r *recovery.Record, now time.Time) (out []*state.Record) {
 	for _, id := range r.Corrections {
-		if k := s.Corrections[id]; k.StateAt(now) == "active" {
+		if k := s.Corrections[id]; k.Status(now).Active() {
 			out = append(out, k)
 		}
 	}

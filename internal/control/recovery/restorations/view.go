@@ -143,7 +143,7 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.T
 // standing divides the corrections of a restoration into those that have not ended, and the others.
 func standing(s *state.State, r *recovery.Record, now time.Time) (left, ended []string) {
 	for _, id := range r.Corrections {
-		if at := s.Corrections[id].StateAt(now); at == "active" || at == "scheduled" {
+		if !s.Corrections[id].Status(now).Ended() {
 			left = append(left, id)
 		} else {
 			ended = append(ended, id)
@@ -326,7 +326,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []string) {
 	models, now := modelsOf(s, r.Corrections), c.EarliestNow()
 	for _, k := range c.Unended() {
-		if refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access; refuses && !slices.Contains(r.Corrections, k.ID) && k.StateAt(now) == "active" &&
+		if refuses := k.Kind == correction.Stop && k.Level() > 0 || k.Kind == correction.Access; refuses && !slices.Contains(r.Corrections, k.ID) && k.Status(now).Active() &&
 			k.BackTo() < correction.BackCapped && restrictsToo(s, r, models, k) {
 			ids = append(ids, k.ID)
 		}

@@ -1,4 +1,4 @@
-package api_test
+package state_test
 
 import (
 	"testing"
