@@ -119,6 +119,7 @@ type ChangePreview struct {
 	ID      string           `json:"id"`
 	Do      string           `json:"do" enum:"lift,extend,share,except,ratify"`
 	State   string           `json:"state" enum:"scheduled,active"` // state of the correction; a scheduled one reaches no caller yet
+	Status  CorrectionStatus `json:"status,omitzero"`               // more exact than state
 	With    []string         `json:"with,omitempty"`                // corrections that were made with it, and change with it
 	Now     Standing         `json:"now"`
 	Next    *Standing        `json:"next,omitempty"` // the correction after the change; missing: it would no longer be in force

@@ -132,9 +132,10 @@ type DecisionMade struct {
 
 // DecidedCorrection is a correction that a decision applied, with its current state.
 type DecidedCorrection struct {
-	ID    string `json:"id"`
-	Says  string `json:"says"`
-	State string `json:"state"`
+	ID     string           `json:"id"`
+	Says   string           `json:"says"`
+	State  string           `json:"state"`
+	Status CorrectionStatus `json:"status,omitzero"` // more exact than state
 }
 
 // DecisionLine is a decision in a list.

@@ -30,8 +30,7 @@ type CorrectionStatus struct {
 // With orgs, the status is the one that the callers of these organizations see, because a restoration can
 // give access back to some organizations before others.
 //
-// The control plane sends the status with every correction. A client needs this function only for
-// the answers of earlier releases.
+// Clients do not need this function, because the control plane sends the status with every correction.
 func NewCorrectionStatus(c *correction.Correction, state string, liftedAt time.Time, orgs ...string) CorrectionStatus {
 	s := CorrectionStatus{Phase: PhaseEnforced, EndsAt: c.ExpiresAt}
 	switch {

@@ -111,7 +111,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 	if out == nil || len(data) == 0 {
 		return nil
 	}
-	if err := json.Unmarshal(data, out); err != nil {
+	if err := Decode(data, out); err != nil {
 		return fmt.Errorf("read answer of %s%s: %w", c.Base, path, err)
 	}
 	return nil

@@ -39,7 +39,7 @@ func (d *correctionData) LaterEnd() string { return laterEnd }
 
 // undecidedRun returns the run that keeps a correction in force until somebody decides, or nil.
 func undecidedRun(v *visit, c *api.Correction) *api.Run {
-	if c.State != "active" || c.ExpiresAt.IsZero() {
+	if !c.Status.Active() || c.ExpiresAt.IsZero() {
 		return nil
 	}
 	list, _ := get[api.RunList](v, "/runs?state=live&limit=500") // the page does not depend on it
@@ -94,7 +94,7 @@ func (d *correctionData) CutLast() (n int) {
 }
 
 // Ended reports whether it was lifted or has expired.
-func (d *correctionData) Ended() bool { return d.State == "lifted" || d.State == "expired" }
+func (d *correctionData) Ended() bool { return d.Status.Ended() }
 
 // ButRefused names the corrections that keep the callers of c from its fallback, as ", but c-4 refuses
 // these calls"; "" if there are none.

@@ -206,7 +206,7 @@ func (c *command) runRow(r *api.Run) []string {
 		}
 	}
 	for _, k := range r.Corrections {
-		if k.State == "active" || k.State == "scheduled" {
+		if runInForce(k) {
 			force++
 		}
 	}

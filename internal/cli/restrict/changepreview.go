@@ -136,7 +136,7 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 	}
 	s.coverage(&r.Coverage, now)
 	s.line("")
-	if p.State == "scheduled" {
+	if p.Status.Scheduled() {
 		s.line("it has not begun, and reaches nobody yet")
 	}
 	row := func(label string, n *int64, also string) {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
@@ -39,7 +38,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 		return c.JSON(raw)
 	}
 	var v api.Correction
-	if err := json.Unmarshal(raw, &v); err != nil {
+	if err := term.Unmarshal(raw, &v); err != nil {
 		return fmt.Errorf("read correction %s: %w", id, err)
 	}
 	p := correctionPage{c.Command, &v, c.Now()}
@@ -92,12 +91,12 @@ func (p correctionPage) terms(ctx context.Context, cl *term.Client) {
 	p.row("incident", v.Incident)
 	p.row("ticket", v.Ticket)
 	p.row("fallback", v.Fallback)
-	if v.Fallback == "" && !hasEnded(v) && v.BackTo() != correction.BackToAll {
+	if v.Fallback == "" && !v.Status.Ended() && v.Status.Phase != api.PhaseSuspended {
 		for _, text := range term.Served(ctx, p.Command, cl, &v.Correction) {
 			p.row("fallback", text+term.UnlessRefused)
 		}
 	}
-	if v.State == "active" || v.State == "scheduled" {
+	if !v.Status.Ended() {
 		p.row("ratification", term.ToRatify(v.Ratification, v.ID, p.now))
 	}
 	if v.Ratification != nil {
@@ -126,7 +125,7 @@ func (p correctionPage) times() {
 	v := p.v
 	p.row("applied", at(v.AppliedAt))
 	p.row("starts", at(v.StartsAt))
-	if term.IsInForce(v) && !v.ReviewBy.IsZero() {
+	if !v.Status.Ended() && !v.ReviewBy.IsZero() {
 		p.row("still needed?", at(v.ReviewBy)+": its review date, by which its owner extends or lifts it; it stays in force")
 	}
 	expires := at(v.ExpiresAt)
@@ -216,7 +215,7 @@ func (p correctionPage) effect() {
 	}
 	switch {
 	case v.TimeToEffect == nil, v.First != nil && v.First.Revision == v.Revision:
-	case v.State == "lifted":
+	case v.Status.Lifted:
 		p.row("gone", after(*v.TimeToEffect))
 	case v.First == nil && len(v.History) <= 1: // an earlier release
 		p.row("in effect", after(*v.TimeToEffect))
@@ -234,7 +233,7 @@ func (p correctionPage) probes() {
 		return
 	}
 	name := "probe"
-	if hasEnded(p.v) {
+	if p.v.Status.Ended() { // the verdict is the last one from before its end
 		name = "probe then"
 		p.row("probes", "while it was in force: "+verifiedWords(found, time.Time{}))
 	} else {
@@ -251,9 +250,6 @@ func (p correctionPage) probes() {
 		p.row("next", found.Next.Says+": "+found.Next.Command)
 	}
 }
-
-// hasEnded reports whether a correction is no longer in force. Its verdict is then the last one from before.
-func hasEnded(v *api.Correction) bool { return v.State != "active" && v.State != "scheduled" }
 
 func (p correctionPage) history() {
 	for _, h := range p.v.History {

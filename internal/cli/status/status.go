@@ -38,7 +38,7 @@ func (c *command) overview(ctx context.Context, cl *term.Client) (*overview, err
 	}
 	o := &overview{Revision: max(ps.Revision, cs.Revision), Points: ps.Points, Corrections: []api.Correction{}, Trouble: ps.Trouble}
 	for _, v := range cs.Corrections {
-		if term.IsInForce(&v) {
+		if !v.Status.Ended() {
 			o.Corrections = append(o.Corrections, v)
 		}
 	}
@@ -185,7 +185,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		switch {
 		case !v.LiftedAt.IsZero():
 			ends = term.Until(v.LiftedAt, now)
-		case v.State == "scheduled":
+		case v.Status.Scheduled():
 			ends = "begins " + term.Until(v.StartsAt, now) + ", ends " + ends
 		}
 		state := v.State
@@ -195,7 +195,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, verdictCell(v.Verified, hasEnded(&v)), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
+		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, verdictCell(v.Verified, v.Status.Ended()), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	term.Table(w, rows)
 	for _, v := range vs {
@@ -247,7 +247,7 @@ func (c *command) correctionsCmd() *cobra.Command {
 			}
 			shown := []api.Correction{}
 			for _, v := range cs.Corrections {
-				if all || term.IsInForce(&v) {
+				if all || !v.Status.Ended() {
 					shown = append(shown, v)
 				}
 			}

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
+
+	apiclient "andon/api/client"
 )
 
 // Send sends one request and passes the answer to print. With -o json it prints the answer
@@ -104,7 +105,7 @@ func Unmarshal(raw jsontext.Value, out any) error {
 	if len(raw) == 0 {
 		return nil
 	}
-	if err := json.Unmarshal(raw, out); err != nil {
+	if err := apiclient.Decode(raw, out); err != nil {
 		return fmt.Errorf("read the answer: %w", err)
 	}
 	return nil

@@ -69,9 +69,6 @@ func (cl *Client) CorrectionsLike(ctx context.Context, all bool, after, words, k
 	}
 }
 
-// IsInForce reports whether a correction is neither lifted nor expired.
-func IsInForce(v *api.Correction) bool { return v.State != "lifted" && v.State != "expired" }
-
 // Params are the parameters of a correction in the API. The control plane validates them.
 type Params = map[string]any
 

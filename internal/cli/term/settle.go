@@ -173,7 +173,7 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 		}
 		c.Printf("undo%s: %s\n", strings.Replace(byRole(v.LiftedBy)+alone, ") (needs ", ", and ", 1), o.Undo)
 	}
-	if v.Level() >= 3 && v.State == "active" && o.Undo != "" {
+	if v.Level() >= 3 && v.Status.Active() && o.Undo != "" {
 		c.Printf("%s\n", authority.GoodFaith)
 	}
 	return result

@@ -34,9 +34,9 @@ func (d *Draft) Describe() string {
 // if it is only a shadow, or has not begun yet.
 func (c *Command) Took(v *api.Correction, after string) string {
 	switch {
-	case v.State == "lifted":
+	case v.Status.Lifted:
 		return "lifted on every connected gateway" + after
-	case v.State == "scheduled":
+	case v.Status.Scheduled():
 		return "sent to every connected gateway" + after + "; it begins " + Until(v.StartsAt, c.Now())
 	case v.Mode == correction.Shadow:
 		return "counting on every connected gateway" + after + "; a shadow does not refuse or change anything"
@@ -163,7 +163,7 @@ const UnlessRefused = ", unless another correction refuses them"
 // refusesAll reports whether a correction refuses all calls in its scope now, and lets no fallback
 // answer them.
 func refusesAll(v *api.Correction) bool {
-	if v.State != "active" || len(v.Returned) > 0 || v.Except != nil || v.Share > 0 && v.Share < 1 {
+	if v.Status.Phase != api.PhaseEnforced || v.Except != nil || v.Share > 0 && v.Share < 1 {
 		return false
 	}
 	if v.Kind == correction.Stop {
@@ -187,7 +187,7 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 	var active []api.Correction // of those that are printed
 	var refused []correction.Scope
 	for _, v := range cs.Corrections {
-		if !IsInForce(&v) || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return covers(&v.Scope, &l.Scope) }) ||
+		if v.Status.Ended() || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return covers(&v.Scope, &l.Scope) }) ||
 			slices.ContainsFunc(lifted, func(l api.Correction) bool { return v.ID == l.ID || v.With == l.ID }) { // in a preview, nothing is lifted yet
 			continue
 		}
@@ -196,9 +196,9 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 		}
 		if more++; more <= most {
 			how := "still in force"
-			if v.State == "scheduled" {
+			if v.Status.Scheduled() {
 				how = "not yet in force"
-			} else if v.BackTo() >= correction.BackCapped {
+			} else if v.Status.Phase == api.PhaseSuspended || v.BackTo() == correction.BackCapped {
 				how = "suspended"
 			} else {
 				active = append(active, v)

@@ -119,7 +119,7 @@ const Unratified = "not ratified in time"
 // Lapsed reports whether the correction has ended because it was not ratified in time.
 func (r *Record) Lapsed() bool {
 	last := r.History[len(r.History)-1]
-	return r.Gone == "lifted" && last.By == System && strings.HasPrefix(last.Reason, Unratified)
+	return r.LiftRecorded() && last.By == System && strings.HasPrefix(last.Reason, Unratified)
 }
 
 // SeenByOthers reports whether an operator other than its author has ratified it.

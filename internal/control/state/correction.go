@@ -65,6 +65,12 @@ func (r *Record) Status(now time.Time, orgs ...string) api.CorrectionStatus {
 // a fold, or to ask what gateways were sent. Otherwise use Status: an expiry is recorded a moment after it happens.
 func (r *Record) EndRecorded() bool { return r.Gone != "" }
 
+// LiftRecorded is EndRecorded for a correction that was lifted.
+func (r *Record) LiftRecorded() bool { return r.Gone == "lifted" }
+
+// ExpiryRecorded is EndRecorded for a correction that has expired.
+func (r *Record) ExpiryRecorded() bool { return r.Gone == "expired" }
+
 // StateAt returns the value of the API's member "state". To decide anything, use Status.
 func (r *Record) StateAt(now time.Time) string {
 	switch {

@@ -69,7 +69,7 @@ func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order
 
 // ended remembers that a timed correction has ended.
 func (s *State) ended(r *Record) {
-	if r.Gone == "expired" && r.Mode != correction.Shadow && r.With == "" {
+	if r.ExpiryRecorded() && r.Mode != correction.Shadow && r.With == "" {
 		s.Reminder.Ended = append(slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return s.Corrections[id].Changed.Before(r.Changed.Add(-endedKept)) }), r.ID)
 	}
 }

@@ -42,7 +42,7 @@ func (f *fleet) letExpire(ctx context.Context, round int) error {
 	}
 	return until(ctx, func() (bool, error) {
 		now, err := client.Call[api.Correction](ctx, f.api, http.MethodGet, "/corrections/"+c.ID, nil)
-		return now.State == "expired", err
+		return now.Status.Expired(), err
 	})
 }
 

@@ -28,13 +28,9 @@ func ActiveCorrection(s *state.State, id string, now time.Time) (*state.Record, 
 	if r == nil {
 		return nil, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
 	}
-	switch st := r.StateAt(now); st {
-	case "lifted", "expired":
-		at := r.Changed
-		if !r.EndRecorded() {
-			at = r.ExpiresAt
-		}
-		return nil, api.NewProblem("not_in_force", fmt.Sprintf("%s was %s at %s; create a new correction if it is needed again", id, st, at.Format(time.RFC3339)))
+	if status := r.Status(now); status.Ended() {
+		return nil, api.NewProblem("not_in_force", fmt.Sprintf("%s was %s at %s; create a new correction if it is needed again",
+			id, r.StateAt(now), status.EndsAt.Format(time.RFC3339)))
 	}
 	return r, nil
 }

@@ -140,7 +140,7 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 			}
 		}
 		for _, r := range s.List {
-			if st := r.StateAt(now); st != "active" || r.Mode == correction.Shadow || len(v.Corrections) == maxCorrectionsShown {
+			if !r.Status(now).EnforcedOrSuspended() || len(v.Corrections) == maxCorrectionsShown {
 				continue
 			}
 			touches := len(r.Scope.Models) == 0

@@ -117,7 +117,7 @@ func (c *Service) startListing(l *listing, q core.Query) bool {
 		return at >= 0
 	case l.lapsed:
 		l.all = c.lapsed.Of(c.State, lapsedOnes)
-	case len(l.states) > 0 && !slices.ContainsFunc(l.states, func(s string) bool { return s != "active" && s != "scheduled" }):
+	case len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
 		l.all = c.Unended()
 	}
 	return true
@@ -171,7 +171,7 @@ func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time)
 
 // lapsedOnes returns the corrections that have ended because they were not ratified.
 func lapsedOnes(s *state.State) []*state.Record {
-	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return !r.EndRecorded() || !r.Lapsed() })
+	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return !r.Lapsed() })
 }
 
 // isDue reports whether a correction waits for its ratification or its review.
@@ -197,12 +197,12 @@ func (c *Service) getCorrection(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	if (v.State == "active" || v.State == "scheduled") && v.Params.Mode != core.AllowOnly {
+	if !v.Status.Ended() && v.Params.Mode != core.AllowOnly {
 		for _, name := range v.Scope.Lists {
 			v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
 		}
 	}
-	if v.State == "active" || v.State == "scheduled" {
+	if !v.Status.Ended() {
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&v.Correction)...)
 		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&v.Correction)...)
 	}

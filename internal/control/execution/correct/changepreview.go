@@ -69,7 +69,8 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		c.RUnlock()
 		return err
 	}
-	v := api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.EarliestNow()), Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
+	v := api.ChangePreview{ID: id, Do: ask.Do, State: r.StateAt(c.EarliestNow()), Status: r.Status(c.EarliestNow()),
+		Mode: r.Mode, Scope: r.Scope, Now: standingOf(&r.Correction)}
 	parts := []correction.Correction{r.Correction}
 	for _, one := range MadeWith(c.State, r, c.EarliestNow()) {
 		v.With, parts = append(v.With, one.ID), append(parts, one.Correction)

@@ -94,10 +94,10 @@ func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []st
 		if r == nil {
 			continue
 		}
-		switch r.StateAt(now) {
-		case "active", "scheduled":
+		switch status := r.Status(now); {
+		case !status.Ended():
 			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: id, Then: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction)})
-		case "lifted":
+		case status.Lifted:
 			v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction)}
 			v.Then, v.Still = back(lists, &r.Correction, after)
 			out = append(out, v)

@@ -383,7 +383,7 @@ func alsoChanged(s *state.State, kind string, r *state.Record, b entry.ChangedBo
 // liftedWith reports whether a correction was already lifted with its stop, so that nothing
 // is left to do.
 func liftedWith(s *state.State, r *state.Record) bool {
-	return r != nil && r.Gone == "lifted" && r.LiftedWith
+	return r != nil && r.LiftRecorded() && r.LiftedWith
 }
 
 // DraftLifted drafts the lift of a correction and those applied with it. Its own entry

@@ -109,8 +109,7 @@ func changesTo(s *state.State, then *past.State, now time.Time) (b entry.Restore
 	was := make(map[string]correction.Correction, len(then.Corrections))
 	var old, cur correction.Correction // outside the loop, since they are large and escape
 	for _, r := range s.List {
-		st := r.StateAt(now)
-		stands := st == "active" || st == "scheduled"
+		stands := !r.Status(now).Ended()
 		if _, stood := then.Corrections[r.ID]; !stood {
 			if stands {
 				b.Lift = append(b.Lift, r.ID)

@@ -69,12 +69,14 @@ func (c *Service) listInForce(v *api.DecisionRecord, m matter) (now []*state.Rec
 	at := c.EarliestNow()
 	var lifted, others []api.DecidedCorrection
 	for _, r := range c.Unended() {
-		st, lifts := r.StateAt(at), slices.Contains(m.lifts, r.ID)
+		status, lifts := r.Status(at), slices.Contains(m.lifts, r.ID)
 		own := m.incident != "" && c.State.Book().IncidentOf(r.ID) == m.incident
-		restricts := st == "active" && r.Mode != correction.Shadow
-		line := func() api.DecidedCorrection { return api.DecidedCorrection{ID: r.ID, Says: standing(r, at), State: st} }
+		restricts := status.EnforcedOrSuspended()
+		line := func() api.DecidedCorrection {
+			return api.DecidedCorrection{ID: r.ID, Says: standing(r, at), State: r.StateAt(at), Status: status}
+		}
 		switch {
-		case lifts && (st == "active" || st == "scheduled"):
+		case lifts && !status.Ended():
 			lifted = append(lifted, line())
 		case !restricts || !own && !r.Scope.All && !m.shares(matter{models: r.Scope.Models}):
 			continue
@@ -96,7 +98,7 @@ func standing(r *state.Record, at time.Time) string {
 	if r.With != "" {
 		text += " (made with " + r.With + ")"
 	}
-	if r.BackTo() != correction.BackToNone {
+	if phase := r.Status(at).Phase; phase == api.PhasePartlyRestored || phase == api.PhaseSuspended {
 		text += " (suspended for some or all callers by a restoration)"
 	}
 	return text

@@ -45,7 +45,8 @@ func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
 	for _, id := range m.Applied {
 		r := s.Corrections[id]
 		is := asListed(s, r, m.Applied, c.EarliestNow())
-		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&is, c.EarliestNow()), State: r.StateAt(c.EarliestNow())})
+		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&is, c.EarliestNow()),
+			State: r.StateAt(c.EarliestNow()), Status: r.Status(c.EarliestNow())})
 	}
 	if m.Auto {
 		return v

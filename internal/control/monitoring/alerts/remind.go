@@ -57,7 +57,7 @@ func reminders(s *state.State, early time.Time, reviews bool) []core.Draft {
 		}
 	}
 	for _, id := range s.Reminder.Ended {
-		if r := s.Corrections[id]; r.Gone == "expired" && early.Sub(r.Changed) < time.Hour { // otherwise an earlier release ended it
+		if r := s.Corrections[id]; r.ExpiryRecorded() && early.Sub(r.Changed) < time.Hour { // otherwise an earlier release ended it
 			b.Ended = append(b.Ended, id)
 		}
 	}

@@ -134,7 +134,7 @@ func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) s
 	}
 	vars := plan.TriggerVars(core.Planned(s).Playbook(t.Playbook), b.Subject)
 	during := func(at time.Time) bool { return !at.Before(b.At) }
-	lifted := func(id string) bool { return s.Corrections[id].Gone == "lifted" && during(s.Corrections[id].Changed) }
+	lifted := func(id string) bool { return s.Corrections[id].LiftRecorded() && during(s.Corrections[id].Changed) }
 	earlier := false
 	for _, id := range slices.Backward(s.Playbook.List) {
 		r := s.Playbook.Runs[id]

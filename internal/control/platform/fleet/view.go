@@ -27,7 +27,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	v := api.Correction{Correction: r.Correction, State: r.StateAt(now), Status: r.Status(now),
 		Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r)}
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
-	if v.State == "lifted" || v.State == "expired" {                 // its stages have ended with it
+	if v.Status.Ended() {                                            // its stages have ended with it
 		v.Returned = nil
 	}
 	v.Exercise = c.State.InExercise(v.Incident)
@@ -40,7 +40,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if restoration := c.State.Restorations.Of(r.ID); restoration != nil {
 		v.Restoration = restoration.ID
 	}
-	if v.Staged = NeedsStages(c.State, r, c.EarliestNow()); r.Gone == "lifted" {
+	if v.Staged = NeedsStages(c.State, r, now); v.Status.Lifted {
 		v.LiftedAt = r.Changed
 	}
 	if r.Mode == correction.Shadow && !r.EndRecorded() {
@@ -57,7 +57,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if v.Hits != nil {
 		markPartial(c.State, r, v.Hits)
 	}
-	if v.State == "active" || v.State == "scheduled" {
+	if !v.Status.Ended() {
 		v.Warnings = UnsparedUsers(c, &r.Correction)
 	}
 	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
@@ -147,7 +147,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
 	}
 	v := c.ViewFor(op, r)
-	if v.State == "active" || v.State == "scheduled" {
+	if !v.Status.Ended() {
 		v.Warnings = append(v.Warnings, StandInWarnings(c, r.WithListed(c.State.ListsPseudonyms))...)
 	}
 	v.First = c.firstEffect(r)

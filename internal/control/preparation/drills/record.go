@@ -46,7 +46,7 @@ func recordOf(s *state.State, d *drill.Drill, course *drill.Course) drill.Record
 		}
 		for _, l := range in.Corrections {
 			if x := s.Corrections[l.ID]; x != nil && x.With == "" {
-				r.Corrections = append(r.Corrections, drill.RecordCorrection{Kind: string(x.Kind), Level: x.Params.Level, Timed: !x.ExpiresAt.IsZero(), Lifted: x.Gone == "lifted",
+				r.Corrections = append(r.Corrections, drill.RecordCorrection{Kind: string(x.Kind), Level: x.Params.Level, Timed: !x.ExpiresAt.IsZero(), Lifted: x.LiftRecorded(),
 					Scope: drill.RecordScope{All: x.Scope.All, Models: x.Scope.Models, Surfaces: x.Scope.Surfaces, Orgs: x.Scope.Orgs, Users: x.Scope.Users, Keys: x.Scope.Keys, Lists: x.Scope.Lists}})
 			}
 		}

@@ -311,7 +311,7 @@ func (g *gatherer) addCorrections() {
 		for _, h := range r.History {
 			c.Entries = append(c.Entries, h.Entry)
 		}
-		if at := r.StateAt(g.Now); r.Ratification != nil && at != "active" && at != "scheduled" {
+		if r.Ratification != nil && r.Status(g.Now).Ended() {
 			c.Unratified = max(0, r.Ratification.Approvals-len(r.Ratification.By))
 		}
 		c.Dependants = dependants[r.ID]
