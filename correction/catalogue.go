@@ -60,7 +60,7 @@ var (
 	bases         = []string{"declared", inferred}
 	actions       = []string{"block", acknowledge}
 	levels        = []string{"L0", "L1", "L2", "L3", "L4"} // that can be applied directly
-	capabilities  = []string{"disable", "clamp", "filter", "pin"}
+	capabilities  = Capability.Commands()
 	directions    = []string{"input", "output", "both"}
 	filterActions = []string{"block", redact, "cut", "reroute", "hold"}
 	onErrors      = []string{"block", "pass"}
@@ -233,7 +233,7 @@ func (c *Correction) Status() int {
 	if c.LegalOrder != "" && c.Kind != Rate {
 		return 451
 	}
-	if c.Kind == Capability && c.Params.Filter != nil {
+	if c.Action() == ActionFilter {
 		return 403
 	}
 	return Status(c.Kind, c.Level())

@@ -83,8 +83,8 @@ func TestEveryFeatureHasItsName(t *testing.T) {
 }
 
 func TestACustomerReadsWhatAScopeMeansForIt(t *testing.T) {
-	for _, d := range append(dimensions[:], dimension{name: "lists", subject: true}) {
-		if w := callerWords[d.name]; d.subject && (w.call == "" || w.org == "") {
+	for _, d := range dimensionTable {
+		if w := callerWords[d.name]; d.subject() && (w.call == "" || w.org == "") {
 			t.Errorf("%s has no words for callers", d.name)
 		}
 	}

@@ -46,9 +46,8 @@ func withoutUserLists(c *Correction) string {
 func (c *Correction) spareLess(listed bool, match func(*Scope) bool, beyond string) string {
 	less := false
 	if c.allowOnly() && listed {
-		s := &c.Scope
 		c.Params.Mode, less = "block", true
-		c.Scope = Scope{Models: s.Models, Versions: s.Versions, Surfaces: s.Surfaces, Tools: s.Tools, UseCases: s.UseCases, When: s.When}
+		c.Scope = c.Scope.Without(CallerDims)
 		if c.Scope.check("scope", false) != nil { // nothing is left
 			c.Scope.All = true
 		}

@@ -19,16 +19,7 @@ func (c *Correction) Class() string {
 			what = p.Basis
 		}
 	case Capability:
-		switch {
-		case p.Filter != nil:
-			what = "filter"
-		case p.Pin != "":
-			what = "pin"
-		case len(p.Clamp) > 0:
-			what = "clamp"
-		default:
-			what = "disable"
-		}
+		what = c.Command()
 	}
 	return string(c.Kind) + "." + what
 }

@@ -144,8 +144,8 @@ const (
 // Correction is one restriction, as an operator writes it and as orders carry it. The control
 // plane sets ID and AppliedAt when it accepts the correction.
 //
-// A new field reaches gateways unless Ordered clears it, and older gateways reject orders with a
-// member that they do not know. CONTRIBUTING.md lists the steps to add one.
+// Every field has a row in the table behind [Fields]. A new field needs omitempty or omitzero, so
+// that existing orders keep their hashes.
 type Correction struct {
 	ID           string    `json:"id,omitempty"`
 	Kind         Kind      `json:"kind"`
@@ -186,36 +186,6 @@ type Correction struct {
 	// Returned holds the stages in which access has been given back, oldest first. The control plane
 	// sets it.
 	Returned []Clause `json:"returned,omitempty"`
-}
-
-// text is a field of free text. If link is set, it must be a URL.
-type text struct {
-	name, text string
-	max        int // bytes
-	link       bool
-}
-
-func (c *Correction) texts() []text {
-	return []text{
-		{"id", c.ID, MaxValueBytes, false},
-		{"reason", c.Reason, MaxReasonBytes, false},
-		{"public_reason", c.PublicReason, MaxPublicBytes, false},
-		{"legal_order", c.LegalOrder, MaxPublicBytes, false},
-		{"incident", c.Incident, MaxValueBytes, false},
-		{"ticket", c.Ticket, MaxPublicBytes, true},
-		{"fallback", c.Fallback, MaxValueBytes, false},
-	}
-}
-
-// Ordered returns the correction as orders carry it: without what gateways do not need, and
-// without AppliedAt unless it is a drain. Gateways compare StartsAt with their own
-// clock, so only a drain, which counts from AppliedAt, needs it.
-func (c Correction) Ordered() Correction {
-	c.Ticket, c.PseudonymKey, c.Needs = "", "", c.needs()
-	if c.Level() != 2 {
-		c.AppliedAt = time.Time{}
-	}
-	return c
 }
 
 // Params holds the parameters of all kinds. Validate refuses parameters of another kind.

@@ -29,12 +29,12 @@ func (s *Scope) describeInOrgs(write func(*strings.Builder, *dimension, []string
 	}
 	return rest.describe(func(b *strings.Builder, d *dimension, values []string) {
 		if d.name == "keys" && len(s.Users) > 0 {
-			write(b, &dimension{name: "users", one: "user"}, s.Users)
+			write(b, &dimensionTable[DimUsers.index()], s.Users)
 			b.WriteString(" with ")
 		}
 		if write(b, d, values); len(s.Orgs) > 0 && (d.name == "keys" || d.name == "users") {
 			b.WriteString(" of ")
-			write(b, &dimension{name: "orgs", one: "org"}, s.Orgs)
+			write(b, &dimensionTable[DimOrgs.index()], s.Orgs)
 		}
 	})
 }
@@ -58,7 +58,7 @@ func (s *Scope) public(callers func(dimension string) string) string {
 		pub.When = "certain conditions hold"
 	}
 	return pub.describe(func(b *strings.Builder, d *dimension, values []string) {
-		if d.subject {
+		if d.subject() {
 			b.WriteString(callers(d.name))
 			return
 		}
@@ -95,17 +95,12 @@ func (c *Correction) publicScope(callers func(dimension string) string) string {
 	rest := c.Scope
 	if !c.allowOnly() {
 		// Next to "this API key", "your organisation" would read as if all of it were restricted.
-		if rest.Orgs = nil; !rest.hasSubject() {
+		if rest.Orgs = nil; !rest.Has(CallerDims) {
 			rest.Orgs = c.Scope.Orgs
 		}
 		return rest.public(callers)
 	}
-	for i, l := range rest.lists() { // its subjects are those whom it does not refuse
-		if dimensions[i].subject {
-			*l = nil
-		}
-	}
-	rest.Lists = nil
+	rest = rest.Without(CallerDims) // its subjects are those whom it does not refuse
 	return strings.TrimPrefix(rest.Public()+", all callers that are not allowed by name", "nothing, ")
 }
 
@@ -160,15 +155,11 @@ func (s *Scope) join(and string, write func(*strings.Builder, *dimension, []stri
 			b.WriteString(and)
 		}
 	}
-	for i, l := range s.lists() {
+	for i, l := range s.allLists() {
 		if values := *l; len(values) > 0 {
 			sep()
-			write(&b, &dimensions[i], values)
+			write(&b, &dimensionTable[i], values)
 		}
-	}
-	if len(s.Lists) > 0 {
-		sep()
-		write(&b, &dimension{name: "lists", one: "list", subject: true}, s.Lists)
 	}
 	if s.Unknown == include {
 		b.WriteString(" or unknown")

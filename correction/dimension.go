@@ -32,46 +32,60 @@ const (
 
 // dimension describes one dimension of a scope.
 type dimension struct {
-	dim     dim
-	name    string // JSON name
-	one     string // singular, for messages
-	subject bool   // it says who calls, not what is called
-	unknown bool   // a request's value may be unknown; otherwise a missing value means that there is none
+	id          Dimension
+	dim         dim
+	name        string // JSON name
+	one         string // singular, for messages and flags
+	unknown     bool   // a request's value may be unknown; otherwise a missing value means that there is none
+	description string
 }
 
-// dimensions lists all dimensions in the order of Scope's fields.
-var dimensions = [...]dimension{
-	{dimModel, "models", "model", false, false},
-	{dimVersion, "versions", "version", false, true},
-	{dimSurface, "surfaces", "surface", false, true},
-	{dimOrg, "orgs", "org", true, true},
-	{dimUser, "users", "user", true, true},
-	{dimKey, "keys", "key", true, true},
-	{dimTier, "tiers", "tier", true, true},
-	{dimIP, "ips", "ip", true, true},
-	{dimCountry, "countries", "country", true, true},
-	{dimAttribute, "attributes", "attribute", true, true},
-	{dimTool, "tools", "tool", false, false},
-	{dimUseCase, "use_cases", "use case", false, true},
-	{dimSession, "sessions", "session", true, false},
+// dimensionTable has a row for each list in Scope, in the order of the fields.
+var dimensionTable = [...]dimension{
+	{DimModels, dimModel, "models", "model", false, "models"},
+	{DimVersions, dimVersion, "versions", "version", true, "versions of models"},
+	{DimSurfaces, dimSurface, "surfaces", "surface", true, "surfaces"},
+	{DimOrgs, dimOrg, "orgs", "org", true, "organisations"},
+	{DimUsers, dimUser, "users", "user", true, "end users"},
+	{DimKeys, dimKey, "keys", "key", true, "ids of caller keys"},
+	{DimTiers, dimTier, "tiers", "tier", true, "tiers"},
+	{DimIPs, dimIP, "ips", "ip", true, "addresses or networks"},
+	{DimCountries, dimCountry, "countries", "country", true, "countries, in two letters"},
+	{DimAttributes, dimAttribute, "attributes", "attribute", true, "verified attributes, each name=value"},
+	{DimTools, dimTool, "tools", "tool", false, "tools by name or type"},
+	{DimUseCases, dimUseCase, "use_cases", "use case", true, "declared use cases"},
+	{DimSessions, dimSession, "sessions", "session", false, "sessions of agents, with all that they started"},
+	{DimLists, dimList, "lists", "list", true, "named lists"}, // must be the last row
 }
+
+// dimensions leaves out the named lists, because rules match those in a different way.
+var dimensions = [len(dimensionTable) - 1]dimension(dimensionTable[:])
+
+// subject reports whether the dimension says who calls.
+func (d *dimension) subject() bool { return d.id&CallerDims != 0 }
 
 // subject reports whether a dimension says who calls. All named lists do.
 func (d dim) subject() bool { return subjects[d] }
 
 var subjects = func() (is [dimList + 1]bool) {
-	for i := range dimensions {
-		is[dimensions[i].dim] = dimensions[i].subject
+	for _, d := range dimensionTable {
+		is[d.dim] = d.subject()
 	}
-	is[dimList] = true
 	return is
 }()
 
+// allLists returns the scope's lists in the order of dimensionTable.
+func (s *Scope) allLists() [len(dimensionTable)]*[]string {
+	return [...]*[]string{
+		&s.Models, &s.Versions, &s.Surfaces, &s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries,
+		&s.Attributes, &s.Tools, &s.UseCases, &s.Sessions, &s.Lists,
+	}
+}
+
 // lists returns the scope's lists in the order of dimensions.
 func (s *Scope) lists() [len(dimensions)]*[]string {
-	return [...]*[]string{
-		&s.Models, &s.Versions, &s.Surfaces, &s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Tools, &s.UseCases, &s.Sessions,
-	}
+	all := s.allLists()
+	return [len(dimensions)]*[]string(all[:])
 }
 
 // Alternatives yields an except itself and each scope in its Or, with their paths in it: "",
@@ -135,15 +149,13 @@ func (s *Scope) values(d dim) []string {
 	return nil
 }
 
-// subjectNames returns the names of the dimensions that allow_only can list.
-func subjectNames() []string {
+// names returns the JSON names of the dimensions in a set.
+func (d Dimension) names() []string {
 	var names []string
-	for i := range dimensions {
-		if dimensions[i].subject && dimensions[i].dim != dimSession {
-			names = append(names, dimensions[i].name)
-		}
+	for one := range d.Each() {
+		names = append(names, one.Name())
 	}
-	return append(names, "lists")
+	return names
 }
 
 // country returns the upper-case form of an ISO 3166-1 alpha-2 code, or "" if s cannot be one.

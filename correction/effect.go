@@ -185,17 +185,7 @@ func (e *effect) keepTools(except *Scope) bool {
 }
 
 // namesTools reports whether a scope names tools and nothing else.
-func (s *Scope) namesTools() bool {
-	if len(s.Tools) == 0 || s.When != "" || len(s.Lists) > 0 {
-		return false
-	}
-	for _, l := range s.lists() {
-		if l != &s.Tools && len(*l) > 0 {
-			return false
-		}
-	}
-	return true
-}
+func (s *Scope) namesTools() bool { return len(s.Tools) > 0 && s.HasOnly(DimTools) }
 
 // mayDisable reports whether a rule that disables something may apply to the request. It does
 // not compare names.

@@ -69,7 +69,7 @@ func genScope(t *rapid.T, label string, must, noSurface bool) Scope {
 			s.Unknown = ""
 		}
 	}
-	if must && !s.hasSubject() {
+	if must && !s.Has(CallerDims) {
 		s.Orgs = genValues(t, dimOrg)
 	}
 	if rapid.IntRange(0, 4).Draw(t, label+" with when") == 0 {

@@ -111,7 +111,7 @@ func literals(c *Correction, to []literal) []literal {
 	}
 	allowOnly, unknown := c.allowOnly(), c.Scope.Unknown == include
 	for i, l := range c.Scope.lists() {
-		if len(*l) == 0 || allowOnly && dimensions[i].subject || unknown && dimensions[i].unknown {
+		if len(*l) == 0 || allowOnly && dimensions[i].subject() || unknown && dimensions[i].unknown {
 			continue // it reaches requests that are not listed, or without a value to find them by
 		}
 		to = append(to, literal{dimensions[i].dim, c.indexed(dimensions[i].dim)})
@@ -119,4 +119,4 @@ func literals(c *Correction, to []literal) []literal {
 	return to
 }
 
-func (c *Correction) allowOnly() bool { return c.Kind == Access && c.Params.Mode == "allow_only" }
+func (c *Correction) allowOnly() bool { return c.Action() == ActionAllowOnly }

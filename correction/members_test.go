@@ -19,10 +19,9 @@ var releasedMembers = map[reflect.Type]string{
 }
 
 // laterMembers has, for each member that was added since, a change that makes a correction use it.
+// A text field of Correction needs no entry.
 var laterMembers = map[string]func(*Correction){
-	"ticket":        func(c *Correction) { c.Ticket = "https://tickets.example/7" },
-	"pseudonym_key": func(c *Correction) { c.PseudonymKey = "k-1" },
-	"returned":      func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
+	"returned": func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},
@@ -45,6 +44,9 @@ func TestOlderGatewaysGetNoUnknownMember(t *testing.T) {
 				continue
 			}
 			use := laterMembers[name]
+			if use == nil && field.Type.Kind() == reflect.String && typ == reflect.TypeFor[Correction]() {
+				use = func(c *Correction) { reflect.ValueOf(c).Elem().FieldByIndex(field.Index).SetString("text") }
+			}
 			if use == nil {
 				t.Errorf("%s.%s is new: add it to laterMembers (CONTRIBUTING.md has the other steps)", typ.Name(), field.Name)
 				continue
@@ -58,7 +60,7 @@ func TestOlderGatewaysGetNoUnknownMember(t *testing.T) {
 			}
 			ordered := c.Ordered()
 			if standIn, _ := StandIn(&ordered, nil); hasMember(t, standIn, name) {
-				t.Errorf("older gateways would reject an order with %s: clear it in Ordered if gateways do not need it, else add an entry to meanings", name)
+				t.Errorf("older gateways would reject an order with %s: if gateways need it, give it a stand-in, else remove InOrders from its row", name)
 			}
 		}
 	}

@@ -120,7 +120,7 @@ func withoutListedPseudonyms(c *Correction) string {
 func (c *Correction) reachAnyUser(why string, onlyUsers bool) (beyond string) {
 	s := &c.Scope
 	onlyUsers = onlyUsers && len(c.Params.Linked) == 0 && s.Unknown != include
-	if !s.hasSubject() {
+	if !s.Has(CallerDims) {
 		c.Params.Linked, c.Links = nil, nil
 	}
 	onlyUsers = onlyUsers && s.require("users.size() > 0")

@@ -71,7 +71,7 @@ const (
 // BackTo says how far access has been given back to the callers of some orgs. Without orgs, it
 // says so for all callers in scope.
 func (c *Correction) BackTo(orgs ...string) Back {
-	if len(orgs) == 0 && c.Params.Mode != "allow_only" {
+	if len(orgs) == 0 && !c.allowOnly() {
 		orgs = c.Scope.Orgs
 	}
 	if len(orgs) == 0 {

@@ -81,7 +81,7 @@ func (r *Rule) compile(settled dim, ls []literal, lists Lists) error {
 		}
 	}
 	if c.allowOnly() {
-		if d.listed, err = newSpared(&c.Scope, func(d *dimension) bool { return d.subject }, lists); err != nil {
+		if d.listed, err = newSpared(&c.Scope, (*dimension).subject, lists); err != nil {
 			return err
 		}
 	}
@@ -197,14 +197,14 @@ func (d *detail) setAct(c *Correction) act {
 			return actAcknowledge
 		}
 	case Capability:
-		switch {
-		case c.Params.Disable != nil:
+		switch c.Action() {
+		case ActionDisable:
 			d.effect = newDisable(c.Params.Disable)
 			return actDisable
-		case c.Params.Clamp != nil:
+		case ActionClamp:
 			d.effect = newClamp(c.Params.Clamp)
 			return actClamp
-		case c.Params.Filter != nil:
+		case ActionFilter:
 			d.effect = &effect{filter: c.Params.Filter.effective()}
 			return actFilter
 		}

@@ -12,8 +12,8 @@ import (
 // (Correction.Needs). A gateway that lacks one of them gets a stand-in: another correction with
 // the same id that refuses everything that the original refuses, and maybe more.
 //
-// meaning is one such feature. To give corrections a new meaning, add an entry to meanings and
-// a case to the test that runs a gateway of an earlier release.
+// meaning is one such feature. To give corrections a new meaning, add an entry to meanings, or to
+// the row of a new field, and a case to the test that runs a gateway of an earlier release.
 type meaning struct {
 	// name is the feature's name in Correction.Needs and in gateways' requests.
 	name string
@@ -26,9 +26,7 @@ type meaning struct {
 }
 
 // meanings lists the features in the order in which stand-ins are made.
-var meanings = []meaning{
-	{NeedsReturned, func(*Correction) bool { return false }, withoutReturned}, // see Correction.needs
-	{NeedsSessions, func(c *Correction) bool { return c.Scope.Sessions != nil }, withoutSessions},
+var meanings = append(fieldMeanings(), []meaning{
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},
 	{"rate.uncached", countsUncached, withCached},
@@ -45,7 +43,7 @@ var meanings = []meaning{
 	{"except.or", func(c *Correction) bool { return c.Except != nil && c.Except.Or != nil }, withoutOr},
 	{NeedsPseudonyms, (*Correction).NamesPseudonym, withoutPseudonyms},
 	{NeedsListedPseudonyms, func(*Correction) bool { return false }, withoutListedPseudonyms},
-}
+}...)
 
 // KnownNeeds returns the features that this version has and release 4d5ee7b lacks. Gateways
 // send them when they ask for the current orders.

@@ -34,12 +34,9 @@ func (c *Correction) notYetKept() error {
 	if !c.AppliedAt.IsZero() {
 		return nil
 	}
-	for _, f := range []struct {
-		name  string
-		given bool
-	}{{"links", c.Links != nil}, {"acknowledged", c.Acknowledged != nil}, {"needs", c.Needs != nil}, {"pseudonym_key", c.PseudonymKey != ""}, {"returned", c.Returned != nil}} {
-		if f.given {
-			return wrong(f.name, "is set by the control plane; leave it out")
+	for _, f := range fields {
+		if f.ReadOnly && !f.presettable && !f.valueIn(c).IsZero() {
+			return wrong(f.Name, "is set by the control plane; leave it out")
 		}
 	}
 	return nil
@@ -98,8 +95,8 @@ func (c *Correction) check(direct bool) *FieldError {
 			}
 		}
 	}
-	if c.Kind == Access && c.Params.Mode == "allow_only" && !c.Scope.hasSubject() {
-		return wrong("scope", "allow_only needs subjects to allow: give at least one dimension that says who calls", subjectNames()...)
+	if c.allowOnly() && !c.Scope.Has(CallerDims) {
+		return wrong("scope", "allow_only needs subjects to allow: give at least one dimension that says who calls", (CallerDims &^ DimSessions).names()...)
 	}
 	if !(c.Share >= 0 && c.Share <= 1) {
 		return wrong("share", fmt.Sprintf("%v is out of bounds; give 0 < share <= 1, or leave it out to reach all in scope", c.Share))
@@ -173,18 +170,25 @@ func (c *Correction) checkText() *FieldError {
 	if strings.TrimSpace(c.Reason) == "" {
 		return wrong("reason", "missing; say why, for operators and the ledger")
 	}
-	for _, f := range c.texts() {
-		if len(f.text) > f.max {
-			return wrong(f.name, fmt.Sprintf("has %d bytes; at most %d", len(f.text), f.max))
+	for _, f := range fields {
+		if f.MaxBytes == 0 {
+			continue
 		}
-		if !utf8.ValidString(f.text) {
-			return wrong(f.name, "is not valid UTF-8")
-		}
-		if u, err := url.Parse(f.text); f.link && f.text != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" || u.User != nil) {
-			return wrong(f.name, "is not a link: give an address that begins with https:// or http:// and has no password in it")
+		switch text := f.valueIn(c).String(); {
+		case len(text) > f.MaxBytes:
+			return wrong(f.Name, fmt.Sprintf("has %d bytes; at most %d", len(text), f.MaxBytes))
+		case !utf8.ValidString(text):
+			return wrong(f.Name, "is not valid UTF-8")
+		case f.Format == LinkText && text != "" && !isLink(text):
+			return wrong(f.Name, "is not a link: give an address that begins with https:// or http:// and has no password in it")
 		}
 	}
 	return nil
+}
+
+func isLink(text string) bool {
+	u, err := url.Parse(text)
+	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil
 }
 
 // checkTimes refuses times that contradict each other or have passed.

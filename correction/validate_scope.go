@@ -67,23 +67,17 @@ func (s *Scope) check(field string, bounded bool) *FieldError {
 }
 
 // scopeNames are the names of the conditions that a scope can have.
-var scopeNames = func() []string {
-	var names []string
-	for i := range dimensions {
-		names = append(names, dimensions[i].name)
-	}
-	return append(names, "lists", "when", "all")
-}()
+var scopeNames = append(AllDims.names(), "when", "all")
 
 // unknownNames are the dimensions for which a request may have no value.
 var unknownNames = func() []string {
 	var names []string
-	for i := range dimensions {
-		if dimensions[i].unknown {
-			names = append(names, dimensions[i].name)
+	for _, d := range dimensionTable {
+		if d.unknown {
+			names = append(names, d.name)
 		}
 	}
-	return append(names, "lists")
+	return names
 }()
 
 func (s *Scope) checkLists(field string, bounded bool) *FieldError {
@@ -127,18 +121,6 @@ func (s *Scope) checkUnknown(field string) *FieldError {
 		return nil
 	}
 	return wrong(field+".unknown", "says what to do with unknown values, but no dimension is given that can be unknown", unknownNames...)
-}
-
-func (s *Scope) hasSubject() bool {
-	if len(s.Lists) > 0 {
-		return true
-	}
-	for i, l := range s.lists() {
-		if dimensions[i].subject && len(*l) > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // checkValue checks one value of a dimension.

@@ -12,38 +12,6 @@ import (
 	"time"
 )
 
-// Commands returns the commands that make corrections of a kind, such as "limit" for Rate. Texts
-// for people use these words; the kind's own name is for the API and for plans. A kind that this
-// release does not know has its own name.
-func (k Kind) Commands() []string {
-	switch k {
-	case Access:
-		return []string{"block", "allow-only"}
-	case Rate:
-		return []string{"limit"}
-	case Use:
-		return []string{"prohibit"}
-	case Capability:
-		return []string{"disable", "clamp", "filter", "pin"}
-	}
-	return []string{string(k)}
-}
-
-// Command returns the command that makes the correction: one of [Kind.Commands].
-func (c *Correction) Command() string {
-	switch p := &c.Params; {
-	case p.Mode == "allow_only":
-		return "allow-only"
-	case len(p.Clamp) > 0:
-		return "clamp"
-	case p.Filter != nil:
-		return "filter"
-	case p.Pin != "":
-		return "pin"
-	}
-	return c.Kind.Commands()[0]
-}
-
 // Act names what the correction does by the command that makes it: "stop L3", "block", "disable
 // web_search". It has no numbers; Does has all parameters.
 func (c *Correction) Act() string {
@@ -115,7 +83,7 @@ func (c *Correction) Does() string {
 // [Scope.String] it names subjects.
 func (c *Correction) Reaches() string {
 	text := c.Scope.String()
-	if c.Params.Mode == "allow_only" {
+	if c.allowOnly() {
 		text = c.Scope.Allowed()
 	}
 	if c.Except != nil {
@@ -167,7 +135,7 @@ func (c *Correction) leavesOut(org string) bool {
 	if c.Except != nil && slices.Contains(c.Except.Orgs, org) && reflect.DeepEqual(*c.Except, Scope{Orgs: c.Except.Orgs, Or: c.Except.Or}) {
 		return true
 	}
-	return c.Params.Mode != "allow_only" && len(c.Scope.Orgs) > 0 && !slices.Contains(c.Scope.Orgs, org)
+	return !c.allowOnly() && len(c.Scope.Orgs) > 0 && !slices.Contains(c.Scope.Orgs, org)
 }
 
 // where names the direction of a filter.
