@@ -40,6 +40,9 @@ type Client struct {
 	Explain func(error) error              // can add advice to an error; may be nil
 }
 
+// Trusted says which certificates a client accepts as the control plane's.
+type Trusted = credential.Trusted
+
 // New returns a client for an address such as https://andon.example.com:7070 or 127.0.0.1:7070.
 // ca holds the authorities that the control plane's certificate may come from; nil means those
 // of the system.

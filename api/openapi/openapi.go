@@ -60,6 +60,9 @@ type Route struct {
 // Schemas collects the schemas of the types in requests and answers.
 type Schemas struct{ *schema.Schemas }
 
+// SchemaSet is the type that Schemas embeds.
+type SchemaSet = schema.Schemas
+
 // Paths returns the document's paths.
 func (s *Schemas) Paths(routes []Route) map[string]any {
 	paths := map[string]any{}

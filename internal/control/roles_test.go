@@ -2,11 +2,8 @@ package control
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -16,9 +13,8 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
+	"andon/internal/lib/golden"
 )
-
-var updateRoles = flag.Bool("update-roles", false, "write testdata/roles.txt anew")
 
 // unread is a request body that must not be read.
 type unread struct{ read bool }
@@ -31,7 +27,7 @@ func (u *unread) Read([]byte) (int, error) { u.read = true; return 0, errors.New
 func TestWhatEachRoleMayDo(t *testing.T) {
 	w := newWorld(t, nil)
 	var got strings.Builder
-	got.WriteString("# route · action · roles (an administrator may do everything). Written by go test ./internal/control -run TestWhatEachRoleMayDo -update-roles\n")
+	got.WriteString("# route · action · roles (an administrator may do everything). Written by make golden\n")
 	table := core.Table(w.c.modules)
 	for i := range table {
 		rt := &table[i]
@@ -61,24 +57,5 @@ func TestWhatEachRoleMayDo(t *testing.T) {
 		}
 		fmt.Fprintf(&got, "%s %s · %s · %s\n", rt.Method, rt.Path, action, strings.ReplaceAll(roles, "no role", "-"))
 	}
-	file := filepath.Join("testdata", "roles.txt")
-	if *updateRoles {
-		must(t, os.MkdirAll("testdata", 0o755))
-		must(t, os.WriteFile(file, []byte(got.String()), 0o644))
-	}
-	want, err := os.ReadFile(file)
-	must(t, err)
-	known := map[string]bool{}
-	for line := range strings.Lines(string(want)) {
-		known[line] = true
-	}
-	for line := range strings.Lines(got.String()) {
-		if !known[line] {
-			t.Errorf("not in %s: %s", file, line)
-		}
-		delete(known, line)
-	}
-	for line := range known {
-		t.Errorf("no longer so: %s", line)
-	}
+	golden.File(t, "testdata/roles.txt", got.String())
 }

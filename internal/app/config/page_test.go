@@ -1,7 +1,6 @@
 package config
 
 import (
-	"flag"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -14,10 +13,9 @@ import (
 	"time"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/golden"
 	"andon/internal/lib/yamlfile"
 )
-
-var update = flag.Bool("update", false, "write the reference of all keys into docs/configuration.md")
 
 const (
 	pageFile = "../../../docs/configuration.md"
@@ -31,7 +29,7 @@ func TestPageHasEveryKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	intro, is, found := strings.Cut(string(old), pageMark)
+	intro, _, found := strings.Cut(string(old), pageMark)
 	if !found {
 		t.Fatalf("%s lacks the line\n%s", pageFile, pageMark)
 	}
@@ -41,14 +39,7 @@ func TestPageHasEveryKey(t *testing.T) {
 	for _, key := range p.missing {
 		t.Errorf("%s has no comment: it is the text for docs/configuration.md", key)
 	}
-	want := p.text.String()
-	if *update {
-		if err := os.WriteFile(pageFile, []byte(intro+pageMark+want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if is != want {
-		t.Error("docs/configuration.md is not up to date: run go generate ./internal/app/config")
-	}
+	golden.File(t, pageFile, intro+pageMark+p.text.String())
 }
 
 // comments returns the comment of each type, and of each field as Type.Field, on one line.

@@ -1,8 +1,8 @@
-// Package promise has only a test: what a release exported is still exported.
+// Package promise has only tests. They check that the public packages keep every export of every release,
+// and that other modules can name every type that those packages expose.
 package promise
 
 import (
-	"flag"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -10,61 +10,111 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/golden"
 )
 
-var update = flag.Bool("update", false, "add today's exports to the list; for a release")
+const root = "../../.."
 
-const list = "testdata/released-exports.txt"
+// releases are the commits that have a list of exports in testdata. To add a release, name it here and run
+// make golden, which writes a missing list from the source of that commit and never changes an existing one.
+var releases = []string{"4d5ee7b", "f3384aa4"}
 
-var promised = []string{"andon/correction", "andon/ledger", "andon/order", "andon/plan"}
+// public are the packages that other modules can import.
+var public = []string{
+	"andon/api", "andon/api/client", "andon/api/openapi", "andon/authority", "andon/correction", "andon/ledger",
+	"andon/ledger/ledgertest", "andon/order", "andon/plan", "andon/playbook", "andon/recovery/stage", "andon/signaltype",
+	"andon/trigger",
+}
 
-func TestTheReleasedExportsStand(t *testing.T) {
-	today := exports(t)
-	data, err := os.ReadFile(list)
-	if err != nil {
-		t.Fatal(err)
-	}
-	released := strings.FieldsFunc(string(data), func(r rune) bool { return r == '\n' })
-	if *update {
-		released = slices.Compact(slices.Sorted(slices.Values(append(released, today...))))
-		if err := os.WriteFile(list, []byte(strings.Join(released, "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if len(released) < 500 {
-		t.Fatalf("%s has only %d exports", list, len(released))
-	}
-	for _, line := range released {
-		if !slices.Contains(today, line) {
-			t.Errorf("gone or changed: %s; keep it, and add a new name beside it", line)
-		}
+func TestExports_OfEveryReleaseStillExist(t *testing.T) {
+	t.Parallel()
+	today := listExports(loadPublic(t, root))
+	for _, commit := range releases {
+		t.Run(commit, func(t *testing.T) {
+			list := "testdata/exports-" + commit + ".txt"
+			if _, err := os.Stat(list); err != nil && golden.Updating() {
+				golden.File(t, list, strings.Join(listExports(loadPublic(t, checkOut(t, commit))), "\n")+"\n")
+			}
+			data, err := os.ReadFile(list)
+			if err != nil {
+				t.Fatal(err)
+			}
+			released := strings.Split(strings.TrimSpace(string(data)), "\n")
+			if len(released) < 500 {
+				t.Fatalf("%s has only %d exports", list, len(released))
+			}
+			for _, line := range released {
+				if _, found := slices.BinarySearch(today, line); !found {
+					t.Errorf("gone or changed: %s; keep it, and add a new name beside it", line)
+				}
+			}
+		})
 	}
 }
 
-// exports returns a line for each exported name, field and method of the promised packages.
-func exports(t *testing.T) (lines []string) {
-	out, err := exec.CommandContext(t.Context(), "go", append([]string{"list", "-export", "-f", "{{.Export}}"}, promised...)...).Output()
-	files := strings.Split(strings.TrimSpace(string(out)), "\n")
-	if err != nil || len(files) != len(promised) {
-		t.Fatalf("go list: %v: %s", err, out)
+// checkOut unpacks the source of a commit into a temporary folder.
+func checkOut(t *testing.T, commit string) string {
+	dir := t.TempDir()
+	archive := filepath.Join(dir, "source.tar")
+	for _, args := range [][]string{{"git", "-C", root, "archive", "-o", archive, commit}, {"tar", "-xf", archive, "-C", dir}} {
+		if out, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v: %s", args, err, out)
+		}
+	}
+	return dir
+}
+
+// loadPublic returns the types of the public packages of the module in dir.
+func loadPublic(t *testing.T, dir string) []*types.Package {
+	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, public...)
+	list := exec.CommandContext(t.Context(), "go", args...)
+	list.Dir, list.Stderr = dir, t.Output()
+	out, err := list.Output()
+	if err != nil {
+		t.Fatal("go list: ", err)
+	}
+	files := map[string]string{}
+	for line := range strings.Lines(string(out)) {
+		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		files[path] = file
 	}
 	from := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
-		return os.Open(files[slices.Index(promised, path)])
+		return os.Open(files[path])
 	})
-	for _, path := range promised {
+	var packages []*types.Package
+	for _, path := range public {
 		p, err := from.Import(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, name := range p.Scope().Names() {
-			if token.IsExported(name) {
-				lines = append(lines, describe(p.Name()+"."+name, p.Scope().Lookup(name))...)
-			}
+		packages = append(packages, p)
+	}
+	return packages
+}
+
+// exported returns the exported declarations of a package.
+func exported(p *types.Package) (objects []types.Object) {
+	for _, name := range p.Scope().Names() {
+		if token.IsExported(name) {
+			objects = append(objects, p.Scope().Lookup(name))
 		}
 	}
+	return objects
+}
+
+// listExports returns a sorted line for each exported name, field and method of the packages.
+func listExports(packages []*types.Package) (lines []string) {
+	for _, p := range packages {
+		for _, o := range exported(p) {
+			lines = append(lines, describe(p.Name()+"."+o.Name(), o)...)
+		}
+	}
+	slices.Sort(lines)
 	return lines
 }
 

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,21 +8,11 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/golden"
 )
 
-var update = flag.Bool("update", false, "write andon.example.yaml from the template")
-
 func TestExampleIsFromTheTemplate(t *testing.T) {
-	const file = "../../../andon.example.yaml"
-	want := New(nil).String()
-	if *update {
-		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if is, err := os.ReadFile(file); err != nil || string(is) != want {
-		t.Errorf("%s is not up to date (%v): run go generate ./internal/app/setup", file, err)
-	}
+	golden.File(t, "../../../andon.example.yaml", New(nil).String())
 	if err := load(t, Packaged().String()).CheckServe(); err != nil {
 		t.Error(err)
 	}
