@@ -4,6 +4,7 @@ package words
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -99,9 +100,17 @@ func Any(roles []string) string {
 	return "a " + text
 }
 
+// Join joins the parts that are not empty.
+func Join(separator string, parts ...string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" }), separator)
+}
+
 // Command returns an andon command line, quoted for a POSIX shell.
-func Command(args ...string) string {
-	out := []string{"andon"}
+func Command(args ...string) string { return Quote(append([]string{"andon"}, args...)...) }
+
+// Quote returns arguments of a command, quoted for a POSIX shell.
+func Quote(args ...string) string {
+	var out []string
 	for _, a := range args {
 		if a == "" || strings.Trim(a, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:=@%+,") != "" {
 			a = "'" + strings.ReplaceAll(a, "'", `'\''`) + "'"

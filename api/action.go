@@ -1,0 +1,10 @@
+package api
+
+import "andon/internal/lib/words"
+
+// Action is something that an operator can do: a stable verb, the record that it acts on, and further
+// arguments. Answers have it beside the text of a command, so that clients need not parse that text.
+type Action = words.Action
+
+// Step is an action with its purpose, and with who can take it.
+type Step = words.Step

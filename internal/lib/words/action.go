@@ -1,0 +1,61 @@
+package words
+
+import "slices"
+
+// Action is something that an operator can do. The CLI renders it as a command, and the console as a button.
+type Action struct {
+	Verb  Verb     `json:"verb"`
+	ID    string   `json:"id,omitempty"`
+	Args  []string `json:"args,omitempty"`
+	Roles []string `json:"roles,omitempty"`
+}
+
+// Verb names what an action does. It is part of the API and never changes, even if its command is renamed.
+type Verb string
+
+// On returns the action of this verb on the record with an ID. args follow the ID in the command.
+func (v Verb) On(id string, args ...string) *Action { return &Action{Verb: v, ID: id, Args: args} }
+
+// With returns the action of a verb that needs no record.
+func (v Verb) With(args ...string) *Action { return &Action{Verb: v, Args: args} }
+
+// Is reports whether there is an action, and it has one of the verbs.
+func (a *Action) Is(verbs ...Verb) bool { return a != nil && slices.Contains(verbs, a.Verb) }
+
+// Command returns the command line of an action. It is empty if a is nil, or if its verb comes from a newer release.
+func (a *Action) Command() string { return a.CommandOr("") }
+
+// CommandOr is Command with a fallback: the command that the control plane sent as text.
+func (a *Action) CommandOr(text string) string {
+	if a == nil || Commands[a.Verb] == nil {
+		return text
+	}
+	if a.ID == "" {
+		return Command(slices.Concat(Commands[a.Verb], a.Args)...)
+	}
+	return Command(slices.Concat(Commands[a.Verb], []string{a.ID}, a.Args)...)
+}
+
+// Step is an action with its purpose.
+type Step struct {
+	Says         string  `json:"says,omitempty"`
+	TerminalSays string  `json:"terminal_says,omitempty"`
+	Who          string  `json:"who,omitempty"`
+	Repairs      string  `json:"repairs,omitempty"`
+	Action       *Action `json:"action,omitempty"`
+}
+
+// Line returns the step in one line that ends with its command, such as "a commander: andon lift c-1".
+func (s *Step) Line() string { return s.LineOr("") }
+
+// LineOr is Line with a fallback: the line that the control plane sent as text. s may be nil.
+func (s *Step) LineOr(text string) string {
+	if s == nil || s.Action.Command() == "" {
+		return text
+	}
+	says := s.Says
+	if s.TerminalSays != "" {
+		says = s.TerminalSays
+	}
+	return Join(": ", s.Who, says, s.Action.Command())
+}

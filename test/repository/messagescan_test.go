@@ -1,0 +1,177 @@
+package repository
+
+import (
+	"go/ast"
+	"go/constant"
+	"go/token"
+	"go/types"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// messageFields are the names of the string fields and methods that hold text for people.
+var messageFields = []string{
+	"Again", "Detail", "Do", "Effect", "Error", "Hint", "How", "Message", "NextCommand", "NextStep", "Note",
+	"Or", "Reason", "Says", "Text", "Trouble", "Undo", "Warning", "Whom", "Why",
+}
+
+// searchFunctions are the functions of packages strings and bytes that look for their second argument in their first.
+var searchFunctions = []string{
+	"Contains", "Count", "Cut", "CutPrefix", "CutSuffix", "HasPrefix", "HasSuffix", "Index", "LastIndex",
+	"Replace", "ReplaceAll", "Split", "SplitN", "SplitSeq", "TrimPrefix", "TrimSuffix",
+}
+
+var (
+	// phrase matches a word next to a space, which sets prose apart from paths, prefixes of IDs and separators.
+	phrase = regexp.MustCompile(`\pL{2}[,:;.]? | \pL{2}`)
+	// phraseInPattern matches a word and a space in a regular expression, outside character classes.
+	phraseInPattern = regexp.MustCompile(`(^|[^\\])\pL{2}[,:;]? `)
+	characterClass  = regexp.MustCompile(`\[[^\]]*\]`)
+)
+
+// messageSearch is a place where code depends on the wording of a message.
+type messageSearch struct {
+	owner    string // the file, and the function or variable in it: "api/problem.go fromField"
+	position token.Position
+	code     string
+}
+
+// findMessageSearches returns the places in a package that search, cut or compare a message. Files named
+// legacy*.go are left out, because they read text that earlier releases stored or send.
+func findMessageSearches(dir string, p typedPackage) (found []messageSearch) {
+	for _, file := range p.files {
+		name := filepath.Base(fset.Position(file.Pos()).Filename)
+		if strings.HasPrefix(name, "legacy") {
+			continue
+		}
+		for _, decl := range file.Decls {
+			scan := messageScanner{info: p.info, variables: map[types.Object]bool{}}
+			owner := ""
+			ast.Inspect(decl, func(n ast.Node) bool {
+				switch n := n.(type) {
+				case *ast.FuncDecl:
+					owner = n.Name.Name
+				case *ast.ValueSpec:
+					if _, global := decl.(*ast.GenDecl); global {
+						owner = n.Names[0].Name
+					}
+				case *ast.AssignStmt:
+					scan.trackAssignment(n)
+				case *ast.SwitchStmt:
+					if n.Tag != nil && scan.isMessage(n.Tag) {
+						found = append(found, messageSearch{dir + "/" + name + " " + owner, fset.Position(n.Pos()), "switch " + types.ExprString(n.Tag)})
+					}
+				case ast.Expr:
+					if scan.dependsOnWording(n) {
+						found = append(found, messageSearch{dir + "/" + name + " " + owner, fset.Position(n.Pos()), types.ExprString(n)})
+					}
+				}
+				return true
+			})
+		}
+	}
+	return found
+}
+
+// messageScanner examines one declaration.
+type messageScanner struct {
+	info      *types.Info
+	variables map[types.Object]bool // the local variables to which a message was assigned
+}
+
+func (s *messageScanner) trackAssignment(a *ast.AssignStmt) {
+	for i, left := range a.Lhs {
+		if name, ok := left.(*ast.Ident); ok && len(a.Lhs) == len(a.Rhs) && s.isMessage(a.Rhs[i]) {
+			s.variables[s.info.ObjectOf(name)] = true
+		}
+	}
+}
+
+// dependsOnWording reports whether an expression gives another result after a message is reworded.
+func (s *messageScanner) dependsOnWording(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.BinaryExpr:
+		return (e.Op == token.EQL || e.Op == token.NEQ) &&
+			(s.isMessage(e.X) && s.constantText(e.Y) != "" || s.isMessage(e.Y) && s.constantText(e.X) != "")
+	case *ast.CallExpr:
+		pkg, name := s.callee(e)
+		switch {
+		case pkg == "regexp" && strings.HasSuffix(name, "Compile"):
+			return phraseInPattern.MatchString(characterClass.ReplaceAllString(s.constantText(e.Args[0]), "."))
+		case pkg == "regexp":
+			return slices.ContainsFunc(e.Args, s.isMessage)
+		case pkg != "strings" && pkg != "bytes":
+			return false
+		case name == "NewReplacer":
+			return slices.ContainsFunc(e.Args, func(arg ast.Expr) bool { return phrase.MatchString(s.constantText(arg)) })
+		case name == "Fields" || name == "FieldsSeq":
+			return s.isMessage(e.Args[0])
+		case slices.Contains(searchFunctions, name) && len(e.Args) > 1: // with one argument, it is a method of a Replacer
+			return phrase.MatchString(s.constantText(e.Args[1])) || s.isMessage(e.Args[0]) && !s.isLayout(name, e.Args[1])
+		}
+	}
+	return false
+}
+
+// isLayout reports whether a search only arranges text: it handles line breaks, or trims punctuation at one end.
+func (s *messageScanner) isLayout(function string, needle ast.Expr) bool {
+	if s.info.Types[needle].Value == nil {
+		return false
+	}
+	text := s.constantText(needle)
+	return strings.Trim(text, "\r\n") == "" || strings.HasPrefix(function, "Trim") && strings.Trim(text, " .,:;") == ""
+}
+
+// isMessage reports whether an expression is a message, or is built from one.
+func (s *messageScanner) isMessage(e ast.Expr) bool {
+	if !types.Identical(s.info.TypeOf(e), types.Typ[types.String]) {
+		return false
+	}
+	switch e := ast.Unparen(e).(type) {
+	case *ast.Ident:
+		return s.variables[s.info.ObjectOf(e)]
+	case *ast.SelectorExpr:
+		return s.info.Selections[e] != nil && slices.Contains(messageFields, e.Sel.Name)
+	case *ast.BinaryExpr:
+		return s.isMessage(e.X) || s.isMessage(e.Y)
+	case *ast.SliceExpr:
+		return s.isMessage(e.X)
+	case *ast.CallExpr:
+		pkg, name := s.callee(e)
+		if pkg == "strings" || pkg == "cmp" || pkg == "fmt" {
+			return slices.ContainsFunc(e.Args, s.isMessage)
+		}
+		return slices.Contains(messageFields, name)
+	}
+	return false
+}
+
+// callee returns the package and the name of the function or method that a selector calls.
+func (s *messageScanner) callee(call *ast.CallExpr) (pkg, name string) {
+	selector, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok {
+		return "", ""
+	}
+	if object := s.info.Uses[selector.Sel]; object != nil && object.Pkg() != nil {
+		pkg = object.Pkg().Path()
+	}
+	return pkg, selector.Sel.Name
+}
+
+// constantText returns the constant parts of a concatenation.
+func (s *messageScanner) constantText(e ast.Expr) string {
+	if value := s.info.Types[e].Value; value != nil && value.Kind() == constant.String {
+		return constant.StringVal(value)
+	}
+	switch e := ast.Unparen(e).(type) {
+	case *ast.BinaryExpr:
+		return s.constantText(e.X) + s.constantText(e.Y)
+	case *ast.CallExpr:
+		if s.info.Types[e.Fun].IsType() { // a conversion, such as []byte("…")
+			return s.constantText(e.Args[0])
+		}
+	}
+	return ""
+}
