@@ -73,6 +73,7 @@ type AppealRemedy struct {
 	Entry      string            `json:"entry,omitempty"`                    // to remove from that list
 	Says       string            `json:"says"`
 	Command    string            `json:"command"`
+	Action     *Action           `json:"action,omitempty"`   // command as data
 	Approval   string            `json:"approval,omitempty"` // id of a request that does this and waits for approval
 }
 

@@ -48,6 +48,7 @@ type SignalTaken struct {
 	Signal
 	Repeated bool   `json:"repeated"`            // the same signal had been received before, and its count was raised
 	NextStep string `json:"next_step,omitempty"` // what to do next about its case, in one line that ends with the command
+	Step     *Step  `json:"step,omitempty"`      // next_step as data
 
 	Warnings []Warning `json:"warnings,omitempty"` // what may be a mistake, such as a type that nothing in the plan expects
 	Timing
@@ -193,6 +194,7 @@ type IncidentRow struct {
 	MergedInto  string             `json:"merged_into,omitempty"`
 	Again       string             `json:"again,omitempty"`        // what has begun again since the status was last set, in words: a trigger has fired anew, or signals came after a pause
 	NextStep    string             `json:"next_step,omitempty"`    // what to do next and who can do it, in one line that ends with the command
+	Step        *Step              `json:"step,omitempty"`         // next_step as data
 	NextCommand string             `json:"next_command,omitempty"` // the command alone, if you can run it
 
 	Scopes []incident.Subject `json:"scopes,omitempty"` // scopes that together cover the subject of each signal, the narrowest first; missing: subject is that scope, or the incident is closed
@@ -276,6 +278,7 @@ type TriageCase struct {
 	ClosedAt  time.Time         `json:"closed_at,omitzero"`
 	Entries   []TimelineEntry   `json:"timeline,omitempty"`  // the last 100; not in lists
 	NextStep  string            `json:"next_step,omitempty"` // what to do next, in one line that ends with the command
+	Step      *Step             `json:"step,omitempty"`      // next_step as data
 	Threat    string            `json:"threat,omitempty"`    // threat, as in GET /api/v1/proposals/threats, that the plan says its signals indicate; missing: none, or several. Not in lists
 
 	Key        *CaseKey         `json:"key,omitempty"`            // missing: an operator opened it

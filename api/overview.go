@@ -10,17 +10,18 @@ import (
 // people, and who is on call. It has only what the reader may see.
 type Overview struct {
 	At          time.Time      `json:"at"`
-	Revision    uint64         `json:"revision"`          // revision that every gateway should enforce
-	Points      []Point        `json:"points"`            // the gateways
-	Corrections []Correction   `json:"corrections"`       // corrections in force or scheduled; the first 500, or with limit the newest
-	Next        string         `json:"next,omitempty"`    // there are more: send this value as after to GET /api/v1/corrections?state=active&state=scheduled
-	Trouble     string         `json:"trouble,omitempty"` // why the control plane accepts no commands, or will soon accept none
-	Waiting     []WaitingItem  `json:"waiting"`           // the most urgent first; of equal ones, those that you can do
-	Incidents   []OpenIncident `json:"incidents"`         // the newest 50 open incidents, and earlier ones of SEV-1
-	OnCall      []string       `json:"on_call"`           // who is on call now, by roster: "safety ann, bea"
-	Rosters     []OnCallRoster `json:"rosters"`           // the same rosters with their role, until when it lasts, and who is next
-	Unread      []string       `json:"unread,omitempty"`  // what could not be read, and why
-	Hidden      []string       `json:"hidden,omitempty"`  // what your role may not read, such as incidents: the answer says nothing about it
+	Revision    uint64         `json:"revision"`               // revision that every gateway should enforce
+	Points      []Point        `json:"points"`                 // the gateways
+	Corrections []Correction   `json:"corrections"`            // corrections in force or scheduled; the first 500, or with limit the newest
+	Next        string         `json:"next,omitempty"`         // there are more: send this value as after to GET /api/v1/corrections?state=active&state=scheduled
+	Trouble     string         `json:"trouble,omitempty"`      // why the control plane accepts no commands, or will soon accept none
+	Waiting     []WaitingItem  `json:"waiting"`                // the most urgent first; of equal ones, those that you can do
+	Incidents   []OpenIncident `json:"incidents"`              // the newest 50 open incidents, and earlier ones of SEV-1
+	OnCall      []string       `json:"on_call"`                // who is on call now, by roster: "safety ann, bea"
+	Rosters     []OnCallRoster `json:"rosters"`                // the same rosters with their role, until when it lasts, and who is next
+	Unread      []string       `json:"unread,omitempty"`       // what could not be read, and why
+	UnreadParts []string       `json:"unread_parts,omitempty"` // the names of the parts in unread, as in hidden
+	Hidden      []string       `json:"hidden,omitempty"`       // what your role may not read, such as incidents: the answer says nothing about it
 
 	Restorations []Restoration `json:"restorations,omitempty"` // those that have not ended
 
@@ -47,6 +48,14 @@ type WaitingItem struct {
 	Yours   bool      `json:"yours"`          // you can do it
 	For     string    `json:"for,omitempty"`  // whom it waits for, if you cannot do it: people, or a role
 	Call    []Channel `json:"call,omitempty"` // how to reach them, if the plan says it; at most one for each person
+
+	Action   *Action `json:"action,omitempty"`    // do as data
+	OrAction *Action `json:"or_action,omitempty"` // or as data
+	Step     *Step   `json:"step,omitempty"`      // the next step of an incident
+	Summary  string  `json:"summary,omitempty"`   // says without its mention of a command; missing: the same as says
+	Details  string  `json:"details,omitempty"`   // the part of effect that does not repeat says
+	SaysWho  bool    `json:"says_who,omitzero"`   // says already names those in for
+	Exercise bool    `json:"exercise,omitzero"`   // it belongs to an exercise
 }
 
 // OpenIncident is an open incident with its next step.

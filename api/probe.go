@@ -51,6 +51,8 @@ type VerifiedPoint struct {
 type ProbeStep struct {
 	Says    string `json:"says"`    // what it does, in one line
 	Command string `json:"command"` // command that does it, or shows how
+
+	Action *Action `json:"action,omitempty"` // command as data
 }
 
 // ProbeFinding is a verdict that says that something is wrong.

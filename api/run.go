@@ -191,7 +191,8 @@ type RunPending struct {
 	Due  time.Time `json:"due,omitzero"`
 	Late bool      `json:"late,omitempty"`
 
-	Exercise bool `json:"exercise,omitempty"` // it belongs to an exercise
+	Assignee string `json:"assignee,omitempty"` // the team, role or person that the playbook names for it; missing: it names nobody
+	Exercise bool   `json:"exercise,omitempty"` // it belongs to an exercise
 }
 
 type RunList struct {

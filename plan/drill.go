@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // The kinds of drills.
@@ -69,15 +70,7 @@ func (d *DrillDue) Text() string {
 }
 
 // DrillCommand returns the command that holds a kind of drill, or says what it needs.
-func DrillCommand(what string) string {
-	switch what {
-	case DrillHalt:
-		return "andon drill"
-	case DrillBackup:
-		return "andon drill backup"
-	}
-	return "andon drill " + what + " --help"
-}
+func DrillCommand(what string) string { return words.DrillAction(what).Command() }
 
 // DrillsDue lists the halt drill, and the other kinds that were held or that p schedules. p may be nil.
 // A drill that was never held is due from since on.

@@ -124,7 +124,7 @@ func first(names []string) string {
 	if len(names) == 0 {
 		return "MODEL"
 	}
-	return strings.TrimPrefix(words.Command(names[0]), "andon ")
+	return words.Quote(names[0])
 }
 
 // newestOf returns a list of corrections with the newest first.

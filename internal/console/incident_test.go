@@ -7,26 +7,27 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 	stages "andon/recovery/stage"
 )
 
 // TestAnIncidentLeadsToWhatWaits checks that an operator needs no terminal and no address to go on from an incident.
 func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
-	for command, want := range map[string]string{
-		"andon stop sim-large --incident i-7 --reason doses": `b go" href="/stop?incident=i-7&amp;model=sim-large&amp;reason=Wrong`,
-		"andon approve a-3":                            `href="/approvals/a-3"`,
-		"andon lift c-1 c-2 --reason resolved":         `href="/corrections/c-1/lift"`,
-		"andon restore c-1 --reason resolved":          `href="/corrections/c-1/restore"`,
-		"andon restorations show rs-2":                 `href="/restorations/rs-2"`,
-		"andon models":                                 `b go" href="/stop?incident=i-7`,
-		"andon decide show d-1":                        `href="/decisions/d-1"`,
-		"andon playbook stop-gap pull --incident i-7":  `href="/playbooks/pull?do=stop-gap&amp;incident=i-7"`,
-		"andon incident severity i-7 SEV-1":            ` open id="do-severity"`,
-		"andon incident describe i-7 --correction c-1": ` open id="do-title"`,
-		"andon incident close i-7 resolved":            ` open id="do-close"`,
+	for action, want := range map[*api.Action]string{
+		words.Stop.With("sim-large", "--incident", "i-7"):    `b go" href="/stop?incident=i-7&amp;model=sim-large&amp;reason=Wrong`,
+		words.Approve.On("a-3"):                              `href="/approvals/a-3"`,
+		words.Lift.On("c-1", "c-2", "--reason", "resolved"):  `href="/corrections/c-1/lift"`,
+		words.Restore.On("c-1", "--reason", "resolved"):      `href="/corrections/c-1/restore"`,
+		words.ShowRestoration.On("rs-2"):                     `href="/restorations/rs-2"`,
+		words.ListModels.With():                              `b go" href="/stop?incident=i-7`,
+		words.ShowDecision.On("d-1"):                         `href="/decisions/d-1"`,
+		words.Contain.On("pull", "--incident", "i-7"):        `href="/playbooks/pull?do=stop-gap&amp;incident=i-7"`,
+		words.SetSeverity.On("i-7", "SEV-1"):                 ` open id="do-severity"`,
+		words.AddCorrection.On("i-7", "--correction", "c-1"): ` open id="do-title"`,
+		words.CloseIncident.On("i-7", "resolved"):            ` open id="do-close"`,
 	} {
 		row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night,
-			Subject: incident.Subject{Models: []string{"sim-large"}}, NextStep: "once it is fixed: " + command, NextCommand: command}
+			Subject: incident.Subject{Models: []string{"sim-large"}}, Step: &api.Step{Says: "once it is fixed", Action: action}}
 		report := api.Signal{ID: "s-1"}
 		report.Type = "report.public"
 		a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row, Cases: []string{"t-4"}}, "/incidents/i-7/timeline": api.TimelinePage{},
@@ -35,23 +36,24 @@ func TestAnIncidentLeadsToWhatWaits(t *testing.T) {
 		page := a.markup(t, "/incidents/i-7")
 		for _, part := range []string{want, "once it is fixed", `class="b" href="/stop?incident=i-7`, `href="/notices/n-3"`, `href="/reports?case=t-4"`} {
 			if !strings.Contains(page, part) {
-				t.Errorf("before %q the page lacks %s", command, part)
+				t.Errorf("before %q the page lacks %s", action.Verb, part)
 			}
 		}
 	}
 }
 
 func TestANextStepHasACommandOnlyIfNoPageDoesTheSame(t *testing.T) {
-	for line, want := range map[string]string{
-		"contain it: andon stop m --incident i-7 --reason 'a: b'":                                           "contain it",
-		"contain it: stop one of these models, with --incident i-7: andon models":                           "contain it",
-		"andon incident status i-7 contained":                                                               "set the status to contained",
-		"a commander: give access back in stages (andon restore c-1 --preview), or at once: andon lift c-1": "a commander: give access back in stages, or at once: lift c-1",
-		"c-1 is ineffective: andon block key=k-1":                                                           "c-1 is ineffective: andon block key=k-1",
-		"c-1 is ineffective: andon gateways":                                                                "c-1 is ineffective: andon gateways",
+	for step, want := range map[*api.Step]string{
+		{Says: "contain it", Action: words.Stop.With("m", "--reason", "a: b")}:                               "contain it",
+		{Says: "any other words", Action: words.Stop.With("m")}:                                              "any other words",
+		{Says: "contain it", TerminalSays: "contain it: stop one of these", Action: words.ListModels.With()}: "contain it",
+		{Action: words.SetStatus.On("i-7", "contained")}:                                                     "set the status to contained",
+		{Who: "a commander", Says: "in stages, or at once", Action: words.Lift.On("c-1")}:                    "a commander: in stages, or at once: lift c-1",
+		{Says: "c-1 is ineffective", Repairs: "c-1", Action: words.Block.With("key=k-1")}:                    "c-1 is ineffective: andon block key=k-1",
+		{Says: "c-1 is ineffective", Repairs: "c-1", Action: words.ListGateways.With()}:                      "c-1 is ineffective: andon gateways",
 	} {
-		row := item{WaitingItem: api.WaitingItem{Kind: "incident", Says: "i-7", Effect: "i-7; next: " + line}}
-		if got := nextOf(api.IncidentRow{NextStep: line}).Line(); got != want || row.More() != "next: "+want {
+		row := item{WaitingItem: api.WaitingItem{Kind: "incident", Says: "i-7", Step: step}}
+		if got := nextOf(api.IncidentRow{Step: step}).Line(); got != want || row.More() != "next: "+want {
 			t.Errorf("%q and %q, want %q", got, row.More(), want)
 		}
 	}

@@ -2,10 +2,9 @@ package console
 
 import (
 	"net/url"
-	"regexp"
-	"strings"
 
 	"andon/api"
+	"andon/internal/lib/words"
 )
 
 // nextStep is what to do next about an incident, with the pages that do it in place of its command.
@@ -20,69 +19,65 @@ type nextStep struct {
 // nextButton leads to the page on which the next step is taken.
 type nextButton struct{ Says, Path string }
 
-// shellWords matches the commands and flags within the line of a next step.
-var shellWords = regexp.MustCompile(` \(andon .*?\)([;,])| with --harm|: stop one of these models, with --incident \S+`)
-
 // nextOf returns the next step of an incident.
 func nextOf(i api.IncidentRow) (n nextStep) {
-	command := i.NextCommand
-	if at := strings.Index(": "+i.NextStep, ": andon "); command == "" && at >= 0 {
-		command = i.NextStep[at:]
+	if i.Step == nil {
+		return n
 	}
-	why := strings.TrimSuffix(strings.TrimSuffix(i.NextStep, command), ": ")
-	args := append(strings.Fields(command), "", "", "", "", "", "")
-	id := url.PathEscape(args[2])
+	a := i.Step.Action
+	id := url.PathEscape(a.ID)
 	button := func(says, path string) { n.Buttons = append(n.Buttons, nextButton{says, path}) }
-	var does string // what the command does, unless why says so
-	switch verb := args[1] + " " + args[2]; {
-	case args[1] == "stop", args[1] == "block", args[1] == "models":
-		if button("Restrict…", stopFor(i)); !strings.Contains(why, "contain it") { // a probe proposes one certain correction
-			n.Command = command
+	var does string // what the action does, unless the step says so
+	switch a.Verb {
+	case words.Stop, words.Block, words.ListModels:
+		if button("Restrict…", stopFor(i)); i.Step.Repairs != "" { // a probe proposes one certain correction
+			n.Command = a.Command()
 		}
-	case verb == "playbook stop-gap":
-		button("Contain it with "+args[3]+"…", "/playbooks/"+url.PathEscape(args[3])+"?do=stop-gap&incident="+url.QueryEscape(i.ID))
-	case verb == "playbook run":
-		button("Start "+args[3]+"…", "/playbooks/"+url.PathEscape(args[3])+"?incident="+url.QueryEscape(i.ID))
-	case verb == "decide show":
-		button("Decide…", "/decisions/"+url.PathEscape(args[3]))
-	case args[1] == "approve":
-		does = "answer " + args[2]
-		button("Answer "+args[2]+"…", "/approvals/"+id)
-	case args[1] == "restore":
-		does = "restore " + args[2] + " in stages"
-		button("Restore "+args[2]+" in stages…", "/corrections/"+id+"/restore")
-	case args[1] == "lift":
-		does = "lift " + args[2]
-		button("Restore "+args[2]+" in stages…", "/corrections/"+id+"/restore")
+	case words.Contain:
+		button("Contain it with "+a.ID+"…", "/playbooks/"+id+"?do=stop-gap&incident="+url.QueryEscape(i.ID))
+	case words.RunPlaybook:
+		button("Start "+a.ID+"…", "/playbooks/"+id+"?incident="+url.QueryEscape(i.ID))
+	case words.ShowDecision:
+		button("Decide…", "/decisions/"+id)
+	case words.Approve:
+		does = "answer " + a.ID
+		button("Answer "+a.ID+"…", "/approvals/"+id)
+	case words.Restore:
+		does = "restore " + a.ID + " in stages"
+		button("Restore "+a.ID+" in stages…", "/corrections/"+id+"/restore")
+	case words.Lift:
+		does = "lift " + a.ID
+		button("Restore "+a.ID+" in stages…", "/corrections/"+id+"/restore")
 		button("Lift it at once…", "/corrections/"+id+"/lift")
-	case verb == "restorations show":
-		button("Follow the restoration", "/restorations/"+url.PathEscape(args[3]))
-	case verb == "incident status":
-		does, n.Status = "set the status to "+args[4], args[4]
-	case verb == "incident severity":
+	case words.ShowRestoration:
+		button("Follow the restoration", "/restorations/"+id)
+	case words.SetStatus:
+		does, n.Status = "set the status to "+a.Args[0], a.Args[0]
+	case words.SetSeverity:
 		n.Form = "severity"
 		button("Severity and harm…", "#do-severity")
-	case verb == "incident describe":
-		does, n.Form = "add "+args[5]+" to the incident", "describe"
-		button("Add "+args[5]+"…", "#do-title")
-	case verb == "incident task":
+	case words.AddCorrection:
+		correction := a.Args[1] // the value of --correction
+		does, n.Form = "add "+correction+" to the incident", "describe"
+		button("Add "+correction+"…", "#do-title")
+	case words.CompleteTask:
 		does = "mark the task as done"
-		button("Tasks", "/incidents/"+url.PathEscape(args[3])+"#tasks")
-	case verb == "incident close":
+		button("Tasks", "/incidents/"+id+"#tasks")
+	case words.CloseIncident:
 		does, n.Form = "close the incident", "close"
 		button("Close it…", "#do-close")
-	case verb == "incident show":
-		does = "it goes on in " + args[3]
-		button("Open "+args[3], "/incidents/"+url.PathEscape(args[3]))
+	case words.ShowIncident:
+		does = "it goes on in " + a.ID
+		button("Open "+a.ID, "/incidents/"+id)
 	default:
-		n.Command = command
+		n.Command = a.Command()
 	}
-	n.Says = strings.Trim(shellWords.ReplaceAllString(why, "$1")+": "+does, ": ")
-	if i.NextCommand == "" {
+	n.Says = words.Join(": ", i.Step.Who, words.Join("; ", i.Step.Again, i.Step.Says), does)
+	if i.Step.Who != "" {
 		return nextStep{Says: n.Says, Command: n.Command}
 	}
 	return n
 }
 
 // Line returns the step for a list.
-func (n nextStep) Line() string { return strings.Trim(n.Says+": "+n.Command, ": ") }
+func (n nextStep) Line() string { return words.Join(": ", n.Says, n.Command) }

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 // mine returns what waits for the reader.
@@ -29,8 +30,8 @@ func place(t api.WaitingItem) string {
 		return "/approvals/" + t.ID
 	case "incident":
 		return "/incidents/" + t.ID
-	case "task": // its id counts within the incident, which the route names
-		return strings.TrimPrefix(t.Route, "GET /api/v1") + "#tasks"
+	case "task": // its id counts within the incident, which the action names
+		return "/incidents/" + t.Action.ID + "#tasks"
 	case "decision":
 		return "/decisions/" + t.ID
 	case "run":
@@ -45,12 +46,12 @@ func place(t api.WaitingItem) string {
 	case "lapsed":
 		return "/corrections/" + t.ID
 	case "ratification":
-		if t.Yours && strings.HasSuffix(t.Route, "/ratify") {
+		if t.Yours && t.Action.Is(words.Ratify) {
 			return "/corrections/" + t.ID + "/ratify"
 		}
 		return "/corrections/" + t.ID
 	case "notice":
-		if strings.HasSuffix(t.Route, "/release") {
+		if t.Action.Is(words.ApproveNotice) {
 			return "/notices/" + t.ID
 		}
 		return "/notices"
@@ -94,23 +95,14 @@ func (t item) Act() string {
 }
 
 // Line returns the item's first line, without a command that its button makes needless.
-func (t item) Line() string { return strings.TrimSuffix(t.Says, " (its text: andon holds)") }
+func (t item) Line() string { return cmp.Or(t.Summary, t.Says) }
 
 // More returns what the item says besides its first line, without repeating that.
 func (t item) More() string {
-	if _, then, ok := strings.Cut(t.Effect, " is held. "); ok && t.Kind == "hold" {
-		return then
+	if t.Step != nil {
+		return "next: " + nextOf(api.IncidentRow{Step: t.Step}).Line()
 	}
-	says := strings.TrimPrefix(t.Says, "EXERCISE: ")
-	if _, line, ok := strings.Cut(t.Effect, says+"; next: "); ok && t.Kind == "incident" {
-		return "next: " + nextOf(api.IncidentRow{NextStep: line}).Line()
-	}
-	_, subject, _ := strings.Cut(says, ": ") // after "d-1 needs a decision"
-	more, ok := strings.CutPrefix(t.Effect, says)
-	if !ok {
-		more = strings.TrimPrefix(more, subject)
-	}
-	return strings.TrimLeft(more, ";,. ")
+	return t.Details
 }
 
 // Reach returns how to reach those whom the item waits for.
@@ -185,7 +177,7 @@ func (v *visit) overview() error {
 
 func headline(o *api.Overview) (d overviewData) {
 	d.NoIncidents = slices.Contains(o.Hidden, "incidents")
-	d.IncidentsUnread = slices.ContainsFunc(o.Unread, func(u string) bool { return strings.HasPrefix(u, "incidents:") })
+	d.IncidentsUnread = slices.Contains(o.UnreadParts, "incidents")
 	if all := worst(o.Incidents); len(all) > 0 && all[0].Kind != incident.Exercise && urgent(all[0].Severity) {
 		d.Incident = &all[0]
 	}

@@ -221,7 +221,7 @@ func (d *stopData) chosenFlags(fallback string) string {
 	if reason == "" {
 		reason = "…"
 	}
-	return strings.TrimPrefix(words.Command(append(args, "--reason", reason)...), "andon ")
+	return words.Quote(append(args, "--reason", reason)...)
 }
 
 // suggestion is something that a restriction may be about.

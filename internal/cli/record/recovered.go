@@ -134,7 +134,7 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		}
 		for _, r := range l.RolesLost {
 			says, do := words.RolesLost(r.Name, r.Had, r.Has)
-			c.Printf("%s: %s\n", says, do)
+			c.Printf("%s: %s\n", says, do.Command())
 		}
 	}
 	if len(l.Recovered)+len(l.Kept)+len(l.Undone) == 0 {
@@ -172,15 +172,15 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 	for _, u := range l.Undone {
 		for _, link := range u.Links {
 			says, do := words.Unlinked(u.ID, link)
-			c.Printf("%s: %s\n", says, do)
+			c.Printf("%s: %s\n", says, do.Command())
 		}
 		if len(u.Users) > 0 {
 			says, do := words.TakenOut(u.ID, u.Users)
-			c.Printf("%s: %s\n", says, do)
+			c.Printf("%s: %s\n", says, do.Command())
 		}
 		for _, who := range u.Acknowledged {
 			says, do := words.Acknowledged(u.ID, who)
-			c.Printf("%s: %s\n", says, do)
+			c.Printf("%s: %s\n", says, do.Command())
 		}
 	}
 	for _, k := range l.Kept {
@@ -193,7 +193,7 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 func (c *command) printBeside(r *api.Recovered) {
 	if r.Beside != "" {
 		says, do := words.Beside(r.ID, r.Beside)
-		c.Printf("%s: %s\n", says, do)
+		c.Printf("%s: %s\n", says, do.Command())
 	}
 }
 

@@ -62,7 +62,7 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run) error {
 	p.inForce()
 	p.runs(runs)
 	p.leaders()
-	p.row("next", v.NextStep)
+	p.row("next", v.Step.LineOr(v.NextStep))
 	for i, block := range blockCommands(v) {
 		p.row([]string{"or block", "and"}[min(i, 1)], block)
 	}

@@ -55,7 +55,7 @@ func (c *command) signalSendCmd() *cobra.Command {
 				for _, w := range v.Warnings {
 					c.Printf("warning: %s\n", w.Detail)
 				}
-				c.PrintNext(v.NextStep)
+				c.PrintNext(v.Step.LineOr(v.NextStep))
 				if v.Case != "" {
 					c.Printf("undo: andon cases close %s false_positive\n", v.Case)
 				}
@@ -313,7 +313,7 @@ func (c *command) printTriage(v *api.TriageCase) error {
 }
 
 func (c *command) caseNext(v *api.TriageCase) {
-	c.PrintNext(v.NextStep)
+	c.PrintNext(v.Step.LineOr(v.NextStep))
 	if v.Status == "new" || v.Status == "triaged" {
 		c.Printf("if it is no incident: andon cases close %s false_positive\n", v.ID)
 	}

@@ -439,7 +439,7 @@ func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) str
 	for _, w := range v.Warnings {
 		c.Printf("check: %s\n", w)
 	}
-	c.PrintNext(v.NextStep)
+	c.PrintNext(v.Step.LineOr(v.NextStep))
 	if v.ReviewCompletedBy != "" {
 		c.Printf("check: %s has completed its review, which lists later changes: andon after-action show %s\n", v.ReviewCompletedBy, v.ID)
 	} else if (v.Status == incident.StatusContained || v.Status == incident.StatusClosed && v.Closing == incident.CloseResolved) && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {

@@ -131,7 +131,7 @@ func (c *command) printVerified(id string, v *api.Verified) {
 		c.Printf("a gateway that calls itself proves less. %s: %s\n", v.Points[i].Name, v.Points[i].Why)
 	}
 	if v.Next != nil {
-		c.Printf("next: %s: %s\n", v.Next.Says, v.Next.Command)
+		c.Printf("next: %s: %s\n", v.Next.Says, v.Next.Action.CommandOr(v.Next.Command))
 	}
 }
 

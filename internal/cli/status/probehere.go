@@ -79,8 +79,7 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 		}
 	}
 	if verdict.Failed(v.State) {
-		step := verdict.Next(&c.Correction, v.State, c.Incident)
-		v.Next = &api.ProbeStep{Says: step.Says, Command: step.Command}
+		v.Next = probe.StepView(verdict.Next(&c.Correction, v.State, c.Incident))
 	}
 	return v, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -93,13 +94,8 @@ func (c *command) printLook(o *outlook) {
 		default:
 			line += ", due " + term.Until(t.Due, c.Now())
 		}
-		if t.Do != "" {
-			line += ": " + t.Do
-		}
-		if t.Or != "" {
-			line += ", or " + t.Or
-		}
-		c.Printf("%s\n", line)
+		commands := words.Join(", or ", t.Action.CommandOr(t.Do), t.OrAction.CommandOr(t.Or))
+		c.Printf("%s\n", words.Join(": ", line, commands))
 		printed = true
 	}
 	for _, r := range o.Restorations {
@@ -131,10 +127,9 @@ func (c *command) printLook(o *outlook) {
 
 // whom says whom an item waits for, unless its text does, and how to reach them.
 func whom(t *api.WaitingItem) (text string) {
-	role := strings.TrimPrefix(strings.TrimPrefix(t.For, "a "), "an ")
 	if t.For != "" && t.Kind == "on-call" { // "for" would read as on call for them
 		text = "; " + t.For + " can fix this"
-	} else if t.For != "" && !strings.Contains(t.Says, role) {
+	} else if t.For != "" && !t.SaysWho {
 		text = ", for " + t.For
 	}
 	var reach []string

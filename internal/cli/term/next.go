@@ -21,7 +21,7 @@ func (c *Command) Next(ctx context.Context, incidents ...string) {
 		}
 		var v api.Incident
 		if c.asked.Do(ctx, http.MethodGet, "/incidents/"+url.PathEscape(id), nil, nil, &v) == nil {
-			c.PrintNext(v.NextStep)
+			c.PrintNext(v.Step.LineOr(v.NextStep))
 		}
 	}
 }

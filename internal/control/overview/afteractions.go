@@ -11,7 +11,7 @@ import (
 func (m *maker) afterActions() (out []api.WaitingItem, err error) {
 	add := func(id, owner, action, says string, due time.Time) {
 		t := api.WaitingItem{Kind: "after-action", ID: id, Says: says, Due: due, Late: !m.now.Before(due),
-			Do: words.Command("after-action", "show", id), Route: "GET /api/v1/after-actions/" + id}
+			Action: words.ShowPostmortem.On(id), Route: "GET /api/v1/after-actions/" + id}
 		m.assign(&t, owner, action)
 		out = append(out, t)
 	}

@@ -54,8 +54,8 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 		if a.Why != "" && a.State != "lapsed" {
 			says += ": " + a.Why
 		}
-		out = append(out, api.WaitingItem{Kind: "answer", ID: a.ID, Yours: true, Says: whose + " " + says, Effect: a.Says,
-			Do: "andon approvals show " + a.ID, Route: "GET /api/v1/approvals/" + a.ID})
+		out = append(out, api.WaitingItem{Kind: "answer", ID: a.ID, Yours: true, Says: whose + " " + says, Details: a.Says,
+			Action: words.ShowApproval.On(a.ID), Route: "GET /api/v1/approvals/" + a.ID})
 	}
 	return out, err
 }
@@ -70,7 +70,7 @@ func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 		if v.State != "lifted" || v.With != "" {
 			continue
 		}
-		t := api.WaitingItem{Kind: "lapsed", ID: v.ID, Late: true, Do: "andon corrections " + v.ID, Route: "GET /api/v1/corrections/" + v.ID,
+		t := api.WaitingItem{Kind: "lapsed", ID: v.ID, Late: true, Action: words.ShowCorrection.On(v.ID), Route: "GET /api/v1/corrections/" + v.ID,
 			Says: v.ID + " of " + m.nameOf(v.CreatedBy) + " has ended " + words.Until(v.LiftedAt, m.now) + ", since it was not ratified in time: " + state.CorrectionFully(&v.Correction)}
 		if t.Yours = m.me.ID != "" && v.CreatedBy == m.me.ID; v.Ratification != nil {
 			t.Yours = t.Yours || m.has(authority.SetOf(v.Ratification.Approvers...))
@@ -89,8 +89,8 @@ func (m *maker) tasks() (out []api.WaitingItem, err error) {
 		if !own && !t.Late {
 			continue
 		}
-		x := api.WaitingItem{Kind: "task", ID: t.ID, Due: t.Due, Late: t.Late, Yours: own, Says: "task " + t.ID + " of " + t.Incident + ": " + t.Text, Effect: "for " + cmp.Or(t.Owner, "nobody yet"),
-			Do: words.Command("incident", "task", t.Incident, "--change", t.ID, "--status", incident.TaskDone), Route: "GET /api/v1/incidents/" + t.Incident}
+		x := api.WaitingItem{Kind: "task", ID: t.ID, Due: t.Due, Late: t.Late, Yours: own, Says: "task " + t.ID + " of " + t.Incident + ": " + t.Text, Details: "for " + cmp.Or(t.Owner, "nobody yet"),
+			Action: words.CompleteTask.On(t.Incident, "--change", t.ID, "--status", incident.TaskDone), Route: "GET /api/v1/incidents/" + t.Incident}
 		if t.Owner != "" {
 			m.assign(&x, m.nameOf(t.Owner), "incident.task")
 		}

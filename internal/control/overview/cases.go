@@ -27,9 +27,12 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 			what += " for org " + h.Org
 		}
 		route := "POST /api/v1/holds/" + h.ID
-		out = append(out, api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Says: what + " is held by " + h.Correction + " (its text: andon holds)",
-			Effect: m.fully(what+" is held. If released, it continues; if rejected or not decided in time, it is refused", h.Correction),
-			Do:     "andon release " + h.ID, Or: "andon reject " + h.ID, Route: route + "/release", OrRoute: route + "/reject"})
+		t := api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Summary: what + " is held by " + h.Correction,
+			Action: words.AllowHeld.On(h.ID), OrAction: words.RejectHeld.On(h.ID), Route: route + "/release", OrRoute: route + "/reject"}
+		t.Says = t.Summary + " (its text: andon holds)"
+		then := "If released, it continues; if rejected or not decided in time, it is refused"
+		setEffect(&t, what+" is held", ". ", words.Join(" ", then, m.inFull("", h.Correction)))
+		out = append(out, t)
 	}
 	return out, err
 }
@@ -44,16 +47,17 @@ func (m *maker) custody() (out []api.WaitingItem, err error) {
 			later := slices.ContainsFunc(k.Transfers[j+1:], func(x custody.Transfer) bool { return x.Copy == t.Copy })
 			if t.AcceptedAt.IsZero() && t.To == m.me.ID && !later && k.Live() {
 				out = append(out, api.WaitingItem{Kind: "custody", ID: k.ID, Yours: true, Says: fmt.Sprintf("%s: you have to accept copy %s", k.ID, t.Copy),
-					Do: "andon custody accept " + k.ID + " " + t.ID, Route: "POST /api/v1/custody/" + k.ID + "/transfers/" + t.ID + "/accept"})
+					Action: words.AcceptCopy.On(k.ID, t.ID), Route: "POST /api/v1/custody/" + k.ID + "/transfers/" + t.ID + "/accept"})
 			}
 		}
 		if !k.Live() || len(k.Missing) == 0 {
 			continue
 		}
 		head := fmt.Sprintf("%s (%s, %s) is incomplete", k.ID, strings.Join(k.Models, " "), k.State)
-		t := api.WaitingItem{Kind: "custody", ID: k.ID, Says: head + ": " + k.Missing[0], Effect: head + ": " + strings.Join(k.Missing, "; "), Do: "andon custody show " + k.ID, Route: "GET /api/v1/custody/" + k.ID}
+		t := api.WaitingItem{Kind: "custody", ID: k.ID, Says: head + ": " + k.Missing[0], Action: words.ShowCustody.On(k.ID), Route: "GET /api/v1/custody/" + k.ID}
 		if n := len(k.Missing); n > 1 {
 			t.Says = fmt.Sprintf("%s: %d more needed before its next step", head, n)
+			t.Details = head + ": " + strings.Join(k.Missing, "; ")
 		}
 		out = append(out, t)
 	}
@@ -85,15 +89,15 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 	for _, k := range seen.Cases {
 		if k.Worse {
 			out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Late: true, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: k.ID + " has a worse report since it was assessed: " + k.Title,
-				Do: "andon cases show " + k.ID, Route: "POST /api/v1/cases/" + k.ID + "/assess"})
+				Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"})
 		}
 	}
 	for _, k := range got.Cases {
-		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: strings.Join(strings.Fields(k.ID+" "+string(k.Severity)+" is new"), " ") + ": " + k.Title,
-			Do: "andon cases show " + k.ID, Route: "POST /api/v1/cases/" + k.ID + "/assess"}
+		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: words.Join(" ", k.ID, string(k.Severity), "is new") + ": " + k.Title,
+			Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"}
 		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
 			t.Due, t.Late = d.Due, d.Breached
-			t.Effect = t.Says + "; the plan wants the threat " + d.Threat + " assessed within " + d.Within.String() + " of its first signal"
+			setEffect(&t, t.Says, "; ", "the plan wants the threat "+d.Threat+" assessed within "+d.Within.String()+" of its first signal")
 		}
 		out = append(out, t)
 	}
@@ -106,7 +110,7 @@ func (m *maker) concerns() (out []api.WaitingItem, err error) {
 	err = m.read("/concerns?state=received", &got)
 	for _, k := range got.Concerns {
 		out = append(out, api.WaitingItem{Kind: "concern", ID: k.ID, Yours: true, Says: k.ID + " is a concern without an answer: " + strings.ReplaceAll(k.Topic, "_", " "),
-			Do: "andon concern show " + k.ID, Route: "POST /api/v1/concerns/" + k.ID})
+			Action: words.ShowConcern.On(k.ID), Route: "POST /api/v1/concerns/" + k.ID})
 	}
 	return out, err
 }
@@ -137,19 +141,21 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	err = m.read("/recovered", &l)
 	if l.RevocationsError != "" {
 		says := "the file of revocations cannot be written, so a restore would give ended access back: repair its disk, or set control.erasures to a writable file"
-		out = append(out, api.WaitingItem{Kind: "control", Late: true, Says: says, Effect: says + ". Andon keeps trying; the error is: " + l.RevocationsError})
+		t := api.WaitingItem{Kind: "control", Late: true, Says: says}
+		setEffect(&t, says, ". ", "Andon keeps trying; the error is: "+l.RevocationsError)
+		out = append(out, t)
 	}
 	if !l.RestoredAt.IsZero() && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
 		w := words.Restored{How: l.Restored, Heard: l.Heard, Newer: l.Newer, NothingNewer: l.NothingNewer, Open: len(l.Recovered)}
 		says, late := w.Says()
 		out = append(out, api.WaitingItem{Kind: "backup", Late: late, Says: says})
 		if len(l.Awaited) > 0 {
-			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Do: "andon gateways", Route: "GET /api/v1/points"})
+			out = append(out, api.WaitingItem{Kind: "backup", Late: true, Says: words.Awaited(l.Awaited), Action: words.ListGateways.With(), Route: "GET /api/v1/points"})
 		}
-		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown || len(l.AccessLeft) > 0, Says: accessSince(&l), Do: "andon operators", Route: "GET /api/v1/operators"})
+		out = append(out, api.WaitingItem{Kind: "backup", Late: !l.AccessKnown || len(l.AccessLeft) > 0, Says: accessSince(&l), Action: words.ListOperators.With(), Route: "GET /api/v1/operators"})
 		for _, r := range l.RolesLost {
 			says, do := words.RolesLost(r.Name, r.Had, r.Has)
-			out = append(out, api.WaitingItem{Kind: "backup", ID: r.Name, Late: len(r.Has) == 0, Says: says, Do: do, Route: "POST /api/v1/operators/" + r.Name + "/roles"})
+			out = append(out, api.WaitingItem{Kind: "backup", ID: r.Name, Late: len(r.Has) == 0, Says: says, Action: do, Route: "POST /api/v1/operators/" + r.Name + "/roles"})
 		}
 	}
 	for _, k := range l.Kept {
@@ -161,9 +167,9 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 			now = "begins " + words.Until(r.StartsAt, m.now)
 		}
 		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: r.ID + " was recovered from gateway " + r.Gateway + " and " + now + ": " + r.Says,
-			Do: "andon adopt " + r.ID, Route: "POST /api/v1/recovered/" + r.ID + "/adopt"}
+			Action: words.Adopt.On(r.ID), Route: "POST /api/v1/recovered/" + r.ID + "/adopt"}
 		if !r.AdoptOnly {
-			t.Or = "andon drop " + r.ID
+			t.OrAction = words.Drop.On(r.ID)
 			t.OrRoute = "POST /api/v1/recovered/" + r.ID + "/drop"
 		}
 		if r.Ended {
@@ -171,21 +177,25 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		}
 		if r.StandIn != "" {
 			t.Says += ". " + r.StandIn
-			t.Yours, t.Do, t.Route, t.Or, t.OrRoute = m.may("recovered.drop"), t.Or, t.OrRoute, "", ""
+			t.Yours, t.Action, t.Route, t.OrAction, t.OrRoute = m.may("recovered.drop"), t.OrAction, t.OrRoute, nil, ""
 		}
 		if r.Approval != "" {
 			t.Says += "; a request to end it waits for approval as " + r.Approval
-			t.Or, t.OrRoute = "andon approvals show "+r.Approval, "GET /api/v1/approvals/"+r.Approval
+			t.OrAction, t.OrRoute = words.ShowApproval.On(r.Approval), "GET /api/v1/approvals/"+r.Approval
 		}
 		out = append(out, t)
 		if r.Beside != "" {
 			says, do := words.Beside(r.ID, r.Beside)
-			out = append(out, api.WaitingItem{Kind: "restored", ID: r.Beside, Yours: m.may("correction.lift"), Says: says, Effect: m.fully(says, r.Beside), Do: do, Route: "POST /api/v1/corrections/" + r.Beside + "/lift"})
+			t := api.WaitingItem{Kind: "restored", ID: r.Beside, Yours: m.may("correction.lift"), Says: says, Action: do, Route: "POST /api/v1/corrections/" + r.Beside + "/lift"}
+			m.describe(&t, says, r.Beside)
+			out = append(out, t)
 		}
 	}
 	for _, u := range l.Undone {
-		again := func(route string, says, do string) {
-			out = append(out, api.WaitingItem{Kind: "restored", ID: u.ID, Yours: m.may("correction." + route), Says: says, Effect: m.fully(says, u.ID), Do: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route})
+		again := func(route, says string, do *api.Action) {
+			t := api.WaitingItem{Kind: "restored", ID: u.ID, Yours: m.may("correction." + route), Says: says, Action: do, Route: "POST /api/v1/corrections/" + u.ID + "/" + route}
+			m.describe(&t, says, u.ID)
+			out = append(out, t)
 		}
 		for _, link := range u.Links {
 			says, do := words.Unlinked(u.ID, link)

@@ -15,18 +15,18 @@ func (m *maker) drills() (out []api.WaitingItem, err error) {
 	m.out.Drills = got.Schedule
 	for _, d := range got.Drills {
 		if d.State == drill.Running {
-			out = append(out, api.WaitingItem{Kind: "drill", ID: d.ID, Says: "EXERCISE: the tabletop " + d.Subject + " is running",
-				Do: "andon drill show " + d.ID, Route: "GET /api/v1/drills/" + d.ID})
+			out = append(out, inExercise(api.WaitingItem{Kind: "drill", ID: d.ID, Says: "the tabletop " + d.Subject + " is running",
+				Action: words.ShowDrill.On(d.ID), Route: "GET /api/v1/drills/" + d.ID}, true))
 		}
 	}
 	for _, d := range got.Schedule {
 		switch {
 		case d.Last != nil && !d.Last.Passed && d.What != plan.DrillTabletop:
 			out = append(out, api.WaitingItem{Kind: "drill", ID: d.Last.ID, Says: "the last " + d.What + " drill has failed: " + d.Last.Summary,
-				Do: "andon drill show " + d.Last.ID, Route: "GET /api/v1/drills/" + d.Last.ID})
+				Action: words.ShowDrill.On(d.Last.ID), Route: "GET /api/v1/drills/" + d.Last.ID})
 		case !d.Due.IsZero() && m.now.After(d.Due):
 			out = append(out, api.WaitingItem{Kind: "drill", Late: m.now.Sub(d.Due) > plan.DrillGrace, Says: "the " + d.What + " drill of team " + d.Owner + " was due " + words.Until(d.Due, m.now),
-				Do: plan.DrillCommand(d.What), Route: "GET /api/v1/drills"})
+				Action: words.DrillAction(d.What), Route: "GET /api/v1/drills"})
 		}
 	}
 	return out, err

@@ -16,8 +16,9 @@ func (m *maker) mutes() (out []api.WaitingItem, err error) {
 	err = m.read("/mutes", &got)
 	for _, x := range got.Mutes {
 		says := x.ID + " mutes " + x.Says + ", ends " + words.Until(x.ExpiresAt, m.now)
-		out = append(out, api.WaitingItem{Kind: "mute", ID: x.ID, Says: says, Do: "andon mutes show " + x.ID, Route: "GET /api/v1/mutes/" + x.ID,
-			Effect: says + "; it has hidden " + words.Plural(int64(x.Messages), "message") + "; reason: " + x.Reason})
+		t := api.WaitingItem{Kind: "mute", ID: x.ID, Says: says, Action: words.ShowMute.On(x.ID), Route: "GET /api/v1/mutes/" + x.ID}
+		setEffect(&t, says, "; ", "it has hidden "+words.Plural(int64(x.Messages), "message")+"; reason: "+x.Reason)
+		out = append(out, t)
 	}
 	return out, err
 }
@@ -28,7 +29,7 @@ func (m *maker) detectors() (out []api.WaitingItem, err error) {
 	err = m.read("/signals/outcomes/tasks", &got)
 	for _, x := range got.Tasks {
 		t := api.WaitingItem{Kind: "detector", Says: fmt.Sprintf("%s from %s was right in %d of its last %d cases, and has to be reviewed", x.Type, x.Source, x.Right, x.Judged),
-			Yours: x.Team == "" && m.acts(), Do: "andon signal outcomes", Route: "POST /api/v1/signals/outcomes/reviews"}
+			Yours: x.Team == "" && m.acts(), Action: words.ListOutcomes.With(), Route: "POST /api/v1/signals/outcomes/reviews"}
 		if p := m.current.Plan; x.Team != "" {
 			t.For = "team " + x.Team
 			t.Yours = p != nil && slices.ContainsFunc(p.Teams, func(team plan.Team) bool { return team.Name == x.Team && slices.Contains(team.Members, m.me.Name) })

@@ -28,16 +28,16 @@ func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 		t := api.WaitingItem{Kind: "legal-order", ID: o.ID, Yours: m.acts(), Late: o.Late, Route: "GET /api/v1/legal-orders/" + o.ID}
 		switch name := "legal order " + o.ID + " of " + legalorder.Title(&o.LegalOrderTerms); {
 		case o.State == "open" || o.Late:
-			t.Says, t.Due, t.Do = name+" is not carried out", o.Deadline, "andon legal-orders show "+o.ID
+			t.Says, t.Due, t.Action = name+" is not carried out", o.Deadline, words.ShowLegalOrder.On(o.ID)
 		case o.Differs && (o.State == "in_force" || o.State == "scheduled"):
-			t.Says, t.Due, t.Do = name+" is not carried out as it demands", o.Deadline, "andon legal-orders show "+o.ID
+			t.Says, t.Due, t.Action = name+" is not carried out as it demands", o.Deadline, words.ShowLegalOrder.On(o.ID)
 			if t.Late = m.now.After(o.Deadline); len(o.Differences) > 0 {
 				t.Says += ": " + o.Differences[0]
-				t.Effect = strings.Join(append([]string{t.Says}, o.Differences[1:]...), "; ")
+				setEffect(&t, t.Says, "; ", strings.Join(o.Differences[1:], "; "))
 			}
 		case (o.State == "closed" || o.State == "ended") && len(o.Standing) > 0:
 			t.Says = name + " no longer applies, but " + strings.Join(o.Standing, ", ") + " still restricts callers"
-			t.Do = words.Command("lift", strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")
+			t.Action = words.Lift.On(strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")
 		default:
 			continue
 		}
@@ -53,11 +53,11 @@ func (m *maker) appeals() ([]api.WaitingItem, error) {
 		return nil, err
 	}
 	a := &got.Appeals[0]
-	t := api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Do: "andon appeals show " + a.ID, Route: "POST /api/v1/appeals/" + a.ID + "/decide",
+	t := api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Action: words.ShowAppeal.On(a.ID), Route: "POST /api/v1/appeals/" + a.ID + "/decide",
 		Says: "appeal " + a.ID + " waits for a decision, received " + words.Until(a.ReceivedAt, m.now)}
 	if got.Total > 1 {
 		t.Says = words.Plural(int64(got.Total), "appeal") + " wait for a decision, the oldest received " + words.Until(a.ReceivedAt, m.now)
-		t.Do = "andon appeals ls --status waiting"
+		t.Action = words.ListAppeals.With("--status", "waiting")
 	}
 	return []api.WaitingItem{t}, nil
 }
@@ -72,7 +72,7 @@ func (m *maker) remedies() (out []api.WaitingItem, err error) {
 			if !said[r.Says] && r.Approval == "" { // one that waits is among the approvals
 				said[r.Says] = true
 				out = append(out, api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Says: "appeal " + a.ID + " was overturned: " + r.Says,
-					Do: r.Command, Route: remedyRoute(&r)})
+					Action: r.Action, Route: remedyRoute(&r)})
 			}
 		}
 	}

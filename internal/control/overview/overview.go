@@ -103,7 +103,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 	m.everyTaker()
 	for i := range out.Waiting {
 		t := &out.Waiting[i]
-		t.Effect = cmp.Or(t.Effect, t.Says)
+		t.Do, t.Or, t.Effect = t.Action.Command(), t.OrAction.Command(), cmp.Or(t.Effect, t.Details, t.Says)
 	}
 	if len(out.Corrections) > correctionsMost {
 		out.Corrections = out.Corrections[:correctionsMost]
@@ -162,12 +162,22 @@ func (m *maker) failed(what string, err error) {
 	}
 	if p.Status != http.StatusForbidden && p.Status != http.StatusNotFound && p.Status != http.StatusMethodNotAllowed {
 		m.out.Unread = append(m.out.Unread, what+": "+cmp.Or(p.Detail, p.Title))
+		m.out.UnreadParts = append(m.out.UnreadParts, what)
 	}
 }
 
-// fully adds to a text about a correction in force what the correction does and whom it
-// affects.
-func (m *maker) fully(says, id string) string {
+// setEffect sets the details of an item, and its effect: the details after a lead that repeats the item's first line.
+func setEffect(t *api.WaitingItem, lead, separator, details string) {
+	t.Effect, t.Details = words.Join(separator, lead, details), details
+}
+
+// describe sets the effect of an item that is about a correction.
+func (m *maker) describe(t *api.WaitingItem, lead, id string) {
+	setEffect(t, lead, " ", m.inFull(lead, id))
+}
+
+// inFull says in parentheses what a correction in force does and whom it affects; "" if said has all of that.
+func (m *maker) inFull(said, id string) string {
 	var c *correction.Correction
 	if m.standing != nil {
 		c = m.standing(id)
@@ -175,11 +185,11 @@ func (m *maker) fully(says, id string) string {
 		c = &m.out.Corrections[at].Correction
 	}
 	if c != nil {
-		if full := state.CorrectionFully(c); !strings.Contains(says, full) {
-			return says + " (" + id + ": " + full + ")"
+		if full := state.CorrectionFully(c); !strings.Contains(said, full) {
+			return "(" + id + ": " + full + ")"
 		}
 	}
-	return says
+	return ""
 }
 
 func (m *maker) incidents() (out []api.WaitingItem, err error) {
@@ -193,35 +203,46 @@ func (m *maker) incidents() (out []api.WaitingItem, err error) {
 	}
 	for _, i := range got.Incidents {
 		m.out.Incidents = append(m.out.Incidents, api.OpenIncident{IncidentRow: i})
-		t := api.WaitingItem{Kind: "incident", ID: i.ID, Do: cmp.Or(i.NextCommand, "andon incident show "+i.ID), Route: "GET /api/v1/incidents/" + i.ID,
-			Says: i.ID + " " + string(i.Severity) + " " + strings.ReplaceAll(string(i.Status), "_", " ") + ": " + i.Title + " (" + words.Plural(int64(i.InForce), "correction") + " in force)"}
-		if i.Again != "" {
-			t.Says, t.Late = strings.Replace(t.Says, ": ", ", "+i.Again+": ", 1), true
-		}
-		if t.Yours = m.me.ID != "" && i.Lead == m.me.ID; i.Lead == "" {
-			t.Says += ", without a commander"
-		}
-		if strings.HasPrefix(t.Do, "andon approve ") { // that request is an item of its own, and does not wait for the commander
-			t.Do = "andon incident show " + i.ID
-			if !t.Yours {
-				t.For = "the approval of " + strings.Fields(i.NextCommand)[2]
-			}
-		} else if i.Lead != "" {
-			m.waitsFor(&t, []string{m.nameOf(i.Lead)}, 0)
-		}
-		if i.NextStep != "" {
-			t.Effect = t.Says + "; next: " + strings.TrimLeft(strings.TrimPrefix(i.NextStep, i.Again), ";: ")
-		}
-		out = append(out, inExercise(t, i.Kind == incident.Exercise))
 	}
-	slices.SortStableFunc(out, func(a, b api.WaitingItem) int { return strings.Compare(urgency(&a), urgency(&b)) })
+	slices.SortStableFunc(got.Incidents, compareUrgency)
+	for i := range got.Incidents {
+		out = append(out, m.incidentItem(&got.Incidents[i]))
+	}
 	return out, err
 }
 
-// urgency sorts incidents: the most severe first, exercises last.
-func urgency(t *api.WaitingItem) string {
-	if says, exercise := strings.CutPrefix(t.Says, exerciseMark); exercise {
-		return "~" + says[len(t.ID):]
+// compareUrgency sorts incidents: the most severe first, and exercises last.
+func compareUrgency(a, b api.IncidentRow) int {
+	if a.Kind != b.Kind {
+		return first(b.Kind == incident.Exercise)
 	}
-	return t.Says[len(t.ID):]
+	again := func(i api.IncidentRow) int { return first(i.Again != "") }
+	return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Status, b.Status),
+		cmp.Compare(again(a), again(b)), cmp.Compare(a.Title, b.Title))
+}
+
+func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
+	head := words.Join(", ", i.ID+" "+string(i.Severity)+" "+strings.ReplaceAll(string(i.Status), "_", " "), i.Again)
+	t := api.WaitingItem{Kind: "incident", ID: i.ID, Action: words.ShowIncident.On(i.ID), Route: "GET /api/v1/incidents/" + i.ID,
+		Says: head + ": " + i.Title + " (" + words.Plural(int64(i.InForce), "correction") + " in force)", Late: i.Again != ""}
+	if t.Yours = m.me.ID != "" && i.Lead == m.me.ID; i.Lead == "" {
+		t.Says += ", without a commander"
+	}
+	var action *api.Action // that the reader can take
+	if i.Step != nil {
+		step := *i.Step
+		step.Again = "" // Says has it
+		t.Step, t.Effect = &step, t.Says+"; next: "+step.Line()
+		if step.Who == "" {
+			action = step.Action
+		}
+	}
+	if action.Is(words.Approve) { // that request is an item of its own, and does not wait for the commander
+		if !t.Yours {
+			t.For = "the approval of " + action.ID
+		}
+	} else if t.Action = cmp.Or(action, t.Action); i.Lead != "" {
+		m.waitsFor(&t, []string{m.nameOf(i.Lead)}, 0)
+	}
+	return inExercise(t, i.Kind == incident.Exercise)
 }

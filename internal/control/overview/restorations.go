@@ -6,6 +6,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
 )
 
 // restorations notes those that have not ended, and returns the ones that do not go on by themselves.
@@ -24,7 +25,7 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 			says += " after a breach"
 		}
 		out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Late: r.Cause != recovery.ByOperator, Says: says + ": " + cmp.Or(r.Why, r.Cause),
-			Effect: r.Says + "; " + r.Next.Says, Do: "andon restorations show " + r.ID, Route: "GET /api/v1/restorations/" + r.ID})
+			Details: r.Says + "; " + r.Next.Says, Action: words.ShowRestoration.On(r.ID), Route: "GET /api/v1/restorations/" + r.ID})
 		if roles, err := authority.ParseRoles(r.Next.Roles...); err == nil && roles != 0 && m.me.ID != "" && !m.has(roles) {
 			m.waitsFor(&out[len(out)-1], nil, roles)
 		}

@@ -10,7 +10,6 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
 	"andon/internal/lib/words"
@@ -33,7 +32,7 @@ func (m *maker) forks() (out []api.WaitingItem, err error) {
 			says += ", which the restore from a backup can explain"
 		}
 		if len(f.SaidBy) > 0 && !slices.ContainsFunc(out, func(t api.WaitingItem) bool { return t.Says == says }) {
-			out = append(out, api.WaitingItem{Kind: "ledger", Late: true, Says: says, Effect: f.Detail, Do: "andon ledger witnesses", Route: "GET /api/v1/ledger/witnesses"})
+			out = append(out, api.WaitingItem{Kind: "ledger", Late: true, Says: says, Details: f.Detail, Action: words.ListWitnesses.With(), Route: "GET /api/v1/ledger/witnesses"})
 		}
 	}
 	return out, err
@@ -50,11 +49,12 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 	err = m.read("/approvals?state=open", &got)
 	for _, a := range got.Approvals {
 		answered := slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID })
-		t := api.WaitingItem{Kind: "approval", ID: a.ID, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && !answered && m.me.ID != "", Effect: m.fully(a.Says, a.Subject)}
-		t.Says, t.Do, t.Route = fmt.Sprintf("%s needs other approvals (%d of %d): %s", a.ID, a.Counted, a.Takes.Approvals, a.Says), "andon approvals show "+a.ID, "GET /api/v1/approvals/"+a.ID
+		t := api.WaitingItem{Kind: "approval", ID: a.ID, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && !answered && m.me.ID != ""}
+		m.describe(&t, a.Says, a.Subject)
+		t.Says, t.Action, t.Route = fmt.Sprintf("%s needs other approvals (%d of %d): %s", a.ID, a.Counted, a.Takes.Approvals, a.Says), words.ShowApproval.On(a.ID), "GET /api/v1/approvals/"+a.ID
 		if t.Yours {
 			if !a.Final() { // that one needs a reason
-				t.Do = "andon approve " + a.ID
+				t.Action = words.Approve.On(a.ID)
 			}
 			t.Says, t.Route = a.ID+" needs your approval: "+a.Says, "POST /api/v1/approvals/"+a.ID+"/approve"
 			t.OrRoute = "POST /api/v1/approvals/" + a.ID + "/decline"
@@ -70,12 +70,10 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 	return out, err
 }
 
-const exerciseMark = "EXERCISE: "
-
 // inExercise marks an item that belongs to an exercise.
 func inExercise(t api.WaitingItem, is bool) api.WaitingItem {
 	if is {
-		t.Says = exerciseMark + t.Says
+		t.Says, t.Exercise = "EXERCISE: "+t.Says, true
 	}
 	return t
 }
@@ -87,7 +85,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 		if v.With != "" { // it is ratified together with the other one
 			continue
 		}
-		t := api.WaitingItem{Kind: "ratification", ID: v.ID, Do: "andon ratify " + v.ID, Route: "POST /api/v1/corrections/" + v.ID + "/ratify"}
+		t := api.WaitingItem{Kind: "ratification", ID: v.ID, Action: words.Ratify.On(v.ID), Route: "POST /api/v1/corrections/" + v.ID + "/ratify"}
 		stays := "stays in force until it is lifted"
 		if !v.ExpiresAt.IsZero() {
 			stays = "ends " + v.ExpiresAt.UTC().Format("2006-01-02 15:04 UTC")
@@ -98,6 +96,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			t.Says = fmt.Sprintf("%s is to be ratified by %d more (%s)", v.ID, r.Approvals-len(r.By), words.Either(authority.SetOf(r.Approvers...).Names()))
 			t.Yours = v.CreatedBy != m.me.ID && !slices.Contains(r.By, m.me.ID) && m.has(authority.SetOf(r.Approvers...))
 			m.waitsForOthers(&t, authority.SetOf(r.Approvers...), v.AppliedAt, append([]string{v.CreatedBy}, r.By...))
+			t.SaysWho = t.For == words.Any(authority.SetOf(r.Approvers...).Names())
 			if r.Then == authority.Lapse {
 				stays = "ends unless it is ratified"
 			}
@@ -105,8 +104,8 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 				t.Due, t.Late = v.ReviewBy, true
 				t.Says += ", and its review is overdue"
 				if !t.Yours && v.CreatedBy == m.me.ID { // its author cannot ratify it, but can decide that it is still needed
-					t.Yours, t.For, t.Call = true, "", nil
-					t.Do, t.Route = words.Command("extend", v.ID, "--review-in", "24h", "--reason", "still needed"), "POST /api/v1/corrections/"+v.ID+"/extend"
+					t.Yours, t.For, t.SaysWho, t.Call = true, "", false, nil
+					t.Action, t.Route = words.Extend.On(v.ID, "--review-in", "24h", "--reason", "still needed"), "POST /api/v1/corrections/"+v.ID+"/extend"
 				}
 			}
 		case !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy):
@@ -117,7 +116,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 		default:
 			continue
 		}
-		t.Effect = state.CorrectionFully(whole(m, v)) + "; " + stays
+		t.Details = state.CorrectionFully(whole(m, v)) + "; " + stays
 		out = append(out, inExercise(t, v.Exercise))
 	}
 	return out, nil
@@ -132,11 +131,12 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID && m.may("review.conclude"),
-			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Effect: m.fully(v.Says, v.Subject), Do: "andon pulls", Route: "GET /api/v1/reviews"}
+			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Action: words.ListReviews.With(), Route: "GET /api/v1/reviews"}
+		m.describe(&t, v.Says, v.Subject)
 		if !t.Yours {
-			t.For = "another operator"
+			t.For, t.SaysWho = "another operator", true
 		} else {
-			t.Do, t.Or, t.Route = "andon review "+v.ID+" justified", "andon review "+v.ID+" not-justified", "POST /api/v1/reviews/"+v.ID
+			t.Action, t.OrAction, t.Route = words.CompleteReview.On(v.ID, "justified"), words.CompleteReview.On(v.ID, "not-justified"), "POST /api/v1/reviews/"+v.ID
 		}
 		out = append(out, t)
 	}
@@ -152,9 +152,10 @@ func (m *maker) runs() (out []api.WaitingItem, err error) {
 			says = p.Run + ": " + p.What
 		}
 		t := api.WaitingItem{Kind: "run", ID: p.Run, Due: p.Due, Late: p.Late || !p.Due.IsZero() && m.now.After(p.Due), Says: says + " (" + p.Who + ")",
-			Do: words.RunStep(p.Do, p.Run, p.Step), Route: "POST /api/v1/runs/" + p.Run + "/" + p.Do}
-		if !strings.HasPrefix(p.Who, "an operator") {
-			m.waitsFor(&t, []string{p.Who}, 0)
+			Action: words.RunAction(p.Do, p.Run, p.Step), Route: "POST /api/v1/runs/" + p.Run + "/" + p.Do}
+		if p.Assignee != "" {
+			m.waitsFor(&t, []string{p.Assignee}, 0)
+			t.SaysWho = true
 		}
 		out = append(out, inExercise(t, p.Exercise))
 	}
@@ -172,10 +173,10 @@ func (m *maker) decisions() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "decision", ID: d.ID, Due: d.Deadline, Late: d.Overdue || !d.Deadline.IsZero() && m.now.After(d.Deadline), Says: d.ID + " needs a decision: " + d.Question, Yours: takes.May(m.roles()),
-			Do: "andon decide show " + d.ID, Route: "POST /api/v1/decisions/" + d.ID + "/decide"}
+			Action: words.ShowDecision.On(d.ID), Route: "POST /api/v1/decisions/" + d.ID + "/decide"}
 		m.waitsFor(&t, nil, authority.SetOf(takes.Roles...))
 		if d.Default != "" {
-			t.Effect = d.Question + "; default if there is no decision in time: " + d.Default
+			setEffect(&t, d.Question, "; ", "default if there is no decision in time: "+d.Default)
 		}
 		out = append(out, inExercise(t, d.Exercise))
 	}
@@ -192,12 +193,12 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 	}
 	for _, g := range got.Gaps {
 		if g.Now || g.From.Sub(m.now) < 24*time.Hour {
-			out = append(out, api.WaitingItem{Kind: "on-call", ID: g.Duty, Late: g.Now, Says: words.Gap(g.Whom, g.From, g.To, g.Now, m.now), Do: "andon on-call", Route: "GET /api/v1/on-call"})
+			out = append(out, api.WaitingItem{Kind: "on-call", ID: g.Duty, Late: g.Now, Says: words.Gap(g.Whom, g.From, g.To, g.Now, m.now), Action: words.ShowOnCall.With(), Route: "GET /api/v1/on-call"})
 		}
 	}
 	for _, p := range got.People {
 		if p.Now {
-			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "on-call", ID: p.Name, Do: "andon operators", Route: "GET /api/v1/operators",
+			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "on-call", ID: p.Name, Action: words.ListOperators.With(), Route: "GET /api/v1/operators",
 				Says: "on call now for " + p.Roster + ": " + p.Name + " " + p.Trouble}))
 		}
 	}
@@ -210,7 +211,7 @@ func (m *maker) plan() (out []api.WaitingItem, err error) {
 		return nil, nil
 	}
 	if day := got.Plan.ReviewBy; !day.IsZero() && m.now.After(day.AddDate(0, 0, 1)) {
-		out = append(out, api.WaitingItem{Kind: "plan", Late: true, Says: fmt.Sprintf("version %d of the plan was to be reviewed by %s", got.Version, day.Format(time.DateOnly)), Do: "andon plan check", Route: "POST /api/v1/plan"})
+		out = append(out, api.WaitingItem{Kind: "plan", Late: true, Says: fmt.Sprintf("version %d of the plan was to be reviewed by %s", got.Version, day.Format(time.DateOnly)), Action: words.CheckPlan.With(), Route: "POST /api/v1/plan"})
 	}
 	return out, nil
 }
@@ -219,7 +220,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 	var got api.AlertList
 	err = m.read("/alerts", &got)
 	for _, e := range got.Alerts {
-		t := api.WaitingItem{Kind: "alerts", ID: e.Name, Late: true, Do: "andon alerts test " + e.Name, Route: "POST /api/v1/alerts/" + e.Name + "/test"}
+		t := api.WaitingItem{Kind: "alerts", ID: e.Name, Late: true, Action: words.TestAlert.On(e.Name), Route: "POST /api/v1/alerts/" + e.Name + "/test"}
 		switch e.State {
 		case "failing":
 			t.Says = fmt.Sprintf("alerts do not reach %s since %s: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
@@ -232,7 +233,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 	}
 	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, state.AlertPage) }) {
 		if people := m.withoutContact(); len(people) > 0 {
-			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "alerts", Do: "andon alerts --help", Route: "GET /api/v1/alerts",
+			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "alerts", Action: words.ListAlerts.With("--help"), Route: "GET /api/v1/alerts",
 				Says: "pages may not reach " + strings.Join(people, ", ") + " (on call): add an endpoint with the event page to control.alerts, or to the plan a contact of that name that Andon can send to"}))
 		}
 	}
@@ -269,23 +270,24 @@ func (m *maker) withoutContact() (people []string) {
 func (m *maker) gateways() (out []api.WaitingItem) {
 	restored := slices.ContainsFunc(m.out.Waiting, func(t api.WaitingItem) bool { return t.Kind == "backup" })
 	for _, p := range m.out.Points {
-		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Do: "andon gateways", Route: "GET /api/v1/points"}
+		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Action: words.ListGateways.With(), Route: "GET /api/v1/points"}
 		switch {
-		case strings.HasPrefix(p.Error, fleet.RefusesKey):
+		case p.RefusesKey:
 			t.Says, t.Late = p.Name+": "+p.Error, true
-			t.Do, t.Route = "andon signing-keys ls", "GET /api/v1/signing-keys"
+			t.Action, t.Route = words.ListSigningKeys.With(), "GET /api/v1/signing-keys"
 		case p.Foreign && restored:
 			t.Says, t.Late = p.Name+" enforces corrections that the restored ledger does not have, and may miss new ones. If it runs an earlier release, it cannot hand them in and can lose them: update it now", true
-			t.Effect = t.Says + ". The gateway says: " + p.Error
+			setEffect(&t, t.Says, ". ", "The gateway says: "+p.Error)
 		case p.Foreign:
 			t.Says, t.Late = p.Name+" enforces corrections that this control plane does not know; if this does not change, the control plane's data folder is new or an old copy, and you can restore them from a backup", true
-			t.Do, t.Effect = "andon restore-backup --help", t.Says+". The gateway says: "+p.Error
+			t.Action = words.RestoreBackup.With("--help")
+			setEffect(&t, t.Says, ". ", "The gateway says: "+p.Error)
 		case p.Error != "" && m.listedFork(&p):
 			continue
 		case p.Error != "":
 			t.Says, t.Late = p.Name+" is in trouble: "+p.Error, true
 			if p.Error == p.SplitView {
-				t.Do, t.Route = "andon ledger witnesses", "GET /api/v1/ledger/witnesses"
+				t.Action, t.Route = words.ListWitnesses.With(), "GET /api/v1/ledger/witnesses"
 				if restored {
 					t.Says = p.Name + " has an alarm that the restore from a backup can explain, if it had cosigned later entries: " + p.Error
 				}
@@ -324,18 +326,18 @@ func (m *maker) authorities() (out []api.WaitingItem, err error) {
 	case current == nil:
 	case next != nil:
 		t := api.WaitingItem{Kind: "authority", ID: current.Fingerprint, Due: current.WithdrawAfter, Late: !current.WithdrawAfter.IsZero() && m.now.After(current.WithdrawAfter),
-			Says: "another certificate authority takes the place of " + current.Fingerprint[:min(16, len(current.Fingerprint))] + ": files for --ca must contain both", Do: "andon ca show -f ca.crt", Route: "GET /api/v1/ca"}
+			Says: "another certificate authority takes the place of " + current.Fingerprint[:min(16, len(current.Fingerprint))] + ": files for --ca must contain both", Action: words.ShowCA.With("-f", "ca.crt"), Route: "GET /api/v1/ca"}
 		if n := len(current.Gateways) + len(current.Tokens); n > 0 {
 			t.Says += fmt.Sprintf("; %d still depend on the old one", n)
 		}
 		out = append(out, t)
 	case !current.EndsAt.IsZero() && current.EndsAt.Sub(m.now) < authoritySoon:
 		out = append(out, api.WaitingItem{Kind: "authority", ID: current.Fingerprint, Due: current.EndsAt, Late: current.EndsAt.Sub(m.now) < certificateSoon,
-			Says: "the installation's certificate authority expires soon", Do: "andon ca rotate", Route: "POST /api/v1/ca/rotate"})
+			Says: "the installation's certificate authority expires soon", Action: words.RotateCA.With(), Route: "POST /api/v1/ca/rotate"})
 	}
 	for _, l := range got.Listeners {
 		if left := l.EndsAt.Sub(m.now); left < certificateSoon {
-			out = append(out, api.WaitingItem{Kind: "authority", ID: l.Listener, Due: l.EndsAt, Late: left < 7*24*time.Hour, Says: "the certificate of " + l.Listener + " expires soon: replace its files", Do: "andon ca show", Route: "GET /api/v1/ca"})
+			out = append(out, api.WaitingItem{Kind: "authority", ID: l.Listener, Due: l.EndsAt, Late: left < 7*24*time.Hour, Says: "the certificate of " + l.Listener + " expires soon: replace its files", Action: words.ShowCA.With(), Route: "GET /api/v1/ca"})
 		}
 	}
 	return out, nil

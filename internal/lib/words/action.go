@@ -1,6 +1,9 @@
 package words
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Action is something that an operator can do. The CLI renders it as a command, and the console as a button.
 type Action struct {
@@ -38,6 +41,7 @@ func (a *Action) CommandOr(text string) string {
 
 // Step is an action with its purpose.
 type Step struct {
+	Again        string  `json:"again,omitempty"`
 	Says         string  `json:"says,omitempty"`
 	TerminalSays string  `json:"terminal_says,omitempty"`
 	Who          string  `json:"who,omitempty"`
@@ -53,9 +57,5 @@ func (s *Step) LineOr(text string) string {
 	if s == nil || s.Action.Command() == "" {
 		return text
 	}
-	says := s.Says
-	if s.TerminalSays != "" {
-		says = s.TerminalSays
-	}
-	return Join(": ", s.Who, says, s.Action.Command())
+	return Join(": ", s.Who, Join("; ", s.Again, cmp.Or(s.TerminalSays, s.Says)), s.Action.Command())
 }

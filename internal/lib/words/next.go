@@ -6,25 +6,41 @@ import (
 	"time"
 )
 
-// RunStep returns the command with which a person does what a playbook run waits for. step is
-// "" for the whole run, and for its temporary containment. choices are the options of a decision,
-// or the number of an exit criterion; where they are not known, the command shows the run.
-func RunStep(do, run, step string, choices ...string) string {
-	if (do == "decide" || do == "met") && len(choices) == 0 {
-		return Command("runs", "show", run)
+// RunAction returns the action with which a person does what a playbook run waits for. step is "" for the whole
+// run, and for its temporary containment. choice is the option of a decision, or the number of an exit criterion;
+// if one is needed and not known, the action shows the run.
+func RunAction(do, run, step string, choice ...string) *Action {
+	if (do == "decide" || do == "met") && len(choice) == 0 {
+		return ShowRun.On(run)
 	}
-	a := []string{"runs", do, run}
+	args := []string{do, run}
 	if step != "" && do != "resume" {
-		a = append(a, step)
+		args = append(args, step)
 	}
+	return AdvanceRun.With(append(args, choice...)...)
+}
+
+// RunStep returns the command of RunAction for each choice.
+func RunStep(do, run, step string, choices ...string) string {
 	if len(choices) == 0 {
-		return Command(a...)
+		return RunAction(do, run, step).Command()
 	}
 	var all []string
 	for _, choice := range choices {
-		all = append(all, Command(append(a, choice)...))
+		all = append(all, RunAction(do, run, step, choice).Command())
 	}
 	return strings.Join(all, ", or ")
+}
+
+// DrillAction returns the action that holds a kind of drill, or that says what the drill needs.
+func DrillAction(what string) *Action {
+	switch what {
+	case "halt":
+		return RunDrill.With()
+	case "backup":
+		return RunDrill.With(what)
+	}
+	return RunDrill.With(what, "--help")
 }
 
 // Gap describes a time in which a roster leaves no one on call. whom is the subject of the
@@ -79,39 +95,39 @@ func Awaited(names []string) string {
 
 // RolesLost returns a sentence that a restore has cost an operator a role, and the command that
 // gives it back.
-func RolesLost(name string, had, has []string) (says, do string) {
+func RolesLost(name string, had, has []string) (says string, do *Action) {
 	now := "no role"
 	if len(has) > 0 {
 		now = "only " + strings.Join(has, " and ")
 	}
 	return name + " has " + now + ": the change to " + strings.Join(had, " and ") + " came after the backup, and a restore grants no role",
-		Command("operators", "roles", name, "--role", strings.Join(had, ","))
+		SetRoles.On(name, "--role", strings.Join(had, ","))
 }
 
 // Beside returns a sentence that the backup's form of a recovered correction is in force, too,
 // and the command that ends that form.
-func Beside(id, backups string) (says, do string) {
-	return backups + " is in force beside " + id + " as the backup has it, also for any calls that " + id + " leaves out; to keep only " + id, Command("lift", backups)
+func Beside(id, backups string) (says string, do *Action) {
+	return backups + " is in force beside " + id + " as the backup has it, also for any calls that " + id + " leaves out; to keep only " + id, Lift.On(backups)
 }
 
 // Unlinked returns a sentence that a restore has undone an unlink, and the command that
 // repeats it.
-func Unlinked(id, link string) (says, do string) {
-	return id + " reaches accounts by " + link + " again, which was unlinked after the backup", fmt.Sprintf(`andon unlink %s %s`, id, link)
+func Unlinked(id, link string) (says string, do *Action) {
+	return id + " reaches accounts by " + link + " again, which was unlinked after the backup", Unlink.On(id, link)
 }
 
 // TakenOut returns a sentence that a restore has put users back into the scope of a correction,
 // and the command that takes them out again.
-func TakenOut(id string, users []string) (says, do string) {
-	return id + " reaches user " + strings.Join(users, ", ") + " again, taken out of its scope after the backup", Command("except", id, "user="+strings.Join(users, ","), "--from-scope")
+func TakenOut(id string, users []string) (says string, do *Action) {
+	return id + " reaches user " + strings.Join(users, ", ") + " again, taken out of its scope after the backup", Except.On(id, "user="+strings.Join(users, ","), "--from-scope")
 }
 
 // Acknowledged returns a sentence that a restore has undone an acknowledgement, and the
 // command that repeats it. who is an org, or key:k-1.
-func Acknowledged(id, who string) (says, do string) {
-	do = "andon acknowledge " + id + " --org " + who
+func Acknowledged(id, who string) (says string, do *Action) {
+	do = Acknowledge.On(id, "--org", who)
 	if key, ok := strings.CutPrefix(who, "key:"); ok {
-		do = "andon acknowledge " + id + " --key " + key
+		do = Acknowledge.On(id, "--key", key)
 	}
 	return id + " waits for " + who + " again, who acknowledged after the backup", do
 }

@@ -124,14 +124,14 @@ func (c *Service) findings(op *state.Operator) api.Probes {
 		v.Surfaces = append(v.Surfaces, c.surfacePoint(&s))
 	}
 	for _, f := range c.State.Verdicts.Failing() {
-		step := verdict.Step{Says: verdict.Reroute, Command: words.Command("probe")}
+		step := words.Step{Says: verdict.Reroute, Action: words.Probe.With()}
 		if r := c.State.Corrections[f.Correction]; r != nil && !r.Status(c.EarliestNow()).Active() {
 			continue
 		} else if r != nil {
 			step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))
 		}
 		v.Findings = append(v.Findings, api.ProbeFinding{Correction: f.Correction, Surface: f.Surface, State: f.State, Why: f.Why, Since: f.At,
-			Next: api.ProbeStep{Says: step.Says, Command: step.Command}})
+			Next: *probe.StepView(step)})
 	}
 	return v
 }

@@ -136,8 +136,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 		}
 	}
 	if v.Points = append([]api.VerifiedPoint{}, v.Points[:min(len(v.Points), most)]...); verdict.Failed(v.State) && inForce {
-		step := verdict.Next(&r.Correction, v.State, incident)
-		v.Next = &api.ProbeStep{Says: step.Says, Command: step.Command}
+		v.Next = probe.StepView(verdict.Next(&r.Correction, v.State, incident))
 	}
 	if inForce {
 		v.Warning = fleet.UnknownKeys(c.State, &r.Scope)

@@ -123,6 +123,9 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 		default:
 			continue
 		}
+		if s.Task != nil && p.Who == s.Task.Who {
+			p.Assignee = p.Who
+		}
 		add(p)
 	}
 	if len(out) == 0 && !slices.ContainsFunc(r.Steps, func(s playbook.StepState) bool { return s.State == playbook.Ready || s.State == playbook.Waiting }) {

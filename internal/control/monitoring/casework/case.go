@@ -24,7 +24,8 @@ func (c *Service) showTriage(cl *core.Call, status int, id string) error {
 	var want []seek
 	if err == nil {
 		v = c.queueFor(cl.Op).view(k, true)
-		v.NextStep, v.Threat = nextOf(c.State, cl.Op, k, c.EarliestNow()), threatOf(c.State, k)
+		v.Step, v.Threat = nextOf(c.State, cl.Op, k, c.EarliestNow()), threatOf(c.State, k)
+		v.NextStep = v.Step.Line()
 		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
 			want = append(want, seek{seq: seq})
 		}

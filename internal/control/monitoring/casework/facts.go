@@ -14,6 +14,7 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
 )
 
 // factsOf returns what has become of an incident's corrections, and what waits for people. It
@@ -39,7 +40,8 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 					found.At = h.Since
 				}
 				step := verdict.Next(&r.Correction, found.State, in.ID)
-				f.Failing = append(f.Failing, incident.Failing{Since: found.At, Says: r.ID + " is " + verdict.Words(found.State) + "; " + step.Says, Command: step.Command, Applies: step.Applies})
+				step.Says, step.Repairs = r.ID+" is "+verdict.Words(found.State)+"; "+step.Says, r.ID
+				f.Failing = append(f.Failing, incident.Failing{Since: found.At, Step: step})
 			}
 		}
 	}
@@ -101,12 +103,19 @@ func waitingFor(p *state.PendingAct) string {
 	return p.Says
 }
 
-// proposed returns the command that applies the playbook of the last trigger that fired for one of
+// proposed returns the action that applies the playbook of the last trigger that fired for one of
 // these incidents, if all its variables are known.
-func proposed(s *state.State, of map[string]bool) []string {
+func proposed(s *state.State, of map[string]bool) *words.Action {
 	for _, fired := range slices.Backward(s.Triggers.All()) {
 		if of[fired.Incident] && s.Plan.Current.Playbook(fired.Playbook) != nil {
-			return s.Plan.Current.TriggerCommand(fired.Playbook, fired.Subject)
+			args := s.Plan.Current.TriggerCommand(fired.Playbook, fired.Subject) // two words, the playbook, its variables
+			switch {
+			case args == nil:
+				return nil
+			case s.Plan.Current.Playbook(fired.Playbook).StopGap != nil:
+				return words.Contain.On(args[2], args[3:]...)
+			}
+			return words.RunPlaybook.On(args[2], args[3:]...)
 		}
 	}
 	return nil

@@ -14,41 +14,43 @@ import (
 	"andon/internal/lib/words"
 )
 
-// nextOf returns the next step of a triage case, in one line.
-func nextOf(s *state.State, op *state.Operator, k *incident.Case, early time.Time) string {
+// nextOf returns the next step of a triage case; nil if there is none, or if the operator may not see it.
+func nextOf(s *state.State, op *state.Operator, k *incident.Case, early time.Time) *api.Step {
 	if in := s.Book().Root(k.Incident); in != nil && !s.Book().Sees(fleet.ReaderOf(s, op), in) {
-		return ""
+		return nil
 	}
-	next := s.Book().NextOf(k, func(in *incident.Incident) incident.Facts { return factsOf(s, in, early) })
-	next.Who = whoCan(s, op, &next)
-	return next.Line()
+	return stepFor(s, op, s.Book().NextOf(k, func(in *incident.Incident) incident.Facts { return factsOf(s, in, early) }))
 }
 
-// whoCan says who can take the next step of an incident; "" if the operator can.
-func whoCan(s *state.State, op *state.Operator, n *incident.NextStep) string {
-	if n.Command == "" {
-		return ""
+// stepFor returns a next step for an operator, with who can take it if the operator cannot; nil if nothing is left to do.
+func stepFor(s *state.State, op *state.Operator, n incident.NextStep) *api.Step {
+	switch {
+	case n.Action == nil:
+		return nil
+	case n.Action.Is(words.Approve) && op.May(n.Permission) == nil:
+		n.Who = whoAnswers(s, op, s.Authority.Acts[n.Action.ID])
+	default:
+		if roles, can := rolesFor(s, op, &n); !can {
+			n.Who, n.Action.Roles = words.Any(roles.Names()), roles.Names()
+		}
 	}
-	barred := op.May(n.Action) != nil
-	if barred && len(n.Lifts) == 0 {
-		return words.Any(permit.Actions[n.Action].Names())
-	}
-	if n.Approval != "" {
-		return whoAnswers(s, op, s.Authority.Acts[n.Approval])
+	return &n.Step
+}
+
+// rolesFor reports whether an operator can take a next step, and if not, which roles can.
+func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles authority.Set, can bool) {
+	barred := op.May(n.Permission) != nil
+	if len(n.Lifts) == 0 {
+		return permit.Actions[n.Permission], !barred
 	}
 	var qs []authority.Question
 	for _, id := range n.Lifts {
 		r := s.Corrections[id]
 		qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 	}
-	if len(qs) == 0 {
-		return ""
-	}
-	if a := core.Ask(s, qs...); barred || !core.MayBy(s, &a, op) {
-		allowed := permit.Actions[n.Action] | authority.SetOf(authority.Administrator)
-		return words.Any((allowed & authority.SetOf(a.Roles...)).Names())
-	}
-	return ""
+	a := core.Ask(s, qs...)
+	allowed := permit.Actions[n.Permission] | authority.SetOf(authority.Administrator)
+	return allowed & authority.SetOf(a.Roles...), !barred && core.MayBy(s, &a, op)
 }
 
 // whoAnswers says whose answer a request for approval waits for; "" if the operator's counts.

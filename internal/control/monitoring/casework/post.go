@@ -86,7 +86,8 @@ func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
 	}
 	v.Signal = viewSignal(c.State, fleet.ReaderOf(c.State, cl.Op), signal)
 	if k := c.State.Book().Case(v.Case); k != nil {
-		v.NextStep = nextOf(c.State, cl.Op, k, c.EarliestNow())
+		v.Step = nextOf(c.State, cl.Op, k, c.EarliestNow())
+		v.NextStep = v.Step.Line()
 	}
 	c.RUnlock()
 	cl.W.Header().Set("Location", "/api/v1/signals/"+v.ID)

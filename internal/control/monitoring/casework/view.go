@@ -32,10 +32,9 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 		}
 	}
 	if root := s.Book().Root(in.ID); s.Book().Sees(fleet.ReaderOf(s, op), root) {
-		next := f.Next(s.Book(), in)
-		v.Again, next.Who = f.Again, whoCan(s, op, &next)
-		if v.NextStep = next.Line(); next.Who == "" {
-			v.NextCommand = next.Command
+		v.Again, v.Step = f.Again, stepFor(s, op, f.Next(s.Book(), in))
+		if v.NextStep = v.Step.Line(); v.Step != nil && v.Step.Who == "" {
+			v.NextCommand = v.Step.Action.Command()
 		}
 	}
 	return v

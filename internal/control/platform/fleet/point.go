@@ -283,7 +283,9 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 		Name: p.Gateway, State: p.State(now, c.State.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.selfStale,
 		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.boot, LastSeen: core.UTC(p.Seen), Foreign: p.foreign, Error: p.Trouble(now),
 	}
-	v.Error = cmp.Or(c.newerKey(p), v.Error)
+	if trouble := c.newerKey(p); trouble != "" {
+		v.Error, v.RefusesKey = trouble, true
+	}
 	v.Credential, v.CredentialExpires = c.CredentialOf(p.Gateway)
 	if p.Unrecorded && p.Seen.IsZero() && c.State.Join.Credentials[p.Gateway] == nil {
 		v.Credential = "unknown"
@@ -308,10 +310,8 @@ func (c *Service) newerKey(p *Point) string {
 		slices.ContainsFunc(c.State.Signing.Links, func(l signing.Link) bool { return slices.Contains(p.Trusts, l.From.ID()) }) {
 		return ""
 	}
-	return RefusesKey + ": it trusts key " + api.Short(p.Trusts[0]) + ", which the restored ledger does not have. " +
+	return "it refuses the signing key of this control plane, and gets no new orders or stops: " +
+		"it trusts key " + api.Short(p.Trusts[0]) + ", which the restored ledger does not have. " +
 		"If the key was rotated after the backup, copy keys/NAME from the old data folder into this one, and repeat andon signing-keys rotate --to file:NAME. " +
 		"If that key is lost, see Special cases in docs/backup.md"
 }
-
-// RefusesKey begins the trouble that newerKey returns.
-const RefusesKey = "it refuses the signing key of this control plane, and gets no new orders or stops"

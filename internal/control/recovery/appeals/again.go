@@ -107,10 +107,10 @@ func (a *appellant) wayOut(r *state.Record, applied bool) (text string) {
 		return "; leave the caller out, unless there is a new reason"
 	case !enough:
 		x := a.change(r)
-		return "; unless there is a new reason, " + x.Says + ": " + x.Command
+		return "; unless there is a new reason, " + x.Says + ": " + x.Action.Command()
 	}
 	for _, x := range some {
-		text += "; to take the caller off " + x.List + ": " + x.Command
+		text += "; to take the caller off " + x.List + ": " + x.Action.Command()
 	}
 	return text
 }

@@ -55,6 +55,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 			if x.Correction, x.Says = r.ID, x.Says+note; r.LegalOrder != "" {
 				x.Says += "; it carries out a legal order, which has to allow that: " + r.LegalOrder
 			}
+			x.Command = x.Action.Command()
 			asked := api.NewExcept{FromScope: x.FromScope}
 			if x.Except != nil {
 				asked.Except = *x.Except
@@ -128,13 +129,13 @@ func (a *appellant) leftScope(r *state.Record) bool {
 func (a *appellant) unlinks(r *state.Record) (out []api.AppealRemedy) {
 	k := a.s.Keys[a.Key]
 	if k == nil && len(r.Links) > 0 { // the attributes that a proxy has sent are not recorded
-		return []api.AppealRemedy{{Do: "other", Command: words.Command("links", r.ID), Says: r.ID + " can still reach user " + a.User + " by a link: remove those of this user"}}
+		return []api.AppealRemedy{{Do: "other", Action: words.ListLinks.On(r.ID), Says: r.ID + " can still reach user " + a.User + " by a link: remove those of this user"}}
 	} else if k == nil {
 		return nil
 	}
 	for _, link := range preview.LinkValues(&r.Correction, k.Org, k.Attributes) {
 		if slices.Contains(r.Links, link) {
-			out = append(out, api.AppealRemedy{Do: "other", Command: a.command("unlink", r.ID, link), Says: "remove the link " + link + " of " + r.ID})
+			out = append(out, api.AppealRemedy{Do: "other", Action: a.action(words.Unlink, r.ID, link), Says: "remove the link " + link + " of " + r.ID})
 		}
 	}
 	return out
@@ -168,7 +169,7 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 		case value == "", l.Names() == 1 && len(lists) == 1:
 			return nil, false
 		case l.Names() == 1: // an exception would also spare the callers of the other lists
-			out = append(out, api.AppealRemedy{Do: "other", Command: words.Command("corrections", r.ID),
+			out = append(out, api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID),
 				Says: value + " is the only entry of the list " + name + ", which cannot be empty: apply " + r.ID + " again without that list, then lift it"})
 		default:
 			says := "remove " + strings.TrimSuffix(l.Dimension, "s") + " " + value + " from the list " + name + " of " + r.ID
@@ -176,7 +177,7 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 				says += " (" + others + ")"
 			}
 			out = append(out, api.AppealRemedy{Do: "remove", List: name, Entry: value, Approval: namedlist.WaitingRemoval(a.s, name, &x.member),
-				Says: says, Command: a.command("list", "remove", name, value, "--stay-off")})
+				Says: says, Action: a.action(words.RemoveFromList, name, value, "--stay-off")})
 		}
 	}
 	return out, len(lists) > passed
@@ -187,28 +188,28 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	except := a.exception(r)
 	switch {
 	case except == nil, r.Level() >= 4, preview.SparesAll(&r.Correction, except), a.alone(r):
-		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Command: a.command("lift", r.ID)}
+		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Action: a.action(words.Lift, r.ID)}
 	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && !preview.AllowsOnly(&r.Correction) && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
 		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,
-			Command: a.command("except", r.ID, "user="+a.User, "--from-scope")}
+			Action: a.action(words.Except, r.ID, "user="+a.User, "--from-scope")}
 	case except.Users != nil && a.claimed():
-		return api.AppealRemedy{Do: "other", Command: words.Command("corrections", r.ID),
+		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID),
 			Says: "no exception spares user " + a.User + ", whom the key does not confirm: apply " + r.ID + " again without this user, then lift it"}
 	case slices.ContainsFunc(except.Users, correction.IsPseudonym):
-		return api.AppealRemedy{Do: "other", Command: a.command("unmask", a.User),
+		return api.AppealRemedy{Do: "other", Action: a.action(words.Unmask, a.User),
 			Says: "spare user " + a.User + " in " + r.ID + " by name, since a pseudonym spares no one"}
 	}
 	x := api.AppealRemedy{Do: "except", Except: except, Says: "spare " + except.Spared() + " in " + r.ID,
-		Command: a.command(slices.Concat([]string{"except", r.ID}, pairs("org", except.Orgs), pairs("key", except.Keys), pairs("user", except.Users))...)}
+		Action: a.action(words.Except, r.ID, slices.Concat(pairs("org", except.Orgs), pairs("key", except.Keys), pairs("user", except.Users))...)}
 	if except.Users != nil {
 		x.Says += "; that works only if a trusted proxy confirms the user"
 	}
 	return x
 }
 
-func (a *appellant) command(args ...string) string {
-	return words.Command(append(args, "--reason", a.reason)...)
+func (a *appellant) action(verb words.Verb, id string, args ...string) *api.Action {
+	return verb.On(id, append(args, "--reason", a.reason)...)
 }
 
 func pairs(name string, values []string) []string {

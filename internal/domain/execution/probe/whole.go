@@ -77,3 +77,8 @@ func Whole(points []api.VerifiedPoint) api.Verified {
 	}
 	return v
 }
+
+// StepView returns the step about a verdict as the API gives it.
+func StepView(step words.Step) *api.ProbeStep {
+	return &api.ProbeStep{Says: step.Says, Command: step.Action.Command(), Action: step.Action}
+}

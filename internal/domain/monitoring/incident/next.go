@@ -19,7 +19,7 @@ type Facts struct {
 	Containment string        // the run of a temporary containment that is in force and not decided; "": none
 	Apart       func() *Apart // finds the newest one, or nil; that takes a search, so it is only called if needed. nil: there is none
 	Again       string        // what has begun again since the status was last set: "trigger T fired again at …"; "": nothing
-	Playbook    []string      // arguments of the command that applies the playbook proposed by a trigger; nil: none
+	Playbook    *words.Action // applies the playbook proposed by a trigger; nil: none
 	Scopes      []Subject     // see Book.Scopes; nil: the incident's subject is the only one
 }
 
@@ -33,9 +33,8 @@ type Apart struct {
 
 // Failing is a correction in force that probes find ineffective or too wide, with what to do about it.
 type Failing struct {
-	Since         time.Time
-	Says, Command string
-	Applies       bool // the command applies a correction
+	Since time.Time
+	Step  words.Step
 }
 
 // repair returns the step for the first failing correction, unless another was put in force since it was found.
@@ -44,9 +43,9 @@ func (f *Facts) repair() NextStep {
 		if slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Since.After(x.Since) }) {
 			continue
 		}
-		n := NextStep{Says: x.Says, Command: x.Command, Action: "correction.read"}
-		if x.Applies {
-			n.Action = "correction.create"
+		n := NextStep{Step: x.Step, Permission: "correction.read"}
+		if n.Action.Is(words.Stop, words.Block) {
+			n.Permission = "correction.create"
 		}
 		return n
 	}
@@ -97,34 +96,22 @@ func (f *Facts) contained(b *Book, in *Incident) bool {
 	return !f.Since(in).IsZero() || slices.ContainsFunc(b.family(in), func(x *Incident) bool { return x.Decisions > 0 })
 }
 
-// NextStep is what to do next about an incident: one command.
+// NextStep is what to do next about an incident. Its Action is nil if nothing is left to do.
 type NextStep struct {
-	Says    string // what it is for, or what has to be true first
-	Command string
-	Who     string // who can do it, if the reader cannot
-
-	Action   string   // the permission that the command takes
-	Lifts    []string // corrections that it lifts
-	Approval string   // request for approval that it answers
+	words.Step
+	Permission string   // that the action takes
+	Lifts      []string // corrections that it lifts
 }
 
-// Line returns the step in one line, which ends with the command: "a commander: andon lift c-1".
-func (n NextStep) Line() string {
-	out := n.Command
-	for _, before := range []string{n.Says, n.Who} {
-		if before != "" {
-			out = before + ": " + out
-		}
-	}
-	return out
+func newStep(permission, says string, action *words.Action) NextStep {
+	return NextStep{Step: words.Step{Says: says, Action: action}, Permission: permission}
 }
 
 // Next returns the next step of an incident, judged by what has happened to it: a correction
-// counts, no matter who or what put it in force or ended it. The command is "" if nothing is left
-// to do.
+// counts, no matter who or what put it in force or ended it.
 func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	if root := b.root(in); root != in {
-		return NextStep{Command: words.Command("incident", "show", root.ID), Action: "incident.read"}
+		return newStep("incident.read", "", words.ShowIncident.On(root.ID))
 	}
 	n := f.next(b, in)
 	if f.Again == "" || in.Status == StatusClosed {
@@ -141,39 +128,42 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	case !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands }):
 		n = f.contain(in)
 	case in.Status.Contained():
-		n = NextStep{Command: words.Command("incident", "status", in.ID, string(StatusInvestigating), "--reason", "it has begun again"), Action: "incident.status"}
+		n = newStep("incident.status", "", words.SetStatus.On(in.ID, string(StatusInvestigating), "--reason", "it has begun again"))
 	}
-	n.Says = strings.TrimSuffix(f.Again+"; "+n.Says, "; ")
+	n.Again = f.Again
 	return n
 }
 
 // next is Next for an incident that is not merged into another, whatever has begun again.
 func (f *Facts) next(b *Book, in *Incident) NextStep {
 	lift, returning := f.wayBack(in)
-	if repair := f.repair(); repair.Command != "" && rank[in.Status] <= rank[StatusContained] && in.Status != StatusClosed {
+	if repair := f.repair(); repair.Action != nil && rank[in.Status] <= rank[StatusContained] && in.Status != StatusClosed {
 		return repair
 	}
 	uncontained := rank[in.Status] < rank[StatusContained] && !f.contained(b, in)
 	switch {
 	case len(f.Waiting) > 0 && in.Status != StatusClosed:
 		w := f.Waiting[0]
-		return NextStep{Says: w.Says, Command: words.Command("approve", w.ID), Action: "approval.give", Approval: w.ID}
+		return newStep("approval.give", w.Says, words.Approve.On(w.ID))
 	case in.Status == StatusClosed:
-		if lift.Command != "" {
-			lift.Says = "in force again, although " + in.ID + " is closed"
+		if lift.Action != nil {
+			lift.Says, lift.TerminalSays = "in force again, although "+in.ID+" is closed", ""
 		} else if f.Containment != "" {
-			return NextStep{Says: "closing does not end the temporary containment " + f.Containment + "; it still has to be decided", Command: words.Command("runs", "show", f.Containment), Action: "run.read"}
+			return newStep("run.read", "closing does not end the temporary containment "+f.Containment+"; it still has to be decided",
+				words.ShowRun.On(f.Containment))
 		}
 		return lift
 	case uncontained:
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
-		return NextStep{Says: f.Misses() + "; to contain it, find the right key, and restrict that", Command: words.Command("keys", "list"), Action: "key.read"}
-	case rank[in.Status] < rank[StatusContained] && lift.Command != "":
+		return newStep("key.read", f.Misses()+"; to contain it, find the right key, and restrict that", words.ListKeys.With())
+	case rank[in.Status] < rank[StatusContained] && lift.Action != nil:
 		return in.move(StatusContained)
 	case in.Assumed:
-		return NextStep{Says: "confirm the severity, or say what harm there is with --harm", Command: words.Command("incident", "severity", in.ID, string(in.Severity)), Action: "incident.severity"}
-	case in.Status == StatusContained && lift.Command != "" && in.Kind == Real && (returning == nil || returning.Running):
+		n := newStep("incident.severity", "confirm the severity, or say what harm there is", words.SetSeverity.On(in.ID, string(in.Severity)))
+		n.TerminalSays = n.Says + " with --harm"
+		return n
+	case in.Status == StatusContained && lift.Action != nil && in.Kind == Real && (returning == nil || returning.Running):
 		n := in.move(StatusRecovering)
 		if n.Says = "when the cause is fixed"; returning != nil {
 			n.Says = lift.Says
@@ -181,7 +171,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 			n.Says = says
 		}
 		return n
-	case lift.Command != "" && in.Kind == Real:
+	case lift.Action != nil && in.Kind == Real:
 		return lift
 	case in.Status != StatusResolved:
 		return in.move(StatusResolved)
@@ -189,7 +179,8 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	for _, x := range b.family(in) {
 		for _, t := range x.Tasks {
 			if t.Status == TaskOpen {
-				return NextStep{Says: "when it is done (" + strings.Join(strings.Fields(t.Text), " ") + ")", Command: words.Command("incident", "task", x.ID, "--change", t.ID, "--status", TaskDone), Action: "incident.task"}
+				return newStep("incident.task", "when it is done ("+strings.Join(strings.Fields(t.Text), " ")+")",
+					words.CompleteTask.On(x.ID, "--change", t.ID, "--status", TaskDone))
 			}
 		}
 	}
@@ -228,15 +219,15 @@ func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 	case !k.open():
 		return NextStep{}
 	}
-	args := []string{"incident", "open", b.Headline(k), "--case", k.ID}
+	args := []string{b.Headline(k), "--case", k.ID}
 	if k.Exercise {
 		args = append(args, "--exercise")
 	}
-	return NextStep{Command: words.Command(args...), Action: "incident.open"}
+	return newStep("incident.open", "", words.OpenIncident.With(args...))
 }
 
 func (in *Incident) move(to Status) NextStep {
-	return NextStep{Command: words.Command("incident", "status", in.ID, string(to)), Action: "incident.status"}
+	return newStep("incident.status", "", words.SetStatus.On(in.ID, string(to)))
 }
 
 // Misses says why the corrections in force may restrict nobody; "" if there are none, or if one of them
@@ -260,24 +251,26 @@ func (f *Facts) containOrLink(in *Incident) NextStep {
 	if a == nil {
 		return f.contain(in)
 	}
-	says := "if " + a.ID + " (" + a.Says + ") was for this"
+	link := words.AddCorrection.On(in.ID, "--correction", a.ID)
+	n := newStep("incident.describe", "if "+a.ID+" ("+a.Says+") was for this", link)
 	if a.Ended { // nothing is restricted now, so this comes first
-		says = "if it goes on, contain it (" + f.contain(in).Command + "); if " + a.ID + " (" + a.Says + "), which has ended, was for this"
+		first, second := "if it goes on, contain it", "; if "+a.ID+" ("+a.Says+"), which has ended, was for this"
+		n.Says, n.TerminalSays = first+second, first+" ("+f.contain(in).Action.Command()+")"+second
 	}
-	return NextStep{Says: says, Command: words.Command("incident", "describe", in.ID, "--correction", a.ID), Action: "incident.describe"}
+	return n
 }
 
 // contain returns the step that contains an incident.
 func (f *Facts) contain(in *Incident) NextStep {
 	if len(f.Decisions) > 0 {
-		return NextStep{Says: "decide what to do", Command: words.Command("decide", "show", f.Decisions[0]), Action: "decision.read"}
+		return newStep("decision.read", "decide what to do", words.ShowDecision.On(f.Decisions[0]))
 	}
-	n := NextStep{Says: "contain it", Action: "correction.create"}
-	if len(f.Playbook) > 0 && in.Kind == Real {
-		n.Action, n.Command = "run.start", words.Command(append(slices.Clone(f.Playbook), "--incident", in.ID, "--reason", in.Title)...)
-		return n
+	n := newStep("correction.create", "contain it", nil)
+	if p := f.Playbook; p != nil && in.Kind == Real {
+		args := slices.Concat(p.Args, []string{"--incident", in.ID, "--reason", in.Title})
+		return newStep("run.start", n.Says, p.Verb.On(p.ID, args...))
 	}
-	args := []string{"block"}
+	verb, args := words.Block, []string{}
 	about := in.Subject
 	if len(f.Scopes) > 0 {
 		var open []string
@@ -295,16 +288,18 @@ func (f *Facts) contain(in *Incident) NextStep {
 	case about.BlockArgs() != nil:
 		args = append(args, about.BlockArgs()...)
 	case len(about.Models) > 0:
-		args = append([]string{"stop"}, about.Models...)
+		verb, args = words.Stop, append(args, about.Models...)
 	case len(about.Orgs) > 0:
 		args = with(args, "org=", about.Orgs)
 	default:
-		return NextStep{Says: "contain it: stop one of these models, with --incident " + in.ID, Command: words.Command("models"), Action: "model.read"}
+		n = newStep("model.read", "contain it", words.ListModels.With())
+		n.TerminalSays = n.Says + ": stop one of these models, with --incident " + in.ID
+		return n
 	}
 	if in.Kind == Exercise {
 		args = append(args, "--shadow")
 	}
-	n.Command = words.Command(append(args, "--incident", in.ID, "--reason", in.Title)...)
+	n.Action = verb.With(append(args, "--incident", in.ID, "--reason", in.Title)...)
 	return n
 }
 
@@ -316,7 +311,7 @@ func with(args []string, name string, values []string) []string {
 }
 
 // wayBack returns the step that ends everything of an incident that is in force, except what has an
-// owner and what cannot be lifted. The command is "" if there is nothing. It never skips stages: while a
+// owner and what cannot be lifted. The action is nil if there is nothing. It never skips stages: while a
 // restoration has one of the corrections, returning is that correction and the step is to follow it.
 func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 	staged := false
@@ -325,7 +320,8 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 			continue
 		}
 		if c.Restoration != "" {
-			n = NextStep{Says: c.Restoration + " opens no further stage at present", Command: words.Command("restorations", "show", c.Restoration), Action: "restoration.read"}
+			n = newStep("restoration.read", c.Restoration+" opens no further stage at present",
+				words.ShowRestoration.On(c.Restoration))
 			if c.Running {
 				n.Says = c.Restoration + " is giving access back in stages"
 			}
@@ -333,19 +329,21 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 		}
 		n.Lifts, staged = append(n.Lifts, c.ID), staged || c.Staged
 	}
-	verb := "lift"
-	if n.Action = "correction.lift"; staged {
-		verb, n.Action = "restore", "restoration.start"
+	verb := words.Lift
+	if n.Permission = "correction.lift"; staged {
+		verb, n.Permission = words.Restore, "restoration.start"
 		n.Lifts = slices.DeleteFunc(n.Lifts, func(id string) bool { // the others cannot be restored in stages, and are lifted afterwards
 			return !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == id && c.Staged })
 		})
 	}
 	idle := func(c Held) bool { return c.Since.IsZero() && slices.Contains(n.Lifts, c.ID) } // it restricts nobody, so it has no stages
 	if len(n.Lifts) > 0 && !staged && in.Status == StatusRecovering && !slices.ContainsFunc(f.Corrections, idle) {
-		n.Says = "give access back in stages (" + words.Command(slices.Concat([]string{"restore"}, n.Lifts, []string{"--preview"})...) + "), or at once"
+		inStages, atOnce := "give access back in stages", ", or at once"
+		preview := words.Restore.With(append(slices.Clone(n.Lifts), "--preview")...)
+		n.Says, n.TerminalSays = inStages+atOnce, inStages+" ("+preview.Command()+")"+atOnce
 	}
 	if len(n.Lifts) > 0 {
-		n.Command = words.Command(slices.Concat([]string{verb}, n.Lifts, []string{"--reason", in.ID + " is " + string(in.Status)})...)
+		n.Action = verb.On(n.Lifts[0], slices.Concat(n.Lifts[1:], []string{"--reason", in.ID + " is " + string(in.Status)})...)
 	}
 	return n, nil
 }
@@ -355,11 +353,11 @@ func (f *Facts) close(in *Incident) NextStep {
 	if in.Kind == Exercise {
 		reason = CloseExercise
 	}
-	args := []string{"incident", "close", in.ID, reason}
+	args := []string{reason}
 	for _, c := range f.Corrections {
 		if c.Stands && c.Kept && in.Kind == Real {
 			args = append(args, "--owner", c.ID+"="+in.Lead())
 		}
 	}
-	return NextStep{Command: words.Command(args...), Action: "incident.close"}
+	return newStep("incident.close", "", words.CloseIncident.On(in.ID, args...))
 }

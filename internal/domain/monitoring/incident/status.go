@@ -108,7 +108,8 @@ func (x StatusChange) now(b *Book, in *Incident, m Meta, facts func(*Incident) F
 		return wrong("contained_at", "is in the future")
 	}
 	if f := facts(in); contains(in.Status, x.To) && in.Kind == Real && !f.contained(b, in) {
-		return &Error{Code: CodeState, Field: "to", Detail: in.ID + " is not contained: no correction of it has been in force, and no decision is recorded", Hint: f.Next(b, in).Line()}
+		next := f.Next(b, in)
+		return &Error{Code: CodeState, Field: "to", Detail: in.ID + " is not contained: no correction of it has been in force, and no decision is recorded", Hint: next.Line()}
 	}
 	return nil
 }

@@ -13,27 +13,20 @@ const mostValues = 8
 // Reroute says what to do about a surface that is bypassed.
 const Reroute = "point the surface's address at a gateway, or revoke the provider's key that is used there; then probe again"
 
-// Step is what to do about a verdict that failed.
-type Step struct {
-	Says    string
-	Command string
-	Applies bool // the command applies a correction
-}
-
 // Next returns what to do about a verdict on a correction that belongs to an incident, or to none (""). For
 // one that is ineffective it is the next stronger restriction: a block of the same callers, then a stop of
 // the same models.
-func Next(c *correction.Correction, state, incident string) Step {
-	look := words.Command("probe", c.ID)
+func Next(c *correction.Correction, state, incident string) words.Step {
+	look := words.Probe.On(c.ID)
 	switch {
 	case state == Bypassed:
-		return Step{Says: Reroute, Command: look}
+		return words.Step{Says: Reroute, Action: look}
 	case state == TooWide:
-		return Step{Says: "see which callers it restricts wrongly, and where", Command: look}
+		return words.Step{Says: "see which callers it restricts wrongly, and where", Action: look}
 	case c.Mode == correction.Shadow:
-		return Step{Says: "see where it finds nothing", Command: look}
+		return words.Step{Says: "see where it finds nothing", Action: look}
 	case c.Level() >= 3:
-		return Step{Says: "no restriction is stronger: take the gateways that serve it out of service, or revoke the provider's key; this shows which", Command: look}
+		return words.Step{Says: "no restriction is stronger: take the gateways that serve it out of service, or revoke the provider's key; this shows which", Action: look}
 	}
 	s := &c.Scope
 	var called, callers []string
@@ -47,12 +40,12 @@ func Next(c *correction.Correction, state, incident string) Step {
 			*d.into = append(*d.into, d.name+"="+v)
 		}
 	}
-	step, args := Step{Says: "stop its models", Applies: true}, slices.Concat([]string{"stop"}, called)
+	step, verb, args := words.Step{Says: "stop its models"}, words.Stop, called
 	switch {
 	case len(called) > mostValues:
-		return Step{Says: "stop the models that it names", Command: words.Command("show", c.ID)}
+		return words.Step{Says: "stop the models that it names", Action: words.ShowRecord.On(c.ID)}
 	case c.Kind != correction.Access && c.Kind != correction.Stop && len(callers) > 0 && len(callers) <= mostValues:
-		step.Says, args = "block its callers", slices.Concat([]string{"block"}, callers, called)
+		step.Says, verb, args = "block its callers", words.Block, slices.Concat(callers, called)
 	case c.Params.Mode != "allow_only" && len(callers) > 0 && len(callers) <= mostValues:
 		step.Says, args = "stop the models for its callers", slices.Concat(args, callers)
 	case len(called) == 0:
@@ -64,6 +57,6 @@ func Next(c *correction.Correction, state, incident string) Step {
 	if c.Except != nil || c.Share > 0 && c.Share < 1 {
 		step.Says += ", also for those that it spares"
 	}
-	step.Command = words.Command(append(args, "--reason", c.ID+" is ineffective")...)
+	step.Action = verb.With(append(args, "--reason", c.ID+" is ineffective")...)
 	return step
 }
