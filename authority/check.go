@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // Fault is something that is wrong with a list of rules or limits.
@@ -183,7 +184,7 @@ func (r *Rule) checkDemands(add adder) {
 
 // contradicts says why two rules cannot both be met, or "".
 func contradicts(a, b *Rule) string {
-	if !overlap(a.Acts, b.Acts) || !severitiesMeet(a, b) || !kindsMeet(a.Kinds, b.Kinds) {
+	if !slicesx.Overlap(a.Acts, b.Acts) || !severitiesMeet(a, b) || !kindsMeet(a.Kinds, b.Kinds) {
 		return ""
 	}
 	if len(a.Roles) > 0 && len(b.Roles) > 0 && !SetOf(a.Roles...).Meets(SetOf(b.Roles...)) {
@@ -198,12 +199,8 @@ func contradicts(a, b *Rule) string {
 	return ""
 }
 
-func overlap[T comparable](a, b []T) bool {
-	return slices.ContainsFunc(a, func(x T) bool { return slices.Contains(b, x) })
-}
-
 func severitiesMeet(a, b *Rule) bool {
-	return len(a.Severities) == 0 || len(b.Severities) == 0 || overlap(a.Severities, b.Severities)
+	return len(a.Severities) == 0 || len(b.Severities) == 0 || slicesx.Overlap(a.Severities, b.Severities)
 }
 
 // kindsMeet reports whether both lists match some correction.

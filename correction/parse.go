@@ -7,6 +7,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/words"
 )
 
 // Parse reads one correction from strict JSON: names are case-sensitive, and it refuses unknown
@@ -125,10 +127,7 @@ func fieldPath(p jsontext.Pointer) string {
 		if b.Len() > 0 {
 			b.WriteByte('.')
 		}
-		if len(tok) > 64 {
-			tok = strings.ToValidUTF8(tok[:64], "") + "…"
-		}
-		b.WriteString(tok)
+		b.WriteString(words.Clip(tok, 64))
 	}
 	return b.String()
 }

@@ -1,6 +1,7 @@
 package correction
 
 import (
+	"cmp"
 	"math"
 	"strings"
 )
@@ -36,7 +37,7 @@ func shareLimit(share float64) uint64 {
 func inShare(id string, limit uint64, q *query) bool {
 	h := hashText(fnvOffset, drawnBy(id)) * fnvPrime // the 0x00
 	r := q.r
-	if user := first(r.Users); user != "" {
+	if user := cmp.Or(r.Users...); user != "" {
 		h = hashText(hashByte(h, 'u'), FoldUser(user)) // another spelling gives the same result
 	} else if r.Key != "" {
 		h = hashText(hashByte(h, 'k'), r.Key)

@@ -1,6 +1,7 @@
 package correction
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -28,7 +29,7 @@ var whenVars = []struct {
 	{"version", cel.StringType, func(r *Request) any { return r.Version }},
 	{"surface", cel.StringType, func(r *Request) any { return r.Surface }},
 	{"org", cel.StringType, func(r *Request) any { return r.Org }},
-	{"user", cel.StringType, func(r *Request) any { return first(r.Users) }},
+	{"user", cel.StringType, func(r *Request) any { return cmp.Or(r.Users...) }},
 	{"users", cel.ListType(cel.StringType), func(r *Request) any { return texts(r.Users) }},
 	{"key", cel.StringType, func(r *Request) any { return r.Key }},
 	{"tier", cel.StringType, func(r *Request) any { return r.Tier }},
@@ -58,15 +59,6 @@ var whenNames = func() []string {
 	}
 	return names
 }()
-
-func first(values []string) string {
-	for _, v := range values {
-		if v != "" {
-			return v
-		}
-	}
-	return ""
-}
 
 func texts(values []string) any { return types.NewStringList(types.DefaultTypeAdapter, values) }
 

@@ -93,7 +93,7 @@ func (f *Follower) loadState() {
 		if good == nil {
 			break
 		}
-		if err := replaceFile(f.path(name), good); err != nil {
+		if err := durable.WriteFile(f.path(name), good, 0o600); err != nil {
 			f.note("%s cannot be written again: %w", name, err) // a full disk must not stop a gateway
 		}
 	}
@@ -216,7 +216,7 @@ func (f *Follower) appendTail() error {
 // needed.
 func (f *Follower) writeState() error {
 	for _, name := range []string{stateFile, copyFile} {
-		if err := replaceFile(f.path(name), f.resynced); err != nil {
+		if err := durable.WriteFile(f.path(name), f.resynced, 0o600); err != nil {
 			return err
 		}
 	}
@@ -230,11 +230,6 @@ func (f *Follower) writeState() error {
 	return nil
 }
 
-// replaceFile atomically and durably replaces the contents of a file.
-func replaceFile(path string, data []byte) error {
-	return durable.WriteFile(path, data, 0o600)
-}
-
 func remove(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -246,7 +241,7 @@ func (f *Follower) emergencyPath(id string) string { return filepath.Join(f.dir,
 
 // keepEmergency writes an emergency order to disk, durably.
 func (f *Follower) keepEmergency(id string) error {
-	return replaceFile(f.emergencyPath(id), f.raw[id])
+	return durable.WriteFile(f.emergencyPath(id), f.raw[id], 0o600)
 }
 
 // forgetAdopted removes the files of emergency orders that the control plane has adopted. If a

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"andon/correction"
+	"andon/internal/lib/durable"
 )
 
 func reopen(t testing.TB, dir string) *Follower {
@@ -289,7 +290,7 @@ func TestCorruptState(t *testing.T) {
 		// A newer state was written, but its copy and the tail were not.
 		c := chain{t: t, state: want}
 		c.put("c-3")
-		if err := replaceFile(filepath.Join(dir, stateFile), sign(t, c.state, control)); err != nil {
+		if err := durable.WriteFile(filepath.Join(dir, stateFile), sign(t, c.state, control), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		f := reopen(t, dir)

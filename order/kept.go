@@ -117,7 +117,7 @@ func (f *Follower) keepForgotten() error {
 		if err := os.MkdirAll(f.path(keptDir), 0o700); err != nil {
 			return err
 		}
-		if err := replaceFile(filepath.Join(f.path(keptDir), k.Name()), data); err != nil {
+		if err := durable.WriteFile(filepath.Join(f.path(keptDir), k.Name()), data, 0o600); err != nil {
 			return err
 		}
 		if err := durable.SyncDir(f.dir); err != nil {

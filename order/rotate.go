@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/durable"
 )
 
 // TypeSuccession is the payload type of a Succession.
@@ -271,7 +273,7 @@ func (f *Follower) keepLinks() error {
 		return err
 	}
 	for _, name := range []string{linksFile, linksCopy} {
-		if err := replaceFile(f.path(name), data); err != nil {
+		if err := durable.WriteFile(f.path(name), data, 0o600); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 // Level is the severity of a finding.
@@ -253,12 +255,7 @@ func (g *gate) over(d Date) bool { return !d.IsZero() && !g.now.Before(d.AddDate
 func (g *gate) old(d Date, age time.Duration) bool { return !d.IsZero() && g.now.Sub(d.Time) > age }
 
 // few returns the names for a sentence, but only the first ones.
-func few(all []string) string {
-	if len(all) > shownNames {
-		return strings.Join(all[:shownNames], ", ") + fmt.Sprintf(" and %d more", len(all)-shownNames)
-	}
-	return strings.Join(all, ", ")
-}
+func few(all []string) string { return words.Few(all, shownNames) }
 
 // shownNames is how many names a message lists.
 const shownNames = 4

@@ -9,6 +9,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // answered is the answer of the authority rules to one case of an act.
@@ -162,7 +163,7 @@ func (g *gate) quorum(q *quorum) {
 		}
 	}
 	none := len(short) == len(proposers)
-	takes := fmt.Sprintf("to %s takes %s of %s (%s)", actText(q.act), many(q.others, "other"), strings.Join(q.approvers.Names(), " or "), few(q.rules))
+	takes := fmt.Sprintf("to %s takes %s of %s (%s)", actText(q.act), words.Plural(int64(q.others), "other"), strings.Join(q.approvers.Names(), " or "), few(q.rules))
 	g.ask(ruleNoQuorum, subject, path, none, "%s, and in total %s one of these roles", takes, holds(len(pool)))
 	if !none {
 		g.ask(ruleTightQuorum, subject, path, len(short) > 0, "%s; proposed by %s, fewer can agree", takes, few(short))
@@ -177,14 +178,6 @@ func holds(n int) string {
 		return "one person has"
 	}
 	return fmt.Sprintf("%d people have", n)
-}
-
-// many returns "1 other", "2 others".
-func many(n int, one string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %ss", n, one)
 }
 
 // holdersOf returns the names of the people with any of the roles, sorted: from their accounts

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 // verifyEvery is how long a contact counts as verified by default.
@@ -136,7 +137,7 @@ func (g *gate) terms() {
 		}
 	}
 	g.orgs(ruleNoTerms, "terms", func(o *OrgSeen) (asked, bad bool, why string) {
-		return true, !under[o.Name], "it has " + many(o.Keys, "key") + " in force, and no terms say what its agreement permits"
+		return true, !under[o.Name], "it has " + words.Plural(int64(o.Keys), "key") + " in force, and no terms say what its agreement permits"
 	})
 }
 

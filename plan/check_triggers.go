@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/signaltype"
 	"andon/trigger"
 )
@@ -141,7 +142,7 @@ func (p *Plan) misspelt(signal string) bool {
 // signalsKept returns the retention of signals.
 func (p *Plan) signalsKept() correction.Duration {
 	kept := correction.Duration(maxSignalAge)
-	if r := find(p.Retention, func(r *Retention) bool { return r.Class == "requests" }); r != nil && r.Keep > 0 {
+	if r := slicesx.FindPointer(p.Retention, func(r *Retention) bool { return r.Class == "requests" }); r != nil && r.Keep > 0 {
 		kept = min(kept, r.Keep)
 	}
 	return kept

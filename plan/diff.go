@@ -3,12 +3,14 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -126,18 +128,9 @@ func (d *differ) fields(section, name, path string, a, b map[string]any) {
 	for k := range b {
 		keys[k] = true
 	}
-	for _, k := range sorted(keys) {
+	for _, k := range slices.Sorted(maps.Keys(keys)) {
 		d.value(section, name, yamlfile.Join(path, k), a[k], b[k])
 	}
-}
-
-func sorted(m map[string]bool) []string {
-	var out []string
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
 }
 
 // value compares two values of a field.
@@ -256,7 +249,7 @@ func text(v any) string {
 	default:
 		return jsonText(v)
 	}
-	return bounded(strings.Join(strings.Fields(s), " "))
+	return words.Clip(strings.Join(strings.Fields(s), " "), maxShown)
 }
 
 func jsonText(v any) string {
@@ -264,14 +257,7 @@ func jsonText(v any) string {
 	if err != nil {
 		panic("plan: encode: " + err.Error())
 	}
-	return bounded(string(data))
-}
-
-func bounded(s string) string {
-	if len(s) > maxShown {
-		return strings.ToValidUTF8(s[:maxShown], "") + "…"
-	}
-	return s
+	return words.Clip(string(data), maxShown)
 }
 
 // Sort moves changes that loosen to the front, and otherwise keeps the order.

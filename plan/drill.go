@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -76,9 +77,9 @@ func DrillCommand(what string) string { return words.DrillAction(what).Command()
 // A drill that was never held is due from since on.
 func DrillsDue(p *Plan, held []DrillHeld, since time.Time) (out []DrillDue) {
 	for _, what := range DrillKinds {
-		d := DrillDue{What: what, Last: find(held, func(h *DrillHeld) bool { return h.What == what })}
+		d := DrillDue{What: what, Last: slicesx.FindPointer(held, func(h *DrillHeld) bool { return h.What == what })}
 		if p != nil {
-			if s := find(p.Drills, func(s *DrillSchedule) bool { return s.What == what }); s != nil {
+			if s := slicesx.FindPointer(p.Drills, func(s *DrillSchedule) bool { return s.What == what }); s != nil {
 				d.Due, d.Owner = s.due(d.Last, since), s.Owner
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/correction"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -105,7 +106,7 @@ func (fs *faults) err() error {
 
 // Near returns the name that was probably meant, or "" if none is similar.
 func Near(name string, names []string) string {
-	return yamlfile.Near(name, names)
+	return correction.Nearest(name, names)
 }
 
 // quote returns s in quotes, escaped and shortened.

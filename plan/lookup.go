@@ -5,18 +5,9 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
-
-// find returns the first entry of a section for which is returns true, or nil.
-func find[T any](list []T, is func(*T) bool) *T {
-	for i := range list {
-		if is(&list[i]) {
-			return &list[i]
-		}
-	}
-	return nil
-}
 
 // The following methods accept a nil plan, which is empty. The caller must not change what they
 // return.
@@ -28,7 +19,7 @@ func (p *Plan) Model(name string) *Model {
 	if p == nil {
 		return nil
 	}
-	return find(p.Models, func(m *Model) bool { return m.Called(name) })
+	return slicesx.FindPointer(p.Models, func(m *Model) bool { return m.Called(name) })
 }
 
 // Called reports whether a name is the model's own or that of one of its derivatives.
@@ -57,7 +48,7 @@ func (p *Plan) Surface(name string) *Surface {
 	if p == nil {
 		return nil
 	}
-	return find(p.Surfaces, func(s *Surface) bool { return s.Name == name })
+	return slicesx.FindPointer(p.Surfaces, func(s *Surface) bool { return s.Name == name })
 }
 
 // Partner returns the partner with this name, or nil.
@@ -65,7 +56,7 @@ func (p *Plan) Partner(name string) *Partner {
 	if p == nil {
 		return nil
 	}
-	return find(p.Partners, func(s *Partner) bool { return s.Name == name })
+	return slicesx.FindPointer(p.Partners, func(s *Partner) bool { return s.Name == name })
 }
 
 // Threat returns the threat with this name, or nil.
@@ -73,7 +64,7 @@ func (p *Plan) Threat(name string) *Threat {
 	if p == nil {
 		return nil
 	}
-	return find(p.Threats, func(t *Threat) bool { return t.Name == name })
+	return slicesx.FindPointer(p.Threats, func(t *Threat) bool { return t.Name == name })
 }
 
 // Trigger returns the trigger with this name, or nil.
@@ -81,7 +72,7 @@ func (p *Plan) Trigger(name string) *Trigger {
 	if p == nil {
 		return nil
 	}
-	return find(p.Triggers, func(t *Trigger) bool { return t.Name == name })
+	return slicesx.FindPointer(p.Triggers, func(t *Trigger) bool { return t.Name == name })
 }
 
 // Playbook returns the playbook with this name, or nil.
@@ -89,7 +80,7 @@ func (p *Plan) Playbook(name string) *playbook.Playbook {
 	if p == nil {
 		return nil
 	}
-	return find(p.Playbooks, func(b *playbook.Playbook) bool { return b.Name == name })
+	return slicesx.FindPointer(p.Playbooks, func(b *playbook.Playbook) bool { return b.Name == name })
 }
 
 // Fallback returns the fallback with this name; nil for "" and "none".
@@ -97,7 +88,7 @@ func (p *Plan) Fallback(name string) *Fallback {
 	if p == nil {
 		return nil
 	}
-	return find(p.Fallbacks, func(f *Fallback) bool { return f.Name == name })
+	return slicesx.FindPointer(p.Fallbacks, func(f *Fallback) bool { return f.Name == name })
 }
 
 // Team returns the team with this name, or nil.
@@ -105,7 +96,7 @@ func (p *Plan) Team(name string) *Team {
 	if p == nil {
 		return nil
 	}
-	return find(p.Teams, func(t *Team) bool { return t.Name == name })
+	return slicesx.FindPointer(p.Teams, func(t *Team) bool { return t.Name == name })
 }
 
 // Contact returns the contact with this name, or nil.
@@ -113,7 +104,7 @@ func (p *Plan) Contact(name string) *Contact {
 	if p == nil {
 		return nil
 	}
-	return find(p.Contacts, func(c *Contact) bool { return c.Name == name })
+	return slicesx.FindPointer(p.Contacts, func(c *Contact) bool { return c.Name == name })
 }
 
 // Dependant returns the dependent system with this name, or nil.
@@ -121,7 +112,7 @@ func (p *Plan) Dependant(name string) *Dependant {
 	if p == nil {
 		return nil
 	}
-	return find(p.Dependants, func(d *Dependant) bool { return d.Name == name })
+	return slicesx.FindPointer(p.Dependants, func(d *Dependant) bool { return d.Name == name })
 }
 
 // FallbackOf returns the fallback of a model; nil if it has none or the plan does not define
@@ -163,7 +154,7 @@ func (p *Plan) TermsOf(org string) *Terms {
 	if p == nil {
 		return nil
 	}
-	return find(p.Terms, func(t *Terms) bool { return slices.Contains(t.Orgs, org) })
+	return slicesx.FindPointer(p.Terms, func(t *Terms) bool { return slices.Contains(t.Orgs, org) })
 }
 
 // Says returns what the terms say about a correction: the first clause that matches, or else
@@ -182,5 +173,5 @@ func (p *Plan) RetentionOf(class string) *Retention {
 	if p == nil {
 		return nil
 	}
-	return find(p.Retention, func(r *Retention) bool { return r.Class == class })
+	return slicesx.FindPointer(p.Retention, func(r *Retention) bool { return r.Class == class })
 }

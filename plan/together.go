@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/authority"
+	"andon/internal/lib/words"
 )
 
 // Together says what counts where several rules of authority apply.
@@ -35,7 +36,7 @@ func (g *gate) merged() []Together {
 
 // together says what an answer takes, and which rules its values are from.
 func together(a *authority.Answer, from authority.Sources) string {
-	text := fmt.Sprintf("%s of %s within %s, else it %ss", many(a.Approvals, "other"), strings.Join(authority.SetOf(a.Approvers...).Names(), " or "), a.Within, a.Then)
+	text := fmt.Sprintf("%s of %s within %s, else it %ss", words.Plural(int64(a.Approvals), "other"), strings.Join(authority.SetOf(a.Approvers...).Names(), " or "), a.Within, a.Then)
 	var rules []string
 	values := map[string][]string{}
 	for _, x := range [][2]string{{"number", from.Approvals}, {"roles", from.Approvers}, {"time", from.Within}, {"what then", from.Then}} {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 	"andon/signaltype"
 	"andon/trigger"
@@ -97,7 +98,7 @@ func (p *Plan) SignalType(name string) (signaltype.Type, bool) {
 	if p == nil {
 		return t, known
 	}
-	own := find(p.Signals, func(s *SignalType) bool { return s.Name == name })
+	own := slicesx.FindPointer(p.Signals, func(s *SignalType) bool { return s.Name == name })
 	if own == nil {
 		return t, known
 	}
@@ -187,7 +188,7 @@ func lackingVar(pb *playbook.Playbook, who trigger.Subject) string {
 	vars := TriggerVars(pb, who)
 	for i := range pb.StopGap.Corrections {
 		for _, name := range playbook.Unfilled(&pb.StopGap.Corrections[i]) {
-			if v := find(pb.Vars, func(v *playbook.Var) bool { return v.Name == name }); vars[name] == "" && (v == nil || v.Default == "") {
+			if v := slicesx.FindPointer(pb.Vars, func(v *playbook.Var) bool { return v.Name == name }); vars[name] == "" && (v == nil || v.Default == "") {
 				return name
 			}
 		}

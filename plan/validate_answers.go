@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -70,8 +71,8 @@ func (c *checker) signal(path, s string) {
 
 func (c *checker) playbooks() {
 	c.entries("playbooks", len(c.p.Playbooks), func(i int) string { return c.p.Playbooks[i].Name })
-	known := playbook.Known{Models: c.p.ModelNames(), Teams: slices.Concat(keys(c.names["teams"]), authority.All.Names()),
-		Contacts: slices.Concat(keys(c.names["contacts"]), keys(c.names["dependants"]), keys(c.names["partners"]), notice.Addressable), Threats: keys(c.names["threats"])}
+	known := playbook.Known{Models: c.p.ModelNames(), Teams: slices.Concat(slices.Sorted(maps.Keys(c.names["teams"])), authority.All.Names()),
+		Contacts: slices.Concat(slices.Sorted(maps.Keys(c.names["contacts"])), slices.Sorted(maps.Keys(c.names["dependants"])), slices.Sorted(maps.Keys(c.names["partners"])), notice.Addressable), Threats: slices.Sorted(maps.Keys(c.names["threats"]))}
 	slices.Sort(known.Contacts)
 	for i := range c.p.Playbooks {
 		if c.full() {
@@ -149,13 +150,4 @@ func (c *checker) version(path, version string, models []string) {
 		known = slices.Compact(known)
 		c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(version) + " is not a version of these models in the plan", Allowed: known, meant: version})
 	}
-}
-
-func keys(m map[string]bool) []string {
-	out := make([]string, 0, len(m))
-	for k := range m {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
 }

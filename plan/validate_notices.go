@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
 )
 
 // contactAudiences lists the audiences that a contact can name. The others follow from the plan.
@@ -86,7 +87,7 @@ func (p *Plan) Template(audience, kind string) *Template {
 	if p == nil {
 		return nil
 	}
-	return find(p.Templates, func(t *Template) bool { return t.Audience == audience && t.Kind == kind })
+	return slicesx.FindPointer(p.Templates, func(t *Template) bool { return t.Audience == audience && t.Kind == kind })
 }
 
 // Audiences returns the audience of each contact. One that is in several belongs to the strictest.

@@ -11,6 +11,8 @@ import (
 	_ "time/tzdata" // so that time zones do not depend on the machine
 
 	"andon/authority"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Days lists the names of the days in shifts; "daily" means all of them.
@@ -218,14 +220,6 @@ func (c *checker) staffed(i int, r *authority.Rule) {
 		most = max(most, n)
 	}
 	if most < r.Approvals {
-		c.wrong(at("authority", i, "approvals"), fmt.Sprintf("takes %s with the role %s, but there are only %d: people cannot approve their own acts", many(r.Approvals, "other"), roleNames(approvers), most))
+		c.wrong(at("authority", i, "approvals"), fmt.Sprintf("takes %s with the role %s, but there are only %d: people cannot approve their own acts", words.Plural(int64(r.Approvals), "other"), strings.Join(slicesx.Strings(approvers), " or "), most))
 	}
-}
-
-func roleNames(roles []authority.Role) string {
-	var out []string
-	for _, r := range roles {
-		out = append(out, string(r))
-	}
-	return strings.Join(out, " or ")
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"andon/internal/lib/timex"
 )
 
 // Event is one server-sent event of /api/v1/events.
@@ -37,10 +39,8 @@ func (c *Client) Events(ctx context.Context, last string, fn func(Event) error, 
 			return err
 		}
 		lost(err)
-		select {
-		case <-ctx.Done():
+		if timex.Sleep(ctx, pause) != nil {
 			return nil
-		case <-time.After(pause):
 		}
 	}
 }

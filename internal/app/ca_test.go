@@ -18,6 +18,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/durable"
 )
 
 // site is a control plane with TLS on every listener, as `andon control` runs it.
@@ -148,7 +149,7 @@ func TestAnotherAuthorityTakesThePlace(t *testing.T) {
 	crt := s.cfg.Layout().CA() + ".crt"
 	old := filepath.Join(t.TempDir(), "old.crt")
 	pool := s.a.ca.PEM()
-	if err := credential.WriteFile(old, pool, 0o644); err != nil {
+	if err := durable.WriteFile(old, pool, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	here, away := t.TempDir(), t.TempDir()

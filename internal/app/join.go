@@ -19,6 +19,7 @@ import (
 
 	"andon/internal/gateway/record"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/timex"
 )
 
 // Times for a gateway that joins a control plane.
@@ -124,10 +125,8 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 			return nil, fmt.Errorf("join %s: %w", t.Control, err)
 		}
 		a.log.Warn("cannot reach the control plane to join: trying again", "error", err)
-		select {
-		case <-ctx.Done():
+		if timex.Sleep(ctx, joinAgain) != nil {
 			return nil, fmt.Errorf("join %s: %w", t.Control, err)
-		case <-time.After(joinAgain):
 		}
 	}
 }
@@ -162,10 +161,8 @@ func (a *App) keepJoined(ctx context.Context) {
 			a.log.Warn("cannot ask the control plane for certificates: trying again", "ends", cert.Leaf.NotAfter, "error", err)
 			said = err.Error()
 		}
-		select {
-		case <-ctx.Done():
+		if timex.Sleep(ctx, renewLook) != nil {
 			return
-		case <-time.After(renewLook):
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"andon/api"
 	"andon/internal/lib/words"
@@ -234,7 +233,7 @@ func (s *site) trafficFunctions() template.FuncMap {
 		"outcomes": func() []string { return append([]string{"not_served"}, order.Outcomes...) },
 		"took":     func(ms int64) string { return words.Span(time.Duration(ms) * time.Millisecond) },
 		"second":   func(t time.Time) string { return second(t, s.Now()) },
-		"cut":      func(n int, text string) string { return cut(text, n) },
+		"cut":      func(n int, text string) string { return words.Shorten(text, n) },
 	}
 }
 
@@ -245,14 +244,6 @@ func second(t, now time.Time) string {
 		return t.Format("15:04:05")
 	}
 	return t.Format("2 Jan 15:04:05")
-}
-
-// cut shortens a text to at most n characters.
-func cut(text string, n int) string {
-	if utf8.RuneCountInString(text) <= n {
-		return text
-	}
-	return string([]rune(text)[:n-1]) + "…"
 }
 
 // lack is what an answer lacks for one reason.

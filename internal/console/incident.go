@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
 
 // timelineShown is how many entries of a timeline the incident's page has.
@@ -143,10 +144,12 @@ func (d *incidentData) Stands() bool {
 // What the forms offer.
 
 // Severities returns the severities, the worst first.
-func (d *incidentData) Severities() []string { return texts(incident.Severities) }
+func (d *incidentData) Severities() []string { return slicesx.Strings(incident.Severities) }
 
 // Harms returns the kinds of harm, after none.
-func (d *incidentData) Harms() []string { return append([]string{""}, texts(incident.Harms)...) }
+func (d *incidentData) Harms() []string {
+	return append([]string{""}, slicesx.Strings(incident.Harms)...)
+}
 
 // Certainty returns how certain a fact can be.
 func (d *incidentData) Certainty() []string {
@@ -154,10 +157,10 @@ func (d *incidentData) Certainty() []string {
 }
 
 // RoleNames returns the roles in an incident.
-func (d *incidentData) RoleNames() []string { return texts(incident.Roles) }
+func (d *incidentData) RoleNames() []string { return slicesx.Strings(incident.Roles) }
 
 // Labels returns the labels that say how far it may be passed on.
-func (d *incidentData) Labels() []string { return texts(incident.TLPs) }
+func (d *incidentData) Labels() []string { return slicesx.Strings(incident.TLPs) }
 
 // TimeNames returns the times that can be recorded.
 func (d *incidentData) TimeNames() []string { return incident.TimeNames }
@@ -168,12 +171,4 @@ func (d *incidentData) Closings() []string {
 		return []string{incident.CloseExercise}
 	}
 	return slices.DeleteFunc(slices.Clone(incident.Closings), func(r string) bool { return r == incident.CloseExercise })
-}
-
-func texts[S ~string](all []S) []string {
-	out := make([]string, len(all))
-	for i, s := range all {
-		out[i] = string(s)
-	}
-	return out
 }

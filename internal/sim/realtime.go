@@ -8,11 +8,12 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/coder/websocket"
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/timex"
 )
 
 // OpenAI's realtime sessions, https://platform.openai.com/docs/guides/realtime, over a
@@ -349,12 +350,7 @@ func (r *realtime) speak(ctx context.Context, a *answer, aloud bool) {
 			return
 		}
 		if pause += a.dir.Interval; pause > 0 {
-			t := time.NewTimer(pause)
-			select {
-			case <-t.C:
-			case <-ctx.Done():
-			}
-			t.Stop()
+			_ = timex.Sleep(ctx, pause)
 		}
 		if pause = 0; ctx.Err() != nil {
 			status, n = "cancelled", i

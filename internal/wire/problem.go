@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"strings"
@@ -58,7 +59,7 @@ func (p *Problem) Message() string {
 		}
 	}
 	if p.CorrectionID != "" {
-		what := firstOf(p.Command, p.Kind)
+		what := cmp.Or(p.Command, p.Kind)
 		if p.Scope != "" {
 			what = join(what, ": ", bound(p.Scope, shortText))
 		}
@@ -81,7 +82,7 @@ func (p *Problem) Message() string {
 			say("The model ", bound(p.Fallback, shortText), " may serve instead.")
 		}
 	} else {
-		say(sentence(join(p.Param, ": ", firstOf(p.Detail, p.Title, p.Code))))
+		say(sentence(join(p.Param, ": ", cmp.Or(p.Detail, p.Title, p.Code))))
 	}
 	switch {
 	case p.RetryAfter > time.Minute && !p.Retry && p.Status == 429:
@@ -194,13 +195,4 @@ func sentence(s string) string {
 		return s
 	}
 	return s + "."
-}
-
-func firstOf(list ...string) string {
-	for _, s := range list {
-		if s != "" {
-			return s
-		}
-	}
-	return ""
 }

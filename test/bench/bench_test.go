@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/words"
 )
 
 func TestEventsAreCountedHoweverTheyAreCut(t *testing.T) {
@@ -47,8 +48,8 @@ func TestNumbersAreWritten(t *testing.T) {
 		}
 	}
 	for v, want := range map[int64]string{0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", -100: "-100"} {
-		if got := thousands(v); got != want {
-			t.Errorf("thousands(%d) = %q, want %q", v, got, want)
+		if got := words.Number(v); got != want {
+			t.Errorf("words.Number(%d) = %q, want %q", v, got, want)
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/words"
 )
 
 // timed is one call: when it started and how long it took.
@@ -209,7 +211,7 @@ func listRow(b *bench) (*result, error) {
 		fetching = append(fetching, k.between(r.taken, r.held.Add(afterSwap))...)
 	}
 	each := (float64(loaded.Heap) - float64(idle.Heap)) / float64(n)
-	list := "a list of " + thousands(int64(n)) + " ids"
+	list := "a list of " + words.Number(int64(n)) + " ids"
 	r := &result{detail: "Small calls of one caller while the gateway fetches the list and swaps it in; each round replaces all ids. The only correction in force blocks the list. " +
 		"The target includes at most 16 bytes of heap for an id, and less than 10 s until the list is in force."}
 	const yardstick = "p99 before"

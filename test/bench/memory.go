@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 // memoryRow holds many live streams and measures how much resident memory each costs the proxy.
@@ -31,7 +33,7 @@ func memoryRow(b *bench) (*result, error) {
 		r.detail += parts
 		b.tick()
 	}
-	r.detail = fmt.Sprintf("Growth of resident memory with %s streams, without the kernel's socket buffers; 1 KB is 1,000 bytes.", thousands(int64(n))) + r.detail
+	r.detail = fmt.Sprintf("Growth of resident memory with %s streams, without the kernel's socket buffers; 1 KB is 1,000 bytes.", words.Number(int64(n))) + r.detail
 	r.add(figure{what: "memory of a live stream", unit: size, of: each, peer: nginx, bound: 1.5})
 	return r, nil
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"andon/internal/app/config"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 	"andon/test/bench/years"
@@ -137,7 +138,7 @@ func startupRow(b *bench) (*result, error) {
 		return nil, err
 	}
 	r := &result{detail: fmt.Sprintf("The ledger is generated: %s incidents with %s entries, %s of SQLite. `andon control` reads all of it before it answers at `/healthz`, and then has %s of resident memory.",
-		thousands(int64(rec.incidents)), thousands(int64(rec.entries)), size(float64(rec.bytes)), size(float64(resident)))}
+		words.Number(int64(rec.incidents)), words.Number(int64(rec.entries)), size(float64(rec.bytes)), size(float64(resident)))}
 	r.add(figure{what: "start of the control plane on a large ledger", unit: nanoseconds, of: beside(median(took), ledgerWalk, rec.walking(speed)), peer: ledgerWalk, bound: 12})
 	return r, nil
 }

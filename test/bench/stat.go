@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 // quantile returns the q-quantile of vs by the nearest-rank method, or zero if vs is empty.
@@ -33,19 +35,11 @@ func digits(v float64) string {
 	a := max(v, -v)
 	switch {
 	case a >= 100:
-		return thousands(int64(math.Round(v)))
+		return words.Number(int64(math.Round(v)))
 	case a >= 10:
 		return fmt.Sprintf("%.1f", v)
 	case a >= 1:
 		return fmt.Sprintf("%.2f", v)
 	}
 	return fmt.Sprintf("%.3f", v)
-}
-
-func thousands(n int64) string {
-	s := fmt.Sprint(n)
-	for i := len(s) - 3; i > 0 && s[i-1] != '-'; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 const stopOrder = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"benchmark"}`
@@ -117,7 +119,7 @@ func (b *bench) stops(n, gateways int, interval time.Duration, rounds int, bound
 	for _, s := range stoppers {
 		read[s.name], closed[s.name] = float64(median(s.read)), float64(median(s.drained))
 	}
-	what := fmt.Sprintf("stop of %s streams", thousands(int64(n)))
+	what := fmt.Sprintf("stop of %s streams", words.Number(int64(n)))
 	r := &result{detail: "From sending the command until the client has read the end. Andon gets a stop of level L3 over the API, and every stream must end with the typed error. " +
 		"HAProxy gets `shutdown sessions server` over its socket, and closes the connections."}
 	if gateways > 1 {

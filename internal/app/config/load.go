@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/correction"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -125,7 +126,7 @@ func (c *Config) overlay(o Options) (errs []error) {
 	for _, path := range slices.Sorted(maps.Keys(o.Flags)) {
 		flag := cmp.Or(o.Names[path], "--set "+path)
 		if _, ok := known[path]; !ok {
-			errs = append(errs, &yamlfile.Fault{Position: yamlfile.Position{File: flag}, Path: path, Detail: "no such value", Allowed: paths, Near: yamlfile.Near(path, paths)})
+			errs = append(errs, &yamlfile.Fault{Position: yamlfile.Position{File: flag}, Path: path, Detail: "no such value", Allowed: paths, Near: correction.Nearest(path, paths)})
 			continue
 		}
 		put(path, "flag "+flag, flag, o.Flags[path])

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"andon/correction"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/yamlfile"
 )
@@ -76,6 +77,6 @@ func (c *Config) stray(environ []string, read map[string]bool) {
 	slices.Sort(names)
 	for _, name := range names {
 		c.strays = append(c.strays, &yamlfile.Fault{Position: yamlfile.Position{File: "environment " + name},
-			Detail: "has no effect: there is no such variable", Near: yamlfile.Near(name, known)})
+			Detail: "has no effect: there is no such variable", Near: correction.Nearest(name, known)})
 	}
 }

@@ -3,6 +3,7 @@ package setup
 //go:generate go test -vet=off -run TestExampleIsFromTheTemplate -update .
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -60,7 +61,7 @@ func (f *File) String() string {
 	for _, n := range f.Notes {
 		b.WriteString("#\n# " + strings.ReplaceAll(n, "\n", "\n# ") + "\n")
 	}
-	fmt.Fprintf(&b, "\ndata: %-28s # the ledger, keys and the last orders: keep it, and back it up\n", scalar(or(f.Data, "./andon-data")))
+	fmt.Fprintf(&b, "\ndata: %-28s # the ledger, keys and the last orders: keep it, and back it up\n", scalar(cmp.Or(f.Data, "./andon-data")))
 	simulated := len(f.Upstreams) == 0
 	if f.Gateway == "" {
 		b.WriteString(control)
@@ -73,7 +74,7 @@ func (f *File) String() string {
 }
 
 func (f *File) gateway(b *strings.Builder, simulated bool) {
-	fmt.Fprintf(b, "\ngateway:\n  name: %-26s # unique among the gateways of one control plane\n", scalar(or(f.Gateway, "gw-1")))
+	fmt.Fprintf(b, "\ngateway:\n  name: %-26s # unique among the gateways of one control plane\n", scalar(cmp.Or(f.Gateway, "gw-1")))
 	b.WriteString(listeners)
 	if f.Gateway != "" {
 		b.WriteString(joined)
@@ -174,10 +175,3 @@ func scalar(s string) string {
 
 // quote writes a text in quotes. Variables in it stay variables.
 func quote(s string) string { return strconv.Quote(s) }
-
-func or(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
-}

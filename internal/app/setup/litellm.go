@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -176,7 +177,7 @@ func (c *conversion) models(in *liteLLM) {
 		if name != m.Name {
 			one.UpstreamModel = name
 		}
-		one.Price = price(or(p.Input, m.Info.Input), or(p.Output, m.Info.Output))
+		one.Price = price(cmp.Or(p.Input, m.Info.Input), cmp.Or(p.Output, m.Info.Output))
 		c.add(one, at)
 	}
 }
@@ -224,14 +225,14 @@ func (c *conversion) upstream(at, kind, base, key string) (name, why string) {
 	case known:
 		i := slices.IndexFunc(Providers, func(p Provider) bool { return p.Name == own.provider })
 		if u.BaseURL == "" {
-			u.Name, u.BaseURL = own.provider, or(own.base, Providers[i].BaseURL)
+			u.Name, u.BaseURL = own.provider, cmp.Or(own.base, Providers[i].BaseURL)
 		}
 		variable = Providers[i].Variables[0]
 		if key == "" && base == "" {
 			key = "os.environ/" + variable
 		}
-	case server && or(u.BaseURL, usual) != "":
-		u.BaseURL = or(u.BaseURL, usual)
+	case server && cmp.Or(u.BaseURL, usual) != "":
+		u.BaseURL = cmp.Or(u.BaseURL, usual)
 		if m := ofResource.FindStringSubmatch(u.BaseURL); m != nil { // without the path of a deployment
 			u.Name, u.BaseURL = m[2], m[1]
 		}

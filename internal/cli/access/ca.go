@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,6 +13,8 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/durable"
+	"andon/internal/lib/words"
 )
 
 func (c *command) caCmds() []*cobra.Command {
@@ -39,7 +40,7 @@ func (c *command) caShowCmd() *cobra.Command {
 			if _, err := credential.ReadCertificates([]byte(list.Believed)); err != nil {
 				return fmt.Errorf("read authorities: %w", err)
 			}
-			if err := credential.WriteFile(file, []byte(list.Believed), 0o644); err != nil {
+			if err := durable.WriteFile(file, []byte(list.Believed), 0o644); err != nil {
 				return err
 			}
 			if c.Output != "json" {
@@ -137,7 +138,7 @@ func (c *command) authority(ctx context.Context, method, path string, body any) 
 			c.Printf("%s is withdrawn %s, if nothing depends on it by then\n", short16(a.Fingerprint), term.Until(a.WithdrawAfter, c.Now()))
 		}
 		if on := append(a.Gateways, a.Tokens...); len(on) > 0 {
-			c.Printf("depend on %s: %s\n", short16(a.Fingerprint), someOf(on, 20))
+			c.Printf("depend on %s: %s\n", short16(a.Fingerprint), words.Few(on, 20))
 		}
 	}
 	for _, l := range list.Listeners {
@@ -147,11 +148,3 @@ func (c *command) authority(ctx context.Context, method, path string, body any) 
 }
 
 func short16(s string) string { return s[:min(16, len(s))] }
-
-func someOf(names []string, n int) string {
-	text := strings.Join(names[:min(n, len(names))], ", ")
-	if more := len(names) - n; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/timex"
 )
 
 // carriedWait is how long andon approve waits until an approved command is enforced.
@@ -38,10 +39,8 @@ func (c *command) settleAct(ctx context.Context, a *term.Act) error {
 				deadline = soon
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(pause):
+		if err := timex.Sleep(ctx, pause); err != nil {
+			return err
 		}
 		var now term.Act
 		if err := cl.Do(ctx, http.MethodGet, "/approvals/"+url.PathEscape(a.ID), nil, nil, &now); err != nil {

@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 )
 
 func (c *command) signingCmds() []*cobra.Command {
@@ -133,10 +134,8 @@ func (c *command) rotate(cmd *cobra.Command, to, reason string) error {
 		if len(list.Behind) == 0 {
 			break
 		}
-		select {
-		case <-cmd.Context().Done():
-			return cmd.Context().Err()
-		case <-time.After(100 * time.Millisecond):
+		if err := timex.Sleep(cmd.Context(), 100*time.Millisecond); err != nil {
+			return err
 		}
 		list = api.SigningKeyList{}
 		if err := cl.Do(cmd.Context(), http.MethodGet, "/signing-keys", nil, nil, &list); err != nil {
@@ -152,11 +151,8 @@ func (c *command) rotate(cmd *cobra.Command, to, reason string) error {
 // following describes how many gateways trust the current key, and names those that do not.
 func following(l *api.SigningKeyList) string {
 	text := fmt.Sprintf("%d of %d gateways trust the current key", len(l.Following), len(l.Following)+len(l.Behind))
-	if n := len(l.Behind); n > 0 {
-		text += "; not yet: " + strings.Join(l.Behind[:min(n, 10)], ", ")
-		if n > 10 {
-			text += fmt.Sprintf(" and %d more", n-10)
-		}
+	if len(l.Behind) > 0 {
+		text += "; not yet: " + words.Few(l.Behind, 10)
 	}
 	return text
 }

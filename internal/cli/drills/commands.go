@@ -19,6 +19,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/timex"
 	"andon/plan"
 )
 
@@ -93,22 +94,13 @@ func (c *command) follow(ctx context.Context, a *answer, pace time.Duration, see
 		if seen(&a.Drill); a.State != drill.Running {
 			return a, nil
 		}
-		err := pause(ctx, pace)
+		err := timex.Sleep(ctx, pace)
 		if err == nil {
 			a, err = c.ask(ctx, http.MethodGet, "/drills/"+id, nil)
 		}
 		if err != nil {
 			return nil, term.WithHint(err, "the drill does not depend on this command: andon drill show "+id+", or andon drill end "+id)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"andon/internal/app/running"
 	"andon/internal/cli/term"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/timex"
 	"andon/plan"
 )
 
@@ -216,7 +217,7 @@ func (l *loss) await(ctx context.Context, patience time.Duration, left func(now 
 		if time.Since(began) > patience {
 			return 0, fmt.Errorf("%s after %s", what, term.Span(patience))
 		}
-		if err := pause(ctx, lookPace); err != nil {
+		if err := timex.Sleep(ctx, lookPace); err != nil {
 			return 0, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
 
@@ -107,7 +108,7 @@ func (c *command) printPlan(p *plan.Plan) {
 	rows = [][]string{{"RULE", "ACTS", "IF", "WHO", "TAKES"}}
 	for i := range p.Authority {
 		r := &p.Authority[i]
-		rows = append(rows, []string{r.Name, actNames(r.Acts), term.Dash(ruleIf(r)), roleNames(r.Roles), ruleTakes(r)})
+		rows = append(rows, []string{r.Name, strings.Join(slicesx.Strings(r.Acts), " "), term.Dash(ruleIf(r)), roleNames(r.Roles), ruleTakes(r)})
 	}
 	list("authority", rows)
 	rows = [][]string{{"ROSTER", "TEAM", "ROLE", "TIME ZONE", "SHIFTS"}}
@@ -142,14 +143,6 @@ func first(names []string, most int) string {
 		return strings.Join(names[:most], " ") + " +" + strconv.Itoa(len(names)-most)
 	}
 	return strings.Join(names, " ")
-}
-
-func actNames(acts []authority.Act) string {
-	var out []string
-	for _, a := range acts {
-		out = append(out, string(a))
-	}
-	return strings.Join(out, " ")
 }
 
 func roleNames(roles []authority.Role) string {

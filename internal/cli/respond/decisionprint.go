@@ -1,6 +1,7 @@
 package respond
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -57,7 +58,7 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 			case d.Overdue:
 				state = "OVERDUE"
 			}
-			rows = append(rows, []string{d.ID, state, or(d.Incident, "-"), c.Titled(d.Question, 40, d.Exercise), c.Cut(what, 32), when})
+			rows = append(rows, []string{d.ID, state, cmp.Or(d.Incident, "-"), c.Titled(d.Question, 40, d.Exercise), c.Cut(what, 32), when})
 		}
 		term.Table(c.Stdout, rows)
 	}
@@ -80,16 +81,9 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 		for n, o := range x.Options {
 			options = append(options, strconv.Itoa(n+1)+" "+o)
 		}
-		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon decide do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), or(x.Default, "none"), term.Until(x.Due, c.Now()), late, x.ID)
+		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon decide do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), cmp.Or(x.Default, "none"), term.Until(x.Due, c.Now()), late, x.ID)
 	}
 	return nil
-}
-
-func or(s, without string) string {
-	if s == "" {
-		return without
-	}
-	return s
 }
 
 // printQuestion prints a decision: the deadline, the options with what each needs, and the

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) muteCmds() []*cobra.Command {
@@ -118,14 +119,10 @@ func mutePreview(p *api.MutePreview) string {
 
 // listed returns the first ten ids after a colon; "" if there are none.
 func listed(ids []string) string {
-	const most = 10
-	switch {
-	case len(ids) == 0:
+	if len(ids) == 0 {
 		return ""
-	case len(ids) > most:
-		return ": " + strings.Join(ids[:most], ", ") + " and " + strconv.Itoa(len(ids)-most) + " more"
 	}
-	return ": " + strings.Join(ids, ", ")
+	return ": " + words.Few(ids, 10)
 }
 
 func (c *command) muteListCmd(use string) *cobra.Command {

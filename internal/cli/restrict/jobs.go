@@ -14,6 +14,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -98,10 +99,8 @@ func (c *command) worksAfter(ctx context.Context, cl *term.Client, v *api.Correc
 		if list.Answered == list.Points && list.Revision >= v.Revision && list.Stops[order.StopPending] == 0 || !time.Now().Before(deadline) {
 			break
 		}
-		select {
-		case <-ctx.Done():
+		if timex.Sleep(ctx, min(pause, time.Until(deadline))) != nil {
 			return
-		case <-time.After(min(pause, time.Until(deadline))):
 		}
 	}
 	if list.Answered < list.Points {

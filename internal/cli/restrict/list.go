@@ -14,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
 
@@ -83,11 +84,9 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 	pause := 5 * time.Millisecond
 	for len(pendingPoints(v)) > 0 && time.Now().Before(deadline) {
 		ticker.tick(strings.Join(pendingPoints(v), ", "))
-		select {
-		case <-ctx.Done():
+		if err := timex.Sleep(ctx, min(pause, time.Until(deadline))); err != nil {
 			ticker.end()
-			return fmt.Errorf("wait for the gateways (the list was taken): %w", ctx.Err())
-		case <-time.After(min(pause, time.Until(deadline))):
+			return fmt.Errorf("wait for the gateways (the list was taken): %w", err)
 		}
 		pause = min(2*pause, 200*time.Millisecond)
 		var now api.List

@@ -70,13 +70,7 @@ func Table(w io.Writer, rows [][]string) {
 }
 
 // Shorten cuts a text to at most n characters.
-func Shorten(s string, n int) string {
-	if utf8.RuneCountInString(s) <= n {
-		return s
-	}
-	r := []rune(s)
-	return string(r[:n-1]) + "…"
-}
+func Shorten(s string, n int) string { return words.Shorten(s, n) }
 
 // Cut shortens a text for a table on a terminal. Output to a file or pipe is not cut, since the
 // reader could not get the rest.

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/lib/timex"
 )
 
 // Outcome is what Settle prints about an accepted command.
@@ -62,10 +63,8 @@ func Await(ctx context.Context, cl *Client, path string, deadline time.Time, fre
 		if !hope || !time.Now().Before(deadline) {
 			return pending, hope, nil
 		}
-		select {
-		case <-ctx.Done():
-			return nil, false, ctx.Err()
-		case <-time.After(min(pause, time.Until(deadline))):
+		if err := timex.Sleep(ctx, min(pause, time.Until(deadline))); err != nil {
+			return nil, false, err
 		}
 		pause = min(2*pause, 100*time.Millisecond)
 	}

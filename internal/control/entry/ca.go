@@ -1,9 +1,9 @@
 package entry
 
 import (
-	"fmt"
-	"strings"
 	"time"
+
+	"andon/internal/lib/words"
 )
 
 const (
@@ -87,9 +87,4 @@ const MaxCANames = 20
 func ShortPrint(p string) string { return p[:min(len(p), 16)] }
 
 // FewNames lists the first names and how many more there are.
-func FewNames(names []string) string {
-	if n := len(names); n > MaxCANames {
-		return strings.Join(names[:MaxCANames], ", ") + fmt.Sprintf(" and %d more", n-MaxCANames)
-	}
-	return strings.Join(names, ", ")
-}
+func FewNames(names []string) string { return words.Few(names, MaxCANames) }

@@ -1,12 +1,13 @@
 package entry
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // TypeReminded tells operators what they should look at. It changes nothing else.
@@ -83,8 +84,8 @@ func (b RemindedBody) Text() string {
 	add("ends soon: ", ending)
 	add("ended: ", b.Ended)
 	add("to be ratified: ", b.Ratify)
-	add("overdue: ", each(b.Overdue, ItemWords))
-	add("still overdue: ", each(b.Still, ItemWords))
+	add("overdue: ", slicesx.Map(b.Overdue, ItemWords))
+	add("still overdue: ", slicesx.Map(b.Still, ItemWords))
 	return strings.Join(parts, "; ") + b.Whom(func(id string) string { return id }, slices.Concat(b.Overdue, b.Still)...)
 }
 
@@ -103,19 +104,5 @@ func ItemWords(item string) string {
 	return item
 }
 
-func each(items []string, f func(string) string) (out []string) {
-	for _, x := range items {
-		out = append(out, f(x))
-	}
-	return out
-}
-
 // Few lists the first items, and the number of the others.
-func Few(items []string) string {
-	const most = 5
-	text := strings.Join(items[:min(len(items), most)], ", ")
-	if more := len(items) - most; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}
+func Few(items []string) string { return words.Few(items, 5) }

@@ -91,10 +91,7 @@ func (b AlertOffBody) Text() string {
 
 // Text describes the problem.
 func (b GatewayBody) Text() string {
-	who := strings.Join(b.Gateways[:min(3, len(b.Gateways))], ", ")
-	if more := len(b.Gateways) - 3; more > 0 {
-		who += fmt.Sprintf(" and %d more", more)
-	}
+	who := words.Few(b.Gateways, 3)
 	switch b.About {
 	case TroubleAhead:
 		return who + ": ahead of this control plane; the ledger was rolled back, or it follows another one"

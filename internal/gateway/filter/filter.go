@@ -160,22 +160,6 @@ func New(rules []Rule) (*Guard, error) {
 	return g, nil
 }
 
-// Longest returns the largest number of bytes that patterns hold back.
-func (g *Guard) Longest() int {
-	if g == nil {
-		return 0
-	}
-	return g.longest
-}
-
-// Rules returns the number of rules.
-func (g *Guard) Rules() int {
-	if g == nil {
-		return 0
-	}
-	return len(g.rules)
-}
-
 func (g *Guard) hit(rule int, cause Cause, kind wire.PieceKind) *Hit {
 	return &Hit{Rule: rule, ID: g.rules[rule].ID, Action: g.rules[rule].Action, Cause: cause, Kind: kind}
 }

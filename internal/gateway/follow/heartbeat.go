@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -35,11 +36,11 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 			if a.fetch(ctx, b, every) {
 				current = true
 			} else {
-				pause(ctx, retrySoon)
+				_ = timex.Sleep(ctx, retrySoon)
 			}
 		case <-a.keys:
 			if !a.fetchKeys(ctx, b, every) {
-				pause(ctx, min(every, time.Second)) // limits the load that forged messages can cause
+				_ = timex.Sleep(ctx, min(every, time.Second)) // limits the load that forged messages can cause
 			}
 		case <-next.C:
 		case <-a.beat:
@@ -67,15 +68,6 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 
 // retrySoon is the delay before a failed request is repeated.
 const retrySoon = 200 * time.Millisecond
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
-}
 
 func (a *Agent) fetch(ctx context.Context, b Bus, within time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, max(within, time.Second))

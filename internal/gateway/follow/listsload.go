@@ -16,6 +16,7 @@ import (
 
 	"andon/internal/lib/durable"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -314,7 +315,7 @@ func (f *fetcher) part(ctx context.Context, which order.ListRequest) ([]byte, er
 		f.l.mu.Unlock()
 		p.trouble = err.Error()
 		f.l.note(f.ref.Digest, p)
-		if pause(ctx, listPause); ctx.Err() != nil {
+		if _ = timex.Sleep(ctx, listPause); ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 	}

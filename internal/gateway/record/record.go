@@ -28,6 +28,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/queue"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -178,7 +179,7 @@ func (r *Recorder) Run(ctx context.Context) {
 			return
 		case <-r.wake:
 		}
-		pause(ctx, gather)
+		_ = timex.Sleep(ctx, gather)
 		r.awake.Store(false)
 		r.mu.Lock()
 		r.drainLocked()
@@ -195,15 +196,6 @@ func (r *Recorder) Run(ctx context.Context) {
 			default:
 			}
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
 	}
 }
 

@@ -152,7 +152,7 @@ func (a *Authorities) Prepare() (*CA, error) {
 	// Save the seed, so that derived secrets stay the same when the key is replaced.
 	seed, err := a.seed()
 	if err == nil {
-		err = WriteFile(a.file+".seed", seed, 0o600)
+		err = durable.WriteFile(a.file+".seed", seed, 0o600)
 	}
 	if err != nil {
 		return nil, err

@@ -68,7 +68,7 @@ func publish(file string, certs []byte) error {
 	if old, err := os.ReadFile(file + ".crt"); err == nil && bytes.Equal(old, certs) {
 		return nil
 	}
-	return WriteFile(file+".crt", certs, 0o644)
+	return durable.WriteFile(file+".crt", certs, 0o644)
 }
 
 // ended returns an error with the remedy if the authority has expired.
@@ -138,16 +138,6 @@ func (ca *CA) Pool() *x509.CertPool {
 	p := x509.NewCertPool()
 	p.AddCert(ca.cert)
 	return p
-}
-
-// Derive returns a secret of the installation for a purpose, 32 bytes in hex. The authority's
-// key cannot be computed from it.
-func (ca *CA) Derive(purpose string) (string, error) {
-	seed, err := ca.seed()
-	if err != nil {
-		return "", err
-	}
-	return derive(seed, purpose)
 }
 
 // seed returns the key material for Derive, a one-way function of the authority's key.

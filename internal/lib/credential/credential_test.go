@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"andon/internal/lib/durable"
 )
 
 func newCA(t *testing.T, now func() time.Time) *CA {
@@ -246,7 +248,7 @@ func TestFilesAreReadAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		for name, data := range map[string][]byte{cert: chain, key: text} {
-			if err := WriteFile(name, data, 0o600); err != nil {
+			if err := durable.WriteFile(name, data, 0o600); err != nil {
 				t.Fatal(err)
 			}
 		}

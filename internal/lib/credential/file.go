@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-
-	"andon/internal/lib/durable"
 )
 
 // maxFile is the largest file with certificates or keys that is read, in bytes.
@@ -127,9 +125,4 @@ func readPrivate(file string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: others can read it (mode %04o); run: chmod 600 %s", file, st.Mode().Perm(), file)
 	}
 	return readFile(file)
-}
-
-// WriteFile replaces a file durably.
-func WriteFile(file string, data []byte, mode os.FileMode) error {
-	return durable.WriteFile(file, data, mode)
 }

@@ -15,6 +15,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/durable"
 )
 
 // Files in the folder of a gateway that has joined. Both have mode 0600.
@@ -81,7 +83,7 @@ func OpenKey(dir string) (*ecdsa.PrivateKey, error) {
 		if err != nil {
 			return nil, fmt.Errorf("make key: %w", err)
 		}
-		return key, WriteFile(name, text, 0o600)
+		return key, durable.WriteFile(name, text, 0o600)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
@@ -191,7 +193,7 @@ func (j *Joined) write() error {
 	if err != nil {
 		return fmt.Errorf("write credential: %w", err)
 	}
-	return WriteFile(filepath.Join(j.dir, joinedFile), append(data, '\n'), 0o600)
+	return durable.WriteFile(filepath.Join(j.dir, joinedFile), append(data, '\n'), 0o600)
 }
 
 // Grant returns the grant of the last renewal or change, or else that of joining.

@@ -62,7 +62,7 @@ func LoadOrCreateCosigner(path, name string) (*Cosigner, error) {
 			return nil, err
 		}
 		text := fmt.Sprintf("PRIVATE+KEY+%s+%08x+%s\n", name, c.KeyHash(), base64.StdEncoding.EncodeToString(append([]byte{algCosignature}, c.key.Seed()...)))
-		if err := replaceFile(path, []byte(text)); err != nil {
+		if err := durable.WriteFile(path, []byte(text), 0o600); err != nil {
 			return nil, fmt.Errorf("keep cosigner's key: %w", err)
 		}
 		return c, nil
@@ -250,9 +250,4 @@ func Gateway(name string) (gateway string, ok bool) {
 	escaped, ok := strings.CutPrefix(name, "andon/gateway/")
 	gateway, err := url.PathUnescape(escaped)
 	return gateway, ok && err == nil && gateway != "" && GatewayName(gateway) == name
-}
-
-// replaceFile atomically and durably replaces the contents of a file.
-func replaceFile(path string, data []byte) error {
-	return durable.WriteFile(path, data, 0o600)
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"andon/internal/lib/durable"
 )
 
 // Limits of what a keeper remembers about other witnesses, and of the weight of missing proofs.
@@ -156,7 +158,7 @@ func (k *Keeper) fork(s Said, own, theirs string, now time.Time) *Fork {
 	delete(k.doubts, s.Name)
 	k.forks = append(slices.DeleteFunc(slices.Clone(k.forks), func(o Fork) bool { return o.Peer == s.Name }), f)
 	if data, err := json.Marshal(k.forks); err == nil {
-		k.unkept = replaceFile(k.path(forksFile), data)
+		k.unkept = durable.WriteFile(k.path(forksFile), data, 0o600)
 	}
 	return &f
 }
@@ -323,7 +325,7 @@ func (k *Keeper) follows(statements [][]byte, to string) error {
 	k.led = slices.Clone(k.led[max(0, len(k.led)-maxLed):])
 	data, err := json.Marshal(k.led)
 	if err == nil {
-		err = replaceFile(k.path(ledFile), data)
+		err = durable.WriteFile(k.path(ledFile), data, 0o600)
 	}
 	return err
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"andon/internal/lib/durable"
 )
 
 // A keeper's folder has these files:
@@ -272,12 +274,12 @@ func (k *Keeper) keep(c Checkpoint, signed []byte, logKey string, now time.Time)
 	text := c.Text()
 	both := text + "\n— " + n.Sigs[0].Name + " " + n.Sigs[0].Base64 + "\n" + k.cosigner.Cosign(text, now)
 	if k.logKey != logKey {
-		if err := replaceFile(k.path(ledgerKeyFile), []byte(logKey+"\n")); err != nil {
+		if err := durable.WriteFile(k.path(ledgerKeyFile), []byte(logKey+"\n"), 0o600); err != nil {
 			return fmt.Errorf("keep the ledger's key: %w", err)
 		}
 		k.logKey = logKey
 	}
-	if err := replaceFile(k.path(checkpointFile), []byte(both)); err != nil {
+	if err := durable.WriteFile(k.path(checkpointFile), []byte(both), 0o600); err != nil {
 		return fmt.Errorf("keep checkpoint of size %d: %w", c.Size, err)
 	}
 	k.held, k.note, k.unproved = c, both, 0
@@ -293,7 +295,7 @@ func (k *Keeper) raise(shown []byte, logKey string, now time.Time, detail string
 		k.alarm = a
 		data, err := json.Marshal(a)
 		if err == nil {
-			err = replaceFile(k.path(alarmFile), data)
+			err = durable.WriteFile(k.path(alarmFile), data, 0o600)
 		}
 		if err != nil {
 			return fmt.Errorf("%w (the evidence could not be kept: %w)", a, err)

@@ -85,11 +85,7 @@ func (r *Restored) Says() (says string, late bool) {
 // Awaited names the gateways that have not reported yet and may hold newer orders than a
 // restored ledger; the first five by name.
 func Awaited(names []string) string {
-	more := ""
-	if n := len(names) - 5; n > 0 {
-		names, more = names[:5], fmt.Sprintf(" and %d more", n)
-	}
-	return "gateways that have not reported yet and may hold newer orders than the backup: " + strings.Join(names, ", ") + more +
+	return "gateways that have not reported yet and may hold newer orders than the backup: " + Few(names, 5) +
 		" (for one that will not come back: " + Command("gateways", "remove", names[0]) + ")"
 }
 

@@ -11,6 +11,8 @@ import (
 
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
+
+	"andon/correction"
 )
 
 // maxValues bounds the values of all files, with each alias counted as what it
@@ -150,7 +152,7 @@ func (d *decoder) fields(n ast.Node, v reflect.Value, path string, depth int) {
 			d.Lost = true
 			f := Fault{Position: d.at(kv.Key.GetToken()), Path: at, Detail: "unknown field " + Quote(key), Allowed: FieldNames(v.Type(), d.Tag)}
 			if len(d.Faults) < MaxFaults {
-				f.Near = Near(key, f.Allowed)
+				f.Near = correction.Nearest(key, f.Allowed)
 			}
 			d.Add(f)
 			continue

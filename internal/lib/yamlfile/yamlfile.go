@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
-	"andon/correction"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 )
 
 // Position is a place in a file. Without a line it is the file, or whatever else File names.
@@ -63,10 +63,7 @@ func (f *Fault) Error() string {
 		sep = " Allowed: "
 	}
 	if len(f.Allowed) > 0 {
-		b.WriteString(sep + strings.Join(f.Allowed[:min(len(f.Allowed), most)], ", "))
-		if more := len(f.Allowed) - most; more > 0 {
-			fmt.Fprintf(&b, " and %d more", more)
-		}
+		b.WriteString(sep + words.Few(f.Allowed, most))
 	}
 	return b.String()
 }
@@ -133,9 +130,6 @@ func (r *Reader) Add(f Fault) {
 	}
 	r.Faults = append(r.Faults, f)
 }
-
-// Near returns the name that was probably meant, or "" if none is similar.
-func Near(name string, names []string) string { return correction.Nearest(name, names) }
 
 // Quote shows a piece of the input, escaped and bounded.
 func Quote(s string) string {

@@ -80,11 +80,11 @@ func (c *Conversation) object(s *scan.Scanner, depth int, call bool) {
 		case "tool_calls", "function", "custom", "function_call", "functionCall":
 			c.value(s, depth+1, true)
 		case "role":
-			role = word(s)
+			role = s.Word()
 		case "type":
-			kind = word(s)
+			kind = s.Word()
 		case "name":
-			tool = word(s)
+			tool = s.Word()
 		default:
 			s.Skip()
 		}
@@ -102,14 +102,4 @@ func (c *Conversation) object(s *scan.Scanner, depth int, call bool) {
 		}
 		c.quoted = c.quoted[:c.first]
 	}
-}
-
-// word reads a string; "" if the value is something else.
-func word(s *scan.Scanner) string {
-	if s.Kind() != '"' {
-		s.Skip()
-		return ""
-	}
-	v, _, _ := s.Text()
-	return v
 }

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/internal/lib/timex"
 )
 
 // narrow returns the members of a correction for callers who make no calls. The kinds take turns.
@@ -28,7 +29,7 @@ func (f *fleet) makeAndLift(ctx context.Context, round int) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(sleep(ctx, time.Second), f.lift(ctx, c.ID))
+	return errors.Join(timex.Sleep(ctx, time.Second), f.lift(ctx, c.ID))
 }
 
 func (f *fleet) letExpire(ctx context.Context, round int) error {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"andon/internal/app/running"
+	"andon/internal/lib/timex"
 )
 
 // process is one run of the program. Its output is appended to a log file.
@@ -142,17 +143,8 @@ func until(ctx context.Context, done func() (bool, error)) error {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := timex.Sleep(ctx, pause); err != nil {
 			return err
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

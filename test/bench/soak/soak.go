@@ -19,6 +19,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"andon/internal/lib/timex"
 )
 
 // Options say what to run.
@@ -140,7 +142,7 @@ func (r *run) watch(ctx context.Context) error {
 				return err
 			}
 		}
-		if sleep(ctx, min(samplePace-passed%samplePace, r.o.For-passed)) != nil {
+		if timex.Sleep(ctx, min(samplePace-passed%samplePace, r.o.For-passed)) != nil {
 			return errors.New("interrupted")
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"andon/internal/lib/timex"
 )
 
 // agent is a coding agent from npm.
@@ -216,10 +218,8 @@ func until(ctx context.Context, most time.Duration, is func() (bool, error)) (bo
 		if time.Now().After(deadline) {
 			return false, nil
 		}
-		select {
-		case <-ctx.Done():
-			return false, ctx.Err()
-		case <-time.After(20 * time.Millisecond):
+		if err := timex.Sleep(ctx, 20*time.Millisecond); err != nil {
+			return false, err
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/guard"
+	"andon/internal/lib/timex"
 )
 
 const (
@@ -95,7 +96,7 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 	list := s.State.List
 	examined := 0
 	for _, r := range slices.Backward(list[max(0, len(list)-mostPassed):]) {
-		if s.urgent >= 1 && examined < mostExamined && s.Cfg.Now().Sub(latest(r.Changed, r.StartsAt)) < newFor {
+		if s.urgent >= 1 && examined < mostExamined && s.Cfg.Now().Sub(timex.Later(r.Changed, r.StartsAt)) < newFor {
 			examined += s.consider(r, now, true)
 		}
 	}
@@ -110,13 +111,6 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 		}
 	}
 	return ended, true
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // settled reports whether rounds may start.

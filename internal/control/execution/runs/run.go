@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -200,7 +201,7 @@ func openRun(s *state.State, op *state.Operator, o *playbook.Opening, again bool
 	}
 	for _, id := range live {
 		r := s.Playbook.Runs[id]
-		if !again && r.Digest == o.Digest && (r.Gap != nil) == (o.Gap != nil) && r.Incident == o.Incident && sameVars(r.Vars, o.Vars) {
+		if !again && r.Digest == o.Digest && (r.Gap != nil) == (o.Gap != nil) && r.Incident == o.Incident && maps.Equal(r.Vars, o.Vars) {
 			what := "playbook " + r.Playbook.Name
 			if r.Gap != nil {
 				what = "the temporary containment of " + r.Playbook.Name
@@ -212,18 +213,6 @@ func openRun(s *state.State, op *state.Operator, o *playbook.Opening, again bool
 	}
 	o.ID = "r-" + strconv.Itoa(s.Playbook.Numbers.Number(len(s.Playbook.List)+1))
 	return nil
-}
-
-func sameVars(a, b map[string]string) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for k, v := range a {
-		if w, ok := b[k]; !ok || v != w {
-			return false
-		}
-	}
-	return true
 }
 
 // run returns a run by its id.

@@ -1,8 +1,6 @@
 package alerts
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"strconv"
@@ -62,10 +60,4 @@ func CheckAlerts(es []core.AlertEndpoint) (out []AlertFault) {
 // alertClock drafts entries for alerts that no command causes.
 func (c *Service) alertClock(s *state.State, early time.Time) []core.Draft {
 	return slices.Concat(c.troubledPoints(s, early), c.dueGaps(s, early), c.RaisedAlarms(s))
-}
-
-// digestOf identifies an address without revealing it.
-func digestOf(address string) string {
-	sum := sha256.Sum256([]byte(address))
-	return hex.EncodeToString(sum[:])
 }

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
+	"andon/internal/lib/blob"
 	"andon/ledger"
 )
 
@@ -91,7 +92,7 @@ func (c *Service) OpenAlerts() error {
 		c.Alerts.retry = alertRetry
 	}
 	for _, cfg := range c.Cfg.Alerts {
-		e := &alertEnd{AlertEndpoint: cfg, digest: digestOf(cfg.URL)}
+		e := &alertEnd{AlertEndpoint: cfg, digest: blob.Digest([]byte(cfg.URL))}
 		e.Name = cfg.Label()
 		u, err := cfg.Address()
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/platform/traffic"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -64,13 +65,7 @@ func (m *match) add(k *order.KnownCaller) {
 	}
 	m.CallerRef, m.ID, m.Places = k.CallerRef, k.ID, max(m.Places, k.Places)
 	m.Requests, m.NotServed = m.Requests+k.Requests, m.NotServed+k.NotServed
-	m.Shares, m.InForce = union(m.Shares, k.Shares), union(m.InForce, k.InForce)
-}
-
-func union[T cmp.Ordered](a, b []T) []T {
-	a = append(a, b...)
-	slices.Sort(a)
-	return slices.Compact(a)
+	m.Shares, m.InForce = slicesx.Union(m.Shares, k.Shares), slicesx.Union(m.InForce, k.InForce)
 }
 
 func merge(into map[uint64]*match, k *order.KnownCaller) *match {

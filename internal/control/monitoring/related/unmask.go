@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -88,7 +89,7 @@ func (c *Service) postUnmask(cl *core.Call, x api.NewUnmasking) error {
 func (c *Service) nameOf(cl *core.Call, user string) (api.Unmasking, []api.MissingRecord, error) {
 	v, w := api.Unmasking{User: user}, &search{Service: c, ctx: cl.R.Context(), question: question{within: answerTime}}
 	err := ask(w, order.SubjectName, order.NameAsk{User: user}, func(a *order.Name) (string, string) {
-		v.Name, v.Orgs = cmp.Or(v.Name, a.Name), union(v.Orgs, a.Orgs)
+		v.Name, v.Orgs = cmp.Or(v.Name, a.Name), slicesx.Union(v.Orgs, a.Orgs)
 		return a.Gateway, ""
 	})
 	return v, w.missingByName(), err

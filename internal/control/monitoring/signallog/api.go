@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
 	"andon/plan"
@@ -101,7 +102,7 @@ func typesOf(p *plan.Plan, tallies []Tally) (all []api.SignalType) {
 	}
 	for _, x := range tallies {
 		t := of(x.Type)
-		t.Count, t.LastAt = signaltype.Sum(t.Count, x.Count), later(t.LastAt, x.LastAt)
+		t.Count, t.LastAt = signaltype.Sum(t.Count, x.Count), timex.Later(t.LastAt, x.LastAt)
 	}
 	return all
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -51,7 +52,7 @@ func (t *Tally) Add(o *Tally) {
 		t.MinLate, t.MaxLate = min(t.MinLate, o.MinLate), max(t.MaxLate, o.MaxLate)
 	}
 	t.Gateway, t.Marked = t.Gateway || o.Gateway, t.Marked || o.Marked
-	t.Signals, t.Count, t.LastAt = t.Signals+o.Signals, signaltype.Sum(t.Count, o.Count), later(t.LastAt, o.LastAt)
+	t.Signals, t.Count, t.LastAt = t.Signals+o.Signals, signaltype.Sum(t.Count, o.Count), timex.Later(t.LastAt, o.LastAt)
 }
 
 // Gap is a time for which signals are missing.
@@ -72,7 +73,7 @@ func damageAt(from, to time.Time) Gap {
 
 // add counts an append.
 func (s *summary) add(records []Record, c *commit) {
-	s.From, s.To = earlier(s.From, c.At), later(s.To, c.At)
+	s.From, s.To = earlier(s.From, c.At), timex.Later(s.To, c.At)
 	var t *Tally
 	for i := range records {
 		r := &records[i]
@@ -141,15 +142,8 @@ func addGap(gaps []Gap, g Gap) []Gap {
 		gaps[i].Gateway, gaps[i].Type = "", ""
 	}
 	o := &gaps[i]
-	o.From, o.To, o.Lost, o.Unnamed = earlier(o.From, g.From), later(o.To, g.To), signaltype.Sum(o.Lost, g.Lost), signaltype.Sum(o.Unnamed, g.Unnamed)
+	o.From, o.To, o.Lost, o.Unnamed = earlier(o.From, g.From), timex.Later(o.To, g.To), signaltype.Sum(o.Lost, g.Lost), signaltype.Sum(o.Unnamed, g.Unnamed)
 	return gaps
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // earlier returns the earlier of two times; b if a is zero.

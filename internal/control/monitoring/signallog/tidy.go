@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/timex"
 	"andon/signaltype"
 )
 
@@ -71,7 +72,7 @@ func (s *Store) trim(closed []*segment, dir string, oldest time.Time) error {
 		total += g.Size
 	}
 	for _, g := range closed {
-		if total <= s.quota && !later(g.To, time.UnixMilli(g.begun)).Before(oldest) {
+		if total <= s.quota && !timex.Later(g.To, time.UnixMilli(g.begun)).Before(oldest) {
 			break
 		}
 		for _, suffix := range []string{summarySuffix, logSuffix} {

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/plan"
 	"andon/trigger"
@@ -173,7 +174,7 @@ func (k *knowledge) states(r trigger.Rule, why string) (out []api.TriggerState) 
 	add(api.TriggerGap, counts && r.Periodic() && k.progress.At.Sub(k.progress.Complete) > behind,
 		"a gateway has not delivered its signals after %s; see andon signals sources", stamp(k.progress.Complete))
 	add(api.TriggerProposes, why != "", "%s", why)
-	add(api.TriggerWaiting, counts && status.First.IsZero() && known.First.IsZero(), "no such signal has come since %s", stamp(later(known.From, k.since)))
+	add(api.TriggerWaiting, counts && status.First.IsZero() && known.First.IsZero(), "no such signal has come since %s", stamp(timex.Later(known.From, k.since)))
 	add(api.TriggerFilling, !counts, "the stored signals are being counted")
 	add(api.TriggerFilling, counts && k.since.After(from), "knows %s of %s", words.Span(k.now.Sub(k.since)), correction.Duration(r.Window))
 	if len(out) == 0 {

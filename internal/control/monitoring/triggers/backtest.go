@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/plan"
 	"andon/signaltype"
 	"andon/trigger"
@@ -104,7 +105,7 @@ func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Ti
 		}
 		r := p.TriggerRule(t)
 		if first := progress.Rules[r.Digest()].First; !first.IsZero() {
-			r.First = later(first, c.signals.Since())
+			r.First = timex.Later(first, c.signals.Since())
 		}
 		b.rules = append(b.rules, r)
 		b.results[name] = &result{trigger: t, ends: map[trigger.Subject]time.Time{},
@@ -162,7 +163,7 @@ func (b *backtest) run(ctx context.Context, reader incident.Reader, down []perio
 	if err != nil {
 		return err
 	}
-	b.take(engine.Advance(later(b.c.signals.Complete(), now.Add(-delivered))))
+	b.take(engine.Advance(timex.Later(b.c.signals.Complete(), now.Add(-delivered))))
 	found, err := b.c.look(ctx, engine.Late(), readable)
 	b.take(found)
 	for _, r := range b.results {
@@ -230,7 +231,7 @@ func (b *backtest) finish(rule *trigger.Rule, down []period) api.TriggerTest {
 	const week = 7 * 24 * time.Hour
 	r := b.results[rule.Name]
 	slices.SortStableFunc(r.Firings, func(a, b api.TriggerFiring) int { return a.At.Compare(b.At) })
-	covered := r.Until.Sub(later(r.From, b.c.signals.Since()))
+	covered := r.Until.Sub(timex.Later(r.From, b.c.signals.Since()))
 	r.Noisy = float64(r.Verdicts.FalseAlarms) > max(1, float64(covered)/float64(week))
 	if r.trigger.Playbook != "" {
 		r.Why = b.plan.NeverApplies(r.trigger)

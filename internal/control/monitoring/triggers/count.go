@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/lib/timex"
 	"andon/plan"
 	"andon/signaltype"
 	"andon/trigger"
@@ -165,7 +166,7 @@ func (c *Service) renew(ctx context.Context, now time.Time) error {
 	was := c.progress
 	c.mu.Unlock()
 
-	was.At, was.Complete = earlier(was.At, now), earlier(was.Complete, now)
+	was.At, was.Complete = timex.Earlier(was.At, now), timex.Earlier(was.Complete, now)
 	next := was
 	next.Rules = map[string]ruleProgress{}
 	k := &counting{plan: p, version: version, applied: applied, digests: map[string]string{}}
@@ -174,18 +175,18 @@ func (c *Service) renew(ctx context.Context, now time.Time) error {
 		r := p.TriggerRule(&p.Triggers[i])
 		begin := was.At.Add(-overlap - 3*r.Window)
 		if r.Periodic() {
-			begin = earlier(begin, was.Complete.Add(-3*r.Window))
+			begin = timex.Earlier(begin, was.Complete.Add(-3*r.Window))
 		}
 		known, old := was.Rules[r.Digest()]
 		if !old {
 			if r.Absent { // it begins with the first signal ever
-				begin = earlier(begin, now.Add(-signallog.KeptFor))
+				begin = timex.Earlier(begin, now.Add(-signallog.KeptFor))
 			}
 			known = ruleProgress{Since: applied, From: begin}
 		}
-		known.Since = earlier(known.Since, now)
+		known.Since = timex.Earlier(known.Since, now)
 		if r.Since = known.Since; !known.First.IsZero() {
-			r.First = later(known.First, begin)
+			r.First = timex.Later(known.First, begin)
 		}
 		for _, kind := range r.Types() {
 			if at, ok := from[kind]; !ok || begin.Before(at) {
@@ -234,7 +235,7 @@ func (c *Service) catchUp(ctx context.Context, k *counting, from map[string]time
 	if len(types) > 0 && c.signals.Last() > 0 { // an empty log starts empty with each start, and lacks nothing
 		tellGaps(k.engine, k.rules, c.gaps(from[types[0]], c.Cfg.Now()), was.Down)
 	}
-	k.engine.Advance(earlier(was.Complete, until))
+	k.engine.Advance(timex.Earlier(was.Complete, until))
 	k.late = k.engine.Late() // the look at them may not have ended
 	return nil
 }
@@ -286,18 +287,4 @@ func longest(rules []trigger.Rule) (window time.Duration) {
 		window = max(window, rules[i].Window)
 	}
 	return window
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/plan"
 	"andon/trigger"
 )
@@ -204,9 +205,9 @@ func loosened(s *state.State, in *incident.Incident, now time.Time) (at time.Tim
 			switch k := s.Corrections[l.ID]; {
 			case k == nil || k.Mode == correction.Shadow:
 			case k.Status(now).Expired():
-				at = later(at, k.ExpiresAt)
+				at = timex.Later(at, k.ExpiresAt)
 			case k.EndRecorded() || len(k.Returned) > 0:
-				at = later(at, k.Changed)
+				at = timex.Later(at, k.Changed)
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/trigger"
 )
 
@@ -99,7 +100,7 @@ func (c *Service) firstCounted(ctx context.Context, rule *trigger.Rule, r *trigg
 		return first, err
 	}
 	err = c.replay(ctx, signallog.Filter{Types: []string{rule.Signal}, Since: from.Add(-time.Nanosecond), Until: r.FiredAt}, func(s *trigger.Signal) error {
-		if at := earlier(s.At, s.Received); at.Before(first) && !at.Before(from) && e.Counts(rule, s, r.Subject) {
+		if at := timex.Earlier(s.At, s.Received); at.Before(first) && !at.Before(from) && e.Counts(rule, s, r.Subject) {
 			first = at
 		}
 		return ctx.Err()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -152,7 +153,7 @@ func (c *Service) planWhat(ctx context.Context, p *plan.Plan, b *api.NewPlan) (*
 		if text != "" {
 			err = json.Unmarshal([]byte(text), &old)
 		}
-		if err == nil && sameAddresses(old.Addresses, addresses) {
+		if err == nil && maps.EqualFunc(old.Addresses, addresses, slices.Equal) {
 			w.Addresses = last.Sealed
 			return w, nil, nil
 		}
@@ -163,18 +164,6 @@ func (c *Service) planWhat(ctx context.Context, p *plan.Plan, b *api.NewPlan) (*
 	commitment, sealed := ledger.Commit(sealing)
 	w.Addresses = commitment
 	return w, &core.Draft{Kind: entry.TypePlanAddresses, Body: core.Private{Body: entry.PlanAddressesBody{Addresses: commitment}, Values: map[string][]byte{commitment: sealed}}}, nil
-}
-
-func sameAddresses(a, b map[string][]string) bool {
-	if len(a) != len(b) {
-		return false
-	}
-	for k, v := range a {
-		if w, ok := b[k]; !ok || !slices.Equal(v, w) {
-			return false
-		}
-	}
-	return true
 }
 
 // planChanges returns the differences to the current plan, and how many of them loosen.

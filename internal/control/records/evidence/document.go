@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/guard"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -258,7 +259,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 	}
 	slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
 	for _, r := range s.List {
-		if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || Overlap(r.Scope.Models, b.Models)) {
+		if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
 			x := docCorrection{r.Correction, r.Revision, r.CreatedBy, slices.Clone(r.History)}
 			if !toldIn(s, r.Incident, b.Incident) {
 				x.Correction.Incident = ""
@@ -289,10 +290,6 @@ func stoodBefore(r *state.Record, entry uint64) bool {
 		in = h.Action != "lifted" && h.Action != "expired"
 	}
 	return in
-}
-
-func Overlap(a, b []string) bool {
-	return slices.ContainsFunc(a, func(x string) bool { return slices.Contains(b, x) })
 }
 
 // toldIn reports whether an incident may be named in the evidence of another one, whose
@@ -327,12 +324,12 @@ func (d *Doc) open(s *state.State, b *entry.EvidenceBody) {
 // concernsModels reports whether an incident is about one of the models, by its subject or
 // its corrections. No models mean all.
 func concernsModels(s *state.State, in *incident.Incident, models []string) bool {
-	if len(models) == 0 || Overlap(in.Subject.Models, models) {
+	if len(models) == 0 || slicesx.Overlap(in.Subject.Models, models) {
 		return true
 	}
 	return slices.ContainsFunc(in.Corrections, func(l incident.LinkedCorrection) bool {
 		r := s.Corrections[l.ID]
-		return r != nil && (len(r.Scope.Models) == 0 || Overlap(r.Scope.Models, models))
+		return r != nil && (len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, models))
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
 
@@ -252,15 +253,6 @@ func (c *Service) TakeNext(ctx context.Context, x *state.Evidence) bool {
 	return false
 }
 
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-}
-
 // takeDue takes one evidence that is due, after live gateways enforce its order or
 // evidenceLag is over.
 func (c *Service) takeDue(ctx context.Context, x *state.Evidence) error {
@@ -268,7 +260,7 @@ func (c *Service) takeDue(ctx context.Context, x *state.Evidence) error {
 		return api.NewProblem("unavailable", "no folder for evidence is configured")
 	}
 	for end := time.Now().Add(evidenceLag); time.Now().Before(end) && !c.enforcedBy(x.Before); {
-		pause(ctx, evidencePoll)
+		_ = timex.Sleep(ctx, evidencePoll)
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -11,11 +11,11 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/preparation/readiness"
-	"andon/internal/control/records/evidence"
 	"andon/internal/control/state"
 	"andon/internal/control/state/concern"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
 
 // States of a request for approval.
@@ -296,7 +296,7 @@ func (n *needs) why(x *Retained) string {
 	}
 	if x.Class == "evidence" || x.Class == "prompts" {
 		for _, m := range n.models {
-			if len(x.models) == 0 || evidence.Overlap(x.models, m.models) {
+			if len(x.models) == 0 || slicesx.Overlap(x.models, m.models) {
 				return m.why
 			}
 		}

@@ -25,6 +25,7 @@ import (
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/playbook"
@@ -43,7 +44,7 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 	if err != nil {
 		return nil, err
 	}
-	entries, more, err := c.casework.Timeline(ctx, op, g.id, distinct(g.entries), maxEntries)
+	entries, more, err := c.casework.Timeline(ctx, op, g.id, slicesx.Union(g.entries), maxEntries)
 	if err != nil {
 		return nil, err
 	}
@@ -193,7 +194,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 			g.Refusals = append(g.Refusals, draft.Refusal{Refusal: r, Others: openAt(others, r.At)})
 		}
 	}
-	g.Models, g.Threats = distinct(g.Models), distinct(g.Threats)
+	g.Models, g.Threats = slicesx.Union(g.Models), slicesx.Union(g.Threats)
 	return g, nil
 }
 
@@ -228,8 +229,6 @@ func openAt(all []*incident.Incident, at time.Time) (ids []string) {
 	}
 	return ids
 }
-
-func distinct[T cmp.Ordered](all []T) []T { return slices.Compact(slices.Sorted(slices.Values(all))) }
 
 func (g *gatherer) addIncident() {
 	in, b := g.incident, g.s.Book()
@@ -344,7 +343,7 @@ func (g *gatherer) threads() []string {
 	for i := range g.Corrections {
 		ids = append(ids, g.Corrections[i].ID)
 	}
-	return distinct(ids)
+	return slicesx.Union(ids)
 }
 
 func (g *gatherer) addNotices() {

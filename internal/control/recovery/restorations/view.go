@@ -334,9 +334,4 @@ func (c *Service) otherRefusals(s *state.State, r *recovery.Record) (ids []strin
 	return ids
 }
 
-func few(names []string) string {
-	if more := len(names) - 5; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:5], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
+func few(names []string) string { return words.Few(names, 5) }

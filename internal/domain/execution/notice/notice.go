@@ -118,11 +118,6 @@ func (n *Notice) Released() bool { return !n.ReleasedAt.IsZero() }
 // Waits reports whether the notice waits for its release.
 func (n *Notice) Waits() bool { return !n.Released() && n.WithdrawnBy == "" }
 
-// Tells reports whether the notice was released to contacts of an org.
-func (n *Notice) Tells(org string) bool {
-	return n.Released() && !n.Exercise && slices.Contains(n.Orgs, org)
-}
-
 // Totals counts the contacts of a notice by their most advanced delivery.
 type Totals struct {
 	Held     int `json:"held"`

@@ -68,9 +68,6 @@ const (
 	CaseDone     = "closed"
 )
 
-// CaseStatuses lists all statuses.
-var CaseStatuses = []string{CaseNew, CaseTriaged, CasePromoted, CaseDone}
-
 // CaseClosings lists the reasons for closing a case. They are used to rate the source of its
 // signals: see Book.Outcomes.
 var CaseClosings = []string{"true_positive", "false_positive", "duplicate", "benign", "near_miss", "test", "no_action", "exercise_ended"}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 )
 
 // When a case is quiet, and how long it still takes signals then.
@@ -40,7 +41,7 @@ func (c *Counts) Activity(b *incident.Book, k *incident.Case) Activity {
 		s := c.Current(b.Signal(id))
 		a.Signals += s.Weight
 		a.repeated += b.Signal(id).Count - 1
-		a.First, a.Last, ends = earlier(a.First, s.ObservedAt), later(a.Last, s.LastAt), later(ends, s.EndedAt)
+		a.First, a.Last, ends = timex.EarlierNonZero(a.First, s.ObservedAt), timex.Later(a.Last, s.LastAt), timex.Later(ends, s.EndedAt)
 		allEnd = allEnd && !s.EndedAt.IsZero()
 		if Level(s.Severity).Worse(a.worst) {
 			a.worst = Level(s.Severity)
@@ -54,7 +55,7 @@ func (c *Counts) Activity(b *incident.Book, k *incident.Case) Activity {
 		a.QuietAt = a.Last.Add(pause)
 	}
 	if allEnd {
-		a.QuietAt = earlier(a.QuietAt, later(ends, a.Last))
+		a.QuietAt = timex.EarlierNonZero(a.QuietAt, timex.Later(ends, a.Last))
 	}
 	return a
 }
@@ -64,18 +65,3 @@ func (a *Activity) Quiet(now time.Time) bool { return !a.QuietAt.IsZero() && !no
 
 // over reports whether the case has been quiet for so long that a signal opens a new one.
 func (a *Activity) over(now time.Time) bool { return a.Quiet(now.Add(-resumesWithin)) }
-
-// earlier returns the earlier of two times, of which a zero one does not count.
-func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 )
 
 // What signals may cost in the ledger. Beyond it they go to the signal log.
@@ -132,7 +133,7 @@ func (b *Batch) End(source, key string, at time.Time) Placement {
 	if s == nil {
 		return Placement{Logged: -1}
 	}
-	at = earlier(at, b.meta.At)
+	at = timex.EarlierNonZero(at, b.meta.At)
 	p := Placement{Case: s.Case, Signal: s.ID, Repeated: true, Logged: -1}
 	if !s.EndedAt.IsZero() && !s.EndedAt.After(b.meta.At) || at.Before(s.ObservedAt) {
 		return p

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 )
 
 // Counts counts, by case, the signals that are in the signal log instead of the ledger, and
@@ -116,7 +117,7 @@ func (c *Counts) AtLeast(caseID string, signals int64, last time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if t := c.cases[caseID]; t.Signals < signals {
-		t.Signals, t.Last = signals, later(t.Last, last)
+		t.Signals, t.Last = signals, timex.Later(t.Last, last)
 		c.cases[caseID] = t
 		c.version++
 	}
@@ -124,10 +125,10 @@ func (c *Counts) AtLeast(caseID string, signals int64, last time.Time) {
 
 func (c *Counts) count(r *Logged) {
 	t := c.cases[r.Case]
-	t.Last = later(t.Last, r.At)
+	t.Last = timex.Later(t.Last, r.At)
 	if r.Repeats == "" {
 		t.Signals += r.Weight()
-		t.First = earlier(t.First, earlier(r.ObservedAt, r.At))
+		t.First = timex.EarlierNonZero(t.First, timex.EarlierNonZero(r.ObservedAt, r.At))
 		hour := hourOf(r.At)
 		if t.Hours == nil {
 			t.Hours = map[int64]int64{}
@@ -224,7 +225,7 @@ func (c *Counts) Current(s *incident.Signal) *incident.Signal {
 	if !r.EndedAt.IsZero() && r.LastAt.After(s.LastAt) {
 		x.EndedAt = r.EndedAt
 	}
-	x.LastAt = later(x.LastAt, r.LastAt)
+	x.LastAt = timex.Later(x.LastAt, r.LastAt)
 	return &x
 }
 

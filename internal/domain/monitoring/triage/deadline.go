@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/plan"
 )
 
@@ -38,7 +39,7 @@ func (s *State) Detection(p *plan.Plan, k *incident.Case, now time.Time) (d Dete
 	} else if d.Deadline, _ = w.deadline(p); d.Threat == "" {
 		return d, false
 	}
-	end := earlier(k.LookedAt, now)
+	end := timex.EarlierNonZero(k.LookedAt, now)
 	d.Took = max(0, end.Sub(d.Due.Add(-time.Duration(d.Within))))
 	d.Breached = w.breach != nil || end.After(d.Due)
 	return d, true

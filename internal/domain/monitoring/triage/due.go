@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/plan"
 )
 
@@ -69,7 +70,7 @@ func (s *State) news(x *Situation, w *watch) *Told {
 	if !tally.Last.IsZero() {
 		subject.Add(tally.Subject)
 	}
-	signals, reach, changed := w.signals+tally.Signals, reachOf(subject), later(w.changed, tally.Last)
+	signals, reach, changed := w.signals+tally.Signals, reachOf(subject), timex.Later(w.changed, tally.Last)
 	k := x.Book.Case(w.id)
 	var why []string
 	if x.Now.Sub(changed) < staleAfter {
@@ -89,7 +90,7 @@ func (s *State) news(x *Situation, w *watch) *Told {
 	var deadline *Deadline
 	if k.LookedAt.IsZero() && w.breach == nil {
 		switch d, threat := w.deadline(x.Plan); {
-		case threat == nil || x.Now.Sub(later(d.Due, changed)) >= staleAfter:
+		case threat == nil || x.Now.Sub(timex.Later(d.Due, changed)) >= staleAfter:
 		case x.Now.After(d.Due):
 			why, deadline = append(why, WhyOverdue), &d
 		case !w.reminded && !x.Now.Before(d.half()):

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 // Event is the body of an entry of this package.
@@ -98,10 +99,4 @@ func notFound(format string, args ...any) error {
 }
 
 // someOf lists the first ten ids.
-func someOf(ids []string) string {
-	const most = 10
-	if len(ids) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(ids[:most], ", "), len(ids)-most)
-	}
-	return strings.Join(ids, ", ")
-}
+func someOf(ids []string) string { return words.Few(ids, 10) }

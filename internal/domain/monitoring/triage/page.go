@@ -10,6 +10,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/signaltype"
 )
@@ -318,7 +319,7 @@ func (r *round) mornings() (out []Event) {
 			nights[p.Roster], teams[p.Roster] = &Morning{Roster: p.Roster}, p.Team
 		}
 		m := nights[p.Roster]
-		m.Until = later(m.Until, p.Morning)
+		m.Until = timex.Later(m.Until, p.Morning)
 		return m
 	}
 	for i := range r.held {

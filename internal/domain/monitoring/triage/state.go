@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 )
 
 // State is what the ledger says about messages, mutes and the precision of sources. The zero value
@@ -197,7 +198,7 @@ func (s *State) heard(k *incident.Case, w *watch, x *incident.Signal, weight int
 
 func (s *State) note(at time.Time, field string, values ...string) {
 	for _, v := range values {
-		s.first[name{field, v}] = earlier(s.first[name{field, v}], at)
+		s.first[name{field, v}] = timex.EarlierNonZero(s.first[name{field, v}], at)
 	}
 }
 
@@ -208,7 +209,7 @@ func (w *watch) add(x *incident.Signal, weight int64) (rose bool) {
 		w.countFor(kind)
 	}
 	w.subject.Add(incident.Subject{Models: x.Subject.Models, Orgs: x.Subject.Orgs, Threats: x.Subject.Threats})
-	w.first = earlier(w.first, x.ObservedAt)
+	w.first = timex.EarlierNonZero(w.first, x.ObservedAt)
 	w.signals += weight
 	if level := Level(x.Severity); level.Worse(w.worst) {
 		w.worst = level

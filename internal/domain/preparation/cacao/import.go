@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -197,12 +198,7 @@ func (imp *Import) note(format string, args ...any) {
 	}
 }
 
-func short(s string) string {
-	if len(s) > 96 {
-		return strings.ToValidUTF8(s[:96], "") + "…"
-	}
-	return s
-}
+func short(s string) string { return words.Clip(s, 96) }
 
 // line converts untrusted text into one line of limited length.
 func line(s string, most int) string {

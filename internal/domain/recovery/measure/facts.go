@@ -1,6 +1,10 @@
 package measure
 
-import "time"
+import (
+	"time"
+
+	"andon/internal/lib/timex"
+)
 
 // Facts are what the metrics are computed from. A zero time has not come yet.
 type Facts struct {
@@ -83,7 +87,7 @@ func (in *Incident) Restricted(now time.Time) (from, until time.Time) {
 		if from.IsZero() || r.From.Before(from) {
 			from = r.From
 		}
-		until, stands = later(until, r.Until), stands || r.Until.IsZero()
+		until, stands = timex.Later(until, r.Until), stands || r.Until.IsZero()
 	}
 	if stands {
 		return from, time.Time{}
@@ -101,7 +105,7 @@ func (in *Incident) Exposed() (r *Restriction, from, until time.Time) {
 		if x.Effect == nil {
 			continue
 		}
-		if at := later(x.From, x.Ordered.Add(x.Effect.Took)); r == nil || at.Before(until) {
+		if at := timex.Later(x.From, x.Ordered.Add(x.Effect.Took)); r == nil || at.Before(until) {
 			r, until = x, at
 		}
 	}
@@ -116,11 +120,4 @@ func (in *Incident) Exposed() (r *Restriction, from, until time.Time) {
 func (in *Incident) Measured() bool {
 	r, from, _ := in.Exposed()
 	return r != nil && in.Exposure != nil && in.Exposure.Correction == r.ID && in.Exposure.From.Equal(from)
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

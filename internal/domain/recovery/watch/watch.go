@@ -174,9 +174,7 @@ func (w *Watch) addUp(in *Input, f *Finding) {
 	if len(in.Gateways) == 0 {
 		missing = []string{noGateway}
 	}
-	if more := len(missing) - 3; more > 0 {
-		missing = append(missing[:3], fmt.Sprintf("and %d more", more))
-	}
+	missing = words.FewItems(missing, 3)
 	if f.missing = strings.Join(missing, ", "); f.Counts.Unchecked > f.Counts.Checked {
 		f.unread = uncheckedWords(f.Counts.Unchecked)
 	}

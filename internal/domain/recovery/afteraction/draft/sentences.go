@@ -336,14 +336,6 @@ func (f *Facts) silence(n *notice.Notice) string {
 // maxNamed is how many contacts are named for one notice, and how many restrictions in the summary.
 const maxNamed = 5
 
-// some names the first of a list, and counts the others.
-func some(all []string) string {
-	if more := len(all) - maxNamed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxNamed], ", "), more)
-	}
-	return strings.Join(all, ", ")
-}
-
 // readers returns the orgs that a notice is for, or else its audience.
 func readers(n *notice.Notice) []string {
 	if len(n.Orgs) > 0 {
@@ -380,9 +372,9 @@ func (f *Facts) missed() (out []api.Sentence) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(alike)) {
 		ids := strings.Fields(key)
-		text := fmt.Sprintf("Notice %s did not reach %s: it was never released, and Andon withdrew it when it was out of date.", key, some(alike[key]))
+		text := fmt.Sprintf("Notice %s did not reach %s: it was never released, and Andon withdrew it when it was out of date.", key, words.Few(alike[key], maxNamed))
 		if len(ids) > 1 {
-			text = fmt.Sprintf("None of %d held notices (%s) reached %s: they were never released, and Andon withdrew each when it was out of date.", len(ids), some(ids), some(alike[key]))
+			text = fmt.Sprintf("None of %d held notices (%s) reached %s: they were never released, and Andon withdrew each when it was out of date.", len(ids), words.Few(ids, maxNamed), words.Few(alike[key], maxNamed))
 		}
 		out = append(out, api.Sentence{At: written[ids[0]], Text: text})
 	}
@@ -427,7 +419,7 @@ func (f *Facts) untold() []api.Sentence {
 	if len(orgs) == 0 {
 		return nil
 	}
-	return []api.Sentence{{Text: "No notice was addressed to " + words.Plural(int64(len(orgs)), "affected org") + " without a contact in the plan: " + some(orgs) + "."}}
+	return []api.Sentence{{Text: "No notice was addressed to " + words.Plural(int64(len(orgs)), "affected org") + " without a contact in the plan: " + words.Few(orgs, maxNamed) + "."}}
 }
 
 // refused lists the refused commands of the operators who took part, until the response ended.
