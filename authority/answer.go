@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // BuiltIn is the name of the rules that apply if the plan has none.
@@ -128,9 +129,7 @@ func (n *needs) ask(rules []Rule, planned bool, qs []Question) {
 
 // add adds what one more rule gives.
 func (n *needs) add(r *Rule) {
-	if !slices.Contains(n.rules, r.Name) {
-		n.rules = append(n.rules, r.Name)
-	}
+	n.rules = slicesx.AppendUnique(n.rules, r.Name)
 	if !n.begun {
 		n.begun, n.roles = true, All
 	}
@@ -221,9 +220,5 @@ func BuiltInRules() []Rule { return builtInRules(false) }
 func BuiltInRulesOfPlan() []Rule { return builtInRules(true) }
 
 func builtInRules(planned bool) []Rule {
-	var out []Rule
-	for _, a := range Acts {
-		out = append(out, builtIn(a, planned))
-	}
-	return out
+	return slicesx.Map(Acts, func(a Act) Rule { return builtIn(a, planned) })
 }

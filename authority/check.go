@@ -266,9 +266,5 @@ func Uncovered(rules []Rule) []Question {
 
 // ActNames returns the acts as text.
 func ActNames() []string {
-	var out []string
-	for _, a := range Acts {
-		out = append(out, string(a))
-	}
-	return out
+	return slicesx.Strings(Acts)
 }

@@ -3,6 +3,8 @@ package authority
 import (
 	"fmt"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Role is a role of an operator. An operator can have several.
@@ -59,11 +61,7 @@ func (s Set) List() []Role {
 
 // Names returns the roles in s as text.
 func (s Set) Names() []string {
-	var out []string
-	for _, r := range s.List() {
-		out = append(out, string(r))
-	}
-	return out
+	return slicesx.Strings(s.List())
 }
 
 // String returns the roles, separated by commas; "no role" for the empty set.

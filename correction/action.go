@@ -1,5 +1,7 @@
 package correction
 
+import "andon/internal/lib/slicesx"
+
 // Action says what a correction does. Its value is the command that applies such a correction.
 // A kind can have several actions: for example, kind access is either a block or an allowlist.
 // Later releases may add actions.
@@ -53,10 +55,7 @@ func (c *Correction) Command() string { return string(c.Action()) }
 // for people use these words; the kind's own name is for the API and for plans. A kind that this
 // release does not know has its own name.
 func (k Kind) Commands() []string {
-	var commands []string
-	for _, action := range actionsByKind[k] {
-		commands = append(commands, string(action))
-	}
+	commands := slicesx.Strings(actionsByKind[k])
 	if commands == nil {
 		return []string{string(k)}
 	}

@@ -1,10 +1,13 @@
 package correction
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // NeedsOwnNames is the feature that gateways decide on a derivative's own name. Gateways of
@@ -23,9 +26,7 @@ func withoutOwnNames(c *Correction) string {
 	s, beyond := &c.Scope, ""
 	if c.Params.Pin != "" { // gateways of that release refuse any other version
 		c.Kind, c.Params, beyond = Stop, Params{Level: "L3"}, "refuses what is pinned"
-		if c.Fallback == "" {
-			c.Fallback = NoFallback
-		}
+		c.Fallback = cmp.Or(c.Fallback, NoFallback)
 	}
 	models := s.Models
 	if len(models) > 0 {
@@ -115,10 +116,7 @@ func (s *Scope) repair() {
 }
 
 func quotedList(values []string) string {
-	quoted := make([]string, len(values))
-	for i, v := range values {
-		quoted[i] = strconv.Quote(v)
-	}
+	quoted := slicesx.Map(values, strconv.Quote)
 	return "[" + strings.Join(quoted, ", ") + "]"
 }
 

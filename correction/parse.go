@@ -56,8 +56,7 @@ func Parse(data []byte) (Correction, error) {
 func shapeError(data []byte, err error) *FieldError {
 	var sem *json.SemanticError
 	if !errors.As(err, &sem) {
-		var syn *jsontext.SyntacticError
-		if errors.As(err, &syn) {
+		if syn, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 			return wrong(fieldPath(syn.JSONPointer), "not valid JSON: "+oneLine(syn.Err.Error()))
 		}
 		return wrong("", "not valid JSON: "+oneLine(err.Error()))

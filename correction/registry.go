@@ -3,6 +3,8 @@ package correction
 import (
 	"math"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // The provider APIs, by the names of their packages.
@@ -130,10 +132,7 @@ func (c *clamp) bounds() string {
 
 // featureInfos describes what disable can name.
 func featureInfos() []ValueInfo {
-	infos := make([]ValueInfo, 0, len(features)+1)
-	for _, f := range features {
-		infos = append(infos, f.ValueInfo)
-	}
+	infos := slicesx.Map(features, func(f feature) ValueInfo { return f.ValueInfo })
 	return append(infos, ValueInfo{Name: shellGroup, Summary: "a shell that the caller runs, by the names that agents give it", Wires: everyWire, Effects: []string{removed, refused}})
 }
 
@@ -154,11 +153,7 @@ var (
 )
 
 func valueNames(vs []ValueInfo) []string {
-	names := make([]string, len(vs))
-	for i, v := range vs {
-		names[i] = v.Name
-	}
-	return names
+	return slicesx.Map(vs, func(v ValueInfo) string { return v.Name })
 }
 
 // Names returns the names of the features in f, in the order of their bits.

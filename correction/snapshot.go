@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // snapshotOf returns the listed model of which name is a snapshot, or "". A snapshot's name is
@@ -152,10 +154,7 @@ func withoutSnapshots(c *Correction) (beyond string) {
 // notFormer returns an expression that is true for requests of these models, but not for those
 // of models that were versions of them in that release.
 func notFormer(models []string) string {
-	names := make([]string, len(models))
-	for i, m := range models {
-		names[i] = regexp.QuoteMeta(m)
-	}
+	names := slicesx.Map(models, regexp.QuoteMeta)
 	of := "^(?:" + strings.Join(names, "|") + ")[-@]"
 	return "!version.matches(" + strconv.Quote(of+"[0-9][-0-9]{1,8}[0-9]$") + ") || version.matches(" + strconv.Quote(of+"(?:"+snapshot+")$") + ")"
 }

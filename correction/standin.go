@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // A gateway refuses an order with a JSON member that it does not know, and an earlier release
@@ -83,13 +85,7 @@ func (c *Correction) Lacks(features []string) []string {
 	if len(c.Returned) > 0 {
 		needs = c.needs()
 	}
-	var lacks []string
-	for _, name := range needs {
-		if !slices.Contains(features, name) {
-			lacks = append(lacks, name)
-		}
-	}
-	return lacks
+	return slicesx.Filter(needs, func(name string) bool { return !slices.Contains(features, name) })
 }
 
 // StandIn returns the correction for a gateway with these features. If none is missing, this is

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"andon/internal/lib/slicesx"
 )
 
 // sparesTools reports whether a correction disables tools and spares some by name. Release
@@ -67,12 +69,7 @@ func withoutBlanks(c *Correction) (beyond string) {
 	for _, x := range f.Regexps {
 		room -= instructions(x)
 	}
-	spaced := 0
-	for _, text := range texts {
-		if hasBlank(text) {
-			spaced++
-		}
-	}
+	spaced := slicesx.Count(texts, hasBlank)
 	fewest, words := mostBlanks[0], 0
 	for _, text := range texts {
 		if !hasBlank(text) {

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/timex"
 )
 
 // writesUses reports whether a correction reaches declared use cases. Release 4d5ee7b matches
@@ -41,9 +43,7 @@ func withoutUses(c *Correction) (beyond string) {
 	}
 	if c.Params.Action == acknowledge {
 		beyond = "does not ask for acknowledgement, and refuses callers without one from the deadline on"
-		if c.StartsAt.Before(c.Params.AcknowledgeBy) {
-			c.StartsAt = c.Params.AcknowledgeBy
-		}
+		c.StartsAt = timex.Later(c.StartsAt, c.Params.AcknowledgeBy)
 		if len(c.Acknowledged) > 0 && !s.require(notAmong(c.Acknowledged)) {
 			beyond = "refuses callers that have acknowledged, too, from the deadline on"
 		}

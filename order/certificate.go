@@ -12,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // TypeCertificate is the payload type of a Certificate.
@@ -259,13 +260,7 @@ func (c *Certificate) Check() error {
 // Remaining returns the copies that could not be sealed or destroyed because they are out of
 // control.
 func (c *Certificate) Remaining() []CustodyCopy {
-	var out []CustodyCopy
-	for _, m := range c.Copies {
-		if m.Out != nil {
-			out = append(out, m)
-		}
-	}
-	return out
+	return slicesx.Filter(c.Copies, func(m CustodyCopy) bool { return m.Out != nil })
 }
 
 // clearAt reports whether the last legal-hold check before a time permitted the destruction.

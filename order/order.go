@@ -27,6 +27,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // Errors of messages. They are wrapped with details; compare them with errors.Is.
@@ -195,8 +196,7 @@ func (s *State) Apply(o *Order, head Hash) error {
 	}
 	if len(o.Adopted) > 0 {
 		adopted = slices.Concat(s.Adopted, o.Adopted)
-		slices.Sort(adopted)
-		adopted = slices.Compact(adopted)
+		adopted = slicesx.SortUnique(adopted)
 	}
 	*s = State{Revision: o.Revision, Head: head, IssuedAt: o.IssuedAt, Corrections: cs, Keys: ks, Adopted: adopted, Lists: lists}
 	return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/slicesx"
 )
 
 // TypeSuccession is the payload type of a Succession.
@@ -119,21 +120,14 @@ func (l *lineage) now() Trust {
 func (l *lineage) all() []PublicKey {
 	keys := slices.Clone(l.anchors.Control)
 	for i := range l.links {
-		if !slices.Contains(keys, l.links[i].To) {
-			keys = append(keys, l.links[i].To)
-		}
+		keys = slicesx.AppendUnique(keys, l.links[i].To)
 	}
 	return keys
 }
 
 // after returns the succession that replaced a key; nil if the key still counts.
 func (l *lineage) after(k PublicKey) *Succession {
-	for i := range l.links {
-		if l.links[i].From == k {
-			return &l.links[i]
-		}
-	}
-	return nil
+	return slicesx.FindPointer(l.links, func(s *Succession) bool { return s.From == k })
 }
 
 // next reports whether a succession can be followed, which it can if From counts now.

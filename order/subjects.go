@@ -1,6 +1,10 @@
 package order
 
-import "strings"
+import (
+	"strings"
+
+	"andon/internal/lib/slicesx"
+)
 
 // A gateway with its own credential appends its name to the subjects on which it publishes
 // ("andon.beat.gw-2"), and the bus allows it no other name. Gateways with the shared token use
@@ -30,9 +34,7 @@ func Inbox(party string) string { return "_INBOX." + party }
 // OwnSubjects returns the subjects on which a gateway with its own credential may publish and
 // subscribe.
 func OwnSubjects(gateway string) (publish, subscribe []string) {
-	for _, s := range told {
-		publish = append(publish, Named(s, gateway))
-	}
+	publish = slicesx.Map(told, func(s string) string { return Named(s, gateway) })
 	// Answers to the control plane have the name, too.
 	publish = append(publish, Named(Inbox("control")+".*", gateway))
 	return publish, append([]string{Inbox(gateway) + ".>", Named(SubjectSnapshot, gateway), Named(SubjectProbe, gateway)}, heard...)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // SyncRequest is a gateway's request for the whole state. Gateways of release 4d5ee7b send an
@@ -70,11 +71,7 @@ func (o *Order) Needs() []string {
 		needs = append(needs, correction.NeedsListedPseudonyms)
 	}
 	for i := range o.Put {
-		for _, name := range o.Put[i].Needs {
-			if !slices.Contains(needs, name) {
-				needs = append(needs, name)
-			}
-		}
+		needs = slicesx.AppendUnique(needs, o.Put[i].Needs...)
 	}
 	return needs
 }

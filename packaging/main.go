@@ -313,8 +313,7 @@ func show(cmd *exec.Cmd) error {
 // output returns what a command prints, without the last line break.
 func output(name string, args ...string) (string, error) {
 	out, err := exec.Command(name, args...).Output()
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %s", name, strings.TrimSpace(string(exit.Stderr)))
 	}
 	return strings.TrimSpace(string(out)), err

@@ -27,8 +27,7 @@ func Parse(data []byte) (*Plan, error) {
 		return &p, nil
 	}
 	f := Fault{Detail: "not valid JSON: " + err.Error()}
-	var sem *json.SemanticError
-	if errors.As(err, &sem) {
+	if sem, ok := errors.AsType[*json.SemanticError](err); ok {
 		f.Path = dotted(sem.JSONPointer)
 		switch {
 		case errors.Is(sem.Err, json.ErrUnknownName):

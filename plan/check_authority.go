@@ -9,6 +9,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -93,9 +94,7 @@ func (g *gate) authority() {
 	for i := range g.p.Authority {
 		r := &g.p.Authority[i]
 		for _, role := range slices.Concat(r.Roles, r.Approvers) {
-			if !slices.Contains(named[role], r.Name) {
-				named[role] = append(named[role], r.Name)
-			}
+			named[role] = slicesx.AppendUnique(named[role], r.Name)
 		}
 	}
 	holders := g.holdersOf
@@ -121,11 +120,7 @@ func (g *gate) authority() {
 		}
 		q = quorums[i]
 		q.proposers |= authority.SetOf(a.Roles...)
-		for _, r := range a.Rules {
-			if !slices.Contains(q.rules, r) {
-				q.rules = append(q.rules, r)
-			}
-		}
+		q.rules = slicesx.AppendUnique(q.rules, a.Rules...)
 	}
 	g.ask(ruleOwnLoosening, "act/loosen", "authority", len(alone) > 0, "one person alone can lift a correction (%s)", few(alone))
 	for _, q := range quorums {

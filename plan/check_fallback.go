@@ -1,9 +1,12 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // fallbacks checks that fallbacks can replace their models.
@@ -14,10 +17,7 @@ func (g *gate) fallbacks() {
 		reason := m.Fallback == NoFallback && strings.TrimSpace(m.NoFallback) != ""
 		g.ask(ruleNoFallback, subject, ref("models", i, "fallback"), f == nil && !reason, "it has no fallback, and no reason for none")
 		if s := g.served[m.Name]; s != nil && s.Configured && f != nil {
-			said := s.Fallback
-			if said == "" {
-				said = NoFallback
-			}
+			said := cmp.Or(s.Fallback, NoFallback)
 			g.ask(ruleOtherFallback, subject, ref("models", i, "fallback"), s.Fallback != f.Model, "gateways fall back to %s, but the plan says %s", said, f.Model)
 		}
 	}
@@ -67,9 +67,7 @@ func (g *gate) standsFor(f *Fallback) []string {
 // that name both models without saying more.
 func (g *gate) flaws(f *Fallback) (flaws, maybe []string) {
 	say := func(to *[]string, s string) {
-		if !slices.Contains(*to, s) {
-			*to = append(*to, s)
-		}
+		*to = slicesx.AppendUnique(*to, s)
 	}
 	all := map[string]bool{}
 	for _, name := range g.standsFor(f) {
@@ -105,11 +103,7 @@ func (g *gate) load(i int) {
 	models := []string{f.Model}
 	for j := range g.p.Fallbacks {
 		if o := &g.p.Fallbacks[j]; o.Model == f.Model { // another name for the same capacity
-			for _, m := range g.standsFor(o) {
-				if !slices.Contains(models, m) {
-					models = append(models, m)
-				}
-			}
+			models = slicesx.AppendUnique(models, g.standsFor(o)...)
 		}
 	}
 	var need int64

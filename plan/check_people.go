@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/authority"
+	"andon/internal/lib/slicesx"
 )
 
 // demand says that someone with any of these roles must always be on call.
@@ -31,9 +32,7 @@ func (g *gate) demands() []demand {
 			out = append(out, demand{roles: set})
 			i = len(out) - 1
 		}
-		if !slices.Contains(out[i].acts, what) {
-			out[i].acts = append(out[i].acts, what)
-		}
+		out[i].acts = slicesx.AppendUnique(out[i].acts, what)
 	}
 	for _, a := range g.answers() {
 		if a.act == authority.Tighten || a.act == authority.Decide {
@@ -133,11 +132,7 @@ func (g *gate) roster(i int) {
 	var people []string
 	for j := range r.Shifts {
 		s := &r.Shifts[j]
-		for _, p := range s.people() {
-			if !slices.Contains(people, p) {
-				people = append(people, p)
-			}
-		}
+		people = slicesx.AppendUnique(people, s.people()...)
 		g.ask(ruleNoDeputy, subject+"/shift"+index(j), ref("rosters", i, "shifts")+index(j), len(s.people()) == 1, "only one person is on call")
 	}
 	g.ask(ruleOnePerson, subject, ref("rosters", i, "shifts"), len(people) == 1, "%s is the only person on it", few(people))

@@ -2,6 +2,8 @@ package plan
 
 import (
 	"slices"
+
+	"andon/internal/lib/slicesx"
 )
 
 // unknownCallers is the share of traffic without a known org that is a finding.
@@ -62,11 +64,7 @@ func (g *gate) model(i int) {
 	}
 	var versions []string
 	for _, w := range g.seen.Gateways {
-		for _, v := range w.Versions[m.Name] {
-			if !slices.Contains(versions, v) {
-				versions = append(versions, v)
-			}
-		}
+		versions = slicesx.AppendUnique(versions, w.Versions[m.Name]...)
 	}
 	slices.Sort(versions)
 	for _, v := range versions {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 const (
@@ -25,12 +27,7 @@ func (g *gate) head() {
 	}
 	g.ask(ruleOwnerChecks, "plan", "assurance", p.Assurance == p.Owner, "team %s owns the plan and checks it", p.Owner)
 	if a, b := g.teams[p.Owner], g.teams[p.Assurance]; a != nil && b != nil && a != b {
-		var both []string
-		for _, m := range a.Members {
-			if slices.Contains(b.Members, m) {
-				both = append(both, m)
-			}
-		}
+		both := slicesx.Filter(a.Members, func(m string) bool { return slices.Contains(b.Members, m) })
 		g.ask(ruleSharedPeople, "plan", "assurance", len(both) > 0, "%s would check what they own", few(both))
 	}
 }

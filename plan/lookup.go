@@ -39,8 +39,7 @@ func (p *Plan) ModelNames() []string {
 			out = append(out, d.Name)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return slicesx.SortUnique(out)
 }
 
 // Surface returns the surface with this name, or nil.

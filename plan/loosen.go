@@ -11,6 +11,7 @@ import (
 
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // missed says what is lost if an entry is removed, for sections in which that loosens.
@@ -178,8 +179,7 @@ func acts(old, new *Plan) []Change {
 			shares = append(shares, r.ShareOver)
 		}
 	}
-	slices.Sort(shares)
-	shares = slices.Compact(shares)
+	shares = slicesx.SortUnique(shares)
 	for _, act := range authority.Acts {
 		for _, q := range questions(act, shares) {
 			a, b := authority.Ask(old.Authority, true, q), authority.Ask(new.Authority, true, q)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Gap is a period in which nobody is on call.
@@ -116,11 +118,7 @@ func (r *Roster) OnCall(at time.Time) ([]string, error) {
 		if !slices.ContainsFunc(spans, func(s span) bool { return s.from <= minute && minute < s.to }) {
 			continue
 		}
-		for _, p := range r.Shifts[i].people() {
-			if !slices.Contains(out, p) {
-				out = append(out, p)
-			}
-		}
+		out = slicesx.AppendUnique(out, r.Shifts[i].people()...)
 	}
 	return out, nil
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -40,10 +41,7 @@ func together(a *authority.Answer, from authority.Sources) string {
 	var rules []string
 	values := map[string][]string{}
 	for _, x := range [][2]string{{"number", from.Approvals}, {"roles", from.Approvers}, {"time", from.Within}, {"what then", from.Then}} {
-		rule := x[1]
-		if rule == "" {
-			rule = "default"
-		}
+		rule := cmp.Or(x[1], "default")
 		if values[rule] == nil {
 			rules = append(rules, rule)
 		}

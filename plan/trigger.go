@@ -22,9 +22,7 @@ const maxSignalAge = 30 * 24 * time.Hour
 func (p *Plan) TriggerRule(t *Trigger) trigger.Rule {
 	r := trigger.Rule{Name: t.Name, Match: trigger.Match{Signal: t.Signal, Where: t.Where, When: t.When}, Count: t.Count, Window: time.Duration(t.Window),
 		Per: t.Per, Distinct: t.Distinct, Sum: t.Sum, Of: t.Of, Share: t.Share, Absent: t.Absent}
-	for _, next := range t.Then {
-		r.Then = append(r.Then, trigger.Match(next))
-	}
+	r.Then = slicesx.Map(t.Then, func(next NextSignal) trigger.Match { return trigger.Match(next) })
 	if t.Absent {
 		r.Names = p.expected(t)
 	}

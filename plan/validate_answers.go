@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/propose"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
 
@@ -23,11 +24,7 @@ const DefaultCeiling = "L2"
 
 // Classes returns the ids of the classes of threats.
 func Classes() []string {
-	var out []string
-	for _, t := range propose.Threats() {
-		out = append(out, t.Name)
-	}
-	return out
+	return slicesx.Map(propose.Threats(), func(t propose.Threat) string { return t.Name })
 }
 
 func (c *checker) threats() {
@@ -146,8 +143,7 @@ func (c *checker) version(path, version string, models []string) {
 		}
 	}
 	if !slices.Contains(known, version) {
-		slices.Sort(known)
-		known = slices.Compact(known)
+		known = slicesx.SortUnique(known)
 		c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(version) + " is not a version of these models in the plan", Allowed: known, meant: version})
 	}
 }

@@ -26,11 +26,7 @@ func (p *Plan) holders() map[string][]string {
 	out := map[string][]string{}
 	for _, t := range p.Teams {
 		for _, r := range t.Roles {
-			for _, m := range t.Members {
-				if !slices.Contains(out[string(r)], m) {
-					out[string(r)] = append(out[string(r)], m)
-				}
-			}
+			out[string(r)] = slicesx.AppendUnique(out[string(r)], t.Members...)
 		}
 	}
 	return out
@@ -50,10 +46,7 @@ func (c *checker) teams() {
 }
 
 func (c *checker) roles(path string, roles []authority.Role) {
-	var names []string
-	for _, r := range roles {
-		names = append(names, string(r))
-	}
+	names := slicesx.Strings(roles)
 	if !c.count(path, len(names), maxRefs) {
 		return
 	}
@@ -191,8 +184,7 @@ func (c *checker) staffed(i int, r *authority.Rule) {
 			}
 			people = append(people, c.held[string(role)]...)
 		}
-		slices.Sort(people)
-		return slices.Compact(people)
+		return slicesx.SortUnique(people)
 	}
 	approvers := r.Approvers
 	if len(approvers) == 0 {
@@ -205,8 +197,7 @@ func (c *checker) staffed(i int, r *authority.Rule) {
 		for _, role := range approvers {
 			others = append(others, c.held[string(role)]...)
 		}
-		slices.Sort(others)
-		others = slices.Compact(others)
+		others = slicesx.SortUnique(others)
 	}
 	if r.Approvals <= 0 || len(who) == 0 || len(c.list)+c.more > before {
 		return

@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/recovery/stage"
 )
 
@@ -159,12 +160,7 @@ func (s *Step) Kind() string {
 
 // Step returns the step with this name, or nil.
 func (p *Playbook) Step(name string) *Step {
-	for i := range p.Steps {
-		if p.Steps[i].Name == name {
-			return &p.Steps[i]
-		}
-	}
-	return nil
+	return slicesx.FindPointer(p.Steps, func(s *Step) bool { return s.Name == name })
 }
 
 // After returns the names of the steps that come before step i, including the default and the

@@ -34,8 +34,7 @@ func (c *Client) Events(ctx context.Context, last string, fn func(Event) error, 
 		if ctx.Err() != nil {
 			return nil
 		}
-		var p *Problem
-		if errors.As(err, &p) && p.Status/100 == 4 {
+		if p, ok := errors.AsType[*Problem](err); ok && p.Status/100 == 4 {
 			return err
 		}
 		lost(err)

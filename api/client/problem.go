@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 	"strings"
@@ -25,10 +26,7 @@ type Problem struct {
 }
 
 func (p *Problem) Error() string {
-	text := p.Detail
-	if text == "" {
-		text = p.Title
-	}
+	text := cmp.Or(p.Detail, p.Title)
 	if text == "" {
 		text = http.StatusText(p.Status)
 	}
@@ -37,10 +35,7 @@ func (p *Problem) Error() string {
 
 // Where returns the name of the wrong field, or "".
 func (p *Problem) Where() string {
-	if p.Param != "" {
-		return p.Param
-	}
-	return p.Field
+	return cmp.Or(p.Param, p.Field)
 }
 
 // ReadProblem converts a response that is not 2xx into a Problem, whatever its format.

@@ -90,9 +90,7 @@ func lastFormsAddress(devFile string) string {
 
 // devConfig adds the defaults of `make run` for what the configuration does not set.
 func devConfig(cfg *config.Config) error {
-	if cfg.Sim.Listen == "" {
-		cfg.Sim.Listen = "127.0.0.1:8082"
-	}
+	cfg.Sim.Listen = cmp.Or(cfg.Sim.Listen, "127.0.0.1:8082")
 	if !cfg.Given("control.reports.listen") && cfg.Control.Reports.Listen == "" {
 		cfg.Control.Reports.Listen = "127.0.0.1:0" // any free port, so that no second installation fails on it
 	}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -77,9 +78,7 @@ func (a *App) joinNow(ctx context.Context) error {
 // keys to the trusted ones.
 func (a *App) take(g credential.Grant) {
 	c := &a.cfg.Gateway
-	if c.Bus == "" {
-		c.Bus = g.Bus
-	}
+	c.Bus = cmp.Or(c.Bus, g.Bus)
 	if lease, err := time.ParseDuration(g.Lease); err == nil && lease > 0 && !a.cfg.Given("gateway.lease") {
 		c.Lease = lease
 	}

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -21,9 +22,7 @@ var keyName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
 // operator can only name files in one folder, and only the configured PKCS#11 module is ever
 // loaded.
 func (a *App) openSigner(source string, create bool) (order.Signer, error) {
-	if source == "" {
-		source = firstKey
-	}
+	source = cmp.Or(source, firstKey)
 	name, isFile := strings.CutPrefix(source, "file:")
 	if !isFile {
 		c := &a.cfg.Control

@@ -9,13 +9,13 @@ import (
 	"maps"
 	"net"
 	"os"
-	"slices"
 	"time"
 
 	"andon/internal/control/core"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -84,13 +84,8 @@ func hosts(addr string, more []string) []string {
 	} else if name, err := os.Hostname(); err == nil && credential.NameValid(name) {
 		out = append(out, name)
 	}
-	for _, h := range more {
-		if !slices.Contains(out, h) {
-			out = append(out, h)
-		}
-	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	out = slicesx.AppendUnique(out, more...)
+	return slicesx.SortUnique(out)
 }
 
 // serverTLS returns the TLS configuration of a listener, nil for plaintext. If t has a

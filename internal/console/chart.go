@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -147,9 +148,7 @@ func unknown(t *api.Traffic) (until time.Time, some bool) {
 		if m.Until.IsZero() {
 			return time.Time{}, true
 		}
-		if m.Until.After(until) {
-			until = m.Until
-		}
+		until = timex.Later(until, m.Until)
 		some = true
 	}
 	return until, some

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // newUntil is the revision from which an installation is not new. Up to there, the overview asks
@@ -52,9 +53,7 @@ func (v *visit) first(o *api.Overview) (*firstData, error) {
 		d.Gateway = v.Gateway()
 	}
 	d.Gateway = cmp.Or(d.Gateway, "http://GATEWAY:8080")
-	for _, m := range models.Models {
-		d.Models = append(d.Models, m.Name)
-	}
+	d.Models = slicesx.Map(models.Models, func(m api.Model) string { return m.Name })
 	return d, nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -96,11 +97,7 @@ func (v *visit) gateway() error {
 		return err
 	}
 	d.More = newer.Next != ""
-	for _, c := range newer.Corrections {
-		if c.Mode != correction.Shadow {
-			d.Lacks = append(d.Lacks, c)
-		}
-	}
+	d.Lacks = slicesx.Filter(newer.Corrections, func(c api.Correction) bool { return c.Mode != correction.Shadow })
 	title := name
 	if d.State == "stale" {
 		title += " is silent"

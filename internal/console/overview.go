@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -112,9 +113,7 @@ func (t item) Reach() (out []string) {
 		if c.Contact != t.For {
 			way = c.Contact + ", " + way
 		}
-		if !slices.Contains(out, way) {
-			out = append(out, way)
-		}
+		out = slicesx.AppendUnique(out, way)
 	}
 	return out
 }

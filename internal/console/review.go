@@ -11,6 +11,7 @@ import (
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
+	"andon/internal/lib/slicesx"
 )
 
 // reviewData is an after-action review with the forms for what operators add.
@@ -75,10 +76,7 @@ func (d *reviewData) Choices(name string) (out []tick) {
 	if d.Form.Is(name) {
 		given = d.Form.Values[name]
 	}
-	for _, c := range all {
-		out = append(out, tick{c, slices.Contains(given, c.Name)})
-	}
-	return out
+	return slicesx.Map(all, func(c afteraction.Choice) tick { return tick{c, slices.Contains(given, c.Name)} })
 }
 
 // Text returns the text for the field of a finding.

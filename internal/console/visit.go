@@ -218,8 +218,7 @@ func (v *visit) fail(err error) {
 	if v.r.Method == http.MethodGet && errors.Is(v.r.Context().Err(), context.Canceled) {
 		return // the browser has left
 	}
-	var waits *client.Waiting
-	if errors.As(err, &waits) {
+	if waits, ok := errors.AsType[*client.Waiting](err); ok {
 		_ = v.goTo("/approvals/" + waits.Approval.ID)
 		return
 	}

@@ -96,10 +96,7 @@ func (q *geminiRequest) prompt(model string) (*prompt, error) {
 		}
 	}
 	for i := range q.Contents {
-		role := q.Contents[i].Role
-		if role == "" {
-			role = "user"
-		}
+		role := cmp.Or(q.Contents[i].Role, "user")
 		p.take(role, &q.Contents[i].Parts)
 	}
 	for _, t := range q.Tools {

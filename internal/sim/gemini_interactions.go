@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strings"
@@ -45,9 +46,7 @@ type interactionStep struct {
 
 func (q *interactionRequest) prompt() (*prompt, error) {
 	p := &prompt{model: q.Model, stream: q.Stream, n: 1}
-	if p.model == "" {
-		p.model = q.Agent
-	}
+	p.model = cmp.Or(p.model, q.Agent)
 	if p.model == "" {
 		return nil, errors.New("One of 'model' and 'agent' is required.")
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"strconv"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -240,9 +241,7 @@ func (v *responseVoice) end(o *stream) {
 // separate object, for which SDKs raise an exception.
 func (v *responseVoice) fail(o *stream, status int) {
 	kind, code := openaiError(status)
-	if code == "" {
-		code = "server_error"
-	}
+	code = cmp.Or(code, "server_error")
 	v.event(o, "error")
 	o.buf = add(o.buf, `,"error":{"type":`, quoted(kind), `,"code":`, quoted(code), `,"message":`, quoted(statusMessage(status)), `,"param":null}`)
 	v.sequence(o)

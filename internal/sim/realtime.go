@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"encoding/base64"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -165,9 +166,7 @@ func (r *realtime) take(data []byte) {
 			r.fault(e.EventID, "Cannot update a session's model")
 			return
 		}
-		for name, v := range e.Session {
-			r.session[name] = v
-		}
+		maps.Copy(r.session, e.Session)
 		shown := r.shown()
 		r.mu.Unlock()
 		r.send("session.updated", `"session":`+shown)

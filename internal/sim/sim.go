@@ -18,6 +18,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -82,9 +83,7 @@ type Sim struct {
 
 // New validates the configuration. It does not listen yet.
 func New(cfg Config) (*Sim, error) {
-	if cfg.Listen == "" {
-		cfg.Listen = "127.0.0.1:0"
-	}
+	cfg.Listen = cmp.Or(cfg.Listen, "127.0.0.1:0")
 	if _, _, err := net.SplitHostPort(cfg.Listen); err != nil {
 		return nil, fmt.Errorf("read listen address %q: %w", cfg.Listen, err)
 	}
@@ -94,15 +93,9 @@ func New(cfg Config) (*Sim, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
-	if cfg.Journal == 0 {
-		cfg.Journal = 10_000
-	}
-	if cfg.JournalBytes == 0 {
-		cfg.JournalBytes = 64 << 20
-	}
-	if cfg.MaxBody == 0 {
-		cfg.MaxBody = 32 << 20
-	}
+	cfg.Journal = cmp.Or(cfg.Journal, 10_000)
+	cfg.JournalBytes = cmp.Or(cfg.JournalBytes, 64<<20)
+	cfg.MaxBody = cmp.Or(cfg.MaxBody, 32<<20)
 	if cfg.Models == nil {
 		cfg.Models = []string{"sim-large", "sim-small"}
 	}

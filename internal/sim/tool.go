@@ -9,6 +9,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/slicesx"
 )
 
 // schema is the part of JSON Schema that is used to generate values. Gemini writes types in
@@ -52,12 +54,7 @@ func (s *schema) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 
 // given returns the first value that is present and not null.
 func given(values ...jsontext.Value) jsontext.Value {
-	for _, v := range values {
-		if len(v) > 0 && v.Kind() != 'n' {
-			return v
-		}
-	}
-	return nil
+	return slicesx.Find(values, func(v jsontext.Value) bool { return len(v) > 0 && v.Kind() != 'n' })
 }
 
 // bound parses a number, which may be in quotes.

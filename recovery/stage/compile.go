@@ -16,6 +16,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/field"
+	"andon/internal/lib/slicesx"
 )
 
 // MaxGate is the length of the longest expression, in bytes. Gates have no loops, so it bounds their time, too.
@@ -278,9 +279,7 @@ func (t *term) read(name, key string) error {
 	case keyed:
 		name = Key(name, key)
 	}
-	if !slices.Contains(t.reads, name) {
-		t.reads = append(t.reads, name)
-	}
+	t.reads = slicesx.AppendUnique(t.reads, name)
 	return nil
 }
 

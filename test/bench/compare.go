@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // A comparison runs every row with both builds in each pass. It makes fewestPasses, which is the
@@ -69,10 +71,7 @@ func (b *bench) compare(chosen []row) (string, error) {
 			passes = min(max(int(comparisonTime*time.Duration(pass+1)/time.Since(began)), fewestPasses), mostPasses)
 		}
 	}
-	var failed []error
-	for _, c := range cs {
-		failed = append(failed, c.failed)
-	}
+	failed := slicesx.Map(cs, func(c *comparison) error { return c.failed })
 	return b.comparisonReport(cs, old.name, time.Since(began)), errors.Join(failed...)
 }
 
@@ -103,11 +102,7 @@ func (b *bench) takeTurns(c *comparison, old, this *build) {
 
 // values returns Andon's number of the figure with index i in each run.
 func values(runs []*result, i int) []float64 {
-	var vs []float64
-	for _, r := range runs {
-		vs = append(vs, r.figures[i].of[andon])
-	}
-	return vs
+	return slicesx.Map(runs, func(r *result) float64 { return r.figures[i].of[andon] })
 }
 
 // comparisonReport formats the results of compare.

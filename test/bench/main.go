@@ -25,6 +25,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // options are the flags of a run.
@@ -157,10 +159,7 @@ func (b *bench) measure(chosen []row) (string, error) {
 			return "", err
 		}
 	}
-	var planned []time.Duration
-	for _, r := range chosen {
-		planned = append(planned, b.planned(r))
-	}
+	planned := slicesx.Map(chosen, b.planned)
 	began := time.Now()
 	var outcomes []outcome
 	var failed []error

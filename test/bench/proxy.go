@@ -19,6 +19,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/slicesx"
 )
 
 // target is something that accepts calls: the provider itself, or a proxy in front of it.
@@ -38,11 +40,7 @@ func (t *target) request(body string) []byte {
 
 // children returns the processes of targets.
 func children(ts []*target) []*child {
-	cs := make([]*child, len(ts))
-	for i, t := range ts {
-		cs[i] = t.child
-	}
-	return cs
+	return slicesx.Map(ts, func(t *target) *child { return t.child })
 }
 
 // errAbsent reports that a program to compare with is not installed.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // row is one measurement, which -only can name.
@@ -40,10 +42,7 @@ var rows = []row{
 }
 
 func names(rs []row) string {
-	var ns []string
-	for _, r := range rs {
-		ns = append(ns, r.name)
-	}
+	ns := slicesx.Map(rs, func(r row) string { return r.name })
 	return strings.Join(ns, ", ")
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -31,10 +32,7 @@ type stopper struct {
 // stopOnce holds n streams, sends the command, and waits until all of them have ended, also on the
 // provider's side.
 func stopOnce(b *bench, s *stopper, sim *target, req []byte, n int) error {
-	var addrs []string
-	for _, t := range s.proxies {
-		addrs = append(addrs, t.addr)
-	}
+	addrs := slicesx.Map(s.proxies, func(t *target) string { return t.addr })
 	c, err := hold(addrs, req, n)
 	if err != nil {
 		return err

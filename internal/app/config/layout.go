@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Layout returns the paths of all files in a data folder.
@@ -54,11 +56,7 @@ func (l Layout) CA() string { return l.join("ca") }
 // Joined returns the names of the gateways in this folder that have joined a control plane.
 func (l Layout) Joined() []string {
 	files, _ := filepath.Glob(l.join("gateway", "*", "credential.json")) // the pattern is well formed
-	var out []string
-	for _, f := range files {
-		out = append(out, filepath.Base(filepath.Dir(f)))
-	}
-	return out
+	return slicesx.Map(files, func(f string) string { return filepath.Base(filepath.Dir(f)) })
 }
 
 // OrderKey is the first key that signs orders.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -208,10 +209,7 @@ var plain = regexp.MustCompile(`^[A-Za-z_./]([A-Za-z0-9_./@:+-]*[A-Za-z0-9_/+])?
 func flow(v any) string {
 	switch v := v.(type) {
 	case []string:
-		parts := make([]string, len(v))
-		for i, s := range v {
-			parts[i] = quoted(s)
-		}
+		parts := slicesx.Map(v, quoted)
 		return "[" + strings.Join(parts, ", ") + "]"
 	case RoleMap:
 		return v.String()

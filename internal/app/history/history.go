@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -168,8 +169,7 @@ func basis(s *state.State, e ledger.Entry) (text string) {
 // distinct returns the ids in some lists, each once.
 func distinct(lists ...[]string) []string {
 	all := slices.DeleteFunc(slices.Concat(lists...), func(id string) bool { return id == "" })
-	slices.Sort(all)
-	return slices.Compact(all)
+	return slicesx.SortUnique(all)
 }
 
 // All returns all entries, the oldest first.

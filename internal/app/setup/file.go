@@ -6,10 +6,12 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/slicesx"
 )
 
 // File is an andon.yaml to be written. Without upstreams it has the simulated provider, so that
@@ -43,11 +45,7 @@ func Packaged() *File {
 
 // ProviderNames returns the names of the file's upstreams.
 func (f *File) ProviderNames() []string {
-	names := []string{}
-	for _, u := range f.Upstreams {
-		names = append(names, u.Name)
-	}
-	return names
+	return slicesx.Map(f.Upstreams, func(u settings.Upstream) string { return u.Name })
 }
 
 // String returns the text of the file.
@@ -108,12 +106,7 @@ func (f *File) gateway(b *strings.Builder, simulated bool) {
 }
 
 func (f *File) has(upstream string) bool {
-	for _, u := range f.Upstreams {
-		if u.Name == upstream {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.Upstreams, func(u settings.Upstream) bool { return u.Name == upstream })
 }
 
 // field is one key with its value.
@@ -140,10 +133,7 @@ func modelFields(m *settings.Model) []field {
 		}
 	}
 	if len(m.Aliases) > 0 {
-		var names []string
-		for _, a := range m.Aliases {
-			names = append(names, scalar(a))
-		}
+		names := slicesx.Map(m.Aliases, scalar)
 		out = append(out, field{"aliases", "[" + strings.Join(names, ", ") + "]"})
 	}
 	if m.Price.InputPerM != "" {
@@ -154,10 +144,7 @@ func modelFields(m *settings.Model) []field {
 
 // flow writes one item of a list on one line.
 func flow(comment string, fields []field) string {
-	var parts []string
-	for _, f := range fields {
-		parts = append(parts, f.key+": "+f.value)
-	}
+	parts := slicesx.Map(fields, func(f field) string { return f.key + ": " + f.value })
 	return "    " + comment + "- {" + strings.Join(parts, ", ") + "}\n"
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -200,9 +201,7 @@ func (c *conversion) add(m settings.Model, at string) {
 		for n := 2; c.model(m.Name) != nil; n++ {
 			m.Name = first.Name + "-" + strconv.Itoa(n)
 		}
-		if m.UpstreamModel == "" {
-			m.UpstreamModel = first.Name
-		}
+		m.UpstreamModel = cmp.Or(m.UpstreamModel, first.Name)
 		m.Base = first.Name
 		c.lose(at, fmt.Sprintf("calls are not spread over several deployments: %s has the first, and this one is %s", first.Name, m.Name))
 	}
@@ -280,9 +279,7 @@ func (c *conversion) value(text string) string {
 	if m == nil {
 		return text
 	}
-	if !slices.Contains(c.vars, m[1]) {
-		c.vars = append(c.vars, m[1])
-	}
+	c.vars = slicesx.AppendUnique(c.vars, m[1])
 	return "${" + m[1] + "}"
 }
 

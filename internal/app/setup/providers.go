@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/slicesx"
 )
 
 // Provider is a provider that Andon knows the address of.
@@ -38,10 +39,7 @@ var Providers = []Provider{
 
 // Names returns the names of the known providers.
 func Names() (names []string) {
-	for _, p := range Providers {
-		names = append(names, p.Name)
-	}
-	return names
+	return slicesx.Map(Providers, func(p Provider) string { return p.Name })
 }
 
 // Found returns the providers that are named, and those whose keys are in the environment.

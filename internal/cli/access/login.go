@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -83,9 +84,7 @@ func (c *command) webLogin(ctx context.Context) error {
 func (c *command) loggedIn(cl *term.Client, s api.Session) error {
 	old, _ := c.KeptLogin(cl.Base)
 	k := term.KeptLogin{Server: cl.Base, Name: s.Name, Session: s.ID, Method: s.Method, Token: s.Token, Device: s.Device, ExpiresAt: s.ExpiresAt, Authority: cl.Authority}
-	if k.Device == "" {
-		k.Device = old.Device
-	}
+	k.Device = cmp.Or(k.Device, old.Device)
 	file, err := c.KeepLogin(k)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -94,10 +95,7 @@ func (c *command) signing(cmd *cobra.Command, method, path string, body any) err
 			if !k.Since.IsZero() {
 				since = term.Until(k.Since, c.Now())
 			}
-			where := k.Source
-			if where == "" {
-				where = "-"
-			}
+			where := cmp.Or(k.Source, "-")
 			rows = append(rows, []string{k.ID, k.State, since, c.Person(k.By), c.Cut(where, 60)})
 		}
 		term.Table(c.Stdout, rows)

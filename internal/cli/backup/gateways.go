@@ -13,6 +13,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -45,10 +46,7 @@ type oldGateways struct {
 }
 
 func (o *oldGateways) names() (out []string) {
-	for _, g := range o.taken {
-		out = append(out, g.name)
-	}
-	return out
+	return slicesx.Map(o.taken, func(g oldGateway) string { return g.name })
 }
 
 // sources lists gateways with the folder that they come from: "gw-1, gw-2 from andon-data.old".

@@ -153,12 +153,9 @@ func (c *command) printFeasibility(f *api.Feasibility) {
 
 // excludes reports whether requests escape an order because a value is unknown.
 func excludes(f *api.Feasibility) bool {
-	for _, x := range f.Conditions {
-		if x.Unknown > 0 && x.Rule == "excluded" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(f.Conditions, func(x api.Condition) bool {
+		return x.Unknown > 0 && x.Rule == "excluded"
+	})
 }
 
 func (c *command) complyCmd() *cobra.Command {

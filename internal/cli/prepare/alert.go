@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -146,9 +147,7 @@ func (c *command) printOnCall(o *api.OnCall) {
 	rows := [][]string{{"ROSTER", "ROLE", "ON CALL", "UNTIL", "THEN"}}
 	for _, r := range o.Rosters {
 		on, change := strings.Join(r.OnCall, ", "), "-"
-		if on == "" {
-			on = "NO ONE"
-		}
+		on = cmp.Or(on, "NO ONE")
 		if !r.Until.IsZero() {
 			change = r.Until.UTC().Format("Mon 15:04 UTC") + " (" + term.Until(r.Until, now) + ")"
 		}

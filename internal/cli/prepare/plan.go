@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -43,11 +44,7 @@ models. Existing files are never overwritten.`,
 				return err
 			}
 			dir := args[0]
-			var names []string
-			for name := range files {
-				names = append(names, name)
-			}
-			slices.Sort(names)
+			names := slices.Sorted(maps.Keys(files))
 			if err := vacant(dir); err != nil {
 				return err
 			}
@@ -136,8 +133,7 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 func (c *command) planInForce(cmd *cobra.Command, cl *term.Client) (*api.PlanVersion, error) {
 	var v api.PlanVersion
 	err := cl.Do(cmd.Context(), http.MethodGet, "/plan", nil, nil, &v)
-	var p *term.Problem
-	if errors.As(err, &p) && p.Code == "no_plan" {
+	if p, ok := errors.AsType[*term.Problem](err); ok && p.Code == "no_plan" {
 		return nil, nil
 	}
 	if err != nil {

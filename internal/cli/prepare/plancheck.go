@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -279,10 +280,7 @@ func (c *command) printMatrix(m *plan.Matrix) {
 			if !x.DrilledAt.IsZero() {
 				drilled = x.DrilledAt.String()
 			}
-			fallback := x.Fallback
-			if fallback == "" {
-				fallback = "-"
-			}
+			fallback := cmp.Or(x.Fallback, "-")
 			step := x.Step
 			if x.Playbook != row.Threat {
 				step = x.Playbook + "/" + step

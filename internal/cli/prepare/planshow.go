@@ -84,10 +84,7 @@ func (c *command) printPlan(p *plan.Plan) {
 	}
 	rows := [][]string{{"MODEL", "VERSIONS", "ALSO CALLED", "SURFACES", "FALLBACK"}}
 	for _, m := range p.Models {
-		var also []string
-		for _, d := range m.Derivatives {
-			also = append(also, d.Name)
-		}
+		also := slicesx.Map(m.Derivatives, func(d plan.Derivative) string { return d.Name })
 		rows = append(rows, []string{m.Name, few(m.Versions), term.Dash(few(also)), few(m.Surfaces), term.Dash(m.Fallback)})
 	}
 	list("models", rows)
@@ -146,10 +143,7 @@ func first(names []string, most int) string {
 }
 
 func roleNames(roles []authority.Role) string {
-	var out []string
-	for _, r := range roles {
-		out = append(out, string(r))
-	}
+	out := slicesx.Strings(roles)
 	return few(out)
 }
 

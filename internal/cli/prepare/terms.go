@@ -1,6 +1,7 @@
 package prepare
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
@@ -22,10 +23,7 @@ func (c *command) dependantsCmd() *cobra.Command {
 		Use: "dependants", Short: "List dependent systems, their models, and the corrections that affect them now", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/dependants", "dependants", "no plan is in force, or it has no dependants: andon plan show", []string{"NAME", "CRITICALITY", "MODELS", "FALLBACK", "KEYS", "NOW", "TELL"}, func(d *api.PlannedDependant) []string {
-				fallback := "none"
-				if d.Fallback != "" {
-					fallback = d.Fallback
-				}
+				fallback := cmp.Or(d.Fallback, "none")
 				if d.HoldDown {
 					fallback += " first"
 				}

@@ -2,12 +2,12 @@ package prepare
 
 import (
 	"net/http"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -88,9 +88,7 @@ func (c *command) printNotCovered(tests []api.TriggerTest) {
 	for i := range tests {
 		for _, n := range tests[i].NotCovered {
 			line := c.Clock(n.From) + " to " + c.Clock(n.To) + ": " + n.Why
-			if !slices.Contains(lines, line) {
-				lines = append(lines, line)
-			}
+			lines = slicesx.AppendUnique(lines, line)
 			affected[line] = append(affected[line], tests[i].Trigger)
 		}
 	}

@@ -1,6 +1,7 @@
 package respond
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -157,10 +158,7 @@ func (c *command) printSaid(k *api.Concern) {
 		if m.Erased {
 			text = "(erased)"
 		}
-		who := m.From
-		if m.By != "" {
-			who = m.By
-		}
+		who := cmp.Or(m.By, m.From)
 		if m.State != "" {
 			who += ", " + strings.ReplaceAll(m.State, "_", " ")
 		}
@@ -180,10 +178,7 @@ func (c *command) concernListCmd() *cobra.Command {
 			return term.Show(c.Command, cmd, "/concerns"+query, func(got *api.ConcernList) error {
 				rows := [][]string{{"ID", "RAISED", "STATE", "TOPIC", "BY"}}
 				for _, k := range got.Concerns {
-					by := k.By
-					if by == "" {
-						by = "anonymous"
-					}
+					by := cmp.Or(k.By, "anonymous")
 					rows = append(rows, []string{k.ID, term.Until(k.Raised, c.Now()), strings.ReplaceAll(k.State, "_", " "), k.Topic, by})
 				}
 				if len(rows) > 1 {

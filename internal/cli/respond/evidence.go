@@ -1,6 +1,7 @@
 package respond
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -125,9 +126,7 @@ func (c *command) evidenceListCmd() *cobra.Command {
 
 func (c *command) evidenceRow(v *api.EvidenceView) []string {
 	models, points, size, state := strings.Join(v.Models, " "), "", "", v.State
-	if models == "" {
-		models = "all"
-	}
+	models = cmp.Or(models, "all")
 	if v.State == "sealed" {
 		points, size = fmt.Sprintf("%d/%d", v.Answered, v.Asked), strconv.FormatInt(v.Size, 10)
 		switch v.Stored {
@@ -174,10 +173,7 @@ func (c *command) printEvidence(v *api.EvidenceView, next string) {
 	}
 	c.Printf("  %d bytes, SHA-256 %s, entry %d\n  %d of %d gateways answered\n", v.Size, v.SHA256, v.Entry, v.Answered, v.Asked)
 	for _, m := range v.Missing {
-		point := m.Point
-		if point == "" {
-			point = "control"
-		}
+		point := cmp.Or(m.Point, "control")
 		c.Printf("  missing: %s: %s: %s\n", point, m.What, m.Why)
 	}
 	if v.Redacted != nil {

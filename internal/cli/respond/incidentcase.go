@@ -133,10 +133,7 @@ func (c *command) signalListCmd() *cobra.Command {
 func filters(cmd *cobra.Command, q map[string]*string, names ...string) {
 	help := map[string]string{"after": "last `id` of the previous page", "limit": "maximum number of results", "status": "only in this status; open is new or triaged", "owner": "only of this operator"}
 	for _, n := range names {
-		text := help[n]
-		if text == "" {
-			text = "only of this " + n
-		}
+		text := cmp.Or(help[n], "only of this "+n)
 		q[n] = cmd.Flags().String(n, "", text)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
 
 // recordVerb describes a command that changes an incident or a triage case with a POST request.
@@ -126,11 +127,7 @@ func severityFlag(s string) string {
 }
 
 func harmNames() []string {
-	out := make([]string, len(incident.Harms))
-	for i, h := range incident.Harms {
-		out[i] = string(h)
-	}
-	return out
+	return slicesx.Strings(incident.Harms)
 }
 
 // harmWords maps words that people use for harm to its kinds.

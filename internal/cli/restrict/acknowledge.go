@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"net/url"
@@ -34,9 +35,7 @@ func (c *command) acknowledgementsCmd() *cobra.Command {
 				rows := [][]string{{"WHO", "STATE", "WHEN", "RECEIPT", "ENTRY", "STATEMENT"}}
 				for _, a := range v.Acknowledged {
 					who, said := a.Org, a.Statement
-					if who == "" {
-						who = "key " + a.Key
-					}
+					who = cmp.Or(who, "key "+a.Key)
 					if a.By != "" {
 						said = "on behalf, by " + c.Person(a.By) + ": " + said
 					}

@@ -3,6 +3,7 @@ package restrict
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -79,9 +80,7 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 		return err
 	}
 	ask := map[string]any{"do": do}
-	for name, v := range body {
-		ask[name] = v
-	}
+	maps.Copy(ask, body)
 	for i, id := range ids {
 		if do == "lift" && len(ids) > 1 {
 			ask["also"] = slices.Concat(ids[:i], ids[i+1:])

@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 )
 
 // mostExplained limits the callers of which one lift says what still refuses them.
@@ -19,10 +20,7 @@ const mostExplained = 20
 
 // folded returns users in the form in which gateways compare them.
 func folded(users []string) (out []string) {
-	for _, u := range users {
-		out = append(out, correction.FoldUser(u))
-	}
-	return out
+	return slicesx.Map(users, correction.FoldUser)
 }
 
 // callersOf returns a query of /explain for each combination of the users, keys and orgs of a scope.

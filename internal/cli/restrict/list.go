@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -14,6 +15,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
@@ -31,9 +33,7 @@ func pointWords(p *api.ListPoint) string {
 		"lost":    "has lost it: every caller counts as listed until it is fetched again",
 		"unknown": "has not reported yet",
 	}[p.State]
-	if text == "" {
-		text = p.State
-	}
+	text = cmp.Or(text, p.State)
 	if p.State != "held" && p.Percent > 0 {
 		text += fmt.Sprintf(", %d %% fetched", p.Percent)
 	}
@@ -142,12 +142,7 @@ func (c *command) listLsCmd() *cobra.Command {
 		Use: "ls", Aliases: []string{"list"}, Short: "The lists, and on how many gateways each is held", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/lists", "lists", "no list is loaded", []string{"NAME", "DIMENSION", "ENTRIES", "BYTES", "HELD", "CHANGED", "CORRECTIONS"}, func(v *api.List) []string {
-				held := 0
-				for _, p := range v.Points {
-					if p.State == "held" {
-						held++
-					}
-				}
+				held := slicesx.Count(v.Points, func(p api.ListPoint) bool { return p.State == "held" })
 				text := fmt.Sprintf("%d/%d", held, len(v.Points))
 				if v.Lost != "" {
 					text += " LOST"

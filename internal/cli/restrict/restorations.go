@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -178,10 +179,7 @@ func (c *command) printReadings(title string, all []stage.Reading) {
 	c.Printf("%s\n", title)
 	var rows [][]string
 	for _, g := range all {
-		knows := g.Is
-		if g.Why != "" {
-			knows = g.Why
-		}
+		knows := cmp.Or(g.Why, g.Is)
 		holds := string(g.Holds)
 		switch g.Holds {
 		case stage.Yes:

@@ -10,6 +10,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 )
 
 // verb describes one way to apply a correction.
@@ -27,10 +28,7 @@ func allVerbs() []*verb {
 }
 
 func (c *command) correctionVerbs() []*cobra.Command {
-	var out []*cobra.Command
-	for _, v := range allVerbs() {
-		out = append(out, c.correct(v))
-	}
+	out := slicesx.Map(allVerbs(), c.correct)
 	return append(out, c.liftCmd(), c.exceptCmd(), c.extendCmd(), c.shareCmd(), c.unlinkCmd(), c.acknowledgeCmd())
 }
 

@@ -15,6 +15,7 @@ import (
 	apiclient "andon/api/client"
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -124,20 +125,14 @@ func (c *command) printCertificate(cert *order.Certificate, hash order.Hash, key
 	if cert.Exercise {
 		what += ", in an exercise"
 	}
-	var remain []string
-	for _, m := range cert.Remaining() {
-		remain = append(remain, m.ID)
-	}
+	remain := slicesx.Map(cert.Remaining(), func(m order.CustodyCopy) string { return m.ID })
 	if len(remain) > 0 {
 		what += ", EXCEPT what is out of control: " + strings.Join(remain, ", ")
 	}
 	c.Printf("valid: signed by key %s\n%s  %s: %s\n", key.ID(), cert.Case, strings.Join(cert.Models, " "), what)
 	c.Printf("%s; %s\n", cert.Reason, cert.LegalBasis)
 	for _, r := range cert.Resolutions {
-		var names []string
-		for _, a := range r.Approvals {
-			names = append(names, personText(a.By))
-		}
+		names := slicesx.Map(r.Approvals, func(a order.Statement) string { return personText(a.By) })
 		c.Printf("%s: proposed by %s %s, approved by %s\n", r.Action, personText(r.By), r.At.Format(time.RFC3339), strings.Join(names, ", "))
 	}
 	rows := [][]string{{"COPY", "KIND", "DIGEST", "LOCATION", "CUSTODIAN", "DESTROYED", "BY", "WITNESS"}}

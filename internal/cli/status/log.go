@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"net/url"
 	"strconv"
 	"strings"
@@ -44,12 +45,8 @@ func (c *command) logCmd() *cobra.Command {
 				rows := [][]string{{"ENTRY", "WHEN", "WHO", "INCIDENT", "WHAT"}}
 				for _, e := range l.Entries {
 					who, what := e.Name, e.Text
-					if who == "" {
-						who = e.Actor
-					}
-					if what == "" {
-						what = e.Type + " (you may not see what it says)"
-					}
+					who = cmp.Or(who, e.Actor)
+					what = cmp.Or(what, e.Type+" (you may not see what it says)")
 					rows = append(rows, []string{strconv.FormatUint(e.Seq, 10), e.At.In(c.Now().Location()).Format("2006-01-02 15:04:05"), who, term.Dash(strings.Join(e.Incidents, " ")), c.Cut(what, 160)})
 				}
 				term.Table(c.Stdout, rows)

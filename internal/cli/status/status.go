@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 )
 
 // overview is desired against observed, and what is in force.
@@ -70,12 +71,7 @@ func (c *command) statusCmd() *cobra.Command {
 
 func (c *command) printOverview(w io.Writer, o *overview) {
 	cw := term.Clean(w)
-	behind := 0
-	for _, p := range o.Points {
-		if p.State != "synced" {
-			behind++
-		}
-	}
+	behind := slicesx.Count(o.Points, func(p api.Point) bool { return p.State != "synced" })
 	fmt.Fprintf(cw, "revision %d, ", o.Revision)
 	switch {
 	case len(o.Points) == 0:

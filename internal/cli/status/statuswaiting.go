@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -132,10 +133,7 @@ func whom(t *api.WaitingItem) (text string) {
 	} else if t.For != "" && !t.SaysWho {
 		text = ", for " + t.For
 	}
-	var reach []string
-	for _, ch := range t.Call {
-		reach = append(reach, ch.Contact+" "+ch.Address)
-	}
+	reach := slicesx.Map(t.Call, func(ch api.Channel) string { return ch.Contact + " " + ch.Address })
 	if reach != nil {
 		text += " (" + strings.Join(reach, ", ") + ")"
 	}

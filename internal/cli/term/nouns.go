@@ -12,6 +12,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
+
+	"andon/internal/lib/slicesx"
 )
 
 // lists are the commands that list something themselves, without a subcommand ls.
@@ -68,12 +70,9 @@ func (c *Command) addNouns(root *cobra.Command) {
 
 // below returns the subcommand with a name or alias.
 func below(cmd *cobra.Command, name string) *cobra.Command {
-	for _, sub := range cmd.Commands() {
-		if sub.Name() == name || sub.HasAlias(name) {
-			return sub
-		}
-	}
-	return nil
+	return slicesx.Find(cmd.Commands(), func(sub *cobra.Command) bool {
+		return sub.Name() == name || sub.HasAlias(name)
+	})
 }
 
 // noun is a command that lists something.

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/lib/slicesx"
 )
 
 // Nameless returns a client that sends no token.
@@ -59,9 +60,5 @@ func (c *Command) Named(text string) string {
 
 // People returns the names of several operators.
 func (c *Command) People(ids []string) []string {
-	var out []string
-	for _, id := range ids {
-		out = append(out, c.Person(id))
-	}
-	return out
+	return slicesx.Map(ids, c.Person)
 }

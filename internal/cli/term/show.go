@@ -15,6 +15,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
 
 // kind is something that an id can stand for.
@@ -102,10 +103,7 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 	case denied != nil:
 		return denied
 	}
-	var names []string
-	for _, k := range all {
-		names = append(names, k.name)
-	}
+	names := slicesx.Map(all, func(k kind) string { return k.name })
 	return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "there is no " + Either(names) + " " + id}
 }
 

@@ -163,8 +163,7 @@ func ReadShare(name, text string) (float64, error) {
 
 // flagError converts an error of the flag parser to one in plain words.
 func flagError(err error) error {
-	var u *UsageError
-	if errors.As(err, &u) {
+	if u, ok := errors.AsType[*UsageError](err); ok {
 		return u
 	}
 	var bad *pflag.InvalidValueError

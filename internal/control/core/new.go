@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"time"
@@ -15,9 +16,7 @@ func New(cfg Config) (*Core, error) {
 	if cfg.Log == nil {
 		return nil, errors.New("a ledger is missing")
 	}
-	if cfg.Listen == "" {
-		cfg.Listen = "127.0.0.1:7070"
-	}
+	cfg.Listen = cmp.Or(cfg.Listen, "127.0.0.1:7070")
 	if cfg.Lease <= 0 {
 		cfg.Lease = 15 * time.Second
 	}

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -22,9 +22,7 @@ func (cl *Call) plain(text string) string {
 		if id == "" {
 			return order.HiddenSecret
 		}
-		if !slices.Contains(cl.pasted, id) {
-			cl.pasted = append(cl.pasted, id)
-		}
+		cl.pasted = slicesx.AppendUnique(cl.pasted, id)
 		return id
 	})
 }

@@ -225,8 +225,7 @@ func (cl *Call) Reply(status int, v any) error {
 func (cl *Call) Body() ([]byte, error) {
 	data, err := io.ReadAll(cl.R.Body)
 	if err != nil {
-		var large *http.MaxBytesError
-		if errors.As(err, &large) {
+		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			return nil, err
 		}
 		return nil, api.NewProblem("invalid_json", "the body ended too early, or too late")

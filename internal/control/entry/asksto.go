@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"regexp"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // AsksTo says what a request for approval would do, as the end of "ann asks to …". Unlike Says it
@@ -15,10 +17,7 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		if len(b.Subjects) == 0 {
 			return "lift " + correction(b.Subject)
 		}
-		var all []string
-		for _, id := range b.Subjects {
-			all = append(all, correction(id))
-		}
+		all := slicesx.Map(b.Subjects, func(id string) string { return correction(id) })
 		return "lift " + Few(all)
 	case "except":
 		return "spare some callers in " + correction(b.Subject)

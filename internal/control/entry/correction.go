@@ -1,5 +1,7 @@
 package entry
 
+import "cmp"
+
 // TypeAcknowledged is the type of an acknowledgement; it makes a revision.
 const TypeAcknowledged = "use.acknowledged"
 
@@ -19,10 +21,7 @@ type AcknowledgedBody struct {
 
 // Who returns the org or key that a correction lists as having acknowledged.
 func (b *AcknowledgedBody) Who() string {
-	if b.Org != "" {
-		return b.Org
-	}
-	return KeyID + b.Key
+	return cmp.Or(b.Org, KeyID+b.Key)
 }
 
 // TypeShared changes a correction's share in place. Subjects are drawn by the correction's

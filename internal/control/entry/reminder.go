@@ -77,10 +77,7 @@ func (b RemindedBody) Text() string {
 			parts = append(parts, what+Few(items))
 		}
 	}
-	var ending []string
-	for _, x := range b.Ending {
-		ending = append(ending, x.ID+" at "+x.At.UTC().Format("15:04 UTC"))
-	}
+	ending := slicesx.Map(b.Ending, func(x Ending) string { return x.ID + " at " + x.At.UTC().Format("15:04 UTC") })
 	add("ends soon: ", ending)
 	add("ended: ", b.Ended)
 	add("to be ratified: ", b.Ratify)

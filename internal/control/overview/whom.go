@@ -10,6 +10,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/state/permit"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -73,11 +74,7 @@ func (m *maker) waitsFor(t *api.WaitingItem, people []string, roles authority.Se
 		}
 	}
 	names := slices.Clone(on)
-	for _, name := range people {
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
+	names = slicesx.AppendUnique(names, people...)
 	switch more := len(names) - mostNamed; {
 	case len(names) == 0:
 		t.For = words.Any(roles.Names())

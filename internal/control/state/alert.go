@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -24,11 +25,7 @@ func foldAlarmRaised(s *State, e ledger.Entry, b entry.RaisedBody, _ *order.Orde
 		if s.Alert.Raised == nil {
 			s.Alert.Raised = map[string]time.Time{}
 		}
-		for text, at := range s.Alert.Raised {
-			if !e.At.Before(at.Add(AlarmAgain)) {
-				delete(s.Alert.Raised, text)
-			}
-		}
+		maps.DeleteFunc(s.Alert.Raised, func(_ string, at time.Time) bool { return !e.At.Before(at.Add(AlarmAgain)) })
 		s.Alert.Raised[b.Text] = e.At.UTC()
 	}, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -94,11 +95,8 @@ func foldEnded(s *State, e ledger.Entry, b entry.EndedBody, _ *order.Order) (fun
 
 // RelationshipsInAct returns the notes of RelationshipsWith for everyone who answered, by operator.
 func (s *State) RelationshipsInAct(p *PendingAct) map[string]string {
-	var all []string
 	out := map[string]string{}
-	for _, a := range p.Answers {
-		all = append(all, a.By)
-	}
+	all := slicesx.Map(p.Answers, func(a api.Answer) string { return a.By })
 	for _, a := range p.Answers {
 		out[a.By] = s.RelationshipsWith(s.Operators[a.By], p.By, a.At, slices.Clone(all)...)
 	}

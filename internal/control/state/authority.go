@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -177,6 +178,5 @@ func (s *authorityState) executed(e ledger.Entry, o *order.Order) {
 		c.act.Corrections = append(c.act.Corrections, o.Put[i].ID)
 	}
 	c.act.Corrections = append(c.act.Corrections, o.Drop...)
-	slices.Sort(c.act.Corrections)
-	c.act.Corrections = slices.Compact(c.act.Corrections)
+	c.act.Corrections = slicesx.SortUnique(c.act.Corrections)
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -139,9 +140,7 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 		if e.Type == custody.TypeRaised {
 			next.Params.Level, next.ReviewBy = b.Level, time.Time{} // the custody case replaces the review
 		}
-		if b.Share != 0 {
-			next.Share = b.Share
-		}
+		next.Share = cmp.Or(b.Share, next.Share)
 		if b.Except != nil {
 			next.Except, next.Needs = b.Except, b.Needs
 		}

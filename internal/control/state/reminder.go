@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -55,11 +56,7 @@ func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order
 		if s.Reminder.Sent == nil {
 			s.Reminder.Sent = map[string]Reminded{}
 		}
-		for item, x := range s.Reminder.Sent {
-			if x.At.Before(e.At.Add(-remindedKept)) {
-				delete(s.Reminder.Sent, item)
-			}
-		}
+		maps.DeleteFunc(s.Reminder.Sent, func(_ string, x Reminded) bool { return x.At.Before(e.At.Add(-remindedKept)) })
 		for _, item := range slices.Concat(b.Overdue, b.Still) {
 			s.Reminder.Sent[item] = Reminded{e.At.UTC(), s.Reminder.Sent[item].Times + 1}
 			s.AfterActions.Reminded(item)

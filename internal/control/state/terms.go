@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -32,8 +33,7 @@ func (s *State) KeyForOrder(k order.Key) order.Key {
 		}
 		if app := s.Apps[name]; app != nil {
 			all := slices.Concat(k.UseCases, app.UseCases)
-			slices.Sort(all)
-			k.UseCases = slices.Compact(all)
+			k.UseCases = slicesx.SortUnique(all)
 		}
 	}
 	return k

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Scopes are the actions that a token may be used for: "correction.create", or all actions
@@ -30,8 +32,7 @@ func ParseScopes(names []string, actions []string) (Scopes, error) {
 		}
 	}
 	out := slices.Clone(names)
-	slices.Sort(out)
-	return slices.Compact(out), nil
+	return slicesx.SortUnique(out), nil
 }
 
 // Allow reports whether the scopes include an action.

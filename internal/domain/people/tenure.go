@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"andon/authority"
+	"andon/internal/lib/timex"
 )
 
 // Tenure is an interval in which an operator had roles. Until is zero while it lasts.
@@ -58,9 +59,7 @@ var (
 // Over returns why a session has ended by now: "expired", "idle", or "" if it is still valid.
 // seen is when it was last used; a time before opened counts as opened.
 func (s Span) Over(opened, seen, expires, now time.Time) string {
-	if seen.Before(opened) {
-		seen = opened
-	}
+	seen = timex.Later(seen, opened)
 	switch {
 	case !now.Before(expires):
 		return "expired"

@@ -1,6 +1,7 @@
 package people
 
 import (
+	"maps"
 	"sync"
 	"time"
 )
@@ -65,11 +66,7 @@ func (t *Throttle) delay(n int) time.Duration {
 }
 
 func (t *Throttle) makeRoom(now time.Time) {
-	for k, s := range t.keys {
-		if now.Sub(s.last) > forgottenAfter*t.Most {
-			delete(t.keys, k)
-		}
-	}
+	maps.DeleteFunc(t.keys, func(_ string, s failures) bool { return now.Sub(s.last) > forgottenAfter*t.Most })
 	for k := range t.keys {
 		if len(t.keys) < t.Room {
 			return

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -31,10 +32,7 @@ func (b *Book) IDs() []string { return b.all }
 
 // Live returns the restorations that have not ended, oldest first.
 func (b *Book) Live() (out []*Record) {
-	for _, id := range b.live {
-		out = append(out, b.byID[id])
-	}
-	return out
+	return slicesx.Map(b.live, func(id string) *Record { return b.byID[id] })
 }
 
 // Of returns the latest restoration of a correction; nil if there is none.

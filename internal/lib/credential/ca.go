@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/timex"
 )
 
 // Lifetimes of certificates, and how much earlier than now they begin.
@@ -174,12 +175,8 @@ func (ca *CA) Issue(id Identity, public crypto.PublicKey, hosts []string) (chain
 	if id.Role == RoleGateway && id.ID != "" {
 		t.ExtKeyUsage = append(t.ExtKeyUsage, x509.ExtKeyUsageClientAuth)
 	}
-	if t.NotAfter.After(ca.cert.NotAfter) {
-		t.NotAfter = ca.cert.NotAfter
-	}
-	if t.NotBefore.Before(ca.cert.NotBefore) {
-		t.NotBefore = ca.cert.NotBefore
-	}
+	t.NotAfter = timex.Earlier(t.NotAfter, ca.cert.NotAfter)
+	t.NotBefore = timex.Later(t.NotBefore, ca.cert.NotBefore)
 	for _, h := range hosts {
 		if ip := net.ParseIP(h); ip != nil {
 			t.IPAddresses = append(t.IPAddresses, ip)

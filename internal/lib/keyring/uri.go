@@ -1,6 +1,7 @@
 package keyring
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -100,10 +101,7 @@ func (u *tokenURI) within(c *Config) error {
 		said             *string
 	}{{"module-path", c.Module, &u.module}, {"pin-source", c.PIN, &u.pin}} {
 		if *p.said != "" && *p.said != p.configured {
-			allowed := "nothing: none is configured"
-			if p.configured != "" {
-				allowed = p.configured
-			}
+			allowed := cmp.Or(p.configured, "nothing: none is configured")
 			return fmt.Errorf("%w: %s is not what the configuration of this machine allows (%s)", ErrSource, p.name, allowed)
 		}
 		*p.said = p.configured

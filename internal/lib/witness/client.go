@@ -163,8 +163,7 @@ func (c *Client) post(ctx context.Context, body []byte) (status int, kind string
 	req.Header.Set("User-Agent", "andon")
 	resp, err := c.http.Do(req)
 	if err != nil {
-		var u *url.Error
-		if errors.As(err, &u) {
+		if u, ok := errors.AsType[*url.Error](err); ok {
 			err = u.Err // leave out the address: the name identifies the witness
 		}
 		return 0, "", nil, err

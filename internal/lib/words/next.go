@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // RunAction returns the action with which a person does what a playbook run waits for. step is "" for the whole
@@ -25,10 +27,7 @@ func RunStep(do, run, step string, choices ...string) string {
 	if len(choices) == 0 {
 		return RunAction(do, run, step).Command()
 	}
-	var all []string
-	for _, choice := range choices {
-		all = append(all, RunAction(do, run, step, choice).Command())
-	}
+	all := slicesx.Map(choices, func(choice string) string { return RunAction(do, run, step, choice).Command() })
 	return strings.Join(all, ", or ")
 }
 

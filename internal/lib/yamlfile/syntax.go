@@ -26,8 +26,7 @@ const (
 // text decodes the file, and says whether it is text.
 func (d *decoder) text(data []byte) ([]byte, bool) {
 	text, err := textfile.Decode(data)
-	var bad *textfile.Error
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*textfile.Error](err); ok {
 		d.lose(Fault{Position: Position{d.file, bad.Line, bad.Col}, Detail: bad.Cause + "; " + bad.Fix})
 		return nil, false
 	}

@@ -12,6 +12,7 @@
 package issuer
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -74,15 +75,9 @@ const room = 10000
 
 // New returns an Issuer with new keys.
 func New(cfg Config) (*Issuer, error) {
-	if cfg.Listen == "" {
-		cfg.Listen = "127.0.0.1:0"
-	}
-	if cfg.Client == "" {
-		cfg.Client = "andon"
-	}
-	if cfg.Secret == "" {
-		cfg.Secret = "issuer-secret"
-	}
+	cfg.Listen = cmp.Or(cfg.Listen, "127.0.0.1:0")
+	cfg.Client = cmp.Or(cfg.Client, "andon")
+	cfg.Secret = cmp.Or(cfg.Secret, "issuer-secret")
 	if cfg.People == nil {
 		cfg.People = DefaultPeople
 	}
@@ -108,9 +103,7 @@ func New(cfg Config) (*Issuer, error) {
 
 // Put adds a person, or replaces the one with the same name.
 func (i *Issuer) Put(p Person) {
-	if p.Subject == "" {
-		p.Subject = "sub-" + p.Name
-	}
+	p.Subject = cmp.Or(p.Subject, "sub-"+p.Name)
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.people[p.Name] = p

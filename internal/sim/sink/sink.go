@@ -8,6 +8,7 @@
 package sink
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -23,6 +24,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Limits for messages.
@@ -135,9 +138,7 @@ func (s *Sink) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // Answer sets how further messages are answered.
 func (s *Sink) Answer(a Answer) error {
-	if a.Status == 0 {
-		a.Status = http.StatusNoContent
-	}
+	a.Status = cmp.Or(a.Status, http.StatusNoContent)
 	switch {
 	case a.Status < 200 || a.Status > 599:
 		return fmt.Errorf("status %d: 200 to 599", a.Status)
@@ -164,12 +165,7 @@ func (s *Sink) Requests() []Request {
 // Taken returns the messages that were valid and got a successful response, in order and
 // without repetitions.
 func (s *Sink) Taken() (out []Request) {
-	for _, r := range s.Requests() {
-		if r.Verified && r.Status/100 == 2 && !r.Again {
-			out = append(out, r)
-		}
-	}
-	return out
+	return slicesx.Filter(s.Requests(), func(r Request) bool { return r.Verified && r.Status/100 == 2 && !r.Again })
 }
 
 func (s *Sink) take(w http.ResponseWriter, r *http.Request) {

@@ -109,8 +109,7 @@ func outside(ctx context.Context, o *options) (good bool, err error) {
 		return false, notHere{"no namespaces can be made here: " + err.Error()}
 	}
 	err = cmd.Wait()
-	var ended *exec.ExitError
-	if errors.As(err, &ended) {
+	if _, ok := errors.AsType[*exec.ExitError](err); ok {
 		return false, nil // it has said why
 	}
 	return err == nil, err

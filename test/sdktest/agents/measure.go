@@ -11,6 +11,8 @@ import (
 	"sync"
 	"text/tabwriter"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // measure runs every wanted client through every wanted row, and prints the
@@ -19,12 +21,7 @@ func measure(ctx context.Context, o *options, dir string) (good bool, err error)
 	if err := settle(); err != nil {
 		return false, err
 	}
-	var chosen []*agent
-	for _, a := range agents {
-		if wants(o.only, a.name) {
-			chosen = append(chosen, a)
-		}
-	}
+	chosen := slicesx.Filter(agents, func(a *agent) bool { return wants(o.only, a.name) })
 	if len(chosen) == 0 {
 		return false, fmt.Errorf("no client is called %q", o.only)
 	}

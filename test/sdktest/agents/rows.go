@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // What is still good.
@@ -47,12 +49,7 @@ func (s *session) turns() int {
 // answers are the agent's turns that reached the provider, in order.
 func (s *session) answers() ([]request, error) {
 	all, err := s.w.requests(0, s.mark)
-	var own []request
-	for _, r := range all {
-		if r.offers(s.tool) {
-			own = append(own, r)
-		}
-	}
+	own := slicesx.Filter(all, func(r request) bool { return r.offers(s.tool) })
 	return own, err
 }
 

@@ -1,6 +1,7 @@
 package callers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -223,10 +224,7 @@ func owing(s *state.State, cor *correction.Correction, by map[string]*api.Missin
 		if !k.RevokedAt.IsZero() || slices.Contains(cor.Acknowledged, k.Org) || slices.Contains(cor.Acknowledged, entry.KeyID+k.ID) || !preview.RefusesKey(p, &own, own.UseCases, &v) {
 			continue
 		}
-		who := k.Org
-		if who == "" {
-			who = entry.KeyID + k.ID
-		}
+		who := cmp.Or(k.Org, entry.KeyID+k.ID)
 		if by[who] == nil {
 			by[who] = &api.Missing{Org: k.Org}
 		}

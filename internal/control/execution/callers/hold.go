@@ -1,6 +1,7 @@
 package callers
 
 import (
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -65,11 +66,7 @@ func (c *Service) onHold(m bus.Msg) {
 }
 
 func (h *holds) sweepLocked(now time.Time) {
-	for id, one := range h.all {
-		if now.Sub(one.Heard) > holdGone {
-			delete(h.all, id)
-		}
-	}
+	maps.DeleteFunc(h.all, func(_ string, one *heldCall) bool { return now.Sub(one.Heard) > holdGone })
 }
 
 func (c *Service) getHolds(cl *core.Call) error {

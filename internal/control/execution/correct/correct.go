@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -355,10 +356,7 @@ func MadeWith(s *state.State, r *state.Record, now time.Time) []*state.Record {
 
 // withWords names the corrections applied with a stop, for a message: " with c-2, c-3".
 func withWords(s *state.State, r *state.Record, now time.Time) string {
-	var ids []string
-	for _, one := range MadeWith(s, r, now) {
-		ids = append(ids, one.ID)
-	}
+	ids := slicesx.Map(MadeWith(s, r, now), func(one *state.Record) string { return one.ID })
 	if len(ids) == 0 {
 		return ""
 	}

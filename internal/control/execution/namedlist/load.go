@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -257,10 +258,7 @@ func someNames(ids []string) string {
 
 // someLines says how many rows there are, and where: "2 lines of the file (4, 9)".
 func someLines(r named.Rows) string {
-	var numbers []string
-	for _, n := range r.Lines {
-		numbers = append(numbers, strconv.Itoa(n))
-	}
+	numbers := slicesx.Map(r.Lines, strconv.Itoa)
 	if r.Count > len(numbers) {
 		numbers = append(numbers, "…")
 	}
@@ -383,9 +381,7 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pse
 		}
 		if rs := ListLoosens(s, name, listChange(&b)); len(rs) > 0 {
 			what := ListWhat{Was: old.Digest, Put: b}
-			for _, r := range rs {
-				what.Names = append(what.Names, r.ID)
-			}
+			what.Names = slicesx.Map(rs, func(r *state.Record) string { return r.ID })
 			w := core.Wanted{Questions: Loosening(s, rs), Do: "list", Subject: "list " + name, Says: listSays(&b, old) + "; used by " + someNames(what.Names), What: what, Reason: b.Reason,
 				Independent: what.independentOf}
 			drafts, id, err = c.DraftAct(s, cl.Op, w, at)

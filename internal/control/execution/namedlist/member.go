@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/platform/traffic"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -71,9 +72,7 @@ func (c *Service) namesOf(ctx context.Context, l *state.ListRecord, entries []st
 			return a.Gateway, ""
 		})
 		for _, m := range missing {
-			if !slices.Contains(round.Silent, m.Gateway) {
-				round.Silent = append(round.Silent, m.Gateway)
-			}
+			round.Silent = slicesx.AppendUnique(round.Silent, m.Gateway)
 		}
 	}
 	return names
@@ -132,12 +131,7 @@ func members(set *named.Set, l *state.ListRecord, entries []string, names map[st
 
 // name returns a form that is not a pseudonym; "" if none is known.
 func (m *Member) name() string {
-	for _, f := range m.forms {
-		if !correction.IsPseudonym(f) {
-			return f
-		}
-	}
-	return ""
+	return slicesx.Find(m.forms, func(f string) bool { return !correction.IsPseudonym(f) })
 }
 
 // WaitingRemoval returns the id of a request for approval that removes a member from a list; "" if
@@ -269,10 +263,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 	r.warnings = slices.Concat(r.warnings, c.otherOrgsWarnings(l, r.found), c.otherListsWarnings(l, r.found, names))
 	if r.counted = int64(len(r.found)); l.Dimension == "users" {
 		r.warnings = append(r.warnings, c.PseudonymListWarnings(x.Entries, func(list, _ string) bool { return list == l.Name })...)
-		var folded []string
-		for _, e := range r.entries {
-			folded = append(folded, cmp.Or(correction.FoldUser(e), e))
-		}
+		folded := slicesx.Map(r.entries, func(e string) string { return cmp.Or(correction.FoldUser(e), e) })
 		_, n, _ := set.Count(folded...) // the entries were checked
 		r.counted = int64(n)
 	}

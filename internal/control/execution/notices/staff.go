@@ -16,6 +16,7 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -115,12 +116,7 @@ func (c *Service) pagesOf(e ledger.Entry) (out []state.Alert) {
 	if !strings.HasPrefix(e.Type, "paging.") && len(c.State.Triage().Ends(e.Seq)) == 0 {
 		return nil
 	}
-	for _, a := range c.State.Alerts(e) {
-		if a.Event == state.AlertPage {
-			out = append(out, a)
-		}
-	}
-	return out
+	return slicesx.Filter(c.State.Alerts(e), func(a state.Alert) bool { return a.Event == state.AlertPage })
 }
 
 // passOn sends a page to its person, once.
@@ -168,10 +164,7 @@ func (c *Service) end(ctx context.Context, name, text, reminds string) error {
 	if err != nil {
 		return err
 	}
-	var to []thread.Party
-	for _, h := range t.told.Open() {
-		to = append(to, h.Party)
-	}
+	to := slicesx.Map(t.told.Open(), func(h *thread.Heard) thread.Party { return h.Party })
 	if latest := t.notices[len(t.notices)-1]; latest.Kind != notice.Last { // else a crash came before the thread was closed
 		t.Incident, t.Exercise = latest.Incident, latest.Exercise
 		d, err := c.newDraft(t, notice.Staff, notice.Last, to, nil)

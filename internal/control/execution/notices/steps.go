@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
 
@@ -73,10 +74,7 @@ func delivered(all []*notice.Notice) bool {
 func finishSteps(s *state.State, _ time.Time) (out []core.Draft, _ error) {
 	eachReady(s, func(r *playbook.Run, st *playbook.StepState, _ *playbook.Step, written []*notice.Notice) {
 		if delivered(written) {
-			var ids []string
-			for _, n := range written {
-				ids = append(ids, n.ID)
-			}
+			ids := slicesx.Map(written, func(n *notice.Notice) string { return n.ID })
 			out = append(out, core.Draft{Kind: playbook.StepDone, Body: playbook.Event{Run: r.ID, Step: st.Name, Auto: true, Note: "sent as " + strings.Join(ids, ", ")}})
 		}
 	})

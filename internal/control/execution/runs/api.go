@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -119,9 +120,7 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		g := o.Playbook.StopGap
 		gap := &playbook.Gap{For: g.For, Then: g.Then, Since: now}
-		if gap.Then == "" {
-			gap.Then = playbook.Stay
-		}
+		gap.Then = cmp.Or(gap.Then, playbook.Stay)
 		gap.DecideBy, gap.ExpiresAt = g.Times(now, g.For)
 		o.Gap = gap
 		if err := openRun(s, op, &o, spec.Again); err != nil {

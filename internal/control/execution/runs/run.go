@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
 
@@ -287,11 +288,7 @@ func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *st
 		return "", nil, err
 	}
 	e := playbook.Event{Run: r.ID, Step: name, Correction: id, Note: note, Auto: auto}
-	for _, other := range MadeIn(drafts) {
-		if other != id {
-			e.Others = append(e.Others, other)
-		}
-	}
+	e.Others = slicesx.Filter(MadeIn(drafts), func(other string) bool { return other != id })
 	if _, err := Happens(r, playbook.StepDone, e, now, op.ID); err != nil {
 		return "", nil, err
 	}

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -87,9 +88,7 @@ func (c *Service) simulate(ctx context.Context, op *state.Operator, pb *playbook
 	}
 	if g := filled.StopGap; g != nil {
 		gap := &api.SimulatedStopGap{For: g.For.String(), Then: g.Then, Corrections: []api.SimulatedCorrection{}, What: []string{}}
-		if gap.Then == "" {
-			gap.Then = playbook.Stay
-		}
+		gap.Then = cmp.Or(gap.Then, playbook.Stay)
 		gap.DecideBy, gap.ExpiresAt = g.Times(start, g.For)
 		for _, r := range PreparedCorrections(filled, true) {
 			e := c.simulatePrepared(ctx, op, &r, spec.Incident, points, now)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -48,9 +49,7 @@ func (g *graph) touch(org, id string, at time.Time) *node {
 		n = &node{Session: s, first: at}
 		g.nodes[s], g.byID[id] = n, append(g.byID[id], n)
 	}
-	if at.After(n.last) {
-		n.last = at
-	}
+	n.last = timex.Later(n.last, at)
 	return n
 }
 

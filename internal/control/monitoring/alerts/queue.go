@@ -224,8 +224,7 @@ func (c *Service) took(e *alertEnd, n int) {
 func (c *Service) failed(e *alertEnd, err error, tries int) time.Duration {
 	delay := min(c.Alerts.retry<<min(tries-1, 20), alertRest)
 	wait := delay/2 + rand.N(delay)
-	var r *channel.Failure
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*channel.Failure](err); ok {
 		wait = max(wait, r.After)
 	}
 	now := c.Cfg.Now().UTC().Round(0)

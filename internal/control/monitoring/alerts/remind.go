@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 )
 
 const (
@@ -108,10 +109,7 @@ func reminders(s *state.State, early time.Time, reviews bool) []core.Draft {
 
 // endsSoon reports whether a correction that restricts callers now is about to end.
 func endsSoon(r *state.Record, early time.Time) bool {
-	begins := r.Created()
-	if r.StartsAt.After(begins) {
-		begins = r.StartsAt
-	}
+	begins := timex.Later(r.Created(), r.StartsAt)
 	lead := min(endingSoon, r.ExpiresAt.Sub(begins)/4)
 	return r.Mode != correction.Shadow && r.With == "" && early.Before(r.ExpiresAt) && !early.Before(r.ExpiresAt.Add(-lead))
 }

@@ -14,6 +14,8 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
 
@@ -45,11 +47,9 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			}
 		}
 	}
-	for _, id := range s.Open[state.OpenDecision].IDs() {
-		if of[s.Decision.All.Get(id).Incident] {
-			f.Decisions = append(f.Decisions, id)
-		}
-	}
+	f.Decisions = slicesx.Filter(s.Open[state.OpenDecision].IDs(), func(id string) bool {
+		return of[s.Decision.All.Get(id).Incident]
+	})
 	for _, id := range s.Open[state.OpenApproval].IDs() {
 		if p := s.Authority.Acts[id]; slices.ContainsFunc(IncidentsOf(s, p), func(id string) bool { return of[id] }) {
 			f.Waiting = append(f.Waiting, incident.Waiting{ID: id, Says: waitingFor(p)})
@@ -153,9 +153,7 @@ func IncidentsOf(s *state.State, p *state.PendingAct) []string {
 // since returns when a correction was in force first; zero if it never was.
 func since(r *state.Record, now time.Time) time.Time {
 	at, end := r.History[0].At, now
-	if r.StartsAt.After(at) {
-		at = r.StartsAt
-	}
+	at = timex.Later(at, r.StartsAt)
 	if r.EndRecorded() {
 		end = r.Changed
 	}

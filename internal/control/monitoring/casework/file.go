@@ -52,8 +52,7 @@ func (c *Service) postAttachment(cl *core.Call) error {
 		return err
 	}
 	content, err := incident.ReadAttachment(cl.R.Body)
-	var large *http.MaxBytesError
-	if errors.As(err, &large) {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return api.BadField("content", "has more than "+strconv.Itoa(incident.MaxAttachment)+" bytes")
 	}
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/ledger"
 )
@@ -231,11 +232,7 @@ func checkCorrections(s *state.State, incidentID string, kind incident.Kind, ids
 		case r.Mode != correction.Shadow && kind == incident.Exercise:
 			return api.BadField(at, id+" is in force, and an exercise only has corrections in shadow mode")
 		}
-		for _, with := range r.Held {
-			if !slices.Contains(*ids, with) {
-				*ids = append(*ids, with)
-			}
-		}
+		*ids = slicesx.AppendUnique(*ids, r.Held...)
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
 	"andon/signaltype"
@@ -152,8 +153,7 @@ func expectedTypes(p *plan.Plan) []string {
 	for i := range p.Triggers {
 		types = append(types, p.Triggers[i].Signal)
 	}
-	slices.Sort(types)
-	return slices.Compact(types)
+	return slicesx.SortUnique(types)
 }
 
 // unknownType is the warning about a type that is neither built in nor expected. The signal counts all

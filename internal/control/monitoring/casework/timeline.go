@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -132,10 +133,7 @@ func (c *Service) getTimeline(cl *core.Call) error {
 	if err == nil {
 		at, more = places(c.State, r, in, after, before, limit)
 	}
-	want := make([]seek, len(at))
-	for i, p := range at {
-		want[i] = seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)}
-	}
+	want := slicesx.Map(at, func(p place) seek { return seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)} })
 	c.RUnlock()
 	if err != nil {
 		return err

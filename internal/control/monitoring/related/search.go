@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -60,9 +61,7 @@ func (m *match) add(k *order.KnownCaller) {
 	if m.ID == 0 || k.First.Before(m.First) {
 		m.First = k.First
 	}
-	if k.Last.After(m.Last) {
-		m.Last = k.Last
-	}
+	m.Last = timex.Later(m.Last, k.Last)
 	m.CallerRef, m.ID, m.Places = k.CallerRef, k.ID, max(m.Places, k.Places)
 	m.Requests, m.NotServed = m.Requests+k.Requests, m.NotServed+k.NotServed
 	m.Shares, m.InForce = slicesx.Union(m.Shares, k.Shares), slicesx.Union(m.InForce, k.InForce)
@@ -182,9 +181,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 // compare finds the callers that have one of the traits, page by page.
 func (w *search) compare() error {
 	q := order.LikeAsk{Prompts: w.prompts, Text: w.text, Since: w.since, Common: w.common, Except: w.about.block}
-	for _, t := range w.traits {
-		q.Traits = append(q.Traits, t.Trait)
-	}
+	q.Traits = slicesx.Map(w.traits, func(t api.Shared) order.Trait { return t.Trait })
 	holders := make([]int, len(w.traits)) // gateways at which callers have the trait
 	for {
 		var pages []*order.Likeness

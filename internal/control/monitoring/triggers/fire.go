@@ -119,8 +119,7 @@ func standingOf(s *state.State, t *plan.Trigger, f *reached, now time.Time) (st 
 }
 
 func copyOf(r *trigger.Record) *trigger.Record {
-	x := *r
-	return &x
+	return new(*r)
 }
 
 // reopens reports whether a firing needs a new incident although an earlier one covers it: that one was closed

@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/trigger"
 )
@@ -46,10 +47,7 @@ func (c *Service) firedAfter(entry uint64) (out []*trigger.Record) {
 	for first > 0 && all[first-1].Entry > entry && c.Cfg.Now().Sub(all[first-1].FiredAt) < hour {
 		first--
 	}
-	for _, r := range all[first:] {
-		out = append(out, copyOf(r))
-	}
-	return out
+	return slicesx.Map(all[first:], copyOf)
 }
 
 // undated reports whether the first signal of a firing's incident is later than a time, and neither an operator

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/lib/slicesx"
 	"andon/trigger"
 )
 
@@ -34,10 +35,7 @@ func (u users) pseudonym(user string) string {
 }
 
 func (u users) pseudonyms(names []string) (out []string) {
-	for _, name := range names {
-		out = append(out, u.pseudonym(name))
-	}
-	return out
+	return slicesx.Map(names, u.pseudonym)
 }
 
 // newEngine returns an engine for rules whose conditions may name users plainly.

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/witness"
 	"andon/order"
 )
@@ -225,9 +226,6 @@ func cosignedBefore(key, note string, t time.Time) bool {
 
 // forkOf returns the forks that a gateway reports now; "" if none. The caller holds w.Mu.
 func (w *witnesses) forkOf(gateway string) string {
-	var out []string
-	for _, b := range w.forks[gateway] {
-		out = append(out, b.Says())
-	}
+	out := slicesx.Map(w.forks[gateway], func(b entry.ForkedBody) string { return b.Says() })
 	return strings.Join(out, "; ")
 }

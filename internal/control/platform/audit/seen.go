@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 	"andon/order"
@@ -397,9 +398,7 @@ func (c *Service) consistency(q order.ConsistencyRequest) []byte {
 		c.Log.Error("a consistency proof could not be created; verify the ledger", "error", err)
 		a.Error = "the proof could not be created; the control plane's log says why"
 	}
-	for _, h := range proof {
-		a.Proof = append(a.Proof, h[:])
-	}
+	a.Proof = slicesx.Map(proof, func(h tlog.Hash) []byte { return h[:] })
 	data, encodeErr := json.Marshal(a)
 	if encodeErr != nil {
 		return nil

@@ -140,8 +140,7 @@ func (c *Service) complete(t *tracker, now time.Time) {
 		return // no gateway has connected yet
 	}
 	if enforcing {
-		ms := float64(last.Microseconds()) / 1000
-		body.TimeToEffect = &ms
+		body.TimeToEffect = new(float64(last.Microseconds()) / 1000)
 	}
 	slices.SortFunc(body.Points, func(a, b api.PointEffect) int { return strings.Compare(a.Name, b.Name) })
 	t.done = body

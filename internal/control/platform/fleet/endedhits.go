@@ -5,6 +5,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -24,12 +25,8 @@ func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 // addHits returns a sum with the counts of one more gateway, which counts since it started.
 func addHits(sum api.Hits, h order.Hits, started time.Time) api.Hits {
 	sum.Calls, sum.Users = sum.Calls+h.Calls, sum.Users+h.Users
-	if h.Last.After(sum.Last) {
-		sum.Last = h.Last
-	}
-	if started.After(sum.Since) {
-		sum.Since = started
-	}
+	sum.Last = timex.Later(sum.Last, h.Last)
+	sum.Since = timex.Later(sum.Since, started)
 	return sum
 }
 

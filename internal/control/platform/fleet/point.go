@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/signing"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -295,11 +296,7 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 	}
 	v.Error = cmp.Or(v.Error, p.notice, c.keyNotice(p))
 	v.StandIns = standIns(c.State, p)
-	for _, id := range p.emergencies {
-		if !c.State.Adopted[id] {
-			v.Emergencies = append(v.Emergencies, id)
-		}
-	}
+	v.Emergencies = slicesx.Filter(p.emergencies, func(id string) bool { return !c.State.Adopted[id] })
 	return v
 }
 

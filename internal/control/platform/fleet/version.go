@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // previousVersion is what a pin can give instead of a version: the one before the current.
@@ -170,12 +171,9 @@ func (n *ModelNames) VersionMeant(s, within *correction.Scope, text string) (fou
 		if slices.Contains(versions, text) || info.Version == text || slices.Contains(n.others, model) {
 			return itself
 		}
-		var fit []string
-		for _, v := range versions {
-			if strings.EqualFold(v, text) || strings.HasSuffix(strings.ToLower(v), "-"+strings.ToLower(text)) {
-				fit = append(fit, v)
-			}
-		}
+		fit := slicesx.Filter(versions, func(v string) bool {
+			return strings.EqualFold(v, text) || strings.HasSuffix(strings.ToLower(v), "-"+strings.ToLower(text))
+		})
 		if len(fit) == 0 {
 			names := []string{text} // the provider's name
 			if named {

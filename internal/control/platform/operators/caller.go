@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -127,12 +128,7 @@ func (c *Service) Gone(op *state.Operator) bool {
 	if now == nil {
 		return true
 	}
-	for _, action := range op.Via.Asked {
-		if now.May(action) != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(op.Via.Asked, func(action string) bool { return now.May(action) != nil })
 }
 
 // Enter authenticates a request and applies the rate limit. Creating corrections has a

@@ -3,6 +3,7 @@ package operators
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"maps"
 	"net/http"
 	"net/netip"
 	"sync"
@@ -37,11 +38,7 @@ type links struct {
 func (l *links) add(k link, now time.Time) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for hash, old := range l.all {
-		if !old.until.IsZero() && !now.Before(old.until) {
-			delete(l.all, hash)
-		}
-	}
+	maps.DeleteFunc(l.all, func(_ string, old link) bool { return !old.until.IsZero() && !now.Before(old.until) })
 	if len(l.all) >= mostLinks {
 		return ""
 	}

@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"net/http"
@@ -163,10 +164,7 @@ func (c *Service) tryPassword(cl *core.Call, a attempt, password string) error {
 		return c.tooMany(cl, laneWait, "too many log-ins at the same time; existing sessions and tokens still work")
 	}
 	defer release()
-	hash := c.Logins.file.password(a.verifier)
-	if hash == "" {
-		hash = c.Logins.decoy
-	}
+	hash := cmp.Or(c.Logins.file.password(a.verifier), c.Logins.decoy)
 	right, err := people.Verify(hash, password)
 	if err != nil || !right || a.verifier == "" {
 		who := a.id

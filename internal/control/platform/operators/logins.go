@@ -12,6 +12,7 @@ import (
 	"encoding/hex"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -278,12 +279,7 @@ func (d *Logins) Source(r *http.Request) string {
 }
 
 func (d *Logins) trusts(addr netip.Addr) bool {
-	for _, p := range d.Proxies {
-		if p.Contains(addr) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.Proxies, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
 // secure reports whether the client's connection is encrypted, as far as that is known.

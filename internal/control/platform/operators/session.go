@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 )
 
 // viewSession returns an open session as the API shows it. The caller holds mu.
@@ -19,15 +20,10 @@ func (c *Service) viewSession(id, current string) (api.Session, bool) {
 		return api.Session{}, false
 	}
 	op := c.State.Operators[k.Owner]
-	seen := c.Logins.file.seen(id)
-	if seen.Before(k.Made) {
-		seen = k.Made
-	}
+	seen := timex.Later(c.Logins.file.seen(id), k.Made)
 	v := api.Session{ID: id, Operator: op.ID, Name: op.Name, Roles: roleNames(op), Method: k.Method, OpenedAt: k.Made, ExpiresAt: k.Expires,
 		LastUsedAt: seen.Truncate(time.Minute), IdleUntil: seen.Add(c.Logins.span.Idle), ProvedAt: k.Proved, Current: id == current}
-	if v.IdleUntil.After(v.ExpiresAt) {
-		v.IdleUntil = v.ExpiresAt
-	}
+	v.IdleUntil = timex.Earlier(v.IdleUntil, v.ExpiresAt)
 	return v, true
 }
 

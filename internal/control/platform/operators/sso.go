@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -21,6 +22,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 )
 
 // trip is the state of a log-in at the identity provider. It is kept encrypted in the
@@ -162,10 +164,7 @@ func (c *Service) getOIDCCallback(cl *core.Call) error {
 	c.Logins.setCookie(cl, SessionCookie, v.Token, v.ExpiresAt.Sub(c.EarliestNow()), http.SameSiteStrictMode)
 	// This is a page instead of a redirect, since the browser comes from another site and
 	// would not send the new cookie.
-	next := t.Next
-	if next == "" {
-		next = "/"
-	}
+	next := cmp.Or(t.Next, "/")
 	h := cl.W.Header()
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
@@ -217,8 +216,7 @@ func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.T
 		return fail(errors.New("it has no ID token"))
 	}
 	who, err := c.verify(ctx, p, tok, raw, nonce, fresh)
-	var unsaid *errUnsaid
-	if errors.As(err, &unsaid) {
+	if unsaid, ok := errors.AsType[*errUnsaid](err); ok {
 		fail(err)
 		p := api.NewProblem("oidc_failed", "the identity provider did not send your roles: the claim "+unsaid.claim+" is missing in the ID token and at UserInfo. Your account keeps its roles.")
 		p.Hint = "an administrator of the identity provider can add the claim to the token. If users have too many groups, add only this application's groups or roles, and change control.oidc.role_claim to match"
@@ -233,12 +231,10 @@ func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.T
 // redacted keeps the provider's error code but not the response's body, which may contain
 // data that does not belong in a log.
 func redacted(err error) error {
-	var r *oauth2.RetrieveError
-	if errors.As(err, &r) {
+	if r, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		return errors.New("the code was refused: " + strconv.QuoteToASCII(api.Short(r.ErrorCode)))
 	}
-	var u *url.Error
-	if errors.As(err, &u) {
+	if u, ok := errors.AsType[*url.Error](err); ok {
 		return u.Err
 	}
 	return err
@@ -280,10 +276,7 @@ func (c *Service) loginAs(ctx context.Context, who identity) (api.Session, error
 		return api.Session{}, c.withoutRole(ctx, who)
 	}
 	v, err := c.openSession(ctx, entry.MethodIssuer, func(s *state.State, now time.Time) (string, time.Time, []core.Draft, error) {
-		proved := who.Proved
-		if proved.After(now) {
-			proved = now
-		}
+		proved := timex.Earlier(who.Proved, now)
 		id := s.People.Subjects[who.Subject]
 		op := s.Operators[id]
 		switch {

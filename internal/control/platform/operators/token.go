@@ -1,7 +1,9 @@
 package operators
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -14,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
 	"andon/internal/domain/people"
+	"andon/internal/lib/slicesx"
 )
 
 // Bounds of an API token's lifetime.
@@ -52,9 +55,7 @@ func (c *Service) postToken(cl *core.Call) error {
 	if err := api.CheckLine("name", b.Name, 200); err != nil {
 		return err
 	}
-	if b.Operator == "" {
-		b.Operator = cl.Op.ID
-	}
+	b.Operator = cmp.Or(b.Operator, cl.Op.ID)
 	b.Operator = c.IDOf(b.Operator)
 	if b.Operator != cl.Op.ID {
 		if err := cl.Op.May("operator.others"); err != nil {
@@ -117,17 +118,13 @@ func (c *Service) postToken(cl *core.Call) error {
 
 // KnownActions returns all actions that a scope can name.
 func KnownActions(table []core.Route) []string {
-	var out []string
-	for a := range permit.Actions {
-		out = append(out, a)
-	}
+	out := slices.Collect(maps.Keys(permit.Actions))
 	for i := range table {
 		if a := table[i].Command; a != "" {
 			out = append(out, a)
 		}
 	}
-	slices.Sort(out)
-	return slices.Compact(out)
+	return slicesx.SortUnique(out)
 }
 
 // getTokens lists the caller's tokens, or for administrators, by the parameter "operator",

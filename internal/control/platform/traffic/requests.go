@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 	"andon/order"
 )
 
@@ -229,9 +230,7 @@ type merged struct {
 }
 
 func (m *merged) add(a *order.Requests) answer {
-	if a.Since.After(m.Since) {
-		m.Since = a.Since
-	}
+	m.Since = timex.Later(m.Since, a.Since)
 	m.Total += a.Total
 	m.Lost += a.Lost
 	for _, r := range a.Requests[:min(len(a.Requests), order.MaxRecordedRequests)] {
@@ -248,9 +247,7 @@ func (m *merged) add(a *order.Requests) answer {
 		}
 		have.Requests += r.Requests
 		have.NotServed += r.NotServed
-		if r.Last.After(have.Last) {
-			have.Last = r.Last
-		}
+		have.Last = timex.Later(have.Last, r.Last)
 	}
 	m.unnamed += max(0, a.Distinct-int64(len(a.Callers)))
 	return answer{a.Gateway, a.Why, a.Since, a.Deleted, a.Unlisted}

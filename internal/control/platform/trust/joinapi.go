@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/certs"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -43,9 +45,7 @@ func checkNewJoinToken(b *api.NewJoinToken, cl *core.Call, j *core.Joining) erro
 	if order.Reserved(b.Gateway) {
 		return api.BadField("gateway", strconv.Quote(b.Gateway)+" is reserved for the control plane on the bus")
 	}
-	if b.For == 0 {
-		b.For = correction.Duration(defaultJoinToken)
-	}
+	b.For = cmp.Or(b.For, correction.Duration(defaultJoinToken))
 	if d := time.Duration(b.For); d < minJoinToken || d > maxJoinToken {
 		return api.BadField("for", "is "+b.For.String(), "1m to 7d")
 	}
@@ -120,12 +120,7 @@ func (c *Service) postJoinToken(cl *core.Call) error {
 	}
 	id := ""
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		n := 0
-		for _, t := range s.Join.TokenList {
-			if t.Open(now) == nil {
-				n++
-			}
-		}
+		n := slicesx.Count(s.Join.TokenList, func(t *certs.JoinToken) bool { return t.Open(now) == nil })
 		if n >= maxJoinTokens {
 			return nil, api.NewProblem("too_many_tokens", fmt.Sprintf("%d tokens are open; revoke those that are not needed", n))
 		}

@@ -91,8 +91,7 @@ const maxSource = 1024
 
 // signerProblem converts an error of a key outside of this process to an API problem.
 func signerProblem(what string, err error) error {
-	var p *api.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*api.Problem](err); ok {
 		return p
 	}
 	return api.NewProblem("signer_unavailable", what+": "+strings.ReplaceAll(err.Error(), "\n", "; "))

@@ -10,6 +10,7 @@ package drills
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -99,12 +100,9 @@ func refused(detail, hint string) error {
 
 // severe reports whether a real incident of SEV-1 or SEV-2 is not resolved.
 func severe(s *state.State) bool {
-	for _, in := range s.Book().Incidents() {
-		if in.Kind == incident.Real && in.MergedInto == "" && in.Status != incident.StatusClosed && in.Status != incident.StatusResolved && !incident.Sev2.Worse(in.Severity) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.Book().Incidents(), func(in *incident.Incident) bool {
+		return in.Kind == incident.Real && in.MergedInto == "" && in.Status != incident.StatusClosed && in.Status != incident.StatusResolved && !incident.Sev2.Worse(in.Severity)
+	})
 }
 
 // mayStart returns why a kind of drill cannot start now; nil if it can.

@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
@@ -172,11 +173,7 @@ func (c *Service) planChanges(p *plan.Plan) (changes []plan.Change, loosens int)
 	old := c.State.Plan.Current // read-only
 	c.RUnlock()
 	changes = plan.Diff(old, p.WithoutAddresses())
-	for _, ch := range changes {
-		if ch.Loosens != "" {
-			loosens++
-		}
-	}
+	loosens = slicesx.Count(changes, func(ch plan.Change) bool { return ch.Loosens != "" })
 	plan.Sort(changes)
 	return changes, loosens
 }

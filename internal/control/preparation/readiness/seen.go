@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/plan"
 	"andon/playbook"
@@ -142,9 +143,7 @@ func (c *Service) traffic(ctx context.Context) *plan.Traffic {
 		if t.Since.IsZero() || p.Since.Before(t.Since) {
 			t.Since = p.Since
 		}
-		if p.Until.After(t.Until) {
-			t.Until = p.Until
-		}
+		t.Until = timex.Later(t.Until, p.Until)
 		for _, x := range p.Peaks {
 			peaks[x.Model] += x.Requests
 		}

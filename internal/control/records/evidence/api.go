@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -58,8 +59,7 @@ func (c *Service) postEvidence(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	slices.Sort(b.Models)
-	b.Models = slices.Compact(b.Models)
+	b.Models = slicesx.SortUnique(b.Models)
 	// Finish the document even if the client disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(cl.R.Context()), time.Minute)
 	defer cancel()

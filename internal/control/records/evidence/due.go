@@ -229,8 +229,7 @@ func (c *Service) NextDue(resting map[string]bool) *state.Evidence {
 	if next == nil {
 		return nil
 	}
-	one := *next
-	return &one
+	return new(*next)
 }
 
 // TakeNext takes one evidence, and records the reason if that fails.

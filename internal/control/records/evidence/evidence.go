@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
 
@@ -46,12 +47,7 @@ const EndLead = 30 * time.Second
 // that can no longer be taken.
 func (c *Service) evidenceClock(s *state.State, early time.Time) []core.Draft {
 	steps := c.stepEvidence(s)
-	fresh := 0
-	for _, d := range steps {
-		if d.Kind == entry.TypeEvidenceDue {
-			fresh++
-		}
-	}
+	fresh := slicesx.Count(steps, func(d core.Draft) bool { return d.Kind == entry.TypeEvidenceDue })
 	return append(steps, c.endEvidence(s, fresh, early)...)
 }
 

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -194,9 +195,7 @@ func (c *Service) putBack(ctx context.Context, op *state.Operator, i *api.Recove
 		}
 		what := namedlist.ListWhat{Was: l.Digest, Put: entry.ListBody{List: i.Was, Action: "loaded", Reason: reason}}
 		rs := namedlist.ListLoosens(s, i.Name, "loaded")
-		for _, r := range rs {
-			what.Names = append(what.Names, r.ID)
-		}
+		what.Names = slicesx.Map(rs, func(r *state.Record) string { return r.ID })
 		w := core.Wanted{Question: authority.Question{Act: authority.Tighten, Kind: string(correction.Access)}, Do: "list", Subject: i.ID,
 			Says: "restore the list " + i.Name + " to its version in the backup", What: what, Reason: reason, Glass: glass, Tightens: len(rs) == 0}
 		if len(rs) > 0 {

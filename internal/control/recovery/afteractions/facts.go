@@ -307,9 +307,7 @@ func (g *gatherer) addCorrections() {
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "The trigger " + name
 		}
-		for _, h := range r.History {
-			c.Entries = append(c.Entries, h.Entry)
-		}
+		c.Entries = slicesx.Map(r.History, func(h api.Change) uint64 { return h.Entry })
 		if r.Ratification != nil && r.Status(g.Now).Ended() {
 			c.Unratified = max(0, r.Ratification.Approvals-len(r.Ratification.By))
 		}

@@ -19,6 +19,7 @@ import (
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
 	"andon/internal/lib/field"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -192,10 +193,7 @@ func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error
 		case e.Waive != "" && !afteraction.Waivable(x.reasons(s)):
 			return nil, api.BadField("waive", "is not possible for an incident of SEV-1 or SEV-2")
 		case e.Waive == "" && len(v.Missing) > 0:
-			var titles []string
-			for _, item := range v.Missing {
-				titles = append(titles, strings.ToLower(document.Titles[item]))
-			}
+			titles := slicesx.Map(v.Missing, func(item string) string { return strings.ToLower(document.Titles[item]) })
 			p := api.NewProblem("out_of_order", "the review of "+x.id+" lacks: "+strings.Join(titles, "; "))
 			if slices.Contains(v.Missing, "plan") {
 				p.Detail += ". " + document.PlanLeft(&v.Plan)

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -77,10 +78,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 
 // judged returns the corrections of an appeal.
 func judged(s *state.State, a *appeal.Appeal) (out []*state.Record) {
-	for _, id := range a.Corrections() {
-		out = append(out, s.Corrections[id])
-	}
-	return out
+	return slicesx.Map(a.Corrections(), func(id string) *state.Record { return s.Corrections[id] })
 }
 
 // blocksBeside returns the blocks of users or lists that the appeal was not about, and that would

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/timex"
 )
 
 // factsFor returns the facts that a reader may see. Cases and incidents that were closed as tests
@@ -58,9 +59,7 @@ func restricts(r *state.Record, exercise bool) bool {
 func RestrictionFacts(s *state.State, r *state.Record, now time.Time) *measure.Restriction {
 	first := r.History[0]
 	x := &measure.Restriction{ID: r.ID, Automatic: strings.HasPrefix(first.By, "trigger:"), Ordered: first.At, From: first.At, Effect: s.Measures.Effect(r.ID)}
-	if r.StartsAt.After(x.From) {
-		x.From = r.StartsAt
-	}
+	x.From = timex.Later(x.From, r.StartsAt)
 	switch r.StateAt(now) {
 	case "lifted":
 		x.Until = r.Changed

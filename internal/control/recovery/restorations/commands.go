@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 	"andon/recovery/stage"
 )
 
@@ -215,12 +216,9 @@ func (c *Service) agree(cl *core.Call, reason, verb string, to func(*state.State
 
 // asked returns the id of the open request for approval about a restoration; "" if there is none.
 func asked(s *state.State, id string) string {
-	for _, act := range s.Open[state.OpenApproval].IDs() {
-		if s.Authority.Acts[act].Subject == id {
-			return act
-		}
-	}
-	return ""
+	return slicesx.Find(s.Open[state.OpenApproval].IDs(), func(act string) bool {
+		return s.Authority.Acts[act].Subject == id
+	})
 }
 
 // undo returns the command that shows what a restoration has lifted, and offers to bring it back.

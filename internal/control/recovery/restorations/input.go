@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/watch"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 	"andon/recovery/stage"
 )
@@ -68,10 +70,7 @@ func reads(r *recovery.Record) (names []string) {
 // facts returns the variables that are not about calls.
 func (c *Service) facts(s *state.State, r *recovery.Record) stage.Facts {
 	facts, names := stage.Facts{}, reads(r)
-	var ids []string
-	for _, k := range inForce(s, r, c.EarliestNow()) {
-		ids = append(ids, k.ID)
-	}
+	ids := slicesx.Map(inForce(s, r, c.EarliestNow()), func(k *state.Record) string { return k.ID })
 	if slices.Contains(names, stage.Probes) {
 		facts[stage.Probes] = truth(c.fleet.Probes.Fit(ids...))
 	}
@@ -109,8 +108,7 @@ func modelsOf(s *state.State, ids []string) (models []string) {
 		}
 		models = append(models, own...)
 	}
-	slices.Sort(models)
-	return slices.Compact(models)
+	return slicesx.SortUnique(models)
 }
 
 // overlap reports whether two lists of a scope have a value in common. An empty one has all.
@@ -157,10 +155,7 @@ func (c *Service) versions(r *recovery.Record, models []string) string {
 			}
 		}
 	}
-	var all []string
-	for version := range served {
-		all = append(all, version)
-	}
+	all := slices.Collect(maps.Keys(served))
 	for _, k := range c.Unended() {
 		if k.Params.Pin != "" && k.Mode != correction.Shadow && overlap(k.Scope.Models, models) && !slices.Contains(r.Corrections, k.ID) {
 			all = append(all, k.Params.Pin+" by "+k.ID)

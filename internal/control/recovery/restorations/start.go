@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 	"andon/recovery/stage"
 	"andon/signaltype"
 )
@@ -124,9 +125,7 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 		return nil, err
 	}
 	e := &recovery.Event{Type: recovery.TypeRequested, ID: s.Restorations.NextID(), Reason: x.Reason, Seed: rand.Text(), Source: "the request"}
-	for _, r := range records {
-		e.Corrections = append(e.Corrections, r.ID)
-	}
+	e.Corrections = slicesx.Map(records, func(r *state.Record) string { return r.ID })
 	if of := s.IncidentsWith(e.Corrections...); x.Incident != "" {
 		if _, err := correct.Seen(s, op, x.Incident); err != nil {
 			return nil, api.BadField("incident", api.AsProblem(err).Detail)
@@ -186,9 +185,7 @@ func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record,
 			if err := s.InCustody(r.ID, "restored"); err != nil {
 				return nil, err
 			}
-			if !slices.Contains(out, r) {
-				out = append(out, r)
-			}
+			out = slicesx.AppendUnique(out, r)
 		}
 	}
 	return out, nil

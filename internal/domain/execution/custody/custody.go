@@ -20,6 +20,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/ledger"
 )
@@ -246,12 +247,7 @@ func (k *Case) Clone() *Case {
 }
 
 func (k *Case) copy(id string) *Copy {
-	for i := range k.Copies {
-		if k.Copies[i].ID == id {
-			return &k.Copies[i]
-		}
-	}
-	return nil
+	return slicesx.FindPointer(k.Copies, func(c *Copy) bool { return c.ID == id })
 }
 
 // directory has the current operators that a case names.

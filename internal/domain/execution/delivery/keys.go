@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -61,10 +62,7 @@ func (k Keys) Fingerprint(c *thread.Channel) string {
 
 // Thread returns an id that all messages of a thread to one contact share.
 func (k Keys) Thread(n *notice.Notice, to *thread.Party) string {
-	name := to.Thread
-	if name == "" {
-		name = n.ID
-	}
+	name := cmp.Or(to.Thread, n.ID)
 	return "andon_" + k.short("thread", to.Contact, name)
 }
 

@@ -10,6 +10,7 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
 
@@ -277,9 +278,7 @@ func (o *Outbox) standBy(b *batch) {
 		}
 		since := b.notice.ReleasedAt
 		for _, r := range s.Results {
-			if r.At.After(since) {
-				since = r.At
-			}
+			since = timex.Later(since, r.At)
 		}
 		// A delivery that has not had its turn yet is no sign of a broken channel.
 		if left := StandbyAfter - now.Sub(since); left > 0 {

@@ -11,13 +11,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -120,9 +120,7 @@ func (k *Book) FoldRecorded(e ledger.Entry, b Recorded) (apply func(), err error
 // FoldComplied adds a correction to an order.
 func (k *Book) FoldComplied(_ ledger.Entry, b Complied) (apply func(), err error) {
 	return k.change(b.ID, func(o *Order) {
-		if !slices.Contains(o.Corrections, b.Correction) {
-			o.Corrections = append(o.Corrections, b.Correction)
-		}
+		o.Corrections = slicesx.AppendUnique(o.Corrections, b.Correction)
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/timex"
 	"andon/ledger"
 )
 
@@ -56,9 +57,7 @@ type Measure struct {
 func TermsOf(v *api.Correction) Measure {
 	m := Measure{ID: v.ID, State: v.State, Kind: v.Kind, Params: v.Params, Scope: v.Scope, Except: v.Except, Share: v.Share,
 		From: v.AppliedAt, Until: v.ExpiresAt, Effect: v.Effect}
-	if v.StartsAt.After(m.From) {
-		m.From = v.StartsAt
-	}
+	m.From = timex.Later(m.From, v.StartsAt)
 	if !v.LiftedAt.IsZero() {
 		m.Until = v.LiftedAt
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/lib/timex"
 )
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
@@ -47,18 +48,13 @@ func (s *Statement) uncovered() (out []string) {
 			continue
 		}
 		if from.Before(end) && m.From.After(from) {
-			to := m.From
-			if to.After(end) {
-				to = end
-			}
+			to := timex.Earlier(m.From, end)
 			out = append(out, "no correction was in force from "+stamp(from)+" to "+stamp(to))
 		}
 		if m.Until.IsZero() {
 			break
 		}
-		if m.Until.After(from) {
-			from = m.Until
-		}
+		from = timex.Later(from, m.Until)
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
 
@@ -28,9 +29,7 @@ func Whole(points []api.VerifiedPoint) api.Verified {
 	v := api.Verified{Points: points}
 	for i, effective := 0, true; i < len(points); i++ {
 		p := &points[i]
-		if !p.At.IsZero() && (v.At.IsZero() || p.At.Before(v.At)) {
-			v.At = p.At
-		}
+		v.At = timex.EarlierNonZero(v.At, p.At)
 		effective = effective && p.State == verdict.Effective
 		if p.Via != ViaPublic && i+1 < len(points) && points[i+1].Name == p.Name && points[i+1].Via != ViaPublic {
 			continue

@@ -25,6 +25,7 @@ package incident
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -81,11 +82,7 @@ func NewBook() *Book {
 
 // Types returns the types of entries that a Book applies.
 func Types() []string {
-	var out []string
-	for t := range readers {
-		out = append(out, t)
-	}
-	slices.Sort(out)
+	out := slices.Sorted(maps.Keys(readers))
 	return out
 }
 

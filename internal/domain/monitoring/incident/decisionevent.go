@@ -2,6 +2,7 @@ package incident
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/authority"
+	"andon/internal/lib/slicesx"
 )
 
 // DecisionEvent is the body of an entry about a decision.
@@ -53,11 +55,7 @@ func decisionReader[E DecisionEvent](raw jsontext.Value) (DecisionEvent, error) 
 
 // DecisionTypes returns the types of entries that Decisions applies.
 func DecisionTypes() []string {
-	var out []string
-	for t := range decisionReaders {
-		out = append(out, t)
-	}
-	slices.Sort(out)
+	out := slices.Sorted(maps.Keys(decisionReaders))
 	return out
 }
 
@@ -387,11 +385,7 @@ func NewTakes(before authority.Answer, after ...authority.Answer) Takes {
 	for _, a := range after {
 		roles &= authority.SetOf(a.Roles...)
 		t.Ratify = max(t.Ratify, a.Approvals)
-		for _, r := range a.Rules {
-			if !slices.Contains(t.Rules, r) {
-				t.Rules = append(t.Rules, r)
-			}
-		}
+		t.Rules = slicesx.AppendUnique(t.Rules, a.Rules...)
 	}
 	t.Roles = roles.List()
 	if t.Approvals == 0 {

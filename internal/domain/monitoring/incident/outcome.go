@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // TriggerSource and the name of a trigger are the source of the signals about its firings.
@@ -128,8 +130,7 @@ func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 	out := make([]Outcome, 0, len(by))
 	for _, o := range by {
 		if o.Judged > 0 {
-			p := float64(o.Right) / float64(o.Judged)
-			o.Precision = &p
+			o.Precision = new(float64(o.Right) / float64(o.Judged))
 		}
 		out = append(out, *o)
 	}
@@ -162,9 +163,7 @@ func (b *Book) NearMisses(sees func(*Incident) bool) []Pattern {
 		p.Count++
 		p.Incidents = append(p.Incidents, in.ID)
 		p.LastAt = in.OpenedAt.UTC().Format(time.RFC3339)
-		if !slices.Contains(p.Barriers, in.NearMiss.Barrier) {
-			p.Barriers = append(p.Barriers, in.NearMiss.Barrier)
-		}
+		p.Barriers = slicesx.AppendUnique(p.Barriers, in.NearMiss.Barrier)
 	}
 	out := make([]Pattern, 0, len(by))
 	for _, p := range by {

@@ -1,6 +1,10 @@
 package incident
 
-import "slices"
+import (
+	"slices"
+
+	"andon/internal/lib/slicesx"
+)
 
 // dimensions returns the lists of a subject that become a proposed scope, the narrowest first.
 func (s *Subject) dimensions() [4]*[]string {
@@ -34,11 +38,7 @@ func Common(subjects []Subject) (out Subject) {
 				*to = nil
 				break
 			}
-			for _, v := range values {
-				if !slices.Contains(*to, v) {
-					*to = append(*to, v)
-				}
-			}
+			*to = slicesx.AppendUnique(*to, values...)
 		}
 	}
 	return out

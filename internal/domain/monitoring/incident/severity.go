@@ -1,7 +1,9 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -40,10 +42,7 @@ var HarmOf = map[Harm]Severity{
 
 // Harms lists all kinds of harm, the worst first.
 var Harms = func() []Harm {
-	var out []Harm
-	for h := range HarmOf {
-		out = append(out, h)
-	}
+	out := slices.Collect(maps.Keys(HarmOf))
 	slices.SortFunc(out, func(a, b Harm) int {
 		if x, y := HarmOf[a], HarmOf[b]; x != y {
 			if x < y {
@@ -117,9 +116,7 @@ func withFacts(old, more []Fact) []Fact {
 	out := slices.Clone(old)
 	for _, f := range more {
 		f.Text = ""
-		if f.Status == "" {
-			f.Status = FactKnown
-		}
+		f.Status = cmp.Or(f.Status, FactKnown)
 		if i := slices.IndexFunc(out, func(x Fact) bool { return x.Harm == f.Harm }); i >= 0 {
 			out[i] = f
 		} else {

@@ -327,10 +327,7 @@ func (x Reopened) step(b *Book, in *Incident, m Meta) (func(), error) {
 	if err := optional("commander", x.Commander, MaxName); err != nil {
 		return nil, err
 	}
-	who := x.Commander
-	if who == "" {
-		who = m.Actor
-	}
+	who := cmp.Or(x.Commander, m.Actor)
 	return func() {
 		if into := b.incidents[in.MergedInto]; into != nil {
 			into.Merged = slices.DeleteFunc(into.Merged, func(id string) bool { return id == in.ID })

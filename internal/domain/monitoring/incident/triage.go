@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -291,9 +292,7 @@ func (x *CaseAssessed) take(b *Book, m Meta) (func(), error) {
 		if x.Severity != "" {
 			k.Severity, k.assessed = x.Severity, true
 		}
-		if x.Owner != "" {
-			k.Owner = x.Owner
-		}
+		k.Owner = cmp.Or(x.Owner, k.Owner)
 		k.entry(m)
 	}, nil
 }

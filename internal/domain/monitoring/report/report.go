@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // The kinds of reporters. Reporters choose their kind themselves.
@@ -99,11 +101,7 @@ func tooLong(field string, has, most int) *Fault {
 }
 
 func topicNames() []string {
-	names := make([]string, len(Topics))
-	for i, t := range Topics {
-		names[i] = t.Name
-	}
-	return names
+	return slicesx.Map(Topics, func(t Topic) string { return t.Name })
 }
 
 // Status is all that a reporter learns about a report.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -135,12 +136,9 @@ func (s *State) Muting(c *Counts, k *incident.Case, now time.Time) *Mute {
 }
 
 func (s *State) muting(k *incident.Case, w *watch, subject incident.Subject, now time.Time) *Mute {
-	for _, m := range s.live {
-		if m.Active(now) && m.covers(k, w, subject) && s.hides(m, w, subject, now) {
-			return m
-		}
-	}
-	return nil
+	return slicesx.Find(s.live, func(m *Mute) bool {
+		return m.Active(now) && m.covers(k, w, subject) && s.hides(m, w, subject, now)
+	})
 }
 
 // hides reports whether a mute that covers a case may hide its messages.

@@ -10,6 +10,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/signaltype"
@@ -158,10 +159,7 @@ type candidate struct {
 }
 
 func peopleOf(d *Duty) (out []candidate) {
-	for _, name := range d.People {
-		out = append(out, candidate{name, d})
-	}
-	return out
+	return slicesx.Map(d.People, func(name string) candidate { return candidate{name, d} })
 }
 
 func (r *round) commanders() (out []candidate) {

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/plan"
 	"andon/signaltype"
 )
@@ -68,9 +69,7 @@ func reachedBy(e *incident.SignalReceived, m incident.Meta) (Kind, bool) {
 }
 
 func (w *watch) countFor(k Kind) {
-	if !slices.Contains(w.rates, k) {
-		w.rates = append(w.rates, k)
-	}
+	w.rates = slicesx.AppendUnique(w.rates, k)
 }
 
 // Tasks returns the open tasks, by source and type.

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -95,9 +96,7 @@ func (s *State) Preview(x *Situation, match *Match) (Preview, error) {
 	if severe != nil && len(p.Cases) == 0 {
 		return Preview{}, tooSevere("type", severe.id, severe.level)
 	}
-	if p.Level == "" {
-		p.Level = incident.Sev3
-	}
+	p.Level = cmp.Or(p.Level, incident.Sev3)
 	n := max(int64(len(hours)), 1)
 	p.Usual = max(1, (p.Signals+n-1)/n)
 	return p, nil

@@ -1,6 +1,7 @@
 package triage
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -130,9 +131,7 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	case *incident.CaseGrouped:
 		w.moved(b, e.Signals)
 	case *incident.CaseAssessed:
-		if e.Severity != "" {
-			w.level = e.Severity
-		}
+		w.level = cmp.Or(e.Severity, w.level)
 		s.answer(w, m)
 	default:
 		s.answer(w, m)

@@ -1,6 +1,7 @@
 package cacao
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/internal/lib/timex"
 	"andon/playbook"
 )
 
@@ -59,9 +61,7 @@ type writer struct {
 }
 
 func document(p *playbook.Playbook, m Meta) (*Document, error) {
-	if m.Modified.Before(m.Created) {
-		m.Modified = m.Created
-	}
+	m.Modified = timex.Later(m.Modified, m.Created)
 	by := id("identity", m.Org)
 	raw, err := json.Marshal(&extension{m.Org, p}, json.Deterministic(true))
 	if err != nil {
@@ -201,9 +201,7 @@ func (w *writer) action(s *playbook.Step, broadest bool) (*Step, error) {
 		}
 		a.Commands = append(a.Commands, c)
 	case s.Task != nil:
-		if s.Task.Who != "" {
-			who = s.Task.Who
-		}
+		who = cmp.Or(s.Task.Who, who)
 		a.Commands, a.Timeout = []Command{w.manual("", s.Task.Do)}, time.Duration(s.Task.Within).Milliseconds()
 	case s.Notice != nil:
 		a.Commands = []Command{w.manual("compose-content", s.Notice.Text), w.manual("deliver-content", "Tell "+strings.Join(s.Notice.To, ", "))}

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
 
@@ -115,22 +116,14 @@ func (r *reader) walk(in []edge, at, from string) ([]edge, error) {
 		return nil, err
 	}
 	var once []edge // otherwise they would double wherever paths divide and join
-	for _, e := range out {
-		if !slices.Contains(once, e) {
-			once = append(once, e)
-		}
-	}
+	once = slicesx.AppendUnique(once, out...)
 	r.seen[at] = once
 	return slices.Clone(once), nil
 }
 
 // join adds edges that lead to a step, without duplicates.
 func (r *reader) join(n *node, in []edge) {
-	for _, e := range in {
-		if !slices.Contains(n.from, e) {
-			n.from = append(n.from, e)
-		}
-	}
+	n.from = slicesx.AppendUnique(n.from, in...)
 }
 
 // add adds a playbook step that the edges lead to.
@@ -211,9 +204,7 @@ type branch struct{ option, to string }
 // usual applies.
 func (r *reader) branches(in []edge, at string, s *Step, question string, list []branch, usual string) ([]edge, error) {
 	d := &playbook.Choice{Question: question, Default: usual, Within: within(s.Timeout, decideWithin)}
-	for _, b := range list {
-		d.Options = append(d.Options, b.option)
-	}
+	d.Options = slicesx.Map(list, func(b branch) string { return b.option })
 	n := r.first(in, at, playbook.Step{Name: r.name(cmp.Or(s.Name, at)), Decision: d})
 	r.imp.note("%s %s is a decision now: people judge the condition; without a decision within %s it counts as %q", s.Type, at, d.Within, usual)
 	var out []edge
@@ -430,8 +421,7 @@ func anyOf(ways []*condition) (_ *condition, ok bool) {
 			}
 			all.is = append(all.is, c.is...)
 		}
-		slices.Sort(all.is)
-		all.is = slices.Compact(all.is)
+		all.is = slicesx.SortUnique(all.is)
 		switch {
 		case len(all.is) == len(all.on.Decision.Options):
 			ways = append(rest, all.on.cond)

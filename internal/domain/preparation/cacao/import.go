@@ -91,8 +91,7 @@ func parse(data []byte) (*Document, error) {
 	}
 	d := &Document{}
 	if err := json.Unmarshal(data, d, json.RejectUnknownMembers(true)); err != nil {
-		var sem *json.SemanticError
-		if errors.As(err, &sem) {
+		if sem, ok := errors.AsType[*json.SemanticError](err); ok {
 			why := "cannot be read"
 			if sem.Err != nil {
 				why = sem.Err.Error()

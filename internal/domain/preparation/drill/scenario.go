@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -189,10 +190,7 @@ func (s *Scenario) checkInject(i int, wrong wrong) {
 	case x.Signal == nil:
 		wrong(path+".say", field.Text(x.Say, maxText))
 		if x.To != "" && !slices.Contains(incident.Roles, x.To) {
-			var roles []string
-			for _, r := range incident.Roles {
-				roles = append(roles, string(r))
-			}
+			roles := slicesx.Strings(incident.Roles)
 			wrong(path+".to", yamlfile.Quote(string(x.To))+" is not a role in an incident", roles...)
 		}
 	case x.To != "":

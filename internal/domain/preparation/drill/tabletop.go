@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/plan"
 )
@@ -57,10 +58,7 @@ func (c *Course) Acted(operator string, afterMS float64) {
 }
 
 func (c *Course) person(id string) *api.TabletopPerson {
-	if i := slices.IndexFunc(c.People, func(p api.TabletopPerson) bool { return p.ID == id }); i >= 0 {
-		return &c.People[i]
-	}
-	return nil
+	return slicesx.FindPointer(c.People, func(p *api.TabletopPerson) bool { return p.ID == id })
 }
 
 // Inject is the fold of TypeInjected.

@@ -22,6 +22,7 @@ import (
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -44,10 +45,7 @@ type Completion struct {
 
 // Action returns an action or an idea, or nil.
 func (r *Review) Action(id string) *api.CorrectiveAction {
-	if i := slices.IndexFunc(r.Actions, func(a api.CorrectiveAction) bool { return a.ID == id }); i >= 0 {
-		return &r.Actions[i]
-	}
-	return nil
+	return slicesx.FindPointer(r.Actions, func(a *api.CorrectiveAction) bool { return a.ID == id })
 }
 
 // NextAction returns the id of the next action.

@@ -1,6 +1,10 @@
 package afteraction
 
-import "slices"
+import (
+	"slices"
+
+	"andon/internal/lib/slicesx"
+)
 
 // Choice is one possible answer to a question.
 type Choice struct{ Name, Says string }
@@ -10,10 +14,7 @@ type Choices []Choice
 
 // Names returns the names, as requests give them.
 func (cs Choices) Names() (names []string) {
-	for _, c := range cs {
-		names = append(names, c.Name)
-	}
-	return names
+	return slicesx.Map(cs, func(c Choice) string { return c.Name })
 }
 
 // Says returns the words for a name, or the name if it is unknown.

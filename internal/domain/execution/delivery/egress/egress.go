@@ -8,6 +8,7 @@
 package egress
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -19,6 +20,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Policy says where a client may connect. Loopback and public addresses are allowed; link-local,
@@ -50,10 +53,7 @@ var internal = prefixes("0.0.0.0/8", "100.64.0.0/10", "192.0.0.0/24", "198.18.0.
 var nat64, sixToFour = netip.MustParsePrefix("64:ff9b::/96"), netip.MustParsePrefix("2002::/16")
 
 func prefixes(texts ...string) (out []netip.Prefix) {
-	for _, text := range texts {
-		out = append(out, netip.MustParsePrefix(text))
-	}
-	return out
+	return slicesx.Map(texts, netip.MustParsePrefix)
 }
 
 func within(networks []netip.Prefix, a netip.Addr) bool {
@@ -202,10 +202,7 @@ func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
 	t.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) { return r.Dial(ctx, address) }
 	if !r.Configured { // the proxy gets the checked address, so that it does not resolve the name again
 		req = req.Clone(req.Context())
-		port := req.URL.Port()
-		if port == "" {
-			port = "443"
-		}
+		port := cmp.Or(req.URL.Port(), "443")
 		req.Host, req.URL.Host = req.URL.Host, net.JoinHostPort(slices.MinFunc(all, netip.Addr.Compare).String(), port)
 		t.TLSClientConfig.ServerName = name
 		t.DialTLSContext = func(ctx context.Context, _, address string) (net.Conn, error) { // a proxy with https has its own name

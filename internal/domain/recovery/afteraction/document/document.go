@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -319,10 +320,7 @@ func disclosure(v *api.AfterAction) []api.Sentence {
 
 // Refs returns the numbers of entries as "#12 #14".
 func Refs(entries []uint64) string {
-	var refs []string
-	for _, n := range entries {
-		refs = append(refs, fmt.Sprint("#", n))
-	}
+	refs := slicesx.Map(entries, func(n uint64) string { return fmt.Sprint("#", n) })
 	return strings.Join(refs, " ")
 }
 

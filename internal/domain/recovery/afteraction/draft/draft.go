@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/slicesx"
 )
 
 // Make returns the review.
@@ -76,11 +77,7 @@ func LetThrough(given []string, drafted []api.DraftedCause) []string {
 	if len(given) > 0 {
 		return given
 	}
-	var names []string
-	for _, c := range drafted {
-		names = append(names, c.Cause)
-	}
-	return names
+	return slicesx.Map(drafted, func(c api.DraftedCause) string { return c.Cause })
 }
 
 // count lists the items. A finding that there is none, such as no refused command, fills its item.
@@ -163,10 +160,5 @@ func (f *Facts) recurrences(v *api.AfterAction) (out []api.Recurrence) {
 
 // shared returns the first value that both lists have; "" if there is none.
 func shared(a, b []string) string {
-	for _, x := range a {
-		if slices.Contains(b, x) {
-			return x
-		}
-	}
-	return ""
+	return slicesx.Find(a, func(x string) bool { return slices.Contains(b, x) })
 }

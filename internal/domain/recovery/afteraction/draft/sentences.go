@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/trigger"
 )
@@ -121,10 +122,7 @@ func isRestoration(e *Entry) bool { return hasPrefix(e, "restoration.", "evaluat
 
 // first returns the first entry of a type, or nil.
 func (f *Facts) first(kind string) *Entry {
-	if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Type == kind }); i >= 0 {
-		return &f.Timeline[i]
-	}
-	return nil
+	return slicesx.FindPointer(f.Timeline, func(e *Entry) bool { return e.Type == kind })
 }
 
 // summary says how the incident was noticed, graded, contained and ended, when access was given back and withdrawn,

@@ -13,6 +13,7 @@ import (
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/timex"
 	"andon/trigger"
 )
 
@@ -174,9 +175,7 @@ func (f *Facts) within(began time.Time) (notes []string) {
 		if r.From.After(until) && r.Until.After(r.From) {
 			return append(notes, "including time between two restrictions")
 		}
-		if r.Until.After(until) {
-			until = r.Until
-		}
+		until = timex.Later(until, r.Until)
 	}
 	return notes
 }
