@@ -65,7 +65,7 @@ func (g *Gateway) serves(c *call, why *reason, now correction.Span, stale bool, 
 			return len(c.others) == 0 || c.decideOthers(why.ruleset, now, false, nil) == nil
 		}
 		f := c.asked.catalog.models[next]
-		if f == nil || f.Name == m.Name || !substitutes(c.route) || !f.serves(c.wire.Name()) || len(c.others) > 0 && f.Upstream != c.asked.Upstream {
+		if f == nil || f.Name == m.Name || !c.canReroute() || !f.serves(c.wire.Name()) || len(c.others) > 0 && f.Upstream != c.asked.Upstream {
 			return false
 		}
 		m = f

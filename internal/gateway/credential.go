@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 
@@ -28,33 +29,33 @@ func ofAzure(host string) bool {
 	return false
 }
 
-// appendKey appends the header with the provider's key, for this API and this path of the
-// caller's request.
-func (u *endpoint) appendKey(b []byte, host *upstream.Host, w wire.Wire, path string) []byte {
+// addKey adds the header with the provider's key, for this API and this path of the caller's request.
+func (u *endpoint) addKey(req *upstream.Outbound, w wire.Wire, path string) {
 	name, api := u.KeyHeader, w.Traits()
 	if name == "" {
 		name = api.KeyHeader
-		if api.AzureKeyHeader != "" && (u.azure || strings.HasPrefix(path, "/openai/") && !host.Translates(path)) { // the path is Azure's
+		if api.AzureKeyHeader != "" && (u.azure || strings.HasPrefix(path, "/openai/") && !req.Host.Translates(path)) { // the path is Azure's
 			name = api.AzureKeyHeader
 		}
 	}
 	if name == "Authorization" {
-		return appendHeader(b, name, "Bearer "+u.Key)
+		req.AddHeader(name, u.bearer)
+	} else {
+		req.AddHeader(name, u.Key)
 	}
-	return appendHeader(b, name, u.Key)
 }
 
-// appendOwn appends the caller's own credentials, which are the provider's where the gateway
+// addCallerKeys adds the caller's own credentials, which are the provider's where the gateway
 // issues no keys. A credential from the query, which is not forwarded, goes into the header of
 // its API.
-func appendOwn(b []byte, host *upstream.Host, r *http.Request) []byte {
-	translated := host.Translates(r.URL.Path)
+func addCallerKeys(req *upstream.Outbound, r *http.Request) {
+	translated := req.Host.Translates(r.URL.Path)
 	for _, k := range wires.KeyHeaders {
 		for _, v := range r.Header[k] {
 			if translated && k == "Api-Key" {
 				k, v = "Authorization", "Bearer "+v
 			}
-			b = appendHeader(b, k, v)
+			req.AddHeader(k, v)
 		}
 	}
 	for name, v := range wires.Credentials(r.URL.RawQuery) {
@@ -63,8 +64,31 @@ func appendOwn(b []byte, host *upstream.Host, r *http.Request) []byte {
 			k, v = "Authorization", "Bearer "+v
 		}
 		if r.Header[k] == nil && httpguts.ValidHeaderFieldValue(v) {
-			b = appendHeader(b, k, v)
+			req.AddHeader(k, v)
 		}
 	}
-	return b
+}
+
+// bareKey returns a provider's key without surrounding white space, and without "Bearer " if
+// it was copied from a header.
+func bareKey(key string) string {
+	key = strings.TrimSpace(key)
+	if len(key) > 7 && strings.EqualFold(key[:7], "bearer ") {
+		key = strings.TrimSpace(key[7:])
+	}
+	return key
+}
+
+// settleKey brings the key into the form that is sent.
+func (u *endpoint) settleKey() error {
+	if u.KeyHeader == "" || wires.IsKeyHeader(u.KeyHeader) {
+		u.Key = bareKey(u.Key)
+	} else { // this header has its own format
+		u.Key = strings.TrimSpace(u.Key)
+	}
+	if !httpguts.ValidHeaderFieldValue(u.Key) {
+		return errors.New("the key holds a control character")
+	}
+	u.bearer = "Bearer " + u.Key
+	return nil
 }

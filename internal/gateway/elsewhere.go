@@ -38,9 +38,9 @@ func addressed(k string) (is, absolute bool) {
 	return is, is
 }
 
-// here rewrites an address of the provider to one of this gateway. ok is false if the address
+// localAddress rewrites an address of the provider to one of this gateway. ok is false if the address
 // is not one of the provider that was asked.
-func (x providerStage) here(host *upstream.Host, address string, absolute bool) (out string, ok bool) {
+func (x *exchange) localAddress(host *upstream.Host, address string, absolute bool) (out string, ok bool) {
 	u, err := url.Parse(address)
 	if err != nil || u.Opaque != "" || u.User != nil || strings.Contains(address, `\`) { // browsers read it as a slash
 		return "", false
@@ -67,12 +67,12 @@ func (x providerStage) here(host *upstream.Host, address string, absolute bool) 
 
 // redirects reports whether an answer sends its client to another address. The one other
 // status of this class is 304 to a GET: the client's own copy is still valid.
-func (x providerStage) redirects(resp *http.Response) bool {
+func (x *exchange) redirects(resp *http.Response) bool {
 	return resp.StatusCode/100 == 3 && (resp.StatusCode != http.StatusNotModified || x.r.Method != http.MethodGet)
 }
 
 // redirected is the error that the caller gets instead of a redirect.
-func (x providerStage) redirected(c *call, resp *http.Response) *wire.Problem {
+func (x *exchange) redirected(c *call, resp *http.Response) *wire.Problem {
 	x.told.ended = record.Failed
 	x.tellOperator(c, resp, "answers with a redirect, which is not followed: its base_url is not the provider's address", resp.Header.Get("Location"))
 	return &wire.Problem{Status: http.StatusBadGateway, Code: "upstream_redirect", Title: "Upstream failed",

@@ -5,6 +5,7 @@ import (
 
 	signed "andon/internal/domain/execution/probe/call"
 	"andon/internal/gateway/probing"
+	"andon/internal/gateway/upstream"
 	"andon/order"
 )
 
@@ -16,7 +17,7 @@ func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evalu
 		price = signed.Price{Known: true, Input: m.price.inputPerM, Output: m.price.outputPerM}
 	}
 	if !probing.Assist(w, r, price, k.look) {
-		p.g.handle(w, r, &order.Probe{Caller: order.ProbeCaller{Org: order.EvalOrg}, Evaluation: e})
+		p.g.handle(w, r, upstream.HTTP{}, &order.Probe{Caller: order.ProbeCaller{Org: order.EvalOrg}, Evaluation: e})
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/probing"
+	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/route"
 	"andon/internal/wire/wires"
@@ -23,16 +24,18 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.probes.ServeHTTP(w, r)
 		return
 	}
-	g.handle(w, r, nil)
+	g.handle(w, r, upstream.HTTP{}, nil)
 }
 
-// handle serves a call. probe is nil, except in the sandbox of a probe and for an evaluation.
-func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, probe *order.Probe) {
+// handle serves a call, and reaches its provider through transport. probe is nil, except in the sandbox
+// of a probe and for an evaluation.
+func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, transport upstream.Transport, probe *order.Probe) {
 	x := exchanges.Get().(*exchange)
 	x.g, x.w, x.r, x.catalog, x.probe = g, w, clean(r), g.catalog(), probe
 	x.id = g.boot + strconv.FormatUint(g.requests.Add(1), 36)
 	w.Header()["Andon-Request-Id"] = []string{x.id}
-	c := &call{id: x.id, began: time.Now()}
+	c := &call{id: x.id, began: time.Now(), can: transport.Capabilities()}
+	x.provider.transport = transport
 	x.observed.call = c
 	defer func() {
 		if p := recover(); p != nil {
@@ -117,7 +120,7 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	}
 	c.wire, c.route = x.wr, x.rt
 	c.client = *http.NewResponseController(x.w)
-	if p = x.upgrade(); p != nil {
+	if p = x.upgrade(c); p != nil {
 		return p
 	}
 	if x.rt.Op == wire.OpListModels || x.rt.Op == wire.OpGetModel {
@@ -216,7 +219,7 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 		}
 		m.describe(&c.req)
 		rl.policy.Decide(&c.req, now, &x.verdict)
-		if x.verdict.Allowed() || x.verdict.Fallback(m.Fallback) != "" {
+		if x.verdict.Allowed() || c.can.Reroute && x.verdict.Fallback(m.Fallback) != "" {
 			names = append(names, m.Name)
 		}
 	}

@@ -13,32 +13,18 @@ import (
 
 var contentJSON = []string{"application/json"}
 
-// appendHead appends the head of the request to the provider; n is the length of the body, -1 if
-// it has none.
-func (x providerStage) appendHead(b []byte, c *call, n int) []byte {
+// newOutbound returns the request to the provider. The caller has to free it.
+func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	m, r := c.model, x.r
-	if cap(b) < bufferSize {
-		b = borrow()[:0] // a small body is appended to the head, and sent in the same write
-	}
-	b = appendText(b, r.Method)
-	b = append(b, ' ')
-	target := len(b)
+	req := upstream.NewOutbound()
+	req.Host, req.Method, req.Body, req.Upgrade = m.host, r.Method, body, x.rt.Upgrade
 	name := m.UpstreamModel // empty: the request has it already
 	if x.env.Model == name {
 		name = ""
 	}
-	b = m.host.AppendPath(b, x.rt.Path(r.URL.EscapedPath(), name))
+	req.Path = m.host.AppendPath(req.Path, x.rt.Path(r.URL.EscapedPath(), name))
 	if q := r.URL.RawQuery; q != "" {
-		if q = m.host.Query(r.URL.Path, x.rt.Query(wires.WithoutKey(q, x.secret), name)); q != "" {
-			b = append(b, '?')
-			b = append(b, q...)
-		}
-	}
-	b = appendHeader(endLine(b, target), "Host", m.host.Name)
-	if n >= 0 {
-		b = append(b, "Content-Length: "...)
-		b = strconv.AppendInt(b, int64(n), 10)
-		b = append(b, "\r\n"...)
+		req.Query = m.host.Query(r.URL.Path, x.rt.Query(wires.WithoutKey(q, x.secret), name))
 	}
 	named := r.Header["Connection"]
 	for k, vs := range r.Header {
@@ -47,19 +33,19 @@ func (x providerStage) appendHead(b []byte, c *call, n int) []byte {
 		}
 		for _, v := range vs {
 			if x.secret == "" || !strings.Contains(v, x.secret) { // some clients send the key in two headers
-				b = appendHeader(b, k, v)
+				req.AddHeader(k, v)
 			}
 		}
 	}
-	if r.Header["Content-Type"] == nil && n > 0 && x.rt.Body != wire.BodyAny {
-		b = appendHeader(b, "Content-Type", "application/json")
+	if r.Header["Content-Type"] == nil && len(body) > 0 && x.rt.Body != wire.BodyAny {
+		req.AddHeader("Content-Type", "application/json")
 	}
 	if m.key != "" {
-		b = m.from.appendKey(b, m.host, x.wr, r.URL.Path)
+		m.from.addKey(req, x.wr, r.URL.Path)
 	} else if x.g.cfg.Identity.Mode != "keys" {
-		b = appendOwn(b, m.host, r)
+		addCallerKeys(req, r)
 	}
-	return append(b, "\r\n"...)
+	return req
 }
 
 // listed reports whether a Connection header lists k as a hop-by-hop header.
@@ -76,7 +62,7 @@ func listed(named []string, k string) bool {
 
 // copyHead copies the head of the provider's answer to the caller, without what concerns only
 // the provider's connection or address; n is the length of the body, -1 if it is not known.
-func (x providerStage) copyHead(c *call, resp *http.Response, n int64) {
+func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 	x.answeredWith(resp.StatusCode)
 	h := x.w.Header()
 	named := resp.Header["Connection"]
@@ -89,7 +75,7 @@ func (x providerStage) copyHead(c *call, resp *http.Response, n int64) {
 			continue
 		}
 		if is, absolute := addressed(k); is {
-			if at, ok := x.here(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
+			if at, ok := x.localAddress(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {
 					at = x.jobs().sealUpload(c, at)
 				}

@@ -18,8 +18,8 @@ func TestAHeadCostsNoMemory(t *testing.T) {
 	}
 	x := &exchange{g: g, secret: secret, wr: wires.Guess(u.Path, nil), rt: wire.Route{ModelIn: wire.ModelInBody},
 		r: &http.Request{Method: "POST", URL: u, Header: http.Header{"Authorization": {"Bearer " + secret}, "Content-Type": {"application/json"}, "User-Agent": {"a client"}}}}
-	c, head := &call{model: g.catalog().models["sim-large"]}, make([]byte, 0, bufferSize)
-	if n := testing.AllocsPerRun(100, func() { head = x.provider().appendHead(head[:0], c, 10) }); n > 0 {
-		t.Errorf("%v allocations, for %q", n, head)
+	c, body := &call{model: g.catalog().models["sim-large"]}, []byte("{}")
+	if n := testing.AllocsPerRun(100, func() { x.newOutbound(c, body).Free() }); n > 0 {
+		t.Errorf("%v allocations", n)
 	}
 }

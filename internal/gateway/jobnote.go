@@ -137,7 +137,7 @@ const beginTime = 2 * time.Minute
 
 // hold gives the call its connection, so that the call can be interrupted, unless it has to
 // wait for the answer (beginning.detached). It reports false if the call was ended meanwhile.
-func (x jobStage) hold(c *call, conn *upstream.Conn) bool {
+func (x jobStage) hold(c *call, conn upstream.Body) bool {
 	if !x.begin.detached {
 		return c.hold(conn)
 	}

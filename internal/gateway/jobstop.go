@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -13,7 +12,6 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
-	httphead "andon/internal/gateway/head"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/bus"
@@ -167,63 +165,26 @@ func (g jobRunner) askAboutJob(ctx context.Context, w *job.Job, method, path str
 	}
 	ctx, cancel := context.WithTimeout(ctx, cancelTime)
 	defer cancel()
-	asked := path
-	if q := host.Query(path, w.Query); q != "" {
-		path += "?" + q
-	}
-	head := appendText(nil, method+" ")
-	head = appendHeader(endLine(host.AppendPath(head, path), len(head)), "Host", host.Name)
-	head = append(head, "Content-Length: 0\r\nAccept: application/json\r\nUser-Agent: andon-gateway\r\n"...)
+	req := upstream.NewOutbound()
+	defer req.Free()
+	req.Host, req.Method, req.Path, req.Query = host, method, host.AppendPath(req.Path, path), host.Query(path, w.Query)
+	req.AddHeader("Accept", "application/json")
+	req.AddHeader("User-Agent", "andon-gateway")
 	api := wr.Traits()
 	if api.VersionHeader != "" {
-		head = appendHeader(head, api.VersionHeader, api.Version)
+		req.AddHeader(api.VersionHeader, api.Version)
 	}
 	if api.BetaHeader != "" && w.Beta != "" {
-		head = appendHeader(head, api.BetaHeader, w.Beta)
+		req.AddHeader(api.BetaHeader, w.Beta)
 	}
 	if u.Key != "" {
-		head = u.appendKey(head, host, wr, asked)
+		u.addKey(req, wr, path)
 	}
-	head = append(head, "\r\n"...)
-	for try := 0; ; try++ {
-		conn := host.Kept()
-		if conn == nil || try > 0 {
-			if conn, err = host.Dial(ctx); err != nil {
-				return 0, a, err
-			}
-		}
-		status, a, err = jobRequest(ctx, conn, head)
-		if !errors.Is(err, upstream.ErrReset) || try > 0 {
-			return status, a, err
-		}
-	}
-}
-
-func jobRequest(ctx context.Context, conn *upstream.Conn, head []byte) (status int, a job.Report, err error) {
-	stop := context.AfterFunc(ctx, conn.Interrupt)
-	defer stop()
-	err = conn.Send(head, nil)
-	var resp *http.Response
-	if err == nil {
-		resp, err = conn.Receive(new(httphead.Response))
-	}
-	if err != nil {
-		conn.Close()
-		return 0, a, err
-	}
-	data, err := io.ReadAll(io.LimitReader(resp.Body, answerLimit+1))
-	if err != nil || len(data) > answerLimit {
-		conn.Close()
-		if err == nil {
-			err = errors.New("receive from upstream: the answer exceeds 1 MiB")
-		}
-		return 0, a, err
-	}
-	conn.Release(resp)
-	if resp.StatusCode/100 == 2 {
+	status, data, err := upstream.Fetch(ctx, upstream.HTTP{}, req, answerLimit)
+	if status/100 == 2 {
 		a, _ = job.ReadReport(data)
 	}
-	return resp.StatusCode, a, nil
+	return status, a, err
 }
 
 // listenJobs answers the control plane's questions about jobs.

@@ -28,7 +28,7 @@ var errCut = errors.New("ended by a correction")
 
 // call is one request, from before it is decided until its last byte.
 //
-// A sweep reads id, req, caller, model, others, wire and route. They do not change while the
+// A sweep reads id, req, caller, model, others, wire, route and can. They do not change while the
 // call is in the registry; left does, by registry.change.
 type call struct {
 	id     string // of the request
@@ -39,10 +39,12 @@ type call struct {
 	others []*model // other models that the body lets the provider use: decided as well
 	wire   wire.Wire
 	route  wire.Route
+	can    upstream.Capabilities // of its transport
+	sent   bool                  // a provider may have received the request; only the call's goroutine uses it
 
 	state  atomic.Int32
 	why    atomic.Pointer[reason]
-	conn   atomic.Pointer[upstream.Conn]
+	conn   attachment
 	cancel atomic.Pointer[context.CancelCauseFunc] // ends waiting: for a connection, or for a limit
 	client http.ResponseController
 
@@ -66,6 +68,25 @@ type call struct {
 
 	shard      *shard
 	prev, next *call
+}
+
+// attachment holds the handle that ends a call's current attempt at its provider. Its lock is taken only
+// by the call's goroutine and by whoever ends the call.
+type attachment struct {
+	mu   sync.Mutex
+	body upstream.Body // nil: the attempt has not reached the transport
+}
+
+func (a *attachment) Load() upstream.Body {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.body
+}
+
+func (a *attachment) Store(body upstream.Body) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.body = body
 }
 
 // reason is why a call is refused or ended. Many calls share one, so it is not changed.
@@ -112,7 +133,7 @@ type ender interface {
 
 // A waker wakes the goroutine of a call that was ended.
 type waker struct {
-	conn   *upstream.Conn
+	conn   upstream.Body
 	cancel *context.CancelCauseFunc
 }
 
@@ -146,7 +167,7 @@ func (c *call) depart() {
 
 // hold stores the connection to the provider, so that the call can be interrupted. It reports
 // false if the call was ended meanwhile.
-func (c *call) hold(conn *upstream.Conn) bool {
+func (c *call) hold(conn upstream.Body) bool {
 	c.conn.Store(conn)
 	return c.state.Load() == running
 }

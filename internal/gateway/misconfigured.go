@@ -18,7 +18,7 @@ const codeKeyRefused = "upstream_key_refused"
 
 // misconfigured returns the error that the caller gets instead of such an answer; nil if the answer is
 // for the caller. body is the answer's text, or its beginning.
-func (x providerStage) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
+func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
 	case x.ownKey(c) && keyRefused(resp.StatusCode, body):
@@ -41,7 +41,7 @@ func (x providerStage) misconfigured(c *call, resp *http.Response, body []byte) 
 }
 
 // tellOperator reports what is wrong with the configuration of the provider that was asked.
-func (x providerStage) tellOperator(c *call, resp *http.Response, wrong, answer string) {
+func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer string) {
 	if c.model.key != "" {
 		answer = strings.ReplaceAll(answer, bareKey(c.model.key), "[redacted]")
 	}
@@ -53,8 +53,8 @@ func (x providerStage) tellOperator(c *call, resp *http.Response, wrong, answer 
 	}
 }
 
-// worked takes back what tellOperator has reported, since the provider has answered a call.
-func (x providerStage) worked(c *call, resp *http.Response) {
+// clearMisconfigured takes back what tellOperator has reported, since the provider has answered a call.
+func (x *exchange) clearMisconfigured(c *call, resp *http.Response) {
 	if from := c.model.from; from.wrong.Load() != nil && answered(resp) && !x.webPage(resp) {
 		from.wrong.Store(nil)
 		x.g.agent.Announce()
@@ -63,7 +63,7 @@ func (x providerStage) worked(c *call, resp *http.Response) {
 
 // ownKey reports whether the provider got this gateway's credential, or none, and not one of the
 // caller.
-func (x providerStage) ownKey(c *call) bool {
+func (x *exchange) ownKey(c *call) bool {
 	return c.model.key != "" || x.g.cfg.Identity.Mode == "keys"
 }
 
@@ -90,7 +90,7 @@ func keyRefused(status int, body []byte) bool {
 }
 
 // webPage reports whether an answer is a web page where the API has none.
-func (x providerStage) webPage(resp *http.Response) bool {
+func (x *exchange) webPage(resp *http.Response) bool {
 	const page = "text/html"
 	kind := resp.Header.Get("Content-Type")
 	if len(kind) < len(page) || !strings.EqualFold(kind[:len(page)], page) {

@@ -20,7 +20,7 @@ const maxObserved = 1 << 20
 // sends the head, if the answer fits the buffer, or if its usage, its model or its text have
 // to be known first (up to 16 MiB). Until then the caller can still get a refusal or the
 // answer of a fallback. It returns what forward returns.
-func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool {
+func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool {
 	a := plainAnswer{x: x, c: c, conn: conn, resp: resp, screened: x.filters().screensPlain(c)}
 	if answered(resp) {
 		a.metered = x.limits().metered()
@@ -32,7 +32,7 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 	if err != nil {
 		return a.brokeOff()
 	}
-	if p := x.provider().misconfigured(c, resp, a.body); p != nil {
+	if p := x.misconfigured(c, resp, a.body); p != nil {
 		conn.Close()
 		if !c.state.CompareAndSwap(running, done) {
 			return false
@@ -65,7 +65,7 @@ func (x *exchange) plain(c *call, conn *upstream.Conn, resp *http.Response) bool
 type plainAnswer struct {
 	x    *exchange
 	c    *call
-	conn *upstream.Conn
+	conn upstream.Body
 	resp *http.Response
 
 	body      []byte // what was read before anything is sent
@@ -99,8 +99,8 @@ func (a *plainAnswer) read() (err error) {
 			x.buf = append(x.buf, make([]byte, n)...)
 		}
 		var k int
-		if k, err = a.resp.Body.Read(x.buf[n:]); k > 0 {
-			x.provider().heard()
+		if k, err = a.conn.Read(x.buf[n:]); k > 0 {
+			x.provider.stopResponseTimer()
 		}
 		n += k
 	}
@@ -127,7 +127,7 @@ func (a *plainAnswer) brokeOff() bool {
 // that the call has to be repeated in another form.
 func (a *plainAnswer) check() (why *reason, again bool) {
 	x, c := a.x, a.c
-	if x.limits().rebound(c, a.resp, a.body, a.whole) {
+	if x.limits().rebound(c, a.resp, a.body, a.whole) && c.canSend() {
 		return nil, true
 	}
 	if why := x.limits().misfit(a.body); why != nil {
@@ -135,6 +135,9 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 	}
 	if x.unused && x.rewrite.Tally && bytes.Contains(a.body, []byte("stream_options")) {
 		x.g.silent.Store(c.model.host, nil) // so that it is sent without them
+		if !c.canSend() {
+			return &usageOptionRefused, false
+		}
 		return nil, true
 	}
 	if a.whole && answered(a.resp) && x.limits().beyond(a.body) {
@@ -204,7 +207,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 		a.conn.Close()
 		return false
 	}
-	a.conn.Release(a.resp)
+	a.conn.Release()
 	if x.limits().tallies(c, a.metered) && answered(a.resp) {
 		if a.metered || x.limits().calls(c) {
 			x.agents().follow(a.body)
@@ -214,7 +217,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 	if ids := x.answer.redacted; len(ids) > 0 {
 		x.g.observer().record(x, c, order.ActionClamped, ids)
 	}
-	x.provider().copyHead(c, a.resp, int64(len(out)))
+	x.copyHead(c, a.resp, int64(len(out)))
 	x.w.Write(out)
 	x.g.metrics.outcome(x, "ok")
 	return true
@@ -224,7 +227,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 // call breaks the connection.
 func (a *plainAnswer) sendInPieces() {
 	x, c := a.x, a.c
-	x.provider().copyHead(c, a.resp, a.resp.ContentLength)
+	x.copyHead(c, a.resp, a.resp.ContentLength)
 	defer a.conn.Close()
 	var last tail
 	var err error
@@ -242,7 +245,7 @@ func (a *plainAnswer) sendInPieces() {
 		if err == io.EOF {
 			break
 		}
-		n, err = a.resp.Body.Read(x.buf)
+		n, err = a.conn.Read(x.buf)
 		if err != nil && err != io.EOF || c.state.Load() != running {
 			a.broken()
 			panic(http.ErrAbortHandler)

@@ -18,6 +18,7 @@ import (
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
+	"andon/internal/gateway/upstream"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -142,7 +143,7 @@ func (p *probes) serve(w http.ResponseWriter, r *http.Request, statement *order.
 		http.Error(w, "probes cannot be served: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
-	s.handle(w, r, statement)
+	s.handle(w, r, upstream.HTTP{}, statement)
 }
 
 // sweep ends the running probes that a ruleset forbids. p is nil in a sandbox.

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/internal/gateway/head"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
@@ -17,6 +19,7 @@ import (
 // endpoint is a configured upstream, with its key in the form that is sent.
 type endpoint struct {
 	settings.Upstream
+	bearer     string                 // the key as the value of an Authorization header
 	azure      bool                   // its address is one of Azure's
 	mayBeAzure bool                   // or calls to it may be Azure's
 	wrong      atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
@@ -49,30 +52,8 @@ var (
 // upstream reports whether the provider has failed.
 func (why *reason) upstream() bool { return strings.HasPrefix(why.code, "upstream_") }
 
-// expect starts the time limit within which the provider has to begin its answer. After it,
-// the call is ended, and the model's fallback serves it if there is one. Calls that start
-// background jobs have a limit of their own: see exchange.hold.
-func (x providerStage) expect(c *call) {
-	x.heard()
-	if within := c.model.host.AnswerWithin; within > 0 && !c.model.account {
-		x.due = time.AfterFunc(within, func() {
-			if w, ok := c.mark(cut, &answerLate); ok {
-				w.wake()
-			}
-		})
-	}
-}
-
-// heard stops that time limit: the provider has begun to answer, or the call has ended.
-func (x providerStage) heard() {
-	if x.due != nil {
-		x.due.Stop()
-		x.due = nil
-	}
-}
-
-// failed answers a call whose provider has failed.
-func (x providerStage) failed(c *call, why *reason) {
+// failUpstream answers a call whose provider has failed.
+func (x *exchange) failUpstream(c *call, why *reason) {
 	c.state.CompareAndSwap(running, done)
 	x.told.ended = record.Failed
 	x.signals().upstreamFailed(c)
@@ -86,45 +67,64 @@ func (x providerStage) failed(c *call, why *reason) {
 // provider, which may take seconds. Nothing was sent, and the call is decided again.
 var errMoved = errors.New("decided under an earlier ruleset")
 
-// roundTrip sends the request and receives the head of the answer. It uses an idle connection
-// if there is one, and tries once more with a new one if that turns out to be closed: the
-// provider has not seen the request then.
-func (x providerStage) roundTrip(c *call, rl *ruleset, body []byte) (*upstream.Conn, *http.Response, error) {
-	for try := 0; ; try++ {
-		conn, err := x.connect(c, try > 0)
-		if err != nil {
-			return nil, nil, err
-		}
-		if !x.jobs().hold(c, conn) {
-			conn.Close()
-			return nil, nil, errCut
-		}
-		if !conn.Reused && x.g.current.Load() != rl {
-			conn.Close()
-			return nil, nil, errMoved
-		}
-		var resp *http.Response
-		if err = conn.Send(x.head, body); err == nil {
-			if resp, err = conn.Receive(&x.received); err == nil {
-				return conn, resp, nil
+// providerStage sends the request through its transport. It is the upstream.Owner of the request.
+type providerStage struct {
+	x         *exchange
+	transport upstream.Transport
+	call      *call
+	decidedBy *ruleset      // the ruleset that allowed the current attempt
+	response  head.Response // memory for the response
+	timer     *time.Timer   // ends the call unless the provider begins to answer; nil: it has
+}
+
+func (p *providerStage) reset() {
+	p.response.Reset()
+	*p = providerStage{x: p.x, response: p.response}
+}
+
+// roundTrip sends req, which rl has allowed, and frees it. It returns when the response's headers have arrived.
+func (p *providerStage) roundTrip(ctx context.Context, c *call, rl *ruleset, req *upstream.Outbound) (upstream.Body, *http.Response, error) {
+	defer req.Free()
+	p.call, p.decidedBy = c, rl
+	req.Owner, req.Response = p, &p.response
+	return p.transport.RoundTrip(ctx, req)
+}
+
+// Cancelable implements upstream.Owner.
+func (p *providerStage) Cancelable(ctx context.Context) (context.Context, func()) {
+	return p.call.wait(ctx)
+}
+
+// Attach implements upstream.Owner.
+func (p *providerStage) Attach(body upstream.Body, waited bool) error {
+	if !p.x.jobs().hold(p.call, body) {
+		return errCut
+	}
+	if waited && p.x.g.current.Load() != p.decidedBy {
+		return errMoved
+	}
+	p.call.sent = true
+	return nil
+}
+
+// startResponseTimer starts the timeout within which the provider has to begin its response. After it,
+// the call is ended, and the model's fallback serves it if there is one. Calls that start background
+// jobs have a timeout of their own, beginTime.
+func (p *providerStage) startResponseTimer(c *call) {
+	p.stopResponseTimer()
+	if within := c.model.host.AnswerWithin; within > 0 && !c.model.account {
+		p.timer = time.AfterFunc(within, func() {
+			if w, ok := c.mark(cut, &answerLate); ok {
+				w.wake()
 			}
-		}
-		conn.Close()
-		if !errors.Is(err, upstream.ErrReset) || try > 0 {
-			return nil, nil, err
-		}
+		})
 	}
 }
 
-// connect returns an idle connection, or opens one unless the call is ended meanwhile. fresh
-// demands a new one.
-func (x providerStage) connect(c *call, fresh bool) (*upstream.Conn, error) {
-	if !fresh {
-		if conn := c.model.host.Kept(); conn != nil {
-			return conn, nil
-		}
+// stopResponseTimer cancels that timeout, because the provider has begun to answer or the call has ended.
+func (p *providerStage) stopResponseTimer() {
+	if p.timer != nil {
+		p.timer.Stop()
+		p.timer = nil
 	}
-	ctx, stop := c.wait(x.r.Context())
-	defer stop()
-	return c.model.host.Dial(ctx)
 }

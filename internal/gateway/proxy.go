@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,7 +12,6 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/genai"
-	"andon/internal/gateway/head"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sieve"
 	"andon/internal/wire"
@@ -37,7 +37,7 @@ type exchange struct {
 	sent            []byte // as changed for the provider; empty: nothing was changed
 	head            []byte
 	buf             []byte
-	received        head.Response // the provider's answer
+	provider        providerStage
 	sieve           sieve.Sieve
 	grants          []grant
 	acct            accounting
@@ -74,11 +74,16 @@ type exchange struct {
 	ownSession      string       // the id of its own session; "" if it has none, or only names what it continues
 	observed        observed
 	timing          genai.Timing
-	patience        int64       // monotonic time until which it waits for a limit; 0: it has not waited
-	due             *time.Timer // ends the call unless the provider begins to answer; nil: it has
+	patience        int64 // monotonic time until which it waits for a limit; 0: it has not waited
 }
 
-var exchanges = sync.Pool{New: func() any { return new(exchange) }}
+var exchanges = sync.Pool{New: func() any { return newExchange() }}
+
+func newExchange() *exchange {
+	x := new(exchange)
+	x.provider.x = x
+	return x
+}
 
 const (
 	keepBytes    = 1 << 20 // larger buffers are not kept for reuse
@@ -95,8 +100,8 @@ func (x *exchange) free() {
 	}
 	x.env.Reset()
 	clear(x.claims)
-	x.received.Reset()
-	*x = exchange{env: x.env, claims: x.claims[:0], received: x.received, sieve: x.sieve, told: told{counted: x.told.counted[:0]},
+	x.provider.reset()
+	*x = exchange{env: x.env, claims: x.claims[:0], provider: x.provider, sieve: x.sieve, told: told{counted: x.told.counted[:0]},
 		verdict: x.verdict, later: x.later, body: keep(x.body), sent: keep(x.sent), head: keep(x.head), buf: keep(x.buf), grants: x.grants[:0]}
 	exchanges.Put(x)
 }
@@ -141,6 +146,11 @@ func (x *exchange) decide(c *call, rl *ruleset) (*reason, string) {
 	}
 	if why := x.inside(rl); why != nil {
 		return why, ""
+	}
+	if x.rt.Stream || x.env.Stream {
+		if why := c.cannotFilterStream(rl, &x.verdict); why != nil {
+			return why, ""
+		}
 	}
 	if len(x.verdict.Clamps) > 0 && x.unseen() {
 		return &reason{ruleset: rl, refused: slices.Clone(x.verdict.Clamps)}, "" // the request has no field to clamp
@@ -243,18 +253,17 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 	}
 	x.noteSent(c)
 	x.timing.Sent = time.Since(c.began)
-	x.head = x.provider().appendHead(x.head[:0], c, len(body))
-	x.provider().expect(c)
-	defer x.provider().heard()
+	x.provider.startResponseTimer(c)
+	defer x.provider.stopResponseTimer()
 	if w, ok := x.w.(interface{ OnDepart(func()) }); ok {
 		w.OnDepart(c.depart)
 		defer w.OnDepart(nil)
 	} else {
 		defer context.AfterFunc(x.r.Context(), c.depart)()
 	}
-	conn, resp, err := x.provider().roundTrip(c, rl, body)
+	conn, resp, err := x.provider.roundTrip(x.r.Context(), c, rl, x.newOutbound(c, body))
 	if err != nil {
-		if err == errMoved || c.state.Load() != running {
+		if errors.Is(err, errMoved) || c.state.Load() != running {
 			return false
 		}
 		if !c.state.CompareAndSwap(running, done) {
@@ -266,7 +275,7 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 			Detail: "the provider could not be reached, or broke off before it answered", Retry: true})
 		return true
 	}
-	if x.provider().redirects(resp) {
+	if x.redirects(resp) {
 		conn.Close()
 		if x.begin.timer != nil {
 			x.begin.timer.Stop()
@@ -274,10 +283,10 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		if !c.state.CompareAndSwap(running, done) {
 			return false
 		}
-		x.fail(x.provider().redirected(c, resp))
+		x.fail(x.redirected(c, resp))
 		return true
 	}
-	x.provider().worked(c, resp)
+	x.clearMisconfigured(c, resp)
 	if x.begin.detached {
 		defer x.begin.timer.Stop()
 		if x.streams(resp) {

@@ -31,7 +31,7 @@ const (
 // upgrade checks a request's Upgrade header. WebSockets are opened for realtime sessions only.
 // Other upgrades, and handshakes that servers could interpret in different ways, are refused
 // with an explanation.
-func (x *exchange) upgrade() *wire.Problem {
+func (x *exchange) upgrade(c *call) *wire.Problem {
 	h := x.r.Header
 	asked := h["Upgrade"]
 	if !x.rt.Upgrade {
@@ -43,6 +43,10 @@ func (x *exchange) upgrade() *wire.Problem {
 	}
 	switch x.rt.API {
 	case openai.Realtime:
+		if !c.can.Upgrade {
+			return &wire.Problem{Status: http.StatusNotImplemented, Code: "no_upgrade", Title: "Not served here",
+				Detail: "this endpoint of the gateway cannot open WebSockets: connect to its proxy endpoint instead"}
+		}
 	case openai.ResponsesSocket:
 		// Clients try the WebSocket first, and use plain HTTP after status 426.
 		x.w.Header()["Upgrade"] = []string{"HTTP/1.1"}
@@ -150,19 +154,19 @@ func (x *exchange) realtime(c *call, rl *ruleset) bool {
 		if errors.Is(err, errMoved) || !c.state.CompareAndSwap(running, done) {
 			return false
 		}
-		if d.refused != nil && x.provider().redirects(d.refused) {
-			x.fail(x.provider().redirected(c, d.refused))
+		if d.refused != nil && x.redirects(d.refused) {
+			x.fail(x.redirected(c, d.refused))
 			return true
 		}
 		if d.refused != nil {
-			if p := x.provider().misconfigured(c, d.refused, d.body); p != nil {
+			if p := x.misconfigured(c, d.refused, d.body); p != nil {
 				x.fail(p)
 				return true
 			}
 		}
 		if d.refused != nil && d.refused.StatusCode >= 300 {
 			x.unused = refusedUnused(d.refused.StatusCode, d.body)
-			x.provider().copyHead(c, d.refused, int64(len(d.body)))
+			x.copyHead(c, d.refused, int64(len(d.body)))
 			x.w.Write(d.body)
 			x.g.metrics.outcome(x, "ok")
 			return true
@@ -177,7 +181,7 @@ func (x *exchange) realtime(c *call, rl *ruleset) bool {
 		up.CloseNow()
 		return false
 	}
-	x.provider().copyHead(c, resp, -1)
+	x.copyHead(c, resp, -1)
 	t := &taken{ResponseWriter: x.w}
 	var protocols []string
 	if p := up.Subprotocol(); p != "" {
@@ -212,44 +216,31 @@ func (t *taken) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 }
 
 // dialling performs the provider's side of the WebSocket handshake. It is an http.RoundTripper
-// for one request, which uses the call's connection and head.
+// for one request, which uses the call's transport.
 type dialling struct {
 	x       *exchange
 	c       *call
 	rl      *ruleset
-	conn    *upstream.Conn
+	conn    upstream.Body
 	refused *http.Response // an answer that does not open a session
 	body    []byte
 }
 
 func (d *dialling) RoundTrip(r *http.Request) (*http.Response, error) {
-	x, c := d.x, d.c
-	conn, err := c.model.host.Dial(r.Context())
+	req := d.x.newOutbound(d.c, nil)
+	for _, k := range [...]string{"Connection", "Upgrade", "Sec-WebSocket-Version", "Sec-WebSocket-Key", "Sec-WebSocket-Protocol"} {
+		if v := r.Header.Get(k); v != "" {
+			req.AddHeader(k, v)
+		}
+	}
+	conn, resp, err := d.x.provider.roundTrip(r.Context(), d.c, d.rl, req)
 	if err != nil {
 		return nil, err
 	}
 	d.conn = conn
-	if !c.hold(conn) {
-		return nil, errCut
-	}
-	if x.g.current.Load() != d.rl {
-		return nil, errMoved
-	}
-	x.head = x.provider().appendHead(x.head[:0], c, -1)
-	x.head = x.head[:len(x.head)-len("\r\n")]
-	for _, k := range [...]string{"Connection", "Upgrade", "Sec-WebSocket-Version", "Sec-WebSocket-Key", "Sec-WebSocket-Protocol"} {
-		if v := r.Header.Get(k); v != "" {
-			x.head = appendHeader(x.head, k, v)
-		}
-	}
-	x.head = append(x.head, "\r\n"...)
-	resp, err := conn.Switch(x.head)
-	if err != nil {
-		return nil, err
-	}
 	if resp.StatusCode != http.StatusSwitchingProtocols {
 		d.refused = resp
-		if d.body, err = io.ReadAll(io.LimitReader(resp.Body, headBytes)); err != nil {
+		if d.body, err = io.ReadAll(io.LimitReader(conn, headBytes)); err != nil {
 			return nil, err
 		}
 		resp.Body = io.NopCloser(bytes.NewReader(nil))

@@ -157,12 +157,12 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		why, fallback = &answerLate, c.model.Fallback // a second try would take as long
 	}
 	if why == nil { // ended, or a new order came into force, while it waited
-		if r.startOver() {
+		if c.canSend() && r.startOver() {
 			return true
 		}
 		why = c.why.Load()
 	}
-	if r.fallBack(x.catalog.models[fallback], why) {
+	if c.canSend() && r.fallBack(x.catalog.models[fallback], why) {
 		return true
 	}
 	r.refuse(why)
@@ -189,7 +189,7 @@ func (r *rounds) startOver() bool {
 // fallBack turns to the model next, which may be nil, and reports whether that can serve the call.
 func (r *rounds) fallBack(next *model, why *reason) bool {
 	x := r.x
-	if next == nil || next.Name == r.model.Name || x.place.tried(next) || !substitutes(x.rt) || r.hops >= maxHops ||
+	if next == nil || next.Name == r.model.Name || x.place.tried(next) || !r.c.canReroute() || r.hops >= maxHops ||
 		!next.serves(x.wr.Name()) || len(r.c.others) > 0 && next.Upstream != r.asked.Upstream {
 		return false
 	}
@@ -219,7 +219,7 @@ func (r *rounds) refuse(why *reason) {
 		r.asked.describe(&c.req)
 	}
 	if why.upstream() {
-		x.provider().failed(c, why)
+		x.failUpstream(c, why)
 	} else {
 		x.refuse(c, why)
 	}

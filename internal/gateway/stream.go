@@ -22,7 +22,7 @@ func (x *exchange) streams(resp *http.Response) bool {
 	}
 	const events = "text/event-stream"
 	kind := resp.Header.Get("Content-Type")
-	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) || x.rt.Stream && !x.rt.SSE && !x.provider().webPage(resp)
+	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) || x.rt.Stream && !x.rt.SSE && !x.webPage(resp)
 }
 
 // answered reports whether the provider's status is a success.
@@ -32,7 +32,7 @@ func answered(resp *http.Response) bool { return resp.StatusCode/100 == 2 }
 // has come. So the caller is always at the end of an event, and the stream can be ended at any
 // time with the API's own error event. The head is sent with the first event: before that, the
 // call can still be refused or served by a fallback. It returns what forward returns.
-func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) bool {
+func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool {
 	if c.state.Load() != running {
 		conn.Close()
 		return false
@@ -65,7 +65,7 @@ func (x *exchange) stream(c *call, conn *upstream.Conn, resp *http.Response) boo
 type relay struct {
 	x       *exchange
 	c       *call
-	conn    *upstream.Conn
+	conn    upstream.Body
 	resp    *http.Response
 	flusher http.Flusher
 
@@ -93,6 +93,11 @@ func (r *relay) run() bool {
 		if x.answer.under != x.g.current.Load() {
 			x.filters().reguard(c)
 			r.filtered = r.filtered || x.answer.filtered()
+		}
+		if r.filtered {
+			if why := c.cannotFilterStream(x.answer.under, x.answer.verdict); why != nil {
+				return r.refuse(why, "")
+			}
 		}
 		if n > 0 {
 			before := r.framer
@@ -125,18 +130,18 @@ func (r *relay) run() bool {
 // waits without a buffer.
 func (r *relay) read() (int, error) {
 	x := r.x
-	if r.held == 0 && r.conn.Drained() {
+	if r.held == 0 && !r.conn.Buffered() {
 		giveBack(&x.buf)
 	}
-	if r.conn.Wait(r.resp); r.conn.Interrupted() {
+	if r.conn.Wait() != nil {
 		return 0, errCut // a stop ends thousands at once: they need no buffer for that
 	}
 	if x.buf = x.buf[:cap(x.buf)]; len(x.buf) == 0 {
 		x.buf = borrow()
 	}
-	n, err := r.resp.Body.Read(x.buf[r.held:])
+	n, err := r.conn.Read(x.buf[r.held:])
 	if n > 0 {
-		x.provider().heard()
+		x.provider.stopResponseTimer()
 	}
 	return n, err
 }
@@ -279,7 +284,7 @@ func (r *relay) pass(events []byte) bool {
 		return false
 	}
 	if first {
-		x.provider().copyHead(c, r.resp, -1)
+		x.copyHead(c, r.resp, -1)
 		x.keepOnly(c, r.resp) // until now the call could be repeated
 		c.calls.Store(x.called)
 		x.timing.First = time.Since(c.began)
@@ -291,7 +296,7 @@ func (r *relay) pass(events []byte) bool {
 	}
 	r.flusher.Flush()
 	r.sent = true
-	if first && x.rt.SSE {
+	if first && x.rt.SSE && c.can.EndStreams {
 		c.sink, _ = x.w.(ender)
 	}
 	return true
@@ -304,8 +309,7 @@ func (x *exchange) keepOnly(c *call, resp *http.Response) {
 		x.signals().notePrompt(c)
 		x.body, x.env = nil, wire.Envelope{} // env refers to the body
 	}
-	x.sent, resp.Header = nil, nil
-	giveBack(&x.head)
+	x.sent, x.head, resp.Header = nil, nil, nil
 }
 
 // meter counts the tokens of one event and, if calls is set, the tool calls that begin in it.

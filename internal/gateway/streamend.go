@@ -17,13 +17,13 @@ const afterEnd = 50 * time.Millisecond
 // complete ends a stream that the provider has completed.
 func (r *relay) complete() bool {
 	x := r.x
-	r.conn.Release(r.resp)
+	r.conn.Release()
 	x.jobs().over()
 	if x.usage.Output > 0 {
 		x.counted = 0 // the provider has reported it
 	}
 	if !r.sent {
-		x.provider().copyHead(r.c, r.resp, -1)
+		x.copyHead(r.c, r.resp, -1)
 	}
 	x.w.Write(x.buf[:r.held])
 	x.g.metrics.outcome(x, "ok")
@@ -95,6 +95,7 @@ func (r *relay) broken(err error) bool {
 }
 
 // cut ends a stream that was ended here, with the error event unless a sweep has written it.
+// If the transport cannot add that event, cut aborts the response, so that it does not look complete.
 func (r *relay) cut() bool {
 	x, c, conn := r.x, r.c, r.conn
 	c.out.Lock()
@@ -112,7 +113,7 @@ func (r *relay) cut() bool {
 		p = x.g.ended(c, c.why.Load())
 	}
 	p.Stands = stands
-	if !told {
+	if !told && c.can.EndStreams {
 		x.head = r.stands.AppendEnd(x.head[:0], x.wr, x.rt, p)
 		x.deadline(c)
 		x.w.Write(x.head)
@@ -120,14 +121,14 @@ func (r *relay) cut() bool {
 	}
 	conn.Close()
 	c.state.Store(done)
-	if x.head = x.wr.AppendAfterEnd(x.head[:0], x.rt, p); len(x.head) > 0 {
+	if x.head = x.wr.AppendAfterEnd(x.head[:0], x.rt, p); len(x.head) > 0 && c.can.EndStreams {
 		time.Sleep(afterEnd)
 		x.deadline(c)
 		x.w.Write(x.head) // sent together with the end when the handler returns
 	}
 	x.g.metrics.outcome(x, "cut")
 	x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
-	if x.rt.Breaks {
+	if x.rt.Breaks || !c.can.EndStreams {
 		r.flusher.Flush()    // what a sweep could not write without blocking
 		time.Sleep(afterEnd) // some clients drop what they have not read when a stream breaks off
 		panic(http.ErrAbortHandler)

@@ -6,23 +6,6 @@ import (
 	"testing"
 )
 
-// No value can end a line of a head, wherever it comes from.
-func TestNoValueEndsALineOfAHead(t *testing.T) {
-	for _, c := range []struct{ k, v, want string }{
-		{"X-A", "b", "X-A: b\r\n"},
-		{"X-A", "b\r\nX-B: c", "X-A: b  X-B: c\r\n"},
-		{"X-A\r\nX-B", "c\x00\x7fd\té", "X-A  X-B: c  d\té\r\n"},
-	} {
-		if got := string(appendHeader(nil, c.k, c.v)); got != c.want {
-			t.Errorf("%q, %q: %q, want %q", c.k, c.v, got, c.want)
-		}
-	}
-	line := "GET "
-	if got, want := string(endLine([]byte(line+"/v1/a\r\nX: b c?d=\x00é"), len(line))), "GET /v1/a%0D%0AX:%20b%20c?d=%00é HTTP/1.1\r\n"; got != want {
-		t.Errorf("%q, want %q", got, want)
-	}
-}
-
 // White space around a key and the prefix "Bearer" are not part of it. Later calls on the same
 // connection are not affected.
 func TestAKeyIsSentAsItWasIssued(t *testing.T) {

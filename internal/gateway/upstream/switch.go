@@ -7,14 +7,9 @@ import (
 	"net/http"
 )
 
-// Switch sends the head of a request that asks for another protocol, and reads the head of the
-// answer. After status 101, the connection uses the new protocol: the answer's body is an
-// io.ReadWriteCloser, and the Conn cannot be released. With any other status, the answer is
-// like one of Receive.
-func (c *Conn) Switch(head []byte) (*http.Response, error) {
-	if err := c.Send(head, nil); err != nil {
-		return nil, err
-	}
+// receiveUpgrade is Receive for a request that asks for another protocol. After status 101, the
+// response's body is an io.ReadWriteCloser for the new protocol, and the Conn cannot be reused.
+func (c *Conn) receiveUpgrade() (*http.Response, error) {
 	c.head, c.got = maxHead, false
 	c.r.Hold()
 	for {
@@ -26,11 +21,11 @@ func (c *Conn) Switch(head []byte) (*http.Response, error) {
 			return nil, fmt.Errorf("receive from upstream: %w", err)
 		case resp.StatusCode == http.StatusSwitchingProtocols:
 			c.broken.Store(true)
-			c.head = -1
+			c.head, c.resp = -1, resp
 			resp.Body = switched{c}
 			return resp, nil
 		case resp.StatusCode >= 200:
-			c.head = -1
+			c.head, c.resp = -1, resp
 			return resp, nil
 		}
 	}
@@ -43,4 +38,4 @@ type switched struct{ c *Conn }
 
 func (s switched) Read(p []byte) (int, error)  { return s.c.r.Read(p) }
 func (s switched) Write(p []byte) (int, error) { return s.c.net.Write(p) }
-func (s switched) Close() error                { s.c.Close(); return nil }
+func (s switched) Close() error                { return s.c.Close() }

@@ -1,5 +1,6 @@
-// Package upstream is the provider's side of the gateway: an HTTP/1.1 client that works on the
-// caller's goroutine.
+// Package upstream is the provider's side of the gateway. The request path knows only the Transport
+// interface (transport.go). HTTP implements it with an HTTP/1.1 client that works on the caller's
+// goroutine.
 //
 // Each exchange owns one connection until that is released or closed. So any goroutine can end
 // the exchange at once, by interrupting the connection. Idle connections are stored in slots
@@ -36,9 +37,9 @@ const (
 	maxHead     = 64 << 10         // bytes of status line and header of an answer
 )
 
-// ErrReset reports that the provider had closed a reused connection before it answered: the
+// errReset reports that the provider had closed a reused connection before it answered: the
 // exchange may be repeated on a new one.
-var ErrReset = errors.New("upstream closed an idle connection")
+var errReset = errors.New("upstream closed an idle connection")
 
 // Host is one provider address.
 type Host struct {
@@ -177,7 +178,7 @@ func (h *Host) Prune() {
 	}
 }
 
-// Conn is one connection, used by one exchange at a time.
+// Conn is one connection, used by one exchange at a time. It is the Body of its current response.
 type Conn struct {
 	Reused bool
 
@@ -186,6 +187,7 @@ type Conn struct {
 	net    net.Conn // raw, or TLS on top of it
 	r      *socket.Reader
 	heads  head.Reader
+	resp   *http.Response // the current response; nil while the connection is idle
 	keptAt time.Time
 	closed atomic.Bool
 	broken atomic.Bool // interrupted: must not be reused
@@ -234,7 +236,7 @@ func (c *Conn) Send(head, body []byte) error {
 	}
 	if err != nil {
 		if c.Reused && !c.broken.Load() {
-			return ErrReset
+			return errReset
 		}
 		return fmt.Errorf("send to upstream: %w", err)
 	}
@@ -254,13 +256,14 @@ func (c *Conn) Receive(m *head.Response) (*http.Response, error) {
 	if n, ok := c.heads.Response(b, m); ok {
 		c.head = -1
 		c.r.Discard(n)
-		return m.With(&c.r.Reader), nil
+		c.resp = m.With(&c.r.Reader)
+		return c.resp, nil
 	}
 	for {
 		resp, err := http.ReadResponse(&c.r.Reader, post)
 		if err != nil {
 			if c.Reused && !c.got && !c.broken.Load() && time.Since(c.sentAt) < resetWithin {
-				return nil, ErrReset
+				return nil, errReset
 			}
 			if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 				return nil, errors.New("receive from upstream: connection closed before an answer")
@@ -273,21 +276,27 @@ func (c *Conn) Receive(m *head.Response) (*http.Response, error) {
 			}
 			continue
 		}
-		c.head = -1
+		c.head, c.resp = -1, resp
 		return resp, nil
 	}
 }
 
-// Drained reports whether all that has arrived was read, so that Wait may block.
-func (c *Conn) Drained() bool { return c.r.Buffered() == 0 }
+// Read reads from the body of the current response.
+func (c *Conn) Read(p []byte) (int, error) { return c.resp.Body.Read(p) }
 
-// Wait blocks until reading the body of resp would bring bytes or an error. It must not be called
-// after the body has returned an error or its end.
-func (c *Conn) Wait(resp *http.Response) {
-	if resp.Body != http.NoBody {
+// Buffered implements Body.
+func (c *Conn) Buffered() bool { return c.r.Buffered() > 0 }
+
+// Wait implements Body. It must not be called after Read has returned an error or the end.
+func (c *Conn) Wait() error {
+	if c.resp.Body != http.NoBody {
 		c.heads.Forget() // an answer that is waited for goes on for long
 		c.r.Wait()       // an error comes again from the body
 	}
+	if c.broken.Load() {
+		return ErrInterrupted
+	}
+	return nil
 }
 
 // Interrupt makes pending reads and writes on the connection return a timeout error. The
@@ -297,19 +306,19 @@ func (c *Conn) Interrupt() {
 	c.raw.SetDeadline(time.Unix(1, 0))
 }
 
-// Interrupted reports whether Interrupt was called.
-func (c *Conn) Interrupted() bool { return c.broken.Load() }
-
 // Close closes the connection at once.
-func (c *Conn) Close() {
+func (c *Conn) Close() error {
 	if c.closed.CompareAndSwap(false, true) {
-		c.raw.Close()
+		return c.raw.Close()
 	}
+	return nil
 }
 
-// Release makes the connection available for reuse. resp is the answer that was read to its
-// end. If the answer forbids reuse, or unread bytes are left, Release closes the connection.
-func (c *Conn) Release(resp *http.Response) {
+// Release makes the connection available for reuse, after its response was read to the end. If the
+// response forbids reuse, or unread bytes are left, Release closes the connection.
+func (c *Conn) Release() {
+	resp := c.resp
+	c.resp = nil
 	if resp.Close || c.broken.Load() || c.r.Buffered() > 0 || resp.ContentLength < 0 && len(resp.TransferEncoding) == 0 {
 		c.Close()
 		return

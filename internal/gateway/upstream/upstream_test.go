@@ -57,11 +57,11 @@ func TestConnectionsAreReusedOverTLSToo(t *testing.T) {
 		c := dial(t, h)
 		for i := range 3 {
 			body := strings.Repeat("b", 1+i*100_000) // sent in one write, and in two
-			resp, got, err := exchange(h, c, body)
+			_, got, err := exchange(h, c, body)
 			if err != nil || got != "/base/x HTTP/1.1 "+body {
 				t.Fatalf("%v %.60q", err, got)
 			}
-			c.Release(resp)
+			c.Release()
 			kept := h.Kept()
 			if kept != c || !kept.Reused {
 				t.Fatal("the connection was not kept")
@@ -84,11 +84,11 @@ func TestWhatMustNotBeReusedIsClosed(t *testing.T) {
 			h, stop := raw(t, func(c net.Conn) { io.WriteString(c, answer); c.(*net.TCPConn).CloseWrite() })
 			defer stop()
 			c := dial(t, h)
-			resp, got, err := exchange(h, c, "x")
+			_, got, err := exchange(h, c, "x")
 			if err != nil || got != "ok" {
 				t.Fatalf("%v %q", err, got)
 			}
-			c.Release(resp)
+			c.Release()
 			if h.Kept() != nil {
 				t.Error("kept")
 			}
@@ -138,7 +138,7 @@ func TestInterruptWakesAReaderAtOnce(t *testing.T) {
 	c.Interrupt()
 	select {
 	case err := <-failed:
-		if err == nil || errors.Is(err, ErrReset) {
+		if err == nil || errors.Is(err, errReset) {
 			t.Errorf("%v: an interrupted exchange must not be tried again", err)
 		}
 	case <-time.After(30 * time.Second):
@@ -155,11 +155,11 @@ func TestDeadKeptConnectionsAreNotGivenOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := dial(t, h)
-	resp, _, err := exchange(h, c, "x")
+	_, _, err = exchange(h, c, "x")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Release(resp)
+	c.Release()
 	srv.CloseClientConnections()
 	deadline := time.Now().Add(30 * time.Second)
 	for c.alive() && time.Now().Before(deadline) {
@@ -182,11 +182,11 @@ func TestWordsUnaskedAreNobodysAnswer(t *testing.T) {
 	})
 	defer stop()
 	c := dial(t, h)
-	resp, _, err := exchange(h, c, "x")
+	_, _, err := exchange(h, c, "x")
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Release(resp)
+	c.Release()
 	spoken <- struct{}{}
 	<-spoken
 	for deadline := time.Now().Add(30 * time.Second); c.alive() && time.Now().Before(deadline); {
