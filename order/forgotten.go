@@ -266,8 +266,9 @@ func covers(a, b *correction.Correction) bool {
 		b = &wider
 	}
 	plain := func(c *correction.Correction) string {
-		p := *c.Keeping(func(*correction.Clause) bool { return false })
-		p.Reason, p.PublicReason, p.Incident, p.Links, p.Acknowledged = "", "", "", nil, nil
+		p := c.Keeping(func(*correction.Clause) bool { return false }).Without(correction.NoteField)
+		p.LegalOrder = c.LegalOrder // the only note that changes the status of a refusal
+		p.Links, p.Acknowledged = nil, nil
 		p.ReviewBy, p.ExpiresAt, p.AppliedAt = time.Time{}, time.Time{}, time.Time{}
 		text, err := canonical(&p)
 		if err != nil {

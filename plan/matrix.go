@@ -172,7 +172,7 @@ func wide(c *correction.Correction) int {
 	switch {
 	case s.All:
 		return 2
-	case len(s.Orgs)+len(s.Users)+len(s.Keys)+len(s.Tiers)+len(s.IPs)+len(s.Countries)+len(s.Attributes)+len(s.Sessions)+len(s.Lists) > 0, s.When != "":
+	case s.Has(correction.CallerDims), s.When != "":
 		return 0
 	}
 	return 1

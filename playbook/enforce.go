@@ -29,16 +29,7 @@ func Needs(c *correction.Correction) []string {
 			return []string{kind, kind + ".linked"}
 		}
 	case correction.Capability:
-		switch p := &c.Params; {
-		case len(p.Disable) > 0:
-			return []string{kind + ".disable"}
-		case len(p.Clamp) > 0:
-			return []string{kind + ".clamp"}
-		case p.Filter != nil:
-			return []string{kind + ".filter"}
-		case p.Pin != "":
-			return []string{kind + ".pin"}
-		}
+		return []string{c.Class()}
 	case correction.Use:
 		out := []string{kind + ".declared"}
 		if c.Params.Basis == "inferred" {

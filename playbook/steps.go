@@ -220,8 +220,7 @@ func Narrowness(c *correction.Correction) int {
 			}
 		}
 		for _, p := range k.Params {
-			given := map[string]bool{"disable": len(c.Params.Disable) > 0, "clamp": len(c.Params.Clamp) > 0, "filter": c.Params.Filter != nil, "pin": c.Params.Pin != ""}[p.Name]
-			if given && p.Narrowness > 0 {
+			if p.Name == c.Command() && p.Narrowness > 0 {
 				return p.Narrowness
 			}
 		}

@@ -53,12 +53,18 @@ func (p *Playbook) visit(v visitor) {
 	}
 }
 
+// variableKinds lists the formats of the texts that can contain variables. The incident cannot,
+// because the run sets it.
+var variableKinds = map[correction.TextFormat]string{
+	correction.PlainText: "text", correction.LinkText: "link", correction.ModelText: "models",
+}
+
 func (v visitor) correction(at string, c *correction.Correction) {
-	v.one(at+".reason", "text", &c.Reason)
-	v.one(at+".public_reason", "text", &c.PublicReason)
-	v.one(at+".legal_order", "text", &c.LegalOrder)
-	v.one(at+".ticket", "link", &c.Ticket)
-	v.one(at+".fallback", "models", &c.Fallback)
+	for f, text := range c.Texts() {
+		if what, ok := variableKinds[f.Format]; ok {
+			v.one(at+"."+f.Name, what, text)
+		}
+	}
 	v.one(at+".params.pin", "versions", &c.Params.Pin)
 	v.one(at+".params.use_case", "use_cases", &c.Params.UseCase)
 	v.each(at+".params.disable", "text", c.Params.Disable)
@@ -78,12 +84,8 @@ func (v visitor) each(at, what string, l []string) {
 }
 
 func (v visitor) scope(at string, s *correction.Scope) {
-	for _, d := range []struct {
-		name string
-		list *[]string
-	}{{"models", &s.Models}, {"versions", &s.Versions}, {"surfaces", &s.Surfaces}, {"orgs", &s.Orgs}, {"users", &s.Users}, {"keys", &s.Keys}, {"tiers", &s.Tiers},
-		{"ips", &s.IPs}, {"countries", &s.Countries}, {"attributes", &s.Attributes}, {"tools", &s.Tools}, {"use_cases", &s.UseCases}, {"sessions", &s.Sessions}} {
-		v.list(at+"."+d.name, d.name, d.list)
+	for d := range (^correction.DimLists).Each() {
+		v.list(at+"."+d.Name(), d.Name(), s.Values(d))
 	}
 }
 

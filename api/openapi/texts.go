@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/lib/schema"
 )
 
@@ -24,6 +25,10 @@ func New() *Schemas { return &Schemas{schema.New("#/components/schemas/", texts(
 var texts = sync.OnceValue(func() map[string]*schema.Text {
 	out := map[string]*schema.Text{}
 	readFields(out)
+	described := out["correction.Correction"].Fields
+	for f := range correction.Fields() {
+		described[f.Name] = schema.Field{Text: f.Description, One: described[f.Name].One}
+	}
 	files, err := api.Source.ReadDir(".")
 	if err != nil {
 		panic("openapi: " + err.Error())

@@ -34,6 +34,19 @@ type correctionData struct {
 	Contains *api.Run         // the run whose temporary containment it belongs to, if that stays without a decision
 }
 
+// labeledText is one row in a list of facts.
+type labeledText struct{ Label, Text string }
+
+// Notes returns the correction's notes, except for the incident, which the page shows as a link.
+func (d *correctionData) Notes() (rows []labeledText) {
+	for f, text := range d.Texts() {
+		if f.Class == correction.NoteField && f.Format != correction.IncidentText && *text != "" {
+			rows = append(rows, labeledText{f.Label, *text})
+		}
+	}
+	return rows
+}
+
 // LaterEnd says why a temporary containment ends later than its time.
 func (d *correctionData) LaterEnd() string { return laterEnd }
 

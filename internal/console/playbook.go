@@ -205,8 +205,9 @@ func (a *playbookAct) addVars(book *playbook.Playbook, r *api.Run, given map[str
 func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.Correction) error {
 	x := consequence{What: what, When: when}
 	if c != nil {
-		p, err := post[api.Preview](v, "/corrections/preview", api.NewCorrection{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except,
-			Mode: c.Mode, Share: c.Share, Fallback: c.Fallback, Reason: cmp.Or(c.Reason, "preview")})
+		request := api.NewCorrectionFrom(c.Without(^correction.EffectField))
+		request.Reason = cmp.Or(c.Reason, "preview")
+		p, err := post[api.Preview](v, "/corrections/preview", request)
 		switch wrong := correctable(err); {
 		case wrong != nil:
 			x.When = "It cannot be applied: " + explained(wrong)

@@ -32,7 +32,7 @@ type refusal struct {
 
 // refuses reports whether a correction refuses requests, so that a refusal shows that it works.
 func refuses(c *correction.Correction) bool {
-	return c.Mode != correction.Shadow && (c.Kind == correction.Stop || c.Kind == correction.Access || c.Kind == correction.Use)
+	return c.Mode != correction.Shadow && c.Action().Refuses()
 }
 
 // proof asks the gateways for the first request that a correction has refused, or else sent to a fallback.

@@ -409,8 +409,8 @@ func postStop(v *visit) error {
 	if at < 0 || digest(&list.Proposals[at].Correction) != f.Get("seen"+strconv.Itoa(d.Chosen)) {
 		return wrong("What this does has changed since its reach was counted. Nothing was done. Look again, then confirm.")
 	}
-	c := &list.Proposals[at].Correction
-	n := api.NewCorrection{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except, Reason: d.Reason, PublicReason: d.Public, Incident: d.Incident, Fallback: d.Fallback}
+	n := api.NewCorrectionFrom(list.Proposals[at].Correction)
+	n.Reason, n.PublicReason, n.Incident, n.Fallback = d.Reason, d.Public, d.Incident, d.Fallback
 	if d.For != "" {
 		if n.For, err = correction.ParseDuration(d.For); err != nil {
 			return wrong("How long: " + err.Error())

@@ -14,23 +14,22 @@ import (
 func title(c correction.Correction) string {
 	p, whom := &c.Params, c.Reaches()
 	what := ""
-	switch c.Kind {
-	case correction.Stop:
+	switch c.Action() {
+	case correction.ActionStop:
 		what = "Stopped"
 		if p.Drain > 0 {
 			what = "Drained, then stopped"
 		}
-	case correction.Access:
-		if p.Mode == "allow_only" {
-			return capital(whom)
-		}
+	case correction.ActionAllowOnly:
+		return capital(whom)
+	case correction.ActionBlock:
 		what = "Blocked"
 		if len(p.Linked) > 0 {
 			what = "Blocked with linked accounts"
 		}
-	case correction.Use:
+	case correction.ActionProhibit:
 		what = "Prohibited: " + p.UseCase
-	case correction.Rate:
+	case correction.ActionLimit:
 		what = "Limited"
 		if p.Limit != nil {
 			what += " to " + number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
@@ -41,24 +40,23 @@ func title(c correction.Correction) string {
 		if p.Per != "" {
 			what += " for each " + p.Per
 		}
-	case correction.Capability:
-		switch {
-		case len(p.Disable) > 0:
-			what = "Off: " + strings.Join(p.Disable, ", ")
-		case p.Pin != "":
-			what = "Pinned to " + p.Pin
-		case p.Filter != nil:
-			if rest, all := strings.CutPrefix(whom, "everything"); all {
-				return "Filter on all calls" + rest
-			}
-			return "Filter on calls of " + whom
-		default:
-			var all []string
-			for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-				all = append(all, strings.ReplaceAll(name, "_", " ")+" at most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
-			}
-			what = capital(strings.Join(all, ", "))
+	case correction.ActionDisable:
+		what = "Off: " + strings.Join(p.Disable, ", ")
+	case correction.ActionPin:
+		what = "Pinned to " + p.Pin
+	case correction.ActionFilter:
+		if rest, all := strings.CutPrefix(whom, "everything"); all {
+			return "Filter on all calls" + rest
 		}
+		return "Filter on calls of " + whom
+	case correction.ActionClamp:
+		var all []string
+		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+			all = append(all, strings.ReplaceAll(name, "_", " ")+" at most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+		}
+		what = capital(strings.Join(all, ", "))
+	default:
+		what = capital(c.Act())
 	}
 	return what + ": " + whom
 }

@@ -3,7 +3,6 @@ package control
 import (
 	"fmt"
 	"io"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -96,14 +95,14 @@ func TestOpenAPIOfCorrectionsAndProblems(t *testing.T) {
 	doc := document(t)
 	// Operators write a correction without the fields that the control plane sets.
 	props := at(doc, "components", "schemas", "NewCorrection", "properties").(map[string]any)
-	for i := range reflect.TypeFor[correction.Correction]().NumField() {
-		name, _, _ := strings.Cut(reflect.TypeFor[correction.Correction]().Field(i).Tag.Get("json"), ",")
-		if (props[name] == nil) != slices.Contains([]string{"id", "applied_at", "links", "acknowledged", "needs", "pseudonym_key", "reached_sessions", "reached_more", "returned"}, name) {
-			t.Errorf("%s must be either in api.NewCorrection or, if the control plane sets it, in this test's list", name)
+	for f := range correction.Fields() {
+		name := f.Name
+		if (props[name] == nil) != f.ReadOnly {
+			t.Errorf("%s must be either in api.NewCorrection or, if the control plane sets it, read-only", name)
 		}
 		answered := at(doc, "components", "schemas", "PlainCorrection", "properties", name).(map[string]any)
 		if answered["description"] == nil && !slices.Contains([]string{"id", "params", "scope", "except"}, name) {
-			t.Errorf("%s has no description: add it under correction.Correction in api/openapi/fields.txt", name)
+			t.Errorf("%s has no description: add it to its row in correction/fields.go", name)
 		}
 	}
 	var enum []string

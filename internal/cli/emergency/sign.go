@@ -130,8 +130,10 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	}
 	// The control plane cannot adapt this order for older gateways, and a gateway refuses an order
 	// that it cannot read. So it is written in a form that every release can read.
-	if one.Ticket != "" {
-		fmt.Fprintln(c.Stderr, "warning: orders do not carry the ticket, so the ledger will not have it; to keep it, write it into the reason")
+	for f, text := range one.Texts() {
+		if *text != "" && !f.InOrders {
+			fmt.Fprintf(c.Stderr, "warning: orders do not carry the %s, so the ledger will not have it; to keep it, write it into the reason\n", f.Label)
+		}
 	}
 	meant := one.Does() + ": " + one.Reaches()
 	one.Scope.Models, one.Scope.Versions = modelsAndVersions(one.Scope.Models, one.Scope.Versions)

@@ -63,36 +63,38 @@ func (c *command) says(args []string, want *correction.Correction) bool {
 
 // arguments are those of the command that applies a correction, if one can.
 func arguments(c *correction.Correction) (args []string, ok bool) {
-	switch p := &c.Params; c.Kind {
-	case correction.Stop:
+	scope := c.Scope
+	switch p := &c.Params; c.Action() {
+	case correction.ActionStop:
 		args = []string{"stop", "--level", p.Level}
-	case correction.Access:
-		args = accessArgs(p)
-	case correction.Use:
+	case correction.ActionBlock, correction.ActionAllowOnly:
+		args = withFlag([]string{c.Command()}, "--linked", csv(p.Linked))
+	case correction.ActionProhibit:
 		args = useArgs(p)
-	case correction.Rate:
+	case correction.ActionLimit:
 		args = rateArgs(p)
-	case correction.Capability:
-		args = capabilityArgs(p, c.Scope.Models)
+	case correction.ActionDisable:
+		if plainArgs(p.Disable...) {
+			args = append([]string{"disable"}, p.Disable...)
+		}
+	case correction.ActionClamp:
+		args = []string{"clamp"}
+		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+			args = append(args, name+"="+decimal(p.Clamp[name]))
+		}
+	case correction.ActionFilter:
+		args = filterArgs(p.Filter)
+	case correction.ActionPin:
+		if len(scope.Models) == 1 && plainArgs(scope.Models[0], p.Pin) {
+			args, scope.Models = []string{"pin", scope.Models[0], p.Pin}, nil
+		}
 	}
 	if args == nil {
 		return nil, false
 	}
-	scope := c.Scope
-	if c.Params.Pin != "" {
-		scope.Models = nil
-	}
 	args = append(args, scopeArgs(&scope)...)
 	args = withFlag(args, "--incident", c.Incident)
 	return append(args, "--reason", c.Reason), true
-}
-
-func accessArgs(p *correction.Params) []string {
-	args := []string{strings.ReplaceAll(p.Mode, "_", "-")}
-	if len(p.Linked) > 0 {
-		args = append(args, "--linked", csv(p.Linked))
-	}
-	return args
 }
 
 // useArgs returns nil if no command can express p.
@@ -119,29 +121,6 @@ func rateArgs(p *correction.Params) []string {
 		value += "/" + p.Window.String()
 	}
 	return withFlag([]string{"limit", "--" + strings.ReplaceAll(p.Metric, "_", "-"), value}, "--per", p.Per)
-}
-
-// capabilityArgs returns nil if no command can express p for these models.
-func capabilityArgs(p *correction.Params, models []string) []string {
-	switch {
-	case len(p.Disable) > 0:
-		if plainArgs(p.Disable...) {
-			return append([]string{"disable"}, p.Disable...)
-		}
-	case len(p.Clamp) > 0:
-		args := []string{"clamp"}
-		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-			args = append(args, name+"="+decimal(p.Clamp[name]))
-		}
-		return args
-	case p.Pin != "":
-		if len(models) == 1 && plainArgs(models[0], p.Pin) {
-			return []string{"pin", models[0], p.Pin}
-		}
-	case p.Filter != nil:
-		return filterArgs(p.Filter)
-	}
-	return nil
 }
 
 func filterArgs(f *correction.Filter) []string {
@@ -182,9 +161,9 @@ func decimal(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
 // scopeArgs writes a scope as flags.
 func scopeArgs(s *correction.Scope) (a []string) {
-	for _, d := range term.Dimensions {
-		if values := *d.Field(s); len(values) > 0 {
-			a = append(a, "--"+d.Flag, csv(values))
+	for d := range correction.AllDims.Each() {
+		if values := *s.Values(d); len(values) > 0 {
+			a = append(a, "--"+d.Flag(), csv(values))
 		}
 	}
 	if s.When != "" {

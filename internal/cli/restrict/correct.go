@@ -19,25 +19,22 @@ import (
 
 // options are the flags that every correction verb has.
 type options struct {
-	scope                                   ScopeFlags
-	reason, public, legal, incident, ticket string
-	fallback, idempotency                   string
-	lasting, reviewIn, start, wait          string
-	share                                   float64
-	shadow, preview, yes                    bool
-	glass, unheld                           bool
-	evidence                                term.EvidenceFlags
+	scope                          ScopeFlags
+	texts                          correction.Correction // only its text fields are set
+	idempotency                    string
+	lasting, reviewIn, start, wait string
+	share                          float64
+	shadow, preview, yes           bool
+	glass, unheld                  bool
+	evidence                       term.EvidenceFlags
 }
 
 func (o *options) add(cmd *cobra.Command) {
 	o.scope.Add(cmd, "key")
 	f := cmd.Flags()
-	f.StringVar(&o.reason, "reason", "", "why, for operators and the ledger (required)")
-	f.StringVar(&o.public, "public-reason", "", "why, for callers")
-	f.StringVar(&o.ticket, "ticket", "", "`URL` of the case in another system")
-	f.StringVar(&o.legal, "legal-order", "", "order of a court or an authority that requires this; refusals then have status 451")
-	f.StringVar(&o.incident, "incident", "", "incident it belongs to")
-	f.StringVar(&o.fallback, "fallback", "", "model to serve instead, or none")
+	for field, text := range o.texts.Texts() {
+		f.StringVar(text, strings.ReplaceAll(field.Name, "_", "-"), "", field.FlagHelp)
+	}
 	f.StringVar(&o.lasting, "for", "", "how long, such as 2h or 7d (default: until lifted)")
 	f.StringVar(&o.reviewIn, "review-in", "", "when an operator reviews it, such as 2h (default 24h without --for); it stays in force")
 	f.StringVar(&o.start, "start", "", "when it begins, such as 10m or \"tomorrow 12:00\"")
@@ -125,14 +122,12 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 		return nil, err
 	}
 	if !o.preview {
-		if err := c.Need(&o.reason, "--reason", "what happened"); err != nil {
+		if err := c.Need(&o.texts.Reason, "--reason", "what happened"); err != nil {
 			return nil, err
 		}
 	}
-	d := &term.Draft{Params: p, NewCorrection: api.NewCorrection{
-		Kind: v.kind, Scope: scope, Except: except, Share: o.share,
-		Reason: o.reason, PublicReason: o.public, LegalOrder: o.legal, Incident: o.incident, Ticket: o.ticket, Fallback: o.fallback,
-	}}
+	d := &term.Draft{Params: p, NewCorrection: api.NewCorrectionFrom(o.texts)}
+	d.Kind, d.Scope, d.Except, d.Share = v.kind, scope, except, o.share
 	if d.Reason == "" {
 		d.Reason = "preview"
 	}

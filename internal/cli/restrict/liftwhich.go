@@ -102,7 +102,7 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 	for i := range all {
 		v := &all[i]
 		scope, want := v.Scope, *named
-		if v.Params.Mode != "allow_only" { // which admits a user only as written
+		if v.Action() != correction.ActionAllowOnly { // which admits a user only as written
 			scope.Users, want.Users = folded(scope.Users), folded(want.Users)
 		}
 		if users := masked[v.ID]; len(users) > 0 {
@@ -128,7 +128,7 @@ func freeing(v *api.Correction, scope, named *correction.Scope) string {
 	rest.Users, rest.Keys, rest.Orgs = nil, nil, nil
 	args := []string{"except", v.ID}
 	switch {
-	case v.Params.Mode == "allow_only" || term.Given(&rest), len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
+	case v.Action() == correction.ActionAllowOnly || term.Given(&rest), len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
 		return "to end it for all: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "why"})
 	case len(named.Users) > 0:
 		in := slices.DeleteFunc(slices.Clone(named.Users), func(u string) bool { return !slices.Contains(scope.Users, correction.FoldUser(u)) })
@@ -149,9 +149,9 @@ func liftsOf(ctx context.Context, cl *term.Client, value string) (hint string) {
 	if cl.Do(ctx, http.MethodGet, "/corrections?state=active&state=scheduled", nil, nil, &list) != nil {
 		return ""
 	}
-	for _, d := range term.Dimensions {
-		if slices.ContainsFunc(list.Corrections, func(v api.Correction) bool { return slices.Contains(*d.Field(&v.Scope), value) }) {
-			hint += term.QuoteAll([]string{"lift", d.Flag + "=" + value}) + "; "
+	for d := range correction.AllDims.Each() {
+		if slices.ContainsFunc(list.Corrections, func(v api.Correction) bool { return slices.Contains(*v.Scope.Values(d), value) }) {
+			hint += term.QuoteAll([]string{"lift", d.Flag() + "=" + value}) + "; "
 		}
 	}
 	return hint
@@ -161,7 +161,7 @@ func liftsOf(ctx context.Context, cl *term.Client, value string) (hint string) {
 func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users []string) (hint string) {
 	var lists []string
 	for i := range all {
-		if v := &all[i]; len(users) > 0 && v.Params.Mode != "allow_only" {
+		if v := &all[i]; len(users) > 0 && v.Action() != correction.ActionAllowOnly {
 			lists = append(lists, v.Scope.Lists...)
 		}
 	}
@@ -186,8 +186,8 @@ func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users 
 
 // names reports whether a scope names at least one of the values in each dimension of want.
 func names(scope, want *correction.Scope) bool {
-	for _, d := range term.Dimensions {
-		if values := *d.Field(want); len(values) > 0 && !slices.ContainsFunc(*d.Field(scope), func(v string) bool { return slices.Contains(values, v) }) {
+	for d := range correction.AllDims.Each() {
+		if values := *want.Values(d); len(values) > 0 && !slices.ContainsFunc(*scope.Values(d), func(v string) bool { return slices.Contains(values, v) }) {
 			return false
 		}
 	}
@@ -197,8 +197,8 @@ func names(scope, want *correction.Scope) bool {
 // reachesMore reports whether a scope names further values in a dimension of want, so that
 // lifting it would free others, too.
 func reachesMore(scope, want *correction.Scope) bool {
-	for _, d := range term.Dimensions {
-		if values := *d.Field(want); len(values) > 0 && slices.ContainsFunc(*d.Field(scope), func(v string) bool { return !slices.Contains(values, v) }) {
+	for d := range correction.AllDims.Each() {
+		if values := *want.Values(d); len(values) > 0 && slices.ContainsFunc(*scope.Values(d), func(v string) bool { return !slices.Contains(values, v) }) {
 			return true
 		}
 	}

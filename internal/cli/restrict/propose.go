@@ -63,7 +63,7 @@ away), the narrower the first proposal is.`,
 			if cmd.Flags().Changed("apply") {
 				return c.applyProposal(cmd.Context(), cl, &s, apply, &o)
 			}
-			if o.fallback != "" || o.lasting != "" || o.public != "" {
+			if o.texts.Fallback != "" || o.lasting != "" || o.texts.PublicReason != "" {
 				return term.Usagef("add --apply with the number of a proposal, or leave them out", "--fallback, --for and --public-reason need --apply")
 			}
 			if blind {
@@ -84,9 +84,9 @@ away), the narrower the first proposal is.`,
 	f.StringVar(&s.Incident, "incident", "", "incident it belongs to")
 	f.BoolVar(&blind, "no-preview", false, "do not ask what each would do")
 	f.IntVar(&apply, "apply", 0, "apply the proposal of this `number` (needs --reason)")
-	f.StringVar(&o.fallback, "fallback", "", "with --apply: model to serve instead, or none")
+	f.StringVar(&o.texts.Fallback, "fallback", "", "with --apply: model to serve instead, or none")
 	f.StringVar(&o.lasting, "for", "", "with --apply: how long, such as 2h or 7d (default: until lifted)")
-	f.StringVar(&o.public, "public-reason", "", "with --apply: why, for callers")
+	f.StringVar(&o.texts.PublicReason, "public-reason", "", "with --apply: why, for callers")
 	term.MustNotBeEmpty(cmd, "fallback", "for")
 	term.AddWait(cmd, &o.wait)
 	return cmd
@@ -246,7 +246,8 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 	if err != nil {
 		return err
 	}
-	d := &term.Draft{Params: params, NewCorrection: api.NewCorrection{Kind: p.Correction.Kind, Scope: p.Correction.Scope, Reason: p.Correction.Reason, Incident: p.Correction.Incident, Fallback: o.fallback, PublicReason: o.public}}
+	d := &term.Draft{Params: params, NewCorrection: api.NewCorrectionFrom(p.Correction)}
+	d.Fallback, d.PublicReason = o.texts.Fallback, o.texts.PublicReason
 	if o.lasting != "" {
 		if d.For, err = term.Lasting("--for", o.lasting); err != nil {
 			return err

@@ -20,13 +20,13 @@ type ScopeFlags struct {
 // Add makes the flags; keyFlag is the name of the one for ids of caller keys.
 func (f *ScopeFlags) Add(cmd *cobra.Command, keyFlag string) {
 	fs := cmd.Flags()
-	for _, d := range term.Dimensions {
-		name := d.Flag
+	for d := range correction.AllDims.Each() {
+		name := d.Flag()
 		if name == "key" {
 			name = keyFlag
 		}
-		fs.StringSliceVar(d.Field(&f.reach), name, nil, "reaches these "+d.Help)
-		fs.StringSliceVar(d.Field(&f.spare), "except-"+name, nil, "")
+		fs.StringSliceVar(f.reach.Values(d), name, nil, "reaches these "+d.Description())
+		fs.StringSliceVar(f.spare.Values(d), "except-"+name, nil, "")
 		_ = fs.MarkHidden("except-" + name)
 	}
 	fs.StringSliceVar(&f.apps, term.App, nil, "reaches these applications: short for --attribute app=NAME")
@@ -62,10 +62,10 @@ func (f *ScopeFlags) Scopes() (correction.Scope, *correction.Scope, error) {
 // alternative. Those that name one dimension alone are one list.
 func (f *ScopeFlags) spared() (*correction.Scope, error) {
 	var all []correction.Scope
-	for _, d := range term.Dimensions {
-		for _, v := range *d.Field(&f.spare) {
+	for d := range correction.AllDims.Each() {
+		for _, v := range *f.spare.Values(d) {
 			var one correction.Scope
-			*d.Field(&one) = []string{v}
+			*one.Values(d) = []string{v}
 			all = append(all, one)
 		}
 	}
@@ -119,9 +119,9 @@ func together(text string) (one correction.Scope, err error) {
 // alone as one does; nil if there is none.
 func joined(except, one *correction.Scope) *[]string {
 	for _, a := range except.Alternatives() {
-		for _, d := range term.Dimensions {
-			if only(one) == d.Field(one) && only(a) == d.Field(a) && (d.Flag != "attribute" || oneName(slices.Concat(*only(a), *only(one)))) {
-				return d.Field(a)
+		for d := range correction.AllDims.Each() {
+			if only(one) == one.Values(d) && only(a) == a.Values(d) && (d != correction.DimAttributes || oneName(slices.Concat(*only(a), *only(one)))) {
+				return a.Values(d)
 			}
 		}
 	}
@@ -140,8 +140,8 @@ func only(s *correction.Scope) (list *[]string) {
 	if s.When != "" {
 		return nil
 	}
-	for _, d := range term.Dimensions {
-		if l := d.Field(s); len(*l) > 0 {
+	for d := range correction.AllDims.Each() {
+		if l := s.Values(d); len(*l) > 0 {
 			if list != nil {
 				return nil
 			}

@@ -84,13 +84,10 @@ func (p correctionPage) terms(ctx context.Context, cl *term.Client) {
 		p.row("made with", v.With+": this one is for a dependent system, and is lifted with it")
 	}
 	p.row("sessions", term.Sessions(v.Reached, v.ReachedMore))
-	p.row("reason", v.Reason)
-	p.row("public reason", v.PublicReason)
-	p.row("legal order", v.LegalOrder)
 	p.row("by", p.Person(v.CreatedBy))
-	p.row("incident", v.Incident)
-	p.row("ticket", v.Ticket)
-	p.row("fallback", v.Fallback)
+	for f, text := range v.Texts() {
+		p.row(f.Label, *text)
+	}
 	if v.Fallback == "" && !v.Status.Ended() && v.Status.Phase != api.PhaseSuspended {
 		for _, text := range term.Served(ctx, p.Command, cl, &v.Correction) {
 			p.row("fallback", text+term.UnlessRefused)

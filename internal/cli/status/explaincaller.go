@@ -13,19 +13,12 @@ import (
 	"andon/internal/cli/term"
 )
 
-// callerQuery are the parameters of an explanation, with the conditions that name a caller.
-var callerQuery = []struct {
-	name   string
-	values func(*correction.Scope) []string
-	many   bool
-}{
-	{"org", func(s *correction.Scope) []string { return s.Orgs }, false}, {"user", func(s *correction.Scope) []string { return s.Users }, false},
-	{"key", func(s *correction.Scope) []string { return s.Keys }, false}, {"tier", func(s *correction.Scope) []string { return s.Tiers }, false},
-	{"surface", func(s *correction.Scope) []string { return s.Surfaces }, false}, {"ip", func(s *correction.Scope) []string { return s.IPs }, false},
-	{"country", func(s *correction.Scope) []string { return s.Countries }, false}, {"attribute", func(s *correction.Scope) []string { return s.Attributes }, true},
-	{"session", func(s *correction.Scope) []string { return s.Sessions }, false},
-	{"use_case", func(s *correction.Scope) []string { return s.UseCases }, true}, {"model", func(s *correction.Scope) []string { return s.Models }, true},
-}
+const (
+	// notOfCallers are the dimensions that an explanation cannot ask for.
+	notOfCallers = correction.DimTools | correction.DimLists | correction.DimVersions
+	// repeatable are the dimensions for which an explanation takes several values.
+	repeatable = correction.DimAttributes | correction.DimUseCases | correction.DimModels
+)
 
 // callerAmong reads the conditions that name a caller.
 func (c *command) callerAmong(args []string) (who correction.Scope, err error) {
@@ -52,17 +45,17 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if len(who.Tools)+len(who.Lists)+len(who.Versions) > 0 {
+	if who.Has(notOfCallers) {
 		return term.Usagef("andon explain user=mallory", "a tool, list or version does not name a caller")
 	}
 	q := url.Values{}
-	for _, p := range callerQuery {
-		values := p.values(&who)
-		if len(values) > 1 && !p.many {
-			return term.Usagef("andon explain "+p.name+"="+values[0], "%d values for %s: a caller has one; ask for each", len(values), p.name)
+	for d := range correction.AllDims.Each() {
+		name, values := strings.ReplaceAll(d.Flag(), "-", "_"), *who.Values(d)
+		if len(values) > 1 && d&repeatable == 0 {
+			return term.Usagef("andon explain "+name+"="+values[0], "%d values for %s: a caller has one; ask for each", len(values), name)
 		}
 		for _, v := range values {
-			q.Add(p.name, v)
+			q.Add(name, v)
 		}
 	}
 	return term.Show(c.Command, cmd, "/explain?"+q.Encode(), func(e *api.Explanation) error {
@@ -140,7 +133,7 @@ func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []str
 // mayRefuse reports whether a correction refuses all calls that it reaches, and does not only limit or change them.
 func mayRefuse(all []api.Correction, id string) bool {
 	return slices.ContainsFunc(all, func(v api.Correction) bool {
-		return v.ID == id && v.Kind != correction.Capability && v.Kind != correction.Rate
+		return v.ID == id && v.Action().Refuses()
 	})
 }
 

@@ -7,31 +7,6 @@ import (
 	"andon/correction"
 )
 
-// dimension is one field of a scope: the flag --org, its counterpart --except-org, and the short
-// form org=acme as an argument.
-type dimension struct {
-	Flag  string
-	Help  string
-	Field func(*correction.Scope) *[]string
-}
-
-var Dimensions = []dimension{
-	{"model", "models", func(s *correction.Scope) *[]string { return &s.Models }},
-	{"version", "versions of models", func(s *correction.Scope) *[]string { return &s.Versions }},
-	{"surface", "surfaces", func(s *correction.Scope) *[]string { return &s.Surfaces }},
-	{"org", "organisations", func(s *correction.Scope) *[]string { return &s.Orgs }},
-	{"user", "end users", func(s *correction.Scope) *[]string { return &s.Users }},
-	{"key", "ids of caller keys", func(s *correction.Scope) *[]string { return &s.Keys }},
-	{"tier", "tiers", func(s *correction.Scope) *[]string { return &s.Tiers }},
-	{"ip", "addresses or networks", func(s *correction.Scope) *[]string { return &s.IPs }},
-	{"country", "countries, in two letters", func(s *correction.Scope) *[]string { return &s.Countries }},
-	{"attribute", "verified attributes, each name=value", func(s *correction.Scope) *[]string { return &s.Attributes }},
-	{"tool", "tools by name or type", func(s *correction.Scope) *[]string { return &s.Tools }},
-	{"use-case", "declared use cases", func(s *correction.Scope) *[]string { return &s.UseCases }},
-	{"session", "sessions of agents, with all that they started", func(s *correction.Scope) *[]string { return &s.Sessions }},
-	{"list", "named lists", func(s *correction.Scope) *[]string { return &s.Lists }},
-}
-
 // App is the flag and the short form for an application. A caller belongs to one by the attribute
 // app, so app=reader is the same as attribute=app=reader.
 const App = "app"
@@ -60,8 +35,8 @@ func IsDimension(name string) bool { return slices.Contains(conditions(), dimens
 // conditions are the names of all conditions that an argument can have.
 func conditions() []string {
 	out := []string{App}
-	for _, d := range Dimensions {
-		out = append(out, d.Flag)
+	for d := range correction.AllDims.Each() {
+		out = append(out, d.Flag())
 	}
 	return out
 }
@@ -101,9 +76,9 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 		scope.Attributes = append(scope.Attributes, Apps(values)...)
 		return true, nil
 	}
-	for _, d := range Dimensions {
-		if d.Flag == name {
-			*d.Field(scope) = append(*d.Field(scope), values...)
+	for d := range correction.AllDims.Each() {
+		if d.Flag() == name {
+			*scope.Values(d) = append(*scope.Values(d), values...)
 		}
 	}
 	return true, nil
@@ -133,6 +108,4 @@ func Conditions(value string, names ...string) string {
 }
 
 // Given reports whether a scope has any condition.
-func Given(s *correction.Scope) bool {
-	return s.When != "" || slices.ContainsFunc(Dimensions, func(d dimension) bool { return len(*d.Field(s)) > 0 })
-}
+func Given(s *correction.Scope) bool { return s.When != "" || s.Has(correction.AllDims) }

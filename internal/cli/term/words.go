@@ -169,7 +169,7 @@ func refusesAll(v *api.Correction) bool {
 	if v.Kind == correction.Stop {
 		return v.Fallback == correction.NoFallback
 	}
-	return v.Kind == correction.Access && v.Params.Mode == "block" && (v.Fallback == "" || v.Fallback == correction.NoFallback)
+	return v.Action() == correction.ActionBlock && (v.Fallback == "" || v.Fallback == correction.NoFallback)
 }
 
 // Remaining prints other corrections that still apply where one was lifted: a model with two stops
@@ -226,9 +226,9 @@ func covers(still, lifted *correction.Scope) bool {
 	if still.When != "" {
 		return false
 	}
-	for _, d := range Dimensions {
-		a, b := *d.Field(still), *d.Field(lifted)
-		if len(a) == 0 || d.Flag == "model" && len(b) == 0 {
+	for d := range correction.AllDims.Each() {
+		a, b := *still.Values(d), *lifted.Values(d)
+		if len(a) == 0 || d == correction.DimModels && len(b) == 0 {
 			continue
 		}
 		if !slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) }) {

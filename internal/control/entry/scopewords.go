@@ -26,7 +26,7 @@ func calls(c *correction.Correction) string {
 // ScopeWords describes a scope briefly.
 func ScopeWords(sc *correction.Scope) string {
 	whom := ""
-	if len(sc.Orgs)+len(sc.Users)+len(sc.Keys)+len(sc.Tiers)+len(sc.IPs)+len(sc.Countries)+len(sc.Attributes)+len(sc.Sessions)+len(sc.Lists) > 0 {
+	if sc.Has(correction.CallerDims) {
 		whom = " for some callers"
 	}
 	switch {

@@ -27,7 +27,7 @@ func (r *Recorder) inForce(b Beside, lists correction.Lists, but string) *correc
 		if c.Mode == correction.Shadow || but != "" && c.ID == but {
 			return true
 		}
-		allowOnly := c.Kind == correction.Access && c.Params.Mode == "allow_only"
+		allowOnly := c.Action() == correction.ActionAllowOnly
 		mask := func(s *correction.Scope, reaches bool) (correction.Scope, bool) {
 			p := &plan{}
 			m, _ := r.mask(s, lists, p, reaches)

@@ -52,7 +52,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 		p.notes = append(p.notes, "the state after the deadline, if no one has acknowledged by then")
 	}
 	open := c // without the conditions that cannot be decided, so that it applies to more calls
-	allowOnly := c.Kind == correction.Access && c.Params.Mode == "allow_only"
+	allowOnly := c.Action() == correction.ActionAllowOnly
 	scope, left := r.mask(&c.Scope, lists, p, !allowOnly)
 	c.Scope = scope
 	open.Scope = left
@@ -71,9 +71,8 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	}
 	c.Returned, open.Returned = r.maskClauses(&c, p), nil
 	if allowOnly {
-		s := &c.Scope
 		open.Params.Mode, open.Except = "block", nil
-		open.Scope = correction.Scope{Models: s.Models, Versions: s.Versions, Surfaces: s.Surfaces, Tools: s.Tools, UseCases: s.UseCases}
+		open.Scope = c.Scope.Only(correction.TargetDims)
 	}
 	whole(&open.Scope)
 	lists = r.withLists(lists, append(slices.Clone(c.Scope.Lists), exceptLists(&c)...), p)
@@ -142,10 +141,9 @@ func Alone(c correction.Correction, lists correction.Lists) (*correction.Policy,
 
 // whole replaces a scope without conditions by its meaning: everything.
 func whole(s *correction.Scope) {
-	if given := *s; !given.All {
-		given.Unknown = ""
-		for _, l := range [][]string{s.Models, s.Versions, s.Surfaces, s.Orgs, s.Users, s.Keys, s.Tiers, s.IPs, s.Countries, s.Attributes, s.Tools, s.UseCases, s.Sessions, s.Lists} {
-			if l != nil {
+	if !s.All {
+		for d := range correction.AllDims.Each() {
+			if *s.Values(d) != nil {
 				return
 			}
 		}
@@ -268,9 +266,11 @@ func (p *plan) noteExpression(when string) (decidable bool) {
 
 // noteDimensions records the dimensions in which a scope names values.
 func (p *plan) noteDimensions(s *correction.Scope) {
-	for name, l := range map[string][]string{"versions": s.Versions, "orgs": s.Orgs, "users": s.Users, "keys": s.Keys, "tiers": s.Tiers, "ips": s.IPs, "countries": s.Countries, "use_cases": s.UseCases} {
-		if len(l) > 0 {
-			p.dims = add(p.dims, name, "")
+	const mayBeUnknown = correction.DimVersions | correction.DimUseCases | correction.DimOrgs | correction.DimUsers |
+		correction.DimKeys | correction.DimTiers | correction.DimIPs | correction.DimCountries
+	for d := range mayBeUnknown.Each() {
+		if s.Has(d) {
+			p.dims = add(p.dims, d.Name(), "")
 		}
 	}
 	for _, a := range s.Attributes {

@@ -43,8 +43,8 @@ func Title(top *correction.Correction) string {
 // Detail says what the correction takes away. The API's error adds which correction it is,
 // why, and until when.
 func Detail(top *correction.Correction) string {
-	switch top.Kind {
-	case correction.Stop:
+	switch p := &top.Params; top.Action() {
+	case correction.ActionStop:
 		if top.Level() == 0 {
 			return "Changes to this model are frozen for now. It is still served."
 		}
@@ -58,18 +58,28 @@ func Detail(top *correction.Correction) string {
 			return "This model has been withdrawn for good."
 		}
 		return "This model has been withdrawn for now."
-	case correction.Access:
+	case correction.ActionBlock, correction.ActionAllowOnly:
 		if len(top.Scope.Models)+len(top.Scope.Versions) == 0 { // another model would not help
 			return "Access is restricted."
 		}
 		return "Access to this model is restricted."
-	case correction.Use:
-		if top.Params.Action == "acknowledge" {
-			return "This use must be acknowledged first: " + top.Params.UseCase + ". To acknowledge it, send POST /andon/acknowledgements with this API key."
+	case correction.ActionProhibit:
+		if p.Action == "acknowledge" {
+			return "This use must be acknowledged first: " + p.UseCase + ". To acknowledge it, send POST /andon/acknowledgements with this API key."
 		}
-		return "This use is prohibited for now: " + top.Params.UseCase + "."
-	case correction.Capability:
-		return capability(&top.Params)
+		return "This use is prohibited for now: " + p.UseCase + "."
+	case correction.ActionDisable:
+		return "Switched off for now: " + strings.Join(p.Disable, ", ") + "."
+	case correction.ActionPin:
+		return "This model is held at version " + p.Pin + " for now, which cannot serve this request."
+	case correction.ActionFilter:
+		if p.Filter.Direction == "output" {
+			return "A content filter that is in force for now matched the model's answer."
+		}
+		// An agent sends the whole conversation with each prompt.
+		return "A content filter that is in force for now matched this text. If an earlier message has the text, start a new conversation."
+	case correction.ActionClamp:
+		return "Requests to this model are limited for now: " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
 	}
 	return "The " + Limit(&top.Params) + " is reached."
 }
@@ -92,26 +102,11 @@ func Limit(p *correction.Params) string {
 	return limit
 }
 
-// capability says which part of a model is switched off.
-func capability(p *correction.Params) string {
-	switch {
-	case len(p.Disable) > 0:
-		return "Switched off for now: " + strings.Join(p.Disable, ", ") + "."
-	case p.Pin != "":
-		return "This model is held at version " + p.Pin + " for now, which cannot serve this request."
-	case p.Filter != nil && p.Filter.Direction == "output":
-		return "A content filter that is in force for now matched the model's answer."
-	case p.Filter != nil: // an agent sends the whole conversation with each prompt
-		return "A content filter that is in force for now matched this text. If an earlier message has the text, start a new conversation."
-	}
-	return "Requests to this model are limited for now: " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
-}
-
 // BeyondClamps says which clamps of a correction a call exceeds. names may be empty if the
 // call is refused for another reason; then all clamps are listed.
 func BeyondClamps(c *correction.Correction, names []string) string {
 	if len(names) == 0 {
-		return capability(&c.Params)
+		return Detail(c)
 	}
 	text := "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
 	switch {

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
@@ -159,7 +160,7 @@ func appLoosens(s *state.State, name string, next *entry.AppBody) (out []*state.
 			continue
 		}
 		sc := &r.Scope
-		named, only := len(sc.UseCases) > 0, r.Params.Mode == core.AllowOnly
+		named, only := len(sc.UseCases) > 0, r.Action() == correction.ActionAllowOnly
 		told := strings.Contains(sc.When, "use_cases")
 		holds := named && !only || r.Params.UseCase != ""
 		spares := named && only

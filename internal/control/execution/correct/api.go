@@ -197,7 +197,7 @@ func (c *Service) getCorrection(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	if !v.Status.Ended() && v.Params.Mode != core.AllowOnly {
+	if !v.Status.Ended() && v.Action() != correction.ActionAllowOnly {
 		for _, name := range v.Scope.Lists {
 			v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
 		}

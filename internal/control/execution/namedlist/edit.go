@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/audit"
@@ -61,11 +62,11 @@ func (c *Service) doList(s *state.State, op *state.Operator, what jsontext.Value
 func ListLoosens(s *state.State, name, action string) (out []*state.Record) {
 	for _, id := range naming(s)[name] {
 		r := s.Corrections[id]
-		spares := r.Params.Mode == core.AllowOnly
+		spares := r.Action() == correction.ActionAllowOnly
 		for _, ex := range r.Except.Alternatives() {
 			spares = spares || slices.Contains(ex.Lists, name)
 		}
-		holds := r.Params.Mode != core.AllowOnly && slices.Contains(r.Scope.Lists, name)
+		holds := r.Action() != correction.ActionAllowOnly && slices.Contains(r.Scope.Lists, name)
 		if spares && action != "removed" || holds && action != "added" {
 			out = append(out, r)
 		}

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -35,13 +34,14 @@ func matches(in *incident.Incident, words []string) bool {
 // callers, it must be certain that the correction reaches one of them: lists, conditions, shares and
 // exceptions leave that open. Otherwise, restricting a part of its models or orgs is enough.
 func reaches(c *correction.Correction, who *incident.Subject) bool {
-	if c.Kind != correction.Stop && c.Kind != correction.Access || c.Params.Mode == core.AllowOnly {
+	if action := c.Action(); action != correction.ActionStop && action != correction.ActionBlock {
 		return false
 	}
+	const compared = correction.DimModels | correction.DimVersions | correction.DimSurfaces |
+		correction.DimOrgs | correction.DimUsers | correction.DimKeys | correction.DimSessions | correction.DimIPs
 	scope, named := &c.Scope, false
 	callers := len(who.Users)+len(who.Keys)+len(who.Sessions)+len(who.Networks) > 0
-	if callers && (c.Except != nil || c.Share > 0 && c.Share < 1 || scope.When != "" ||
-		len(scope.Lists)+len(scope.Tiers)+len(scope.Countries)+len(scope.Attributes)+len(scope.Tools)+len(scope.UseCases) > 0) {
+	if callers && (c.Except != nil || c.Share > 0 && c.Share < 1 || !scope.HasOnly(compared)) {
 		return false
 	}
 	for _, d := range []struct {

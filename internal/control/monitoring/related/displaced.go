@@ -27,7 +27,7 @@ const (
 
 // blocksCallers reports whether a correction refuses callers that it names.
 func blocksCallers(c *correction.Correction) bool {
-	return c.Kind == correction.Access && c.Params.Mode != core.AllowOnly && c.Mode != correction.Shadow && c.Scope.NamesCallers()
+	return c.Action() == correction.ActionBlock && c.Mode != correction.Shadow && c.Scope.NamesCallers()
 }
 
 // watched is a recent block, and who has come back since.

@@ -9,7 +9,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -108,7 +107,7 @@ func ofEnded(r *state.Record) subject {
 		return about
 	}
 	n := named{blockedAt: about.blockedAt}
-	if r.Params.Mode != core.AllowOnly && !selects(&r.Scope) {
+	if r.Action() != correction.ActionAllowOnly && !selects(&r.Scope) {
 		n.add(&incident.Subject{Orgs: r.Scope.Orgs, Users: r.Scope.Users, Keys: r.Scope.Keys}, "", "")
 	}
 	byName := n.subject(true).asks
@@ -278,7 +277,7 @@ func (l *lookup) addCorrection(id string) {
 	case r == nil:
 	case r.Params.Filter != nil:
 		l.named.add(&incident.Subject{}, "filter:"+r.ID, "")
-	case r.Params.Mode == core.AllowOnly:
+	case r.Action() == correction.ActionAllowOnly:
 	case len(r.Scope.Users)+len(r.Scope.Keys) == 0 && selects(&r.Scope): // its orgs have other callers, too
 		put(&l.named.reaching, r.ID)
 	default:
@@ -288,7 +287,8 @@ func (l *lookup) addCorrection(id string) {
 
 // selects reports whether a scope chooses callers by something other than their names.
 func selects(s *correction.Scope) bool {
-	return len(s.Lists)+len(s.Sessions)+len(s.Tiers)+len(s.IPs)+len(s.Countries)+len(s.Attributes) > 0 || s.When != ""
+	const names = correction.DimOrgs | correction.DimUsers | correction.DimKeys
+	return s.Has(correction.CallerDims&^names) || s.When != ""
 }
 
 // mostFilters bounds how often the signal log is read for one question.

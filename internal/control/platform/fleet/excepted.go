@@ -6,7 +6,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
 )
@@ -15,7 +14,7 @@ import (
 // scope does not have them, or nothing confirms them. The caller holds mu.
 func UnsparedUsers(c *Service, cor *correction.Correction) (out []api.Warning) {
 	reach := &cor.Scope
-	if cor.Params.Mode == core.AllowOnly || len(cor.Params.Linked) > 0 { // it also refuses callers that it does not name
+	if cor.Action() == correction.ActionAllowOnly || len(cor.Params.Linked) > 0 { // it also refuses callers that it does not name
 		reach = &correction.Scope{}
 	}
 	for at, except := range cor.Except.Alternatives() {

@@ -24,7 +24,7 @@ func (c *Service) NeedsLocked(s *state.State, cor *correction.Correction) (needs
 		needs = append(needs, correction.NeedsOwnNames)
 	}
 	lists := []string(nil)
-	if cor.Params.Mode == "allow_only" {
+	if cor.Action() == correction.ActionAllowOnly {
 		lists = cor.Scope.Lists
 	}
 	for _, a := range cor.Except.Alternatives() {

@@ -132,7 +132,7 @@ func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
 func (p *planner) candidates(wire string) iter.Seq[subject] {
 	scope, values := p.unreturnedFirst(), 1
 	for _, d := range dimensions {
-		values = max(values, min(len(d.values(scope)), mostValues))
+		values = max(values, min(len(*scope.Values(d.id)), mostValues))
 	}
 	when := scope.When
 	for _, except := range p.c.Except.Alternatives() {
@@ -141,7 +141,7 @@ func (p *planner) candidates(wire string) iter.Seq[subject] {
 	return func(yield func(subject) bool) {
 		for n := range values {
 			for _, t := range on(wire, p.targets) {
-				for s := range variants(when, newSubject(t).enter(scope, n, p.c.Params.Mode != "allow_only")) {
+				for s := range variants(when, newSubject(t).enter(scope, n, p.c.Action() != correction.ActionAllowOnly)) {
 					if !yield(p.drawn(s, true)) {
 						return
 					}
@@ -157,7 +157,7 @@ func (p *planner) drawn(s subject, inside bool) subject {
 		return s
 	}
 	listed := p.c.Scope.Users
-	if p.c.Params.Mode == "allow_only" {
+	if p.c.Action() == correction.ActionAllowOnly {
 		listed = nil
 	}
 	for i := 0; i < len(listed) || len(listed) == 0 && i < mostUsers && p.budget > 0; i++ {
@@ -177,7 +177,7 @@ func (p *planner) drawn(s subject, inside bool) subject {
 
 // neighbours returns, for each way to leave the scope, subjects that differ from s in only that way.
 func (p *planner) neighbours(wire string, s subject) iter.Seq2[string, iter.Seq[subject]] {
-	scope, allows := &p.c.Scope, p.c.Params.Mode == "allow_only"
+	scope, allows := &p.c.Scope, p.c.Action() == correction.ActionAllowOnly
 	onModels := func(s subject, targets []target) (all []subject) {
 		for _, s.target = range on(wire, targets) {
 			all = append(all, s)
@@ -191,7 +191,7 @@ func (p *planner) neighbours(wire string, s subject) iter.Seq2[string, iter.Seq[
 			offer("a listed caller", s.enter(scope, 0, true))
 		}
 		for _, d := range dimensions {
-			if len(d.values(scope)) == 0 || allows && d.caller {
+			if !scope.Has(d.id) || allows && d.id&correction.CallerDims != 0 {
 				continue
 			}
 			var near []subject
@@ -290,7 +290,7 @@ func (p *planner) spared(s subject, q *correction.Request) (subject, bool) {
 	switch {
 	case i < 0:
 		return s, false
-	case rules[i].Correction.Params.Mode == "allow_only":
+	case rules[i].Correction.Action() == correction.ActionAllowOnly:
 		return s.enter(&rules[i].Correction.Scope, 0, true), true
 	case rules[i].Correction.Except != nil:
 		return s.enter(rules[i].Correction.Except, 0, true), true

@@ -46,27 +46,31 @@ type spared struct {
 
 // trials returns how the correction must act. why says what is missing if there is no trial.
 func (p *planner) trials() (all []trial, why string) {
-	switch params := &p.c.Params; {
-	case p.c.Kind == correction.Stop:
+	switch params := &p.c.Params; p.c.Action() {
+	case correction.ActionStop:
 		return []trial{stop(p.c.Level())}, ""
-	case p.c.Kind == correction.Rate:
+	case correction.ActionBlock, correction.ActionAllowOnly:
+		return []trial{{}}, "" // any call is refused
+	case correction.ActionLimit:
 		return []trial{p.rate()}, ""
-	case params.Basis == "inferred":
-		return p.classifier(params.Detector, "input")
-	case p.c.Kind == correction.Use:
+	case correction.ActionProhibit:
+		if params.Basis == "inferred" {
+			return p.classifier(params.Detector, "input")
+		}
 		return p.use()
-	case params.Disable != nil:
+	case correction.ActionDisable:
 		return p.disable(), ""
-	case params.Clamp != nil:
+	case correction.ActionClamp:
 		return p.clamp(), "no request that can be sent exceeds its clamps"
-	case params.Pin != "":
+	case correction.ActionPin:
 		return []trial{p.pin()}, ""
-	case params.Filter != nil && params.Filter.Detector != correction.DetectorPatterns:
-		return p.classifier(params.Filter.Detector, params.Filter.Direction)
-	case params.Filter != nil:
+	case correction.ActionFilter:
+		if params.Filter.Detector != correction.DetectorPatterns {
+			return p.classifier(params.Filter.Detector, params.Filter.Direction)
+		}
 		return p.patterns(params.Filter)
 	}
-	return []trial{{}}, "" // access: any call is refused
+	return nil, "there is no probe for this action"
 }
 
 func stop(level int) trial {

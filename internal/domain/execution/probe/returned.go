@@ -54,7 +54,7 @@ func (p *planner) redrawn(s subject, i int, fits func(*correction.Request) bool)
 	var among []string
 	if slices.Contains(listed(&cl.Scope), *value) {
 		among = listed(&cl.Scope)
-	} else if p.c.Params.Mode != "allow_only" {
+	} else if p.c.Action() != correction.ActionAllowOnly {
 		among = listed(&p.c.Scope)
 	}
 	for n := 0; n <= len(among) || among == nil && n < mostUsers && p.budget > 0; n++ {
@@ -104,18 +104,16 @@ func (p *planner) stillRestricted(all iter.Seq[subject]) iter.Seq[subject] {
 // the first few are tried.
 func (p *planner) unreturnedFirst() *correction.Scope {
 	s := p.c.Scope
-	for _, of := range []func(*correction.Scope) *[]string{
-		func(s *correction.Scope) *[]string { return &s.Orgs }, func(s *correction.Scope) *[]string { return &s.Users },
-		func(s *correction.Scope) *[]string { return &s.Keys }, func(s *correction.Scope) *[]string { return &s.Surfaces },
-		func(s *correction.Scope) *[]string { return &s.Tiers }, func(s *correction.Scope) *[]string { return &s.Countries },
-	} {
+	const ordered = correction.DimOrgs | correction.DimUsers | correction.DimKeys |
+		correction.DimSurfaces | correction.DimTiers | correction.DimCountries
+	for d := range ordered.Each() {
 		returned := map[string]bool{}
 		for _, cl := range p.c.Returned {
-			for _, v := range *of(&cl.Scope) {
+			for _, v := range *cl.Scope.Values(d) {
 				returned[v] = true
 			}
 		}
-		if values := of(&s); len(returned) > 0 && len(*values) > 0 {
+		if values := s.Values(d); len(returned) > 0 && len(*values) > 0 {
 			first := slices.DeleteFunc(slices.Clone(*values), func(v string) bool { return returned[v] })
 			*values = append(first, slices.DeleteFunc(slices.Clone(*values), func(v string) bool { return !returned[v] })...)
 		}

@@ -35,7 +35,7 @@ func (p *planner) reaches(q *correction.Request) match {
 func (p *planner) inScope(q *correction.Request) match {
 	c, s := p.c, &p.c.Scope
 	m := p.called(s, q, false)
-	if c.Params.Mode == "allow_only" {
+	if c.Action() == correction.ActionAllowOnly {
 		m = min(m, caller(s, q, true).not())
 	} else if listed := caller(s, q, false); listed == no && linked(c, q) {
 		m = min(m, unclear)

@@ -84,22 +84,21 @@ func (s *subject) setAttribute(a string) {
 
 // dimension is a dimension of scopes other than models and versions.
 type dimension struct {
+	id      correction.Dimension
 	another string // a neighbour that differs in it
-	caller  bool   // it says who calls
-	values  func(*correction.Scope) []string
 	set     func(s *subject, value string)
 	others  []string // values for neighbours; default: madeUp
 }
 
 var dimensions = []dimension{
-	{"another org", true, func(s *correction.Scope) []string { return s.Orgs }, func(s *subject, v string) { s.Org = v }, nil},
-	{"another user", true, func(s *correction.Scope) []string { return s.Users }, func(s *subject, v string) { s.User = v }, nil},
-	{"another key", true, func(s *correction.Scope) []string { return s.Keys }, func(s *subject, v string) { s.Key = v }, nil},
-	{"another tier", true, func(s *correction.Scope) []string { return s.Tiers }, func(s *subject, v string) { s.Tier = v }, nil},
-	{"another address", true, func(s *correction.Scope) []string { return s.IPs }, func(s *subject, v string) { s.IP = prefix(v).Addr().String() },
+	{correction.DimOrgs, "another org", func(s *subject, v string) { s.Org = v }, nil},
+	{correction.DimUsers, "another user", func(s *subject, v string) { s.User = v }, nil},
+	{correction.DimKeys, "another key", func(s *subject, v string) { s.Key = v }, nil},
+	{correction.DimTiers, "another tier", func(s *subject, v string) { s.Tier = v }, nil},
+	{correction.DimIPs, "another address", func(s *subject, v string) { s.IP = prefix(v).Addr().String() },
 		[]string{"192.0.2.1", "203.0.113.1", "2001:db8::1"}},
-	{"another country", true, func(s *correction.Scope) []string { return s.Countries }, func(s *subject, v string) { s.Country = strings.ToUpper(v) }, []string{"AQ", "BV"}},
-	{"another attribute", true, func(s *correction.Scope) []string { return s.Attributes }, func(s *subject, v string) {
+	{correction.DimCountries, "another country", func(s *subject, v string) { s.Country = strings.ToUpper(v) }, []string{"AQ", "BV"}},
+	{correction.DimAttributes, "another attribute", func(s *subject, v string) {
 		if v != madeUp {
 			s.setAttribute(v)
 			return
@@ -109,22 +108,22 @@ var dimensions = []dimension{
 			s.setAttribute(name + "=" + madeUp)
 		}
 	}, nil},
-	{"another session", true, func(s *correction.Scope) []string { return s.Sessions }, func(s *subject, v string) { s.session = v }, nil},
-	{"not on the list", true, func(s *correction.Scope) []string { return s.Lists }, func(s *subject, v string) {
+	{correction.DimSessions, "another session", func(s *subject, v string) { s.session = v }, nil},
+	{correction.DimLists, "not on the list", func(s *subject, v string) {
 		if s.Lists = append(slices.Clip(s.Lists), v); v == madeUp {
 			s.Lists = nil
 		}
 	}, nil},
-	{"another surface", false, func(s *correction.Scope) []string { return s.Surfaces }, func(s *subject, v string) { s.Surface = v }, nil},
-	{"another tool", false, func(s *correction.Scope) []string { return s.Tools }, func(s *subject, v string) { s.spec.Tool = v }, nil},
-	{"another use case", false, func(s *correction.Scope) []string { return s.UseCases }, func(s *subject, v string) { s.UseCases = []string{v} }, nil},
+	{correction.DimSurfaces, "another surface", func(s *subject, v string) { s.Surface = v }, nil},
+	{correction.DimTools, "another tool", func(s *subject, v string) { s.spec.Tool = v }, nil},
+	{correction.DimUseCases, "another use case", func(s *subject, v string) { s.UseCases = []string{v} }, nil},
 }
 
 // enter gives the subject the n-th value of each dimension that the scope names. With callers false it leaves
 // out those that say who calls.
 func (s subject) enter(scope *correction.Scope, n int, callers bool) subject {
 	for _, d := range dimensions {
-		if values := d.values(scope); len(values) > 0 && (callers || !d.caller) {
+		if values := *scope.Values(d.id); len(values) > 0 && (callers || d.id&correction.CallerDims == 0) {
 			d.set(&s, values[n%len(values)])
 		}
 	}

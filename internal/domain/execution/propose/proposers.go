@@ -46,13 +46,12 @@ func (b *builder) add(o offer, kind correction.Kind, p correction.Params, s corr
 		}
 	}
 	reversible, speed := atOnce, fastNext
-	switch {
-	case kind == correction.Stop && (p.Level == "L2" || p.Level == "L3" || p.Level == "L4"), kind == correction.Access, kind == correction.Use && p.Basis == "":
-		reversible, speed = butCuts, fastCuts
-	case kind == correction.Capability && p.Disable != nil:
-		reversible, speed = butCuts, fastCuts
-	case kind == correction.Capability && p.Filter != nil, p.Basis == "inferred":
+	switch action := c.Action(); {
+	case action == correction.ActionFilter, p.Basis == "inferred":
 		reversible, speed = butCuts, fastFlows
+	case action == correction.ActionStop && c.Level() < 2: // running calls go on
+	case action.Refuses(), action == correction.ActionDisable:
+		reversible, speed = butCuts, fastCuts
 	}
 	b.out = append(b.out, Proposal{Title: o.title, Toolkit: o.toolkit, Correction: c, Why: o.why, LeavesOpen: o.open, Reversible: reversible, Speed: speed, Wider: !b.within(&c, o.own)})
 }
@@ -60,13 +59,12 @@ func (b *builder) add(o offer, kind correction.Kind, p correction.Params, s corr
 // within reports whether a correction reaches nothing outside the case's scope. own is a list
 // of that scope that the correction's parameters replace.
 func (b *builder) within(c *correction.Correction, own *[]string) bool {
-	of, in := fields(&b.Scope), fields(&c.Scope)
-	for i := range of {
-		if len(*of[i]) > 0 && of[i] != own && !slices.Equal(*in[i], *of[i]) {
+	for d := range correction.AllDims.Each() {
+		if of := b.Scope.Values(d); len(*of) > 0 && of != own && !slices.Equal(*c.Scope.Values(d), *of) {
 			return false
 		}
 	}
-	if c.Params.Mode == "allow_only" && b.subject() {
+	if c.Action() == correction.ActionAllowOnly && b.subject() {
 		return false // it reaches all others
 	}
 	return b.Scope.When == "" || c.Scope.When == b.Scope.When
@@ -81,36 +79,22 @@ func same(a, b *correction.Correction) bool {
 }
 
 func sameScope(a, b *correction.Scope) bool {
-	x, y := fields(a), fields(b)
-	for i := range x {
-		if !slices.Equal(*x[i], *y[i]) {
+	for d := range correction.AllDims.Each() {
+		if !slices.Equal(*a.Values(d), *b.Values(d)) {
 			return false
 		}
 	}
 	return a.All == b.All && a.When == b.When && a.Unknown == b.Unknown
 }
 
-// fields returns the lists of a scope: first what is called, then how, then who calls.
-func fields(s *correction.Scope) []*[]string {
-	return []*[]string{&s.Models, &s.Versions, &s.Surfaces, &s.Tools, &s.UseCases,
-		&s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Sessions, &s.Lists}
-}
-
 // whole returns the scope with All set if it has no conditions, and without a rule for unknown
 // values if none can be unknown.
 func whole(s correction.Scope) correction.Scope {
-	given, open := s.When != "", false
-	for i, l := range fields(&s) {
-		if len(*l) > 0 {
-			given = true
-			open = open || i >= 5 || i == 1 || i == 4
-		}
-	}
-	if !given {
+	if s.When == "" && !s.Has(correction.AllDims) {
 		return correction.Scope{All: true}
 	}
 	s.All = false
-	if !open {
+	if !s.Has(correction.CallerDims | correction.DimVersions | correction.DimUseCases) {
 		s.Unknown = ""
 	}
 	return s
@@ -123,19 +107,14 @@ func (b *builder) what() correction.Scope {
 
 // who returns the part of the scope that says who calls.
 func (b *builder) who() correction.Scope {
-	s := &b.Scope
-	return correction.Scope{Orgs: s.Orgs, Users: s.Users, Keys: s.Keys, Tiers: s.Tiers, IPs: s.IPs, Countries: s.Countries, Attributes: s.Attributes, Sessions: s.Sessions, Lists: s.Lists, Unknown: s.Unknown}
+	s := b.Scope.Only(correction.CallerDims)
+	s.Unknown = b.Scope.Unknown
+	return s
 }
 
 // subject reports whether anything is known about the callers.
 func (b *builder) subject() bool {
-	s := b.who()
-	for _, l := range fields(&s)[5:] {
-		if len(*l) > 0 {
-			return true
-		}
-	}
-	return b.Scope.When != ""
+	return b.Scope.Has(correction.CallerDims) || b.Scope.When != ""
 }
 
 // linkable reports whether accounts can be linked to the scope's subjects.
@@ -152,12 +131,21 @@ func (b *builder) block(o offer, s correction.Scope) {
 	b.add(o, correction.Access, p, s)
 }
 
+// otherCalls describes the calls that a dimension leaves out.
+var otherCalls = map[correction.Dimension]string{
+	correction.DimModels:   "to other models (unless they fall back to a model in scope)",
+	correction.DimVersions: "to other versions",
+	correction.DimSurfaces: "on other surfaces",
+	correction.DimTools:    "with other tools",
+	correction.DimUseCases: "for other use cases",
+}
+
 // elsewhere returns a sentence on the calls that a scope leaves out whoever makes them; "" if there are none.
 func elsewhere(s *correction.Scope) string {
 	var all []string
-	for i, what := range []string{"to other models (unless they fall back to a model in scope)", "to other versions", "on other surfaces", "with other tools", "for other use cases"} {
-		if len(*fields(s)[i]) > 0 {
-			all = append(all, what)
+	for d := range correction.TargetDims.Each() {
+		if s.Has(d) {
+			all = append(all, cmp.Or(otherCalls[d], "with other "+d.Description()))
 		}
 	}
 	if s.When != "" {
@@ -213,7 +201,7 @@ func blockKeys(b *builder) {
 	}
 	ofOrg := correction.Scope{Orgs: b.Scope.Orgs, Keys: b.Scope.Keys} // reaches the same calls if the keys are of that org
 	if len(ofOrg.Orgs) == 1 && (slices.Equal(b.keyOrgs, ofOrg.Orgs) || b.keyOrgs == nil && len(ofOrg.Keys) == 1) && slices.ContainsFunc(b.out, func(p Proposal) bool {
-		return p.Correction.Params.Mode == "block" && sameScope(&p.Correction.Scope, &ofOrg)
+		return p.Correction.Action() == correction.ActionBlock && sameScope(&p.Correction.Scope, &ofOrg)
 	}) {
 		return
 	}

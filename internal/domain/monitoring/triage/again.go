@@ -130,9 +130,10 @@ func (s *State) Again(b *incident.Book, in *incident.Incident) string {
 // Covers reports whether it is certain that a correction is about all of a subject: it names the subject, or stops
 // what the subject uses.
 func Covers(c *correction.Correction, who *incident.Subject) bool {
+	const compared = correction.DimOrgs | correction.DimUsers | correction.DimKeys | correction.DimSessions | correction.DimIPs
 	scope, named := &c.Scope, c.Kind == correction.Stop
-	if c.Params.Mode == "allow_only" || c.Except != nil || c.Share > 0 && c.Share < 1 || scope.When != "" ||
-		len(scope.Lists)+len(scope.Tiers)+len(scope.Countries)+len(scope.Attributes) > 0 {
+	if c.Action() == correction.ActionAllowOnly || c.Except != nil || c.Share > 0 && c.Share < 1 || scope.When != "" ||
+		scope.Has(correction.CallerDims&^compared) {
 		return false
 	}
 	callers := len(who.Users)+len(who.Keys)+len(who.Sessions)+len(who.Networks) > 0

@@ -228,5 +228,5 @@ func (k *Book) Remind(e ledger.Entry, b Reminded) (apply func(), err error) {
 // Harmless reports whether a correction reaches only one user of order.DrillOrg, and ends by itself.
 func Harmless(c *correction.Correction) bool {
 	return len(c.Scope.Users) == 1 && reflect.DeepEqual(c.Scope, scopeOf(c.Scope.Users[0])) && !c.ExpiresAt.IsZero() &&
-		c.Params.Mode != "allow_only" && c.Params.Linked == nil && c.Links == nil
+		c.Action() != correction.ActionAllowOnly && c.Params.Linked == nil && c.Links == nil
 }

@@ -74,24 +74,15 @@ func Millis(t time.Time) int64 {
 // for a stop contain if something keeps running or is only sealed, delete if something is
 // destroyed, and stop otherwise.
 func Action(c *correction.Correction) string {
-	switch c.Kind {
-	case correction.Access:
-		if c.Params.Mode == "allow_only" {
-			return "allow"
-		}
+	switch c.Action() {
+	case correction.ActionAllowOnly:
+		return "allow"
+	case correction.ActionBlock, correction.ActionProhibit, correction.ActionDisable:
 		return "deny"
-	case correction.Rate:
+	case correction.ActionLimit, correction.ActionClamp, correction.ActionFilter:
 		return "set"
-	case correction.Use:
-		return "deny"
-	case correction.Capability:
-		switch {
-		case c.Params.Pin != "":
-			return "restore"
-		case len(c.Params.Disable) > 0:
-			return "deny"
-		}
-		return "set"
+	case correction.ActionPin:
+		return "restore"
 	}
 	switch level := c.Level(); {
 	case level <= 2, level == 5: // frozen, drained or sealed: not deleted

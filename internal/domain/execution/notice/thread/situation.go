@@ -68,14 +68,13 @@ func (r *Restriction) widestStage() (n int) {
 
 // Partial reports whether the restriction affects only some calls of the orgs that it reaches.
 func (r *Restriction) Partial() bool {
-	s := &r.Scope
-	return r.Params.Mode != "allow_only" && (s.When != "" ||
-		len(s.Users)+len(s.IPs)+len(s.Sessions)+len(s.Lists)+len(s.Attributes)+len(s.Tiers)+len(s.Countries)+len(s.Surfaces)+len(s.Tools)+len(s.UseCases) > 0)
+	const wholeKeys = correction.DimModels | correction.DimVersions | correction.DimOrgs | correction.DimKeys
+	return r.Action() != correction.ActionAllowOnly && !r.Scope.HasOnly(wholeKeys)
 }
 
 // names reports whether the restriction is aimed at the orgs that it reaches.
 func (r *Restriction) names() bool {
-	return r.Params.Mode != "allow_only" && len(r.Scope.Orgs)+len(r.Scope.Keys) > 0
+	return r.Action() != correction.ActionAllowOnly && len(r.Scope.Orgs)+len(r.Scope.Keys) > 0
 }
 
 // NeedsRecord reports whether only recorded calls can tell whom of the plan a restriction affects.

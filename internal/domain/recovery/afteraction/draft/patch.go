@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/correction"
@@ -235,6 +236,9 @@ func (p *patcher) answers(class string) bool {
 	})
 }
 
+// identifying are the dimensions whose values identify a caller, and so must not get into the plan.
+const identifying = correction.CallerDims &^ (correction.DimTiers | correction.DimCountries | correction.DimLists)
+
 // general returns a correction with variables in place of its callers and patterns. It keeps all else that
 // decides what callers get, and lists what it cannot keep as to be added by hand.
 func (p *patcher) general(used *Correction) (c correction.Correction, vars []playbook.Var) {
@@ -251,21 +255,28 @@ func (p *patcher) general(used *Correction) (c correction.Correction, vars []pla
 		}
 	}
 	from, s := &used.Correction, &used.Scope
-	c = correction.Correction{Kind: from.Kind, Params: from.Params, Share: from.Share, Fallback: from.Fallback, PublicReason: from.PublicReason, Reason: "As after " + p.Row.ID + "."}
+	c = from.Without(^correction.EffectField)
+	c.Mode, c.Except, c.Returned = "", nil, nil
+	c.Reason, c.PublicReason = "As after "+p.Row.ID+".", from.PublicReason
 	if m := p.base.Model(from.Fallback); m != nil {
 		c.Fallback = m.Name
 	} else if c.Fallback != "" && c.Fallback != correction.NoFallback {
 		c.Fallback = variable("fallback", []string{""})[0]
 	}
-	c.Scope = correction.Scope{Models: p.planned(s.Models), Surfaces: s.Surfaces, Tiers: s.Tiers, Countries: s.Countries, Tools: s.Tools, UseCases: s.UseCases,
-		Orgs: variable("org", s.Orgs), Users: variable("user", s.Users), Keys: variable("key", s.Keys), IPs: variable("address", s.IPs),
-		Attributes: variable("attribute", s.Attributes), Sessions: variable("session", s.Sessions), Lists: s.Lists, Unknown: s.Unknown}
-	if callers := len(s.Orgs) + len(s.Users) + len(s.Keys) + len(s.IPs) + len(s.Attributes) + len(s.Sessions); len(c.Scope.Models) == 0 && !s.All && (len(s.Models) > 0 || callers == 0) {
+	c.Scope.Models, c.Scope.Versions, c.Scope.When, c.Scope.Or = p.planned(s.Models), nil, "", nil
+	for d := range identifying.Each() {
+		name := d.Flag()
+		if d == correction.DimIPs {
+			name = "address"
+		}
+		*c.Scope.Values(d) = variable(name, *s.Values(d))
+	}
+	if len(c.Scope.Models) == 0 && !s.All && (len(s.Models) > 0 || !s.Has(identifying)) {
 		c.Scope.Models = variable("model", []string{""})
 	} else {
 		lacks(used.ID != "" && slices.ContainsFunc(s.Models, func(m string) bool { return p.base.Model(m) == nil }), "the models that are not in the plan")
 	}
-	c.Scope.All, c.Params.AcknowledgeBy = s.All, time.Time{}
+	c.Params.AcknowledgeBy = time.Time{}
 	if f := from.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
 		c.Params.Filter.Patterns, c.Params.Filter.Regexps = variable("pattern", slices.Concat(f.Patterns, f.Regexps)), nil
@@ -310,14 +321,12 @@ func (p *patcher) playbook(from *Correction, owner string, newThreat bool) {
 	}
 	p.line("        correction:")
 	p.line("          kind: %s\n          params: %s\n          scope: %s\n          reason: %s", c.Kind, flow(c.Params), flow(c.Scope), c.Reason)
-	if c.Share != 0 {
-		p.line("          share: %s", flow(c.Share))
-	}
-	if c.Fallback != "" {
-		p.line("          fallback: %s", flow(c.Fallback))
-	}
-	if c.PublicReason != "" {
-		p.line("          public_reason: %s", flow(c.PublicReason))
+	var members map[string]jsontext.Value
+	_ = json.Unmarshal([]byte(flow(c)), &members) // cannot fail: flow has written it
+	for f := range correction.Fields() {
+		if value := members[f.Name]; value != nil && !slices.Contains([]string{"kind", "params", "scope", "reason"}, f.Name) {
+			p.line("          %s: %s", f.Name, string(value))
+		}
 	}
 	p.line("    exit:\n      - the cause is known and removed")
 	if from.ID == "" {

@@ -38,10 +38,21 @@ func TestAPatchKeepsWhatCallersGot(t *testing.T) {
 // to be done by hand has to change, unless the member is listed here.
 func TestAPatchDropsNoMemberSilently(t *testing.T) {
 	leftOut := []string{
-		"ID", "AppliedAt", "Links", "Acknowledged", "Reached", "ReachedMore", "Needs", "PseudonymKey", "Returned", // the control plane sets them
-		"StartsAt", "ReviewBy", "Reason", "Incident", "Ticket", // of this one incident
+		"Returned",             // the control plane sets it
+		"StartsAt", "ReviewBy", // of this one incident
 		"Mode",     // an exercise uses shadow mode in place of the real thing
 		"Scope.Or", // only in an exception
+	}
+	classes := map[string]correction.FieldClass{}
+	for f := range correction.Fields() {
+		classes[f.Name] = f.Class
+	}
+	for member := range reflect.TypeFor[correction.Correction]().Fields() {
+		name, _, _ := strings.Cut(member.Tag.Get("json"), ",")
+		isNote := classes[name] == correction.NoteField && name != "public_reason" && name != "legal_order"
+		if isNote || classes[name] == correction.DerivedField { // these are about this one incident, too
+			leftOut = append(leftOut, member.Name)
+		}
 	}
 	plain, _, _ := patched(t, func(*correction.Correction) {})
 	var visit func(path string, index []int, of reflect.Type)
