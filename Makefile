@@ -10,10 +10,10 @@ export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 
 
 # Without optimization, these packages compile in half the time. No call through a gateway passes them.
 UNOPTIMIZED := api cmd internal/app internal/cli internal/console internal/control internal/domain/preparation internal/domain/recovery packaging test
-test test-slow test-sdks lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=andon/$(top)/...=-N -l -dwarf=false')
+test test-slow test-sdks golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=andon/$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages shots suites agents lint check bench soak fuzz
+.PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages golden shots suites agents lint check bench soak fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -33,42 +33,54 @@ install: ## the program, manual pages and shell completion into PREFIX, by defau
 dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them; ONLY=linux/amd64,darwin/arm64
 	@GO="$(GO)" $(GO) run ./packaging $(if $(KEY),-key "$(KEY)") $(if $(ONLY),-only "$(ONLY)")
 
-# These take minutes together. make test has a smaller check of each subject: the messages for older
-# gateways, the names of the manual's commands, the pages' HTML, and the main paths in a browser.
-SLOW := TestOlderRelease|TestCommandsOfPagesRun|TestEveryPageInTheBrowser|TestHostileTextInTheBrowser
+# Programs that tests need: a PKCS#11 token in software, Node.js for the providers' SDKs, and a browser.
+TOKEN   := softhsm2-util=softhsm2
+NODE    := node=nodejs npm=npm
+BROWSER := chromium=chromium
 
-test: ## all set-up and the tests, the long ones with fewer rounds; ends with what ran and what did not
-	@GO="$(GO)" RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m -skip '^($(SLOW))$$'
-	@echo "not run  $(words $(subst |, ,$(SLOW))) (in make test-slow)"
+# The tests in files with the build tag slow. make test does not compile them, and has a smaller check of
+# most subjects: the messages for older gateways, the names of the manual's commands, and the pages' HTML.
+SLOW_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal test)
+SLOW_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(SLOW_FILES) | paste -sd '|' -)
 
-test-slow: ## programs built from the first release, every command of the manual, and every page in a browser
-	@GO="$(GO)" PACKAGES="./internal/app ./cmd/andon" sh .ci/test.sh -short -timeout 30m -run '^($(SLOW))$$'
+test: ## the tests that need neither a browser nor npm, the long ones with fewer rounds; ends with what ran and how long it took
+	@GO="$(GO)" WANT="$(TOKEN)" IN_MEMORY=1 RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m
+	@echo "not run  $(words $(subst |, ,$(SLOW_TESTS))) (in make test-slow), the providers' Go and Python SDKs (in make test-sdks)"
 
-test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start; make test has those with npm
-	@GO="$(GO)" PACKAGES="./test/sdktest ./internal/wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
+test-slow: ## the console in a browser, the npm SDKs, every command of the manual, and programs built from earlier releases
+	@GO="$(GO)" WANT="$(NODE) $(BROWSER)" PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
+		sh .ci/test.sh -tags slow -short -timeout 30m -run '^($(SLOW_TESTS))$$'
+
+test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
+	@GO="$(GO)" WANT="$(NODE)" PACKAGES="./test/sdktest ./internal/wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
-	@GO="$(GO)" sh .ci/test.sh -tags gosdk -count=1 -timeout 60m
+	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER)" sh .ci/test.sh -tags gosdk,slow -count=1 -timeout 60m
+
+GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/.andon\/internal\/lib\/golden/ { print $$1 }')
+
+golden: ## rewrite the golden files, which hold the wording that tests expect; review the result with git diff
+	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(GOLDEN_PACKAGES)" sh .ci/test.sh -short -timeout 12m -update
 
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh
 
 shots: ## pictures of every page of the console, dark, light and on a phone, into shots/
-	@sh .ci/want.sh chromium=chromium
+	@sh .ci/want.sh $(BROWSER)
 	@rm -rf shots && mkdir shots
-	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./internal/app
+	@ANDON_SHOTS="$(CURDIR)/shots" $(GO) test -vet=off -tags slow -count=1 -timeout 30m -run 'InTheBrowser|RowsStay|ThePageLooksOld' ./internal/app
 	@ls shots | wc -l | sed 's/$$/ pictures in shots/'
 
 suites: ## the providers' own SDK test suites, directly and through a gateway; takes minutes
-	@sh .ci/want.sh node=nodejs npm=npm
+	@sh .ci/want.sh $(NODE)
 	@$(GO) run ./test/sdktest/suites
 
 agents: build ## coding agents from npm through a gateway, and what their users see of a stop; takes minutes; ONLY=codex,opencode ROWS=stop,tool SHOW=1
-	@sh .ci/want.sh node=nodejs npm=npm
+	@sh .ci/want.sh $(NODE)
 	@$(GO) run ./test/sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
-	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk ./...
+	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow ./...
 
 check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh

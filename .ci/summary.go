@@ -1,31 +1,67 @@
-// Command summary reads the JSON lines of `go test -json`, shows the closing line of
-// each package as go test prints it and the output of what failed, and ends
-// with what ran and, on one line, what did not and why.
+// Command summary runs the "go test -json" command in its arguments. It shows the closing line of each
+// package and the output of what failed. It ends with what ran, what did not and why, the time of each
+// phase, and the slowest packages.
 package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
+	"flag"
 	"fmt"
+	"io"
+	"log"
 	"maps"
 	"os"
+	"os/exec"
 	"slices"
 	"strings"
+	"time"
 )
 
 type event struct {
 	Action, Package, Test, Output string
 	ImportPath, FailedBuild       string
+	Elapsed                       float64 // seconds
 }
 
 type name struct{ pkg, test string }
 
 func main() {
-	in := bufio.NewScanner(os.Stdin)
+	started := flag.Int64("started", time.Now().Unix(), "when the setup began, in seconds since 1970")
+	actions := flag.String("actions", "", "the file that the command writes for -debug-actiongraph")
+	flag.Parse()
+	setup := time.Since(time.Unix(*started, 0))
+
+	cmd := exec.Command(flag.Arg(0), flag.Args()[1:]...)
+	cmd.Stderr = os.Stderr
+	events, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+	seconds, bad := follow(events)
+	events.Close() // If follow gave up early, the command must not block on its output.
+	bad = cmd.Wait() != nil || bad
+
+	total := time.Since(time.Unix(*started, 0))
+	fmt.Printf("time     %.0f s: %.0f s to set up, %.0f s to build and test\n", total.Seconds(), setup.Seconds(), (total - setup).Seconds())
+	reportPhases(*actions, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
+	reportSlowest(seconds)
+	if bad {
+		os.Exit(1)
+	}
+}
+
+// follow prints the results as they arrive, and then the totals. It returns how long each package ran.
+func follow(events io.Reader) (seconds map[string]float64, bad bool) {
+	seconds = map[string]float64{}
+	in := bufio.NewScanner(events)
 	in.Buffer(nil, 16<<20)
 	output := map[name][]string{}
 	result := map[name]string{}
-	bad := false
 	for in.Scan() {
 		var e event
 		if json.Unmarshal(in.Bytes(), &e) != nil || e.Action == "" {
@@ -33,6 +69,9 @@ func main() {
 			continue
 		}
 		n := name{e.Package, e.Test}
+		if e.Test == "" && e.Elapsed > 0 {
+			seconds[e.Package] = e.Elapsed
+		}
 		switch e.Action {
 		case "build-output":
 			fmt.Print(e.Output)
@@ -55,9 +94,36 @@ func main() {
 			}
 		}
 	}
-	bad = report(result, output) || bad || in.Err() != nil
-	if bad {
-		os.Exit(1)
+	return seconds, report(result, output) || bad || in.Err() != nil
+}
+
+// reportPhases prints the processor time of compiling, linking and testing. go test overlaps these phases,
+// so they have no separate time on the clock.
+func reportPhases(actionGraph string, total time.Duration) {
+	var actions []struct {
+		Mode            string
+		CmdUser, CmdSys time.Duration
+	}
+	data, err := os.ReadFile(actionGraph)
+	if err != nil || json.Unmarshal(data, &actions) != nil {
+		return // go test failed before it built anything.
+	}
+	used := map[string]time.Duration{}
+	for _, a := range actions {
+		used[a.Mode] += a.CmdUser + a.CmdSys
+	}
+	fmt.Printf("CPU      %.0f s: %.0f s to compile, %.0f s to link, %.0f s to test\n",
+		total.Seconds(), used["build"].Seconds(), used["link"].Seconds(), (total - used["build"] - used["link"]).Seconds())
+}
+
+func reportSlowest(seconds map[string]float64) {
+	packages := slices.SortedFunc(maps.Keys(seconds), func(a, b string) int { return cmp.Compare(seconds[b], seconds[a]) })
+	var slowest []string
+	for _, p := range packages[:min(5, len(packages))] {
+		slowest = append(slowest, fmt.Sprintf("%s %.0f s", strings.TrimPrefix(p, "andon/"), seconds[p]))
+	}
+	if len(slowest) > 0 {
+		fmt.Println("slowest ", strings.Join(slowest, ", "))
 	}
 }
 

@@ -9,7 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"andon/ledger"
 
@@ -489,37 +491,46 @@ func TestVerifyWhileAppending(t *testing.T) {
 	s := sample{dir: t.TempDir()}
 	s.s, s.v = keys(t, "example.com/busy")
 	l := must(ledger.OpenSQLite(s.db(), s.s))(t)
-	stop, done := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(done)
-		for {
-			select {
-			case <-stop:
-				return
-			default:
+	// A writer that never pauses would make each round longer than the last, without bound. So each read gets
+	// a fixed number of appends, spread over the time that the previous read took.
+	const appendsPerRead = 4
+	var lastRead time.Duration
+	whileAppending := func(read func()) {
+		var writer sync.WaitGroup
+		pause := lastRead / (appendsPerRead + 1)
+		writer.Go(func() {
+			for range appendsPerRead {
+				time.Sleep(pause)
+				if _, err := l.Append(context.Background(), l.Size(), entry(0), entry(1)); err != nil {
+					t.Error(err)
+				}
 			}
-			if _, err := l.Append(context.Background(), l.Size(), entry(0), entry(1)); err != nil {
-				t.Error(err)
-				return
-			}
-		}
-	}()
-	for i := 0; i < 40 || l.Size() < 500; i++ {
+		})
+		start := time.Now()
+		read()
+		lastRead = time.Since(start)
+		writer.Wait()
+	}
+	for i := range 40 {
 		acked := l.Size()
-		r, err := ledger.Verify(t.Context(), s.db(), s.v, ledger.VerifyOptions{})
-		if err != nil || r.Size < acked || r.Size%2 != 0 {
-			t.Errorf("run %d: %d entries of %d, %v", i, r.Size, acked, err)
-		}
+		var trusted ledger.VerifyOptions
+		whileAppending(func() {
+			r, err := ledger.Verify(t.Context(), s.db(), s.v, ledger.VerifyOptions{})
+			if err != nil || r.Size < acked || r.Size%2 != 0 {
+				t.Errorf("run %d: %d entries of %d, %v", i, r.Size, acked, err)
+			}
+			trusted.Trusted = r.Checkpoint
+		})
 		var dump bytes.Buffer
-		if err := ledger.Export(t.Context(), s.db(), &dump, ledger.ExportOptions{}); err != nil {
-			t.Error(err)
-		}
-		if _, err := ledger.VerifyExport(t.Context(), &dump, s.v, ledger.VerifyOptions{Trusted: r.Checkpoint}); err != nil {
+		whileAppending(func() {
+			if err := ledger.Export(t.Context(), s.db(), &dump, ledger.ExportOptions{}); err != nil {
+				t.Error(err)
+			}
+		})
+		if _, err := ledger.VerifyExport(t.Context(), &dump, s.v, trusted); err != nil {
 			t.Error(err)
 		}
 	}
-	close(stop)
-	<-done
 	if err := l.Close(); err != nil {
 		t.Error(err)
 	}

@@ -1,3 +1,5 @@
+//go:build slow
+
 package app
 
 import (
@@ -13,24 +15,14 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
-	"github.com/go-json-experiment/json"
 )
 
 // chromium is the one browser of all tests, since it takes seconds to start. Each test gets windows of
 // its own in it, with their own cookies.
 var chromium struct {
 	sync.Once
-	ctx  context.Context
-	err  error
-	stop func()
-}
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if chromium.stop != nil {
-		chromium.stop()
-	}
-	os.Exit(code)
+	ctx context.Context
+	err error
 }
 
 func startChromium() {
@@ -45,7 +37,7 @@ func startChromium() {
 	alloc, stop := chromedp.NewExecAllocator(context.Background(), options...)
 	ctx, end := chromedp.NewContext(alloc)
 	chromium.ctx, chromium.err = ctx, chromedp.Do(ctx) // it lives as long as this context
-	chromium.stop = func() {
+	stopBrowser = func() {
 		end()
 		stop()
 		chromedp.FromContext(alloc).Allocator.Wait()
@@ -152,15 +144,6 @@ func tries[T any](b *browser, what, script string) (out []T) {
 			b.t.Fatalf("%s: %v; the page at %s says: %.1500s", what, err, at, b.says())
 		}
 	}
-}
-
-// quoted returns a text as a JavaScript string.
-func quoted(text string) string {
-	data, err := json.Marshal(text)
-	if err != nil {
-		panic(err)
-	}
-	return string(data)
 }
 
 // reads waits until the page is loaded, with its scripts, and says a text.

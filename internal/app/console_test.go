@@ -1,3 +1,5 @@
+//go:build slow
+
 package app
 
 import (
@@ -7,14 +9,12 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
-	"testing/fstest"
 	"time"
 
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/go-json-experiment/json"
 
-	"andon/api"
 	"andon/correction"
 	"andon/internal/app/config"
 	"andon/plan"
@@ -110,44 +110,6 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 	})
 }
 
-// team adds operators under a plan that asks for others, and returns their tokens by name.
-func (in *installation) team(change func(*plan.Plan), roles map[string]string) map[string]string {
-	in.t.Helper()
-	tokens := map[string]string{}
-	for name, role := range map[string]string{"lead-1": "commander", "lead-2": "commander"} {
-		roles[name] = role // those whom the plan needs
-	}
-	for name, role := range roles {
-		var made struct {
-			Token string `json:"token"`
-		}
-		in.command(in.a.OperatorToken, "POST", "/operators", `{"name":"`+name+`","role":"`+role+`"}`, &made)
-		in.command(made.Token, "POST", "/enrol", "", &made)
-		tokens[name] = made.Token
-	}
-	files, err := plan.Example("company", time.Now())
-	if err != nil {
-		in.t.Fatal(err)
-	}
-	folder := fstest.MapFS{}
-	for name, data := range files {
-		folder[name] = &fstest.MapFile{Data: data}
-	}
-	p, err := plan.Load(folder)
-	if err != nil {
-		in.t.Fatal(err)
-	}
-	if change != nil {
-		change(p)
-	}
-	raw, err := p.Canonical()
-	if err != nil {
-		in.t.Fatal(err)
-	}
-	in.command(in.a.OperatorToken, "POST", "/plan", `{"plan":`+string(raw)+`,"replaces":0,"reason":"reviewed"}`, nil)
-	return tokens
-}
-
 // TestUndoInTheBrowser has one person ask for an undo, and another one approve it in a browser of their own.
 // With undo_alone, a person can take back what they have just done.
 func TestUndoInTheBrowser(t *testing.T) {
@@ -228,41 +190,4 @@ func TestSilenceInTheBrowser(t *testing.T) {
 	f.do("POST", "/corrections/c-1/lift", `{"reason":"patched"}`, nil)
 	b.reads("It restricts nobody")
 	tries[bool](b, "the page still looks old", "document.body.matches('.old') ? [] : [true]")
-}
-
-// TestLoginLinks checks that a link logs in one browser, once, and that a program's token makes
-// none.
-func TestLoginLinks(t *testing.T) {
-	in := install(t)
-	opens := func(path string, want int) {
-		t.Helper()
-		client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-		req, err := http.NewRequestWithContext(bounded(t), http.MethodGet, in.a.ControlURL()+path, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		resp, err := client.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		resp.Body.Close()
-		if resp.StatusCode != want || (want == http.StatusSeeOther) != (len(resp.Cookies()) == 1) {
-			t.Errorf("%s: %d with %d cookies, want %d", path, resp.StatusCode, len(resp.Cookies()), want)
-		}
-	}
-	var l api.LoginLink
-	in.command(in.a.OperatorToken, "POST", "/session/link", "", &l)
-	opens(l.Path, http.StatusSeeOther)
-	opens(l.Path, http.StatusUnauthorized)
-	opens("/login?link=ol_unknown", http.StatusUnauthorized)
-
-	lasting := in.a.control.LocalLink(firstOperator, true)
-	opens(lasting, http.StatusSeeOther)
-	opens(lasting, http.StatusSeeOther)
-
-	var token api.Token
-	in.command(in.a.OperatorToken, "POST", "/tokens", `{"name":"pager","roles":["responder"],"scopes":["session.*"],"expires_in":"1d"}`, &token)
-	if code, _, text := in.do("POST", in.a.ControlURL()+"/api/v1/session/link", token.Token, ""); code != http.StatusForbidden {
-		t.Errorf("a program's token makes a link: %d %s", code, text)
-	}
 }

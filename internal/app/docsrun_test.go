@@ -1,3 +1,5 @@
+//go:build slow
+
 package app
 
 import (
@@ -6,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -34,9 +35,6 @@ var elsewhere = map[string]string{
 	"control --config andon.yaml":    "an address for the bus",
 	"gateway --config andon.yaml":    "a provider, and a join token",
 }
-
-// absent is how an answer says that what a command names does not exist here.
-var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither|c-3 does not link accounts|c-12 has no expiry|no signal has had the type|open (our-)?plan: no such file|"globex-desk" is not a contact`)
 
 // TestCommandsOfPagesRun runs the commands of each page's code blocks, in their order, against
 // a new installation for each page. A command may fail because what it names does not exist

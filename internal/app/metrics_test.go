@@ -70,7 +70,6 @@ func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
 		t.Error(out)
 	}
 
-	http.DefaultTransport.(*http.Transport).CloseIdleConnections()
 	if err := in.a.Stop(bounded(t)); err != nil {
 		t.Fatal(err)
 	}

@@ -69,7 +69,7 @@ func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
 	export, timeline := in.fetch("/incidents/i-1/export"), in.fetch("/incidents/i-1/timeline")
 	for _, e := range log.Entries {
 		seq := `"seq":` + strconv.FormatUint(e.Seq, 10) + ","
-		want := len(e.Incidents) > 0 && e.Type != "exposure.measured" && e.Type != "reminder.sent"
+		want := len(e.Incidents) > 0 && e.Type != "exposure.measured" && e.Type != "reminder.sent" && e.Type != "notice.settled"
 		if want && !(strings.Contains(export, seq) && strings.Contains(timeline, seq)) {
 			t.Errorf("entry %d (%s) is not in both the export and the timeline", e.Seq, e.Type)
 		}

@@ -1,13 +1,10 @@
 package app
 
 import (
-	"fmt"
 	"net/http"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
@@ -26,45 +23,6 @@ func (in *installation) recorded(query string, n int64) (l api.RequestList) {
 			return l
 		}
 	}
-}
-
-// TestRequestsInTheBrowser finds out who is refused, and opens the page that restricts the
-// caller. Names that try to be markup stay text.
-func TestRequestsInTheBrowser(t *testing.T) {
-	in := install(t)
-	org := `<img src=x onerror='document.title=1'>` + strings.Repeat("w", 80)
-	key := in.key(fmt.Sprintf(`{"org":%q}`, org))
-	for range 3 {
-		in.expect("before the stop", 200, key, "sim-small")
-	}
-	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses","fallback":"none"}`, nil)
-	header, _ := in.expect("after it", 503, key, "sim-large")
-	id := header.Get("Andon-Request-Id")
-	in.recorded("", 4)
-	first := in.recorded("correction=c-1&order=oldest&limit=1", 1).Requests[0]
-	if first.ID != id || first.Org != org || first.Status != 503 || first.Outcome != "refused" {
-		t.Errorf("%+v", first)
-	}
-
-	b := openBrowser(t, in.a.ControlURL(), 1440)
-	b.open(in.a.control.LocalLink(firstOperator, false))
-	b.reads("Traffic, last hour")
-	b.do(chromedp.WaitVisible(chromedp.CSS("table.traffic svg")))
-	b.open("/requests?outcome=not_served")
-	b.reads("1 request;")
-	b.do(chromedp.Click(chromedp.CSS("#rows a"), chromedp.NodeVisible))
-	b.reads("status 503")
-	b.reads("Who else")
-	b.clicks("Restrict this caller")
-	b.reads("What it reaches")
-	if at, err := chromedp.Run(b.ctx, chromedp.Location()); err != nil || !strings.Contains(at, "/stop?key="+first.Key) {
-		t.Errorf("the link leads to %s: %v", at, err)
-	}
-	b.open("/models")
-	b.reads("1 under correction")
-	b.clicks("sim-large")
-	b.do(chromedp.WaitVisible(chromedp.CSS("#zoom canvas")))
-	b.reads("refused, cut or rerouted")
 }
 
 func TestRequestsAreFoundByTheModelThatAnswered(t *testing.T) {

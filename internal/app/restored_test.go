@@ -56,7 +56,6 @@ func newFleet(t *testing.T, gateways ...string) *fleet {
 		f.startGateway(name)
 	}
 	t.Cleanup(func() {
-		http.DefaultTransport.(*http.Transport).CloseIdleConnections()
 		for name := range f.gateways {
 			f.stopGateway(name)
 		}

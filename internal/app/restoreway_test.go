@@ -1,7 +1,6 @@
 package app
 
 import (
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,7 +28,6 @@ func (f *fleet) startAll() {
 
 func (f *fleet) stopAll() {
 	f.t.Helper()
-	http.DefaultTransport.(*http.Transport).CloseIdleConnections()
 	f.stopControl()
 	clear(f.gateways)
 }

@@ -7,11 +7,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/app/config"
+	"andon/plan"
 )
 
 // installation is everything in one process, as `make run` starts it.
@@ -37,7 +39,6 @@ func install(t testing.TB, change ...func(*config.Config)) *installation {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		http.DefaultTransport.(*http.Transport).CloseIdleConnections()
 		if err := a.Stop(bounded(t)); err != nil {
 			t.Error(err)
 		}
@@ -239,4 +240,51 @@ func TestCustodyEndToEnd(t *testing.T) {
 	step(1, "/case-1/approve", `{"action":"unseal","reason":"r"}`)
 	step(1, "/case-1/unseal", `{"reason":"r"}`)
 	in.expect("given back", 200, in.d.CallerKey, "sim-large")
+}
+
+// team adds operators under a plan that asks for others, and returns their tokens by name.
+func (in *installation) team(change func(*plan.Plan), roles map[string]string) map[string]string {
+	in.t.Helper()
+	tokens := map[string]string{}
+	for name, role := range map[string]string{"lead-1": "commander", "lead-2": "commander"} {
+		roles[name] = role // those whom the plan needs
+	}
+	for name, role := range roles {
+		var made struct {
+			Token string `json:"token"`
+		}
+		in.command(in.a.OperatorToken, "POST", "/operators", `{"name":"`+name+`","role":"`+role+`"}`, &made)
+		in.command(made.Token, "POST", "/enrol", "", &made)
+		tokens[name] = made.Token
+	}
+	files, err := plan.Example("company", time.Now())
+	if err != nil {
+		in.t.Fatal(err)
+	}
+	folder := fstest.MapFS{}
+	for name, data := range files {
+		folder[name] = &fstest.MapFile{Data: data}
+	}
+	p, err := plan.Load(folder)
+	if err != nil {
+		in.t.Fatal(err)
+	}
+	if change != nil {
+		change(p)
+	}
+	raw, err := p.Canonical()
+	if err != nil {
+		in.t.Fatal(err)
+	}
+	in.command(in.a.OperatorToken, "POST", "/plan", `{"plan":`+string(raw)+`,"replaces":0,"reason":"reviewed"}`, nil)
+	return tokens
+}
+
+// quoted returns a text as a JavaScript string.
+func quoted(text string) string {
+	data, err := json.Marshal(text)
+	if err != nil {
+		panic(err)
+	}
+	return string(data)
 }

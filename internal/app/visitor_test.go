@@ -9,6 +9,7 @@ import (
 	neturl "net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -329,6 +330,9 @@ func plainText(n *html.Node) string {
 	}
 	return b.String()
 }
+
+// absent is how an answer says that what a command names does not exist here.
+var absent = regexp.MustCompile(`there is no |"i-7" cannot have|"c-2" is neither|c-3 does not link accounts|c-12 has no expiry|no signal has had the type|open (our-)?plan: no such file|"globex-desk" is not a contact`)
 
 // runs runs the commands that the pages showed, as they are written. Each must be valid, even if
 // what it names has changed since.

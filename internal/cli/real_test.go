@@ -16,6 +16,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/control"
 	"andon/internal/control/core"
+	"andon/internal/domain/people"
 	"andon/ledger"
 	"andon/order"
 )
@@ -60,6 +61,7 @@ func (r *real) start() {
 	}
 	r.log = l
 	config := core.Config{Listen: "127.0.0.1:0", Now: r.now, Log: l, Lists: filepath.Join(r.dir, "lists"), Signer: r.signer, LedgerKey: r.vkey, Models: []api.Model{{Name: "sim-large", Upstream: "sim"}, {Name: "sim-small"}}}
+	config.Hashing = people.Params{Memory: 64, Passes: 1, Lanes: 1} // The standard parameters take 64 MiB for each password.
 	if r.full {
 		config.Attachments, config.Evidence, config.People = filepath.Join(r.dir, "attachments"), filepath.Join(r.dir, "evidence"), filepath.Join(r.dir, "people")
 	}

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -27,7 +28,12 @@ import (
 	"andon/order"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// Tests share the default transport, and httptest.Server.Close would close its connections under other
+	// tests. The wrapper hides CloseIdleConnections.
+	http.DefaultTransport = struct{ http.RoundTripper }{http.DefaultTransport}
+	goleak.VerifyTestMain(m)
+}
 
 // clock is a clock that tests set.
 type clock struct {
@@ -54,6 +60,8 @@ type faulty struct {
 	fail   error
 	before func() // runs once before an append
 	each   func() error
+
+	keepErased atomic.Bool // Erase deletes nothing, as if the program had crashed before it
 }
 
 func (f *faulty) Append(ctx context.Context, at uint64, es ...ledger.Entry) (uint64, error) {
@@ -71,6 +79,13 @@ func (f *faulty) Append(ctx context.Context, at uint64, es ...ledger.Entry) (uin
 		return 0, err
 	}
 	return f.Log.Append(ctx, at, es...)
+}
+
+func (f *faulty) Erase(ctx context.Context, commitments ...string) error {
+	if f.keepErased.Load() {
+		return ledger.ErrClosed
+	}
+	return f.Log.Erase(ctx, commitments...)
 }
 
 func (f *faulty) set(err error) {

@@ -98,11 +98,19 @@ func TestIncidentFromSignalToClosed(t *testing.T) {
 			t.Errorf("the timeline lacks %q:\n%s", want, all)
 		}
 	}
-	before := jsonText(v)
-	w.restart()
-	w.ok(200, "GET", "/incidents/i-1", "", &v)
-	if after := jsonText(v); after != before {
-		t.Fatalf("after a restart it reads otherwise:\n%s\n%s", before, after)
+	for try := 1; ; try++ {
+		size := w.log.Size()
+		w.ok(200, "GET", "/incidents/i-1", "", &v)
+		before := jsonText(v)
+		w.restart()
+		w.ok(200, "GET", "/incidents/i-1", "", &v)
+		after := jsonText(v)
+		if after == before {
+			break
+		}
+		if w.log.Size() == size || try == 3 { // Otherwise a background job has added an entry in the meantime.
+			t.Fatalf("after a restart it reads otherwise:\n%s\n%s", before, after)
+		}
 	}
 	// The personal note is not in the ledger and can be erased.
 	var raw strings.Builder

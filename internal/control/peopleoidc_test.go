@@ -43,7 +43,6 @@ func newOffice(t *testing.T) *office {
 		if err := iss.Stop(ctx); err != nil {
 			t.Error(err)
 		}
-		http.DefaultTransport.(*http.Transport).CloseIdleConnections()
 	})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)

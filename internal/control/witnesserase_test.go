@@ -71,6 +71,7 @@ func TestErasePersonal(t *testing.T) {
 func TestEraseAfterACrash(t *testing.T) {
 	w := newWorld(t, nil)
 	names := w.bringing("Ada Lovelace")
+	w.log.keepErased.Store(true) // Otherwise the job that runs once after the start might delete the value.
 	_, err := w.c.Execute(t.Context(), "op-1", func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		return retention.Erasing(s, "asked for", names...), nil
 	})

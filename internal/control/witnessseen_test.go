@@ -301,9 +301,13 @@ func TestOutsideWitness(t *testing.T) {
 	w.create(stopLarge)
 	c2, err := witness.NewClient(srv.URL, out.Key()) // the background work's client is not shared
 	must(t, err)
-	must(t, w.c.audit.SubmitOne(t.Context(), c2, w.c.audit.Newest()))
-	w.c.audit.KeepSeen(t.Context())
 	v := w.witnesses()
+	await("a cosignature of every entry", func() bool { // A background job can add an entry after the checkpoint.
+		must(t, w.c.audit.SubmitOne(t.Context(), c2, w.c.audit.Newest()))
+		w.c.audit.KeepSeen(t.Context())
+		v = w.witnesses()
+		return v.Witnesses[0].Behind == 0
+	})
 	if x := v.Witnesses[0]; x.Kind != "outside" || x.Name != cl.Name() || x.Behind != 0 || x.Alarm != "" || len(v.Cosigned) == 0 {
 		t.Fatalf("%s", jsonText(v))
 	}

@@ -21,10 +21,10 @@ import (
 )
 
 func leakTest(m *testing.M) {
-	goleak.VerifyTestMain(m, goleak.Cleanup(func(code int) {
-		http.DefaultClient.CloseIdleConnections()
-		os.Exit(code)
-	}), goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"), goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"),
+	// Tests share the default transport, and httptest.Server.Close would close its connections under other
+	// tests. The wrapper hides CloseIdleConnections.
+	http.DefaultTransport = struct{ http.RoundTripper }{http.DefaultTransport}
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("net/http.(*persistConn).readLoop"), goleak.IgnoreTopFunction("net/http.(*persistConn).writeLoop"),
 		goleak.IgnoreAnyFunction("github.com/nats-io/nats-server/v2/server.(*Server).Start"))
 }
 

@@ -1,9 +1,11 @@
 package gateway
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -137,6 +139,34 @@ func TestClientThatGoesAwayEndsTheProvidersSide(t *testing.T) {
 	}
 }
 
+// openStreams opens n of the streams in streamed, and waits for the first event of each. It opens them all at
+// once, because running streams take processor time from those that are opened later.
+func openStreams(t *testing.T, g *Gateway, n int) []*stream {
+	t.Helper()
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	responses, errs := make([]*http.Response, n), make([]error, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		c := streamed[i%len(streamed)]
+		req := must(http.NewRequest("POST", "http://"+g.Addr()+c.path, strings.NewReader(c.body)))
+		req.Header.Set("Content-Type", "application/json")
+		req.Header.Set("Authorization", "Bearer "+secret)
+		wg.Go(func() { responses[i], errs[i] = client.Do(req) })
+	}
+	wg.Wait()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	var all []*stream
+	for _, resp := range responses {
+		all = append(all, readStream(t, resp))
+	}
+	for _, st := range all {
+		st.next(t)
+	}
+	return all
+}
+
 // With the real time limits, clients that read get their last event in time, and no call has
 // to be forced. The test tries several times, since the machine may be busy.
 func TestWhoReadsIsNotForced(t *testing.T) {
@@ -145,13 +175,7 @@ func TestWhoReadsIsNotForced(t *testing.T) {
 	g := p.start(s, nil)
 	const n, tries = 200, 10
 	for try := range tries {
-		var all []*stream
-		for i := range n {
-			c := streamed[i%len(streamed)]
-			st := openStream(t, g, c.path, c.body)
-			st.next(t)
-			all = append(all, st)
-		}
+		all := openStreams(t, g, n)
 		before := g.metrics.forced.Load()
 		id := p.apply(1, `{"kind":"stop","params":{"level":"L4"},"scope":{"models":["sim-large"]},"reason":"test","fallback":"none"}`)
 		told := 0

@@ -205,8 +205,10 @@ func TestRandomProbesLeaveNoTrace(t *testing.T) {
 		}))
 	}
 	p.await("the end of the harness's own buckets, which tidy would delete meanwhile", func() bool {
-		g.limits.Sweep(g.limits.Now(g.clock.Mono()), func(string) bool { return false })
-		return g.limits.Len() == 0
+		for _, g := range []*Gateway{g, idle} {
+			g.limits.Sweep(g.limits.Now(g.clock.Mono()), func(string) bool { return false })
+		}
+		return g.limits.Len()+idle.limits.Len() == 0
 	})
 	before := traces(t, g)
 

@@ -1,3 +1,5 @@
+//go:build gosdk
+
 package sdktest
 
 import (

@@ -1,3 +1,5 @@
+//go:build gosdk || slow
+
 package sdktest
 
 import (

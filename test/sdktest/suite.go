@@ -5,7 +5,7 @@
 // proves that the gateway is not in the way.
 //
 // The Go SDKs take longer to compile than Andon and all its dependencies, so their checks have the
-// build tag gosdk. They and the Python clients run by `make test-sdks`, the npm SDKs also by `make test`.
+// build tag gosdk. They and the Python clients run by `make test-sdks`, the npm SDKs by `make test-slow`.
 //
 // Checks need the simulated provider behind the address, as they speak in its
 // directives. They share nothing and may run at once.
