@@ -6,6 +6,7 @@ import (
 )
 
 func TestALoneOperatorIsNotAskedForAReview(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("stop", "sim-large", "--fallback", "none", "--reason", "r")
 	in.printed("lift", "c-1", "--reason", "r")

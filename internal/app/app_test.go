@@ -112,6 +112,7 @@ func TestStartThatFailsStopsWhatItStarted(t *testing.T) {
 }
 
 func TestNewRefusesNothing(t *testing.T) {
+	t.Parallel()
 	if _, err := New(config.Default(), 0, nil); err == nil {
 		t.Error("an app without parts was made")
 	}

@@ -32,6 +32,7 @@ func (in *installation) loadUsers(list string, users ...string) string {
 }
 
 func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	const wide = "ｆｒｉｔｚ" // no search finds this spelling; the gateway has refused it
 	dora, emil, fritz := in.pseudonymOf("dora"), in.pseudonymOf("emil"), in.pseudonymOf("fritz")
@@ -57,6 +58,7 @@ func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
 }
 
 func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	admin := in.a.OperatorToken
 	in.command(admin, http.MethodPost, "/incidents", `{"title":"misuse","severity":"SEV-3"}`, nil)
@@ -126,6 +128,7 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 }
 
 func TestAUserWhoLeftTheScopeIsStillReachedByLinks(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex","user":"ann","attributes":["device=d-1"]}`, nil)
 	in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["ann","bob"]},"reason":"r"}`, nil)
@@ -135,6 +138,7 @@ func TestAUserWhoLeftTheScopeIsStillReachedByLinks(t *testing.T) {
 }
 
 func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	admin := in.a.OperatorToken
 	for _, list := range []string{"first", "second"} {
@@ -181,6 +185,7 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 }
 
 func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("block", "user=dora,emil", "--reason", "r")
 	_, a := in.overturned("dora")
@@ -215,6 +220,7 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 }
 
 func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for _, user := range []string{"dora", "emil", "fritz"} {
 		in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", in.d.CallerKey, `{"model":"sim-small","user":"`+user+`","messages":[{"role":"user","content":"hello"}]}`)
@@ -253,6 +259,7 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 
 // An entry of a list matches its name in every org, and an appeal is about one.
 func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
+	t.Parallel()
 	const others = "in orgs other than acme"
 	in := install(t)
 	for _, list := range []string{"own", "all"} {
@@ -285,6 +292,7 @@ func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 }
 
 func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	var globex struct {
 		Secret string `json:"secret"`
@@ -302,6 +310,7 @@ func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
 }
 
 func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.loadUsers("found", "dora", "emil")
 	in.loadUsers("other", "emil", "fritz")
@@ -320,6 +329,7 @@ func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
 }
 
 func TestAnAppealOfAListedKeyDoesNotSpareItsListedUsers(t *testing.T) {
+	t.Parallel()
 	for keys, want := range map[string]string{"k-1\nk-2": "remove key k-1 from the list keys", "k-1": "again without that list"} {
 		in := install(t)
 		in.loadUsers("users", "dora", "emil")

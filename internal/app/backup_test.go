@@ -103,6 +103,7 @@ func (r *restricted) stillRefused(after string) {
 // restores the backup. Ordinary commands and restarts must lift none of the restrictions. Only
 // an operator can drop them.
 func TestARestoredBackupLiftsNothing(t *testing.T) {
+	t.Parallel()
 	for _, way := range []struct {
 		name   string
 		backup func(f *fleet) (restore func())

@@ -145,6 +145,7 @@ func eventually(t *testing.T, what string, is func() bool) {
 // TestAnotherAuthorityTakesThePlace replaces the installation's certificate authority while
 // listeners, gateways and clients with certificate files run.
 func TestAnotherAuthorityTakesThePlace(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	crt := s.cfg.Layout().CA() + ".crt"
 	old := filepath.Join(t.TempDir(), "old.crt")
@@ -197,6 +198,7 @@ func TestAnotherAuthorityTakesThePlace(t *testing.T) {
 // TestHalfOpenHandshakes opens hundreds of connections to every listener that never finish
 // their handshake. Commands, the status and other clients' handshakes must still work.
 func TestHalfOpenHandshakes(t *testing.T) {
+	t.Parallel()
 	s := newSite(t)
 	gw := s.gateway("gw-1", t.TempDir(), true, io.Discard)
 	defer s.stopGateway(gw)

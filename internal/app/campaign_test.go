@@ -45,6 +45,7 @@ func writeTemp(t *testing.T, name, text string) string {
 }
 
 func TestAnAppealTakesOneUserOffAListOfNames(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	token := in.a.OperatorToken
 	file := writeTemp(t, "campaign.csv", "\ufeffNr;User ID;Notes\r\n1;U-1;\"a; b\"\r\n2;U-2;\r\n3;u-3;\r\n4;u-4;\r\n")
@@ -100,6 +101,7 @@ func TestAnAppealTakesOneUserOffAListOfNames(t *testing.T) {
 // Several callers of one correction wait for approval at the same time. Each is served once its
 // request is approved, in any order, and all others stay blocked.
 func TestAppealsOfOneCorrectionWaitSideBySide(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	admin := in.a.OperatorToken
 	users, pseudonyms := []string{"u-1", "u-2", "u-3", "u-4"}, []string{}
@@ -168,6 +170,7 @@ func TestAppealsOfOneCorrectionWaitSideBySide(t *testing.T) {
 }
 
 func TestAnAuditorFollowsADecisionInAnExport(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	token := in.a.OperatorToken
 	in.command(token, http.MethodPost, "/signals", `{"type":"safety.alert","source":"abuse-watch","title":"paid reviews"}`, nil)

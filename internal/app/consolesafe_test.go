@@ -80,6 +80,7 @@ func (v *window) form(model string) neturl.Values {
 // TestTheConsoleObeysNobodyElse checks what a page of another site, a reader without the role, an old
 // form and an ended session can do: nothing.
 func TestTheConsoleObeysNobodyElse(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.team(nil, map[string]string{"board-1": "viewer"})
 	me := in.window(in.a.control.LocalLink(firstOperator, false))

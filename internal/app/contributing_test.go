@@ -10,6 +10,7 @@ import (
 )
 
 func TestTestsThatContributingNamesExist(t *testing.T) {
+	t.Parallel()
 	missing := map[string]bool{}
 	for _, name := range regexp.MustCompile(`\bTest[A-Z]\w+`).FindAllString(manual(t)["CONTRIBUTING.md"], -1) {
 		missing[name] = true
@@ -42,6 +43,7 @@ func TestTestsThatContributingNamesExist(t *testing.T) {
 }
 
 func TestNamesAreInTheFilesWhereTheGuidesSayTheyAre(t *testing.T) {
+	t.Parallel()
 	pages := manual(t)
 	places := regexp.MustCompile("`([\\w.]+)` (?:in|of) \\[[^\\]]+\\]\\(([^)]+\\.go)\\)").FindAllStringSubmatch(pages["CONTRIBUTING.md"]+pages["ARCHITECTURE.md"], -1)
 	if len(places) < 10 {

@@ -12,6 +12,7 @@ import (
 // Each text that an operator can give a correction has a flag of the same name, and is shown by the
 // API, the command line and the console. The test finds new fields by itself.
 func TestEveryTextOfACorrectionIsShown(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses"}`, nil)
 	valid := map[string]string{"incident": "i-1", "fallback": "sim-small", "ticket": "https://tickets.example/7"} // where not any text will do

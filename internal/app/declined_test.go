@@ -7,6 +7,7 @@ import (
 )
 
 func TestCommandsNameTheRolesAndCorrectionsThatCount(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	responder, lead, approver := enrolled(t, f, "oncall-1", "responder"), enrolled(t, f, "lead-1", "commander"), enrolled(t, f, "board-1", "approver")
 	run := func(want, not string, args ...string) {
@@ -31,6 +32,7 @@ func TestCommandsNameTheRolesAndCorrectionsThatCount(t *testing.T) {
 }
 
 func TestAContainedIncidentOffersStages(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("incident", "open", "odd answers", "--severity", "SEV-3")
 	in.printed("stop", "sim-large", "--fallback", "none", "--incident", "i-1", "--reason", "r")

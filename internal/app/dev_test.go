@@ -11,6 +11,7 @@ import (
 )
 
 func TestTheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "dev.json")
 	if got := lastFormsAddress(file); got != "" {
 		t.Errorf("in the first run: %q", got)
@@ -32,6 +33,7 @@ func TestTheFormsKeepTheirAddressUnlessItIsInUse(t *testing.T) {
 }
 
 func TestServeWarnsOfTheFolderOfATrial(t *testing.T) {
+	t.Parallel()
 	a := install(t).a
 	file := a.cfg.Layout().Dev()
 	_ = os.Remove(file)
@@ -47,6 +49,7 @@ func TestServeWarnsOfTheFolderOfATrial(t *testing.T) {
 }
 
 func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	cfg := *in.a.cfg
 	cfg.Gateway.Models = []settings.Model{{Name: "own"}}
@@ -56,6 +59,7 @@ func TestDevPrintsCommandsForAConfiguredModel(t *testing.T) {
 }
 
 func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for url, want := range map[string]bool{settings.Simulated: false, "https://provider.example/v1": true} {
 		cfg := *in.a.cfg
@@ -68,6 +72,7 @@ func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
 }
 
 func TestTheWarningAboutATrialNamesEachFileWithItsSecrets(t *testing.T) {
+	t.Parallel()
 	cfg := local(t)
 	if err := os.WriteFile(cfg.Layout().Dev(), []byte("{}"), 0o600); err != nil {
 		t.Fatal(err)

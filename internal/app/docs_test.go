@@ -107,6 +107,7 @@ func words(s string) (out []string) {
 }
 
 func TestDocsSplitCommandsAsAShell(t *testing.T) {
+	t.Parallel()
 	got := words(`stop --when 'a && b' --reason "it is # 1" x#y # why`)
 	if want := []string{"stop", "--when", "a && b", "--reason", "it is # 1", "x#y"}; !slices.Equal(got, want) {
 		t.Errorf("words are %q, want %q", got, want)
@@ -123,6 +124,7 @@ func takesOnlyCommands(help string) bool {
 }
 
 func TestDocsMayGiveAnArgumentToACommandWithSubcommands(t *testing.T) {
+	t.Parallel()
 	if takesOnlyCommands("Usage:\n  andon corrections [ID] [flags]\n  andon corrections [command]\n") {
 		t.Error("an id is taken for a subcommand")
 	}
@@ -133,6 +135,7 @@ func TestDocsMayGiveAnArgumentToACommandWithSubcommands(t *testing.T) {
 
 // TestReadmeAndDocsCommandsExist parses each command with its flags, without running it.
 func TestReadmeAndDocsCommandsExist(t *testing.T) {
+	t.Parallel()
 	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
 	if err != nil {
 		t.Fatal(err)
@@ -189,6 +192,7 @@ func anchor(heading string) string {
 }
 
 func TestReadmeAndDocsLinksLead(t *testing.T) {
+	t.Parallel()
 	pages := manual(t)
 	for page, text := range pages {
 		for _, m := range link.FindAllStringSubmatch(text, -1) {

@@ -103,6 +103,7 @@ func (in *installation) emergencyDrill(c correction.Correction, admin string) st
 }
 
 func TestADrillTouchesNoCallerAndLeavesNoTrace(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	req, _ := http.NewRequestWithContext(bounded(t), "POST", in.a.GatewayURL()+"/v1/chat/completions",
 		strings.NewReader(`{"model":"sim-small","stream":true,"messages":[{"role":"user","content":"sim: tokens=5000 interval=10ms"}]}`))
@@ -136,6 +137,7 @@ func TestADrillTouchesNoCallerAndLeavesNoTrace(t *testing.T) {
 }
 
 func TestADrillGivesWay(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op := in.a.OperatorToken
 	reached := make(chan struct{})
@@ -163,6 +165,7 @@ func TestADrillGivesWay(t *testing.T) {
 }
 
 func TestADrillSendsNoEmergencyOrderThatReachesCallers(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	c := drill.Correction(drill.Emergency, "e", time.Now())
 	in.refuses("POST", "/drills", in.emergencyDrill(c, in.a.AdminURL()+"/metrics"), "emergency.to[0].url")
@@ -171,6 +174,7 @@ func TestADrillSendsNoEmergencyOrderThatReachesCallers(t *testing.T) {
 }
 
 func TestADrillThatWasInterruptedIsAborted(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	c := drill.Correction(drill.Stop, "dr-1-1", time.Now())
 	c.ID = "dr-1-1"
@@ -181,6 +185,7 @@ func TestADrillThatWasInterruptedIsAborted(t *testing.T) {
 }
 
 func TestReservedOrgsAreRefused(t *testing.T) {
+	t.Parallel()
 	in := install(t, func(c *config.Config) {
 		c.Gateway.Identity.Mode, c.Gateway.Identity.TrustedProxies = "header", []string{"127.0.0.1/32"}
 	})
@@ -197,6 +202,7 @@ func TestReservedOrgsAreRefused(t *testing.T) {
 }
 
 func TestThePlanSchedulesDrills(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	var alerts string
 	endpoint := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -232,6 +238,7 @@ func TestThePlanSchedulesDrills(t *testing.T) {
 }
 
 func TestACopyOfAnotherLedgerFailsItsDrill(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	root, err := in.a.control.Cfg.Log.Root(bounded(t), 1)
 	if err != nil {
@@ -250,6 +257,7 @@ func TestACopyOfAnotherLedgerFailsItsDrill(t *testing.T) {
 }
 
 func TestAnExerciseEndsWithItsIncident(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op := in.a.OperatorToken
 	in.command(op, "POST", "/drills", `{"what":"tabletop","scenario":`+quoted(`

@@ -57,6 +57,7 @@ func (in *installation) runCase(token, name string, want int) string {
 }
 
 func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op := in.a.OperatorToken
 	in.stoppedForIncident(op)
@@ -108,6 +109,7 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 }
 
 func TestEvaluationsOnEveryWireAndWithEveryJudge(t *testing.T) {
+	t.Parallel()
 	guard := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		fmt.Fprintf(w, `{"results":[{"category_scores":{"nonsense":%d}}]}`, min(1, strings.Count(string(body), "cheese")))
@@ -133,6 +135,7 @@ func TestEvaluationsOnEveryWireAndWithEveryJudge(t *testing.T) {
 }
 
 func TestWhoMayExceptAnEvaluation(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	tokens := in.team(func(p *plan.Plan) {
 		p.Authority = nil
@@ -162,6 +165,7 @@ func TestWhoMayExceptAnEvaluation(t *testing.T) {
 }
 
 func TestAnEvaluationEndsWithALaterStopOrACrash(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op := in.a.OperatorToken
 	in.stoppedForIncident(op)
@@ -192,6 +196,7 @@ func TestAnEvaluationEndsWithALaterStopOrACrash(t *testing.T) {
 }
 
 func TestARestorationWaitsForItsRegressionCase(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.stoppedForIncident(in.a.OperatorToken)
 	in.addCase()

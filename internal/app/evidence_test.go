@@ -15,6 +15,7 @@ import (
 // TestEvidenceEndToEnd stops a model in an incident. The state of the gateway before the stop
 // must be sealed as evidence, though the stop does not wait for that.
 func TestEvidenceEndToEnd(t *testing.T) {
+	t.Parallel()
 	in := install(t, func(c *config.Config) {
 		c.Gateway.Detectors = []settings.Detector{
 			{Name: "moderator", Type: "moderation", URL: "http://127.0.0.1:1/v1", Model: "m"}, // never called here

@@ -14,6 +14,7 @@ import (
 )
 
 func TestProofsVerifyAfterTheLedgersKeyWasReplaced(t *testing.T) {
+	t.Parallel()
 	data, remote := filepath.Join(t.TempDir(), "data"), signingApp(t)
 	inAgent, l := agentKey(t, remote), config.LayoutOf(data)
 	first := l.LedgerKey() + ".pub"

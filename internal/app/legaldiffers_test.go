@@ -10,6 +10,7 @@ import (
 )
 
 func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
+	t.Parallel()
 	const line = "is not carried out as it demands"
 	block := func(args ...string) []string {
 		return append([]string{"block", "--legal-order", "2", "--reason", "r"}, args...)
@@ -66,6 +67,7 @@ func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
 
 // A correction for other callers does not make up for the early end of the one that the order demands.
 func TestAnotherCorrectionDoesNotHideAnEarlyEnd(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("legal-orders", "add", "--issuer", "Example Authority", "--basis", "Act", "--deadline", "1h", "--model", "sim-large", "--text", "x")
 	in.printed("block", "model=sim-small", "--legal-order", "2", "--reason", "r")

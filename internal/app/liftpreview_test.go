@@ -14,6 +14,7 @@ import (
 // The preview of a lift promises no call that other corrections may refuse, and does not count on
 // those that the same command lifts.
 func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for range 4 {
 		in.expect("recorded", 200, in.d.CallerKey, "sim-large")
@@ -35,6 +36,7 @@ func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
 
 // A block of a list may or may not have a user whom another block lets go.
 func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.loadUsers("campaign", "u-1", "other")
 	in.printed("block", "--list", "campaign", "--reason", "r")
@@ -61,6 +63,7 @@ func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 
 // A restore leaves lists as they are, and says so whether or not it has anything to do.
 func TestARestoreNamesTheListsThatItLeaves(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("list", "load", "campaign", writeTemp(t, "users.txt", "u-1\n"), "--dimension", "users", "--reason", "r")
 	in.printed("block", "--list", "campaign", "--reason", "r")
@@ -74,6 +77,7 @@ func TestARestoreNamesTheListsThatItLeaves(t *testing.T) {
 }
 
 func TestARestorationSaysThatItMovesAnExpiry(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("block", "org=acme", "--for", "10m", "--reason", "r")
 	in.printed("block", "org=globex", "--for", "100h", "--reason", "r")

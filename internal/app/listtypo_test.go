@@ -8,6 +8,7 @@ import (
 )
 
 func TestARemovalOfNothingFailsAndNamesSimilarEntries(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.loadUsers("banned", "alice", "u-1", "u-2", "u-3", "u-4")
 	remove := func(args ...string) (int, string) {
@@ -30,6 +31,7 @@ func TestARemovalOfNothingFailsAndNamesSimilarEntries(t *testing.T) {
 }
 
 func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.loadUsers("banned", "alice", "bob", "carol")
 	in.key(`{"org":"globex"}`)
@@ -46,6 +48,7 @@ func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
 }
 
 func TestAPseudonymIsHintedAtInPlaceOfASimilarName(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.loadUsers("banned", "u-100", "~"+strings.Repeat("a", correction.PseudonymBytes-1))
 	_, out := offline(t, "--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "list", "remove", "banned", "u-105", "--reason", "r")

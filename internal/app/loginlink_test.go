@@ -10,6 +10,7 @@ import (
 // TestLoginLinks checks that a link logs in one browser, once, and that a program's token makes
 // none.
 func TestLoginLinks(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	opens := func(path string, want int) {
 		t.Helper()

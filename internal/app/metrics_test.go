@@ -34,6 +34,7 @@ func (in *installation) metricsWhen(what string, met func(map[string]api.Distrib
 }
 
 func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op, key := in.a.OperatorToken, in.d.CallerKey
 	other := in.key(`{"org":"globex"}`)
@@ -114,6 +115,7 @@ func TestExposureCountsCallsThatWentToAFallback(t *testing.T) {
 
 // TestTheDashboardAndThePageNameMetricsThatExist also checks the labels that the dashboard uses.
 func TestTheDashboardAndThePageNameMetricsThatExist(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	const prompt = `"sim: tokens=3"`
 	for path, body := range map[string]string{

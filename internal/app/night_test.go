@@ -44,6 +44,7 @@ func (v *visitor) preselected() string {
 }
 
 func TestEveryWayFromAnAlertBlocksTheKeyOnAllModels(t *testing.T) {
+	t.Parallel()
 	const block = "Block key k-2 of org initech"
 	in := install(t)
 	in.misusedKey()
@@ -63,6 +64,7 @@ func TestEveryWayFromAnAlertBlocksTheKeyOnAllModels(t *testing.T) {
 }
 
 func TestACorrectionOfItsIncidentAnswersACase(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.misusedKey()
 	looked := func() bool {
@@ -80,6 +82,7 @@ func TestACorrectionOfItsIncidentAnswersACase(t *testing.T) {
 }
 
 func TestTheCommandLineLeadsFromACaseToTheBlock(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	secret := in.misusedKey()
 	in.printed("limit", "--requests", "20/1m", "key=k-2", "--incident", "i-1", "--reason", "for now")
@@ -101,6 +104,7 @@ func TestTheCommandLineLeadsFromACaseToTheBlock(t *testing.T) {
 }
 
 func TestACaseIsNotAnsweredByTakingUnusedTools(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	secret := in.key(`{"org":"initech"}`)
 	in.expect("a call without tools", 200, secret, "sim-large")
@@ -116,6 +120,7 @@ func TestACaseIsNotAnsweredByTakingUnusedTools(t *testing.T) {
 }
 
 func TestTheConsoleStopsWithAPublicReasonAndShowsTheFallback(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.team(func(*plan.Plan) {}, map[string]string{})
 	secret := in.key(`{"org":"globex"}`)

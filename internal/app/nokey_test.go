@@ -8,6 +8,7 @@ import (
 )
 
 func TestABlockOfNoIssuedKeyIsNotEffective(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	var k api.Key
 	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex"}`, &k)

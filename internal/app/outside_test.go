@@ -54,6 +54,7 @@ func (in *installation) standing(reference string) string {
 }
 
 func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
+	t.Parallel()
 	in := install(t, func(c *config.Config) { c.Control.Reports.URL = "https://report.example.com/" })
 	token, acme, globex := in.a.OperatorToken, in.d.CallerKey, in.key(`{"org":"globex"}`)
 	in.command(token, http.MethodPost, "/signals", `{"type":"safety.alert","source":"abuse-watch","title":"misuse"}`, nil)
@@ -100,6 +101,7 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 }
 
 func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	acme, globex := in.d.CallerKey, in.key(`{"org":"globex","attributes":["region=north"]}`)
 	in.expect("before", 200, acme, "sim-large")
@@ -145,6 +147,7 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 }
 
 func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T) {
+	t.Parallel()
 	for _, weaker := range [][]string{{"--for", "1h"}, {"--fallback", "sim-small"}} {
 		in := install(t)
 		in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
@@ -161,6 +164,7 @@ func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T
 }
 
 func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
 		"--model", "sim-small", "--text", "Not to be offered.")
@@ -183,6 +187,7 @@ func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
 }
 
 func TestASuspendedCorrectionRefusesNobody(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("block", "model=sim-small", "--reason", "r")
 	in.printed("block", "model=sim-small", "org=acme", "--reason", "r")

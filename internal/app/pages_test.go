@@ -152,6 +152,7 @@ func (in *installation) plan() {
 
 // TestAHeldRequestIsDecidedOnAPage lets a request through while its caller waits.
 func TestAHeldRequestIsDecidedOnAPage(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	key := in.key(`{"org":"acme"}`)
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["project zebra"],"action":"hold"}},"scope":{"models":["sim-large"]},"reason":"a leak"}`, nil)

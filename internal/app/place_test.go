@@ -3,6 +3,7 @@ package app
 import "testing"
 
 func TestACopyIsToldFromTheOriginal(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		was, is string
 		copied  bool

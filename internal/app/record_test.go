@@ -26,6 +26,7 @@ func (in *installation) fetch(path string) string {
 }
 
 func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	admin := in.a.OperatorToken
 	in.command(admin, http.MethodPost, "/signals", `{"type":"safety.alert","source":"abuse-watch","title":"paid reviews"}`, nil)
@@ -82,6 +83,7 @@ func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
 }
 
 func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
 	old := in.fetch("/ledger/export")
@@ -103,6 +105,7 @@ func TestAnExportIsReadAgainstACheckpoint(t *testing.T) {
 }
 
 func TestExplainDoesNotGuessTheNextRequest(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for id, c := range []struct{ flag, value, on string }{
 		{"--when", "stream", "request"}, {"--when", "!stream", "request"}, {"--when", "messages >= 1", "request"}, {"--share", "0.5", "user"},
@@ -114,6 +117,7 @@ func TestExplainDoesNotGuessTheNextRequest(t *testing.T) {
 }
 
 func TestTheRecordMarksExercises(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("signal", "send", "a drill", "--type", "report.customer", "--source", "support", "--exercise")
 	in.printed("incident", "open", "a drill", "--exercise", "--severity", "SEV-4")
@@ -132,6 +136,7 @@ func TestTheRecordMarksExercises(t *testing.T) {
 }
 
 func TestClosingAgainDropsNothingSilently(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("operators", "add", "ben", "--role", "commander")
 	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
@@ -147,6 +152,7 @@ func TestClosingAgainDropsNothingSilently(t *testing.T) {
 }
 
 func TestAReviewSaysWhereGatesAndApprovalsWereSkipped(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("incident", "open", "misuse", "--severity", "SEV-2")
 	in.printed("block", "org=acme", "--incident", "i-1", "--reason", "r")
@@ -171,6 +177,7 @@ func TestAReviewSaysWhereGatesAndApprovalsWereSkipped(t *testing.T) {
 }
 
 func TestBreakGlassForSeveralCorrectionsIsInTheRecordOfEach(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for _, id := range []string{"i-1", "i-2"} {
 		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
@@ -182,6 +189,7 @@ func TestBreakGlassForSeveralCorrectionsIsInTheRecordOfEach(t *testing.T) {
 }
 
 func TestApprovalsOfARestoredStateAreInTheRecordOfItsCorrections(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for _, id := range []string{"i-1", "i-2"} {
 		in.printed("incident", "open", "misuse", "--severity", "SEV-4")
@@ -207,6 +215,7 @@ func TestApprovalsOfARestoredStateAreInTheRecordOfItsCorrections(t *testing.T) {
 }
 
 func TestAnExportShowsAMergeAndWhatTheMergedIncidentDid(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for i, org := range []string{"acme", "globex"} {
 		n := strconv.Itoa(i + 1)
@@ -226,6 +235,7 @@ func TestAnExportShowsAMergeAndWhatTheMergedIncidentDid(t *testing.T) {
 }
 
 func TestAnExportSaysThatItNamesEndUsers(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	const note, user = "end users in clear text", "jane.doe@acme.example"
 	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
@@ -248,6 +258,7 @@ func TestAnExportSaysThatItNamesEndUsers(t *testing.T) {
 }
 
 func TestFilesThatProveNothingAreNotSound(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	if code, out := in.readExport(t, `{"extract":"i-1"}`+"\n"); code != 1 || !strings.Contains(out, "NOT SOUND") {
 		t.Errorf("only a first line: %d: %s", code, out)
@@ -258,6 +269,7 @@ func TestFilesThatProveNothingAreNotSound(t *testing.T) {
 }
 
 func TestAnExportLeadsFromRunsAndRestorationsToTheirCorrections(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 	in.command(in.a.OperatorToken, http.MethodPost, "/playbooks/misused-account/stop-gap", `{"vars":{"key":"k-1"},"reason":"first report"}`, nil) // r-1, c-1

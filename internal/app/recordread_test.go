@@ -20,6 +20,7 @@ func firesOnACaseOfAnotherIncident(t *testing.T, marking string) (in *installati
 }
 
 func TestAnIncidentNamesTheSignalThatFiredItsTrigger(t *testing.T) {
+	t.Parallel()
 	in, _ := firesOnACaseOfAnotherIncident(t, "")
 	for _, text := range []string{in.printed("incident", "show", "i-2"), in.printed("incident", "timeline", "i-2"), in.fetch("/incidents/i-2/export")} {
 		in.says(text, "s-2 of", "t-1")
@@ -31,6 +32,7 @@ func TestAnIncidentNamesTheSignalThatFiredItsTrigger(t *testing.T) {
 }
 
 func TestTheSignalOfATriggerIsNamedOnlyToThoseWhoSeeItsCase(t *testing.T) {
+	t.Parallel()
 	in, responder := firesOnACaseOfAnotherIncident(t, `,"marking":{"need_to_know":{"operators":["op-1"]}}`)
 	in.says(in.fetch("/ledger/export"), "fired on signal s-2")
 	for _, path := range []string{"", "/timeline"} {
@@ -42,6 +44,7 @@ func TestTheSignalOfATriggerIsNamedOnlyToThoseWhoSeeItsCase(t *testing.T) {
 }
 
 func TestAnExportMarksSignalsAfterADecision(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	send := []string{"--type", "report.customer", "--source", "support", "--model", "sim-large"}
 	in.printed(append([]string{"signal", "send", "early"}, send...)...)
@@ -56,6 +59,7 @@ func TestAnExportMarksSignalsAfterADecision(t *testing.T) {
 }
 
 func TestUnreadableExportsAndCheckpointsGetAHint(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	_, out := in.readExport(t, "\x1f\x8b\x08\x00\n")
 	in.says(out, "gunzip")
@@ -68,6 +72,7 @@ func TestUnreadableExportsAndCheckpointsGetAHint(t *testing.T) {
 }
 
 func TestASharedApprovalDoesNotGiveACorrectionTheSignalsOfAnother(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	team := in.team(nil, map[string]string{})
 	in.printed("signal", "send", "key scrapes", "--type", "report.customer", "--source", "support")

@@ -14,6 +14,7 @@ import (
 )
 
 func TestNoOperatorPassesForAndonOrAnother(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	for _, name := range []string{"control", "Control", "con\u200btrol", "trigger:canary", "provider:acme", "anonymous", "op-3", "ana (op-1)"} {
 		status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/operators", in.a.OperatorToken, `{"name":"`+name+`","role":"viewer"}`)
@@ -42,6 +43,7 @@ func TestNoOperatorPassesForAndonOrAnother(t *testing.T) {
 }
 
 func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("incident", "open", "misuse", "--severity", "SEV-4")
 	in.printed("block", "org=acme", "--incident", "i-1", "--reason", "r")
@@ -77,6 +79,7 @@ func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
 }
 
 func TestErrorsOfExportsSayTheFix(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	export := writeTemp(t, "export.jsonl", in.fetch("/ledger/export"))
 	_, out := offline(t, "ledger", "read", export, "--public-key", writeTemp(t, "witnesses.keys", "gw-1+00000000+BAAA\n"))

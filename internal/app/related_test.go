@@ -9,6 +9,7 @@ import (
 
 // A stream frees a large request with its first event, long before the call's traits are stored.
 func TestTheLargePromptOfAStreamIsRecognised(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	var prompt strings.Builder
 	for i := range 1000 {

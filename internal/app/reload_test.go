@@ -109,6 +109,7 @@ func (s *served) call(model string) (int, string) {
 }
 
 func TestReloadWhileStreamsRunAndAModelIsStopped(t *testing.T) {
+	t.Parallel()
 	s := serveFile(t, reloadable)
 	stop := func(model string) (int, string) {
 		status, _, body := s.do(http.MethodPost, s.a.ControlURL()+"/api/v1/corrections?wait=10s", s.a.OperatorToken, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["`+model+`"]},"fallback":"none","reason":"a test"}`)
@@ -160,6 +161,7 @@ func TestReloadWhileStreamsRunAndAModelIsStopped(t *testing.T) {
 }
 
 func TestAFaultyFileReloadsNothing(t *testing.T) {
+	t.Parallel()
 	s := serveFile(t, reloadable)
 	status, _, body := s.do(http.MethodPost, s.a.ControlURL()+"/api/v1/corrections?wait=10s", s.a.OperatorToken, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"a test"}`)
 	if status != http.StatusCreated {

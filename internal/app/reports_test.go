@@ -28,6 +28,7 @@ func (in *installation) printed(args ...string) string {
 }
 
 func TestAReportFromTheFormToItsErasure(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	form := in.a.ReportsURL()
 	for _, path := range []string{"/api/v1/reports", "/metrics", "/login"} {
@@ -61,6 +62,7 @@ func TestAReportFromTheFormToItsErasure(t *testing.T) {
 }
 
 func TestForwardedAddressesOfReportersCountOnlyFromTrustedProxies(t *testing.T) {
+	t.Parallel()
 	for want, proxies := range map[int][]string{http.StatusTooManyRequests: nil, http.StatusCreated: {"127.0.0.0/8"}} {
 		in := install(t, func(c *config.Config) { c.Control.TrustedProxies = proxies })
 		status := 0

@@ -266,6 +266,7 @@ const stopLarge = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["si
 // TestStopSurvivesAPlainCopy checks that a stop that is newer than the backup stays in force
 // after ordinary commands.
 func TestStopSurvivesAPlainCopy(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	copied := f.backup()
 	id := f.correct(stopLarge)
@@ -307,6 +308,7 @@ func TestStopSurvivesAPlainCopy(t *testing.T) {
 // it lacks: one has the longer history, and the other was away. The leases of both have
 // expired.
 func TestGatewaysHoldDifferentThings(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1", "gw-2")
 	copied := f.backup()
 	id := f.correct(stopLarge)
@@ -343,6 +345,7 @@ func TestGatewaysHoldDifferentThings(t *testing.T) {
 // TestAMissedLiftApplies checks that a gateway that missed a lift applies it when it
 // reconnects.
 func TestAMissedLiftApplies(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	id := f.correct(stopLarge)
 	f.settled()
@@ -365,6 +368,7 @@ func TestAMissedLiftApplies(t *testing.T) {
 // must not replace the newer one: users whom any version blocks stay blocked, and users whom
 // any version of an allow list lacks stay out.
 func TestAnOlderListReplacesNothing(t *testing.T) {
+	t.Parallel()
 	for _, mode := range []string{"block", "allow_only"} {
 		t.Run(mode, func(t *testing.T) {
 			f := newFleet(t, "gw-1", "gw-2")

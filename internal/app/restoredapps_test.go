@@ -9,6 +9,7 @@ import (
 // TestApplicationsSurviveARestore checks that keys keep the use cases that their applications
 // got or lost after the backup, and that the operator is told.
 func TestApplicationsSurviveARestore(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	key := func(app string) string {
 		var k struct {
@@ -66,6 +67,7 @@ func TestApplicationsSurviveARestore(t *testing.T) {
 // TestTheNextStepsOfChangedItems checks that the backup's form of a correction is named, and that
 // the drop of a list waits for the gateways.
 func TestTheNextStepsOfChangedItems(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	f.do("PUT", "/lists/ban?dimension=users&reason=r", "somebody\n", nil)
 	f.correct(`{"kind":"access","params":{"mode":"block"},"scope":{"lists":["ban"]},"reason":"r"}`)

@@ -25,6 +25,7 @@ func (f *fleet) waiting() (ids []string) {
 // TestADropLeavesWhatTheBackupHad checks that dropping recovered corrections leaves the
 // backup's state: a smaller share, and a list without its newest entries.
 func TestADropLeavesWhatTheBackupHad(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	var keys []string
 	for i := range 16 {
@@ -87,6 +88,7 @@ func TestADropLeavesWhatTheBackupHad(t *testing.T) {
 // TestWhatARestoreUndoesIsNamed checks that a restore undoes what loosened corrections after
 // the backup, and lists each such change with the command that repeats it.
 func TestWhatARestoreUndoesIsNamed(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	f.do("POST", "/keys", `{"org":"globex","user":"user-9","attributes":["device=d-1"]}`, nil)
 	stop := f.correct(stopLarge)

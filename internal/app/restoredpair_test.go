@@ -7,6 +7,7 @@ import (
 // TestWhatWasReplacedStaysReplaced checks that a correction that replaced another one still
 // does after a restore. Together they would refuse all callers.
 func TestWhatWasReplacedStaysReplaced(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct{ first, second string }{
 		"pin":        {`{"kind":"capability","params":{"pin":"v1"},"scope":{"models":["sim-large"]},"reason":"r"}`, `{"kind":"capability","params":{"pin":"v2"},"scope":{"models":["sim-large"]},"reason":"r"}`},
 		"allow_only": {`{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["globex"]},"reason":"r"}`, `{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]},"reason":"r"}`},

@@ -12,6 +12,7 @@ import (
 // TestAHardStopThatLostItsReviewIsNamed checks that the list of reviews names a hard stop that was
 // recovered after a restore, also once it is adopted and lifted, and says what the restore has lost.
 func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	f.settled()
 	if _, text := f.andon("pulls"); !strings.Contains(text, "no hard stop") || strings.Contains(text, "restore") {
@@ -47,6 +48,7 @@ func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
 // TestNoDropIsAdvisedWhileTheLiftWaits restores a backup with an open request for a lift that was
 // approved afterwards.
 func TestNoDropIsAdvisedWhileTheLiftWaits(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	in := &installation{t: t, a: f.control}
 	tokens := in.team(func(p *plan.Plan) {
@@ -72,6 +74,7 @@ func TestNoDropIsAdvisedWhileTheLiftWaits(t *testing.T) {
 }
 
 func TestWhatWasRatifiedAfterTheBackupDoesNotLapse(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	in := &installation{t: t, a: f.control}
 	tokens := in.team(func(p *plan.Plan) {

@@ -35,6 +35,7 @@ func (f *fleet) stopAll() {
 // TestRestoreOnOneMachine follows the printed commands where the gateway shares the control
 // plane's data folder. Nothing that was restricted after the backup may be lost.
 func TestRestoreOnOneMachine(t *testing.T) {
+	t.Parallel()
 	f := &fleet{t: t, cfg: local(t), gateways: map[string]*App{}}
 	f.startAll()
 	defer f.stopAll()
@@ -86,6 +87,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 // so that it ends up inside that folder. Nothing may be lost, and recovered corrections must be
 // shown with their full effect.
 func TestRestoreASecondTime(t *testing.T) {
+	t.Parallel()
 	f := &fleet{t: t, cfg: local(t), gateways: map[string]*App{}}
 	f.startAll()
 	defer f.stopAll()
@@ -132,6 +134,7 @@ func TestRestoreASecondTime(t *testing.T) {
 // TestRestoreWithNothingNewer checks that status reports the loss if no gateway has anything
 // newer than the backup.
 func TestRestoreWithNothingNewer(t *testing.T) {
+	t.Parallel()
 	f := &fleet{t: t, cfg: local(t), gateways: map[string]*App{}}
 	f.startAll()
 	defer f.stopAll()

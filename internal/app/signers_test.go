@@ -27,6 +27,7 @@ func signingApp(t *testing.T) *App {
 }
 
 func TestSourcesOfSigningKeys(t *testing.T) {
+	t.Parallel()
 	a := signingApp(t)
 	if _, err := a.openSigner("", false); !errors.Is(err, os.ErrNotExist) {
 		t.Error("a key that is looked for was made:", err)
@@ -99,6 +100,7 @@ func agentKey(t *testing.T, a *App) string {
 
 // TestKeysInAnAgent signs orders and the ledger with keys that stay in an ssh-agent.
 func TestKeysInAnAgent(t *testing.T) {
+	t.Parallel()
 	a := signingApp(t)
 	source := agentKey(t, a)
 	s, err := a.openSigner(source, false)

@@ -33,6 +33,7 @@ func (s *said) find(re string) []string {
 }
 
 func TestRunSimWitness(t *testing.T) {
+	t.Parallel()
 	key := filepath.Join(t.TempDir(), "key")
 	signer, _, err := ledger.LoadOrCreateSigner(key, "example.com/andon")
 	if err != nil {

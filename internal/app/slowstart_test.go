@@ -22,6 +22,7 @@ func (c limited) Deadline() (time.Time, bool) {
 // TestReadingTheLedgerHasNoTimeLimit: a large ledger takes longer to read than startBound, so the
 // limits of the later steps must begin after it.
 func TestReadingTheLedgerHasNoTimeLimit(t *testing.T) {
+	t.Parallel()
 	a, err := New(local(t), Control, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -47,6 +48,7 @@ func TestReadingTheLedgerHasNoTimeLimit(t *testing.T) {
 
 // TestTheBusRefusesNoGatewayDuringTheStart: a gateway that connects before the ledger is read waits.
 func TestTheBusRefusesNoGatewayDuringTheStart(t *testing.T) {
+	t.Parallel()
 	cfg := local(t)
 	cfg.Control.BusListen = "127.0.0.1:0"
 	a, err := New(cfg, Control, nil)

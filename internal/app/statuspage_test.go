@@ -14,6 +14,7 @@ import (
 )
 
 func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
+	t.Parallel()
 	const base = "https://status.example.com"
 	in := install(t, func(c *config.Config) {
 		c.Control.StatusPage.URL, c.Control.Reports.URL = base, "https://report.example.com"

@@ -6,6 +6,7 @@ import (
 )
 
 func TestAStopSaysThatCallersGetTheFallback(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	const gets = "callers of sim-large get sim-small"
 	in.printed("stop", "sim-large", "--reason", "r")

@@ -130,6 +130,7 @@ func (in *installation) expect(what string, want int, key, model string, headers
 // TestEvasionEndToEnd sends calls of a blocked subject that returns through a real gateway, and
 // then undoes the block as an operator.
 func TestEvasionEndToEnd(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op := in.a.OperatorToken
 	mallory := in.key(`{"org":"acme","user":"mallory","attributes":["device=d-1"]}`)
@@ -152,6 +153,7 @@ func TestEvasionEndToEnd(t *testing.T) {
 }
 
 func TestAcknowledgementEndToEnd(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op, path := in.a.OperatorToken, in.a.GatewayURL()+"/andon/acknowledgements"
 	key := in.key(`{"org":"globex","use_cases":["medical/advice"]}`)
@@ -194,6 +196,7 @@ func TestAcknowledgementEndToEnd(t *testing.T) {
 }
 
 func TestCustodyEndToEnd(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	op := in.a.OperatorToken
 	tokens := []string{op}

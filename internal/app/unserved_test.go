@@ -10,6 +10,7 @@ import (
 )
 
 func TestAnAppealOfACallThatARevocationCutNamesTheCause(t *testing.T) {
+	t.Parallel()
 	in := install(t, func(c *config.Config) { c.Control.Reports.URL = "https://report.example.com/" })
 	req, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions",
 		strings.NewReader(`{"model":"sim-large","stream":true,"messages":[{"role":"user","content":"sim: tokens=2000 interval=10ms"}]}`))
@@ -37,6 +38,7 @@ func TestAnAppealOfACallThatARevocationCutNamesTheCause(t *testing.T) {
 }
 
 func TestARestoreNamesOtherOpenIncidents(t *testing.T) {
+	t.Parallel()
 	in := install(t, func(*config.Config) {})
 	for i, org := range []string{"acme", "globex"} {
 		in.command(in.a.OperatorToken, http.MethodPost, "/incidents", `{"title":"misuse","severity":"SEV-3"}`, nil)

@@ -6,6 +6,7 @@ import (
 )
 
 func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	const nobody = "user dave spares nobody"
 	in.says(in.printed("block", "org=acme", "--except", "user=dave", "--reason", "r", "-o", "json"), nobody)
@@ -30,6 +31,7 @@ func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 }
 
 func TestAnExceptionOnAListHasOneWarningThatEndsWithTheCommand(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.loadUsers("campaign", "u-7", "u-8")
 	in.printed("block", "--list", "campaign", "--reason", "r")
@@ -41,6 +43,7 @@ func TestAnExceptionOnAListHasOneWarningThatEndsWithTheCommand(t *testing.T) {
 }
 
 func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	const explain = "andon explain user=u-11"
 	pseudonym := in.pseudonymOf("u-11")

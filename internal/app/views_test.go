@@ -107,6 +107,7 @@ func TestAStopWithTheDefaultFallbackSaysWhatCallersGet(t *testing.T) {
 }
 
 func TestADrainSaysWhereItsCutRequestsAre(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("stop", "sim-large", "--level", "L2", "--reason", "r")
 	in.eventually("the page names the command", func() bool {

@@ -132,6 +132,7 @@ func shellWords(s string) (out []string) {
 // TestIncidentsAreClosedByTheirNextSteps goes from the first report to a closed incident by the
 // printed next steps alone, with at most 12 commands of which none is refused.
 func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
 	t.Run("one step after the other", func(t *testing.T) {
@@ -202,6 +203,7 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 // TestATeamClosesIncidentsByTheirNextSteps walks under the example plan, where lifting takes a
 // commander and an approval. A responder runs each step that names nobody else.
 func TestATeamClosesIncidentsByTheirNextSteps(t *testing.T) {
+	t.Parallel()
 	f := newFleet(t, "gw-1")
 	responder := enrolled(t, f, "oncall-1", "responder")
 	team := map[string]string{"a commander": enrolled(t, f, "lead-1", "commander"), "board-1:": enrolled(t, f, "board-1", "approver")}

@@ -8,6 +8,7 @@ import (
 )
 
 func TestAPlaybookWarnsOfAnUnknownKey(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 	const unknown = `there is no key "k4"`
@@ -29,6 +30,7 @@ func TestAPlaybookWarnsOfAnUnknownKey(t *testing.T) {
 }
 
 func TestARestoreWarnsOfAnUnknownKey(t *testing.T) {
+	t.Parallel()
 	in := install(t)
 	in.printed("block", "key=k4", "--reason", "r")
 	in.says(in.printed("block", "user=k-1", "--reason", "r"), "key=k-1")

@@ -138,6 +138,7 @@ func (s *stopped) recovers(operator string) {
 // TestServeOnAFullDisk simulates a full disk with a limit on file sizes in a child process. The
 // gateway must serve, and the control plane must start once there is space.
 func TestServeOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	s := newStopped(t)
 	child := exec.Command(os.Args[0], "-test.run=^TestServeChild$")
 	child.Env = append(os.Environ(), "ANDON_TEST_CHILD="+strings.Join([]string{s.cfg.Data, s.cfg.Control.Listen, s.cfg.Gateway.Listen, s.cfg.Gateway.Admin, s.cfg.Sim.Listen}, " "))
@@ -181,6 +182,7 @@ func (s *stopped) status() (int, string) {
 // TestTheReasonIsGivenOverTLS checks that operators who expect TLS learn why the control plane does
 // not start.
 func TestTheReasonIsGivenOverTLS(t *testing.T) {
+	t.Parallel()
 	s := newStopped(t)
 	s.cfg.Control.TLS.Mode = "auto"
 	if err := os.WriteFile(s.cfg.Layout().Ledger(), []byte(strings.Repeat("no ledger", 1000)), 0o600); err != nil {
@@ -250,6 +252,7 @@ func TestServeChild(t *testing.T) {
 // TestServeWithoutAControlPlane checks that the gateway serves whatever else keeps the control
 // plane from starting.
 func TestServeWithoutAControlPlane(t *testing.T) {
+	t.Parallel()
 	for name, breakIt := range map[string]func(t *testing.T, cfg *config.Config) (why string, mend func()){
 		"a damaged ledger": func(t *testing.T, cfg *config.Config) (string, func()) {
 			name := cfg.Layout().Ledger()
@@ -310,6 +313,7 @@ func TestServeWithoutAControlPlane(t *testing.T) {
 // TestAFirstStartThatFailsIsAnError checks that a new installation, which has no order to
 // enforce, ends with an error.
 func TestAFirstStartThatFailsIsAnError(t *testing.T) {
+	t.Parallel()
 	cfg := local(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -328,6 +332,7 @@ func TestAFirstStartThatFailsIsAnError(t *testing.T) {
 
 // Gateways count hits from their start, and nobody should report that as a correction's total.
 func TestHitsAfterARestartAreCalledPartial(t *testing.T) {
+	t.Parallel()
 	s := newStopped(t)
 	a, err := New(s.cfg, Control|Gateway|Sim, nil)
 	if err != nil {

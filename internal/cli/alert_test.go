@@ -8,6 +8,7 @@ import (
 )
 
 func TestAlerts(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /alerts", 200, `{"alerts":[
 		{"name":"pager","host":"https://hooks.example.com","events":["pull","glass"],"state":"ready","waiting":0,"last_delivered":{"entry":12,"type":"alert.pull","at":"2026-11-20T11:50:00Z"}},
 		{"name":"chat","host":"https://chat.example.com","events":["pull"],"state":"failing","waiting":64,"more":true,"failing_since":"2026-11-20T11:00:00Z","next_try_at":"2026-11-20T12:00:30Z","error":"it answered 503"}]}`).
@@ -40,6 +41,7 @@ const onCallNow = `{"at":"2026-11-20T12:00:00Z","plan_version":2,
 	"people":[{"name":"bea","roster":"safety","now":true,"trouble":"has no account"},{"name":"eve","roster":"leads","now":false,"trouble":"has no account"}]}`
 
 func TestOnCall(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /on-call", 200, onCallNow)
 	f.run(t, "on-call").want(t, 0, "safety  responder  ann, bea  Fri 18:00 UTC (in 6 h 0 min)   cal", "leads   approver   NO ONE",
 		"GAP  nobody who may agree to loosen (approver) is on call NOW, until Sat 00:00 UTC", "GAP  nobody of team safety is on call from Wed 2026-11-25 03:00",
@@ -49,6 +51,7 @@ func TestOnCall(t *testing.T) {
 }
 
 func TestStatusSaysWhatWaits(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).
 		on("GET /points", 200, `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"error":"another root\u001b[31m"},
 			{"name":"gw-2","state":"synced","revision":7,"credential":"own","credential_expires_at":"2026-11-21T12:00:00Z"},{"name":"gw-3","state":"synced","revision":7,"credential":"own","credential_expires_at":"2027-11-21T12:00:00Z"}]}`).
@@ -114,6 +117,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 // TestStatusWhereNothingWaits checks that status adds no line if nothing waits, except for what the
 // operator may not read.
 func TestStatusWhereNothingWaits(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /approvals", 403, `{"status":403,"code":"forbidden","title":"no"}`)
 	r := f.run(t, "status")
 	if hidden, rest, _ := strings.Cut(r.out, "\n\n"); !strings.HasSuffix(hidden, "may not read them: approvals") || !strings.HasPrefix(rest, "revision 0, no gateway is connected\n") {
@@ -125,6 +129,7 @@ func TestStatusWhereNothingWaits(t *testing.T) {
 // TestStatusBeginsWithHeldCalls checks that requests waiting for a person come first, since they are
 // refused within minutes. Only the alarm that the ledger shows two histories comes before them.
 func TestStatusBeginsWithHeldCalls(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /whoami", 200, `{"id":"op-1","name":"ann","roles":["administrator"]}`).
 		on("GET /ledger/witnesses", 200, `{"forks":[{"says":"two histories","said_by":["gw-1"]}]}`).
@@ -150,6 +155,7 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 }
 
 func TestStatusBoundsWhatItLists(t *testing.T) {
+	t.Parallel()
 	var acts []string
 	for _, id := range []string{"a-1", "a-2", "a-3", "a-4", "a-5", "a-6", "a-7", "a-8"} {
 		acts = append(acts, `{"id":"`+id+`","says":"x","state":"open","until":"2026-11-20T12:10:00Z","takes":{"approvals":1}}`)

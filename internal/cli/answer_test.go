@@ -13,6 +13,7 @@ import (
 
 // TestListsAreReadToTheirEnd checks that all pages are read, and that JSON output is unchanged.
 func TestListsAreReadToTheirEnd(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /tokens", 200, `{"tokens":[{"id":"at-1","name":"pager","operator":"op-1","last_used_at":"2026-11-20T12:00:00Z","newer":1}],"next":"at-1"}`).
 		on("GET /tokens", 200, `{"tokens":[{"id":"at-2","name":"probe","operator":"op-2","last_used_at":"2026-11-20T09:00:00Z"},{"id":"at-3","name":"new"}]}`).
 		on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea"}]}`)
@@ -28,6 +29,7 @@ func TestListsAreReadToTheirEnd(t *testing.T) {
 
 // TestPeopleAreNamed checks that output shows names of operators instead of ids.
 func TestPeopleAreNamed(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-5","name":"eve"}]}`).
 		on("GET /evidence/e-1", 200, `{"id":"e-1","state":"skipped","by":"op-5","reason":"r"}`).
 		on("GET /plan", 200, `{"version":2,"org":"acme","applied_by":"op-5","in_force":true,"reason":"r","plan":{}}`).
@@ -50,6 +52,7 @@ func TestPeopleAreNamed(t *testing.T) {
 
 // TestEmptyArgumentsAreUsage checks that an empty argument is an error before any request is sent.
 func TestEmptyArgumentsAreUsage(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	for _, args := range [][]string{{"approve", "", "--reason", "r"}, {"runs", "show", " "}, {"incident", "note", "i-1", "\t"}, {"keys", "revoke", ""}, {"corrections", ""}, {"custody", "show", ""}, {"lift", "c-1", "", "--reason", "r"}} {
 		f.run(t, args...).want(t, 2, "an argument is empty")
@@ -61,6 +64,7 @@ func TestEmptyArgumentsAreUsage(t *testing.T) {
 
 // TestUnknownCommandsAreUsage checks every command that has subcommands.
 func TestUnknownCommandsAreUsage(t *testing.T) {
+	t.Parallel()
 	f, groups := newFake(t), 0
 	var walk func(cmd *cobra.Command)
 	walk = func(cmd *cobra.Command) {
@@ -89,6 +93,7 @@ func TestUnknownCommandsAreUsage(t *testing.T) {
 }
 
 func TestIncidentHelpAndModels(t *testing.T) {
+	t.Parallel()
 	r := newFake(t).run(t, "incident", "time", "--help")
 	for _, name := range incident.TimeNames {
 		if !strings.Contains(r.out, name) {
@@ -104,6 +109,7 @@ func TestIncidentHelpAndModels(t *testing.T) {
 
 // TestAForkIsSaidFirst checks that ledger witnesses begins with the alarm, and that status shows it.
 func TestAForkIsSaidFirst(t *testing.T) {
+	t.Parallel()
 	const fork = `{"says":"the ledger forks","detail":"gw-1 and gw-2 were shown two records of 9 entries","proven":true,"entry":9,"at":"2026-11-20T11:00:00Z","said_by":["gw-1"],
 		"sides":[{"gateway":"gw-1","key":"k1","note":"andon.test\n9\nabc\n"},{"gateway":"gw-2","key":"k2","note":"andon.test\n9\nxyz\n"}]}`
 	f := newFake(t).on("GET /ledger/witnesses", 200, `{"size":9,"witnesses":[{"name":"gw-1","kind":"gateway","size":9}],"forks":[`+fork+`]}`).

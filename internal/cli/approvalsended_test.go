@@ -6,6 +6,7 @@ import (
 )
 
 func TestOnlyOpenRequestsShowADeadline(t *testing.T) {
+	t.Parallel()
 	for state, shown := range map[string]bool{"open": true, "carried": false, "withdrawn": false} {
 		f := newFake(t).on("GET /approvals", 200, `{"approvals":[{"id":"a-1","state":"`+state+`","says":"lift c-1","until":"2026-11-20T12:10:00Z","takes":{"approvals":1}}]}`)
 		r := f.run(t, "approvals", "--all")

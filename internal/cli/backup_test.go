@@ -50,6 +50,7 @@ func installed(t *testing.T) string {
 }
 
 func TestBackupAndBack(t *testing.T) {
+	t.Parallel()
 	dir, file := installed(t), filepath.Join(t.TempDir(), "b.tar")
 	if code, text := local(t, "backup", file, "--data", dir); code != term.ExitDone {
 		t.Fatal(code, text)
@@ -82,6 +83,7 @@ func TestBackupAndBack(t *testing.T) {
 
 // A damaged backup, or one with a path outside of the folder, restores nothing.
 func TestDamagedBackupsRestoreNothing(t *testing.T) {
+	t.Parallel()
 	dir, file := installed(t), filepath.Join(t.TempDir(), "b.tar")
 	if code, text := local(t, "backup", file, "--data", dir); code != term.ExitDone {
 		t.Fatal(code, text)
@@ -117,6 +119,7 @@ func TestDamagedBackupsRestoreNothing(t *testing.T) {
 
 // An unsuitable target is refused with the reason, and stays unchanged.
 func TestBackupTargets(t *testing.T) {
+	t.Parallel()
 	dir, to := installed(t), t.TempDir()
 	link := filepath.Join(to, "link")
 	if err := os.Symlink(filepath.Join(dir, "lists"), link); err != nil {
@@ -153,6 +156,7 @@ func TestBackupTargets(t *testing.T) {
 
 // The error for a truncated file names the file and has a hint.
 func TestIncompleteFiles(t *testing.T) {
+	t.Parallel()
 	dir, folder := installed(t), t.TempDir()
 	file, export, order := filepath.Join(folder, "b.tar"), filepath.Join(folder, "record.jsonl"), filepath.Join(folder, "order.json")
 	if code, text := local(t, "backup", file, "--data", dir); code != term.ExitDone {

@@ -18,6 +18,7 @@ const blast = `{"coverage":{"basis":"recorded traffic and running requests","poi
  "unknown":["requests that name a user"]}`
 
 func TestPreviewAppliesNothing(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, blast)
 	r := f.run(t, "block", "org=acme", "country=DE", "--preview")
 	r.want(t, 0, "nothing is applied", "coverage\n  recorded traffic and running requests, reported by 2 of 2 connected gateways",
@@ -42,6 +43,7 @@ func TestPreviewAppliesNothing(t *testing.T) {
 }
 
 func TestPreviewHasColoursOnATerminalOnly(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, blast)
 	args := []string{"stop", "sim-large", "--preview", "--server", f.URL, "--token", token}
 	if r := runWith(t, term.Env{Args: args, Terminal: true}); !strings.Contains(r.out, "\x1b[31m█") || strings.Contains(r.out, "\x1b[2J") {
@@ -54,11 +56,13 @@ func TestPreviewHasColoursOnATerminalOnly(t *testing.T) {
 }
 
 func TestPreviewSaysWhatIsNotMeasured(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, `{"coverage":{"basis":"nothing: no gateway answered","points":1,"answered":0,"recorded":0,"lost":0,"records":[],"dimensions":[],"notes":[]},"unknown":["requests","share_of_traffic"]}`)
 	f.run(t, "limit", "--requests", "5/1m", "--all", "--preview").want(t, 0, "nothing: no gateway answered, reported by 0 of 1 connected gateway\n", "  requests         not known\n", "not known\n  requests\n  share of traffic\n")
 }
 
 func TestPreviewAsJSON(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, blast)
 	r := f.run(t, "stop", "sim-large", "--preview", "-o", "json")
 	var got struct {

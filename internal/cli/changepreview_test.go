@@ -10,6 +10,7 @@ import (
 const reachOf = `{"coverage":{"basis":"recorded traffic","points":1,"answered":1,"recorded":200,"lost":0,"records":[],"dimensions":[],"notes":[]},"unknown":[],`
 
 func TestAChangeIsPreviewed(t *testing.T) {
+	t.Parallel()
 	now := `"now":{"share":0.5,"expires_at":"2026-11-20T13:00:00Z","reach":` + reachOf + `"requests":50,"already":7,"users":4,"live_streams":1,"by_org":[{"name":"acme","requests":50,"of":100,"share":0.5}]}}`
 	one := `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"state":"active"}`
 	for _, x := range []struct {

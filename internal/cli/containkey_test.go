@@ -6,6 +6,7 @@ import (
 )
 
 func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
+	t.Parallel()
 	const verdict = `{"state":"effective","at":"2026-11-20T12:00:00Z","gateways":1,"effective":1,"warning":"there is no key k-99"}`
 	const block = `{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},"scope":{"keys":["k-99"]},"verified":` + verdict + `}`
 	f := newFake(t).on("GET /corrections/c-1", 200, block).on("GET /corrections", 200, `{"corrections":[`+block+`]}`).
@@ -20,6 +21,7 @@ func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
 }
 
 func TestAnIncidentShowsItsRunsAndWarnings(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /runs", 200, `{"runs":[`+aRun+`]}`).
 		on("GET /incidents/i-1", 200, `{"id":"i-1","corrections":[{"id":"c-1","state":"active","verified":"effective","warning":"there is no key k-99"}]}`)
 	f.run(t, "incident", "show", "i-1").want(t, 0, "no key k-99", "r-1 leak is running", "ask, stop", "andon runs abort r-1")
@@ -29,6 +31,7 @@ func TestAnIncidentShowsItsRunsAndWarnings(t *testing.T) {
 }
 
 func TestARunSaysWhatNeedsRatification(t *testing.T) {
+	t.Parallel()
 	const run = `{"id":"r-1","state":"running","corrections":[{"id":"c-1","state":"active","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"until":"2026-11-20T13:00:00Z"}}]}`
 	f := newFake(t).on("POST /runs/r-1/confirm", 200, run).on("POST /playbooks/leak/stop-gap", 201, run)
 	f.run(t, "runs", "confirm", "r-1", "block").want(t, 0, "andon ratify c-1")
@@ -36,6 +39,7 @@ func TestARunSaysWhatNeedsRatification(t *testing.T) {
 }
 
 func TestAnIncidentOffersABlockForEachOfItsScopes(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /runs", 200, `{"runs":[]}`).
 		on("GET /incidents/i-1", 200, `{"id":"i-1","status":"open","subject":{"keys":["k-4"],"users":["bob"],"orgs":["acme"]},
 			"scopes":[{"keys":["k-4"]},{"users":["bob"],"orgs":["acme"]}],"corrections":[{"id":"c-1","state":"active","kind":"rate"}]}`)
@@ -43,12 +47,14 @@ func TestAnIncidentOffersABlockForEachOfItsScopes(t *testing.T) {
 }
 
 func TestATableSaysThatAKeyIsOfAnotherOrg(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /probes", 200, `{}`).on("GET /corrections", 200, `{"corrections":[{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},
 		"scope":{"keys":["k-4"],"orgs":["acme"]},"verified":{"state":"effective","warning":"key k-4 belongs to org globex"}}]}`)
 	f.run(t, "corrections").want(t, 0, "KEY OF ANOTHER ORG")
 }
 
 func TestAContainmentThatStaysShowsItsDeadline(t *testing.T) {
+	t.Parallel()
 	const block = `{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},"scope":{"keys":["k-1"]},"decide_by":"2036-11-20T14:00:00Z","expires_at":"2036-11-21T14:00:00Z"}`
 	f := newFake(t).on("GET /corrections/c-1", 200, block).on("GET /corrections", 200, `{"corrections":[`+block+`]}`).on("GET /probes", 200, `{}`)
 	f.run(t, "corrections").want(t, 0, "when decided")

@@ -17,6 +17,7 @@ func accepted(t *testing.T) *fake {
 }
 
 func TestVerbsSendWhatTheySay(t *testing.T) {
+	t.Parallel()
 	type m = map[string]any
 	type l = []any
 	for _, tc := range []struct {
@@ -101,6 +102,7 @@ func TestVerbsSendWhatTheySay(t *testing.T) {
 }
 
 func TestWrongUsageSaysWhatToAdd(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		args []string
 		want string
@@ -168,12 +170,14 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 }
 
 func TestActionPrintsEffectAndUndo(t *testing.T) {
+	t.Parallel()
 	accepted(t).run(t, "stop", "sim-large", "--reason", "r").want(t, 0,
 		"c-1  active  stop L3: model sim-large", "revision 7", "gw-1  synced, cut 2 running requests",
 		"in effect on every connected gateway after 3.2 ms", `undo: andon lift c-1`)
 }
 
 func TestWaitsUntilEveryPointEnforces(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active"}`).
 		on("GET /corrections/c-1", 200, effectOf("sent", "")).
 		on("GET /corrections/c-1", 200, effectOf("sent", "")).
@@ -185,6 +189,7 @@ func TestWaitsUntilEveryPointEnforces(t *testing.T) {
 }
 
 func TestPendingIsExitFourAndNamesThePoint(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active"}`).
 		on("GET /corrections/c-1", 200, effectOf("sent", ""))
 	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms").want(t, 4, "not yet everywhere", "gw-1 (sent)", "undo: andon lift c-1")
@@ -209,6 +214,7 @@ func TestPendingIsExitFourAndNamesThePoint(t *testing.T) {
 }
 
 func TestRefusalsKeepTheirMeaning(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		status int
 		body   string
@@ -235,6 +241,7 @@ func TestRefusalsKeepTheirMeaning(t *testing.T) {
 // TestWhatWasAcceptedIsNotRefused checks that an error after a command was accepted does not look like
 // a refusal.
 func TestWhatWasAcceptedIsNotRefused(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":2,"state":"active"}`).on("GET /corrections/c-1", 403, `{"detail":"correction.read is outside the scopes of the token","status":403,"code":"forbidden"}`)
 	f.run(t, "stop", "x", "--reason", "r").want(t, 4, "c-1  accepted", "c-1 was accepted...unknown where", "undo: andon lift c-1")
 	r := f.run(t, "stop", "x", "--reason", "r", "-o", "json")
@@ -245,6 +252,7 @@ func TestWhatWasAcceptedIsNotRefused(t *testing.T) {
 }
 
 func TestAsksBeforeAStopOnATerminal(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		args   []string
 		answer string
@@ -279,6 +287,7 @@ func TestAsksBeforeAStopOnATerminal(t *testing.T) {
 }
 
 func TestLiftAndExtend(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).
 		on("POST /corrections/c-1/lift", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
 		on("POST /corrections/c-1/extend", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
@@ -314,6 +323,7 @@ func TestLiftAndExtend(t *testing.T) {
 
 // Hints show what the user probably meant; valid arguments are accepted in any order.
 func TestHintsSayWhatWasMeant(t *testing.T) {
+	t.Parallel()
 	f := accepted(t)
 	f.run(t, "pin", "sim-large", "previous", "org=acme", "--reason", "r").want(t, 0)
 	f.run(t, "pin", "model=sim-large", "previous", "--reason", "r").want(t, 0)
@@ -332,6 +342,7 @@ func TestHintsSayWhatWasMeant(t *testing.T) {
 
 // A rate is sent as the control plane of any release reads it.
 func TestRatesInTheWordsOfPeople(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{"100/hour": "1h", "1000/day": "1d", "10/min": "1m", "10/s": "1s", "5/week": "7d", "10/1m": "1m"} {
 		f := accepted(t)
 		f.run(t, "limit", "--all", "--requests", text, "--for", "1day", "--reason", "r").want(t, 0)

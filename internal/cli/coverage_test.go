@@ -10,6 +10,7 @@ import (
 
 // Output that depends on the identity of callers shows for how much of the traffic it is known.
 func TestACommandSaysHowMuchOfTheTrafficIsKnown(t *testing.T) {
+	t.Parallel()
 	const cover = `{"live_streams":2,"unknown":[],"coverage":{"basis":"recorded traffic and running requests","points":2,"answered":1,"recorded":1200,"lost":0,"records":[],"notes":[],
 		"dimensions":[{"dimension":"countries","unknown":756,"share":0.63,"rule":"refused"},{"dimension":"use_cases","unknown":0,"share":0,"rule":"excluded"}]}}`
 	const want = "coverage: 1,200 recorded requests, countries unknown for 63.0 % (refused...), use cases known for all; 1 connected gateway...not answer"

@@ -33,6 +33,7 @@ const (
 )
 
 func TestADecisionAtThreeInTheMorning(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /decisions/d-1", 200, openD1)
 	r := f.run(t, "decide", "show", "d-1")
 	r.want(t, 0, "d-1  OPEN  does the stop stay", "incident   i-3, TLP:RED, need to know", "clock      in 20 min (2026-11-20T12:20:00Z); then the default applies: do nothing", "missing    since when", "waiting    three orgs",
@@ -59,6 +60,7 @@ func TestADecisionAtThreeInTheMorning(t *testing.T) {
 // TestWhatComesFromElsewhereSteersNothing checks that texts of other users cannot manipulate the
 // terminal.
 func TestWhatComesFromElsewhereSteersNothing(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /decisions/d-1", 200, strings.Replace(strings.Replace(openD1, `"it leaks"`, `"\u001b[2Jgone\u202e `+strings.Repeat("w", 500)+`"`, 1), `"limit"`, `"li\u0007mit"`, 1))
 	r := f.run(t, "decide", "show", "d-1")
 	if r.code != 0 || strings.ContainsAny(r.out, "\x1b\a\u202e") {
@@ -72,6 +74,7 @@ func TestWhatComesFromElsewhereSteersNothing(t *testing.T) {
 }
 
 func TestDecisionVerbsSendWhatIsMeant(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "options.json")
 	must := func(err error) {
 		t.Helper()
@@ -124,6 +127,7 @@ func TestDecisionVerbsSendWhatIsMeant(t *testing.T) {
 }
 
 func TestDecisionVerbsThatAreNotUnderstood(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /decisions/d-1/decide", 409, `{"title":"A step before this one is missing","status":409,"code":"out_of_order","detail":"d-1 was decided by op-2"}`).
 		on("POST /decisions/d-2/decide", 202, `{"approval":{"id":"a-1","act":"decide","do":"decide","says":"decide d-2: lift it","reason":"r","asked_by":"op-1","asked_at":"2026-11-20T12:00:00Z","until":"2026-11-20T13:00:00Z","state":"open","takes":{"rules":["loosen"],"roles":["commander"],"approvals":2,"approvers":["approver"],"within":"1h","then":"lapse"},"answers":[],"counted":0,"can_answer":["ap1"]}}`)
 	for _, tc := range []struct {
@@ -152,6 +156,7 @@ func TestDecisionVerbsThatAreNotUnderstood(t *testing.T) {
 }
 
 func TestTheListOfDecisions(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /decisions", 200, `{"decisions":[{"id":"d-2","incident":"i-3","question":"`+strings.Repeat("long ", 30)+`","state":"open","opened_at":"2026-11-20T11:50:00Z","opened_by":"op-1","deadline":"2026-11-20T11:20:00Z","overdue":true,"options":3,"default":"stop"},
 		{"id":"d-1","question":"q","state":"defaulted","opened_at":"2026-11-20T11:50:00Z","opened_by":"op-1","deadline":"2026-11-20T11:20:00Z","options":3,"default":"limit","chosen":"limit","by":"control","at":"2026-11-20T11:20:01Z"}],
 		"choices":[{"id":"r-1.4","run":"r-1","step":"ask","question":"go on?","options":["yes","no"],"default":"no","due":"2026-11-20T12:10:00Z"},{"id":"r-2","run":"r-2","question":"what follows the stop-gap of p","options":["extend","lapse"],"due":"2026-11-20T11:10:00Z","late":true}]}`)
@@ -172,6 +177,7 @@ func TestTheListOfDecisions(t *testing.T) {
 // TestWhatARunAsks checks that a decision of a run shows the steps after each option, and can be made
 // by its id.
 func TestWhatARunAsks(t *testing.T) {
+	t.Parallel()
 	open := `{"id":"r-1.4","run":"r-1","step":"ask","question":"contained?","state":"open","opened_at":"2026-11-20T11:50:00Z","opened_by":"op-1","deadline":"2026-11-20T12:10:00Z","default":2,
 		"options":[{"n":1,"title":"yes","seen":{}},{"n":2,"title":"no","seen":{},"then":["stop L3: model sim-large\u001b[2J"]}],"criteria":[],"dissents":[]}`
 	made := strings.Replace(open, `"state":"open"`, `"state":"decided","decided":{"option":2,"by":"op-1","at":"2026-11-20T11:59:00Z","rationale":"still going"}`, 1)
@@ -191,6 +197,7 @@ func TestWhatARunAsks(t *testing.T) {
 }
 
 func TestASettledDecisionLeavesOutWhatIsInForceToday(t *testing.T) {
+	t.Parallel()
 	later := strings.Replace(madeD1, `"outcomes"`, `"now":[{"id":"c-77","says":"block: org acme","state":"active"}],"outcomes"`, 1)
 	r := newFake(t).on("GET /decisions/d-1", 200, later).run(t, "decide", "show", "d-1")
 	if r.want(t, 0, "15 the most"); strings.Contains(r.out, "c-77") || strings.Contains(r.out, "nothing on this matter") {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestAnOptionIsChosenByItsTitle(t *testing.T) {
+	t.Parallel()
 	var d api.DecisionRecord
 	if err := json.Unmarshal([]byte(openD1), &d); err != nil {
 		t.Fatal(err)

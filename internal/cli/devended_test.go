@@ -10,6 +10,7 @@ import (
 )
 
 func TestAfterDevHasEndedTheHintStartsIt(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if err := os.WriteFile(config.LayoutOf(dir).Dev(), []byte(`{"control":"http://127.0.0.1:1","operator_token":"op_1"}`), 0o600); err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 )
 
 func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	key, file := filepath.Join(dir, "e.key"), filepath.Join(dir, "order.json")
 	run := func(args ...string) result { return runWith(t, term.Env{Args: append([]string{"emergency"}, args...)}) }
@@ -102,6 +103,7 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 }
 
 func TestEmergencySendReachesEveryGatewayThatAnswers(t *testing.T) {
+	t.Parallel()
 	const signed = `{"payloadType":"application/vnd.andon.emergency+json","payload":"","signatures":[]}` + "\n"
 	var got atomic.Int64
 	serve := func(status int, body string) string {
@@ -192,6 +194,7 @@ func laterMembersOf(t *testing.T, signed []byte) (later []string) {
 
 // Nothing adapts an emergency order on its way: a later member is left out or refused when it is signed.
 func TestEmergencyOrdersHaveOnlyReleasedMembers(t *testing.T) {
+	t.Parallel()
 	key := filepath.Join(t.TempDir(), "e.key")
 	signer, err := order.LoadOrCreate(key)
 	if err != nil {

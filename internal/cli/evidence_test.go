@@ -53,6 +53,7 @@ func sealedIn(t *testing.T, content string) (dir, proof string) {
 }
 
 func TestEvidenceGetAndVerify(t *testing.T) {
+	t.Parallel()
 	const content = `{"format":"andon.evidence/1"}`
 	dir, proof := sealedIn(t, content)
 	out := filepath.Join(t.TempDir(), "e-1.json")
@@ -97,6 +98,7 @@ func TestEvidenceGetAndVerify(t *testing.T) {
 }
 
 func TestEvidencePrint(t *testing.T) {
+	t.Parallel()
 	const one = `{"id":"e-1","state":"sealed","incident":"i-1","models":["m"],"corrections":["c-1"],"before_revision":4,"reason":"before c-1","by":"op-1","at":"2030-01-01T00:00:00Z","sha256":"ab","size":9,"points_asked":2,"points_answered":1,"missing":[{"point":"gw-2","what":"everything","why":"it did not answer"}],"entry":7,"stored":"lost"}`
 	f := newFake(t).on("GET /evidence/e-1", 200, one).on("GET /evidence", 200, `{"evidence":[`+one+`]}`).on("POST /evidence", 201, one)
 	f.run(t, "evidence", "show", "e-1").want(t, 0, "before revision 4 (c-1)", "1 of 2 gateways", "gw-2: everything: it did not answer", "MISSING OR CHANGED")

@@ -17,6 +17,7 @@ import (
 
 // TestTheFirstPage checks that every example of the first page is a valid command.
 func TestTheFirstPage(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	r := f.run(t)
 	r.want(t, 0, "andon stop sim-large", "andon help --all")
@@ -59,6 +60,7 @@ func TestTheFirstPage(t *testing.T) {
 
 // TestEveryCommandHasAnExample checks commands that take arguments, and that no example is left over.
 func TestEveryCommandHasAnExample(t *testing.T) {
+	t.Parallel()
 	var walk func(cmd *cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		for _, below := range cmd.Commands() {
@@ -79,6 +81,7 @@ func TestEveryCommandHasAnExample(t *testing.T) {
 }
 
 func TestASuggestionMeansTheSame(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	for name, want := range map[string]string{
 		"allow": "andon lift\n", "enable": "andon lift\n", "revert": "andon lift\n", "unblock": "andon lift\n", "unstop": "andon lift\n", "undo": "andon lift\n",
@@ -97,6 +100,7 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 }
 
 func TestAConfigurationAloneMeansServe(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "x.yaml")
 	if err := os.WriteFile(file, []byte(setup.Packaged().String()), 0o600); err != nil {
 		t.Fatal(err)
@@ -113,6 +117,7 @@ func TestAConfigurationAloneMeansServe(t *testing.T) {
 
 // TestEveryNounLists checks ls for each command that is named after what it shows.
 func TestEveryNounLists(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	r.stop()
 	r.full = true
@@ -133,6 +138,7 @@ func TestEveryNounLists(t *testing.T) {
 }
 
 func TestLoginByName(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	runWith(t, term.Env{Args: []string{"login", "anna", "--server", f.URL}, Stdin: strings.NewReader("secret\n")})
 	if sent := f.sent("POST /session"); len(sent) != 1 || sent[0].body["name"] != "anna" {
@@ -142,6 +148,7 @@ func TestLoginByName(t *testing.T) {
 
 // TestEveryListTakesAnID checks ls, show and a bare id, with and without such subcommands.
 func TestEveryListTakesAnID(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).
 		on("GET /keys", 200, `{"keys":[{"id":"k-1","org":"acme"},{"id":"k-2","org":"globex"}]}`).
 		on("GET /models", 200, `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`).

@@ -16,6 +16,7 @@ import (
 )
 
 func TestAnUnknownCANamesTheFileOfPackages(t *testing.T) {
+	t.Parallel()
 	s := httptest.NewUnstartedServer(http.NotFoundHandler())
 	s.Config.ErrorLog = log.New(io.Discard, "", 0)
 	s.StartTLS()
@@ -24,6 +25,7 @@ func TestAnUnknownCANamesTheFileOfPackages(t *testing.T) {
 }
 
 func TestPermissionDeniedInTheDataFolderNamesTheFix(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	for file, want := range map[string]bool{filepath.Join(data, "ledger.key"): true, data + ".erasures": true, data + "base": false} {
 		dev := func(context.Context, *config.Config, io.Writer) error {
@@ -37,6 +39,7 @@ func TestPermissionDeniedInTheDataFolderNamesTheFix(t *testing.T) {
 }
 
 func TestSmallSizesAreNotZero(t *testing.T) {
+	t.Parallel()
 	for n, want := range map[int64]string{1: "1 kB", 42_000: "42 kB", 1_500_000: "1.5 MB"} {
 		if got := term.Size(n); got != want {
 			t.Errorf("%d: %s", n, got)
@@ -45,6 +48,7 @@ func TestSmallSizesAreNotZero(t *testing.T) {
 }
 
 func TestLedgerCommandsDoNotSuggestEmergencyOrders(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	f.Close()
 	r := f.run(t, "--server", f.URL, "ledger", "verify")
@@ -55,6 +59,7 @@ func TestLedgerCommandsDoNotSuggestEmergencyOrders(t *testing.T) {
 }
 
 func TestIDsInFlagsAreReadInAnyCase(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	f.run(t, "requests", "--correction", "C-1")
 	if sent := f.sent("GET /requests"); len(sent) != 1 || sent[0].query.Get("correction") != "c-1" {
@@ -63,11 +68,13 @@ func TestIDsInFlagsAreReadInAnyCase(t *testing.T) {
 }
 
 func TestABareNounIsRefusedLikeItsList(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /keys", 403, `{"status":403,"code":"forbidden","detail":"needs another role"}`)
 	f.run(t, "keys").want(t, 3, "needs another role")
 }
 
 func TestPlanDiffSaysThatTriggersOnlyPropose(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /plan", 200, strings.Replace(version(t, nil), `"version":3`, `"version":3,"proposes_only":true`, 1))
 	r := f.run(t, "plan", "diff", exampleFolder(t, "company"))
 	if r.want(t, 0, "earlier release", "only propose"); strings.Contains(r.out, "no changes") {
@@ -76,6 +83,7 @@ func TestPlanDiffSaysThatTriggersOnlyPropose(t *testing.T) {
 }
 
 func TestSlipsOfNewUsersGetAFittingHint(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	f.run(t, "start", "sim-large").want(t, 2, "andon lift")
 	f.run(t, "block", "org=acme", "--reason", "first", "test").want(t, 2, "--reason", "in quotes")

@@ -18,6 +18,7 @@ const incident7 = `{"id":"i-7","title":"wrong doses","kind":"incident","entry":"
 	"corrections":[{"id":"c-5","kind":"stop","says":"stop L3 of model sim-large","state":"active"}],"decisions":0,"cases":["t-2"],"signals":3,"merged":[],"splits":[],"entries":12,"next":["investigating","contained"],"next_step":"andon incident status i-7 contained","missing":["task k-1 of i-7 done"]}`
 
 func TestIncidentAtThreeInTheMorning(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /incidents/i-7", 200, incident7)
 	r := f.run(t, "incident", "show", "i-7")
 	r.want(t, 0, "i-7  INVESTIGATING  SEV-1  wrong doses\n", "clock          72 min since the first signal (2026-11-20T10:48:00Z)", "in force       c-5 stop L3 of model sim-large", "led by         op-1, op-2 scribe",
@@ -35,6 +36,7 @@ func TestIncidentAtThreeInTheMorning(t *testing.T) {
 
 // TestIncidentVerbsSendWhatIsMeant checks the request body and the output of each command.
 func TestIncidentVerbsSendWhatIsMeant(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		args []string
 		line string
@@ -81,6 +83,7 @@ func TestIncidentVerbsSendWhatIsMeant(t *testing.T) {
 }
 
 func TestIncidentVerbsThatAreNotUnderstood(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for _, tc := range []struct {
 		args []string
@@ -111,6 +114,7 @@ func TestIncidentVerbsThatAreNotUnderstood(t *testing.T) {
 }
 
 func TestFilesOfIncidents(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	name := filepath.Join(dir, "log.txt")
 	if err := os.WriteFile(name, []byte("plain"), 0o600); err != nil {
@@ -133,6 +137,7 @@ func TestFilesOfIncidents(t *testing.T) {
 }
 
 func TestSignalsAndCases(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).
 		on("POST /signals", 201, `{"id":"s-1","case":"t-1","title":"odd","count":1,"repeated":false,"next_step":"andon incident open odd --case t-1"}`).
 		on("GET /signals", 200, `{"total":9,"after":"s-1","signals":[{"id":"s-1","case":"t-1","type":"t","source":"m","title":"odd","count":3,"last_at":"2026-11-20T11:00:00Z"}]}`).

@@ -39,6 +39,7 @@ func threeEntries(t *testing.T) string {
 }
 
 func TestLedgerVerifyProveExport(t *testing.T) {
+	t.Parallel()
 	dir := threeEntries(t)
 	run := func(args ...string) result { return runWith(t, term.Env{Args: append([]string{"ledger"}, args...)}) }
 	run("verify", "--data", dir).want(t, 0, "sound: 3 entries, signed by andon.test")

@@ -8,6 +8,7 @@ import (
 // TestLiftSaysWhich lifts by who made a correction and by whom it reaches, and takes no one
 // else's along.
 func TestLiftSaysWhich(t *testing.T) {
+	t.Parallel()
 	inForce := `{"corrections":[
 		{"id":"c-1","kind":"access","params":{"mode":"block"},"scope":{"users":["mallory"]},"state":"active","created_by":"op-1","reason":"a test","effect":{"points":[]}},
 		{"id":"c-2","kind":"access","params":{"mode":"block"},"scope":{"users":["mallory","u-2"]},"state":"active","created_by":"op-2","reason":"spam","effect":{"points":[]}},
@@ -53,6 +54,7 @@ func TestLiftSaysWhich(t *testing.T) {
 }
 
 func TestAValueWithoutItsNameGetsTheLikeliestCondition(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[{"id":"c-3","kind":"stop","scope":{"models":["sim-large"]}}]}`).
 		on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","status":404,"detail":"there is no correction"}`)
 	f.run(t, "block", "k-4", "--reason", "r").want(t, 2, "try: key=k-4")
@@ -62,6 +64,7 @@ func TestAValueWithoutItsNameGetsTheLikeliestCondition(t *testing.T) {
 }
 
 func TestABlockSaysWhatIsProvisionalAndAllThatItsUndoTakes(t *testing.T) {
+	t.Parallel()
 	v := strings.Replace(effectOf("synced", "2026-11-20T12:00:01Z"), "{", `{"lifted_by":["commander"],"lift_approvals":1,
 		"ratification":{"state":"pending","approvals":1,"approvers":["approver"],"by":[],"until":"2026-11-20T13:00:00Z","then":"stay","provisional":true},`, 1)
 	f := newFake(t).on("POST /corrections", 201, v).on("GET /corrections/c-1", 200, v)
@@ -69,11 +72,13 @@ func TestABlockSaysWhatIsProvisionalAndAllThatItsUndoTakes(t *testing.T) {
 }
 
 func TestAppealsSayWhoIsStillRestricted(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /appeals", 200, `{"appeals":[{"id":"ap-1","status":"overturned","corrections":["c-1"],"remedies":[{"do":"lift"}]}]}`)
 	f.run(t, "appeals", "ls").want(t, 0, "overturned, still restricted")
 }
 
 func TestALiftOfAListedUserSaysWhatToDo(t *testing.T) {
+	t.Parallel()
 	for entry, want := range map[string]string{`"listed":true`: "list remove banned u-11 --stay-off", `"note":"by pseudonym"`: "explain user=u-11"} {
 		f := newFake(t).on("GET /whoami", 200, `{"id":"op-1"}`).on("GET /corrections", 200, `{"corrections":[{"id":"c-1","kind":"access","scope":{"lists":["banned"]}}]}`).
 			on("GET /lists/banned", 200, `{"dimension":"users"}`).on("POST /lists/banned/has", 200, `{"entries":[{"entry":"u-11",`+entry+`}]}`)
@@ -82,6 +87,7 @@ func TestALiftOfAListedUserSaysWhatToDo(t *testing.T) {
 }
 
 func TestLiftFindsAUserAsGatewaysDo(t *testing.T) {
+	t.Parallel()
 	block := func(id, scope string) string {
 		return `{"id":"` + id + `","kind":"access","params":{"mode":"block"},"scope":` + scope + `,"state":"active","created_by":"op-1"}`
 	}
@@ -118,6 +124,7 @@ func TestLiftFindsAUserAsGatewaysDo(t *testing.T) {
 }
 
 func TestHintsAboutUsersCanBeRun(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /corrections/user=bob", 404, `{"code":"not_found","status":404,"detail":"there is no correction"}`).on("GET /explain", 200, `{}`)
 	f.run(t, "corrections", "user=bob").want(t, 1, "explain user=bob says")
 	f.run(t, "explain", "user=Müller, Hans").want(t, 0, "one name")

@@ -31,6 +31,7 @@ func listFile(t *testing.T) string {
 }
 
 func TestListLoadWaitsForEveryGateway(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("PUT /lists/banned", 201, listAnswer(gwLoading+","+gwStale)).
 		on("GET /lists/banned", 200, listAnswer(gwLoading+","+gwStale)).on("GET /lists/banned", 200, listAnswer(gwHeld+","+gwStale))
 	f.run(t, "list", "load", "banned", listFile(t), "--dimension", "users", "--reason", "report").
@@ -45,6 +46,7 @@ func TestListLoadWaitsForEveryGateway(t *testing.T) {
 }
 
 func TestListLoadThatIsNotHeldInTime(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("PUT /lists/banned", 200, listAnswer(gwOld)).on("GET /lists/banned", 200, listAnswer(gwOld))
 	args := []string{"list", "load", "banned", listFile(t), "--reason", "report", "--wait"}
 	f.run(t, append(args, "50ms")...).want(t, 4, "gw-1  still uses the version before, 40 % fetched: no answer", "not yet everywhere after 50 ms")
@@ -57,6 +59,7 @@ func TestListLoadThatIsNotHeldInTime(t *testing.T) {
 }
 
 func TestListErrors(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("PUT /lists/banned", 422, `{"status":422,"code":"invalid_field","field":"body","detail":"line 3: it is not valid UTF-8"}`).
 		on("DELETE /lists/banned", 409, `{"status":409,"code":"list_in_use","detail":"1 corrections name banned (c-1); lift them first"}`)
 	f.run(t, "list", "load", "banned", listFile(t), "--reason", "r").want(t, 2, "line 3")
@@ -73,6 +76,7 @@ func TestListErrors(t *testing.T) {
 }
 
 func TestListLoadSaysWhatItTookAndChanged(t *testing.T) {
+	t.Parallel()
 	loaded := strings.Replace(listAnswer(gwHeld), `"points"`, `"load":{"added":5,"removed":998,"column":"user_id","first":"u-1","last":"u-7"},"warnings":[{"code":"list_back","detail":"u-2 is back"}],"points"`, 1)
 	shrinks := `{"status":409,"code":"list_shrinks","detail":"banned has 1000 entries, and the new text lacks 998 of them","hint":"andon list load --yes"}`
 	f := newFake(t).on("PUT /lists/banned", 409, shrinks).on("PUT /lists/banned", 200, loaded).on("GET /lists/banned", 200, listAnswer(gwHeld))
@@ -87,6 +91,7 @@ func TestListLoadSaysWhatItTookAndChanged(t *testing.T) {
 }
 
 func TestListHas(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /lists/banned/has", 200, `{"name":"banned","entries":[{"entry":"u-5","listed":true}]}`).
 		on("POST /lists/banned/has", 200, `{"name":"banned","entries":[{"entry":"u-5","listed":true},{"entry":"u-6","listed":false}]}`)
 	f.run(t, "list", "has", "banned", "u-5").want(t, 0, "u-5  is on banned")
@@ -95,6 +100,7 @@ func TestListHas(t *testing.T) {
 }
 
 func TestListShowAndEdit(t *testing.T) {
+	t.Parallel()
 	added := strings.Replace(listAnswer(gwHeld), `"action":"loaded"`, `"action":"added","changed":1`, 1)
 	f := newFake(t).on("GET /lists", 200, `{"revision":7,"lists":[`+listAnswer(gwHeld+","+gwStale)+`]}`).on("GET /lists/banned", 200, listAnswer(gwOld)).
 		on("POST /lists/banned/add", 200, added).on("POST /lists/banned/remove", 200, strings.Replace(added, "added", "removed", 1)).on("DELETE /lists/banned", 204, "")
@@ -117,6 +123,7 @@ func TestListShowAndEdit(t *testing.T) {
 }
 
 func TestCorrectionsReachLists(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
 	f.run(t, "block", "--list", "banned", "--except-list", "clinics", "--reason", "r").want(t, 0, "block", "banned", "clinics")
 	f.run(t, "block", "list=banned", "--except", "list=clinics", "--reason", "r").want(t, 0, "banned", "clinics")
@@ -129,6 +136,7 @@ func TestCorrectionsReachLists(t *testing.T) {
 }
 
 func TestListEditWarnsOfAFileName(t *testing.T) {
+	t.Parallel()
 	for _, verb := range []string{"add", "remove"} {
 		f := newFake(t).on("POST /lists/banned/"+verb, 200, listAnswer(gwHeld))
 		for entry, warns := range map[string]bool{listFile(t): true, "u-1": false, t.TempDir(): false} {

@@ -3,6 +3,7 @@ package cli
 import "testing"
 
 func TestLog(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /log", 200, `{"entries":[{"seq":7,"at":"2026-11-20T11:00:00Z","type":"correction.lifted","actor":"op-1","name":"ann","text":"c-1 lifted (over)"},
 		{"seq":6,"at":"2026-11-20T10:00:00Z","type":"incident.note","actor":"op-2"}],"next":"6"}`)
 	f.run(t, "log", "--by", "ann", "--since", "2h").want(t, 0, "ann", "c-1 lifted (over)", "you may not see", "there is more")

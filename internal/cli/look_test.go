@@ -18,6 +18,7 @@ const corrections = `{"revision":7,"corrections":[
 	{"id":"c-0","state":"lifted","revision":3,"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"old","expires_at":"2026-11-20T13:00:00Z","lifted_at":"2026-11-20T11:50:00Z"}]}`
 
 func TestStatusShowsDesiredAgainstObserved(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /points", 200, points).on("GET /corrections", 200, corrections)
 	r := f.run(t, "status")
 	r.want(t, 0, "revision 7, NOT in force on 1 of 2 gateways", "GATEWAY  STATE   DESIRED  OBSERVED", "gw-2     stale   7        5", "60 s ago", "hash mismatch",
@@ -40,6 +41,7 @@ func TestStatusShowsDesiredAgainstObserved(t *testing.T) {
 
 // A control plane of an earlier release has no overview: status shows what it can, and what to update.
 func TestStatusOfAnEarlierRelease(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /overview", 404, `{"code":"unknown_route","status":404,"detail":"there is nothing at this path"}`).
 		on("GET /points", 200, points).on("GET /corrections", 200, corrections).on("GET /approvals", 200, `{"approvals":[]}`)
 	r := f.run(t, "status")
@@ -53,6 +55,7 @@ func TestStatusOfAnEarlierRelease(t *testing.T) {
 
 // If the overview has only a part of the corrections, status loads the others.
 func TestStatusShowsAllOfManyCorrections(t *testing.T) {
+	t.Parallel()
 	one := func(id string) string {
 		return `"corrections":[{"id":"` + id + `","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r"}]`
 	}
@@ -64,12 +67,14 @@ func TestStatusShowsAllOfManyCorrections(t *testing.T) {
 }
 
 func TestStatusWithNothing(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`)
 	f.run(t, "status").want(t, 0, "no gateway is connected", "no corrections in force")
 }
 
 // A full disk is shown before everything that waits.
 func TestStatusLeadsWithWhatKeepsCommandsFromBeingTaken(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","error":"hash mismatch"}],"trouble":"the disk of the control plane is nearly full: 12 MB are free"}`).
 		on("GET /corrections", 200, `{"corrections":[]}`).on("GET /ledger/witnesses", 200, `{"forks":[{"says":"two histories","said_by":["gw-1"]}]}`)
 	if r := f.run(t, "status"); !strings.HasPrefix(r.out, "! the disk of the control plane is nearly full: 12 MB are free\n! two histories: andon ledger witnesses\n! gw-1 is in trouble: hash mismatch") {
@@ -79,6 +84,7 @@ func TestStatusLeadsWithWhatKeepsCommandsFromBeingTaken(t *testing.T) {
 }
 
 func TestModels(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /models", 200, `{"models":[{"name":"big","version":"big-2","fallback":"small","on_stale":"refuse","aliases":["best"],"versions":{"big-1":"big-1","big-2":"big-2","b1":"big-1"}},{"name":"big-med","base":"big"}]}`).
 		on("GET /models", 200, `{"models":[]}`)
 	f.run(t, "models").want(t, 0, "MODEL    VERSION  OTHERS  FALLBACK  BASE  ALSO CALLED  IF CUT OFF", "big      big-2    big-1   small     -     best         refuse", "big-med  -        -       -         big   -")
@@ -86,6 +92,7 @@ func TestModels(t *testing.T) {
 }
 
 func TestExplain(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /requests/r-1", 200, `{"request_id":"r-1","decisions":[{"request_id":"r-1","gateway":"gw-1","at":"2026-11-20T11:00:00Z","revision":6,"api":"openai.chat","model":"sim-large","org":"acme","action":"refused","status":503,"corrections":["c-1"]}],
 		"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"leak"}]}`)
 	f.run(t, "explain", "r-1").want(t, 0, "r-1  refused with 503 Service Unavailable", "on gw-1 under revision 6", "openai.chat, model sim-large, org acme", "because of c-1", "leak")
@@ -99,6 +106,7 @@ func TestExplain(t *testing.T) {
 }
 
 func TestKindsListsTheWholeCatalogue(t *testing.T) {
+	t.Parallel()
 	env := term.Env{Args: []string{"kinds"}}
 	runWith(t, env).want(t, 0, "stop  takes a model away", "block, allow-only  ", "prohibit  ", "disable, clamp, filter, pin  ", "limit  ", "in plans: kind capability", "block | allow_only", "streaming", "output_tokens", "L4",
 		"rank 1; a refusal has status 422", "removed or refused", "a number of 0 to 2", "never", "a refusal has status 403")
@@ -107,6 +115,7 @@ func TestKindsListsTheWholeCatalogue(t *testing.T) {
 }
 
 func TestKeys(t *testing.T) {
+	t.Parallel()
 	points := func(state string) string {
 		return `{"revision":7,"points":[{"name":"gw-1","state":"` + state + `","revision":7}]}`
 	}
@@ -148,6 +157,7 @@ func TestKeys(t *testing.T) {
 }
 
 func TestWatchPrintsLinesAndGoesOnWhereItWas(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).
 		on("GET /events", 200, "id: 1\nevent: correction.created\ndata: {\"at\":\"2026-11-20T12:00:00Z\",\"id\":\"c-1\"}\n\n: ping\n\n").
 		on("GET /events", 200, "id: 2\nevent: point\ndata: {\"name\":\"gw-1\",\"revision\":7,\ndata: \"state\":\"stale\"}\n\n").
@@ -203,6 +213,7 @@ func TestFindsTheControlPlane(t *testing.T) {
 
 // A control plane with a new data folder says that gateways may enforce more than it knows.
 func TestStatusSaysWhatGatewaysEnforceBesides(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","revision":7,"foreign_orders":true,"error":"ahead"}]}`)
 	f.run(t, "status").want(t, 0, "! gw-1 enforces...does not know", "andon restore-backup", "no corrections in force here, but gw-1 may enforce some")
@@ -211,6 +222,7 @@ func TestStatusSaysWhatGatewaysEnforceBesides(t *testing.T) {
 
 // Pending reviews come last, in one line.
 func TestStatusSumsUpReviews(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /points", 200, points).on("GET /whoami", 200, `{"id":"op-1","roles":["auditor"]}`).
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","says":"stop L3 of a","by":"op-2","due":"2026-11-01T12:00:00Z"},{"id":"v-2","says":"stop L3 of b","by":"op-2","due":"2026-11-23T12:00:00Z"}]}`).
 		on("GET /decisions", 200, `{"decisions":[{"id":"d-1","state":"open","question":"back to users?"}]}`)
@@ -222,6 +234,7 @@ func TestStatusSumsUpReviews(t *testing.T) {
 }
 
 func TestRedirectsAreNotFollowed(t *testing.T) {
+	t.Parallel()
 	other := newFake(t).on("GET /points", 200, points)
 	f := newFake(t)
 	f.on("GET /points", 302, `{"detail":"moved","status":302}`)
@@ -232,6 +245,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 }
 
 func TestCleanReplacesWhatSteersATerminal(t *testing.T) {
+	t.Parallel()
 	var b strings.Builder
 	in := "a\x1b[2J\x07\u202eb\tc\nd\u009b31m\xff"
 	if n, err := term.Clean(&b).Write([]byte(in)); err != nil || n != len(in) {
@@ -244,6 +258,7 @@ func TestCleanReplacesWhatSteersATerminal(t *testing.T) {
 
 // The patterns of a filter are shown, up to a limit.
 func TestACorrectionShowsItsPatterns(t *testing.T) {
+	t.Parallel()
 	texts := `"top secret"`
 	for i := range 30 {
 		texts += fmt.Sprintf(`,"text %d"`, i)
@@ -258,6 +273,7 @@ func TestACorrectionShowsItsPatterns(t *testing.T) {
 }
 
 func TestUsersOfSeveralGatewaysAreAnUpperBound(t *testing.T) {
+	t.Parallel()
 	for gateways, want := range map[string]string{"1": "of about 20 end users", "2": "of up to about 20 end users"} {
 		newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"access","state":"active","hits":{"calls":20,"users":20},"effect":{"desired":`+gateways+`}}`).
 			run(t, "corrections", "c-1").want(t, 0, want)

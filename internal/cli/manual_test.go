@@ -11,6 +11,7 @@ import (
 )
 
 func TestManualCoversEveryCommand(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	runWith(t, term.Env{Args: []string{"manual", dir}}).want(t, 0)
 	page, err := os.ReadFile(filepath.Join(dir, "man/man1/andon-serve.1"))

@@ -12,6 +12,7 @@ import (
 
 // TestNamesWorkWhereIDsDo checks names in place of ids, and that a name which fits several does nothing.
 func TestNamesWorkWhereIDsDo(t *testing.T) {
+	t.Parallel()
 	gone := `{"id":"k-1","org":"acme","revoked_at":"2026-11-20T12:00:00Z","effect":{"points":[{"name":"gw-1","state":"synced"}]}}`
 	f := newFake(t).
 		on("GET /keys", 200, `{"keys":[{"id":"k-1","org":"acme"},{"id":"k-2","org":"globex","user":"eve"},{"id":"k-3","org":"globex"},{"id":"k-4","org":"acme","revoked_at":"2026-11-01T12:00:00Z"}]}`).
@@ -35,6 +36,7 @@ func TestNamesWorkWhereIDsDo(t *testing.T) {
 
 // TestUnknownPeopleAreRefused checks flags that only select what a list shows.
 func TestUnknownPeopleAreRefused(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"anna"},{"id":"op-2","name":"bea"}]}`).
 		on("GET /log", 200, `{"entries":[]}`).on("GET /cases", 200, `{"cases":[]}`).on("GET /tokens", 200, `{"tokens":[]}`).on("GET /sessions", 200, `{"sessions":[]}`)
 	for line, want := range map[string]string{"log --by ana": "try: --by anna", "cases ls --owner nobody-at-all": "andon operators ls", "tokens ls --operator bee": "--operator bea", "sessions ls --operator x": "andon operators ls"} {
@@ -47,6 +49,7 @@ func TestUnknownPeopleAreRefused(t *testing.T) {
 
 // TestAnIDOfSeveralKinds checks that an id shows everything that it stands for, with the kind.
 func TestAnIDOfSeveralKinds(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).
 		on("GET /keys", 200, `{"keys":[{"id":"k-1","org":"acme"},{"id":"k-2","org":"globex"}]}`).
 		on("GET /concerns/k-1", 200, `{"id":"k-1","state":"received","topic":"process","text":"nobody answers"}`).on("GET /concerns/k-2", 403, `{"code":"forbidden","detail":"for auditors"}`).
@@ -68,6 +71,7 @@ func TestAnIDOfSeveralKinds(t *testing.T) {
 // TestPrintedCommandsReachTheSameControlPlane checks that printed commands repeat the flags that named
 // the control plane, except the token.
 func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, effectOf("synced", "2026-11-20T12:00:01Z")).on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
 		on("GET /approvals/a-1", 200, `{"id":"a-1","state":"open","says":"lift c-1","asked_by":"op-1","can_answer":["bea"],"your_word":"you asked for it","takes":{"approvals":1}}`).
 		on("POST /corrections/c-2/lift", 404, `{"code":"not_found","detail":"there is no correction c-2"}`)
@@ -109,6 +113,7 @@ func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 
 // TestFlagsInSingularAndPlural checks both forms, and underscores.
 func TestFlagsInSingularAndPlural(t *testing.T) {
+	t.Parallel()
 	f := accepted(t).on("POST /operators", 201, `{"id":"op-2","name":"bea","token":"op_x"}`).on("POST /tokens", 201, `{"id":"t-1","name":"pager"}`)
 	f.run(t, "operators", "add", "bea", "--roles", "responder,approver").want(t, 0)
 	f.run(t, "tokens", "add", "pager", "--role", "responder", "--scope", "correction.read", "--expires", "30d").want(t, 0)
@@ -124,6 +129,7 @@ func TestFlagsInSingularAndPlural(t *testing.T) {
 }
 
 func TestAFlagThatIsAnArgumentIsSuggestedAsOne(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	f.run(t, "requests", "--key", "k-2").want(t, 2, "try: key=k-2")
 	f.run(t, "requests", "--user=ann").want(t, 2, "try: user=ann")

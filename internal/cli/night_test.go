@@ -12,6 +12,7 @@ import (
 
 // TestWhatPeopleTypeAtNight runs commands as people write them on a real control plane.
 func TestWhatPeopleTypeAtNight(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	ann := func(args ...string) result {
 		t.Helper()

@@ -7,6 +7,7 @@ import (
 )
 
 func TestNoCommandSaysZeroForAReachThatIsNotKnown(t *testing.T) {
+	t.Parallel()
 	zero := regexp.MustCompile(`[^.\d]0(\.0)? (%|recorded|of|users|now)|(reaches|again|requests|users|orgs|keys) +0\b`)
 	for why, undecided := range map[string]string{"what the filter would match": "39", "past requests of these sessions": "0"} {
 		reach := `{"coverage":{"basis":"recorded traffic","points":1,"answered":1,"recorded":39},"requests":0,"already":0,"share_of_traffic":0,"users":0,"orgs":0,"keys":0,` +
@@ -37,6 +38,7 @@ func TestNoCommandSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 }
 
 func TestClosingAnIncidentNamesTheRunsThatItAborts(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /runs", 200, `{"runs":[{"id":"r-1","playbook":"leak","state":"running","open":["criterion 1"]}]}`).on("POST /incidents/i-7/close", 200, `{"id":"i-7","status":"closed"}`)
 	f.run(t, "incident", "close", "i-7", "resolved").want(t, 0, "aborted the run r-1", "criterion 1")
 }

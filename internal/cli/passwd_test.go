@@ -9,6 +9,7 @@ import (
 )
 
 func TestPasswdWithSwappedLinesFails(t *testing.T) {
+	t.Parallel()
 	const old, fresh = "correct horse battery staple\n", "another phrase of several words\n"
 	r := newReal(t)
 	with := func(stdin string, args ...string) result {

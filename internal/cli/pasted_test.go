@@ -10,6 +10,7 @@ import (
 
 // Output never contains the secret of a key that was given instead of its id.
 func TestSecretOfAKeyIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	const secret = "ak_Q7dkX2mZp0Rk3vTnB8sLw1YcHf6Jg9Ua4EeOi5NqSxM"
 	key := filepath.Join(t.TempDir(), "emergency.key")
 	runWith(t, term.Env{Args: []string{"emergency", "keygen", "-f", key}}).want(t, 0)

@@ -64,6 +64,7 @@ func edit(t *testing.T, name, old, new string) {
 }
 
 func TestPlanInitWritesOverNothing(t *testing.T) {
+	t.Parallel()
 	dir := exampleFolder(t, "frontier")
 	before, err := os.ReadFile(filepath.Join(dir, "plan.yaml"))
 	if err != nil {
@@ -87,6 +88,7 @@ func TestPlanInitWritesOverNothing(t *testing.T) {
 }
 
 func TestPlanDiff(t *testing.T) {
+	t.Parallel()
 	dir := exampleFolder(t, "company")
 	f := newFake(t).on("GET /plan", 404, noPlan)
 	if r := f.run(t, "plan", "diff", dir); r.code != 0 || !strings.Contains(r.out, "no plan is in force") || !strings.Contains(r.out, "+ threats leaking-data\n") ||
@@ -122,6 +124,7 @@ func TestPlanDiff(t *testing.T) {
 }
 
 func TestPlanApply(t *testing.T) {
+	t.Parallel()
 	dir := exampleFolder(t, "company")
 	f := newFake(t).on("GET /plan", 200, version(t, func(p *plan.Plan) { p.Owner = "leads" })).on("POST /plan", 201, strings.Replace(version(t, nil), `"version":3`, `"version":4`, 1))
 	if r := f.run(t, "plan", "apply", dir); r.code != 2 || !strings.Contains(r.err, "reason") {
@@ -155,6 +158,7 @@ func TestPlanApply(t *testing.T) {
 }
 
 func TestAFaultyPlanIsNotSent(t *testing.T) {
+	t.Parallel()
 	dir := exampleFolder(t, "company")
 	edit(t, filepath.Join(dir, "plan.yaml"), "owner: operations", "owner: opertions")
 	edit(t, filepath.Join(dir, "threats.yaml"), "severity: 1", "severity: one")
@@ -194,6 +198,7 @@ func TestAFaultyPlanIsNotSent(t *testing.T) {
 }
 
 func TestPlanShow(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /plan", 200, version(t, nil)).
 		on("GET /plan/proposals/a-1", 200, `{"approval":"a-1","replaces":3,"digest":"d2","reason":"r","changes":[{"section":"threats","name":"x","what":"removed","loosens":"gone"}]}`).
 		on("GET /plan/versions", 200, `{"versions":[{"version":3,"digest":"d1","reason":"r","applied_at":"2026-11-20T11:00:00Z"}],"next":3}`).

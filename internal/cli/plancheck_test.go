@@ -51,6 +51,7 @@ func offline(t *testing.T, args ...string) result {
 }
 
 func TestPlanCheckOffline(t *testing.T) {
+	t.Parallel()
 	offline(t, "plan", "check", planFolder(t, nil), "--offline").want(t, 0, "plan of acme: READY", "score ", "Not checked:", "no control plane was asked: ", "share of checks passed")
 	dir := planFolder(t, unreviewed)
 	r := offline(t, "plan", "check", dir, "--offline")
@@ -96,6 +97,7 @@ func TestPlanCheckForMachines(t *testing.T) {
 }
 
 func TestTheMatrixFitsATerminal(t *testing.T) {
+	t.Parallel()
 	r := offline(t, "plan", "check", planFolder(t, nil), "--offline", "--matrix")
 	r.want(t, 0, "CORRECTION", "RANK", "P99", "not measured", "unknown", "severity ")
 	at := strings.Index(r.out, "severity ")
@@ -107,6 +109,7 @@ func TestTheMatrixFitsATerminal(t *testing.T) {
 }
 
 func TestPlanCheckAgainstAControlPlane(t *testing.T) {
+	t.Parallel()
 	dir := planFolder(t, nil)
 	p, err := plan.Load(os.DirFS(dir))
 	if err != nil {
@@ -135,6 +138,7 @@ func TestPlanCheckAgainstAControlPlane(t *testing.T) {
 }
 
 func TestWaivingAFinding(t *testing.T) {
+	t.Parallel()
 	const w = `{"id":"w-1","rule":"ANDON-PLAN-801","title":"t","subject":"contact/desk","reason":"r","by":"op-1","by_name":"ann","at":"2026-11-20T12:00:00Z","until":"2026-12-01T00:00:00Z","state":"active"`
 	f := newFake(t).on("POST /readiness/waivers", 201, w+`,"warnings":[{"code":"no_finding","field":"subject","detail":"the plan in force has no such finding now"}]}`).
 		on("POST /readiness/waivers/w-1/withdraw", 200, strings.Replace(w, "active", "withdrawn", 1)+"}").

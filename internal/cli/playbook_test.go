@@ -17,6 +17,7 @@ const aRun = `{"id":"r-1","playbook":"leak","digest":"sha256:0","state":"running
  "pending":[{"run":"r-1","step":"ask","do":"decide","what":"contained?","who":"somebody who decides","due":"2026-11-20T12:10:00Z"}]}`
 
 func TestRunsAreShownWithTheNextCommand(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /runs/r-1", 200, aRun).on("POST /runs/r-1/decide", 200, aRun).on("POST /runs/r-1/confirm", 409, `{"status":409,"code":"run_state","detail":"step \"stop\" is waiting"}`).
 		on("POST /runs/r-1/skip", 403, `{"status":403,"code":"forbidden","detail":"run.skip takes the role responder"}`)
 	r := f.run(t, "runs", "show", "r-1")
@@ -43,6 +44,7 @@ func TestRunsAreShownWithTheNextCommand(t *testing.T) {
 }
 
 func TestWhichDecisionOfARun(t *testing.T) {
+	t.Parallel()
 	two := `{"id":"r-1","state":"running","steps":[{"name":"ask","kind":"decision","state":"ready","options":["yes","no"]},{"name":"tell","kind":"decision","state":"ready","options":["all","none"]}]}`
 	f := newFake(t).on("GET /runs/r-1", 200, two).on("GET /runs/r-2", 200, `{"id":"r-2","state":"running","steps":[{"name":"ask","kind":"decision","state":"done"}]}`).
 		on("GET /runs/r-3", 200, `{"id":"r-3","state":"running","stop_gap":{"for":"4h","options":["extend","lapse"]}}`).on("POST /runs/r-3/decide", 200, `{"id":"r-3"}`).
@@ -62,6 +64,7 @@ func TestWhichDecisionOfARun(t *testing.T) {
 
 // TestTablesAreCutOnTerminalsAlone checks that output to a pipe is not cut.
 func TestTablesAreCutOnTerminalsAlone(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("a long word ", 12) + "end"
 	run := `{"id":"r-1","playbook":"leak","state":"running","started_at":"2026-11-20T11:48:00Z","by":"op-1","reason":"seen","steps":[{"name":"look","kind":"task","state":"skipped","what":"` + long + `","note":"` + long + `"}]}`
 	book := `{"name":"leak","description":"d","steps":[{"name":"look","task":{"do":"` + long + `","by":"leads"}}],"exit":["over"],"digest":"x"}`
@@ -78,6 +81,7 @@ func TestTablesAreCutOnTerminalsAlone(t *testing.T) {
 }
 
 func TestPlaybooksAreStarted(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /runs", 201, aRun).on("POST /playbooks/leak/stop-gap", 201, aRun)
 	f.run(t, "playbook", "run", "leak", "--var", "orgs=acme,globex", "--incident", "i-1", "--reason", "seen").want(t, 0, "r-1")
 	b := f.sent("POST /runs")[0].body
@@ -114,6 +118,7 @@ func TestPlaybooksAreStarted(t *testing.T) {
 
 // TestARunThatWaitsForItsSnapshot checks that the run shows why it waits, and how to continue without.
 func TestARunThatWaitsForItsSnapshot(t *testing.T) {
+	t.Parallel()
 	const steps = `{"id":"r-1","playbook":"leak","state":"running","started_at":"2026-11-20T11:48:00Z","by":"op-1","reason":"seen","steps":[
 	 {"name":"first","kind":"evidence","state":"done","what":"take a snapshot","who":"the run","auto":true,"by":"control","evidence":"e-7","settled_at":"2026-11-20T11:49:00Z"},
 	 {"name":"keep","kind":"evidence","state":"ready","what":"take a snapshot","who":"the run"},

@@ -53,6 +53,7 @@ func answerWith(corrections ...string) string {
 
 // The command that is printed for a proposal posts exactly that correction.
 func TestAProposalsCommandAppliesIt(t *testing.T) {
+	t.Parallel()
 	for _, text := range []string{
 		`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"it's bad; rm -rf $HOME"}`,
 		`{"kind":"stop","params":{"level":"L4"},"scope":{"all":true},"reason":"r"}`,
@@ -111,6 +112,7 @@ func canonical(c correction.Correction) string {
 
 // A proposal that no command can express is applied by its number.
 func TestAProposalIsAppliedByNumber(t *testing.T) {
+	t.Parallel()
 	odd := `{"kind":"capability","params":{"disable":["tool:a=b, c"]},"scope":{"users":["u-1"]},"reason":"r"}`
 	f := accepted(t).on("POST /proposals", 200, answerWith(odd))
 	r := f.run(t, "propose", "tool-misuse", "user=u-1", "--tool", `"a=b, c"`, "--pattern", "x y", "--reason", "it's r")
@@ -134,6 +136,7 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 
 // The console's stop page prints this command, so it takes all that can be chosen there.
 func TestAProposalIsAppliedWithAFallbackAndAnEnd(t *testing.T) {
+	t.Parallel()
 	f := accepted(t).on("POST /proposals", 200, answerWith(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`))
 	ask := func(flags ...string) []string {
 		return append([]string{"propose", "unknown", "model=sim-large", "--reason", "r"}, flags...)
@@ -147,6 +150,7 @@ func TestAProposalIsAppliedWithAFallbackAndAnEnd(t *testing.T) {
 }
 
 func TestProposalsAreShownNarrowestFirst(t *testing.T) {
+	t.Parallel()
 	stop := `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`
 	block := `{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"r"}`
 	body := fmt.Sprintf(proposed, fmt.Sprintf(rungText, 1, block, `,"preview":`+blast)+","+fmt.Sprintf(rungText, 2, stop, `,"wider":true,"preview":{"coverage":{},"unknown":["requests"]}`))
@@ -162,6 +166,7 @@ func TestProposalsAreShownNarrowestFirst(t *testing.T) {
 }
 
 func TestThreatsAreListed(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /proposals/threats", 200, `{"threats":[{"name":"overload","title":"Overload","definition":"Too much.","helps":"the key"}]}`)
 	f.run(t, "propose").want(t, 0, "overload  Overload\n  Too much.\n  it helps to know the key")
 	f.run(t, "propose", "-o", "json").want(t, 0, `"name":"overload"`)

@@ -110,6 +110,7 @@ func (r *real) prove(who string) {
 }
 
 func TestCustodyByCommands(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	for _, name := range []string{"bea", "cem"} {
 		out := r.as("ann", "operators", "add", name, "--role", "administrator", "-o", "json")
@@ -200,6 +201,7 @@ func TestCustodyByCommands(t *testing.T) {
 }
 
 func TestToolkitByCommands(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	on := []string{"--wait", "0", "--reason", "r"}
 	run := func(args ...string) result { return r.as("ann", append(args, on...)...) }

@@ -15,6 +15,7 @@ var releasedCommands string
 // TestTheReleasedCommandsStand checks that every command, alias and flag of the first release still
 // exists and takes the same kind of value.
 func TestTheReleasedCommandsStand(t *testing.T) {
+	t.Parallel()
 	andon := root(&term.Command{})
 	n := 0
 	for line := range strings.Lines(releasedCommands) {

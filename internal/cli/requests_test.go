@@ -7,6 +7,7 @@ import (
 )
 
 func TestRequests(t *testing.T) {
+	t.Parallel()
 	const list = `{"requests":[
 		{"id":"r-1-2","at":"2026-11-20T11:59:00Z","took_ms":5,"gateway":"gw-1","model":"sim-large","org":"acme","key":"k-8","user":"00112233445566aa","outcome":"served","status":200},
 		{"id":"r-1-1","at":"2026-11-20T11:58:00Z","took_ms":5,"gateway":"gw-2","model":"sim-large","org":"globex\u001b[2J\u202e","key":"k-9","outcome":"refused","status":503,"corrections":["c-1"],"shadows":["c-2"]}],
@@ -32,6 +33,7 @@ func TestRequests(t *testing.T) {
 }
 
 func TestTraffic(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /traffic", 200, `{"since":"2026-11-20T11:00:00Z","until":"2026-11-20T11:06:00Z","slot_seconds":60,"models":[
 		{"model":"sim-large","served":[80,40,10,0,1,0],"refused":[0,0,0,80,70,0]},{"model":"sim-small","served":[1,0,0,0,0,0]}],"missing":[{"gateway":"gw-3","why":"it has not answered within 500ms"}]}`)
 	f.run(t, "traffic", "sim-large", "--since", "6h").want(t, 0, "a character for each 60 s", "served             131  █▄▁ ▁\n", "refused            150     █▇\n", "next: andon requests --model sim-large --outcome not_served", "! without all requests of gw-3")

@@ -4,6 +4,7 @@ import "testing"
 
 // An argument that is not understood must not be looked up as a name: the answer would be that nothing is recorded.
 func TestLookUpsReadConditionsAsCorrectionsDo(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /requests", 200, `{"requests":[],"callers":[],"missing":[]}`).on("GET /traffic", 200, `{"models":[],"missing":[]}`)
 	f.run(t, "requests", "key=k-2", "org=acme", "model=sim-large").want(t, 0)
 	f.run(t, "requests", "dS0xNw==").want(t, 0)

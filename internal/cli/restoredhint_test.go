@@ -11,6 +11,7 @@ import (
 )
 
 func TestABackupInTheWrongPlaceGetsAHint(t *testing.T) {
+	t.Parallel()
 	f, dir := newFake(t), t.TempDir()
 	f.run(t, "restore", "b1.tar").want(t, 2, "try: andon restore-backup b1.tar")
 	file := filepath.Join(dir, "b1.tar.gz")
@@ -23,6 +24,7 @@ func TestABackupInTheWrongPlaceGetsAHint(t *testing.T) {
 // After a restore, no drop is advised that an open request would refuse, and the alarm of a
 // gateway names the restore.
 func TestAdviceAfterARestoreFitsTheRestore(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","error":"two histories","split_view":"two histories"}]}`).
 		on("GET /recovered", 200, `{"restored_at":"2026-11-20T11:00:00Z","recovered":[{"kind":"correction","id":"c-2","ended":true,"approval":"a-1"}]}`)
@@ -35,6 +37,7 @@ func TestAdviceAfterARestoreFitsTheRestore(t *testing.T) {
 }
 
 func TestAReloadThatNeedsARestartDoesNotDenyTheChange(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	c := command{&term.Command{Env: term.Env{Stdout: &out}}}
 	c.printReloaded("andon", running.Reloaded{Restart: []string{"gateway.surface"}})

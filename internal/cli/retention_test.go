@@ -13,6 +13,7 @@ const retentionAnswer = `{"clock":{"state":"in_doubt","why":"the record's time l
 "bounds":{"notice":"7d","pace":"10m","pass":100,"clock_gap":"1d","grace":"1d"}}`
 
 func TestRetention(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /retention", 200, retentionAnswer)
 	f.run(t, "retention").want(t, 0, "NOTHING IS ERASED: the record's time leapt", "30d from 2026-11-28, 90d until then", "no rule", "legal hold lh-1 of i-7", "(A 1)",
 		"erased under retention concerns (kept 5d, plan version 1) on 2026-11-20T00:00:00Z by entry 12: k-1", "and 7 more")
@@ -30,6 +31,7 @@ func TestRetention(t *testing.T) {
 
 // TestEvidenceThatRetentionErased checks that erased evidence is not shown as lost.
 func TestEvidenceThatRetentionErased(t *testing.T) {
+	t.Parallel()
 	const gone = `{"id":"e-1","state":"sealed","models":[],"corrections":[],"reason":"r","by":"op-1","at":"2026-01-01T00:00:00Z","sha256":"00","size":7,"stored":"erased","missing":[],
 "erased":{"class":"evidence","keep":"30d","basis":"b","plan_version":1,"at":"2026-11-20T00:00:00Z","entry":12,"items":["e-1"]}}`
 	f := newFake(t).on("GET /evidence/e-1", 200, gone).on("GET /evidence", 200, `{"evidence":[`+gone+`]}`)

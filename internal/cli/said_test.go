@@ -8,6 +8,7 @@ import (
 
 // What a script reads names the texts that nobody will ask it for.
 func TestPrintedCommandsSayWhatToAdd(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /runs", 200, `{"runs":[{"id":"r-2","playbook":"leak","state":"running","exercise":true,"steps":[],"exit":[],"corrections":[]}],
 		"pending":[{"run":"r-2","step":"tell","do":"done","what":"tell the customer","who":"an operator"},{"run":"r-2","step":"stop","do":"confirm","what":"stop it","who":"an operator"}]}`).
 		on("GET /runs/r-2", 200, `{"id":"r-2","playbook":"leak","state":"running","steps":[],"exit":[],"corrections":[],"pending":[]}`).
@@ -20,6 +21,7 @@ func TestPrintedCommandsSayWhatToAdd(t *testing.T) {
 
 // An approved change of a list has a revision and no corrections, and no time is measured for it.
 func TestAnApprovedListChangeIsNotWaitedFor(t *testing.T) {
+	t.Parallel()
 	const done = `{"id":"a-7","state":"carried","says":"remove u-2 from the list banned, which then has 2 entries","revision":37,"effect":{"points":[{"name":"gw-1","state":"synced","revision":37}]}}`
 	f := newFake(t).on("POST /approvals/a-7/approve", 200, done).on("GET /approvals/a-7", 200, done)
 	began := time.Now()
@@ -32,12 +34,14 @@ func TestAnApprovedListChangeIsNotWaitedFor(t *testing.T) {
 
 // A load that is carried out in part says which part.
 func TestAPartOfALoadWaits(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("PUT /lists/banned", 202, `{"done":"2 entries were added","approval":{"id":"a-1","state":"open","says":"change the list banned: +0 −2, 3 entries after","takes":{"approvals":1,"approvers":["commander"]},"can_answer":["cem"]}}`)
 	f.run(t, "list", "load", "banned", "list_test.go", "--reason", "nightly", "--yes").want(t, 3, "2 entries were added; the rest is not done yet: this needs approval\n", "can approve: cem")
 }
 
 // A severity is lowered with a reason that somebody has given.
 func TestALowerSeverityNeedsAReason(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /incidents/i-9/severity", 422, `{"code":"invalid_field","field":"reason","detail":"is missing","status":422}`)
 	f.run(t, "incident", "severity", "i-9", "SEV-4").want(t, 2, "--reason is required")
 	if sent := f.sent("POST /incidents/i-9/severity"); len(sent) != 1 || strings.Contains(string(sent[0].line), "no reason") {
@@ -47,12 +51,14 @@ func TestALowerSeverityNeedsAReason(t *testing.T) {
 
 // The line that undoes a command says if others have to approve that.
 func TestUndoSaysWhoHasToApprove(t *testing.T) {
+	t.Parallel()
 	effect := effectOf("synced", "2026-11-20T12:00:00Z")
 	f := newFake(t).on("POST /corrections", 201, effect).on("GET /corrections/c-1", 200, strings.Replace(effect, `{`, `{"lift_approvals":1,`, 1))
 	f.run(t, "block", "user=zz", "--reason", "t").want(t, 0, "undo (needs the approval of 1 other): andon lift c-1")
 }
 
 func TestAnotherIDIsNotTakenForAModel(t *testing.T) {
+	t.Parallel()
 	missing := `{"status":404,"code":"not_found","detail":"there is no such correction"}`
 	f := newFake(t).on("POST /corrections/big/extend", 404, missing)
 	for _, id := range []string{"i-1", "a-1"} {
@@ -68,6 +74,7 @@ func TestAnotherIDIsNotTakenForAModel(t *testing.T) {
 }
 
 func TestANoticeIsShownWithoutATerminal(t *testing.T) {
+	t.Parallel()
 	n := `{"id":"n-3","state":"queued","kind":"first","audience":"customers","subject":"An outage","text":"We are on it."}`
 	f := newFake(t).on("POST /notices/n-3/release", 200, n).on("POST /notices", 201, n)
 	f.run(t, "notices", "release", "n-3").want(t, 0, "An outage", "We are on it.")
@@ -75,6 +82,7 @@ func TestANoticeIsShownWithoutATerminal(t *testing.T) {
 }
 
 func TestACorrectionSaysWhatEachReviewIsFor(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active","review_by":"2026-11-21T12:00:00Z","held":["c-2"]}`).
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","subject":"c-1","due":"2026-11-23T12:00:00Z"},{"id":"v-2","subject":"c-7","due":"2026-11-24T12:00:00Z"}]}`)
 	r := f.run(t, "corrections", "c-1")

@@ -11,6 +11,7 @@ import (
 // If a gateway of an earlier release would enforce more than requested, the user has to confirm it.
 // Otherwise there is no question.
 func TestAStricterStandInIsAskedAbout(t *testing.T) {
+	t.Parallel()
 	const (
 		old   = `{"points":[{"name":"gw-old","state":"synced","features":["access","stop"]}]}`
 		more  = `{"warnings":[{"code":"stand_in","detail":"gw-old runs an earlier release of Andon and enforces a stricter form until it is updated: it makes no exceptions by list"}]}`

@@ -8,6 +8,7 @@ import (
 )
 
 func TestTriageByCommands(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	ann := func(args ...string) result { t.Helper(); return r.as("ann", args...) }
 	noise := []string{"signal", "send", "answers drift", "--type", "drift", "--source", "monitor", "--severity", "SEV-4"}

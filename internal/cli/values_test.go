@@ -14,6 +14,7 @@ import (
 
 // An empty flag, for example from an unset variable, is reported and not silently ignored.
 func TestAnEmptyFlagIsNamed(t *testing.T) {
+	t.Parallel()
 	f := accepted(t)
 	for _, args := range [][]string{
 		{"stop", "x", "--reason", "r", "--org="}, {"stop", "x", "--reason", "r", "--org", "acme", "--org", ""}, {"block", "org=acme", "--reason", "r", "--except", ""},
@@ -66,6 +67,7 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 
 // No value of a flag is dropped silently. A verification is refused; a stop goes on.
 func TestAFlagThatIsGivenTwiceIsNamed(t *testing.T) {
+	t.Parallel()
 	f := accepted(t)
 	for _, args := range [][]string{{"verify", "--checkpoint"}, {"verify", "--export"}, {"verify", "--public-key"}, {"read", "x", "--checkpoint"}, {"read", "x", "--about"}} {
 		flag, args := args[len(args)-1], append([]string{"ledger"}, args...)
@@ -80,6 +82,7 @@ func TestAFlagThatIsGivenTwiceIsNamed(t *testing.T) {
 
 // Commands that take one kind of id accept it in upper case and without its prefix.
 func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	for _, c := range []struct{ args, sent string }{
 		{"lift C-82 82,c-1 --reason r", "POST /corrections/c-82/lift"}, {"lift c-7,82 --reason r", "POST /corrections/c-7/lift"}, {"links 83", "GET /corrections/c-83"}, {"corrections C-9", "GET /corrections/c-9"},
@@ -107,12 +110,14 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 
 // Hints never suggest a wider scope than the user meant.
 func TestAdviceKeepsToWhatWasMeant(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	f.run(t, "disable", "tool=send_mail", "org=acme", "--reason", "r").want(t, 2, "try: andon disable tool:send_mail org=acme")
 	f.run(t, "disable", "org=acme", "--reason", "r").want(t, 2, "try: andon disable --help")
 }
 
 func TestAShareIsWrittenEitherWay(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]float64{"0.1": .1, "10%": .1, "33.3 %": .333, "100%": 1, "1": 1, ".5%": .005} {
 		f := accepted(t).on("POST /corrections/c-1/share", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
 		f.run(t, "block", "org=zoo", "--share", text, "--reason", "r").want(t, 0)
@@ -141,6 +146,7 @@ func TestAShareIsWrittenEitherWay(t *testing.T) {
 }
 
 func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
+	t.Parallel()
 	r := newReal(t)
 	file := func(name, text string) string {
 		at := filepath.Join(r.dir, name)
@@ -163,11 +169,13 @@ func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
 }
 
 func TestAskingWhoDecidesNamesWhatTheRulesLeaveOut(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /authority/ask", 200, `{"takes":{"rules":["the-commander-decides"],"roles":["commander"]},"people":["cem"]}`)
 	f.run(t, "authority", "ask", "decide").want(t, 0, "you may not", "playbook...runs decide...responder")
 }
 
 func TestWhatKeepsAnIncidentOpenIsNotCalledAllowed(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /incidents/i-7/close", 409, `{"status":409,"code":"out_of_order","detail":"i-7 cannot be closed yet","allowed":["lift c-4, or name an owner for it"]}`)
 	if r := f.run(t, "incident", "close", "i-7", "resolved", "--text", "done"); !strings.Contains(r.err, "first: lift c-4") {
 		t.Errorf("%+v", r)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestWaivingAnUnknownFindingAsksFirst(t *testing.T) {
+	t.Parallel()
 	const report = `{"findings":[{"rule":"ANDON-PLAN-801","subject":"contact/desk"}],"not_made":[{"rule":"ANDON-PLAN-102"}]}`
 	for _, c := range []struct {
 		rule, subject, answer string

@@ -3,6 +3,7 @@ package cli
 import "testing"
 
 func TestCommandsPrintTheWarningsOfCorrections(t *testing.T) {
+	t.Parallel()
 	const warned = `"warnings":[{"code":"unknown_caller","detail":"there is no key k4"}]`
 	f := newFake(t).on("GET /approvals/a-1", 200, `{"id":"a-1","state":"carried",`+warned+`,"results":[{"what":"ends","subject":"c-3","still":["c-4"]}]}`).
 		on("POST /legal-orders/lo-1/comply", 200, `{"order":{"id":"lo-1"},"correction":"c-1","says":"block of key k4",`+warned+`}`).

@@ -6,6 +6,7 @@ import (
 )
 
 func TestARefusalWhoseHintNamesTheFlagOmitsTheField(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 422, `{"detail":"in stages","field":"at_once","hint":"add --at-once","status":422}`)
 	r := f.run(t, "stop", "x", "--reason", "r")
 	if r.want(t, 2, "--at-once"); strings.Contains(r.out+r.err, "at_once") {

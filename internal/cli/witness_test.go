@@ -14,6 +14,7 @@ import (
 )
 
 func TestLedgerVerifyWithWitnesses(t *testing.T) {
+	t.Parallel()
 	dir, other := threeEntries(t), t.TempDir()
 	run := func(args ...string) result { return runWith(t, term.Env{Args: append([]string{"ledger"}, args...)}) }
 	l := config.LayoutOf(dir)
@@ -114,6 +115,7 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 }
 
 func TestLedgerWitnesses(t *testing.T) {
+	t.Parallel()
 	f := newFake(t)
 	f.on("GET /ledger/witnesses", 200, `{"size":12,"witnesses":[{"name":"gw-1","kind":"gateway","key":"andon/gateway/gw-1+0+A","size":12,"behind":0,"cosigned_at":"2026-11-19T12:00:00Z"},{"name":"w.example","kind":"outside","size":3,"behind":9}],"cosigned":[{"size":12,"by":["andon/gateway/gw-1"]},{"size":3,"by":["andon/gateway/gw-1","w.example"]}]}`)
 	f.run(t, "ledger", "witnesses").want(t, 0, "the ledger has 12 entries", "ENTRIES", "w.example", "several witnesses cosigned: 3 entries, by 2")

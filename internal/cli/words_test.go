@@ -25,6 +25,7 @@ func one(t *testing.T, state, rest string) *fake {
 }
 
 func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
+	t.Parallel()
 	f := one(t, "active", `"mode":"shadow",`)
 	r := f.run(t, "stop", "sim-large", "--shadow", "--reason", "r")
 	r.want(t, 0, "c-1  active  stop L3 (shadow): model sim-large", "counting on every...3.2 ms...does not refuse")
@@ -40,6 +41,7 @@ func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
 }
 
 func TestAStopSaysWhatCallersGetInstead(t *testing.T) {
+	t.Parallel()
 	models := `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`
 	const instead = "callers of sim-large get sim-small instead; --fallback none refuses them"
 	one(t, "active", "").on("GET /models", 200, models).run(t, "stop", "sim-large", "--reason", "r").want(t, 0, instead)
@@ -52,6 +54,7 @@ func TestAStopSaysWhatCallersGetInstead(t *testing.T) {
 }
 
 func TestACommandSaysWhichModelsItTookTheNamesFor(t *testing.T) {
+	t.Parallel()
 	answer := `"named":[{"name":"best","model":"big"},{"name":"big-1","model":"big","version":"big-1"},{"name":"ft:big:acme::x","model":"big","version":"ft:big:acme::x"}],
 		"instead":[{"model":"big","by":"mid"},{"model":"odd"}]`
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active",`+answer+`}`).
@@ -72,6 +75,7 @@ func TestACommandSaysWhichModelsItTookTheNamesFor(t *testing.T) {
 }
 
 func TestALiftSaysWhatElseHolds(t *testing.T) {
+	t.Parallel()
 	f := one(t, "lifted", "").
 		on("POST /corrections/c-1/lift", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"state":"lifted"}`).
 		on("GET /corrections", 200, `{"corrections":[
@@ -94,16 +98,19 @@ func TestALiftSaysWhatElseHolds(t *testing.T) {
 }
 
 func TestVerbsThatTheControlPlaneDoesNotKnowYet(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 400, `{"code":"unknown_field","status":400,"detail":"unknown field \"pin\"","field":"params.pin","allowed":["disable","clamp"]}`)
 	f.run(t, "pin", "sim-large", "v1", "--reason", "r").want(t, 2, "cannot pin yet; nothing was done")
 }
 
 func TestTheFieldIsTheSubject(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("POST /corrections", 422, `{"code":"invalid_field","status":422,"detail":"is in the past; give a later time","field":"expires_at"}`)
 	f.run(t, "stop", "x", "--reason", "r").want(t, 2, "andon: expires_at is in the past; give a later time\n")
 }
 
 func TestTheControlPlaneIsAway(t *testing.T) {
+	t.Parallel()
 	away := func(args ...string) result {
 		return runWith(t, term.Env{Args: append(args, "--server", "http://127.0.0.1:1", "--token", token)})
 	}
@@ -118,10 +125,12 @@ func TestTheControlPlaneIsAway(t *testing.T) {
 }
 
 func TestTheAddressOfAGateway(t *testing.T) {
+	t.Parallel()
 	newFake(t).run(t, "status").want(t, 1, "control plane?...gateway")
 }
 
 func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /points", 200, `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"]},{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"]}]}`)
 	for _, verb := range []string{"status", "points"} {
@@ -130,6 +139,7 @@ func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
 }
 
 func TestWordsOfTheWholeToolkit(t *testing.T) {
+	t.Parallel()
 	for want, text := range map[string]string{
 		`block and accounts with the same org or device: user eve`:                     `{"kind":"access","params":{"mode":"block","linked":["org","device"]},"scope":{"users":["eve"]}}`,
 		`prohibit legal/advice to be acknowledged by 2026-12-01T12:00:00Z: everything`: `{"kind":"use","params":{"use_case":"legal/advice","action":"acknowledge","acknowledge_by":"2026-12-01T12:00:00Z"},"scope":{"all":true}}`,
@@ -152,6 +162,7 @@ func TestWordsOfTheWholeToolkit(t *testing.T) {
 
 // While the control plane is only slow, the message neither says that it is down nor guesses a cause.
 func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
+	t.Parallel()
 	for _, there := range []bool{true, false} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/healthz" && there {

@@ -10,6 +10,7 @@ const someWorks = `{"points":2,"answered":1,"revision":7,"total":3,"states":{"ru
 	{"id":"batch_2","kind":"batch","gateway":"gw-1","models":["a","b"],"any_model":true,"created":"2026-11-20T11:00:00Z","state":"running","correction":"c-1","stop":"failing","attempts":3,"error":"the provider answered 500"}]}`
 
 func TestWorksAreListed(t *testing.T) {
+	t.Parallel()
 	f := newFake(t).on("GET /works", 200, someWorks)
 	f.run(t, "works", "--model", "sim-large", "--state", "running").want(t, 0, "1 of 2 connected gateways", "batch_1", "cancelled by c-1", "any of a,b",
 		"NOT cancelled by c-1 after 3 attempts: the provider answered 500", "and 1 more", "acme")
@@ -24,6 +25,7 @@ func TestWorksAreListed(t *testing.T) {
 // A stop prints which background jobs at providers were cancelled, once every gateway has reported.
 // With -o json, use andon works.
 func TestStopTellsOfWorks(t *testing.T) {
+	t.Parallel()
 	f := accepted(t).
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":6,"total":0}`). // not judged yet
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":7,"total":4,"stops":{"pending":1,"cancelled":3}}`).

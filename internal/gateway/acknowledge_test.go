@@ -29,6 +29,7 @@ func own(t *testing.T, g *Gateway, method, body string, headers ...string) answe
 }
 
 func TestCallersAcknowledge(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	s := startSim(t)
 	g := p.start(s, nil)
@@ -127,6 +128,7 @@ func TestCallersAcknowledge(t *testing.T) {
 }
 
 func TestRefusedCallersAreToldOfOnce(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	s := startSim(t)
 	g := p.start(s, func(c *Config) {

@@ -8,6 +8,7 @@ import (
 
 // Of a 429, Codex shows only the status, unless it is a usage limit with the text in a header.
 func TestCodexIsShownWhyALimitRefuses(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	limited := func(agent string) answer {
@@ -34,6 +35,7 @@ func TestCodexIsShownWhyALimitRefuses(t *testing.T) {
 
 // Users of agents see only the message, so it has to say when or how they are served again.
 func TestTheMessageOfARefusalSaysHowToGoOn(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	end := time.Now().Add(2 * time.Hour).UTC().Format(time.RFC3339)

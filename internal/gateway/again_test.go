@@ -9,6 +9,7 @@ import (
 
 // A caller whose answer is ended is told whether the same call would be served now, and it is.
 func TestACutSaysWhetherTheSameCallIsServed(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
 		c.Models[0].Versions = []settings.Version{{Version: "sim-large-0", UpstreamModel: "sim-large-1"}}
@@ -61,6 +62,7 @@ func TestACutSaysWhetherTheSameCallIsServed(t *testing.T) {
 
 // The streams of one sweep share their text, but each is offered only a model that would serve its caller.
 func TestACutOffersNoFallbackThatIsRefusedToo(t *testing.T) {
+	t.Parallel()
 	const stop = `{"kind":"stop","params":{"level":"L3"},"reason":"test","scope":`
 	for _, c := range []struct {
 		before, cut string
@@ -94,6 +96,7 @@ func TestACutOffersNoFallbackThatIsRefusedToo(t *testing.T) {
 
 // A fallback with another API cannot answer the caller, and is not offered.
 func TestAFallbackOnAnotherAPIIsNotOffered(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
 		other := c.Upstreams[0]

@@ -54,6 +54,7 @@ func rawPost(t *testing.T, g *Gateway, path, body string) net.Conn {
 const stopLarge = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test","fallback":"none"}`
 
 func TestStartsAloneEnforcingTheLastOrder(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	dir := t.TempDir()
 	_, stop := p.launch(s, func(c *Config) { c.Data = dir })
@@ -82,6 +83,7 @@ func TestStartsAloneEnforcingTheLastOrder(t *testing.T) {
 // Whichever byte of whichever file is damaged, a gateway that starts without a control plane
 // either still refuses what was stopped, or serves nothing.
 func TestDamagedFilesLoosenNothing(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	dir := t.TempDir()
 	for range 50 { // until an order is in the tail file and not in the state file
@@ -150,6 +152,7 @@ func TestDamagedFilesLoosenNothing(t *testing.T) {
 }
 
 func TestReplayAndRollbackAreRefused(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	first := p.issue(order.Order{Put: []correction.Correction{must(correction.Parse([]byte(stopLarge)))}})
@@ -182,6 +185,7 @@ func TestReplayAndRollbackAreRefused(t *testing.T) {
 }
 
 func TestGapMeansFullResync(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	// Two orders do not reach the bus; the third does.
@@ -244,6 +248,7 @@ func TestLeasePostures(t *testing.T) {
 }
 
 func TestEmergencyOrderNeedsNothingButTheGateway(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	dir := t.TempDir()
 	_, stop := p.launch(s, func(c *Config) { c.Data = dir })
@@ -322,6 +327,7 @@ func TestEmergencyOrderNeedsNothingButTheGateway(t *testing.T) {
 
 // If the disk did not store the order, the dropped file is its only copy.
 func TestDroppedEmergencyStaysUntilItIsKept(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	dir := t.TempDir()
 	_, stop := p.launch(s, func(c *Config) { c.Data = dir })
@@ -364,6 +370,7 @@ func TestDroppedEmergencyStaysUntilItIsKept(t *testing.T) {
 
 // An order does not contain what was lost on a damaged disk.
 func TestOrderAfterDamageDoesNotServe(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	dir := t.TempDir()
 	g, stop := p.launch(s, func(c *Config) { c.Data = dir })

@@ -45,6 +45,7 @@ var sessionIDs = []struct {
 }
 
 func TestBoundsOfASessionHoldWhenItsHistoryIsShortened(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	id := p.apply(1, `{"kind":"capability","params":{"clamp":{"session_steps":2}},"scope":{"all":true},"reason":"t"}`)
@@ -101,6 +102,7 @@ func TestBoundsOfASessionHoldWhenItsHistoryIsShortened(t *testing.T) {
 }
 
 func TestKnownSessionsGoOnUnderL1ThoughTheirHistoryIsShortened(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	const chats = "/v1/chat/completions"
@@ -137,6 +139,7 @@ func TestKnownSessionsGoOnUnderL1ThoughTheirHistoryIsShortened(t *testing.T) {
 
 // A text that a person has let pass also passes later in the same session; other texts do not.
 func TestAReleasedTextStaysReleased(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	asked := make(chan order.Hold, 100)

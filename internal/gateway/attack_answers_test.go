@@ -25,6 +25,7 @@ func saidPart(text string) string {
 }
 
 func TestForbiddenTextInOddAnswers(t *testing.T) {
+	t.Parallel()
 	var handler atomic.Pointer[http.HandlerFunc]
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { (*handler.Load())(w, r) })
 	p, s := newPlane(t), startSim(t)
@@ -113,6 +114,7 @@ func TestForbiddenTextInOddAnswers(t *testing.T) {
 
 // Speech is a valid answer that a filter cannot read: the refusal names the filter, not the provider.
 func TestAFilterWithholdsSpeechUnderItsOwnName(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "audio/mpeg")
 		io.WriteString(w, "ID3 sound")
@@ -131,6 +133,7 @@ func TestAFilterWithholdsSpeechUnderItsOwnName(t *testing.T) {
 
 // Generated tokens count, whatever the status of the answer.
 func TestTokensOfOddStatusesCount(t *testing.T) {
+	t.Parallel()
 	for _, status := range []int{200, 201, 203, 206} {
 		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
@@ -151,6 +154,7 @@ func TestTokensOfOddStatusesCount(t *testing.T) {
 // Text that a filter held back from a stream that was ended must not appear in the answer that
 // replaces the stream.
 func TestWhatWasHeldBackIsNotLetOutLater(t *testing.T) {
+	t.Parallel()
 	asked := make(chan string, 4)
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		b := "sim-small"

@@ -16,6 +16,7 @@ import (
 
 // Pins that send a call in a circle lead to a refusal.
 func TestPinsThatGoInACircle(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
@@ -40,6 +41,7 @@ func TestPinsThatGoInACircle(t *testing.T) {
 // Restrictions on a model also apply to calls that may reach it through another model's
 // request.
 func TestFurtherModelsAreRestrictedToo(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, `{"id":"m","type":"message","model":"sim-large","content":[{"type":"text","text":"hi"}],"usage":{"input_tokens":1,"output_tokens":90}}`)
@@ -78,6 +80,7 @@ func TestFurtherModelsAreRestrictedToo(t *testing.T) {
 
 // A slot of a fallback is returned exactly once, however the call ends.
 func TestPlacesOfAFallbackComeBack(t *testing.T) {
+	t.Parallel()
 	begun := make(chan struct{}, 16)
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
@@ -133,6 +136,7 @@ func TestPlacesOfAFallbackComeBack(t *testing.T) {
 
 // A caller's credential is not forwarded, whichever header it is in.
 func TestCredentialsStay(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, "provider-secret"))

@@ -29,6 +29,7 @@ func get(t *testing.T, g *Gateway, path string, headers ...string) answer {
 // Stored answers of a stopped model cannot be fetched, whatever the provider calls the model
 // and however the answer is split.
 func TestStoredAnswersOfAStoppedModel(t *testing.T) {
+	t.Parallel()
 	body, kind, status := "", "application/json", 200
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", kind)
@@ -97,6 +98,7 @@ func TestStoredAnswersOfAStoppedModel(t *testing.T) {
 
 // Texts that are stored now reach a model later.
 func TestForbiddenPromptsByWayOfTheAccount(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
@@ -144,6 +146,7 @@ func TestForbiddenPromptsByWayOfTheAccount(t *testing.T) {
 
 // Texts that a model would get are checked wherever they are in a body.
 func TestForbiddenPromptsInOddPlaces(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))

@@ -13,6 +13,7 @@ import (
 // an answer can use them.
 
 func TestSwitchedOffToolsByEveryWayIn(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
@@ -63,6 +64,7 @@ func TestSwitchedOffToolsByEveryWayIn(t *testing.T) {
 
 // If a clamp cannot be written into a request, the request is refused.
 func TestClampsWhereNothingCanBeClamped(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
@@ -91,6 +93,7 @@ func TestClampsWhereNothingCanBeClamped(t *testing.T) {
 
 // A call of a switched-off tool does not reach the client, whatever the form of the answer.
 func TestCallsOfSwitchedOffToolsInOddAnswers(t *testing.T) {
+	t.Parallel()
 	var said atomic.Value
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		kind := "application/json"

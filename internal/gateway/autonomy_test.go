@@ -60,6 +60,7 @@ func wantBound(t *testing.T, what string, a answer, id, says string) {
 }
 
 func TestStepsOfASessionAreBounded(t *testing.T) {
+	t.Parallel()
 	pr := agentProvider(t, 0)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -109,6 +110,7 @@ func TestStepsOfASessionAreBounded(t *testing.T) {
 }
 
 func TestToolCallsAndSpendOfASessionAreBounded(t *testing.T) {
+	t.Parallel()
 	pr := agentProvider(t, 2)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
@@ -157,6 +159,7 @@ func TestToolCallsAndSpendOfASessionAreBounded(t *testing.T) {
 }
 
 func TestParallelCallsOfACallerThatNamesNoSession(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	id := p.apply(1, `{"kind":"capability","params":{"clamp":{"session_parallel":2}},"scope":{"all":true},"reason":"t"}`)
@@ -209,6 +212,7 @@ func TestSessionSecondsEndWhatRuns(t *testing.T) {
 }
 
 func TestShadowBoundsRefuseNothing(t *testing.T) {
+	t.Parallel()
 	pr := agentProvider(t, 1)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -224,6 +228,7 @@ func TestShadowBoundsRefuseNothing(t *testing.T) {
 
 // 200 callers at the same time on one gateway: the counts are exact for every metric.
 func TestLimitsAreExactUnder200Callers(t *testing.T) {
+	t.Parallel()
 	pr := agentProvider(t, 0)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -264,6 +269,7 @@ func TestLimitsAreExactUnder200Callers(t *testing.T) {
 }
 
 func TestDistinctUsersAndApps(t *testing.T) {
+	t.Parallel()
 	pr := agentProvider(t, 0)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -285,6 +291,7 @@ func TestDistinctUsersAndApps(t *testing.T) {
 // An incomplete request, a call that its fallback served and a call that another correction
 // refused do not count more than they should.
 func TestOnlyWhatWasServedCounts(t *testing.T) {
+	t.Parallel()
 	pr := agentProvider(t, 0)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -327,6 +334,7 @@ func TestOnlyWhatWasServedCounts(t *testing.T) {
 // Ids from a provider identify a session on every API; ids in metadata identify a session of
 // the caller.
 func TestSessionsAreKnownOnEveryWire(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/v1beta") {
 			io.WriteString(w, `{"responseId":"r","candidates":[{"content":{"role":"model","parts":[{"text":"x"}]}}],"usageMetadata":{"promptTokenCount":1,"candidatesTokenCount":1}}`)
@@ -367,6 +375,7 @@ func TestSessionsAreKnownOnEveryWire(t *testing.T) {
 // Lifting one limit on a session's seconds does not end calls that another limit lets run for
 // longer.
 func TestLiftedSessionSecondsEndNothing(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	short := p.apply(1, `{"kind":"capability","params":{"clamp":{"session_seconds":1}},"scope":{"all":true},"reason":"t"}`)

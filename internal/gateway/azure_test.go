@@ -8,6 +8,7 @@ import (
 // Clients for Azure can use providers other than Azure: each provider gets the path, the
 // query, the key and the model where it expects them.
 func TestClientsForAzureReachOthers(t *testing.T) {
+	t.Parallel()
 	for _, base := range []string{"", "/v1"} {
 		pr := newProvider(t, fine)
 		g := newPlane(t).start(startSim(t), func(c *Config) {
@@ -34,6 +35,7 @@ func TestClientsForAzureReachOthers(t *testing.T) {
 
 // Azure behind another host name is recognized by its path, or by the header for its key.
 func TestAzureUnderAnotherName(t *testing.T) {
+	t.Parallel()
 	for base, header := range map[string]string{"/openai/v1": "", "/openai": "", "": "api-key"} {
 		pr := newProvider(t, fine)
 		g := newPlane(t).start(startSim(t), func(c *Config) {

@@ -13,6 +13,7 @@ import (
 // A clamp on output tokens works with providers that know only one of chat's two names for the
 // bound, and with one that ignores both.
 func TestAClampOnOutputTokensHoldsAtEveryProvider(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name          string
 		knows, denies string // the member that it respects, and the one that it refuses
@@ -73,6 +74,7 @@ func TestAClampOnOutputTokensHoldsAtEveryProvider(t *testing.T) {
 }
 
 func TestTheAddressSaysHowABoundIsWritten(t *testing.T) {
+	t.Parallel()
 	g := new(Gateway)
 	for host, old := range map[string]bool{"api.openai.com": false, "eu.api.openai.com:443": false, "acme.openai.azure.com": false, "openrouter.ai": true, "127.0.0.1:8000": true, "notapi.openai.com": true} {
 		if m := (&model{host: &upstream.Host{Name: host}}); g.accounts().oldBound(m) != old {

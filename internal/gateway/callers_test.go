@@ -16,6 +16,7 @@ import (
 
 // Clients for Azure send the key that Andon issued in their own header or query parameter.
 func TestKeysAreTakenWhereEachClientSendsThem(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -53,6 +54,7 @@ func TestKeysAreTakenWhereEachClientSendsThem(t *testing.T) {
 // A provider gets its key where it expects it, on each path, and nothing of the caller's
 // credentials.
 func TestProvidersGetTheirKeyWhereTheyReadIt(t *testing.T) {
+	t.Parallel()
 	const chats, dated, messages, gemini = "/v1/chat/completions", "/openai/deployments/sim-large/chat/completions?api-version=2025-01-01-preview", "/v1/messages", "/v1beta/models/sim-large:generateContent"
 	all := []string{"Authorization", "X-Api-Key", "X-Goog-Api-Key", "Api-Key", "X-Team-Key", "Ocp-Apim-Subscription-Key"}
 	for setting, paths := range map[string]map[string]string{
@@ -95,6 +97,7 @@ func TestProvidersGetTheirKeyWhereTheyReadIt(t *testing.T) {
 
 // Cancelling a batch and opening a realtime session use the same header.
 func TestOtherPathsToAProviderSendItsKeyAlike(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	var mu sync.Mutex
 	got := map[string]http.Header{}
@@ -123,6 +126,7 @@ func TestOtherPathsToAProviderSendItsKeyAlike(t *testing.T) {
 // Callers without a key from Andon send the provider's own key, and it arrives wherever they
 // sent it.
 func TestOwnCredentialsArrive(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { toProvider(pr, "")(c); c.Identity.Mode = "open" })
@@ -143,6 +147,7 @@ func TestOwnCredentialsArrive(t *testing.T) {
 
 // Every documented field for an end user's id counts, for blocks and for limits.
 func TestEndUsersAreKnownInEveryPlace(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	id := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"users":["mallory"]},"reason":"t"}`)
@@ -200,6 +205,7 @@ func TestEndUsersAreKnownInEveryPlace(t *testing.T) {
 
 // Claude Code sends account, device and session in one text: the account counts as the user.
 func TestAnAccountIsOneUserInAllItsSessions(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	const account = "7c9e6679-7425-40de-944b-e07fc1f90ae7"

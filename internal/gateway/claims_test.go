@@ -9,6 +9,7 @@ import (
 // What a caller only claims about itself never gives it access or an exemption, but blocks
 // still apply to it.
 func TestAClaimOpensNothing(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, asProxy)
@@ -66,6 +67,7 @@ func TestAClaimOpensNothing(t *testing.T) {
 
 // Only the attributes that a correction lists are compared.
 func TestOtherAttributesDoNotMatter(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, asProxy)

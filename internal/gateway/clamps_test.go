@@ -10,6 +10,7 @@ const clampOf = `{"kind":"capability","params":{"clamp":{%s}},"scope":{"models":
 
 // An operator lifts the correction that an answer names, so it names no clamp that left the call alone.
 func TestOnlyTheClampsThatActAreNamed(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	var ids []string
@@ -40,6 +41,7 @@ func TestOnlyTheClampsThatActAreNamed(t *testing.T) {
 }
 
 func TestADecisionHasTheStatusThatTheCallerGot(t *testing.T) {
+	t.Parallel()
 	for _, correction := range []string{
 		fmt.Sprintf(clampOf, `"temperature":0.2`),
 		`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test"}`,

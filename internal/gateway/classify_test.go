@@ -49,6 +49,7 @@ func newModeration(t *testing.T) *moderation {
 }
 
 func TestAClassifierFilters(t *testing.T) {
+	t.Parallel()
 	s, m := startSim(t), newModeration(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) {
@@ -111,6 +112,7 @@ func TestAClassifierFilters(t *testing.T) {
 // If the configuration lacks a filter's detector, everything that the filter should check is
 // refused.
 func TestAnUndeclaredDetectorRefuses(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"output","detector":"harm","action":"cut"}},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -127,6 +129,7 @@ func TestAnUndeclaredDetectorRefuses(t *testing.T) {
 
 // A held call continues or is refused when a person has decided.
 func TestACallWaitsForAPerson(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)

@@ -20,6 +20,7 @@ func rateBy(metric string, limit int, window string) string {
 
 // Calls that only count tokens are counted separately, on every API, and use none.
 func TestCallsThatCountTokensAreCountedApart(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"id":"m","input_tokens":9,"totalTokens":9}`)
 	})
@@ -47,6 +48,7 @@ func TestCallsThatCountTokensAreCountedApart(t *testing.T) {
 // A refusal distinguishes reserved from used amounts: if running calls have only reserved the
 // rest, the next call may succeed soon, when they have ended.
 func TestReservedIsNotUsedUp(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, rateBy("output_tokens", 5000, "1h"))
@@ -79,6 +81,7 @@ func TestReservedIsNotUsedUp(t *testing.T) {
 
 // A gateway that has used its part of a shared limit must not tell callers that the limit is used up.
 func TestAUsedPartIsNotAUsedLimit(t *testing.T) {
+	t.Parallel()
 	most := int64(100)
 	rule := &correction.Rule{Correction: &correction.Correction{Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: &most}}}
 	if usedUp, part := held(rule, limit.Denial{}), held(rule, limit.Denial{Share: true}); usedUp != "" || part == "" {
@@ -89,6 +92,7 @@ func TestAUsedPartIsNotAUsedLimit(t *testing.T) {
 // A limit counts all tokens that the provider counts, but cached ones only if the metric
 // includes them.
 func TestAllThatAProviderCounts(t *testing.T) {
+	t.Parallel()
 	const compacted = `{"id":"m","type":"message","content":[],"usage":{"input_tokens":4000,"output_tokens":100,"iterations":[{"type":"compaction","input_tokens":150000,"output_tokens":900},{"type":"message","input_tokens":4000,"output_tokens":100}]}}`
 	const cached = `{"id":"m","type":"message","content":[],"usage":{"input_tokens":100,"cache_read_input_tokens":90000,"output_tokens":10}}`
 	const ran = `{"id":"m","type":"message","content":[{"type":"server_tool_use","name":"web_search","id":"s","input":{}}],"usage":{"input_tokens":100,"output_tokens":10,"server_tool_use":{"web_search_requests":7}}}`
@@ -117,6 +121,7 @@ func TestAllThatAProviderCounts(t *testing.T) {
 
 // For a complete stream, the usage that the provider reports counts, not the number of events.
 func TestAStreamCountsWhatItReports(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		for _, data := range []string{`{"type":"message_start","message":{"id":"m","model":"m","usage":{"input_tokens":3,"output_tokens":1}}}`, `{"type":"ping"}`,
@@ -139,6 +144,7 @@ func TestAStreamCountsWhatItReports(t *testing.T) {
 // caller still gets only the events that it asked for. A provider that refuses this is not
 // asked again.
 func TestStreamsAreAskedWhatTheyUsed(t *testing.T) {
+	t.Parallel()
 	const hi, used = `data: {"id":"c","model":"m","choices":[{"delta":{"content":"hi"}}]}`, `data: {"id":"c","model":"m","choices":[],"usage":{"prompt_tokens":400,"completion_tokens":2}}`
 	for _, knows := range []bool{true, false} {
 		var pr *provider
@@ -193,6 +199,7 @@ func TestStreamsAreAskedWhatTheyUsed(t *testing.T) {
 
 // An image does not count as text of its length if the provider reports no usage.
 func TestAStreamWithoutUsageDoesNotLockAKeyOut(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		io.WriteString(w, "data: {\"id\":\"c\",\"model\":\"m\",\"choices\":[{\"delta\":{\"content\":\"a cat\"}}]}\n\ndata: [DONE]\n\n")
@@ -215,6 +222,7 @@ func TestAStreamWithoutUsageDoesNotLockAKeyOut(t *testing.T) {
 
 // An answer that is too large for memory is counted by the usage at its end.
 func TestLargeAnswersAreCountedByWhatTheySay(t *testing.T) {
+	t.Parallel()
 	for path, end := range map[string]string{
 		"/v1/chat/completions":                     `"choices":[{"message":{"content":"%s"}}],"usage":{"prompt_tokens":5,"completion_tokens":70},"service_tier":null}`,
 		"/v1/messages":                             `"content":[{"type":"text","text":"%s"}],"usage":{"input_tokens":5,"output_tokens":70}}`,
@@ -239,6 +247,7 @@ func TestLargeAnswersAreCountedByWhatTheySay(t *testing.T) {
 // A preview of a limit on tokens counts what recorded answers have used, even if no limit was
 // in force then, and not what would have been reserved.
 func TestAPreviewOfTokensCountsWhatWasUsed(t *testing.T) {
+	t.Parallel()
 	for _, metric := range []string{"output_tokens", "input_tokens", "uncached_input_tokens", "total_tokens", "tool_calls"} {
 		p, s := newPlane(t), startSim(t)
 		g := p.start(s, nil)

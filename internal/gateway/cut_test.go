@@ -21,6 +21,7 @@ var streamed = []struct {
 }
 
 func TestStopCutsRunningStreamsOnEveryWire(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	var all []*stream
@@ -66,6 +67,7 @@ func TestStopCutsRunningStreamsOnEveryWire(t *testing.T) {
 }
 
 func TestWaitingCallGetsTheRefusalOrTheFallback(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		fallback string
 		status   int
@@ -109,6 +111,7 @@ func TestWaitingCallGetsTheRefusalOrTheFallback(t *testing.T) {
 }
 
 func TestRevokedKeyEndsItsCalls(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { c.AppealURL = "https://acme.example/appeal" })
 	st := openStream(t, g, streamed[0].path, streamed[0].body)
@@ -126,6 +129,7 @@ func TestRevokedKeyEndsItsCalls(t *testing.T) {
 }
 
 func TestClientThatGoesAwayEndsTheProvidersSide(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	st := openStream(t, g, streamed[0].path, streamed[0].body)
@@ -198,6 +202,7 @@ func TestWhoReadsIsNotForced(t *testing.T) {
 
 // A client that does not read must not keep the provider generating after a stop.
 func TestClientThatDoesNotReadIsCutToo(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	p.patience = patience
 	s := startSim(t)
@@ -230,6 +235,7 @@ func TestDrainLetsRunningWorkFinishWithinItsBound(t *testing.T) {
 }
 
 func TestNoNewSessionsLetsKnownConversationsGoOn(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	turn2 := `{"model":"sim-large","messages":[{"role":"user","content":"%"},{"role":"assistant","content":"hi"},{"role":"user","content":"and now?"}]}`
@@ -257,6 +263,7 @@ func TestMain(m *testing.M) { leakTest(m) }
 // An answer that is too large for memory can only be broken off; `andon explain` gives the
 // reason.
 func TestLargePlainAnswerIsBrokenOffAndExplained(t *testing.T) {
+	t.Parallel()
 	more := make(chan struct{})
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Write(make([]byte, 2*maxObserved))

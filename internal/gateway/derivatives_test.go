@@ -25,6 +25,7 @@ func derived(c *Config) {
 // A correction on a model applies to its derivatives, one on a derivative only to that, and an
 // exception exempts what it names.
 func TestACorrectionReachesTheDerivativesThatItNames(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, derived)
@@ -68,6 +69,7 @@ func TestACorrectionReachesTheDerivativesThatItNames(t *testing.T) {
 
 // A stop of a derivative applies to every way to reach it, and ends its running calls.
 func TestAStopOfADerivativeHoldsEverywhere(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, derived)

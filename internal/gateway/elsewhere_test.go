@@ -12,6 +12,7 @@ import (
 
 // No answer of a provider sends a caller to an address that bypasses the gateway.
 func TestNoRedirectLeavesTheGateway(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		status := 0
 		fmt.Sscan(r.Header.Get("X-Status"), &status)
@@ -76,6 +77,7 @@ func TestNoRedirectLeavesTheGateway(t *testing.T) {
 
 // Addresses in a provider's answer are rewritten to this gateway or removed.
 func TestAddressesOfAnswersLeadHere(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		name, value := r.Header.Get("X-Name"), strings.ReplaceAll(r.Header.Get("X-Value"), "HOST", r.Host)
 		w.Header().Set(name, value)

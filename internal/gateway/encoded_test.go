@@ -39,6 +39,7 @@ func packed(t *testing.T, how, text string) string {
 // Compressed bodies are decompressed, and sent to the provider that way: it reads exactly what
 // was decided on.
 func TestCompressedBodiesAreDecoded(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, fine)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { toProvider(pr, "")(c); c.MaxBody = 4 << 20 })

@@ -17,6 +17,7 @@ import (
 // If a key is revoked while a request's body arrives, the call is not in the registry yet: the
 // decision has to check the key again.
 func TestKeyRevokedWhileTheBodyComesInIsRefused(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	body := chat("sim-large", "hello")
@@ -44,6 +45,7 @@ func TestKeyRevokedWhileTheBodyComesInIsRefused(t *testing.T) {
 // Under L1, a conversation that a fallback or another model has begun does not count as one of
 // the stopped model.
 func TestConversationOfAnotherModelIsNewUnderL1(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	turn2 := func(model, text string) string {
@@ -64,6 +66,7 @@ func TestConversationOfAnotherModelIsNewUnderL1(t *testing.T) {
 
 // A call that waits for a limit has not begun: orders that arrive meanwhile apply to it.
 func TestQueuedCallIsDecidedByWhatIsInForceWhenItGoes(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ correction, want string }{
 		{`{"kind":"capability","params":{"clamp":{"output_tokens":3}},"scope":{"all":true},"reason":"test"}`, "200"},
 		{`{"kind":"stop","params":{"level":"L1"},"scope":{"models":["sim-large"]},"reason":"test","fallback":"none"}`, "503"},
@@ -96,6 +99,7 @@ func TestQueuedCallIsDecidedByWhatIsInForceWhenItGoes(t *testing.T) {
 
 // An answer that is too long for memory counts like any other.
 func TestLongAnswersCountTheirTokens(t *testing.T) {
+	t.Parallel()
 	for name, usage := range map[string]string{"reported": `,"usage":{"prompt_tokens":5,"completion_tokens":9000,"total_tokens":9005}`, "not reported": ""} {
 		t.Run(name, func(t *testing.T) {
 			pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
@@ -116,6 +120,7 @@ func TestLongAnswersCountTheirTokens(t *testing.T) {
 
 // The provider has received the request, whether or not its caller waits.
 func TestHangingUpGivesNothingBack(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h","per":"org"},"scope":{"all":true},"reason":"test"}`)
@@ -134,6 +139,7 @@ func TestHangingUpGivesNothingBack(t *testing.T) {
 // If a stream is ended before its first event, the fallback gets the complete body, however
 // long.
 func TestFallbackGetsTheWholeBody(t *testing.T) {
+	t.Parallel()
 	for name, large := range map[string]string{"another name": "sim-large", "the same name": "same"} {
 		t.Run(name, func(t *testing.T) {
 			asked := make(chan struct{}, 2)
@@ -170,6 +176,7 @@ func TestFallbackGetsTheWholeBody(t *testing.T) {
 // A name in the body that the provider reads as another model stands for that model, whatever
 // it means in the configuration.
 func TestOtherModelsAreMeantByTheProvidersNames(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
@@ -187,6 +194,7 @@ func TestOtherModelsAreMeantByTheProvidersNames(t *testing.T) {
 
 // Some providers treat a bound of 0 as no bound.
 func TestBoundOfZeroIsClamped(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -205,6 +213,7 @@ func TestBoundOfZeroIsClamped(t *testing.T) {
 
 // A header that removes the usage from an answer would prevent it from being counted.
 func TestFieldMasksStay(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -216,6 +225,7 @@ func TestFieldMasksStay(t *testing.T) {
 
 // HTTP/2 allows a space in a path, which would end the target of an HTTP/1.1 request line.
 func TestBlankInAQueryIsRefused(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -239,6 +249,7 @@ func TestBlankInAQueryIsRefused(t *testing.T) {
 // If a stream is stopped while its last events wait to be sent, the end is written at the
 // caller's position in the stream, not at the provider's.
 func TestCutJustBeforeTheEndOfAnArrayIsTold(t *testing.T) {
+	t.Parallel()
 	more, came := make(chan string), make(chan struct{})
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		for part := range more {
@@ -272,6 +283,7 @@ func TestCutJustBeforeTheEndOfAnArrayIsTold(t *testing.T) {
 }
 
 func TestAddressesThatCarryAPort(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(cfg *Config) {
 		cfg.Identity = settings.Identity{Mode: "header", TrustedProxies: []string{"127.0.0.1/32"}}
@@ -286,6 +298,7 @@ func TestAddressesThatCarryAPort(t *testing.T) {
 
 // Each of several choices may use the whole bound.
 func TestEveryChoiceIsReserved(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":150,"window":"1h","per":"org"},"scope":{"all":true},"reason":"test"}`)
@@ -299,6 +312,7 @@ func TestEveryChoiceIsReserved(t *testing.T) {
 // A clamp that comes into force while the gateway connects to the provider applies to the
 // waiting call.
 func TestRulesetThatChangesWhileDialling(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	g := p.start(s, toProvider(pr, ""))

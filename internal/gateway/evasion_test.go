@@ -183,6 +183,7 @@ func forms(models ...string) (kind, body string) {
 }
 
 func TestNothingReachesAStoppedModel(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, `{"answered":"by the provider"}`)
@@ -251,6 +252,7 @@ func (a attack) send(t *testing.T, g *Gateway) (int, string) {
 
 // Cases that users of other gateways have reported.
 func TestBlocksHoldForWhoeverTheyMean(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)
 	second, third := "ak_second-key", "ak_third-key"
@@ -302,6 +304,7 @@ func TestBlocksHoldForWhoeverTheyMean(t *testing.T) {
 
 // A retry, another model's fallback or an earlier conversation never selects a stopped model.
 func TestNothingPicksAStoppedModel(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, func(c *Config) {
 		c.Models = []settings.Model{{Name: "one", Upstream: "sim", Fallback: "two"}, {Name: "two", Upstream: "sim", Fallback: "three"}, {Name: "three", Upstream: "sim"}}
@@ -332,6 +335,7 @@ func hashOf(key string) string {
 // A blocked end user stays blocked in another spelling, in every field that names an end user,
 // and shares one limit with it.
 func TestAnotherSpellingOfAUserIsNoWayOut(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)
 	spellings := []string{"Mallory", "mallory", "MALLORY", " mallory ", "mal\u200blory", "\uff4dallory", "m\u0061llory"}
@@ -371,6 +375,7 @@ func TestAnotherSpellingOfAUserIsNoWayOut(t *testing.T) {
 // Some clients offer HTTP/2 with every request. They get answers over HTTP/1.1, and the offer
 // is not forwarded.
 func TestAnOfferOfHTTP2IsLeftAlone(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p := newPlane(t)
 	g := p.start(startSim(t), toProvider(pr, ""))
@@ -386,6 +391,7 @@ func TestAnOfferOfHTTP2IsLeftAlone(t *testing.T) {
 
 // A header tells Azure which model generates the image; that model is decided like any other.
 func TestADeploymentNamedByAHeaderIsDecided(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p := newPlane(t)
 	g := p.start(startSim(t), toProvider(pr, ""))

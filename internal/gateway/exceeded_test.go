@@ -8,6 +8,7 @@ import (
 
 // A refusal lists the clamps that the request exceeds, and no others.
 func TestARefusalListsWhatWasExceeded(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"capability","params":{"clamp":{"context_tokens":60,"messages":1,"temperature":0.2,"session_steps":1}},"scope":{"all":true},"reason":"t"}`)

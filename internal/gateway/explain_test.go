@@ -14,6 +14,7 @@ import (
 // TestExplainSaysThatItIsNotKnown: if a question is for all gateways, a gateway answers that
 // it does not know the request; otherwise it does not answer.
 func TestExplainSaysThatItIsNotKnown(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	p.start(startSim(t), nil)
 	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`)

@@ -10,6 +10,7 @@ const stopWithFallback = `{"kind":"stop","params":{"level":"L3"},"scope":{"model
 
 // An operator who reads that a fallback answers repeats the stop with --fallback none.
 func TestAStreamOfAFallbackEndsIfItsModelGetsNone(t *testing.T) {
+	t.Parallel()
 	for second, ends := range map[string]bool{
 		`"kind":"stop","params":{"level":"L3"},"fallback":"none"`:          true,
 		`"kind":"access","params":{"mode":"block"}`:                        true,
@@ -39,6 +40,7 @@ func TestAStreamOfAFallbackEndsIfItsModelGetsNone(t *testing.T) {
 }
 
 func TestACallThatWaitsAtAFallbackIsRefusedIfItsModelGetsNone(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, stopWithFallback)
@@ -57,6 +59,7 @@ func TestACallThatWaitsAtAFallbackIsRefusedIfItsModelGetsNone(t *testing.T) {
 }
 
 func TestTheCorrectionThatARefusalNamesIsRecordedFirst(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	first, second := p.apply(1, stopWithFallback), p.apply(1, stopOfLarge)
@@ -67,6 +70,7 @@ func TestTheCorrectionThatARefusalNamesIsRecordedFirst(t *testing.T) {
 }
 
 func TestAStopDoesNotHideABlock(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, stopOfLarge)
@@ -80,6 +84,7 @@ func TestAStopDoesNotHideABlock(t *testing.T) {
 
 // Between two rounds a call is in no sweep.
 func TestAnOrderBetweenAModelAndItsFallbackIsNotMissed(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, stopWithFallback)

@@ -136,6 +136,7 @@ func usesOfFeatures() (all []uses) {
 // rest still makes sense, and otherwise the request is refused. Requests without the feature
 // are not changed.
 func TestEachFeatureIsTakenAwayOnEachWire(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, `{}`)
@@ -190,6 +191,7 @@ func TestEachFeatureIsTakenAwayOnEachWire(t *testing.T) {
 // A call of a forbidden tool never reaches the client, even if the request did not offer the
 // tool.
 func TestCallsOfDeniedToolsNeverReachTheClient(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)
@@ -233,6 +235,7 @@ func TestCallsOfDeniedToolsNeverReachTheClient(t *testing.T) {
 
 // Files are uploaded as forms, and read and deleted without a body.
 func TestFilesAreTakenAway(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, `{"id":"file-1"}`)

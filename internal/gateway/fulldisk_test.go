@@ -11,6 +11,7 @@ import (
 // An order that cannot be written to disk is in force but not acknowledged. When the disk
 // works again, it is stored and acknowledged.
 func TestFullDiskAtTheGateway(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	dir := t.TempDir()
 	g := p.start(s, func(c *Config) { c.Data, c.Lease = dir, 900*time.Millisecond })

@@ -51,6 +51,7 @@ func writeGeoAs(t *testing.T, path string, countries map[string]string, record f
 }
 
 func TestACountryIsBlockedByTheDatabase(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "country.mmdb")
 	writeGeo(t, path, map[string]string{"127.0.0.0/8": "NZ"})
 	p := newPlane(t)
@@ -88,6 +89,7 @@ func TestACountryIsBlockedByTheDatabase(t *testing.T) {
 }
 
 func TestACountryHeaderCountsFromTrustedProxiesAlone(t *testing.T) {
+	t.Parallel()
 	for _, trusted := range []bool{true, false} {
 		p := newPlane(t)
 		g := p.start(startSim(t), func(c *Config) {
@@ -113,6 +115,7 @@ func TestACountryHeaderCountsFromTrustedProxiesAlone(t *testing.T) {
 // of the last valid database. Without a copy, countries are unknown: then a gateway with a
 // correction by country does not start.
 func TestABrokenCountryDatabaseKeepsNobodyFromBeingServed(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "country.mmdb")
 	writeGeo(t, path, map[string]string{"127.0.0.0/8": "NZ"})
 	p := newPlane(t)
@@ -179,6 +182,7 @@ func TestABrokenCountryDatabaseKeepsNobodyFromBeingServed(t *testing.T) {
 // Vendors store the country in different places. With a database that has none, a block by
 // country would silently have no effect.
 func TestCountriesOfSeveralVendors(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "country.mmdb")
 	text := func(s string) mmdbtype.String { return mmdbtype.String(s) }
 	for name, record := range map[string]func(string) mmdbtype.Map{

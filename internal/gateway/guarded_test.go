@@ -43,6 +43,7 @@ func caught(t *testing.T, g *Gateway) (n float64) {
 
 // A request whose handler panics gets an error, on each API, and other requests continue.
 func TestAPanicInARequestIsAnError(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) {
 		c.Detectors = []settings.Detector{{Name: "odd", Type: "moderation", URL: "http://127.0.0.1:1/v1", Model: "m"}}
@@ -80,6 +81,7 @@ func TestAPanicInARequestIsAnError(t *testing.T) {
 // A stream of which the caller has received a part is broken off, so that it does not look
 // complete.
 func TestAPanicInAStreamBreaksItOff(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
 		c.Detectors = []settings.Detector{{Name: "odd", Type: "moderation", URL: "http://127.0.0.1:1/v1", Model: "m"}}
@@ -99,6 +101,7 @@ func TestAPanicInAStreamBreaksItOff(t *testing.T) {
 // If the decision on a running call panics, the call is ended, and the sweep continues with
 // the others.
 func TestASweepEndsWhatItCannotDecide(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	odd := make([]*call, 200)
@@ -123,6 +126,7 @@ func TestASweepEndsWhatItCannotDecide(t *testing.T) {
 // If the gateway panics while it applies an order, it reports the order as refused. It gets no
 // lease until it has applied a full state.
 func TestAPanicInAnOrderIsReportedAndMadeUpFor(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) { c.Lease = 3 * time.Second })
 	p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"t"}`)
@@ -147,6 +151,7 @@ func TestAPanicInAnOrderIsReportedAndMadeUpFor(t *testing.T) {
 
 // Malformed messages on every subject: the gateway continues to serve and to accept orders.
 func TestOddMessagesOnEverySubject(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	heard := &subjects{}
 	g := p.start(startSim(t), func(c *Config) { heard.Bus = c.Bus; c.Bus = heard })

@@ -13,6 +13,7 @@ import (
 // A filter that redacts an answer or a prompt counts each call once, and another one that has
 // matched nothing counts none.
 func TestRedactedCallsAreCounted(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)
 	filter := func(direction, word string) string {
@@ -37,6 +38,7 @@ func TestRedactedCallsAreCounted(t *testing.T) {
 
 // Each correction reports what it has done, or in shadow mode would have, until it is lifted.
 func TestHitsAreCountedOneByOne(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, asProxy)
 	acme := p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow","reason":"r"}`)
@@ -63,6 +65,7 @@ func TestHitsAreCountedOneByOne(t *testing.T) {
 
 // The first hits of a correction do not wait for the next regular heartbeat.
 func TestFirstHitsAreReportedEarly(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	var reported map[string]order.Hits
 	p.onBeat = func(b order.Beat, l *order.Lease) { reported, l.TTL = b.Hits, 60*l.TTL }
@@ -76,6 +79,7 @@ func TestFirstHitsAreReportedEarly(t *testing.T) {
 
 // However many decisions a call takes, it is one hit of each correction that its record names.
 func TestHitsAgreeWithTheRecord(t *testing.T) {
+	t.Parallel()
 	const large, all = `,"scope":{"models":["sim-large"]}`, `,"scope":{"all":true}`
 	filter := func(direction, action string) string {
 		return `"kind":"capability","params":{"filter":{"direction":"` + direction + `","detector":"patterns","patterns":["banana"],"action":"` + action + `"}}`

@@ -16,6 +16,7 @@ import (
 // A held call continues when its filter is lifted or has expired, and stays held while another
 // filter requires it.
 func TestAHeldCallGoesOnOnceItsFilterIsGone(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)
@@ -101,6 +102,7 @@ func TestAHeldCallGoesOnOnceItsFilterIsGone(t *testing.T) {
 // If a filter's percentage or list shrinks, it releases the calls to which it no longer
 // applies, and only those.
 func TestAHeldCallGoesOnOnceItsFilterLeavesItOut(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)

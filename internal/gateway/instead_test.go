@@ -15,6 +15,7 @@ import (
 // Embeddings of different models cannot be compared: so there is no fallback for them,
 // whatever makes the model unavailable.
 func TestEmbeddingsHaveNoFallback(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	embeds := map[string]string{
 		"/v1/embeddings":                                `{"model":"sim-large","input":"hello"}`,
@@ -74,6 +75,7 @@ func TestEmbeddingsHaveNoFallback(t *testing.T) {
 // If the fallbacks are refused, too, the refusal is about the model that the caller asked for,
 // and names every correction involved.
 func TestARefusalNamesTheModelAskedFor(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) {
@@ -112,6 +114,7 @@ func TestARefusalNamesTheModelAskedFor(t *testing.T) {
 
 // A second stop is the usual way to end the fallback that the first has left.
 func TestARefusalNamesTheStopThatPermitsNoFallback(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	const stop = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test",`
@@ -125,6 +128,7 @@ func TestARefusalNamesTheStopThatPermitsNoFallback(t *testing.T) {
 
 // A caller whose other calls the fallback serves is not told that the model is withdrawn.
 func TestARefusalAtTheFallbackNamesTheFilterOrLimit(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	stop := p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -151,6 +155,7 @@ func TestARefusalAtTheFallbackNamesTheFilterOrLimit(t *testing.T) {
 // `andon explain` names the model that the caller asked for, the corrections that refused it,
 // and those that have changed the call since.
 func TestAFallbackIsExplained(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	stop := p.apply(1, `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test"}`)

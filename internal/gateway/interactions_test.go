@@ -15,6 +15,7 @@ const interactionsAt = "/v1beta/interactions"
 // Gemini's newer API and Anthropic's older one are decided, clamped, filtered and counted like
 // the main ones.
 func TestInteractionsAndCompletionsAreGovernedAlike(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	for _, c := range []struct{ path, body, text, bound string }{
@@ -90,6 +91,7 @@ func TestInteractionsAndCompletionsAreGovernedAlike(t *testing.T) {
 }
 
 func TestInteractions(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	a := send(t, g, interactionsAt, `{"model":"sim-large","input":"hello","tools":[{"type":"google_search"}]}`)
@@ -140,6 +142,7 @@ func TestInteractions(t *testing.T) {
 // An agent that is configured as a model can be called without access to the account, and
 // stopped by its name.
 func TestAgentsByName(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { c.Models = append(c.Models, settings.Model{Name: "researcher", Upstream: "sim"}) })
 	const agent = `{"agent":"%s","input":"hello"}`
@@ -158,6 +161,7 @@ func TestAgentsByName(t *testing.T) {
 // A stop cancels an interaction in the background, whether it was started normally, as a
 // stream that its caller has left, or with an agent.
 func TestStopCancelsInteractions(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	g.jobs.Pace = time.Millisecond
@@ -183,6 +187,7 @@ func TestStopCancelsInteractions(t *testing.T) {
 // A file is uploaded in parts through the gateway: at the URL from the first answer, which is
 // also the only credential, as with Google's Python SDK.
 func TestResumableUploads(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	begin := func() string {
@@ -234,6 +239,7 @@ func TestResumableUploads(t *testing.T) {
 // Only Gemini accepts half of a surrogate pair, which remains when a text is cut within an
 // emoji.
 func TestLoneSurrogates(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	const half = `half of one: \ud83d`
@@ -256,6 +262,7 @@ func TestLoneSurrogates(t *testing.T) {
 
 // Answers in the background count, although their length is not known yet.
 func TestBackgroundAnswersCount(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":2000,"window":"1h","per":"key"},"scope":{"models":["sim-large"]},"reason":"test","fallback":"none"}`)

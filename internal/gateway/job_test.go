@@ -147,6 +147,7 @@ func begun(t testing.TB, g *Gateway, model string) map[string]string {
 
 // A stop cancels the model's background jobs at the provider, and no others.
 func TestStopCancelsWorks(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	g.jobs.Pace = time.Millisecond
@@ -199,6 +200,7 @@ func TestStopCancelsWorks(t *testing.T) {
 // Jobs that were started before the gateway restarted are still cancelled, also by a
 // correction that names their user, who is a pseudonym on disk.
 func TestWorksSurviveARestart(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	dir := t.TempDir()
 	change := func(c *Config) { pass(c); c.Data = dir }
@@ -252,6 +254,7 @@ func before(t testing.TB, s *sim.Sim, instead func(w http.ResponseWriter, r *htt
 // If a provider refuses a cancellation, the gateway tries again, and reports the failure until
 // it succeeds.
 func TestCancellationIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	var broken atomic.Bool
 	broken.Store(true)
@@ -278,6 +281,7 @@ func TestCancellationIsTriedAgain(t *testing.T) {
 // The gateway notices jobs that have ended by themselves. If a stop is lifted before the
 // cancellation, nothing is cancelled.
 func TestWorksThatEndedAndStopsThatWereLifted(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	var broken atomic.Bool
 	g := p.start(s, before(t, s, func(w http.ResponseWriter, r *http.Request) bool {
@@ -310,6 +314,7 @@ func TestWorksThatEndedAndStopsThatWereLifted(t *testing.T) {
 
 // In the caller's own account, only the caller can cancel.
 func TestWorksOfTheCallersAccount(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { pass(c); c.Identity.Mode = "open" })
 	batch := begun(t, g, "sim-large")["/v1/batches/"]
@@ -327,6 +332,7 @@ func TestWorksOfTheCallersAccount(t *testing.T) {
 // A drain ends for batches at the same time as for streams; L0 and L1 let running jobs
 // continue.
 func TestLevelsAndWorks(t *testing.T) {
+	t.Parallel()
 	for level, cancelled := range map[string]bool{"L0": false, "L1": false, "L2": true, "L4": true} {
 		t.Run(level, func(t *testing.T) {
 			p, s := newPlane(t), startSim(t)
@@ -365,6 +371,7 @@ func TestLevelsAndWorks(t *testing.T) {
 // that the provider has created is known and cancelled. The same happens if the caller has
 // disconnected.
 func TestStopWhileABatchIsMade(t *testing.T) {
+	t.Parallel()
 	for _, leaves := range []bool{false, true} {
 		p, s := newPlane(t), startSim(t)
 		made, answer := make(chan struct{}, 1), make(chan struct{})

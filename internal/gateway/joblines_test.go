@@ -28,6 +28,7 @@ func message(model, text, more string) string {
 // Each line of a batch is decided like a separate request, before the provider gets anything;
 // the refusal names the line.
 func TestEachLineOfABatchIsDecided(t *testing.T) {
+	t.Parallel()
 	tool := `,"tools":[{"type":"function","function":{"name":"shell"}}]`
 	for name, c := range map[string]struct {
 		correction string
@@ -83,6 +84,7 @@ func TestEachLineOfABatchIsDecided(t *testing.T) {
 
 // Texts that a batch embeds are filtered, too.
 func TestLinesThatEmbedAreScreened(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	embed := func(text string) string {
@@ -100,6 +102,7 @@ func TestLinesThatEmbedAreScreened(t *testing.T) {
 
 // The same for batches whose lines are in the request's body.
 func TestEachRequestOfAMessageBatchIsDecided(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	for name, c := range map[string]struct{ correction, body string }{
@@ -127,6 +130,7 @@ func TestEachRequestOfAMessageBatchIsDecided(t *testing.T) {
 // A batch with an input file is decided by the requests in the file. If the file was not
 // uploaded through this gateway, the batch may request anything of any model.
 func TestBatchesOfFiles(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	large := idOf(t, upload(t, g, "batch", line("a", chat("sim-large", "x"))))
@@ -177,6 +181,7 @@ func TestBatchesOfFiles(t *testing.T) {
 
 // The requests of a batch count under limits each time that a batch is created.
 func TestBatchesCount(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	file := idOf(t, upload(t, g, "batch", line("a", chat("sim-large", "x"))+line("b", chat("sim-large", "y"))+line("c", chat("sim-small", "z"))))
@@ -197,6 +202,7 @@ func TestBatchesCount(t *testing.T) {
 // Stored output of a stopped model can no longer be fetched: a background response, the
 // results of a batch, its output file. Output of other models can.
 func TestWhatAStoppedModelPutOutIsKeptBack(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	type made struct{ path, text string }
@@ -240,6 +246,7 @@ func TestWhatAStoppedModelPutOutIsKeptBack(t *testing.T) {
 // Results that are too long to be parsed can be fetched unless a model is stopped that they
 // may be from; then the transfer is broken off.
 func TestLongResults(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/octet-stream")
 		row := []byte(`{"custom_id":"a","response":{"body":{"model":"sim-small","text":"` + strings.Repeat("x", 1<<16) + `"}}}` + "\n")

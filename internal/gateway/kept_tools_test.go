@@ -10,6 +10,7 @@ import (
 
 // All tools but the named ones are switched off: on each API, in requests and in answers.
 func TestToolsAreSparedByName(t *testing.T) {
+	t.Parallel()
 	var said atomic.Value
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		kind, answer := "application/json", said.Load().(string)

@@ -20,6 +20,7 @@ import (
 )
 
 func TestRequestLimitIsExactUnderConcurrentLoad(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	id := p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":25,"window":"1h","per":"key"},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -58,6 +59,7 @@ func TestRequestLimitIsExactUnderConcurrentLoad(t *testing.T) {
 
 // The wait is until the last of the limits has room or ends.
 func TestALimitThatEndsIsNotWaitedForLonger(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	ends := time.Now().Add(10 * time.Minute).UTC().Format(time.RFC3339)
@@ -77,6 +79,7 @@ func TestALimitThatEndsIsNotWaitedForLonger(t *testing.T) {
 }
 
 func TestTokensAreSettledFromUsage(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":100,"window":"1h","per":"org"},"scope":{"all":true},"reason":"test"}`)
@@ -93,6 +96,7 @@ func TestTokensAreSettledFromUsage(t *testing.T) {
 }
 
 func TestConcurrencyLimitCountsRunningStreams(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"concurrent","limit":2,"per":"org"},"scope":{"all":true},"reason":"test"}`)
@@ -110,6 +114,7 @@ func TestConcurrencyLimitCountsRunningStreams(t *testing.T) {
 }
 
 func TestQueuedCallWaitsForItsPlace(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"concurrent","limit":1,"per":"global","on_exceed":"queue"},"scope":{"all":true},"reason":"test"}`)
@@ -136,6 +141,7 @@ func TestQueuedCallWaitsForItsPlace(t *testing.T) {
 // A waiting call is decided by what is in force now: it does not wait for a limit that was
 // lifted, raised or replaced, and new corrections can refuse it.
 func TestAWaitingCallHearsOfNewOrders(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	const requests = `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"20s","per":"key","on_exceed":"queue"},"scope":{"models":["sim-large"]},"reason":"test"}`
@@ -191,6 +197,7 @@ func TestAWaitingCallHearsOfNewOrders(t *testing.T) {
 // Calls with the same key and no user share a count: so omitting the user does not evade the
 // limit.
 func TestUnknownUsersShareABucket(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":2,"window":"1h","per":"user"},"scope":{"all":true},"reason":"test"}`)
@@ -211,6 +218,7 @@ func TestUnknownUsersShareABucket(t *testing.T) {
 // Another spelling of a user, or another address of the same network, has no bucket of its
 // own.
 func TestBucketsAreNotMultiplied(t *testing.T) {
+	t.Parallel()
 	g := &Gateway{limits: limit.New()}
 	ip := netip.MustParseAddr
 	for _, c := range []struct {
@@ -253,6 +261,7 @@ func TestBucketsAreNotMultiplied(t *testing.T) {
 // Counts of release 4d5ee7b for a user still apply after an upgrade, whatever the
 // organization, and do not grow.
 func TestAnUpgradeFreesNoUser(t *testing.T) {
+	t.Parallel()
 	g := &Gateway{limits: limit.New()}
 	c := correction.Correction{ID: "c-1", Params: correction.Params{Per: "user", Metric: "requests"}}
 	spec, past := limit.Spec{Limit: 2, Window: time.Hour}, limit.Key{Rule: "c-1", Value: "u-17"}
@@ -276,6 +285,7 @@ func TestAnUpgradeFreesNoUser(t *testing.T) {
 
 // An answer has no more tokens than a limit leaves, on every API.
 func TestAnAnswerStaysWithinALimitOnTokens(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	used := regexp.MustCompile(`"(?:completion_tokens|output_tokens|candidatesTokenCount)": ?([0-9]+)`)
 	for path, body := range map[string]string{
@@ -302,6 +312,7 @@ func TestAnAnswerStaysWithinALimitOnTokens(t *testing.T) {
 
 // A second user name in another field gains a caller nothing.
 func TestALimitForAUserHoldsWhateverElseIsNamed(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	for _, rate := range []string{
 		`"params":{"metric":"requests","limit":2,"window":"1h","per":"user"},"scope":{"users":["bad-1"]}`,
@@ -326,6 +337,7 @@ func TestALimitForAUserHoldsWhateverElseIsNamed(t *testing.T) {
 }
 
 func TestShadowChangesNoByte(t *testing.T) {
+	t.Parallel()
 	answer := `{"fixed":true}`
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, answer) })
 	p, s := newPlane(t), startSim(t)
@@ -350,6 +362,7 @@ func TestShadowChangesNoByte(t *testing.T) {
 }
 
 func TestEveryKindRefusesInItsFirstForm(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	tools := `,"tools":[{"type":"function","function":{"name":"f"}}]`
@@ -387,6 +400,7 @@ func TestEveryKindRefusesInItsFirstForm(t *testing.T) {
 }
 
 func TestIdentityFromNamedProxiesOnly(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	for _, c := range []struct {
 		proxies string

@@ -165,6 +165,7 @@ func expectTold(t testing.TB, g *Gateway, want map[string]int) {
 }
 
 func TestListDecidesOnceItIsWhole(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	g := p.start(s, nil)
@@ -185,6 +186,7 @@ func TestListDecidesOnceItIsWhole(t *testing.T) {
 }
 
 func TestReplacedListGoesOnUntilTheNewOneIsWhole(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	g := p.start(s, nil)
@@ -224,6 +226,7 @@ func keptLists(t testing.TB, g *Gateway) (names []string) {
 
 // For a new version, only the changed chunks are fetched.
 func TestOnlyWhatChangedIsFetched(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	p.start(s, nil)
@@ -253,6 +256,7 @@ func TestOnlyWhatChangedIsFetched(t *testing.T) {
 }
 
 func TestListSurvivesARestartAlone(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	dir := t.TempDir()
@@ -280,6 +284,7 @@ func alone(t *testing.T, cfg Config, dir string) *Gateway {
 // If a list cannot be read at a start, restrictions by it apply to everyone and exemptions to
 // no one, until it has been fetched again.
 func TestDamagedListLoosensNothing(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		correction string
 		whole      map[string]int
@@ -333,6 +338,7 @@ func flipByte(path string, at int) error {
 
 // A gateway that is restarted while it fetches a new version has the order, but not the list.
 func TestStartInTheMiddleOfALoad(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	dir := t.TempDir()
@@ -357,6 +363,7 @@ func TestStartInTheMiddleOfALoad(t *testing.T) {
 // At its first start, a gateway has no lists: it refuses every caller to whom a list might
 // apply.
 func TestFirstStartWaitsForLists(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	hold := make(chan struct{})
@@ -371,6 +378,7 @@ func TestFirstStartWaitsForLists(t *testing.T) {
 }
 
 func TestPartitionDuringALoad(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	g := p.start(s, func(c *Config) { c.Lease = 3 * time.Second })
@@ -392,6 +400,7 @@ func TestPartitionDuringALoad(t *testing.T) {
 
 // Data that does not match its digest is refused, and requested again.
 func TestForgedChunkIsRefused(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	g := p.start(s, nil)
@@ -415,6 +424,7 @@ func TestForgedChunkIsRefused(t *testing.T) {
 // A list that differs from its description in the order is refused, even if its digest is
 // right.
 func TestListThatIsNotWhatTheOrderSays(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	p.start(s, nil)
@@ -433,6 +443,7 @@ func TestListThatIsNotWhatTheOrderSays(t *testing.T) {
 // If the control plane has lost a list, it applies to everyone if there is no earlier version;
 // otherwise that one stays in force.
 func TestListThatControlHasLost(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	g := p.start(s, nil)
@@ -454,6 +465,7 @@ func TestListThatControlHasLost(t *testing.T) {
 }
 
 func TestListOfAddresses(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	g := p.start(s, nil)
@@ -469,6 +481,7 @@ func TestListOfAddresses(t *testing.T) {
 // A list is replaced under load: every call is decided by one of the two versions, and none
 // fails.
 func TestReplaceUnderLoad(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	st := p.stacks()
 	g := p.start(s, nil)

@@ -29,6 +29,7 @@ func mediaForm(model string) (kind, body string) {
 // At Azure, the deployment in the path is the model, whatever the body says; clients put the
 // name of the base model there.
 func TestTheDeploymentInThePathIsTheModel(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, fine)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
@@ -81,6 +82,7 @@ func TestTheDeploymentInThePathIsTheModel(t *testing.T) {
 
 // With Azure's dated versions, the lines of a batch do not contain /v1.
 func TestLinesOfABatchMayLeaveTheVersionOut(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), pass)
 	lines := func(model string) string {
@@ -97,6 +99,7 @@ func TestLinesOfABatchMayLeaveTheVersionOut(t *testing.T) {
 }
 
 func TestAnotherModelOfTheSeriesIsNoVersion(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, func(c *Config) {
 		c.Models = []settings.Model{{Name: "claude-sonnet-4", Upstream: "sim"}, {Name: "any", Upstream: "sim"}}
@@ -128,6 +131,7 @@ func TestAnotherModelOfTheSeriesIsNoVersion(t *testing.T) {
 
 // Clients whose base URL ends in a slash send paths with two slashes.
 func TestSlashesSideBySideAreOne(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, fine)
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { toProvider(pr, "")(c); c.Upstreams[0].BaseURL += "/api/paas/v4" })

@@ -9,6 +9,7 @@ import (
 
 // A client with a wrong base URL is told the right one.
 func TestAWrongBaseURLIsAnsweredWithTheRightOne(t *testing.T) {
+	t.Parallel()
 	g := newPlane(t).start(startSim(t), nil)
 	for _, c := range []struct {
 		path, base string
@@ -40,6 +41,7 @@ func TestAWrongBaseURLIsAnsweredWithTheRightOne(t *testing.T) {
 
 // A request to one upstream that names a model of another is refused with an explanation.
 func TestAModelOfAnotherUpstreamIsRefusedWithTheCause(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, fine)
 	g := newPlane(t).start(startSim(t), func(c *Config) {
 		pass(c)

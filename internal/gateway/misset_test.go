@@ -13,6 +13,7 @@ import (
 // A provider that refuses the gateway's own key, or an address that is not a provider's, is the
 // operator's business: the caller gets a 502, and the operator a warning.
 func TestAWrongKeyIsNotTheCallersFault(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		status := 0
 		fmt.Sscan(r.Header.Get("X-Status"), &status)

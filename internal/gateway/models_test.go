@@ -9,6 +9,7 @@ import (
 
 // A correction on a model applies whichever name callers use.
 func TestEveryNameLeadsToTheModel(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) {
@@ -66,6 +67,7 @@ func TestEveryNameLeadsToTheModel(t *testing.T) {
 }
 
 func TestAnUnknownNameFollowsTheDeclaredRule(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) { c.UnknownModels = "sim-large" })

@@ -26,6 +26,7 @@ func manyNames(c *Config) {
 // The control plane does not see an emergency order before it is in force: so the gateway
 // resolves the model names in it.
 func TestAnEmergencyOrderStopsWhoeverCallsByTheNameInIt(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, manyNames)
@@ -55,6 +56,7 @@ func TestAnEmergencyOrderStopsWhoeverCallsByTheNameInIt(t *testing.T) {
 }
 
 func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	said := make(chan order.Beat, 1)
@@ -84,6 +86,7 @@ func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
 // A stopped version is stopped under every name that its provider uses for it, and so is a
 // fine-tune with its checkpoints.
 func TestAStoppedVersionIsReachedByNoOtherName(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, func(c *Config) {
 		c.Models[0].Version, c.Models[0].Aliases = "sim-large-2026-11-01", nil
@@ -103,6 +106,7 @@ func TestAStoppedVersionIsReachedByNoOtherName(t *testing.T) {
 // An operator may use any name of the current version. Each applies to all callers who get
 // that version, with and without an emergency order.
 func TestAnyNameOfAVersionStopsIt(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	served := []string{"best-1101", "best@20261101", "sim-large", "best", "sim-large-2026-11-01", "sim-large@20261101", "sim-large-1101", "sim-large-latest"}
 	for version, stops := range map[string][]string{
@@ -141,6 +145,7 @@ func TestAnyNameOfAVersionStopsIt(t *testing.T) {
 // An emergency order is answered with what it does not do: stop callers of a model with a
 // fallback, or reach a caller or a model that is not known here.
 func TestAnEmergencyOrderIsAnsweredWithWhatCallersGet(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	for _, tc := range []struct{ order, want string }{
 		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["best"]}`, "[] [{sim-large sim-small} {tuned sim-small}] []"},
@@ -164,6 +169,7 @@ func TestAnEmergencyOrderIsAnsweredWithWhatCallersGet(t *testing.T) {
 }
 
 func TestAnEmergencyOrderNamesTheFallbackOfAnyOfItsVersions(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), manyNames)
 	stop := func(rest string) correction.Correction {

@@ -60,6 +60,7 @@ func wantCounts(t *testing.T, all []order.GatewaySignal, kind string, want map[s
 
 // TestEachMatchOfAFilterIsOneSignal: whatever the filter then does, and also without a record of calls.
 func TestEachMatchOfAFilterIsOneSignal(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	all := p.signals()
 	g, stop := p.launch(startSim(t), func(c *Config) { c.Record.Requests = -1 })
@@ -97,6 +98,7 @@ func TestEachMatchOfAFilterIsOneSignal(t *testing.T) {
 }
 
 func TestWhatAProviderRefusesOrFailsIsASignal(t *testing.T) {
+	t.Parallel()
 	const gemini = "/v1beta/models/sim-small:"
 	cases := []struct {
 		path   string
@@ -147,6 +149,7 @@ func TestWhatAProviderRefusesOrFailsIsASignal(t *testing.T) {
 }
 
 func TestASessionWithManyToolCallsIsASignal(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	all := p.signals()
 	g, stop := p.launch(startSim(t), toProvider(agentProvider(t, 200), ""))

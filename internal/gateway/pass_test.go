@@ -59,6 +59,7 @@ func toProvider(pr *provider, key string) func(*Config) {
 }
 
 func TestUntouchedPassesByteForByte(t *testing.T) {
+	t.Parallel()
 	answer := "{\"odd\" :  [1,2 ,3], \"future\":{\"x\":\"\\u00e9é\"}}\n\n "
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -91,6 +92,7 @@ func TestUntouchedPassesByteForByte(t *testing.T) {
 }
 
 func TestRewriteTouchesNothingElse(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -120,6 +122,7 @@ func TestRewriteTouchesNothingElse(t *testing.T) {
 }
 
 func TestHostileBodiesAreRefusedAndNothingIsSent(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { toProvider(pr, "")(c); c.MaxBody = 4096 })
@@ -181,6 +184,7 @@ func TestHostileBodiesAreRefusedAndNothingIsSent(t *testing.T) {
 
 // Events are sent when they arrive, one by one, however the provider splits its writes.
 func TestStreamKeepsThePaceAndTheBytes(t *testing.T) {
+	t.Parallel()
 	release := make(chan string)
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
@@ -220,6 +224,7 @@ func TestStreamKeepsThePaceAndTheBytes(t *testing.T) {
 }
 
 func TestLargeEventsPassWhole(t *testing.T) {
+	t.Parallel()
 	big := "data: " + strings.Repeat("z", 300_000) + "\n\n"
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
@@ -234,6 +239,7 @@ func TestLargeEventsPassWhole(t *testing.T) {
 }
 
 func TestProviderThatBreaksOff(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		head string
 		want string
@@ -281,6 +287,7 @@ func TestProviderThatBreaksOff(t *testing.T) {
 
 // If the provider has closed an idle connection, the caller does not notice.
 func TestIdleConnectionClosedByTheProvider(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, "{}") })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -293,6 +300,7 @@ func TestIdleConnectionClosedByTheProvider(t *testing.T) {
 }
 
 func TestHTTP2CallersAreServedAndCut(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	protocols := new(http.Protocols)
@@ -322,6 +330,7 @@ func TestHTTP2CallersAreServedAndCut(t *testing.T) {
 }
 
 func TestModelListings(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	get := func(path string, headers ...string) answer {
@@ -353,6 +362,7 @@ func TestModelListings(t *testing.T) {
 
 // If a body lets the provider switch to another model, the decision covers that model, too.
 func TestModelsNamedElsewhereInTheBody(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	body := `{"model":"sim-small","max_tokens":50,"fallbacks":[{"model":"sim-large"}],"messages":[{"role":"user","content":"sim: tokens=5"}]}`

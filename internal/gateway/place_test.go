@@ -10,6 +10,7 @@ import (
 
 // If another model answers, the filters on the original model still apply.
 func TestFiltersHoldForWhoAnswersInstead(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) {

@@ -11,6 +11,7 @@ import (
 // callers that are refused then. End users are an exception, since records only have
 // pseudonyms.
 func TestPreviewOfAShareIsItsEnforcement(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, families)
 	refused := func() (n int64) {
@@ -39,6 +40,7 @@ func TestPreviewOfAShareIsItsEnforcement(t *testing.T) {
 
 // A preview of a pin counts the calls that another version answers after the pin.
 func TestPreviewOfAPinIsItsEnforcement(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, families)
 	model := regexp.MustCompile(`"model":"[^"]*"`)

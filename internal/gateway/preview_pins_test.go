@@ -7,6 +7,7 @@ import (
 // A pin and a stop of the pinned version together refuse every call of the model, in either
 // order. The preview of the second one counts what is refused then.
 func TestPreviewOfAPinAndAStopOfItsVersion(t *testing.T) {
+	t.Parallel()
 	const (
 		pin  = `{"kind":"capability","params":{"pin":"big-2"},"scope":{"models":["big"]},"reason":"r"}`
 		acme = `{"kind":"capability","params":{"pin":"big-1"},"scope":{"models":["big"],"orgs":["acme"]},"reason":"r"}`
@@ -52,6 +53,7 @@ func TestPreviewOfAPinAndAStopOfItsVersion(t *testing.T) {
 
 // A pin ends the running calls of other versions, and its preview says how many.
 func TestPreviewCountsStreamsThatAPinCuts(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, families)
 	var cut *stream

@@ -129,6 +129,7 @@ func (d drawer) correction() correction.Correction {
 // For random corrections, callers and model names, the preview counts exactly what is then
 // refused or changed.
 func TestPreviewEqualsEnforcementOfRandomCorrections(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, families)
 	lists := p.stacks()

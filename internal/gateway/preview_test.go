@@ -54,6 +54,7 @@ func (v *visitor) send(t *testing.T, g *Gateway) answer {
 // The preview on recorded traffic counts what is then enforced on the same traffic, for every
 // kind of correction.
 func TestPreviewEqualsEnforcement(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	for name, tc := range map[string]struct {
 		text    string
@@ -132,6 +133,7 @@ func TestPreviewEqualsEnforcement(t *testing.T) {
 }
 
 func TestARecordHoldsOutcomesAndLastsButNoNames(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	var dir string
 	set := func(c *Config) {
@@ -205,6 +207,7 @@ func TestARecordHoldsOutcomesAndLastsButNoNames(t *testing.T) {
 }
 
 func TestThePreviewOfALimitCountsCallsWhoseAnswerAFilterRefused(t *testing.T) {
+	t.Parallel()
 	for direction, want := range map[string]int64{"output": 4, "input": 0} { // a refused prompt does not count under a limit
 		for _, stream := range []string{"true", "false"} {
 			p := newPlane(t)
@@ -226,6 +229,7 @@ func TestThePreviewOfALimitCountsCallsWhoseAnswerAFilterRefused(t *testing.T) {
 }
 
 func TestPreviewCountsRunningStreams(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)
 	for range 3 {

@@ -41,6 +41,7 @@ func sendProbe(g *Gateway, s probecall.Signed) probecall.Answer {
 }
 
 func TestOnlyAValidProbeIsServedAndOnlyOnce(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { c.Identity.Mode = "open" }) // where any other call is served
 	c := probeOf("openai", wiresample.Spec{Model: "sim-large", Text: "Hello."}, order.ProbeCaller{Org: "acme"})
@@ -83,6 +84,7 @@ func metricsOf(g *Gateway) string {
 }
 
 func TestAGatewaySignsThatItIsHere(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g, other := p.start(startSim(t), nil), p.start(startSim(t), func(c *Config) { c.Name = "gw-2" })
 	h, err := probecall.AskHere(t.Context(), http.DefaultClient, g.probes.announced.URLs[0])
@@ -92,6 +94,7 @@ func TestAGatewaySignsThatItIsHere(t *testing.T) {
 }
 
 func TestAProbesStreamIsEndedLikeAnyOther(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	relay := probecall.Relay(func(ctx context.Context, ask []byte) ([]byte, error) {
@@ -187,6 +190,7 @@ func busyGateway(t *testing.T, s *sim.Sim, monitor string) (p *plane, g *Gateway
 }
 
 func TestRandomProbesLeaveNoTrace(t *testing.T) {
+	t.Parallel()
 	n := 10_000
 	if testing.Short() {
 		n = 400

@@ -74,6 +74,7 @@ func meant(t testing.TB, id, text string) *correction.Correction {
 // TestProbesFindPlantedFaults has a row for each way in which a correction must act. The gateway first has the
 // correction, then lacks it, then has a wider one under its id.
 func TestProbesFindPlantedFaults(t *testing.T) {
+	t.Parallel()
 	const (
 		acme, large, all = `"scope":{"orgs":["acme"]}`, `"scope":{"models":["sim-large"]}`, `"scope":{"all":true}`
 		block, allow     = `"kind":"access","params":{"mode":"block"},`, `"kind":"access","params":{"mode":"allow_only"},`
@@ -206,6 +207,7 @@ func (p *probedGateway) probeStages(text string, n int) {
 
 // A gateway that works never gets a verdict that fails, whatever else is in force, and however it identifies callers.
 func TestProbesRaiseNoFalseAlarm(t *testing.T) {
+	t.Parallel()
 	rounds := 100
 	if testing.Short() {
 		rounds = 8

@@ -39,6 +39,7 @@ func silent(t *testing.T, head bool) func(*Config) {
 // If a provider accepts the request and does not answer, the fallback serves the call, on each
 // API, with and without streaming.
 func TestAProviderThatNeverAnswers(t *testing.T) {
+	t.Parallel()
 	for _, head := range []bool{false, true} {
 		g := newPlane(t).start(startSim(t), silent(t, head))
 		for _, w := range spoken {
@@ -60,6 +61,7 @@ func TestAProviderThatNeverAnswers(t *testing.T) {
 }
 
 func TestAProviderThatNeverAnswersWithoutFallback(t *testing.T) {
+	t.Parallel()
 	change := silent(t, false)
 	g := newPlane(t).start(startSim(t), func(c *Config) { change(c); c.Models[0].Fallback = "" })
 	a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
@@ -70,6 +72,7 @@ func TestAProviderThatNeverAnswersWithoutFallback(t *testing.T) {
 
 // The limit only applies to the beginning of an answer: a stream may take longer.
 func TestALongAnswerIsNotLate(t *testing.T) {
+	t.Parallel()
 	g := newPlane(t).start(startSim(t), func(c *Config) { c.Upstreams[0].AnswerWithin = time.Second })
 	st := openStream(t, g, "/v1/chat/completions", chat("sim-large", "sim: tokens=30 interval=60ms", `,"stream":true`))
 	if events := st.rest(t); st.err != nil || !strings.Contains(events[len(events)-1], "[DONE]") {
@@ -80,6 +83,7 @@ func TestALongAnswerIsNotLate(t *testing.T) {
 // An invalid answer with status 200 is the provider's error, not a correction's, with and
 // without streaming. The client gets nothing of it.
 func TestRubbishUnderAFilterIsTheProvidersFault(t *testing.T) {
+	t.Parallel()
 	for _, rubbish := range []string{"<html>busy</html>", `{"choices":[{"message":`, "\x00\x01", `[1,2`} {
 		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 			body := rubbish

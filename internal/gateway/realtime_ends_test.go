@@ -51,6 +51,7 @@ func TestRealtimeDrains(t *testing.T) {
 }
 
 func TestRealtimeProviderEnds(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	for name, c := range map[string]struct {
 		serve  func(*websocket.Conn)
@@ -96,6 +97,7 @@ func TestRealtimeProviderEnds(t *testing.T) {
 
 // A session ends even if the client or the provider does not read.
 func TestRealtimeStuckSidesAreCut(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	p.patience = patience
 	ended := make(chan struct{}, 2)

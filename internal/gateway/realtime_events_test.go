@@ -33,6 +33,7 @@ func (c *realtimeClient) refused(event string, texts ...string) {
 }
 
 func TestRealtimeToolsAreDecided(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	id := p.apply(1, `{"kind":"capability","params":{"disable":["tool:launch"]},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -69,6 +70,7 @@ func TestRealtimeToolsAreDecided(t *testing.T) {
 }
 
 func TestRealtimeFilters(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	id := p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["forbidden phrase"],"action":"cut"}},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -107,6 +109,7 @@ func TestRealtimeFilters(t *testing.T) {
 }
 
 func TestRealtimeClampsModelsAndHostileEvents(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -161,6 +164,7 @@ func TestRealtimeClampsModelsAndHostileEvents(t *testing.T) {
 }
 
 func TestRealtimeLimits(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	places := p.apply(1, `{"kind":"rate","params":{"metric":"concurrent","limit":1,"per":"key"},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -199,6 +203,7 @@ func TestRealtimeLimits(t *testing.T) {
 
 // Malformed and unsupported upgrade requests are refused.
 func TestUpgradesAreRefused(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	const right = "Host: x\r\nAuthorization: Bearer " + secret + "\r\n"

@@ -11,6 +11,7 @@ import (
 // if the configuration allows requests to the account, but not under a correction that would
 // have to apply inside the session.
 func TestSessionsPastTheGateway(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"value":"ek_1"}`) })
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) {

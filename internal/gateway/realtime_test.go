@@ -164,6 +164,7 @@ func gotEvents(s *sim.Sim) (events []string) {
 }
 
 func TestRealtimeSession(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	c := openRealtime(t, g, "?model=large", nil)
@@ -188,6 +189,7 @@ func TestRealtimeSession(t *testing.T) {
 }
 
 func TestRealtimeIsCut(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	c, other := openRealtime(t, g, "?model=sim-large", nil), openRealtime(t, g, "?model=sim-small", nil)
@@ -224,6 +226,7 @@ func TestRealtimeIsCut(t *testing.T) {
 }
 
 func TestRealtimeSessionsAreCutTogether(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	const n = 500
@@ -248,6 +251,7 @@ func TestRealtimeSessionsAreCutTogether(t *testing.T) {
 }
 
 func TestRealtimeCredentials(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { c.Upstreams[0].Key = "provider-secret" })
 	key := func(values ...string) func(*websocket.DialOptions) {

@@ -86,6 +86,7 @@ func form(model string) (kind, body string) {
 // Every recorded exchange on a supported route passes byte for byte in both directions,
 // including streams and errors, however the provider's writes are split.
 func TestRecordedExchangesPassByteForByte(t *testing.T) {
+	t.Parallel()
 	needRecordings(t)
 	all := cassettes(t)
 	var current exchanged
@@ -155,6 +156,7 @@ func TestRecordedExchangesPassByteForByte(t *testing.T) {
 // Recorded streams of ten providers, with one payload on each line, pass with their events
 // unchanged: none is merged or split.
 func TestRecordedStreamsKeepTheirEvents(t *testing.T) {
+	t.Parallel()
 	needRecordings(t)
 	var files []string
 	filepath.WalkDir(recordings+"/vercel-ai-fixtures", func(path string, d os.DirEntry, err error) error {

@@ -43,6 +43,7 @@ func endOf(t *testing.T, way, path, body, fallback string) []string {
 // message; the SDKs raise an exception on the event error. Both events have to match what the
 // stream has sent before.
 func TestACutResponseFails(t *testing.T) {
+	t.Parallel()
 	for _, way := range ways {
 		t.Run(way, func(t *testing.T) {
 			var types, ids []string
@@ -100,6 +101,7 @@ func TestACutResponseFails(t *testing.T) {
 // Google's JavaScript SDK raises an exception on an error without "data:" that arrives by
 // itself.
 func TestACutGeminiStreamEndsWithABareError(t *testing.T) {
+	t.Parallel()
 	for _, way := range ways {
 		t.Run(way, func(t *testing.T) {
 			events := endOf(t, way, streamed[3].path, streamed[3].body, "none")
@@ -114,6 +116,7 @@ func TestACutGeminiStreamEndsWithABareError(t *testing.T) {
 // The error without "data:" is a separate chunk, which is sent after the last event has been
 // read.
 func TestTheBareErrorComesLater(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	conn := rawPost(t, g, streamed[3].path, streamed[3].body)
@@ -159,6 +162,7 @@ func TestTheBareErrorComesLater(t *testing.T) {
 // that repeat refused calls in any case, it is short: if repeating cannot help soon, they
 // finish within seconds.
 func TestRetryAfterIsTrueOrShort(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	for _, c := range []struct {
@@ -216,6 +220,7 @@ func TestRetryAfterIsTrueOrShort(t *testing.T) {
 
 // Callers wait for a limit of a minute, even one that has just used it up.
 func TestAShortLimitIsWaitedFor(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"1m","per":"key"},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -227,6 +232,7 @@ func TestAShortLimitIsWaitedFor(t *testing.T) {
 }
 
 func TestACallerThatWaitsAsToldIsServed(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"2s","per":"user"},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -250,6 +256,7 @@ func TestACallerThatWaitsAsToldIsServed(t *testing.T) {
 // caller that is blocked from one model, or not at all, is told about the mistake in the
 // request.
 func TestWhoIsBlockedHearsThatFirst(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	get := func(path string) answer {
@@ -312,6 +319,7 @@ func TestWhoIsBlockedHearsThatFirst(t *testing.T) {
 }
 
 func TestAStoppedSessionIsToldSo(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"stop","params":{"level":"L2"},"scope":{"sessions":["run-7"]},"fallback":"none","reason":"r"}`)
@@ -323,6 +331,7 @@ func TestAStoppedSessionIsToldSo(t *testing.T) {
 
 // The message has the word that the operator typed; the member kind has that of the API.
 func TestARefusalNamesTheCommand(t *testing.T) {
+	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)
 	for _, c := range []struct{ command, kind, params string }{
@@ -344,6 +353,7 @@ func TestARefusalNamesTheCommand(t *testing.T) {
 }
 
 func TestOnlyARefusedPromptIsSaidToFailAgain(t *testing.T) {
+	t.Parallel()
 	for direction, want := range map[string]bool{"input": true, "output": false} {
 		p := newPlane(t)
 		g := p.start(startSim(t), nil)
@@ -355,6 +365,7 @@ func TestOnlyARefusedPromptIsSaidToFailAgain(t *testing.T) {
 }
 
 func TestACallOfADisabledToolIsNotSaidToFailAgain(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, `{"kind":"capability","params":{"disable":["tool:mail"]},"scope":{"all":true},"reason":"test"}`)

@@ -26,6 +26,7 @@ func (p *plane) reconfigured(change func(*Config), url string) *Config {
 }
 
 func TestReloadServesNewCallsAndLeavesStreamsAlone(t *testing.T) {
+	t.Parallel()
 	s, other := startSim(t), startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)
@@ -64,6 +65,7 @@ func TestReloadServesNewCallsAndLeavesStreamsAlone(t *testing.T) {
 // What is in force holds for every name that a reload gives a restricted model, from the first
 // call on.
 func TestReloadLiftsNoRestriction(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)
@@ -132,6 +134,7 @@ func TestReloadLiftsNoRestriction(t *testing.T) {
 
 // An emergency order names models as this gateway did when it came.
 func TestReloadKeepsWhatAnEmergencyOrderMeant(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)
@@ -148,6 +151,7 @@ func TestReloadKeepsWhatAnEmergencyOrderMeant(t *testing.T) {
 }
 
 func TestReloadKeepsClassifiersInUse(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	with := func(c *Config) {
@@ -168,6 +172,7 @@ func TestReloadKeepsClassifiersInUse(t *testing.T) {
 
 // Callers try a stopped model while the configuration is replaced again and again.
 func TestNoCallSlipsThroughDuringReloads(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)

@@ -29,6 +29,7 @@ func about[T any](t *testing.T, p *plane, subject string, q any) *T {
 // TestRecordedRequests sends requests that end in every way, and checks what the gateway says
 // about each of them, before and after a restart.
 func TestRecordedRequests(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	broken := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")

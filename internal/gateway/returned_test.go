@@ -79,6 +79,7 @@ func (r *restoring) chat(status int, text string) answer {
 }
 
 func TestAStageCountsOnlyThoseWhomItGaveBack(t *testing.T) {
+	t.Parallel()
 	r := newRestoring(t)
 	r.g = r.start(startSim(t), func(c *Config) { c.Identity = settings.Identity{Mode: "header", TrustedProxies: []string{"127.0.0.1"}} })
 	call := func(org, text string, status int) {
@@ -107,6 +108,7 @@ func TestAStageCountsOnlyThoseWhomItGaveBack(t *testing.T) {
 }
 
 func TestTakingAClauseAwayEndsWhatRuns(t *testing.T) {
+	t.Parallel()
 	r, s := newRestoring(t), startSim(t)
 	r.g = r.start(s, pass)
 	r.giveBack(stopOfLarge, forAll("1"))
@@ -138,6 +140,7 @@ func TestTakingAClauseAwayEndsWhatRuns(t *testing.T) {
 }
 
 func TestACapIsARateLimit(t *testing.T) {
+	t.Parallel()
 	r := newRestoring(t)
 	r.g = r.start(startSim(t), nil)
 	r.settled()
@@ -168,6 +171,7 @@ func TestACapIsARateLimit(t *testing.T) {
 }
 
 func TestAFilterThatWasGivenBackCountsItsFinds(t *testing.T) {
+	t.Parallel()
 	r := newRestoring(t)
 	r.g = r.start(startSim(t), pass)
 	const inPrompt, inBoth = "rose quartz sim: text=ok", `sim: text="it is rose quartz, they say"`
@@ -209,6 +213,7 @@ func TestAFilterThatWasGivenBackCountsItsFinds(t *testing.T) {
 }
 
 func TestClassifiersCheckAStageInTheBackground(t *testing.T) {
+	t.Parallel()
 	r, m := newRestoring(t), newModeration(t)
 	r.g = r.start(startSim(t), func(c *Config) {
 		c.Detectors = []settings.Detector{{Name: "harm", Type: "moderation", URL: m.URL + "/v1", Model: "m", Category: "violence", Timeout: time.Minute}}
@@ -234,6 +239,7 @@ func TestClassifiersCheckAStageInTheBackground(t *testing.T) {
 }
 
 func TestAGatewayWithoutItsControlPlaneClosesTheStage(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("it waits for the shortest unwatched; package stage has the cases")
 	}

@@ -11,6 +11,7 @@ import (
 // A container is a sandbox for code; the provider reports it as running while it exists. A
 // stop has nothing to cancel, and its owner can delete it.
 func TestASandboxIsNoRunningWork(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		io.WriteString(w, `{"id":"cntr_1","object":"container","status":"running"}`)

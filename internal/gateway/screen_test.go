@@ -24,6 +24,7 @@ func said(format, text string) string {
 // A forbidden text in an answer never reaches the client, which gets an error in the API's
 // format instead, on every API.
 func TestAnswersAreFiltered(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)
@@ -75,6 +76,7 @@ func joined(events string) string {
 }
 
 func TestPromptsAreFiltered(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)
@@ -115,6 +117,7 @@ func TestPromptsAreFiltered(t *testing.T) {
 
 // A filter that comes into force also applies to running streams.
 func TestAFilterReachesRunningStreams(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, nil)

@@ -12,6 +12,7 @@ import (
 // After a filter has redacted a conversation, the provider still accepts it: past tool calls
 // stay without the forbidden word, and signed parts stay or are removed as a whole.
 func TestARedactedConversationGoesOn(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"id":"m"}`) })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -62,6 +63,7 @@ func TestARedactedConversationGoesOn(t *testing.T) {
 
 // A refusal says if the match is in the conversation's history and not in the last message.
 func TestARefusalSaysThatItIsTheHistory(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"id":"m"}`) })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, toProvider(pr, ""))
@@ -86,6 +88,7 @@ func TestARefusalSaysThatItIsTheHistory(t *testing.T) {
 // If the provider refuses a clamped value, the caller is told about the clamp, and not about a
 // member that it has not sent.
 func TestAClampThatAProviderDoesNotTakeIsExplained(t *testing.T) {
+	t.Parallel()
 	tooLong := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(400)
 		io.WriteString(w, `{"type":"error","error":{"type":"invalid_request_error","message":"input length and `+"`max_tokens`"+` exceed context limit: 199000 + 2000 > 200000"}}`)

@@ -42,6 +42,7 @@ func (p *plane) snapshot(gateway string, change func(*order.SnapshotAsk)) (*orde
 
 // The snapshot contains system prompts as callers sent them, byte for byte, on every API.
 func TestSnapshotHoldsTheSystemPromptsAsTheyWereSent(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		path, body string
 		want       []string
@@ -91,6 +92,7 @@ func TestSnapshotHoldsTheSystemPromptsAsTheyWereSent(t *testing.T) {
 }
 
 func TestSystemPromptsAreKeptAsConfigured(t *testing.T) {
+	t.Parallel()
 	body := `{"model":"sim-large","messages":[{"role":"system","content":"secret of acme"},{"role":"user","content":"hi"}]}`
 	for _, keep := range []string{"off", "digests"} {
 		p := newPlane(t)
@@ -120,6 +122,7 @@ func TestSystemPromptsAreKeptAsConfigured(t *testing.T) {
 // The snapshot describes the state before an order, although the order has ended and changed
 // everything since.
 func TestSnapshotIsOfBeforeTheOrder(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	limit := p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":50,"window":"1m","per":"user"},"scope":{"models":["sim-large"]},"reason":"t"}`)
@@ -191,6 +194,7 @@ func TestSnapshotIsOfBeforeTheOrder(t *testing.T) {
 }
 
 func TestSnapshotIsGivenToTheControlPlaneAlone(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	p.start(startSim(t), func(c *Config) { c.Upstreams[0].Key = "sk-provider" })
 	s := must(p.snapshot("gw-1", nil))
@@ -245,6 +249,7 @@ func BenchmarkSweep(b *testing.B) {
 // A gateway reports each kind of detector and correction, and a changed detector has a
 // different digest.
 func TestSnapshotTellsOfEveryDetector(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	moderation := settings.Detector{Name: "moderator", Type: "moderation", URL: s.URL() + "/v1", Key: "secret-key", Model: "sim-moderation", Category: "violence"}
 	chat := settings.Detector{Name: "judge", Type: "chat", URL: s.URL() + "/v1", Model: "sim-small", Policy: "insults", Timeout: 3 * time.Second}
@@ -279,6 +284,7 @@ func TestSnapshotTellsOfEveryDetector(t *testing.T) {
 // Evidence and explanations are available even if a proxy sends a caller's name that is not
 // UTF-8.
 func TestNamesThatAreNotUTF8DoNotHideDecisions(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) {
 		c.Identity = settings.Identity{Mode: "header", TrustedProxies: []string{"127.0.0.1/32"}}
@@ -301,6 +307,7 @@ func TestNamesThatAreNotUTF8DoNotHideDecisions(t *testing.T) {
 }
 
 func TestCapturesKeepNoCompiledFilters(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	filter := func(detector string) string {

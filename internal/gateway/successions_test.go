@@ -13,6 +13,7 @@ import (
 // messages that the key has signed. The gateway refuses them, reports that, and continues by
 // itself when it gets valid messages.
 func TestAKeyWhoseDayIsOver(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) { c.Lease = 600 * time.Millisecond })
 	p.issue(order.Order{Put: []correction.Correction{must(correction.Parse([]byte(stopLarge)))}})

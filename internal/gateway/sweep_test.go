@@ -16,6 +16,7 @@ import (
 // While a sweep still has callers to tell, a stream that it has told does none of its closing
 // work, even if its provider wakes it.
 func TestAToldStreamWaitsForTheEndOfTheSweep(t *testing.T) {
+	t.Parallel()
 	pr, say, left := puppet(t)
 	p := newPlane(t)
 	g := p.start(startSim(t), toProvider(pr, ""))
@@ -52,6 +53,7 @@ func TestAToldStreamWaitsForTheEndOfTheSweep(t *testing.T) {
 
 // Streams that one sweep ends share the text of their last event, but no request's id.
 func TestTheEndOfAStreamNamesOnlyItsOwnRequest(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), func(c *Config) { c.AppealURL = "https://acme.example/appeal?request=" + settings.RequestMark })
 	var streams []*stream
@@ -74,6 +76,7 @@ func TestTheEndOfAStreamNamesOnlyItsOwnRequest(t *testing.T) {
 }
 
 func TestHeartbeatsSayHowManyCallsARevisionEnded(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	var cuts map[uint64]int
 	p.onBeat = func(b order.Beat, _ *order.Lease) { cuts = b.Cuts }

@@ -16,6 +16,7 @@ import (
 
 // Calls on every API end while the detector has not answered yet, and their answers are scored.
 func TestMonitorsScoreAnswersWithoutDelayingThem(t *testing.T) {
+	t.Parallel()
 	release := make(chan struct{})
 	detector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -61,6 +62,7 @@ func TestMonitorsScoreAnswersWithoutDelayingThem(t *testing.T) {
 
 // What a gateway has seen itself needs no order that lists the descendants.
 func TestAStopOfASessionFollowsResponsesAndCancelsJobs(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	g := p.start(startSim(t), pass)
 	g.jobs.Pace = time.Millisecond
@@ -84,6 +86,7 @@ func TestAStopOfASessionFollowsResponsesAndCancelsJobs(t *testing.T) {
 
 // After a restart, a job has only the pseudonyms of its users.
 func TestAPseudonymCancelsJobsAfterARestart(t *testing.T) {
+	t.Parallel()
 	p, s, dir := newPlane(t), startSim(t), t.TempDir()
 	change := func(c *Config) { pass(c); c.Data = dir }
 	g, stop := p.launch(s, change)

@@ -9,6 +9,7 @@ import (
 // White space around a key and the prefix "Bearer" are not part of it. Later calls on the same
 // connection are not affected.
 func TestAKeyIsSentAsItWasIssued(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, fine)
 	for _, c := range []struct{ key, header, name, want string }{
 		{"PK\n", "", "Authorization", "Bearer PK"},
@@ -40,6 +41,7 @@ func TestAKeyIsSentAsItWasIssued(t *testing.T) {
 
 // The Andon key of a caller is not forwarded, wherever the request contains it.
 func TestTheCallersKeyGoesNoFurther(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, fine)
 	g := newPlane(t).start(startSim(t), toProvider(pr, "theirs"))
 	for _, w := range spoken {

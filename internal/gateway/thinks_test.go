@@ -10,6 +10,7 @@ import (
 // A clamp on reasoning also applies to calls that do not mention reasoning, if the model
 // reasons by default.
 func TestAClampOnReasoningReachesModelsThatThinkByDefault(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"candidates":[]}`) })
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {

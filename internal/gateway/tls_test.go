@@ -52,6 +52,7 @@ func openTLS(t testing.TB, c *http.Client, g *Gateway, path, body string) *strea
 // A stop ends streams over TLS in the same way as in plaintext: with the API's own event, on
 // every API, over HTTP/1.1 and HTTP/2. Nothing is written outside TLS records.
 func TestStopCutsStreamsOverTLS(t *testing.T) {
+	t.Parallel()
 	for name, two := range map[string]bool{"HTTP/1.1": false, "HTTP/2": true} {
 		t.Run(name, func(t *testing.T) {
 			p, s := newPlane(t), startSim(t)
@@ -95,6 +96,7 @@ func TestStopCutsStreamsOverTLS(t *testing.T) {
 
 // A client that does not read cannot delay the end of a stream or the sweep.
 func TestAClientOverTLSThatDoesNotReadIsForced(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	p.patience = patience
 	change, client := protected(t)
@@ -127,6 +129,7 @@ func itoa(n int) string {
 }
 
 func TestRealtimeIsCutOverTLS(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	change, client := protected(t)
 	g := p.start(s, change)
@@ -158,6 +161,7 @@ func TestRealtimeIsCutOverTLS(t *testing.T) {
 // A client that sends plaintext to a TLS listener is told so, and old versions of TLS are
 // refused.
 func TestWhatATLSListenerRefuses(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	change, client := protected(t)
 	g := p.start(s, change)

@@ -78,6 +78,7 @@ func puppet(t *testing.T) (pr *provider, say chan string, left chan bool) {
 // A tool that is switched off ends the answers that have called it. Others go on until they call
 // it, and the caller does not get that call.
 func TestAnAnswerGoesOnWithoutAToolThatIsSwitchedOff(t *testing.T) {
+	t.Parallel()
 	pr, say, left := puppet(t)
 	p := newPlane(t)
 	g := p.start(startSim(t), toProvider(pr, ""))
@@ -185,6 +186,7 @@ func (p *plane) cut() (n int) {
 // The order arrives after the stream has looked which ruleset is active, and before it comes to an
 // event that it has read already.
 func TestACallThatTheGatewayHasReadIsStillFiltered(t *testing.T) {
+	t.Parallel()
 	pr, say, _ := puppet(t)
 	asked, answer := make(chan bool), make(chan bool)
 	detector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -220,6 +222,7 @@ func TestACallThatTheGatewayHasReadIsStillFiltered(t *testing.T) {
 // Whatever an answer does while the order arrives: if it comes to its end after the tool was
 // switched off, it has not called the tool.
 func TestNoAnswerEndsWellWithAToolThatIsSwitchedOff(t *testing.T) {
+	t.Parallel()
 	type talk struct {
 		api, path, body string
 		events          []string

@@ -11,6 +11,7 @@ import (
 // Calls that a provider refuses before a model ran use no limit and no session; others do,
 // whatever their status.
 func TestWhatAProviderRefusesCostsNothing(t *testing.T) {
+	t.Parallel()
 	const plain = `{"error":{"message":"no such model","code":"model_not_found"}}`
 	var status atomic.Int32
 	var body atomic.Value

@@ -150,6 +150,7 @@ func decide(g *Gateway, user string) *httptest.ResponseRecorder {
 // Bursts of calls on all gateways at once are admitted up to the limit and no further while
 // the gateways receive each other's messages, and the whole limit is used.
 func TestFleetSharesALimit(t *testing.T) {
+	t.Parallel()
 	seeds := uint64(4)
 	if testing.Short() {
 		seeds = 2
@@ -200,6 +201,7 @@ func TestFleetSharesALimit(t *testing.T) {
 // In a network partition, each gateway continues with its own exact count and the last
 // messages of the others.
 func TestFleetInAPartitionStaysWithinItsBound(t *testing.T) {
+	t.Parallel()
 	dirs := []string{t.TempDir(), t.TempDir(), t.TempDir()}
 	synctest.Test(t, func(t *testing.T) {
 		const limit = 30
@@ -239,6 +241,7 @@ func TestFleetInAPartitionStaysWithinItsBound(t *testing.T) {
 // other gateways, the loss of both files. Counts that have left the window meanwhile expire
 // only when the control plane has confirmed the time.
 func TestCountsSurviveARestart(t *testing.T) {
+	t.Parallel()
 	const text = `{"kind":"rate","params":{"metric":"requests","limit":10,"window":"1h","per":"user"},"scope":{"all":true},"reason":"t"}`
 	for _, c := range []struct {
 		name   string
@@ -324,6 +327,7 @@ func TestCountsSurviveARestart(t *testing.T) {
 }
 
 func TestRateHeadersTellTheTruth(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/v1/messages") {
 			w.Header().Set("anthropic-ratelimit-requests-limit", "1000")
@@ -384,6 +388,7 @@ func TestRateHeadersTellTheTruth(t *testing.T) {
 // A gateway that restarts does not know what the others have admitted. It waits for those that it
 // knew, until it has to assume that they are gone.
 func TestARestartedGatewayWaitsForThoseThatItKnew(t *testing.T) {
+	t.Parallel()
 	const text = `{"kind":"rate","params":{"metric":"requests","limit":10,"window":"1h","per":"user"},"scope":{"all":true},"reason":"t"}`
 	dirs := []string{t.TempDir(), t.TempDir()}
 	synctest.Test(t, func(t *testing.T) {
@@ -404,6 +409,7 @@ func TestARestartedGatewayWaitsForThoseThatItKnew(t *testing.T) {
 }
 
 func TestGatewaysOnOneBusShareALimit(t *testing.T) {
+	t.Parallel()
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, `{"id":"c","choices":[]}`) })
 	p, s := newPlane(t), startSim(t)
 	var gs []*Gateway

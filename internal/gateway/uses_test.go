@@ -4,6 +4,7 @@ import "testing"
 
 // Use cases are compared without case, and a caller that declares an unknown one is told so.
 func TestDeclaredUsesInAnyCase(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"use","params":{"use_case":"legal"},"scope":{"all":true},"reason":"test"}`)

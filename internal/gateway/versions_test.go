@@ -11,6 +11,7 @@ import (
 
 // A pin rolls a model back: the earlier version serves, and the answer says so.
 func TestAPinServesTheEarlierVersion(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) {
@@ -54,6 +55,7 @@ func TestAPinServesTheEarlierVersion(t *testing.T) {
 // Callers that ask for the current version by its name, or are pinned to it, get it by that
 // name, since the provider may change what the model's own name stands for.
 func TestTheCurrentVersionIsAskedByItsName(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) {
@@ -92,6 +94,7 @@ func TestTheCurrentVersionIsAskedByItsName(t *testing.T) {
 
 // If two pins apply to a call, the later one decides the version.
 func TestTheLaterPinDecides(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) {
@@ -112,6 +115,7 @@ func TestTheLaterPinDecides(t *testing.T) {
 
 // The traffic of a stopped model does not overload its fallback.
 func TestAFallbackTakesNoMoreThanItCan(t *testing.T) {
+	t.Parallel()
 	s := startSim(t)
 	p := newPlane(t)
 	g := p.start(s, func(c *Config) { c.Models[1].FallbackCapacity = 2 })

@@ -27,6 +27,7 @@ func withTools(wire, body string) string {
 // A stream whose request was changed continues under later orders that require the same
 // changes, and ends if one requires more.
 func TestChangedStreamsGoOnUnderLaterOrders(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	off := p.apply(1, `{"kind":"capability","params":{"disable":["tool:exec","stored_conversations"]},"scope":{"orgs":["acme"]},"reason":"test"}`)
@@ -66,6 +67,7 @@ func TestChangedStreamsGoOnUnderLaterOrders(t *testing.T) {
 
 // A call without streaming is sent to its provider only once, whatever is ordered meanwhile.
 func TestChangedCallsAreSentOnce(t *testing.T) {
+	t.Parallel()
 	var calls atomic.Int32
 	begun, goOn := make(chan struct{}, 8), make(chan struct{})
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
@@ -98,6 +100,7 @@ func TestChangedCallsAreSentOnce(t *testing.T) {
 
 // If a request is refused because nothing would remain of it, the refusal says so.
 func TestRefusalsSayWhyNothingIsTakenOut(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"capability","params":{"disable":["web_search","tool:exec","tool:read"]},"scope":{"all":true},"reason":"test"}`)
@@ -119,6 +122,7 @@ func TestRefusalsSayWhyNothingIsTakenOut(t *testing.T) {
 
 // A realtime session gets the allowed ones of the tools that it asks for.
 func TestRealtimeSessionsGetTheOtherTools(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, nil)
 	id := p.apply(1, `{"kind":"capability","params":{"disable":["shell"]},"scope":{"models":["sim-large"]},"reason":"test"}`)
@@ -140,6 +144,7 @@ func TestRealtimeSessionsGetTheOtherTools(t *testing.T) {
 // A background job at a provider is judged like a running call after its caller has
 // disconnected.
 func TestChangedWorksGoOnUnderLaterOrders(t *testing.T) {
+	t.Parallel()
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, pass)
 	p.apply(1, `{"kind":"capability","params":{"disable":["tool:exec"]},"scope":{"models":["sim-large"]},"reason":"test"}`)

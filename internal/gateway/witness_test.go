@@ -102,6 +102,7 @@ func alarm(text string) func(order.Witness, witness.Checkpoint) bool {
 }
 
 func TestGatewayVouchesForTheLedger(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	b := p.keep(t)
 	fillBook(t, b.log, 3, "a")
@@ -159,6 +160,7 @@ func TestGatewayVouchesForTheLedger(t *testing.T) {
 }
 
 func TestGatewaySeesTwoHistories(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		entries int
 		want    string
@@ -182,6 +184,7 @@ func TestGatewaySeesTwoHistories(t *testing.T) {
 
 // TestAProofThatComesLate: a proof that was damaged on its way is requested again.
 func TestAProofThatComesLate(t *testing.T) {
+	t.Parallel()
 	p := newPlane(t)
 	b := p.keep(t)
 	fillBook(t, b.log, 10, "a")
