@@ -205,14 +205,7 @@ func (r *account) named() {
 		r.text()
 		return
 	}
-	s.Object()
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) == "id" {
-			r.text()
-		} else {
-			s.Other(name, idNames)
-		}
-	}
+	s.StrictField("id", idNames, func() { r.text() })
 }
 
 func (r *account) text() {

@@ -193,7 +193,7 @@ func (b *batch) messageRequests(s *scan.Scanner, rt Route) error {
 	}
 	for s.Element() {
 		b.n++
-		id, params := messageRequest(s)
+		id, params := readBatchItem(s, "custom_id", "params", requestNames)
 		if s.Err() != nil {
 			return b.fail(BadBody(s.Err()))
 		}
@@ -204,21 +204,23 @@ func (b *batch) messageRequests(s *scan.Scanner, rt Route) error {
 	return nil
 }
 
-// messageRequest reads an object with a custom_id and params.
-func messageRequest(s *scan.Scanner) (id string, params Region) {
-	if s.Object() {
-		for name, ok := s.Member(); ok; name, ok = s.Member() {
-			switch string(name) {
-			case "custom_id":
-				id, _, _ = s.Text()
-			case "params":
-				params = s.Skip()
-			default:
-				s.Other(name, requestNames)
-			}
+// readBatchItem reads one request of a batch: an object whose members idName and bodyName have the
+// request's ID and body.
+func readBatchItem(s *scan.Scanner, idName, bodyName string, known *scan.Names) (id string, body Region) {
+	if !s.Object() {
+		return id, body
+	}
+	for name, ok := s.Member(); ok; name, ok = s.Member() {
+		switch string(name) {
+		case idName:
+			id, _, _ = s.Text()
+		case bodyName:
+			body = s.Skip()
+		default:
+			s.Other(name, known)
 		}
 	}
-	return id, params
+	return id, body
 }
 
 // asked returns the route of one request in a Gemini batch.
@@ -233,28 +235,11 @@ func (b *batch) keyed(line []byte, from int) error {
 	s := scan.New(line)
 	s.Loose()
 	defer s.Free()
-	id, request := b.request(s)
+	id, request := readBatchItem(s, "key", "request", keyedNames)
 	if err := s.End(); err != nil {
 		return b.fail(BadBody(err))
 	}
 	return b.line(id, b.asked(), line[request.Start:request.End], from+request.Start)
-}
-
-// request reads an object with a key and a request.
-func (b *batch) request(s *scan.Scanner) (id string, at Region) {
-	if s.Object() {
-		for name, ok := s.Member(); ok; name, ok = s.Member() {
-			switch string(name) {
-			case "key":
-				id, _, _ = s.Text()
-			case "request":
-				at = s.Skip()
-			default:
-				s.Other(name, keyedNames)
-			}
-		}
-	}
-	return id, at
 }
 
 // inline reads the requests in the body of a Gemini batch: batch, inputConfig, requests,
@@ -284,7 +269,7 @@ func (b *batch) inline() error {
 				}
 				for err == nil && s.Element() {
 					b.n++
-					id, at := b.request(s)
+					id, at := readBatchItem(s, "key", "request", keyedNames)
 					if s.Err() == nil {
 						err = b.line(id, b.asked(), b.data[at.Start:at.End], at.Start)
 					}

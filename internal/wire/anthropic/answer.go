@@ -2,35 +2,24 @@ package anthropic
 
 import "andon/internal/wire"
 
-// errorType returns the API's error type for a status.
-func errorType(status int) string {
-	switch {
-	case status == 401:
-		return "authentication_error"
-	case status == 403 || status == 451:
-		return "permission_error"
-	case status == 404 || status == 410:
-		return "not_found_error"
-	case status == 413:
-		return "request_too_large"
-	case status == 429:
-		return "rate_limit_error"
-	case status == 504:
-		return "timeout_error"
-	case status == 529:
-		return "overloaded_error"
-	case status >= 500:
-		return "api_error"
-	default:
-		return "invalid_request_error"
-	}
-}
+// errorTypes are the API's error types.
+var errorTypes = wire.ErrorTypes{Client: "invalid_request_error", Server: "api_error", ByStatus: map[int]string{
+	401: "authentication_error",
+	403: "permission_error",
+	404: "not_found_error",
+	410: "not_found_error",
+	413: "request_too_large",
+	429: "rate_limit_error",
+	451: "permission_error",
+	504: "timeout_error",
+	529: "overloaded_error",
+}}
 
 // AppendError writes the API's error format. The SDKs choose the exception by the HTTP status,
 // and include type and body in it.
 func (api) AppendError(dst []byte, p *wire.Problem) []byte {
 	dst = append(dst, `{"type":"error","error":{"type":`...)
-	dst = wire.AppendString(dst, errorType(p.Status))
+	dst = wire.AppendString(dst, errorTypes.For(p.Status))
 	dst = append(dst, `,"message":`...)
 	dst = wire.AppendString(dst, p.Message())
 	if p.Param != "" {
@@ -63,12 +52,7 @@ func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
 		return appendModel(dst, names[0])
 	}
 	dst = append(dst, `{"data":[`...)
-	for i, name := range names {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = appendModel(dst, name)
-	}
+	dst = wire.AppendJoined(dst, names, appendModel)
 	dst = append(dst, `],"has_more":false,"first_id":`...)
 	if len(names) == 0 {
 		return append(dst, `null,"last_id":null}`...)

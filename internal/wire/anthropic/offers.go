@@ -162,16 +162,12 @@ func (r *reader) servers(index int) {
 			}
 			s.Kind()
 			from, title := s.Offset(), ""
-			if s.Object() {
-				for name, ok := s.Member(); ok; name, ok = s.Member() {
-					if string(name) != "name" {
-						s.Other(name, serverNames)
-					} else if v, _, _ := s.Text(); v != "" {
-						title = v
-						e.Tools = append(e.Tools, v)
-					}
+			s.StrictField("name", serverNames, func() {
+				if v, _, _ := s.Text(); v != "" {
+					title = v
+					e.Tools = append(e.Tools, v)
 				}
-			}
+			})
 			e.AddTool(scan.Span{Start: from, End: s.Offset()}, n, i, "mcp", title, correction.MCP)
 		}
 	}

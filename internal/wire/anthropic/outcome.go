@@ -93,23 +93,15 @@ func (r *outcome) container() {
 		wire.Keep(&r.o.Container, s.Word())
 		return
 	}
-	s.Members(func(name []byte) {
-		if string(name) == "id" {
-			wire.Keep(&r.o.Container, s.Word())
-		} else {
-			s.Skip()
-		}
-	})
+	s.Field("id", func() { wire.Keep(&r.o.Container, s.Word()) })
 }
 
 // block reads one block, and counts it if it calls a tool of the caller, the provider or an
 // MCP server.
 func (r *outcome) block() {
 	s := r.s
-	s.Members(func(name []byte) {
-		if string(name) != "type" {
-			s.Skip()
-		} else if strings.HasSuffix(s.Word(), "tool_use") {
+	s.Field("type", func() {
+		if strings.HasSuffix(s.Word(), "tool_use") {
 			r.calls++
 		}
 	})

@@ -171,16 +171,11 @@ func (r *reader) limit(v int64, at scan.Span) {
 
 func (r *reader) metadata() {
 	s := r.s
-	if !s.Object() {
-		return
-	}
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) != "user_id" {
-			s.Other(name, metadataNames)
-		} else if v, _, _ := s.Text(); v != "" {
+	s.StrictField("user_id", metadataNames, func() {
+		if v, _, _ := s.Text(); v != "" {
 			r.e.Users = append(r.e.Users, v)
 		}
-	}
+	})
 }
 
 // container reads an id, or an object with one: the request continues work in a container that
@@ -193,14 +188,11 @@ func (r *reader) container() {
 		}
 		return
 	}
-	s.Object()
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) != "id" {
-			s.Other(name, heldNames)
-		} else if v, _, _ := s.Text(); v != "" {
+	s.StrictField("id", heldNames, func() {
+		if v, _, _ := s.Text(); v != "" {
 			r.within(v)
 		}
-	}
+	})
 }
 
 // within records a container that the provider stores, with its content.

@@ -18,26 +18,7 @@ func (api) Usage(rt wire.Route, data []byte, u *wire.Usage) bool {
 	if rt.Op == wire.OpCountTokens || !bytes.Contains(data, []byte(`"usage"`)) {
 		return false
 	}
-	s := scan.New(data)
-	defer s.Free()
-	return s.Kind() == '{' && members(s, u, true)
-}
-
-func members(s *scan.Scanner, u *wire.Usage, outer bool) bool {
-	s.Object()
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		switch {
-		case string(name) == "usage" && s.Kind() == '{':
-			return counts(s, u)
-		case string(name) == "message" && outer && s.Kind() == '{':
-			if members(s, u, false) {
-				return true
-			}
-		default:
-			s.Skip()
-		}
-	}
-	return false
+	return wire.ReadUsage(data, "message", "usage", u, counts)
 }
 
 func counts(s *scan.Scanner, u *wire.Usage) (found bool) {

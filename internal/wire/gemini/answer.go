@@ -8,36 +8,21 @@ import (
 	"andon/internal/wire/gemini/interactions"
 )
 
-// status returns the name in google.rpc.Code for an HTTP status, by the mapping in
-// google/rpc/code.proto if it has one.
-func status(code int) string {
-	switch {
-	case code == 401:
-		return "UNAUTHENTICATED"
-	case code == 403 || code == 451:
-		return "PERMISSION_DENIED"
-	case code == 404:
-		return "NOT_FOUND"
-	case code == 409:
-		return "ABORTED"
-	case code == 410 || code == 422:
-		return "FAILED_PRECONDITION"
-	case code == 429:
-		return "RESOURCE_EXHAUSTED"
-	case code == 499:
-		return "CANCELLED"
-	case code == 501:
-		return "UNIMPLEMENTED"
-	case code == 503:
-		return "UNAVAILABLE"
-	case code == 504:
-		return "DEADLINE_EXCEEDED"
-	case code >= 500:
-		return "INTERNAL"
-	default:
-		return "INVALID_ARGUMENT"
-	}
-}
+// statusNames are the names in google.rpc.Code, by the mapping in google/rpc/code.proto if it has one.
+var statusNames = wire.ErrorTypes{Client: "INVALID_ARGUMENT", Server: "INTERNAL", ByStatus: map[int]string{
+	401: "UNAUTHENTICATED",
+	403: "PERMISSION_DENIED",
+	404: "NOT_FOUND",
+	409: "ABORTED",
+	410: "FAILED_PRECONDITION",
+	422: "FAILED_PRECONDITION",
+	429: "RESOURCE_EXHAUSTED",
+	451: "PERMISSION_DENIED",
+	499: "CANCELLED",
+	501: "UNIMPLEMENTED",
+	503: "UNAVAILABLE",
+	504: "DEADLINE_EXCEEDED",
+}}
 
 // AppendError writes a google.rpc.Status. Its code is the HTTP status as a number, which the
 // SDKs need. Andon's stable code is in andon_code, and in upper case in the reason of the
@@ -51,7 +36,7 @@ func (api) AppendError(dst []byte, p *wire.Problem) []byte {
 	dst = append(dst, `,"message":`...)
 	dst = wire.AppendString(dst, p.Message())
 	dst = append(dst, `,"status":`...)
-	dst = wire.AppendString(dst, status(p.Status))
+	dst = wire.AppendString(dst, statusNames.For(p.Status))
 	if p.Param != "" {
 		dst = append(dst, `,"param":`...)
 		dst = wire.AppendBounded(dst, p.Param, 256)
@@ -145,12 +130,7 @@ func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
 		return appendModel(dst, names[0])
 	}
 	dst = append(dst, `{"models":[`...)
-	for i, name := range names {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = appendModel(dst, name)
-	}
+	dst = wire.AppendJoined(dst, names, appendModel)
 	return append(dst, `]}`...)
 }
 

@@ -409,14 +409,5 @@ func medium(f correction.Features, mime string) wire.Medium {
 // response reads the result of a function, which may have parts.
 func (r *reader) response() {
 	s := r.s
-	if !s.Object() {
-		return
-	}
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) == "parts" {
-			r.parts()
-		} else {
-			s.Other(name, responseNames)
-		}
-	}
+	s.StrictField("parts", responseNames, func() { r.parts() })
 }

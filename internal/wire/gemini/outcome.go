@@ -49,13 +49,7 @@ func (r *outcome) answer(name []byte) {
 	case "candidates":
 		r.s.Elements(func() { r.s.Members(r.candidate) })
 	case "promptFeedback":
-		r.s.Members(func(name []byte) {
-			if string(name) == "blockReason" {
-				r.no = r.s.Word() != "" || r.no
-			} else {
-				r.s.Skip()
-			}
-		})
+		r.s.Field("blockReason", func() { r.no = r.s.Word() != "" || r.no })
 	default:
 		r.s.Skip()
 	}
@@ -64,13 +58,7 @@ func (r *outcome) answer(name []byte) {
 func (r *outcome) candidate(name []byte) {
 	switch string(name) {
 	case "content":
-		r.s.Members(func(name []byte) {
-			if string(name) == "parts" {
-				r.s.Elements(func() { r.s.Members(r.part) })
-			} else {
-				r.s.Skip()
-			}
-		})
+		r.s.Field("parts", func() { r.s.Elements(func() { r.s.Members(r.part) }) })
 	case "finishReason":
 		v := r.s.Word()
 		wire.Keep(&r.o.Status, v)
@@ -95,11 +83,9 @@ func withholds(reason string) bool {
 func (r *outcome) part(name []byte) {
 	switch string(name) {
 	case "functionCall":
-		r.s.Members(func(name []byte) {
-			if string(name) == "name" && r.s.Word() != "" {
+		r.s.Field("name", func() {
+			if r.s.Word() != "" {
 				r.calls++
-			} else if string(name) != "name" {
-				r.s.Skip()
 			}
 		})
 	case "executableCode", "toolCall":

@@ -18,19 +18,7 @@ func (api) Usage(rt wire.Route, data []byte, u *wire.Usage) bool {
 	if rt.Op == wire.OpCountTokens || !bytes.Contains(data, []byte(`"usageMetadata"`)) {
 		return false
 	}
-	s := scan.New(data)
-	defer s.Free()
-	if s.Kind() != '{' {
-		return false
-	}
-	s.Object()
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) == "usageMetadata" && s.Kind() == '{' {
-			return counts(s, u)
-		}
-		s.Skip()
-	}
-	return false
+	return wire.ReadUsage(data, "", "usageMetadata", u, counts)
 }
 
 func counts(s *scan.Scanner, u *wire.Usage) (found bool) {

@@ -6,25 +6,15 @@ import (
 	"andon/internal/wire"
 )
 
-// errorType returns the API's error type for a status.
-func errorType(status int) string {
-	switch {
-	case status == 401:
-		return "authentication_error"
-	case status == 403 || status == 451:
-		return "permission_error"
-	case status == 404:
-		return "not_found_error"
-	case status == 429:
-		return "rate_limit_error"
-	case status == 503:
-		return "service_unavailable_error"
-	case status >= 500:
-		return "server_error"
-	default:
-		return "invalid_request_error"
-	}
-}
+// errorTypes are the API's error types.
+var errorTypes = wire.ErrorTypes{Client: "invalid_request_error", Server: "server_error", ByStatus: map[int]string{
+	401: "authentication_error",
+	403: "permission_error",
+	404: "not_found_error",
+	429: "rate_limit_error",
+	451: "permission_error",
+	503: "service_unavailable_error",
+}}
 
 // AppendError writes the format from which the SDKs take message, type, param and code of
 // their exceptions. They choose the class by the HTTP status.
@@ -38,7 +28,7 @@ func appendErrorMember(dst []byte, p *wire.Problem) []byte {
 	dst = append(dst, `"error":{"message":`...)
 	dst = wire.AppendString(dst, p.Message())
 	if p.ResetsAt.IsZero() {
-		dst = wire.AppendString(append(dst, `,"type":`...), errorType(p.Status))
+		dst = wire.AppendString(append(dst, `,"type":`...), errorTypes.For(p.Status))
 	} else {
 		dst = strconv.AppendInt(append(dst, `,"type":"usage_limit_reached","resets_at":`...), p.ResetsAt.Unix()+1, 10)
 	}
@@ -111,12 +101,7 @@ func (api) AppendModels(dst []byte, rt wire.Route, names []string) []byte {
 		return appendModel(dst, names[0])
 	}
 	dst = append(dst, `{"object":"list","data":[`...)
-	for i, name := range names {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = appendModel(dst, name)
-	}
+	dst = wire.AppendJoined(dst, names, appendModel)
 	return append(dst, `]}`...)
 }
 

@@ -104,13 +104,7 @@ func (r *reader) caller(name []byte) bool {
 			}
 		})
 	case "user_security_context": // of Azure
-		s.Members(func(name []byte) {
-			if string(name) == "end_user_id" {
-				r.context = s.Word()
-			} else {
-				s.Skip()
-			}
-		})
+		s.Field("end_user_id", func() { r.context = s.Word() })
 	default:
 		return false
 	}
@@ -225,14 +219,7 @@ func (r *reader) conversation() {
 	case '"':
 		id, _, _ = s.Text()
 	case '{':
-		s.Object()
-		for name, ok := s.Member(); ok; name, ok = s.Member() {
-			if string(name) == "id" {
-				id, _, _ = s.Text()
-			} else {
-				s.Other(name, idNames)
-			}
-		}
+		s.StrictField("id", idNames, func() { id, _, _ = s.Text() })
 	default:
 		s.Skip()
 	}
@@ -273,14 +260,5 @@ func (r *reader) include() {
 // text reads the requested text format.
 func (r *reader) text() {
 	s := r.s
-	if !s.Object() {
-		return
-	}
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) == "format" {
-			r.e.ReadForm(s, formNames)
-		} else {
-			s.Other(name, textNames)
-		}
-	}
+	s.StrictField("format", textNames, func() { r.e.ReadForm(s, formNames) })
 }

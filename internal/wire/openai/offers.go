@@ -211,18 +211,10 @@ func (r *reader) subagents() {
 // named reads an object with the name of a tool.
 func (r *reader) named() (title string) {
 	s := r.s
-	if !s.Object() {
-		return ""
-	}
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		switch string(name) {
-		case "name":
-			title, _, _ = s.Text()
-			r.offerName(title)
-		default:
-			s.Other(name, functionNames)
-		}
-	}
+	s.StrictField("name", functionNames, func() {
+		title, _, _ = s.Text()
+		r.offerName(title)
+	})
 	return title
 }
 
@@ -379,16 +371,7 @@ func (r *reader) allowed(pointer int) (n int) {
 // entry reads the name inside of an entry, which does not offer a tool.
 func (r *reader) entry() (title string) {
 	s := r.s
-	if !s.Object() {
-		return ""
-	}
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) == "name" {
-			title, _, _ = s.Text()
-		} else {
-			s.Other(name, functionNames)
-		}
-	}
+	s.StrictField("name", functionNames, func() { title, _, _ = s.Text() })
 	return title
 }
 

@@ -196,13 +196,7 @@ func (r *outcome) response(name []byte) bool {
 			wire.Keep(&o.Conversation, r.s.Word())
 			break
 		}
-		r.s.Members(func(name []byte) {
-			if v := string(name) == "id"; v {
-				wire.Keep(&o.Conversation, r.s.Word())
-			} else {
-				r.s.Skip()
-			}
-		})
+		r.s.Field("id", func() { wire.Keep(&o.Conversation, r.s.Word()) })
 	default:
 		return false
 	}
@@ -220,13 +214,7 @@ func (r *outcome) item() {
 		case "container_id":
 			wire.Keep(&r.o.Container, r.s.Word())
 		case "environment":
-			r.s.Members(func(name []byte) {
-				if string(name) == "container_id" {
-					wire.Keep(&r.o.Container, r.s.Word())
-				} else {
-					r.s.Skip()
-				}
-			})
+			r.s.Field("container_id", func() { wire.Keep(&r.o.Container, r.s.Word()) })
 		case "content":
 			r.s.Elements(r.part)
 		default:
@@ -237,11 +225,5 @@ func (r *outcome) item() {
 
 // part reads one part of a message.
 func (r *outcome) part() {
-	r.s.Members(func(name []byte) {
-		if string(name) == "type" {
-			r.no = r.s.Word() == "refusal" || r.no
-		} else {
-			r.s.Skip()
-		}
-	})
+	r.s.Field("type", func() { r.no = r.s.Word() == "refusal" || r.no })
 }

@@ -348,14 +348,7 @@ func (r *clientEvent) named() (title string) {
 		s.Skip()
 		return ""
 	}
-	s.Object()
-	for name, ok := s.Member(); ok; name, ok = s.Member() {
-		if string(name) != "name" {
-			s.Other(name, functionNames)
-		} else {
-			title, _, _ = s.Text()
-		}
-	}
+	s.StrictField("name", functionNames, func() { title, _, _ = s.Text() })
 	return title
 }
 
@@ -418,7 +411,7 @@ func AppendRealtimeError(dst []byte, p *wire.Problem, event string) []byte {
 	dst = append(dst, `{"type":"error","event_id":`...)
 	dst = wire.AppendString(dst, "event_"+p.RequestID)
 	dst = append(dst, `,"error":{"type":`...)
-	kind := errorType(p.Status)
+	kind := errorTypes.For(p.Status)
 	if p.CorrectionID != "" {
 		kind = "andon_correction"
 	}

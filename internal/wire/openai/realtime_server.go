@@ -115,13 +115,7 @@ func (r *serverEvent) output(s *scan.Scanner) {
 // content looks for audio in the parts of an item.
 func (r *serverEvent) content(s *scan.Scanner) {
 	s.Elements(func() {
-		s.Members(func(name []byte) {
-			if string(name) == "audio" {
-				r.audio = s.Word() != "" || r.audio
-			} else {
-				s.Skip()
-			}
-		})
+		s.Field("audio", func() { r.audio = s.Word() != "" || r.audio })
 	})
 }
 

@@ -13,30 +13,7 @@ func (api) Usage(rt wire.Route, data []byte, u *wire.Usage) bool {
 	if rt.Op == wire.OpCountTokens || !bytes.Contains(data, []byte(`"usage"`)) {
 		return false
 	}
-	s := scan.New(data)
-	defer s.Free()
-	return s.Kind() == '{' && members(s, u, true)
-}
-
-// members reads the usage of the next object. It stops at the first one.
-func members(s *scan.Scanner, u *wire.Usage, outer bool) (found bool) {
-	if !s.Object() {
-		return false
-	}
-	for name, ok := s.Member(); ok && !found; name, ok = s.Member() {
-		switch {
-		case string(name) == "usage" && s.Kind() == '{':
-			found = counts(s, u)
-		case string(name) == "response" && outer && s.Kind() == '{':
-			found = members(s, u, false)
-		default:
-			s.Skip()
-		}
-		if found {
-			return true
-		}
-	}
-	return false
+	return wire.ReadUsage(data, "response", "usage", u, counts)
 }
 
 // counts reads a usage object. The totals include the cached, audio and reasoning tokens in
@@ -76,13 +53,7 @@ func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
 
 // cached reads how much of the input was read from the provider's cache.
 func cached(s *scan.Scanner) (n int64) {
-	s.Members(func(name []byte) {
-		if string(name) == "cached_tokens" {
-			n = s.Number()
-		} else {
-			s.Skip()
-		}
-	})
+	s.Field("cached_tokens", func() { n = s.Number() })
 	return n
 }
 

@@ -17,34 +17,27 @@ import (
 // API is the stable name of the routes.
 const API = "gemini.interactions"
 
-// code returns the API's code for an error of Andon, by its status.
+// errorCodes are the API's error codes.
+var errorCodes = wire.ErrorTypes{Client: "invalid_request", Server: "api_error", ByStatus: map[int]string{
+	401: "authentication",
+	403: "permission_denied",
+	404: "not_found",
+	409: "aborted",
+	410: "failed_precondition",
+	422: "failed_precondition",
+	429: "rate_limit_exceeded",
+	451: "permission_denied",
+	501: "unimplemented", // Google's name for this status
+	503: "service_unavailable",
+	504: "deadline_exceeded",
+}}
+
+// code returns the API's code for an error of Andon.
 func code(p *wire.Problem) string {
-	switch s := p.Status; {
-	case s == 401:
-		return "authentication"
-	case s == 403 || s == 451:
-		return "permission_denied"
-	case s == 404 && p.Code == "model_not_found":
+	if p.Status == 404 && p.Code == "model_not_found" {
 		return p.Code
-	case s == 404:
-		return "not_found"
-	case s == 409:
-		return "aborted"
-	case s == 410 || s == 422:
-		return "failed_precondition"
-	case s == 429:
-		return "rate_limit_exceeded"
-	case s == 501:
-		return "unimplemented" // Google's name for this status
-	case s == 503:
-		return "service_unavailable"
-	case s == 504:
-		return "deadline_exceeded"
-	case s >= 500:
-		return "api_error"
-	default:
-		return "invalid_request"
 	}
+	return errorCodes.For(p.Status)
 }
 
 // AppendError appends the body of a refusal: an error object whose code is a word. Andon's

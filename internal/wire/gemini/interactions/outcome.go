@@ -46,13 +46,7 @@ func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
 			total = s.Number()
 		case "grounding_tool_count":
 			s.Elements(func() {
-				s.Members(func(name []byte) {
-					if string(name) == "count" {
-						n.Tools = wire.Sum(n.Tools, s.Number())
-					} else {
-						s.Skip()
-					}
-				})
+				s.Field("count", func() { n.Tools = wire.Sum(n.Tools, s.Number()) })
 			})
 		default:
 			s.Skip()
