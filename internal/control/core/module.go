@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/api"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 )
@@ -38,3 +39,14 @@ func Table(all []Module) (out []Route) {
 }
 
 type Clock func(s *state.State, early time.Time) []Draft
+
+// TypedAction returns an Action that reads its payload as a T before it calls do.
+func TypedAction[T any](do func(s *state.State, op *state.Operator, payload T, now time.Time) ([]Draft, error)) Action {
+	return func(s *state.State, op *state.Operator, what jsontext.Value, now time.Time) ([]Draft, error) {
+		payload, err := api.Read[T](what)
+		if err != nil {
+			return nil, err
+		}
+		return do(s, op, payload, now)
+	}
+}

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/authority"
@@ -60,11 +59,7 @@ func (c *Service) acknowledgeFor(ctx context.Context, op *state.Operator, b entr
 
 // doAcknowledge carries out an approved acknowledgement. It drafts nothing if there already
 // is one.
-func (c *Service) doAcknowledge(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[entry.AcknowledgedBody](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doAcknowledge(s *state.State, _ *state.Operator, b entry.AcknowledgedBody, _ time.Time) ([]core.Draft, error) {
 	return c.draftAcknowledged(s, b)
 }
 

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
@@ -108,11 +106,7 @@ func (c *Service) changeApp(cl *core.Call, name, reason string, what appWhat) er
 }
 
 // doApp carries out an approved change.
-func (c *Service) doApp(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[appWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doApp(s *state.State, _ *state.Operator, b appWhat, _ time.Time) ([]core.Draft, error) {
 	return draftApp(s, b)
 }
 
@@ -181,10 +175,6 @@ type unlinkWhat struct {
 	Link api.Unlink `json:"link"`
 }
 
-func (c *Service) doUnlink(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[unlinkWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doUnlink(s *state.State, op *state.Operator, b unlinkWhat, _ time.Time) ([]core.Draft, error) {
 	return c.draftUnlink(s, b.ID, b.Link)
 }

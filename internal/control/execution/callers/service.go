@@ -73,7 +73,11 @@ func (c *Service) Module() core.Module {
 				Doc("getCorrectionPolicy", "Get what callers can rely on when corrections are applied. With a caller's key as bearer token, also what applies to that customer").
 				Gives(200, api.CorrectionPolicy{}, "The policy"),
 		},
-		Actions: map[string]core.Action{"unlink": c.doUnlink, "acknowledge": c.doAcknowledge, "app": c.doApp},
+		Actions: map[string]core.Action{
+			"unlink":      core.TypedAction(c.doUnlink),
+			"acknowledge": core.TypedAction(c.doAcknowledge),
+			"app":         core.TypedAction(c.doApp),
+		},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectHold:        c.onHold,
 			order.SubjectWorkChanged: c.onWorks,

@@ -12,8 +12,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
@@ -171,11 +169,7 @@ func (c *Service) CheckRestore(s *state.State, b *entry.RestoredBody, now time.T
 	return namedlist.CheckOrderSize(s, weight)
 }
 
-func (c *Service) doRestore(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	b, err := api.Read[entry.RestoredBody](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doRestore(s *state.State, _ *state.Operator, b entry.RestoredBody, now time.Time) ([]core.Draft, error) {
 	if err := c.CheckRestore(s, &b, c.EarliestNow()); err != nil {
 		return nil, err
 	}

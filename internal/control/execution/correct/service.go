@@ -106,9 +106,14 @@ func (c *Service) Module() core.Module {
 				Number("from", "number of the first ledger entry", 0, 0).
 				Gives(200, openapi.Raw{Type: "application/x-ndjson", Lines: openc2.Message{}}, "One message per line"),
 		},
-		Clock:   c.expired,
-		Bus:     map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
-		Actions: map[string]core.Action{"lift": c.doLift, "share": c.doShare, "except": c.doExcept, "restore": c.doRestore},
+		Clock: c.expired,
+		Bus:   map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
+		Actions: map[string]core.Action{
+			"lift":    c.doLift,
+			"share":   core.TypedAction(c.doShare),
+			"except":  c.doExcept,
+			"restore": core.TypedAction(c.doRestore),
+		},
 		Current: map[string]core.Current{"lift": c.liftNow, "restore": c.restoreNow},
 	}
 }

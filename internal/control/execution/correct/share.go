@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
@@ -64,11 +62,7 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 	return err
 }
 
-func (c *Service) doShare(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	b, err := api.Read[preview.ShareWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doShare(s *state.State, _ *state.Operator, b preview.ShareWhat, now time.Time) ([]core.Draft, error) {
 	r, err := callers.ActiveCorrection(s, b.ID, c.EarliestNow())
 	if err != nil {
 		return nil, err

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
@@ -39,11 +37,7 @@ func grewTo(s *state.State, name, action string, names []string) error {
 	return nil
 }
 
-func (c *Service) doList(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[ListWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doList(s *state.State, op *state.Operator, b ListWhat, _ time.Time) ([]core.Draft, error) {
 	old := s.Lists[b.Put.List.Name]
 	if old == nil || old.Digest != b.Was {
 		return nil, api.NewProblem("changed_since", "the list has changed since then; nothing was changed by this")

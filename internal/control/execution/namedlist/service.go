@@ -59,7 +59,7 @@ func (c *Service) Module() core.Module {
 				Doc("hasListEntries", "Check whether entries are on a named list, compared as gateways do").In("name", "of the list").
 				Gives(200, api.ListAnswer{}, "The answer for each entry"),
 		},
-		Actions: map[string]core.Action{"list": c.doList},
+		Actions: map[string]core.Action{"list": core.TypedAction(c.doList)},
 		Current: map[string]core.Current{"list": c.listNow},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectList: c.onList,

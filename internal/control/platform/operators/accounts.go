@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
@@ -280,11 +278,7 @@ func (c *Service) postRoles(cl *core.Call) error {
 }
 
 // doRoles drafts a change of roles; nothing if they stay the same.
-func (c *Service) doRoles(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[entry.RolesBody](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doRoles(s *state.State, _ *state.Operator, b entry.RolesBody, _ time.Time) ([]core.Draft, error) {
 	roles, err := authority.ParseRoles(b.Roles...)
 	if err != nil {
 		return nil, err

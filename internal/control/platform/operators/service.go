@@ -82,7 +82,7 @@ func (c *Service) Module() core.Module {
 				Doc("endDevice", "Wait up to 20 s for the person to log in, and open the session").Takes(api.DevicePoll{}).Gives(201, api.Session{}, "The session with its token").
 				Gives(202, api.DevicePending{}, "Not yet: send the request again"),
 		},
-		Actions: map[string]core.Action{"roles": c.doRoles},
+		Actions: map[string]core.Action{"roles": core.TypedAction(c.doRoles)},
 		Clock:   c.peopleClock,
 	}
 }

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
@@ -151,11 +149,7 @@ type announceWhat struct {
 	Reason    string              `json:"reason"`
 }
 
-func (c *Service) doAnnounceCA(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	b, err := api.Read[announceWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doAnnounceCA(s *state.State, _ *state.Operator, b announceWhat, now time.Time) ([]core.Draft, error) {
 	j := c.Cfg.Joining
 	if s.CA.Next != nil {
 		p := api.NewProblem("ca_rotating", "a rotation has been in progress since "+s.CA.Next.At.Format(time.DateOnly)+"")
@@ -180,11 +174,7 @@ type withdrawCAWhat struct {
 	Reason    string `json:"reason"`
 }
 
-func (c *Service) doWithdrawCA(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	b, err := api.Read[withdrawCAWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doWithdrawCA(s *state.State, _ *state.Operator, b withdrawCAWhat, now time.Time) ([]core.Draft, error) {
 	n := s.CA.Next
 	if n == nil {
 		p := api.NewProblem("ca_last", "there is only one certificate authority, and without it no gateway could connect")

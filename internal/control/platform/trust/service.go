@@ -74,8 +74,12 @@ func (c *Service) Module() core.Module {
 				Doc("renewCredential", "For gateways: renew the certificate", "Over TLS, with the current certificate, for the same key. The body is optional.").
 				Takes(api.Renew{}).Gives(200, credential.Grant{}, "Everything that the gateway needs"),
 		},
-		Actions: map[string]core.Action{"rekey": c.doRekey, doesAnnounceCA: c.doAnnounceCA, doesWithdrawCA: c.doWithdrawCA},
-		Clock:   c.caClock,
+		Actions: map[string]core.Action{
+			"rekey":        core.TypedAction(c.doRekey),
+			doesAnnounceCA: core.TypedAction(c.doAnnounceCA),
+			doesWithdrawCA: core.TypedAction(c.doWithdrawCA),
+		},
+		Clock: c.caClock,
 		Bus: map[string]func(bus.Msg){
 			order.SubjectSuccessions: c.onSuccessions,
 		},

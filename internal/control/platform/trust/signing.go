@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
@@ -79,11 +77,7 @@ func (c *Service) draftRotate(s *state.State, b entry.ChosenBody) ([]core.Draft,
 }
 
 // doRekey carries out an approved choice of a key.
-func (c *Service) doRekey(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[entry.ChosenBody](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doRekey(s *state.State, _ *state.Operator, b entry.ChosenBody, _ time.Time) ([]core.Draft, error) {
 	return c.draftRotate(s, b)
 }
 

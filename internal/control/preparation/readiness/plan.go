@@ -24,11 +24,7 @@ type PlanWhat struct {
 }
 
 // doPlan drafts an approved plan.
-func (c *Service) doPlan(s *state.State, op *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	b, err := api.Read[PlanWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doPlan(s *state.State, op *state.Operator, b PlanWhat, now time.Time) ([]core.Draft, error) {
 	return draftPlan(s, op, &b)
 }
 

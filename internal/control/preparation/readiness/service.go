@@ -59,7 +59,7 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/plan/schema", "plan.read", c.getPlanSchema).
 				Doc("getPlanSchema", "Get the JSON Schema of a plan's files").Gives(200, map[string]any{}, "The schema, draft 2020-12"),
 		},
-		Actions: map[string]core.Action{"plan": c.doPlan, "waive": c.doWaive},
+		Actions: map[string]core.Action{"plan": core.TypedAction(c.doPlan), "waive": c.doWaive},
 		Current: map[string]core.Current{"plan": c.planNow},
 	}
 }

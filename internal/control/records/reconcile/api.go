@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
@@ -162,11 +160,7 @@ func (c *Service) reinstate(ctx context.Context, op *state.Operator, i *api.Reco
 	})
 }
 
-func (c *Service) doReinstate(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[entry.ReinstatedBody](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doReinstate(s *state.State, _ *state.Operator, b entry.ReinstatedBody, _ time.Time) ([]core.Draft, error) {
 	if _, err := s.Recovered(b.ID); err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func (c *Service) Module() core.Module {
 				Doc("dropRecovered", "Drop a recovered item. This needs the same approvals as a lift", "A correction is lifted, a revoked key becomes valid again, and a list gets its content from the backup.").
 				In("id", "of the item: c-7, k-3 or list:NAME").Flag("break_glass", "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up").Gives(200, api.Recovered{}, "The dropped item").MayWait(),
 		},
-		Actions: map[string]core.Action{"reinstate": c.doReinstate},
+		Actions: map[string]core.Action{"reinstate": core.TypedAction(c.doReinstate)},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectForgotten: c.onForgotten,
 		},

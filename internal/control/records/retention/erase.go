@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
@@ -143,11 +141,7 @@ type eraseWhat struct {
 	Reason     string `json:"reason"`
 }
 
-func (c *Service) doErase(s *state.State, _ *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[eraseWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doErase(s *state.State, _ *state.Operator, b eraseWhat, _ time.Time) ([]core.Draft, error) {
 	return Erasing(s, b.Reason, b.Commitment), nil
 }
 

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
@@ -156,11 +154,7 @@ func exceptable(s *state.State, ids []string) error {
 }
 
 // doRun is the action evaluation.Act. The time of an allowance counts from here, which may be its approval.
-func (c *Service) doRun(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	x, err := api.Read[evaluation.Asked](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doRun(s *state.State, _ *state.Operator, x evaluation.Asked, now time.Time) ([]core.Draft, error) {
 	k := s.Evaluations.Get(x.ID)
 	if err := cmp.Or(mayRun(s, k), exceptable(s, x.Except)); err != nil {
 		return nil, err

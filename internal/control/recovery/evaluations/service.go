@@ -62,7 +62,7 @@ func (c *Service) Module() core.Module {
 				Doc("stopEvaluation", "End the run and the exception of a regression case", "It no longer runs by itself until an operator runs it.").
 				In("id", id).Reason(false).Gives(200, api.EvaluationView{}),
 		},
-		Actions: map[string]core.Action{evaluation.Act: c.doRun},
+		Actions: map[string]core.Action{evaluation.Act: core.TypedAction(c.doRun)},
 		Jobs:    []core.Job{{Name: "evaluations", Run: c.work}},
 	}
 }
