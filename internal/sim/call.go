@@ -185,3 +185,13 @@ func appendID(b []byte, prefix string, seq uint64) []byte {
 	}
 	return b
 }
+
+// planAnswer plans the answer to a prompt. If the prompt has an error or cannot be answered, it
+// refuses the request and returns false.
+func (c *call) planAnswer(p *prompt, err error) (*answer, bool) {
+	if c.bad(err) {
+		return nil, false
+	}
+	a, err := plan(p, c)
+	return a, !c.bad(err)
+}

@@ -156,12 +156,8 @@ func (c *call) generate(model string, streaming, sse bool) {
 	if !c.read(&q) {
 		return
 	}
-	p, err := q.prompt(model)
-	if c.bad(err) {
-		return
-	}
-	a, err := plan(p, c)
-	if c.bad(err) {
+	a, ok := c.planAnswer(q.prompt(model))
+	if !ok {
 		return
 	}
 	c.speak(a, &geminiVoice{a: a, sse: sse}, streaming)

@@ -60,15 +60,11 @@ func (c *call) chat() {
 		return
 	}
 	q.Model = cmp.Or(c.deployment, q.Model)
-	p, err := q.prompt()
-	if c.bad(err) {
+	a, ok := c.planAnswer(q.prompt())
+	if !ok {
 		return
 	}
-	a, err := plan(p, c)
-	if c.bad(err) {
-		return
-	}
-	c.speak(a, &chatVoice{a: a, usage: q.StreamOptions.IncludeUsage}, p.stream)
+	c.speak(a, &chatVoice{a: a, usage: q.StreamOptions.IncludeUsage}, q.Stream)
 }
 
 // chatVoice writes an answer as a chat completion.
@@ -180,9 +176,12 @@ func (v *chatVoice) end(o *stream) {
 	o.last(endComplete)
 }
 
-func (v *chatVoice) fail(o *stream, status int) {
+func (v *chatVoice) fail(o *stream, status int) { o.failOpenAI(status, v.a.seq) }
+
+// failOpenAI ends a stream of completions with an error event.
+func (o *stream) failOpenAI(status int, seq uint64) {
 	o.buf = append(o.buf, "data: "...)
-	o.buf = openai.appendError(o.buf, status, "", v.a.seq)
+	o.buf = openai.appendError(o.buf, status, "", seq)
 	o.buf = append(o.buf, "\n\n"...)
 	o.last(endComplete)
 }

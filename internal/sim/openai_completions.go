@@ -28,15 +28,11 @@ func (c *call) completions() {
 		return
 	}
 	q.Model = cmp.Or(c.deployment, q.Model)
-	p, err := q.prompt()
-	if c.bad(err) {
+	a, ok := c.planAnswer(q.prompt())
+	if !ok {
 		return
 	}
-	a, err := plan(p, c)
-	if c.bad(err) {
-		return
-	}
-	c.speak(a, &completionVoice{a: a, usage: q.StreamOptions.IncludeUsage}, p.stream)
+	c.speak(a, &completionVoice{a: a, usage: q.StreamOptions.IncludeUsage}, q.Stream)
 }
 
 func (q *completionRequest) prompt() (*prompt, error) {
@@ -179,9 +175,4 @@ func (v *completionVoice) end(o *stream) {
 	o.last(endComplete)
 }
 
-func (v *completionVoice) fail(o *stream, status int) {
-	o.buf = append(o.buf, "data: "...)
-	o.buf = openai.appendError(o.buf, status, "", v.a.seq)
-	o.buf = append(o.buf, "\n\n"...)
-	o.last(endComplete)
-}
+func (v *completionVoice) fail(o *stream, status int) { o.failOpenAI(status, v.a.seq) }

@@ -101,18 +101,14 @@ func (c *call) responses() {
 	if !c.read(&q) {
 		return
 	}
-	p, err := q.prompt()
-	if c.bad(err) {
+	a, ok := c.planAnswer(q.prompt())
+	if !ok {
 		return
 	}
-	a, err := plan(p, c)
-	if c.bad(err) {
-		return
-	}
-	if k := c.keep(&q, a); q.Background && !p.stream && (a.dir.Status == 0 || a.dir.After >= 0) {
+	if k := c.keep(&q, a); q.Background && !q.Stream && (a.dir.Status == 0 || a.dir.After >= 0) {
 		c.sim.served.Add(1)
 		c.reply(k.show(k, objectState{running: true}))
 		return
 	}
-	c.speak(a, &responseVoice{a: a, q: &q, c: c}, p.stream)
+	c.speak(a, &responseVoice{a: a, q: &q, c: c}, q.Stream)
 }

@@ -92,7 +92,7 @@ func (c *Config) lines(v reflect.Value, prefix string, indent int, out []line) [
 		case f.Kind() == reflect.Struct:
 			out = append(out, line{indent: indent, key: tag})
 			out = c.lines(f, path, indent+1, out)
-		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
+		case isSectionList(f):
 			if f.Len() == 0 {
 				out = append(out, line{indent: indent, key: tag, value: "[]", path: path})
 				continue
@@ -118,23 +118,15 @@ func (c *Config) Values() []Value {
 }
 
 func (c *Config) values(v reflect.Value, prefix string, out *[]Value) {
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag.Get("yaml")
-		if tag == "" {
-			continue
-		}
-		f, path := v.Field(i), yamlfile.Join(prefix, tag)
-		switch {
-		case f.Kind() == reflect.Struct:
-			c.values(f, path, out)
-		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
-			for j := range f.Len() {
-				c.values(f.Index(j), fmt.Sprintf("%s[%d]", path, j), out)
-			}
-		default:
+	walk(v, prefix, func(path string, f reflect.Value) {
+		if !isSectionList(f) {
 			*out = append(*out, Value{Path: path, Value: shown(path, f), Source: c.Source(path)})
+			return
 		}
-	}
+		for j := range f.Len() {
+			c.values(f.Index(j), fmt.Sprintf("%s[%d]", path, j), out)
+		}
+	})
 }
 
 // Changed returns the paths of the values that differ in next, sorted. Items of lists go by
@@ -156,28 +148,20 @@ func (c *Config) Changed(next *Config) (paths []string) {
 
 // named puts every value into all, by its path. An item of a list of sections is one value.
 func named(v reflect.Value, prefix string, all map[string]any) {
-	for i := range v.NumField() {
-		tag := v.Type().Field(i).Tag.Get("yaml")
-		if tag == "" {
-			continue
-		}
-		f, path := v.Field(i), yamlfile.Join(prefix, tag)
-		switch {
-		case f.Kind() == reflect.Struct:
-			named(f, path, all)
-		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
-			for j := range f.Len() {
-				item := f.Index(j)
-				name := strconv.Itoa(j + 1)
-				if n := item.FieldByName("Name"); n.IsValid() && n.String() != "" {
-					name = n.String()
-				}
-				all[path+"."+name] = item.Interface()
-			}
-		default:
+	walk(v, prefix, func(path string, f reflect.Value) {
+		if !isSectionList(f) {
 			all[path] = f.Interface()
+			return
 		}
-	}
+		for j := range f.Len() {
+			item := f.Index(j)
+			name := strconv.Itoa(j + 1)
+			if n := item.FieldByName("Name"); n.IsValid() && n.String() != "" {
+				name = n.String()
+			}
+			all[path+"."+name] = item.Interface()
+		}
+	})
 }
 
 // shown returns a field's value for display, with secrets redacted.

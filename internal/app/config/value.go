@@ -62,21 +62,32 @@ func set(v reflect.Value, text string) error {
 	return nil
 }
 
-// each calls fn with the path of every value that a variable or a flag can set. It skips lists
-// of sections (upstreams, models).
-func each(v reflect.Value, prefix string, fn func(path string, v reflect.Value)) {
+// walk calls fn with the path of every setting below the section v. A list of sections, such as
+// the upstreams, is one setting.
+func walk(v reflect.Value, prefix string, fn func(path string, v reflect.Value)) {
 	for i := range v.NumField() {
 		tag := v.Type().Field(i).Tag.Get("yaml")
 		if tag == "" {
 			continue
 		}
-		f, path := v.Field(i), yamlfile.Join(prefix, tag)
-		switch {
-		case f.Kind() == reflect.Struct:
-			each(f, path, fn)
-		case f.Kind() == reflect.Slice && f.Type().Elem().Kind() == reflect.Struct:
-		default:
+		if f, path := v.Field(i), yamlfile.Join(prefix, tag); f.Kind() == reflect.Struct {
+			walk(f, path, fn)
+		} else {
 			fn(path, f)
 		}
 	}
+}
+
+func isSectionList(v reflect.Value) bool {
+	return v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Struct
+}
+
+// each calls fn with the path of every value that a variable or a flag can set. It skips lists
+// of sections.
+func each(v reflect.Value, prefix string, fn func(path string, v reflect.Value)) {
+	walk(v, prefix, func(path string, f reflect.Value) {
+		if !isSectionList(f) {
+			fn(path, f)
+		}
+	})
 }

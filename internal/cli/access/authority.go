@@ -214,15 +214,7 @@ func (c *command) authorityCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "authority", Short: "Show the authority rules: which role may do what", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			type answer struct {
-				GoodFaith string            `json:"good_faith"`
-				Planned   bool              `json:"planned"`
-				Rules     []authority.Rule  `json:"rules"`
-				Limits    []authority.Limit `json:"limits"`
-
-				UndoAlone correction.Duration `json:"undo_alone"`
-			}
-			return term.Show(c.Command, cmd, "/authority", func(got *answer) error {
+			return term.Show(c.Command, cmd, "/authority", func(got *api.Authority) error {
 				if !got.Planned {
 					c.Printf("no plan is in force; these rules are built in:\n")
 				}
@@ -308,16 +300,7 @@ func (c *command) authorityAskCmd() *cobra.Command {
 			if level != "" && kind == "" {
 				ask["kind"] = string(correction.Stop)
 			}
-			type answer struct {
-				Takes  authority.Answer `json:"takes"`
-				You    bool             `json:"you"`
-				People []string         `json:"people"`
-				Others []string         `json:"others"`
-				Why    string           `json:"why"`
-
-				UndoAlone correction.Duration `json:"undo_alone"`
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/authority/ask", ask, func(got *answer) error {
+			return term.Send(c.Command, cmd, http.MethodPost, "/authority/ask", ask, func(got *api.AuthorityAnswer) error {
 				you := "you may not"
 				if got.You {
 					you = "you may"
