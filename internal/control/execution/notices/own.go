@@ -181,9 +181,10 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 		c.render(t, d, about, before, next, b.Redact)
 	} else {
 		d.Subject, d.Text = thread.Subject(b.Text), strings.TrimSpace(b.Text)
+		d.Shown = thread.Show(d.Audience, about, new(t.Fields(d.Audience, d.Kind, about, nil)), d.Text) // it may be an edited template
 	}
 	if d.Subject = cmp.Or(b.Subject, d.Subject); next != "" && !strings.Contains(d.Text, next) {
-		d.Text += "\n\nNext update: by " + next
+		d.Text += "\n\n" + thread.PromisePrefix + next
 	}
 	if err := d.Check(); err != nil {
 		return nil, casework.IncidentProblem(err)
@@ -272,6 +273,7 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 		d.NextUpdate = c.Cfg.Now().UTC().Add(time.Duration(b.NextUpdateIn) + time.Minute - 1).Truncate(time.Minute)
 		fill := strings.NewReplacer(nextMark, thread.Clock(d.NextUpdate))
 		d.Subject, d.Text = fill.Replace(d.Subject), fill.Replace(d.Text)
+		d.Shown.Promise = thread.PromisePrefix + thread.Clock(d.NextUpdate)
 	}
 	return use(t, d, hex.EncodeToString(h.Sum(nil)[:16]))
 }

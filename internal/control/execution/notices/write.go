@@ -134,6 +134,7 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	}
 	f = f.Without(redact...)
 	d.Subject, d.Text = thread.Write(t.Plan, d.Audience, d.Kind, &f)
+	d.Shown = thread.Show(d.Audience, about, &f, d.Text)
 }
 
 // label puts first what a reader must not miss: that it is an exercise, and how far it may be passed on.

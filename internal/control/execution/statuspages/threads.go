@@ -85,7 +85,7 @@ func incidentOf(ns []*notice.Notice, id, reader, page string) statuspage.Inciden
 	in := statuspage.Incident{ID: id, Title: cmp.Or(notice.Fill(ns[0].Subject, reader, page), "Service notice"), Status: statusOf(ns)}
 	for _, n := range slices.Backward(ns) {
 		in.Updates = append(in.Updates, statuspage.Update{At: n.ReleasedAt.UTC(), Kind: n.Kind, NextUpdate: n.NextUpdate.UTC(),
-			Subject: notice.Fill(n.Subject, reader, page), Text: notice.Fill(n.Text, reader, page)})
+			Subject: notice.Fill(n.Subject, reader, page), Text: notice.Fill(n.Text, reader, page), Promise: n.PromiseLine()})
 	}
 	return in
 }

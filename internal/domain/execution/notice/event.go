@@ -68,6 +68,7 @@ type Written struct {
 	Subject    string    `json:"subject"`
 	Text       string    `json:"text"`                 // see Fill
 	NextUpdate time.Time `json:"next_update,omitzero"` // promised to the recipients
+	Shown      *Shown    `json:"shown,omitzero"`       // nil: an earlier release wrote it, or it cannot be about restrictions
 
 	To          []string `json:"to,omitempty"`          // the first names that were given
 	Recipients  string   `json:"recipients"`            // SHA-256 of the file that lists them

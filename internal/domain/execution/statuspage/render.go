@@ -47,7 +47,10 @@ func clock(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") 
 
 // withoutPromise returns the text of an update for a place that shows the time of the next one beside it.
 func withoutPromise(u *Update) string {
-	return strings.Replace(u.Text, "\nNext update: by "+clock(u.NextUpdate), "", 1)
+	if u.Promise == "" {
+		return u.Text
+	}
+	return strings.Replace(u.Text, "\n"+u.Promise, "", 1)
 }
 
 // recent is how long the front page lists an incident that is over.

@@ -46,6 +46,7 @@ type Update struct {
 	Subject    string    `json:"subject"`
 	Text       string    `json:"text"`
 	NextUpdate time.Time `json:"next_update,omitzero"` // as promised
+	Promise    string    `json:"-"`                    // the line of Text that says so
 }
 
 // Newest returns the last update.

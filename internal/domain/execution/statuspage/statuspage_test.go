@@ -185,6 +185,7 @@ func BenchmarkCustomersPages(b *testing.B) {
 func TestTheFrontPageNamesTheNextUpdateOnce(t *testing.T) {
 	p := publish(t, "a title")
 	p.site.Incidents[0].Updates[0].Text = "We are on it.\n\nNext update: by 15 Jan 2027, 13:00 UTC"
+	p.site.Incidents[0].Updates[0].Promise = "Next update: by 15 Jan 2027, 13:00 UTC"
 	p.write()
 	if _, html := p.get(""); strings.Count(html, "Next update") != 1 || !strings.Contains(html, "We are on it.") {
 		t.Error(html)

@@ -3,7 +3,6 @@ package thread
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
@@ -16,10 +15,9 @@ const (
 	markChanged = " (changed)"
 )
 
-var unmark = strings.NewReplacer(markNew, "", markAnother, "", markChanged, "")
-
-// mark says how a line differs from an earlier message; "" if it does not, or if there is none.
-func (x *item) mark(before *notice.Notice) string {
+// mark says how a line differs from an earlier message, which has shown earlier. It returns "" if the line
+// does not differ, or if before is nil.
+func (x *item) mark(before *notice.Notice, earlier *notice.Shown) string {
 	if before == nil {
 		return ""
 	}
@@ -28,7 +26,7 @@ func (x *item) mark(before *notice.Notice) string {
 		if !slices.Contains(before.Corrections, r.ID) {
 			added++
 		} else if r.Changed.After(before.WrittenAt) { // a ratification changes no line, nor does a further user who is taken out
-			changed = changed || fewer(r) != "" || !strings.Contains(unmark.Replace(before.Text)+"\n", x.text+"\n")
+			changed = changed || fewer(r) != "" || !slices.ContainsFunc(earlier.Lines, func(l notice.Line) bool { return l.Text == x.text })
 		}
 	}
 	switch {
@@ -43,17 +41,20 @@ func (x *item) mark(before *notice.Notice) string {
 }
 
 // was quotes the line that a changed one replaces; nothing if the earlier message has none or several that fit.
-func (x *item) was(before *notice.Notice) (out []string) {
-	models, _, _ := strings.Cut(x.text, ": ")
-	for line := range strings.SplitSeq(unmark.Replace(before.Text), "\n") {
-		if strings.HasPrefix(line, "- "+models+": ") && strings.Contains(line, Does(&x.of[0].Correction)) {
-			out = append(out, `Our earlier message said: "`+line[len("- "):]+`"`)
-		}
-	}
-	if len(out) > 1 || slices.ContainsFunc(x.of, func(r *Restriction) bool { return fewer(r) != "" }) { // that line says what has changed
+func (x *item) was(earlier *notice.Shown) []string {
+	lines := linesAbout(earlier, x.of)
+	if len(lines) != 1 || slices.ContainsFunc(x.of, func(r *Restriction) bool { return fewer(r) != "" }) { // that line says what has changed
 		return nil
 	}
-	return out
+	return []string{`Our earlier message said: "` + lines[0].Text + `"`}
+}
+
+// differs reports whether an update would mark a line or list a change, compared with an earlier message.
+// None of about has ended.
+func (s *Situation) differs(before *notice.Notice, audience string, about []*Restriction) bool {
+	earlier := shownBy(before, about)
+	return len(s.Fields(audience, notice.Update, about, before).Changes) > 0 ||
+		slices.ContainsFunc(items(audience, about), func(x item) bool { return x.mark(before, earlier) != "" })
 }
 
 // Before returns the message that an operator's update is compared with: the latest that has described the
@@ -103,15 +104,18 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 			out = append(out, text)
 		}
 	}
-	_, rest, shown := strings.Cut(before.Text, "\nUntil: ")
-	if until, _, _ := strings.Cut(rest, "\n"); shown && until != cmp.Or(f.Until, "further notice") {
-		out = append(out, "The end has changed. It was: until "+until)
+	earlier := shownBy(before, nil)
+	if !earlier.HasEnd {
+		return out
 	}
-	switch had := strings.Contains(rest, "\nServed instead: "); {
-	case !shown:
-	case had && len(f.Instead) == 0:
+	if until := Clock(earlier.Until); until != f.Until {
+		out = append(out, "The end has changed. It was: until "+cmp.Or(until, noEnd))
+	}
+	switch {
+	case slices.Equal(earlier.Instead, f.Instead):
+	case len(f.Instead) == 0:
 		out = append(out, "No other model is served instead any more")
-	case len(f.Instead) > 0 && !strings.Contains(rest, "\nServed instead: "+f.Instead.String()+"."):
+	default:
 		text := "Now served instead: " + f.Instead.String()
 		if slices.ContainsFunc(about, func(r *Restriction) bool { return len(r.Instead) > 0 && r.back() != correction.BackToNone }) {
 			text += ", for the calls that are still restricted"
@@ -135,8 +139,11 @@ func (s *Situation) repeats(before *notice.Notice, audience string, about []*Res
 	if before.Situation == "" || !slices.Equal(before.Corrections, IDs(about)) {
 		return false
 	}
-	f, text := s.Fields(audience, notice.Update, about, before), unmark.Replace(before.Text)+"\n"
-	_, reason, _ := strings.Cut(text, "\nReason: ")
-	reason, _, _ = strings.Cut(reason, "\n")
-	return len(f.Changes) == 0 && reason == f.Reason && strings.Contains(text, "\nUntil: ") && strings.Contains(text, ":\n- "+strings.Join(f.What, "\n- ")+"\n\n")
+	earlier := shownBy(before, nil)
+	if earlier.Facts != "" && earlier.Facts == digestFacts(about) { // only the wording of a new release differs
+		return true
+	}
+	f := s.Fields(audience, notice.Update, about, before)
+	sameLines := slices.EqualFunc(earlier.Lines, f.What, func(l notice.Line, text string) bool { return l.Text == text })
+	return earlier.HasEnd && sameLines && len(f.Changes) == 0 && earlier.Reason == f.Reason
 }

@@ -17,7 +17,8 @@ func (s *story) texts() map[string]string {
 		_, text := Write(s.Plan, m.Audience, m.Kind, &f)
 		s.release(m)
 		for _, p := range m.Parties {
-			out[p.Contact], s.told[[2]string{p.Contact, p.Thread}].Notice.Text = text, text
+			n := s.told[[2]string{p.Contact, p.Thread}].Notice
+			out[p.Contact], n.Text, n.Shown = text, text, Show(m.Audience, m.Restrictions, &f, text)
 		}
 	}
 	return out
@@ -73,10 +74,12 @@ func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
 func (s *story) says(text string, p Party) {
 	p.Thread = s.Thread
 	about := s.Concerning([]Party{p})
-	if f := s.Fields(p.Audience, notice.First, about, nil); text == "" {
+	f := s.Fields(p.Audience, notice.First, about, nil)
+	if text == "" {
 		_, text = Write(s.Plan, p.Audience, notice.First, &f)
 	}
-	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Thread: s.Thread, Kind: notice.First, Text: text, Corrections: IDs(about)}}, []Party{p})
+	s.told.Add(&notice.Notice{WrittenAt: s.now(), Written: notice.Written{Thread: s.Thread, Kind: notice.First, Text: text, Corrections: IDs(about),
+		Shown: Show(p.Audience, about, &f, text)}}, []Party{p})
 }
 
 func TestAnUpdateIsDueWhenTheStatusPageIsOutdated(t *testing.T) {

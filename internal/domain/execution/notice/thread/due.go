@@ -31,7 +31,7 @@ type Heard struct {
 // listing returns the latest message that has described any of the restrictions to the contact, or nil.
 func (h *Heard) listing(all []*Restriction) *notice.Notice {
 	for _, n := range h.got {
-		if n.Situation != "" || slices.ContainsFunc(all, func(r *Restriction) bool { return strings.Contains(n.Text, Does(&r.Correction)) }) {
+		if n.Situation != "" || lists(n, all) {
 			return n
 		}
 	}
@@ -190,7 +190,7 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 // asAnnounced leaves out that a lifting was taken back if the status page does not speak of one.
 func asAnnounced(all []*Restriction, page *Heard) []*Restriction {
 	if slices.ContainsFunc(page.got, func(n *notice.Notice) bool {
-		return strings.Contains(n.Text, " in stages") || n.Situation == "" && page.listing(all) != n // an operator's own words may
+		return shownBy(n, nil).Stages || n.Situation == "" && page.listing(all) != n // an operator's own words may
 	}) {
 		return all
 	}
@@ -212,8 +212,7 @@ func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
 	case last.Situation != "":
 		return last.Situation != d.digest(hits) && !d.repeats(last, notice.Public, hits)
 	case page.listing(d.Restrictions) == last:
-		f := d.Fields(notice.Public, notice.Update, hits, last)
-		return changedSince(d.Restrictions, page) && (len(f.Changes) > 0 || slices.ContainsFunc(f.What, func(line string) bool { return unmark.Replace(line) != line }))
+		return changedSince(d.Restrictions, page) && d.differs(last, notice.Public, hits)
 	}
 	return slices.ContainsFunc(d.Restrictions, func(r *Restriction) bool {
 		return slices.Contains(last.Corrections, r.ID) && r.Changed.After(last.WrittenAt) && (r.Ended || r.Withdrawn || len(r.Returned) > 0)

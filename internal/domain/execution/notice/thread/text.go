@@ -11,7 +11,6 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/words"
-	"andon/plan"
 )
 
 // readerWords has the names of features, limits and clamps that do not explain themselves.
@@ -76,8 +75,8 @@ func what(r *Restriction) string {
 			lifting = "a restriction's lifting in stages is on hold"
 		}
 		now := Restored("It", back)
-		if len(r.orgs) == 0 { // the readers need not be callers
-			now = strings.Replace(now, "your calls", "any calls", 1)
+		if len(r.orgs) == 0 && back == correction.BackToAll { // the readers need not be callers
+			now = "It is suspended and does not apply to any calls now"
 		}
 		return fmt.Sprintf("%s: %s (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
 	}
@@ -218,7 +217,9 @@ type item struct {
 
 // gist is the line of a restriction without the users that were taken out of it.
 func gist(audience string, r *Restriction) string {
-	return strings.Replace(line(audience, r), fewer(r), "", 1)
+	whole := *r
+	whole.TakenOut = 0
+	return line(audience, &whole)
 }
 
 // items gives restrictions that read the same one line. If users were taken out of any, the line says so.
@@ -237,11 +238,13 @@ func items(audience string, all []*Restriction) (out []item) {
 	return out
 }
 
+// maxListed is how many items a list in a message has, before one that counts the rest.
+const maxListed = 20
+
 // atMost shortens a list for a message.
 func atMost(all []string) []string {
-	const most = 20
-	if more := len(all) - most; more > 0 {
-		return append(all[:most], fmt.Sprintf("and %d more", more))
+	if more := len(all) - maxListed; more > 0 {
+		return append(all[:maxListed], fmt.Sprintf("and %d more", more))
 	}
 	return all
 }
@@ -333,15 +336,14 @@ func (s *Situation) Unlisted(about []*Restriction) notice.Fields {
 // message that an update is compared with, or nil.
 func (s *Situation) Fields(audience, kind string, about []*Restriction, before *notice.Notice) notice.Fields {
 	f := notice.Fields{You: notice.YouMark, Incident: cmp.Or(s.Incident, s.Thread), Exercise: s.Exercise}
-	var since, latest, until time.Time
+	var since, latest time.Time
 	var listed []*Restriction
-	timed := true
 	for _, r := range about {
 		if f.Model = union(f.Model, r.Scope.Models); r.Ended && kind != notice.Last {
 			continue
 		}
 		listed = append(listed, r)
-		begins, ends := cmp.Or(r.StartsAt, r.AppliedAt), r.ExpiresAt
+		begins := cmp.Or(r.StartsAt, r.AppliedAt)
 		if kind != notice.Last && r.back() != correction.BackToAll {
 			f.Instead = union(f.Instead, r.Instead)
 		}
@@ -351,13 +353,8 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		if since.IsZero() || begins.Before(since) {
 			since = begins
 		}
-		if timed = timed && !ends.IsZero(); ends.After(until) {
-			until = ends
-		}
 	}
-	if f.Since = Clock(since); timed {
-		f.Until = Clock(until)
-	}
+	f.Since, f.Until = Clock(since), Clock(commonEnd(listed))
 	builtin := s.Plan.Template(audience, kind) == nil // a template of the plan may rely on plain times
 	if kind == notice.Last {
 		f.Since, f.Until = span(listed...)
@@ -368,10 +365,11 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	apart := kind == notice.Last && (len(spans(listed)) > 1 || slices.ContainsFunc(listed, func(r *Restriction) bool {
 		return r.applied().AtMost || len(r.applied().Periods) != 1
 	}))
+	earlier := shownBy(before, listed)
 	for _, x := range items(audience, listed) {
-		mark := x.mark(before)
+		mark := x.mark(before, earlier)
 		if mark == markChanged {
-			f.Changes = append(f.Changes, x.was(before)...)
+			f.Changes = append(f.Changes, x.was(earlier)...)
 		}
 		text := x.text + mark
 		if apart {
@@ -386,98 +384,15 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	return f
 }
 
-const (
-	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
-	facts = `{{range .What}}
-- {{.}}{{end}}
-
-{{with .Changes}}Changes:{{range .}}
-- {{.}}{{end}}
-
-{{end}}{{with .Since}}From: {{.}}
-{{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}further notice{{end}}
-{{end}}{{with .Reason}}Reason: {{.}}
-{{end}}{{with .Instead}}Served instead: {{.}}. {{$.Differences}}
-Calls that another restriction refuses are not served.
-{{end}}`
-	next   = "{{with .NextUpdate}}Next update: by {{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
-	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
-	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
-- {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}}, since {{.}}{{end}}.
-Any other restriction stays in force.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
-
-{{if .What}}{{with .Since}}They had applied from: {{.}}
-{{end}}{{with .Reason}}Their reason was: {{.}}
-{{end}}Any other restriction stays in force.
-{{end}}{{with .Page}}Details: {{.}}{{end}}`
-)
-
-// Builtin returns Andon's own template for an audience and a kind of message.
-func Builtin(audience, kind string) plan.Template {
-	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind]
-	part := "" // restrictions can be over while their incident is open
-	if kind == notice.Last {
-		part = "{{if .Since}}the restrictions of {{end}}"
-	}
-	t := plan.Template{Audience: audience, Kind: kind, Subject: prefix + fmt.Sprintf(topic, part)}
-	greeting, whose, more := "Hello {{.You}},\n\n", "", next
-	switch audience {
-	case notice.Staff:
-		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
-	case notice.Public: // the first subject is the title of a page, and each is the title of an entry in the feed
-		greeting, t.Subject = "", prefix+"{{with .Model}}restriction of {{.}}{{else}}"+strings.Replace(part, " of ", " of the ", 1)+"service incident{{end}}"
-		if kind == notice.First {
-			t.Subject = "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
+// commonEnd returns when the last of the restrictions expires; zero if one of them does not.
+func commonEnd(all []*Restriction) (end time.Time) {
+	for _, r := range all {
+		if r.ExpiresAt.IsZero() {
+			return time.Time{}
 		}
-	case notice.Customers, notice.Dependants:
-		whose, more = " to your calls", next+appeal
-	}
-	switch kind {
-	case notice.First:
-		t.Text = greeting + "{{if .What}}These restrictions apply" + whose + ":{{else}}We are looking into an incident.{{end}}" + facts + more
-	case notice.Update:
-		t.Text = greeting + "{{if .What}}This is the current state of the restrictions" + strings.Replace(whose, " to ", " on ", 1) + ":{{else}}We are still working on the incident.{{end}}" + facts + more
-	default:
-		t.Text = greeting + ended
-	}
-	return t
-}
-
-// Write returns the subject and the text of a message, by the plan's template or else Andon's own.
-// p may be nil.
-func Write(p *plan.Plan, audience, kind string, f *notice.Fields) (subject, text string) {
-	builtin := Builtin(audience, kind)
-	own := cmp.Or(p.Template(audience, kind), &builtin)
-	return Shorten(first(f, own.Subject, builtin.Subject), notice.MaxSubject-prefixRoom, true), Shorten(first(f, own.Text, builtin.Text), notice.MaxText-prefixRoom, false)
-}
-
-// prefixRoom is left in a subject and a text for EXERCISE and a TLP label, in bytes.
-const prefixRoom = 40
-
-// first returns the first template that gives a text, so that a message is never empty.
-func first(f *notice.Fields, templates ...string) string {
-	for _, t := range templates {
-		if text, err := notice.Render(t, f); err == nil && text != "" {
-			return text
+		if r.ExpiresAt.After(end) {
+			end = r.ExpiresAt
 		}
 	}
-	return ""
-}
-
-// Subject returns a subject for a text that has none: its first line.
-func Subject(text string) string {
-	const most = 78 // the recommended length of a line in a mail
-	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	return Shorten(line, most, true)
-}
-
-// Shorten cuts a text to at most so many bytes, and removes characters that can mislead a reader.
-func Shorten(text string, most int, oneLine bool) string {
-	if text = strings.Join(strings.FieldsFunc(text, words.Misleads), ""); oneLine {
-		text = strings.Join(strings.Fields(text), " ")
-	}
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most-len("…")], "") + "…"
-	}
-	return text
+	return end
 }

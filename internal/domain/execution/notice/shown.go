@@ -1,0 +1,31 @@
+package notice
+
+import "time"
+
+// Shown records what the text of a notice tells its readers. Later messages are compared with it, so
+// that nothing has to read the text, whose wording can change between releases.
+type Shown struct {
+	Lines []Line `json:"lines,omitempty"`
+
+	HasEnd  bool      `json:"has_end,omitzero"`  // the text says until when the restrictions apply
+	Until   time.Time `json:"until,omitzero"`    // zero with HasEnd: until further notice
+	Instead List      `json:"instead,omitempty"` // the fallback models that the text names
+	Reason  string    `json:"reason,omitempty"`
+	Stages  bool      `json:"stages,omitzero"`   // a line says that a restriction is being lifted in stages, or was
+	Promise string    `json:"promise,omitempty"` // the line that promises the next update
+	Facts   string    `json:"facts,omitempty"`   // a digest of the restrictions that does not depend on any wording
+}
+
+// Line is one line in a notice's list of restrictions.
+type Line struct {
+	Text        string   `json:"text"`
+	Corrections []string `json:"corrections,omitempty"` // the corrections that it stands for
+}
+
+// PromiseLine returns the line with which the text promises the next update.
+func (n *Notice) PromiseLine() string {
+	if n.Shown == nil {
+		return legacyPromiseLine(n.NextUpdate)
+	}
+	return n.Shown.Promise
+}

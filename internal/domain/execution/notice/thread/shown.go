@@ -1,0 +1,88 @@
+package thread
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/domain/execution/notice"
+)
+
+// Show records which fields a new notice shows. A template of the plan can leave fields out, and an operator
+// can write any text, so a field counts as shown only if its value is in the text.
+func Show(audience string, about []*Restriction, f *notice.Fields, text string) *notice.Shown {
+	shown := &notice.Shown{Facts: digestFacts(about)}
+	listed := slices.DeleteFunc(slices.Clone(about), func(r *Restriction) bool { return r.Ended })
+	all := items(audience, listed)
+	var lines []string
+	for _, x := range all {
+		lines = append(lines, x.text)
+	}
+	for i, line := range atMost(lines) {
+		switch {
+		case !strings.Contains(text, line):
+		case i == maxListed: // it only counts the others
+			shown.Lines = append(shown.Lines, notice.Line{Text: line})
+		default:
+			shown.Lines = append(shown.Lines, notice.Line{Text: line, Corrections: IDs(all[i].of)})
+			shown.Stages = shown.Stages || slices.ContainsFunc(all[i].of, (*Restriction).hasStages)
+		}
+	}
+	shown.HasEnd = strings.Contains(text, cmp.Or(f.Until, noEnd))
+	if shown.HasEnd && f.Until != "" {
+		shown.Until = commonEnd(listed)
+	}
+	if strings.Contains(text, f.Instead.String()) {
+		shown.Instead = f.Instead
+	}
+	if strings.Contains(text, f.Reason) {
+		shown.Reason = f.Reason
+	}
+	return shown
+}
+
+// hasStages reports whether a restriction is being lifted in stages, or was until they were taken back.
+func (r *Restriction) hasStages() bool { return len(r.Returned) > 0 || r.Withdrawn }
+
+// digestFacts identifies everything that a message about the restrictions is written from.
+func digestFacts(all []*Restriction) string {
+	h := sha256.New()
+	for _, r := range all {
+		if err := json.MarshalWrite(h, &r.Correction, json.Deterministic(true)); err != nil {
+			return ""
+		}
+		fmt.Fprintln(h, r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended, r.Covered, r.TakenOut, r.Listed)
+	}
+	return hex.EncodeToString(h.Sum(nil)[:12])
+}
+
+// shownBy returns what an earlier notice has shown about the restrictions. It returns nil if n is nil.
+func shownBy(n *notice.Notice, all []*Restriction) *notice.Shown {
+	switch {
+	case n == nil:
+		return nil
+	case n.Shown == nil:
+		return legacyShown(n, all)
+	}
+	return n.Shown
+}
+
+// lists reports whether a notice has a line about any of the restrictions.
+func lists(n *notice.Notice, all []*Restriction) bool {
+	if n.Shown == nil {
+		return legacyLists(n, all)
+	}
+	return len(linesAbout(n.Shown, all)) > 0
+}
+
+// linesAbout returns the lines that stand for any of the restrictions.
+func linesAbout(shown *notice.Shown, all []*Restriction) []notice.Line {
+	return slices.DeleteFunc(slices.Clone(shown.Lines), func(line notice.Line) bool {
+		return !slices.ContainsFunc(all, func(r *Restriction) bool { return slices.Contains(line.Corrections, r.ID) })
+	})
+}

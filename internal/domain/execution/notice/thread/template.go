@@ -1,0 +1,113 @@
+package thread
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+// noEnd stands for the end of restrictions that do not expire.
+const noEnd = "further notice"
+
+// PromisePrefix begins the line that promises the next update, whose time follows it.
+const PromisePrefix = "Next update: by "
+
+const (
+	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
+	facts = `{{range .What}}
+- {{.}}{{end}}
+
+{{with .Changes}}Changes:{{range .}}
+- {{.}}{{end}}
+
+{{end}}{{with .Since}}From: {{.}}
+{{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}` + noEnd + `{{end}}
+{{end}}{{with .Reason}}Reason: {{.}}
+{{end}}{{with .Instead}}Served instead: {{.}}. {{$.Differences}}
+Calls that another restriction refuses are not served.
+{{end}}`
+	next   = "{{with .NextUpdate}}" + PromisePrefix + "{{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
+	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
+	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
+- {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}}, since {{.}}{{end}}.
+Any other restriction stays in force.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
+
+{{if .What}}{{with .Since}}They had applied from: {{.}}
+{{end}}{{with .Reason}}Their reason was: {{.}}
+{{end}}Any other restriction stays in force.
+{{end}}{{with .Page}}Details: {{.}}{{end}}`
+)
+
+// Builtin returns Andon's own template for an audience and a kind of message.
+func Builtin(audience, kind string) plan.Template {
+	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind]
+	part, publicPart := "", "" // restrictions can be over while their incident is open
+	if kind == notice.Last {
+		part, publicPart = "{{if .Since}}the restrictions of {{end}}", "{{if .Since}}the restrictions of the {{end}}"
+	}
+	t := plan.Template{Audience: audience, Kind: kind, Subject: prefix + fmt.Sprintf(topic, part)}
+	greeting, toCalls, onCalls, more := "Hello {{.You}},\n\n", "", "", next
+	switch audience {
+	case notice.Staff:
+		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
+	case notice.Public: // the first subject is the title of a page, and each is the title of an entry in the feed
+		greeting, t.Subject = "", prefix+"{{with .Model}}restriction of {{.}}{{else}}"+publicPart+"service incident{{end}}"
+		if kind == notice.First {
+			t.Subject = "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
+		}
+	case notice.Customers, notice.Dependants:
+		toCalls, onCalls, more = " to your calls", " on your calls", next+appeal
+	}
+	switch kind {
+	case notice.First:
+		t.Text = greeting + "{{if .What}}These restrictions apply" + toCalls + ":{{else}}We are looking into an incident.{{end}}" + facts + more
+	case notice.Update:
+		t.Text = greeting + "{{if .What}}This is the current state of the restrictions" + onCalls + ":{{else}}We are still working on the incident.{{end}}" + facts + more
+	default:
+		t.Text = greeting + ended
+	}
+	return t
+}
+
+// Write returns the subject and the text of a message, by the plan's template or else Andon's own.
+// p may be nil.
+func Write(p *plan.Plan, audience, kind string, f *notice.Fields) (subject, text string) {
+	builtin := Builtin(audience, kind)
+	own := cmp.Or(p.Template(audience, kind), &builtin)
+	return Shorten(first(f, own.Subject, builtin.Subject), notice.MaxSubject-prefixRoom, true), Shorten(first(f, own.Text, builtin.Text), notice.MaxText-prefixRoom, false)
+}
+
+// prefixRoom is left in a subject and a text for EXERCISE and a TLP label, in bytes.
+const prefixRoom = 40
+
+// first returns the first template that gives a text, so that a message is never empty.
+func first(f *notice.Fields, templates ...string) string {
+	for _, t := range templates {
+		if text, err := notice.Render(t, f); err == nil && text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
+// Subject returns a subject for a text that has none: its first line.
+func Subject(text string) string {
+	const most = 78 // the recommended length of a line in a mail
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	return Shorten(line, most, true)
+}
+
+// Shorten cuts a text to at most so many bytes, and removes characters that can mislead a reader.
+func Shorten(text string, most int, oneLine bool) string {
+	if text = strings.Join(strings.FieldsFunc(text, words.Misleads), ""); oneLine {
+		text = strings.Join(strings.Fields(text), " ")
+	}
+	if len(text) > most {
+		text = strings.ToValidUTF8(text[:most-len("…")], "") + "…"
+	}
+	return text
+}
