@@ -30,14 +30,12 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 	}
 	s := &c.Scope
 	var called, callers []string
-	for _, d := range []struct {
-		into   *[]string
-		name   string
-		values []string
-	}{{&called, "model", s.Models}, {&callers, "org", s.Orgs}, {&callers, "user", s.Users}, {&callers, "key", s.Keys}, {&callers, "tier", s.Tiers},
-		{&callers, "ip", s.IPs}, {&callers, "country", s.Countries}, {&callers, "list", s.Lists}} {
-		for _, v := range d.values {
-			*d.into = append(*d.into, d.name+"="+v)
+	for _, model := range s.Models {
+		called = append(called, "model="+model)
+	}
+	for d := range (correction.CallerDims &^ (correction.DimAttributes | correction.DimSessions)).Each() {
+		for _, v := range *s.Values(d) {
+			callers = append(callers, d.Flag()+"="+v)
 		}
 	}
 	step, verb, args := words.Step{Says: "stop its models"}, words.Stop, called
@@ -46,7 +44,7 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 		return words.Step{Says: "stop the models that it names", Action: words.ShowRecord.On(c.ID)}
 	case c.Kind != correction.Access && c.Kind != correction.Stop && len(callers) > 0 && len(callers) <= mostValues:
 		step.Says, verb, args = "block its callers", words.Block, slices.Concat(callers, called)
-	case c.Params.Mode != "allow_only" && len(callers) > 0 && len(callers) <= mostValues:
+	case c.Action() != correction.ActionAllowOnly && len(callers) > 0 && len(callers) <= mostValues:
 		step.Says, args = "stop the models for its callers", slices.Concat(args, callers)
 	case len(called) == 0:
 		step.Says, args = "stop all models", append(args, "--all")
