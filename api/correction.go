@@ -187,6 +187,15 @@ type Instead struct {
 	APIs       []string `json:"apis,omitempty"`        // openai, anthropic, gemini: on which by answers, if others of the model's callers are refused; missing: all
 	FallbackOf string   `json:"fallback_of,omitempty"` // the model that it is derived from, if that is still served and by is its fallback
 	But        string   `json:"but,omitempty"`         // the other corrections in force that keep all or some of these callers from by, such as "c-4 refuses these calls"
+
+	RefusedBy []Refuser `json:"refused_by,omitempty"` // the other active corrections that leave these callers without a fallback
+}
+
+// Refuser is a correction that refuses requests which would otherwise go to a fallback.
+type Refuser struct {
+	ID         string `json:"id"`
+	All        bool   `json:"all,omitzero"`         // all of these requests are refused; missing: some of them may be
+	AtFallback bool   `json:"at_fallback,omitzero"` // it refuses the fallback; missing: it refuses the model that was asked for
 }
 
 // LinkWhy is a link between accounts, and how it was found.

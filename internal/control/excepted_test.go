@@ -13,7 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/effect"
 )
 
 func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
@@ -79,7 +79,11 @@ func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
 
 // The warnings about exceptions match the decisions of gateways.
 func TestExceptWarningsAreTrue(t *testing.T) {
-	n := &fleet.ModelNames{Models: map[string]api.Model{"a": {Name: "a", Versions: map[string]string{"a1": "a1"}}, "b": {Name: "b", Versions: map[string]string{"b1": "b1"}}, "c": {Name: "c", Base: "a", Versions: map[string]string{"c1": "c1"}}}}
+	n := effect.Catalog{
+		"a": {Name: "a", Base: "a", Version: "a1"},
+		"b": {Name: "b", Base: "b", Version: "b1"},
+		"c": {Name: "c", Base: "a", Derivative: "c", Tuned: true, Version: "c1"},
+	}
 	r := rand.New(rand.NewPCG(1, 2))
 	some := func(values ...string) (out []string) {
 		for _, v := range values {
@@ -170,13 +174,12 @@ func TestExceptWarningsAreTrue(t *testing.T) {
 			without.Except = nil
 			if x.Code == "spares_nobody" { // the values that the warning names
 				field := strings.TrimPrefix(x.Field, "except.")
-				i := slices.IndexFunc(preview.Sparable, func(p preview.Sparing) bool { return p.Field == field })
-				if l := preview.Sparable[i].Values(&spared); preview.Sparable[i].Single {
-					rest := spared
-					*preview.Sparable[i].Values(&rest) = slices.DeleteFunc(slices.Clone(*l), func(v string) bool {
-						return slices.Contains(preview.Beside(n, &preview.Sparable[i], cor.Scope.Unknown, *preview.Sparable[i].Values(&cor.Scope), *l), v)
-					})
-					if len(*preview.Sparable[i].Values(&rest)) > 0 {
+				dims := slices.Collect(correction.AllDims.Each())
+				if i := slices.IndexFunc(dims, func(d correction.Dimension) bool { return d.Name() == field }); i >= 0 {
+					rest, outside := spared, n.OutsideScope(dims[i], &cor.Scope, &spared)
+					values := rest.Values(dims[i])
+					*values = slices.DeleteFunc(slices.Clone(*values), func(v string) bool { return slices.Contains(outside, v) })
+					if len(*values) > 0 {
 						without.Except = &rest
 					}
 				}

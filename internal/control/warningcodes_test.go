@@ -14,6 +14,9 @@ func TestTheDocumentHasEveryCodeOfAWarning(t *testing.T) {
 	listed := list(at(document(t), "components", "schemas", "Warning", "properties", "code", "enum"))
 	files, err := filepath.Glob("*/*.go")
 	must(t, err)
+	byStage, err := filepath.Glob("*/*/*.go")
+	must(t, err)
+	files = append(files, byStage...)
 	code, found := regexp.MustCompile(`(?:Warning\{Code: |\bwarn\()"([a-z_]+)"(, v,)?`), 0
 	for _, file := range files {
 		source, err := os.ReadFile(file)

@@ -2,7 +2,7 @@ package gateway
 
 import (
 	"andon/correction"
-	"andon/internal/gateway/settings"
+	"andon/internal/domain/effect"
 	"andon/internal/wire"
 )
 
@@ -13,7 +13,7 @@ import (
 // ended describes for the caller why its answer was ended.
 func (g *Gateway) ended(c *call, why *reason) *wire.Problem {
 	now, mono := g.clock.Span()
-	return g.ending(c, why, g.serves(c, why, now, g.lease.Over(mono), new(trial)))
+	return g.ending(c, why, g.serves(c, why, now, g.lease.Over(mono), new(effect.Trial)))
 }
 
 // ending is ended where it is already known whether the same call would be served now.
@@ -28,47 +28,16 @@ func (g *Gateway) ending(c *call, why *reason, again bool) *wire.Problem {
 	return p
 }
 
-// trial is the memory for one decision by serves. It can be reused.
-type trial struct {
-	req     correction.Request
-	verdict correction.Verdict
-}
-
 // serves reports whether a call that a sweep has ended would be served if it came in now. It
 // is false if the reason is not in the request, such as a match in the answer or a used-up
 // session: those may or may not occur again.
-func (g *Gateway) serves(c *call, why *reason, now correction.Span, stale bool, t *trial) bool {
+func (g *Gateway) serves(c *call, why *reason, now correction.Span, stale bool, t *effect.Trial) bool {
 	if !why.swept || c.asked == nil {
 		return false
 	}
-	q, v, m := &t.req, &t.verdict, c.asked
-	*q = c.req
-	q.Live = false
-	for range 2 * maxHops {
-		m.describe(q)
-		why.ruleset.policy.Decide(q, now, v)
-		next := ""
-		switch {
-		case !v.Allowed():
-			next = v.Fallback(m.Fallback)
-		case len(v.Pins) > 0 && m.Version != v.Pins[0].Correction.Params.Pin:
-			if p := m.pinned(v.Pins[0].Correction.Params.Pin); p != nil && c.route.Op != wire.OpEmbed {
-				m = p
-				continue
-			}
-			next = fallbackOf(v.Pins[0])
-		case stale && m.OnStale == settings.UseFallback:
-			next = m.Fallback
-		case stale && m.OnStale != settings.Hold:
-			return false
-		default:
-			return len(c.others) == 0 || c.decideOthers(why.ruleset, now, false, nil) == nil
-		}
-		f := c.asked.catalog.models[next]
-		if f == nil || f.Name == m.Name || !c.canReroute() || !f.serves(c.wire.Name()) || len(c.others) > 0 && f.Upstream != c.asked.Upstream {
-			return false
-		}
-		m = f
-	}
-	return false
+	world := effect.World{Policy: why.ruleset.policy, Models: c.asked.catalog.evaluated, Now: now, Stale: stale}
+	route := c.newRoute()
+	t.Request = c.req
+	t.Request.Live = false
+	return world.Serves(&route, t) && (len(c.others) == 0 || c.decideOthers(why.ruleset, now, false, nil) == nil)
 }

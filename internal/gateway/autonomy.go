@@ -57,7 +57,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 			return nil, ""
 		}
 		return &reason{ruleset: rl, refused: slices.Clone(rules[:1]),
-			detail: "Sessions are limited for now, and this gateway has no memory to count another one."}, fallbackOf(rules[0])
+			detail: "Sessions are limited for now, and this gateway has no memory to count another one."}, c.model.fallbackFor(rules[0])
 	}
 	if x.probe != nil {
 		x.probed().spend(jobs, mono)
@@ -82,7 +82,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		}
 		if by, clamp := w.of.Enter(rules, as, w.expected); by != nil {
 			x.leave(false)
-			return beyondSession(c, rl, by, clamp), fallbackOf(by)
+			return beyondSession(c, rl, by, clamp), c.model.fallbackFor(by)
 		}
 		x.acct.work = append(x.acct.work, w)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/settings"
@@ -17,6 +18,7 @@ import (
 // changed. A call uses the catalog that it began with; Reload replaces the catalog of new calls.
 type catalog struct {
 	models    map[string]*model // by name
+	evaluated effect.Catalog    // the same models, for the evaluator
 	names     map[string]*model // by name, alias, version and what the provider calls them
 	accounts  map[string]*model // by provider API: the upstream that gets requests which name no model
 	order     []*model          // as configured
@@ -65,6 +67,14 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		}
 	}
 	k.relate()
+	k.evaluated = effect.Catalog{}
+	for _, m := range k.order {
+		e := m.facts()
+		for _, v := range m.Versions {
+			e.Versions = append(e.Versions, v.Version)
+		}
+		k.evaluated[m.Name] = &e
+	}
 	return k, nil
 }
 

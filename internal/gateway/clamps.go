@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/wire"
 )
 
@@ -99,8 +100,8 @@ func (x limitStage) changed() (ids []string) {
 		ids = append(ids, r.Correction.ID)
 	}
 	ids = append(ids, x.redacted...)
-	if len(v.Pins) > 0 && x.env.Model != v.Pins[0].Correction.Params.Pin {
-		ids = append(ids, v.Pins[0].Correction.ID)
+	if pin := effect.UnmetPin(v, x.env.Model); pin != nil {
+		ids = append(ids, pin.Correction.ID)
 	}
 	return ids
 }

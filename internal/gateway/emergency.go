@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,8 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -59,45 +60,26 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 	return answer, nil
 }
 
-// appendInstead asks the policy in force what callers of each model get whom a correction
-// reaches.
+// appendInstead adds the models that serve the callers whom a correction refuses, under the active policy.
 func (g *Gateway) appendInstead(to []instead, c *correction.Correction) []instead {
-	policy, now := g.current.Load().policy, correction.At(time.Now())
 	k := g.catalog()
+	world := effect.World{Policy: g.current.Load().policy, Models: k.evaluated, Now: correction.At(time.Now())}
 	for _, m := range k.order {
 		versions := c.Scope.Versions
 		if m.derivative != "" || len(versions) == 0 {
-			versions = []string{""}
+			versions = []string{m.Version}
 		}
 		for _, version := range versions {
-			if next := (instead{m.Name, k.answersInstead(policy, now, c, m.Name, version)}); next.By != "" && !slices.Contains(to, next) {
-				to = append(to, next)
+			route, t, refused := effect.NewRoute(m.facts().AtVersion(version), effect.Constraints{}), effect.Trial{Request: sample(&c.Scope)}, false
+			last := world.Resolve(&route, &t, func(step effect.Step) {
+				refused = refused || route.Fallbacks() == 0 && slices.ContainsFunc(step.Refused, func(r *correction.Rule) bool { return r.Correction.ID == c.ID })
+			})
+			if refused && last.Kind == effect.Serve {
+				to = slicesx.AppendUnique(to, instead{m.Name, route.Model.Name})
 			}
 		}
 	}
 	return to
-}
-
-// answersInstead returns the model that answers the callers of a version whom c refuses; "" if none does.
-// Without a version, it is asked for the model's current one.
-func (k *catalog) answersInstead(policy *correction.Policy, now correction.Span, c *correction.Correction, name, version string) string {
-	var v correction.Verdict
-	q, m := sample(&c.Scope), k.models[name]
-	m.describe(&q)
-	q.Version = cmp.Or(version, q.Version)
-	if policy.Decide(&q, now, &v); !slices.ContainsFunc(v.Refused, func(r *correction.Rule) bool { return r.Correction.ID == c.ID }) {
-		return ""
-	}
-	for range k.order { // a fallback may have one of its own
-		if m = k.models[v.Fallback(m.Fallback)]; m == nil || m.Name == name {
-			break
-		}
-		m.describe(&q)
-		if policy.Decide(&q, now, &v); v.Allowed() {
-			return m.Name
-		}
-	}
-	return ""
 }
 
 // unknownCallers warns of callers in a scope to whom no key was issued. Where callers are

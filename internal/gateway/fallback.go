@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
+	"andon/internal/wire"
 )
 
 // slots limits how many calls a model serves as a fallback, so that the traffic of a stopped
@@ -32,60 +34,56 @@ func (s *slots) free() {
 	}
 }
 
-// offered returns the model that a refusal or a cut names to the caller: the first in the chain of
-// fallbacks that no correction refuses for this call; "" if there is none. t may be nil.
-func (c *call) offered(why *reason, now correction.Span, t *trial) string {
-	m := c.model
-	if m == nil || why.alone || why.ruleset == nil || !substitutes(c.route) {
+// newRoute starts the call's route at the model that it asked for.
+func (c *call) newRoute() effect.Route {
+	return effect.NewRoute(c.asked.facts(), effect.Constraints{
+		API:          c.wire.Name(),
+		KeepModel:    !c.canReroute(),
+		KeepVersion:  c.route.Op == wire.OpEmbed,
+		KeepUpstream: len(c.others) > 0,
+	})
+}
+
+// offered returns the model that a refusal or a cut names to the caller: the fallback that would serve this call
+// if the caller asked for it. It returns "" if there is none. t may be nil.
+func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string {
+	if c.model == nil || why.alone || why.ruleset == nil || !substitutes(c.route) {
 		return ""
 	}
-	next := (&correction.Verdict{Refused: why.refused}).Fallback(m.Fallback)
-	for range maxHops {
-		if m = m.catalog.models[next]; m == nil || m.same(c.model) || !m.serves(c.wire.Name()) {
-			break
-		}
-		if t == nil {
-			t = new(trial)
-		}
-		t.req = c.req
-		t.req.Live = false
-		m.describe(&t.req)
-		if why.ruleset.policy.Decide(&t.req, now, &t.verdict); t.verdict.Allowed() {
-			return m.Name
-		}
-		next = t.verdict.Fallback(m.Fallback)
+	next := c.model.fallbackFor(why.refused...)
+	if next == "" {
+		return ""
 	}
-	return ""
+	world := effect.World{Policy: why.ruleset.policy, Models: c.model.catalog.evaluated, Now: now}
+	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.wire.Name()})
+	if t == nil {
+		t = new(effect.Trial)
+	}
+	t.Request = c.req
+	t.Request.Live = false
+	if !route.FallBack(world.Models, next) || !world.Serves(&route, t) {
+		return ""
+	}
+	return route.Model.Name
 }
 
-// refusedAsAsked returns the rules that end a call which a fallback serves, since they refuse the
-// model that it asked for and permit no fallback; nil if there are none. A correction that lets
-// running calls go on does so here, too.
-func (c *call) refusedAsAsked(policy *correction.Policy, now correction.Span, t *trial) []*correction.Rule {
-	if c.asked == nil || c.model.same(c.asked) || !c.lacksFallback(policy, now, false, t) || !c.lacksFallback(policy, now, true, t) {
+// refusedAsAsked returns the rules that end a call which a fallback serves, because they refuse it on the way from
+// the model that it asked for. It returns nil if there are none. A correction that lets running calls go on does
+// so here too.
+func (c *call) refusedAsAsked(policy *correction.Policy, now correction.Span, t *effect.Trial) []*correction.Rule {
+	if c.asked == nil || c.model.same(c.asked) {
 		return nil
 	}
-	return slices.Clone(t.verdict.Refused)
-}
-
-// lacksFallback reports whether a model on the way from the one that the call asked for to the one
-// that serves it is refused without a fallback. t then has that verdict.
-func (c *call) lacksFallback(policy *correction.Policy, now correction.Span, live bool, t *trial) bool {
-	q, v, m := &t.req, &t.verdict, c.asked
-	*q = c.req
-	q.Live = live
-	for range maxHops {
-		m.describe(q)
-		if policy.Decide(q, now, v); v.Allowed() {
-			return false
-		}
-		next := v.Fallback(m.Fallback)
-		if next == "" {
-			return true
-		}
-		if m = c.asked.catalog.models[next]; m == nil || m.same(c.model) {
-			return false
+	world, serving := effect.World{Policy: policy, Models: c.asked.catalog.evaluated, Now: now}, c.model.facts()
+	var last effect.Step
+	for _, live := range [...]bool{false, true} {
+		route, arrived := c.newRoute(), false
+		t.Request = c.req
+		t.Request.Live = live
+		last = world.Resolve(&route, t, func(effect.Step) { arrived = arrived || route.Model.Same(&serving) })
+		if arrived || last.Kind == effect.Serve {
+			return nil
 		}
 	}
-	return false
+	return slices.Clone(last.Refused)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -211,15 +212,18 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 		return nil
 	}
 	now, _ := g.clock.Span()
+	world, t := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now}, effect.Trial{Request: c.req}
 	var names []string
 	asked := x.catalog.resolve(x.rt.Model)
 	for _, m := range x.catalog.order {
 		if !m.serves(x.wr.Name()) || x.rt.Op == wire.OpGetModel && (asked == nil || asked.Name != m.Name) {
 			continue
 		}
+		if x.rt.Op == wire.OpGetModel {
+			m = asked // The name may be that of a version.
+		}
 		m.describe(&c.req)
-		rl.policy.Decide(&c.req, now, &x.verdict)
-		if x.verdict.Allowed() || c.can.Reroute && x.verdict.Fallback(m.Fallback) != "" {
+		if to := effect.NewRoute(m.facts(), effect.Constraints{API: x.wr.Name(), KeepModel: !c.can.Reroute}); world.Serves(&to, &t) {
 			names = append(names, m.Name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/job"
 	"andon/internal/gateway/limit"
@@ -123,8 +124,8 @@ func (x jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *corre
 			why.detail = refusal.BeyondClamps(top, top.Exceeded(q, false))
 		}
 		return why
-	case rolledBack(v, m) != nil:
-		return one(rolledBack(v, m))
+	case effect.UnmetPin(v, m.Version) != nil:
+		return one(effect.UnmetPin(v, m.Version))
 	case len(v.Strips) > 0:
 		return one(v.Strips[0])
 	case len(v.Clamps) > 0 && beyond(q, v):

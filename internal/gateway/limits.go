@@ -151,8 +151,8 @@ func (x limitStage) boundAnswer(now int64) {
 func (x limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
 	c.retryAfter = no.RetryAfter()
 	x.returned().join(c, &x.verdict)
-	v := correction.Verdict{Refused: []*correction.Rule{rule}} // beyond the cap of a stop, the model's own fallback answers
-	return &reason{ruleset: rl, refused: v.Refused, detail: held(rule, no)}, v.Fallback(c.model.Fallback)
+	// Beyond the cap of a stop, the model's own fallback answers.
+	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: held(rule, no)}, c.model.fallbackFor(rule)
 }
 
 // held explains a refusal under a limit that is not used up: its rest is reserved for running calls,
@@ -166,12 +166,6 @@ func held(rule *correction.Rule, no limit.Denial) string {
 		return "What is left of the " + refusal.Limit(p) + " is reserved for calls that are running. Ask again when one of them has ended."
 	}
 	return ""
-}
-
-// fallbackOf returns the model that a correction names as its fallback.
-func fallbackOf(rule *correction.Rule) string {
-	v := correction.Verdict{Refused: []*correction.Rule{rule}}
-	return v.Fallback("")
 }
 
 // reserve reserves under all limits or under none. Of the limits that the call exceeds, it

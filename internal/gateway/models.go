@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
@@ -37,15 +38,25 @@ type model struct {
 // serves reports whether the model can be called with this API.
 func (m *model) serves(wire string) bool { return m.wire == "all" || m.wire == wire }
 
+// facts describes the model to the evaluator, which finds its other versions in catalog.evaluated.
+func (m *model) facts() effect.Model {
+	return effect.Model{Name: m.Name, Version: m.Version, Base: m.as, Derivative: m.derivative, BaseVersion: m.madeOf, Tuned: m.tuned,
+		Fallback: m.Fallback, API: m.wire, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale)}
+}
+
+// fallbackFor returns the name of the model that may serve a request which these rules refuse; "" if there is none.
+func (m *model) fallbackFor(refusing ...*correction.Rule) string {
+	facts := m.facts()
+	return facts.FallbackFor(refusing...)
+}
+
 // same reports whether corrections treat both as the same model, in any version.
 func (m *model) same(o *model) bool { return m.as == o.as && m.derivative == o.derivative }
 
 // describe sets the model in q.
 func (m *model) describe(q *correction.Request) {
-	q.Model, q.Version, q.Derivative, q.BaseVersion = m.as, m.Version, m.derivative, m.madeOf
-	if q.Features &^= correction.FineTuneServe; m.tuned {
-		q.Features |= correction.FineTuneServe
-	}
+	facts := m.facts()
+	facts.Describe(q)
 }
 
 // label matches versions that cannot be the name of a model at a provider: dates and numbers.
@@ -105,27 +116,22 @@ func (m *model) exact() *model {
 	return m.at(m.Version, m.versionModel)
 }
 
-// pinned returns the model at a version that its configuration lists; nil if it lists no such
-// version. The policy has decided which pins apply to a fine-tune.
+// pinned returns the model at a version, with the provider's name for that version. It returns nil if the
+// configuration has no such version.
 func (m *model) pinned(version string) *model {
-	if m.Version == version && (m.derivative == "" || m.tuned) {
-		if m == m.root {
-			return m.exact()
-		}
+	facts := m.facts()
+	switch to, ok := m.catalog.evaluated.Pinned(&facts, version); {
+	case !ok:
+		return nil
+	case m != m.root && to.Version == m.Version && to.Same(&facts):
 		return m
 	}
-	if m.root == nil {
-		return nil
-	}
-	if m.root.Version == version {
-		return m.root.exact()
-	}
 	for _, v := range m.root.Versions {
-		if v.Version == version {
+		if v.Version == version && version != m.root.Version {
 			return m.root.at(v.Version, v.UpstreamModel)
 		}
 	}
-	return nil
+	return m.root.exact()
 }
 
 // resolve returns the model that a name stands for: by its name or alias, a version, the

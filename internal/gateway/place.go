@@ -20,11 +20,6 @@ type place struct {
 // take adds a model that is passed over.
 func (p *place) take(m *model) { p.of = append(p.of, m) }
 
-// tried reports whether this model was already passed over.
-func (p *place) tried(next *model) bool {
-	return slices.ContainsFunc(p.of, func(m *model) bool { return m.Name == next.Name })
-}
-
 // leave resets the place for a call that is decided from the start. What a person has released
 // stays.
 func (p *place) leave() { p.of, p.sent, p.refused = p.of[:0], p.sent[:0], nil }

@@ -6,6 +6,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -53,12 +54,12 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 		return true
 	})
 	var v correction.Verdict
-	var t trial
+	var t effect.Trial
 	g.live.all(func(c *call) {
 		q := *c.asSent()
 		q.Live = true
 		p.Decide(&q, now, &v)
-		if c.spare(alone, &q, &v); v.Allowed() && rolledBack(&v, c.model) == nil && c.decideOthers(alone, now, true, nil) == nil && c.refusedAsAsked(p, now, &t) == nil {
+		if c.spare(alone, &q, &v); v.Allowed() && effect.UnmetPin(&v, c.model.Version) == nil && c.decideOthers(alone, now, true, nil) == nil && c.refusedAsAsked(p, now, &t) == nil {
 			return
 		}
 		out.LiveStreams++

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/genai"
-	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sieve"
 	"andon/internal/wire"
 	"andon/internal/wire/gemini"
@@ -89,7 +89,7 @@ const (
 	keepBytes    = 1 << 20 // larger buffers are not kept for reuse
 	writeTimeout = 30 * time.Second
 	maxEvent     = 16 << 20 // bytes of one stream event
-	maxHops      = 4        // fallbacks of fallbacks
+	maxRestarts  = 4        // how often a call is decided from the start because it was ended
 )
 
 // free makes the working memory available to a later request, without references to this one.
@@ -116,24 +116,20 @@ func keep(b []byte) []byte {
 // decide asks the active policy, then the model's on_stale setting. It returns why the call is
 // refused, and the name of the model that may serve instead. Both are empty for a call that
 // may go on; then x.under is set, and x.pinned if another version has to serve.
-func (x *exchange) decide(c *call, rl *ruleset) (*reason, string) {
+func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, string) {
 	now, mono := x.g.clock.Span()
 	if !x.g.admits(rl, c.caller, now) {
 		return &keyGone, "" // revoked since the head of the request arrived
 	}
 	x.under = rl
 	rl.policy.Decide(&c.req, now, &x.verdict)
-	if !x.verdict.Allowed() {
-		return &reason{ruleset: rl, refused: slices.Clone(x.verdict.Refused), detail: needed(&x.env, x.verdict.Refused)}, x.verdict.Fallback(c.model.Fallback)
+	world := effect.World{Policy: rl.policy, Models: x.catalog.evaluated, Now: now, Stale: x.g.lease.Over(mono)}
+	step := world.Next(route, &x.verdict)
+	if step.Kind == effect.Refuse {
+		return &reason{ruleset: rl, refused: slices.Clone(step.Refused), detail: needed(&x.env, step.Refused)}, step.Fallback
 	}
-	if len(x.verdict.Pins) > 0 {
-		pin := x.verdict.Pins[0]
-		if p := c.model.pinned(pin.Correction.Params.Pin); p == nil {
-			return &reason{ruleset: rl, refused: []*correction.Rule{pin}}, fallbackOf(pin)
-		} else if p.Version != c.model.Version || p.UpstreamModel != c.model.UpstreamModel {
-			if x.rt.Op == wire.OpEmbed && p.Version != c.model.Version { // embeddings of two versions cannot be compared
-				return &reason{ruleset: rl, refused: []*correction.Rule{pin}}, ""
-			}
+	if step.Pin != nil {
+		if p := c.model.pinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
 			x.pinned = p
 			return nil, ""
 		}
@@ -155,12 +151,8 @@ func (x *exchange) decide(c *call, rl *ruleset) (*reason, string) {
 	if len(x.verdict.Clamps) > 0 && x.unseen() {
 		return &reason{ruleset: rl, refused: slices.Clone(x.verdict.Clamps)}, "" // the request has no field to clamp
 	}
-	if c.model.OnStale != settings.Hold && x.g.lease.Over(mono) {
-		why := staleReason(rl)
-		if c.model.OnStale == settings.UseFallback {
-			return why, c.model.Fallback
-		}
-		return why, ""
+	if step.Kind == effect.RefuseStale {
+		return staleReason(rl), step.Fallback
 	}
 	if x.rt.Op == wire.OpGenerate {
 		x.agents().admitted(c)
@@ -191,7 +183,7 @@ func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *co
 		if !v.Allowed() {
 			return v.Refused
 		}
-		if pin, _ := v.Pin(); pin != "" && pin != o.Version {
+		if effect.UnmetPin(&v, o.Version) != nil {
 			return v.Pins // the provider would use the version that the body names
 		}
 		if own != nil {

@@ -64,7 +64,7 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 // admit decides the event. It starts again if a new order comes into force meanwhile.
 func (s *socket) admit(data []byte, others []*model) ([]byte, *wire.Problem) {
 	x := s.x
-	for range maxHops {
+	for range maxRestarts {
 		rl := x.g.current.Load()
 		if why := s.judge(rl, data, others); why != nil {
 			return nil, s.problem(why)

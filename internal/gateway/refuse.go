@@ -192,9 +192,8 @@ func (r *reason) named(c *call) *correction.Rule {
 	if len(r.refused) == 1 || r.alone || r.detail != "" || r.clamp != "" || c.model == nil {
 		return first
 	}
-	for i, rule := range r.refused {
-		one := correction.Verdict{Refused: r.refused[i : i+1]}
-		if rule.Correction.Status() == first.Correction.Status() && one.Fallback(c.model.Fallback) == "" {
+	for _, rule := range r.refused {
+		if rule.Correction.Status() == first.Correction.Status() && c.model.fallbackFor(rule) == "" {
 			return rule
 		}
 	}

@@ -1,8 +1,7 @@
 package gateway
 
 import (
-	"slices"
-
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/job"
 )
 
@@ -16,7 +15,7 @@ import (
 //     is right now.
 //   - It is refused, and run returns.
 func (x *exchange) run(c *call, asked *model) {
-	r := rounds{x: x, c: c, asked: asked, model: asked}
+	r := rounds{x: x, c: c, asked: asked, model: asked, route: c.newRoute()}
 	defer func() { r.slot.free() }()
 	for r.next() {
 	}
@@ -24,15 +23,15 @@ func (x *exchange) run(c *call, asked *model) {
 
 // rounds is what a call keeps from one round to the next.
 type rounds struct {
-	x     *exchange
-	c     *call
-	asked *model
-	model *model   // of the next round
-	from  string   // the name of asked while a fallback serves; else ""
-	slot  *slots   // of that fallback
-	under *ruleset // under which asked was decided
-	hops  int      // fallbacks, and attempts that were ended; at most maxHops
-	pins  int      // versions that pins have required; at most maxHops
+	x        *exchange
+	c        *call
+	asked    *model
+	model    *model       // of the next round
+	from     string       // the name of asked while a fallback serves; else ""
+	slot     *slots       // of that fallback
+	under    *ruleset     // under which asked was decided
+	route    effect.Route // the way from asked to model
+	restarts int          // attempts that were ended; at most maxRestarts
 }
 
 // next runs one round, and reports whether another has to follow.
@@ -44,10 +43,12 @@ func (r *rounds) next() bool {
 		g.live.remove(c)
 		return r.unserved(why, "")
 	}
-	why, fallback := x.decide(c, rl)
+	why, fallback := x.decide(c, rl, &r.route)
 	if x.pinned != nil {
 		g.live.remove(c)
-		return r.followPin(rl)
+		x.place.take(r.model)
+		r.model, x.pinned = x.pinned, nil // That version has its own decision.
+		return true
 	}
 	if why == nil {
 		why, fallback = r.admit(rl)
@@ -82,7 +83,7 @@ func (r *rounds) overtaken(rl *ruleset) *reason {
 		return nil
 	}
 	now, _ := r.x.g.clock.Span()
-	if refused := r.c.refusedAsAsked(rl.policy, now, new(trial)); refused != nil {
+	if refused := r.c.refusedAsAsked(rl.policy, now, new(effect.Trial)); refused != nil {
 		return &reason{ruleset: rl, refused: refused}
 	}
 	return nil
@@ -102,20 +103,6 @@ func (r *rounds) register() {
 	c.left = nil
 	c.calls.Store(nil)
 	x.g.live.add(c)
-}
-
-// followPin turns to the version that a pin requires, which has its own decision. It returns what
-// next returns.
-func (r *rounds) followPin(rl *ruleset) bool {
-	x, pinned := r.x, r.x.pinned
-	x.pinned = nil
-	if r.pins++; r.pins > maxHops {
-		x.refuse(r.c, &reason{ruleset: rl, refused: slices.Clone(x.verdict.Pins)}) // the pins require versions in a circle
-		return false
-	}
-	x.place.take(r.model)
-	r.model = pinned
-	return true
 }
 
 // admit passes an allowed call through filters and limits, both of which may wait.
@@ -162,7 +149,7 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		}
 		why = c.why.Load()
 	}
-	if c.canSend() && r.fallBack(x.catalog.models[fallback], why) {
+	if c.canSend() && r.fallBack(fallback, why) {
 		return true
 	}
 	r.refuse(why)
@@ -172,27 +159,24 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 // startOver returns to the model that the caller asked for. It reports false if the call has been
 // ended too often.
 func (r *rounds) startOver() bool {
-	r.model, r.from = r.asked, ""
+	r.model, r.from, r.route = r.asked, "", r.c.newRoute()
 	r.x.place.leave()
 	r.slot.free()
 	r.slot = nil
 	if r.c.state.Load() == running {
 		return true
 	}
-	if r.hops >= maxHops {
-		return false
-	}
-	r.hops++
-	return true
+	r.restarts++
+	return r.restarts <= maxRestarts
 }
 
-// fallBack turns to the model next, which may be nil, and reports whether that can serve the call.
-func (r *rounds) fallBack(next *model, why *reason) bool {
+// fallBack turns to the named model, and reports whether that can take the call.
+func (r *rounds) fallBack(name string, why *reason) bool {
 	x := r.x
-	if next == nil || next.Name == r.model.Name || x.place.tried(next) || !r.c.canReroute() || r.hops >= maxHops ||
-		!next.serves(x.wr.Name()) || len(r.c.others) > 0 && next.Upstream != r.asked.Upstream {
+	if !r.route.FallBack(x.catalog.evaluated, name) {
 		return false
 	}
+	next := x.catalog.models[name]
 	r.slot.free()
 	if r.slot = nil; !next.slots.take() {
 		x.g.metrics.full.Inc() // the refusal is the same as without a fallback
@@ -201,7 +185,6 @@ func (r *rounds) fallBack(next *model, why *reason) bool {
 	x.place.take(r.model)
 	x.place.refused = x.place.refused.and(why)
 	r.model, r.from, r.slot = next, r.asked.Name, next.slots
-	r.hops++
 	return true
 }
 

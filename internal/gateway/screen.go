@@ -285,14 +285,7 @@ func (x filterStage) instead(c *call, rule *correction.Rule, hit *filter.Hit) st
 	if hit.Action != filter.Reroute {
 		return ""
 	}
-	switch f := rule.Correction.Fallback; f {
-	case "":
-		return c.model.Fallback
-	case correction.NoFallback:
-		return ""
-	default:
-		return f
-	}
+	return new(c.model.facts()).RerouteBy(rule.Correction)
 }
 
 // found returns the reason for a filter's match. It does not quote the text.

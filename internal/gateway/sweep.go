@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/guard"
 	"andon/internal/wire"
@@ -115,7 +116,7 @@ type sweeper struct {
 	stale     bool
 	told      []waker // streams whose last event the sweep has written
 	waiting   []waker // calls whose goroutines have to tell their callers
-	trial     trial
+	trial     effect.Trial
 	shared    map[*correction.Rule]*reason // for verdicts with one rule, which most have
 	templates map[lastEvents]*template
 	buf       []byte
@@ -260,7 +261,7 @@ func (s *sweeper) forbids(c *call) *reason {
 		why.swept = true
 		return why
 	}
-	q, v := &s.trial.req, &s.trial.verdict
+	q, v := &s.trial.Request, &s.trial.Verdict
 	*q = *c.asSent()
 	q.Live = true
 	s.rl.policy.Decide(q, s.now, v)
@@ -273,7 +274,7 @@ func (s *sweeper) forbids(c *call) *reason {
 			}
 		}
 		s.g.deadlines.bound(c, v, s.rl, s.mono)
-		if pin := rolledBack(v, c.model); pin != nil {
+		if pin := effect.UnmetPin(v, c.model.Version); pin != nil {
 			return &reason{ruleset: s.rl, refused: []*correction.Rule{pin}, swept: true}
 		}
 		if refused := c.refusedAsAsked(s.rl.policy, s.now, &s.trial); refused != nil {
@@ -291,13 +292,4 @@ func (s *sweeper) forbids(c *call) *reason {
 		return s.shared[top]
 	}
 	return &reason{ruleset: s.rl, refused: append([]*correction.Rule(nil), v.Refused...), swept: true}
-}
-
-// rolledBack returns the pin that requires another version than the one that serves the call;
-// nil if there is none.
-func rolledBack(v *correction.Verdict, m *model) *correction.Rule {
-	if len(v.Pins) > 0 && m.Version != v.Pins[0].Correction.Params.Pin {
-		return v.Pins[0]
-	}
-	return nil
 }

@@ -7,32 +7,9 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/plan"
 )
-
-// ModelCalled returns a plain call of the model, without a caller, as corrections decide
-// it.
-func ModelCalled(m *api.Model) correction.Request {
-	q := correction.Request{Model: m.Name, Version: m.Version, Generates: true}
-	if m.Base != "" {
-		q.Model, q.Derivative, q.Features = m.Base, m.Name, correction.FineTuneServe
-	}
-	return q
-}
-
-// A model can replace another one only if callers reach both by the same API: a client of
-// OpenAI's API cannot read the answer of a provider that speaks Anthropic's.
-
-// ModelApis returns the APIs by which callers reach a model; nil if that is unknown.
-func ModelApis(m *api.Model) []string {
-	switch m.Wire {
-	case "":
-		return nil
-	case "all":
-		return []string{"openai", "anthropic", "gemini"}
-	}
-	return []string{m.Wire}
-}
 
 // Gateways of an earlier release do not understand every correction. They get stand-ins for
 // those (correction.StandIn), as part of the whole state.
@@ -46,41 +23,6 @@ func WithNeeds(c correction.Correction) correction.Correction {
 		}
 	}
 	return c
-}
-
-// Reaches reports whether a correction can affect calls of an org.
-func Reaches(s *state.State, cor *correction.Correction, org string) bool {
-	for _, sc := range cor.Except.Alternatives() {
-		if OnlyOrgs(sc) && slices.Contains(sc.Orgs, org) {
-			return false
-		}
-	}
-	sc := &cor.Scope
-	if cor.Params.Mode == AllowOnly {
-		rest := *sc
-		rest.Orgs = nil
-		some := rest.NamesCallers() || len(sc.Tiers)+len(sc.Countries) > 0 || sc.When != "" // of an org's callers are admitted
-		return some || !slices.Contains(sc.Orgs, org)
-	}
-	if of := cor.SessionOrgs(); len(sc.Orgs) > 0 && !slices.Contains(sc.Orgs, org) || of != nil && !slices.Contains(of, org) {
-		return false
-	}
-	return len(sc.Keys) == 0 || slices.ContainsFunc(sc.Keys, func(id string) bool {
-		k := s.Keys[id]
-		return k != nil && k.Org == org
-	})
-}
-
-// ReachesByLink reports whether a linked block can follow its subject to an org, whichever its scope names.
-func ReachesByLink(cor *correction.Correction, org string) bool {
-	return len(cor.Params.Linked) > 0 && Reaches(nil, &correction.Correction{Except: cor.Except}, org)
-}
-
-// OnlyOrgs reports whether a scope names orgs and nothing else.
-func OnlyOrgs(sc *correction.Scope) bool {
-	rest := *sc
-	rest.Orgs, rest.Or = nil, nil
-	return len(sc.Orgs) > 0 && string(Body(rest)) == string(Body(correction.Scope{}))
 }
 
 // TermsAgainst lists the orgs whose terms forbid a correction, or demand more notice than
@@ -98,7 +40,7 @@ func TermsAgainst(s *state.State, cor *correction.Correction) []api.TermsWord {
 			continue
 		}
 		for _, org := range t.Orgs {
-			if Reaches(s, cor, org) {
+			if effect.AffectsOrg(cor, org, s.OrgOfKey) {
 				out = append(out, api.TermsWord{Org: org, Word: clause.Word, Notice: clause.Notice, Section: clause.Section, Terms: t.Name, Source: t.Source})
 			}
 		}

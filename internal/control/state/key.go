@@ -45,3 +45,11 @@ func foldRevoked(s *State, e ledger.Entry, b entry.RevokedBody, o *order.Order) 
 		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
 	}, nil
 }
+
+// OrgOfKey returns the organization to which an API key was issued; empty if there is no such key.
+func (s *State) OrgOfKey(id string) string {
+	if k := s.Keys[id]; k != nil {
+		return k.Org
+	}
+	return ""
+}

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/plan"
 )
 
@@ -36,7 +37,7 @@ func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Corre
 			text += ", by " + strings.Join(by, ", ")
 		}
 		if !unheld {
-			text += preview.HeldButRefused(names, s, cor, &h, now)
+			text += preview.HeldButRefused(names.Catalog, s, cor, &h, now)
 		}
 		if len(h.Contacts) > 0 {
 			text += "; contact: " + strings.Join(h.Contacts, ", ")
@@ -164,10 +165,10 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 // reaches reports whether a correction reaches callers of an org: by its scope, or because the org or
 // one of its keys is linked to the subjects of a block.
 func reaches(s *state.State, cor *correction.Correction, org string) bool {
-	if core.Reaches(s, cor, org) {
+	if effect.AffectsOrg(cor, org, s.OrgOfKey) {
 		return true
 	}
-	if len(cor.Links) == 0 || !core.ReachesByLink(cor, org) {
+	if len(cor.Links) == 0 || !effect.CanFollowToOrg(cor, org) {
 		return false
 	}
 	linked := func(link string) bool { return slices.Contains(cor.Links, link) }
@@ -179,24 +180,22 @@ func reaches(s *state.State, cor *correction.Correction, org string) bool {
 	return linked("org=" + org)
 }
 
-// addOnFallback adds the corrections that refuse a dependent system's calls to its fallback. The system
-// is not on its fallback if one refuses them all, or refuses all calls to its models without a fallback.
+// addOnFallback adds the corrections that refuse a dependent system's requests to its fallback. The system is
+// not on its fallback if its requests get there and are refused, or are refused on the way.
 func addOnFallback(v *api.PlannedDependant, names *fleet.ModelNames, s *state.State, now time.Time) {
-	callsTo := func(models ...string) *preview.Callers {
-		return preview.CallersReached(names, &correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Orgs: v.Orgs, Models: models}})
+	models := names.Catalog
+	snapshot := preview.Snapshot(models, s, now)
+	toFallback := models.Requests(correction.Scope{Orgs: v.Orgs, Models: []string{v.Fallback}})
+	for _, a := range snapshot.Active {
+		refused := toFallback.RefusedBy(a.Correction)
+		if a.Level() != 1 && refused != effect.None && !slices.Contains(v.Corrections, a.ID) && len(v.Corrections) < maxCorrectionsShown {
+			v.Corrections = append(v.Corrections, a.ID)
+		}
+		v.OnFallback = v.OnFallback && refused != effect.All
 	}
-	asked, instead := callsTo(v.Models...), callsTo(v.Fallback)
-	for _, r := range s.Unended {
-		if !r.Status(now).Active() || r.Kind == correction.Stop && r.Level() < 2 {
-			continue
-		}
-		refused := instead.RefusedBy(&r.Correction)
-		if refused != preview.Nobody && !slices.Contains(v.Corrections, r.ID) && len(v.Corrections) < maxCorrectionsShown {
-			v.Corrections = append(v.Corrections, r.ID)
-		}
-		if refused == preview.All || !preview.OffersFallback(&r.Correction) && asked.RefusedBy(&r.Correction) == preview.All {
-			v.OnFallback = false
-		}
+	if v.OnFallback && models[v.Fallback] != nil {
+		asked := models.Requests(correction.Scope{Orgs: v.Orgs, Models: v.Models})
+		v.OnFallback = slices.Contains(snapshot.Forecast(asked, nil).Total().ServedBy, v.Fallback)
 	}
 }
 

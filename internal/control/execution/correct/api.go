@@ -58,7 +58,9 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 		cl.W.Header().Set("Idempotency-Replayed", "true")
 	}
 	cor.AppliedAt = v.AppliedAt // as requested, before dependent systems were split off
-	v.Named, v.Instead = named, c.preview.WithRefusers(&cor, id, c.preview.Instead(&cor))
+	stored := cor
+	stored.ID = id
+	v.Named, v.Instead = named, c.preview.Instead(&stored)
 	v.Warnings = slices.Concat(cl.PastedWarnings(), c.preview.ReplacedWarnings(id), c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}))
 	if made.Already != nil {
 		v.Warnings = append([]api.Warning{*made.Already}, without(v.Warnings, "duplicate")...)
@@ -203,6 +205,7 @@ func (c *Service) getCorrection(cl *core.Call) error {
 		}
 	}
 	if !v.Status.Ended() {
+		v.Instead = c.preview.Instead(&v.Correction)
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&v.Correction)...)
 		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&v.Correction)...)
 	}

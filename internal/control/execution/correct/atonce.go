@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 )
 
 // atOnce is within which time two operators do the same without knowing of each other.
@@ -36,7 +37,7 @@ func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction
 	if err != nil || CheckIncident(s, op, &cor) != nil {
 		return nil // the command will return the error
 	}
-	models := c.fleet.Models()
+	models := c.fleet.Catalog()
 	rule := core.Ask(s, core.Question(s, authority.Tighten, &cor, how.Share))
 	for _, r := range recent {
 		switch is := preview.WithDependants(s, r, now); {
@@ -64,9 +65,9 @@ func saysAsMuch(is, cor *correction.Correction) bool {
 		has(is.PublicReason, cor.PublicReason) && has(is.LegalOrder, cor.LegalOrder) && has(is.Ticket, cor.Ticket)
 }
 
-// doesAsMuch is preview.DoesAlready for two commands that were given at about the same time. The first
+// doesAsMuch is effect.DoesAlready for two commands that were given at about the same time. The first
 // may end a little earlier, be a harder stop, and allow no fallback where the second names none.
-func doesAsMuch(models map[string]api.Model, is, cor correction.Correction, now time.Time) bool {
+func doesAsMuch(models effect.Catalog, is, cor correction.Correction, now time.Time) bool {
 	if !is.ExpiresAt.IsZero() {
 		is.ExpiresAt = is.ExpiresAt.Add(atOnce)
 	}
@@ -77,7 +78,7 @@ func doesAsMuch(models map[string]api.Model, is, cor correction.Correction, now 
 		cor.Params = is.Params
 	}
 	// A model's own fallback can change, so it is not the same as a named one.
-	return is.Fallback == cor.Fallback && !cor.StartsAt.After(now) && preview.DoesAlready(models, is, cor, now)
+	return is.Fallback == cor.Fallback && !cor.StartsAt.After(now) && effect.DoesAlready(models, is, cor, now)
 }
 
 // alreadyWarning says that a correction does what a new one would, which was not made.
@@ -99,7 +100,7 @@ func foldedText(s correction.Scope) string {
 // duplicateWarnings names the first other correction in force that does what a new one does. id is ""
 // if that does not exist yet. The caller must not hold mu.
 func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.Warning {
-	models, now := c.fleet.Models(), c.EarliestNow()
+	models, now := c.fleet.Catalog(), c.EarliestNow()
 	c.RLock()
 	defer c.RUnlock()
 	made := c.State.Corrections[id]
@@ -116,7 +117,7 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 			continue
 		}
 		is := preview.WithDependants(c.State, r, now)
-		if is.ExpiresAt = cor.ExpiresAt; preview.DoesAlready(models, is, cor, now) { // however long each lasts
+		if is.ExpiresAt = cor.ExpiresAt; effect.DoesAlready(models, is, cor, now) { // however long each lasts
 			return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("%s, made by %s, does the same; lifting one leaves the other in force", r.ID, c.State.NameOf(r.CreatedBy))}}
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 )
 
 func standingOf(cor *correction.Correction) api.Standing {
@@ -117,7 +118,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		if cor.Share = cmp.Or(ask.Share, cor.Share); ask.FromScope && ask.Except != nil {
 			cor.Scope.Users = correction.UsersWithout(cor.Scope.Users, ask.Except.Users)
 		} else if ask.Except != nil {
-			cor.Except, _ = preview.AddExcept(cor.Except, ask.Except)
+			cor.Except, _ = effect.AddExcept(cor.Except, ask.Except)
 		}
 	}
 	change(&whole)

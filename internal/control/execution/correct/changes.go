@@ -13,9 +13,9 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -173,12 +173,12 @@ func backFor(lists listReader, r *state.Record, b *entry.ChangedBody, after []*c
 	if who == nil {
 		who = &correction.Scope{Users: b.UsersOut}
 	}
-	part := preview.Spared(lists.names, &r.Correction, who)
+	part := lists.names.Catalog.Exempted(&r.Correction, who)
 	then, still = back(lists, part, slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID }))
 	spared := who.Spared()
 	if b.Spares != nil && sparesUsers(who) {
 		spared += ", but only if a key or a trusted proxy confirms the user, not if a request names them"
-		if len(r.Scope.Users) > 1 && !preview.AllowsOnly(&r.Correction) {
+		if len(r.Scope.Users) > 1 && r.Action() != correction.ActionAllowOnly {
 			spared += " (for those: --from-scope)"
 		}
 	}
@@ -270,24 +270,28 @@ func back(lists listReader, cor *correction.Correction, after []*correction.Corr
 		return then, nil
 	}
 	resolved, found := lists.resolve(cor, after)
-	rest := preview.Remain(lists.names, cor, resolved)
+	rest := lists.names.Catalog.AffectedBy(cor).Remaining(resolved)
 	for _, o := range rest.Restrict {
 		o = after[slices.IndexFunc(after, func(a *correction.Correction) bool { return a.ID == o.ID })] // with its lists
 		still = append(still, o.ID+" ("+state.CorrectionFully(o)+untilWords(o)+")")
 	}
 	var refusing []*correction.Correction
 	var diverted []string
-	callers, whole := preview.CallersReached(lists.names, cor), false
+	callers, whole := lists.names.Catalog.AffectedBy(cor), false
+	remaining := effect.Snapshot{Models: lists.names.Catalog}
 	for _, o := range resolved {
-		by := callers.Fallbacks(o, resolved)
+		remaining.Active = append(remaining.Active, effect.Active{Correction: o})
+	}
+	for _, o := range resolved {
+		by := remaining.FallbacksFor(callers, o)
 		if by == nil {
 			refusing = append(refusing, o)
 			continue
 		}
-		whole, diverted = whole || callers.RefusedBy(o) == preview.All, append(diverted, o.ID+" to "+strings.Join(by, " or "))
+		whole, diverted = whole || callers.RefusedBy(o) == effect.All, append(diverted, o.ID+" to "+strings.Join(by, " or "))
 	}
 	if diverted != nil {
-		if rest = preview.Remain(lists.names, cor, refusing); rest.All == nil {
+		if rest = callers.Remaining(refusing); rest.All == nil {
 			sent := "some or all of these calls are still sent"
 			if then += "; "; whole {
 				then, sent = "not served as asked yet: ", "these calls are still sent"
@@ -321,11 +325,8 @@ func backWords(cor *correction.Correction) string {
 	switch {
 	case cor.Mode == correction.Shadow:
 		return "nothing changes for callers, it was only counting"
-	case preview.AllowsOnly(cor):
-		who, rest := correction.Scope{}, cor.Scope
-		for i, l := range preview.CallersOf(&rest) {
-			*preview.CallersOf(&who)[i], *l = *l, nil
-		}
+	case cor.Action() == correction.ActionAllowOnly:
+		who, rest := cor.Scope.Only(correction.CallerDims), cor.Scope.Without(correction.CallerDims)
 		text := "served again: all callers except " + who.Allowed()
 		if where := rest.String(); where != "nothing" && !rest.All {
 			text += ", of " + where

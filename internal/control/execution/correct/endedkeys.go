@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 )
@@ -15,7 +14,7 @@ import (
 // all reports whether that leaves none of its callers.
 func endedKeys(s *state.State, cor *correction.Correction, now time.Time) (ids []string, all bool) {
 	who := &cor.Scope
-	if preview.AllowsOnly(cor) || len(who.Keys)+len(who.Orgs)+len(who.Users) == 0 {
+	if cor.Action() == correction.ActionAllowOnly || len(who.Keys)+len(who.Orgs)+len(who.Users) == 0 {
 		return nil, false
 	}
 	has := func(values []string, v string) bool { return len(values) == 0 || slices.Contains(values, v) }

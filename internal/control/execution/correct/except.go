@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 )
 
 // An exception is added to a correction that is in force: one order replaces it, so it stays in
@@ -97,7 +98,7 @@ func (c *Service) shareSpared(ctx context.Context, id string, more *correction.S
 	if err != nil {
 		return share
 	}
-	whole.Except, _ = preview.AddExcept(whole.Except, more)
+	whole.Except, _ = effect.AddExcept(whole.Except, more)
 	then, err := c.preview.Preview(ctx, &whole)
 	all, rest := preview.PreviewShareAtMost(&was), then.ShareOfTraffic
 	if err != nil || all == nil || rest == nil || preview.PreviewShareAtMost(&then) == nil {
@@ -125,13 +126,13 @@ func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Valu
 	reason, names := liftReason(s, b.ID, b.Reason), c.fleet.ModelNames()
 	var out []core.Draft
 	for _, one := range append(MadeWith(s, r, c.EarliestNow()), r) {
-		if one != r && preview.SparesAll(&one.Correction, b.Except) { // a dependent system with a stop of its own
+		if one != r && effect.ExceptsAll(&one.Correction, b.Except) { // a dependent system with a stop of its own
 			out = append(out, core.Draft{Kind: entry.TypeLifted, Body: entry.ChangedBody{ID: one.ID, Reason: reason}})
 			continue
 		}
 		next := one.Correction
-		except, added := preview.AddExcept(next.Except, b.Except)
-		if !added || !preview.CallersReached(names, &next).Meet(preview.Spared(names, &next, b.Except)) {
+		except, added := effect.AddExcept(next.Except, b.Except)
+		if !added || !names.Catalog.AffectedBy(&next).Overlaps(names.Catalog.Exempted(&next, b.Except)) {
 			continue
 		}
 		next.Except = except

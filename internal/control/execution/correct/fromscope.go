@@ -16,7 +16,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/callers"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/lib/words"
 )
@@ -37,7 +36,7 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 	if err != nil {
 		return nil, err
 	}
-	if preview.AllowsOnly(&r.Correction) {
+	if r.Action() == correction.ActionAllowOnly {
 		p := api.BadField("from_scope", "the scope of "+id+" names those who are allowed, so a user who is taken out of it would be refused")
 		p.Hint = "to refuse the user: " + words.Command("block", "user="+strings.Join(except.Users, ","), "--reason", "why")
 		return nil, p
@@ -136,7 +135,7 @@ func fromScopeWarnings(cor *correction.Correction, all []api.Warning) []api.Warn
 func fromList(s *state.State, cor *correction.Correction, users []string) string {
 	var commands []string
 	for _, name := range cor.Scope.Lists {
-		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(users) > 0 && !preview.AllowsOnly(cor) {
+		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(users) > 0 && cor.Action() != correction.ActionAllowOnly {
 			commands = append(commands, words.Command(slices.Concat([]string{"list", "remove", name}, users, []string{"--stay-off", "--reason", "why"})...))
 		}
 	}
@@ -162,7 +161,7 @@ func fromScopeHint(cor *correction.Correction, except *correction.Scope, listed 
 			return w.Detail == one.Detail || w.Code == "value_unknown" && w.Field == "except.users"
 		})
 	}
-	if len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && !preview.AllowsOnly(cor) {
+	if len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && cor.Action() != correction.ActionAllowOnly {
 		one.Detail += "; to serve them in any case: " + words.Command("except", cor.ID, "user="+strings.Join(except.Users, ","), "--from-scope")
 	} else if listed != "" {
 		one.Detail += "; " + listed

@@ -8,9 +8,9 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 )
 
@@ -38,12 +38,12 @@ func valuesOf(scope *correction.Scope, l *state.ListRecord) *[]string {
 // looked up, a correction names those on its lists instead of the lists, or is left out if there is
 // none. found says what was looked up.
 func (x listReader) resolve(cor *correction.Correction, others []*correction.Correction) (out []*correction.Correction, found []string) {
-	if preview.AllowsOnly(cor) || cor.Params.Linked != nil {
+	if cor.Action() == correction.ActionAllowOnly || cor.Params.Linked != nil {
 		return others, nil
 	}
-	callers := preview.CallersReached(x.names, cor)
+	callers := x.names.Catalog.AffectedBy(cor)
 	for _, o := range others {
-		if len(o.Scope.Lists) == 0 || preview.AllowsOnly(o) || o.Params.Linked != nil || !callers.Meet(o) {
+		if len(o.Scope.Lists) == 0 || o.Action() == correction.ActionAllowOnly || o.Params.Linked != nil || !callers.Overlaps(o) {
 			out = append(out, o)
 			continue
 		}
@@ -93,13 +93,13 @@ func (x listReader) onLists(cor, o *correction.Correction) (listed, says []strin
 
 // unknown says on which list it depends whether the remaining corrections refuse the callers of cor;
 // "" if on none.
-func (x listReader) unknown(cor *correction.Correction, rest preview.Remaining) string {
+func (x listReader) unknown(cor *correction.Correction, rest effect.Remaining) string {
 	for _, o := range rest.Restrict {
-		if !slices.Contains(rest.Some, o.ID) || preview.AllowsOnly(o) || len(o.Scope.Lists) == 0 {
+		if !slices.Contains(rest.Some, o.ID) || o.Action() == correction.ActionAllowOnly || len(o.Scope.Lists) == 0 {
 			continue
 		}
 		name, who := o.Scope.Lists[0], []string{"NAME"}
-		if v := valuesOf(&cor.Scope, x.s.Lists[name]); v != nil && len(*v) > 0 && len(*v) <= mostLookedUp && !preview.AllowsOnly(cor) {
+		if v := valuesOf(&cor.Scope, x.s.Lists[name]); v != nil && len(*v) > 0 && len(*v) <= mostLookedUp && cor.Action() != correction.ActionAllowOnly {
 			who = *v
 		}
 		if explain := namedlist.ExplainNames(who); explain != "" && slices.ContainsFunc(o.Scope.Lists, x.s.ListsPseudonyms) && slices.Equal(who, cor.Scope.Users) {
@@ -116,7 +116,7 @@ func (c *Service) liftedUsersWarnings(ids []string) []api.Warning {
 	var users []string
 	c.RLock()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && !preview.AllowsOnly(&r.Correction) {
+		if r := c.State.Corrections[id]; r != nil && r.Action() != correction.ActionAllowOnly {
 			users = append(users, r.Scope.Users...)
 		}
 	}

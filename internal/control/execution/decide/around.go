@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
 	"andon/playbook"
 )
@@ -129,7 +130,7 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 
 // outcomes says for each option what it adds to what is in force and what it ends, and once
 // decided, for the chosen one, which stops still restrict more.
-func outcomes(s *state.State, models map[string]api.Model, d *incident.Decision, inForce []*state.Record, now time.Time) (out []api.DecisionOutcome) {
+func outcomes(s *state.State, models effect.Catalog, d *incident.Decision, inForce []*state.Record, now time.Time) (out []api.DecisionOutcome) {
 	for i := range d.Options {
 		o, v := &d.Options[i], api.DecisionOutcome{N: i + 1}
 		stay := slices.DeleteFunc(slices.Clone(inForce), func(r *state.Record) bool { return slices.Contains(o.Lift, r.ID) })
@@ -140,10 +141,10 @@ func outcomes(s *state.State, models map[string]api.Model, d *incident.Decision,
 			same := ""
 			for _, r := range stay {
 				is := preview.WithDependants(s, r, now)
-				if lapses := r.Ratification.Pending() && fleet.Lapses(s, r); same == "" && !lapses && preview.DoesAlready(models, is, cor, now) {
+				if lapses := r.Ratification.Pending() && fleet.Lapses(s, r); same == "" && !lapses && effect.DoesAlready(models, is, cor, now) {
 					same = r.ID
 				}
-				if !slices.Contains(v.Under, r.ID) && preview.Hides(models, &is, &cor, heldOrgs(s, r)) {
+				if !slices.Contains(v.Under, r.ID) && hides(models, &is, &cor, heldOrgs(s, r)) {
 					v.Under = append(v.Under, r.ID)
 				}
 			}
@@ -172,4 +173,15 @@ func heldOrgs(s *state.State, r *state.Record) (orgs []string) {
 		}
 	}
 	return orgs
+}
+
+// hides reports whether a correction has no effect while a stop is active. dependants are the organizations that
+// got a fallback of their own with the stop, which a correction that refuses them takes away.
+func hides(models effect.Catalog, stop, cor *correction.Correction, dependants []string) bool {
+	if stop.Level() < 2 || effect.Compare(models, stop, cor) != effect.Stricter {
+		return false
+	}
+	orgs := effect.OuterScope(cor).Orgs
+	affectsDependant := slices.ContainsFunc(dependants, func(org string) bool { return len(orgs) == 0 || slices.Contains(orgs, org) })
+	return !affectsDependant || !effect.RefusesWithoutFallback(models, cor)
 }

@@ -60,14 +60,15 @@ func (c *Service) fallbackWords(cor *correction.Correction) string {
 	case len(cor.Scope.Models) == 0:
 		return "each model's own"
 	}
-	models := c.fleet.Models()
+	models := c.fleet.Catalog()
 	var out []string
 	for i, m := range cor.Scope.Models {
 		if i == 3 {
 			out = append(out, "…")
 			break
 		}
-		out = append(out, m+": "+cmp.Or(models[m].Fallback, "none"))
+		fallback, _ := models.FirstFallback(m, cor)
+		out = append(out, m+": "+cmp.Or(fallback.Name, "none"))
 	}
 	return strings.Join(out, ", ")
 }

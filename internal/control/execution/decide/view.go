@@ -76,7 +76,7 @@ func notSaid(d *incident.Decision, is func(other, chosen int) bool) string {
 
 // showDecision answers with a decision as it is now.
 func (c *Service) showDecision(cl *core.Call, status int, id string) error {
-	models := c.fleet.Models()
+	models := c.fleet.Catalog()
 	c.RLock()
 	d, err := seenDecision(c.State, cl.Op, id)
 	var v api.DecisionRecord

@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/lib/field"
 	"andon/ledger"
@@ -107,14 +108,14 @@ func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x ap
 		return "", err
 	}
 	cor := o.Correction(x, c.Cfg.Now().UTC().Round(0))
-	how, models := correct.Created{Share: c.correct.ShareFirst(ctx, op, &cor, false)}, c.fleet.Models()
+	how, models := correct.Created{Share: c.correct.ShareFirst(ctx, op, &cor, false)}, c.fleet.Catalog()
 	entries, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		v, err := c.applying(s, id)
 		if err != nil {
 			return nil, err
 		}
 		for _, made = range v.Standing {
-			if preview.DoesAlready(models, preview.WithDependants(s, s.Corrections[made], now), cor, now) {
+			if effect.DoesAlready(models, preview.WithDependants(s, s.Corrections[made], now), cor, now) {
 				return nil, nil
 			}
 		}

@@ -8,7 +8,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/legalorder"
 	"andon/ledger"
@@ -61,7 +60,7 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 		if err != nil {
 			return b, err
 		}
-		m.Fallbacks = preview.FallbacksOf(c.fleet.Models(), &v.Correction)
+		m.Fallbacks = c.fleet.Catalog().FallbacksOf(&v.Correction)
 		if b.Measures = append(b.Measures, m); v.Reason == own && v.History[0].Action == "created" {
 			b.Entries = append(b.Entries, v.History[0].Entry)
 		}

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/lib/field"
 )
@@ -57,13 +58,13 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 }
 
 // compared is view with the differences between an order and its corrections.
-func compared(s *state.State, o *legalorder.Order, models map[string]api.Model, now time.Time) api.LegalOrder {
+func compared(s *state.State, o *legalorder.Order, models effect.Catalog, now time.Time) api.LegalOrder {
 	var measures, together []legalorder.Measure // together: each stop with those of its dependent systems
 	var suspended []string
 	for _, id := range o.Corrections {
 		r := s.Corrections[id]
 		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, State: r.StateAt(now), History: r.History})
-		m.Fallbacks = preview.FallbacksOf(models, &r.Correction)
+		m.Fallbacks = models.FallbacksOf(&r.Correction)
 		if measures = append(measures, m); len(r.Returned) > 0 {
 			suspended = append(suspended, id)
 		}
@@ -77,7 +78,7 @@ func compared(s *state.State, o *legalorder.Order, models map[string]api.Model, 
 }
 
 func (c *Service) list() []api.LegalOrder {
-	models := c.fleet.Models()
+	models := c.fleet.Catalog()
 	c.RLock()
 	defer c.RUnlock()
 	out := []api.LegalOrder{}
@@ -105,7 +106,7 @@ func (c *Service) answer(cl *core.Call, status int, id string) error {
 
 // lookAt returns a copy of what was recorded of an order, and its view without text and feasibility.
 func (c *Service) lookAt(id string) (legalorder.Recorded, api.LegalOrder, error) {
-	models := c.fleet.Models()
+	models := c.fleet.Catalog()
 	c.RLock()
 	defer c.RUnlock()
 	o, err := find(c.State, id)

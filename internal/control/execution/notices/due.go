@@ -10,8 +10,8 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 )
@@ -159,7 +159,7 @@ func signOf(s *state.State, root string, records int) sign {
 	}
 	for _, id := range corrections {
 		if r := s.Corrections[id]; r != nil {
-			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && preview.OffersFallback(&r.Correction) {
+			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && effect.OffersFallback(&r.Correction) {
 				x.revision = s.Revision // any other correction can withhold its fallback
 			}
 		}

@@ -197,7 +197,7 @@ func (c *Service) NoContact(corrections []*correction.Correction) []string {
 		if maps.Copy(affected, c.records.ended[cor.ID]); c.records.of[cor.ID] != nil && c.records.of[cor.ID].orgs != nil {
 			maps.Copy(affected, c.records.of[cor.ID].orgs.Shares)
 		}
-		if cor.Mode != correction.Shadow && !preview.AllowsOnly(cor) {
+		if cor.Mode != correction.Shadow && cor.Action() != correction.ActionAllowOnly {
 			for _, org := range cor.Scope.Orgs {
 				affected[org] = 0
 			}

@@ -10,12 +10,12 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
@@ -101,7 +101,7 @@ func (c *Service) topic(root string) (*topic, error) {
 			}
 		}
 		if len(r.Instead) > 0 && t.Withholds == nil {
-			t.Withholds = c.preview.Refusing().Withholds
+			t.Withholds = c.preview.Withholds()
 		}
 		c.records.inform(r)
 	}
@@ -182,9 +182,9 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 		}
 	}
 	x.AppliedTo = statuspages.AppliedTo(s, r)
-	x.Reaches = func(org string) bool { return core.Reaches(keys, &x.Correction, org) }
+	x.Reaches = func(org string) bool { return effect.AffectsOrg(&x.Correction, org, keys.OrgOfKey) }
 	if len(r.Params.Linked) > 0 {
-		x.Links = func(org string) bool { return core.ReachesByLink(&x.Correction, org) }
+		x.Links = func(org string) bool { return effect.CanFollowToOrg(&x.Correction, org) }
 	}
 	return x
 }

@@ -1,55 +1,66 @@
 package preview
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 )
 
-// BesideOthers warns about effects that a correction has together with those in force:
-// callers may be refused who would not be by the correction alone. id is its own id if it
-// already exists. The caller must not hold mu.
+// BesideOthers warns about effects that a correction has together with the active ones: callers may be refused
+// who would not be by the correction alone. id is its own id if it already exists. The caller must not hold mu.
 func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warning {
 	if cor.Mode == correction.Shadow {
 		return nil
 	}
-	models := c.fleet.Models()
-	now := c.EarliestNow()
+	models, now := c.fleet.Catalog(), c.EarliestNow()
 	c.RLock()
 	out := append(allowOnlyTwice(c.State, cor, id, models, now), besidePins(c.State, cor, now)...)
-	own := func(o *correction.Correction) bool {
-		return o.ID == id || id != "" && c.State.Corrections[o.ID].With == id
+	c.RUnlock()
+	own := *cor
+	own.ID = id
+	return slices.Concat(out,
+		c.refusedStill(cor, id),
+		c.refusedAtFallback(c.Instead(&own)),
+		c.warnOfRefusers(&own, func(cause effect.Cause) bool { return cause.AtFallback }),
+		otherAPI(models, cor),
+		c.besideStops(&own))
+}
+
+// besideStops warns if a stop's fallback is stopped, and about callers whose fallback it stops.
+func (c *Service) besideStops(cor *correction.Correction) []api.Warning {
+	if cor.Kind != correction.Stop || cor.Mode == correction.Shadow {
+		return nil
 	}
-	var stops []correction.Correction
+	others, now := effect.Snapshot{Models: c.fleet.Catalog()}, c.EarliestNow()
+	sameCallers := others.Models.Requests(cor.Scope.Only(correction.CallerDims))
 	var partly []partStop
-	if cor.Kind == correction.Stop {
-		stops = slices.DeleteFunc(stopsForAll(c.State, now), func(o correction.Correction) bool { return own(&o) || o.Returned != nil })
-		partly = slices.DeleteFunc(stopsForSome(c.State, &cor.Scope, now), func(o partStop) bool { return own(&o.Correction) })
+	c.RLock()
+	for _, r := range c.Unended() {
+		switch {
+		case r.ID == cor.ID || cor.ID != "" && r.With == cor.ID || !r.Status(now).Enforced():
+		case appliesToEveryone(&r.Correction):
+			others.Active = append(others.Active, effect.Active{Correction: new(r.Correction)})
+		case r.Kind == correction.Stop && len(partly) < maxInstead && sameCallers.Overlaps(&r.Correction):
+			partly = append(partly, partStop{forEveryone(&r.Correction), partWords(c.State, r)})
+		}
 	}
 	c.RUnlock()
-	out = append(out, c.refusedStill(cor, id)...)
-	out = append(out, c.refusedAtFallback(cor, id, c.Instead(cor))...)
-	out = append(out, c.fallbackRefused(cor, false)...)
-	out = append(out, c.otherAPI(cor)...)
-	if cor.Kind != correction.Stop {
-		return out
-	}
-	probe := correction.Correction{ID: "probe", Kind: correction.Stop, Params: cor.Params, Fallback: cor.Fallback, Reason: cor.Reason,
-		Scope: correction.Scope{All: len(cor.Scope.Models)+len(cor.Scope.Versions) == 0, Models: cor.Scope.Models, Versions: cor.Scope.Versions}}
-	where := ""
-	if !onlyModels(&cor.Scope) || cor.Except != nil {
+	stop, where := forEveryone(cor), ""
+	if stop.ID = cmp.Or(cor.ID, "new"); !cor.Scope.HasOnly(correction.DimModels) || cor.Except != nil {
 		where = " where this reaches them"
 	}
-	out = append(out, withoutFallback(stops, probe, models, now, "", where)...)
-	for _, some := range partly { // callers whom another stop refuses may depend on this model, too
-		for _, w := range withoutFallback(append(slices.Clone(stops), some.Correction), probe, models, now, some.who, where) {
-			if len(out) < mostInstead && !slices.Contains(out, w) {
+	out := withoutFallback(others, stop, "", where)
+	for _, some := range partly { // Callers whom another stop refuses may depend on this model too.
+		for _, w := range withoutFallback(others.With(some.Correction), stop, some.who, where) {
+			if len(out) < maxInstead && !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Detail == w.Detail }) {
 				out = append(out, w)
 			}
 		}
@@ -57,105 +68,122 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	return out
 }
 
-// withoutFallback warns about callers who get answers from a model that probe stops, because
-// other stops refuse the model that they ask for. who describes them if they are not all of the
-// model's callers.
-func withoutFallback(stops []correction.Correction, probe correction.Correction, models map[string]api.Model, now time.Time, who, where string) (out []api.Warning) {
-	before, err := correction.Compile(stops)
-	if err != nil {
-		return nil
+// appliesToEveryone reports whether a correction applies to all callers of its models or versions.
+func appliesToEveryone(cor *correction.Correction) bool {
+	return cor.Scope.HasOnly(correction.DimModels|correction.DimVersions) && cor.Except == nil && SharedOf(cor) == 1 && len(cor.Returned) == 0
+}
+
+// forEveryone returns a stop as if it applied to all callers of its models or versions.
+func forEveryone(stop *correction.Correction) *correction.Correction {
+	scope := correction.Scope{Models: stop.Scope.Models, Versions: stop.Scope.Versions}
+	return &correction.Correction{ID: stop.ID, Kind: stop.Kind, Params: stop.Params, Scope: scope, Fallback: stop.Fallback}
+}
+
+// partStop is a stop for some callers of a model, as if it applied to all of them.
+type partStop struct {
+	*correction.Correction
+	who string // For example " (org acme)".
+}
+
+// callersIn returns the conditions of a scope on callers, with its expression.
+func callersIn(s *correction.Scope) correction.Scope {
+	who := s.Only(correction.CallerDims)
+	who.When = s.When
+	return who
+}
+
+// partWords describes the callers whom a stop reaches, with the dependent systems of the plan among
+// them.
+func partWords(s *state.State, r *state.Record) string {
+	who := callersIn(&r.Scope)
+	var words []string
+	if !who.HasOnly(correction.DimModels) {
+		words = append(words, who.String())
 	}
-	after, err := correction.Compile(append(slices.Clone(stops), probe))
-	if err != nil {
-		return nil
-	}
-	for _, name := range slices.Sorted(maps.Keys(models)) {
-		if len(out) >= mostInstead {
-			break
-		}
-		was, then := routeOf(before, models, models[name], &anyone, now).by, routeOf(after, models, models[name], &anyone, now)
-		is := then.by
-		switch {
-		case slices.Contains(then.refused, probe.ID): // callers of the model itself are refused
-			own, other := models[name], models[probe.Fallback]
-			_, speaks := common(core.ModelApis(&own), core.ModelApis(&other)) // otherwise otherAPI warns about it
-			at := routeOf(after, models, other, &anyone, now).by              // if it answers, another stop permits no fallback
-			if is == "" && at == "" && probe.Fallback != "" && probe.Fallback != correction.NoFallback && speaks {
-				out = append(out, api.Warning{Code: "fallback_refused", Field: "fallback", Detail: fmt.Sprintf("callers of %s are refused%s: %s, the fallback, is refused itself", name, where, probe.Fallback)})
+	if p := core.Planned(s); p != nil {
+		for i := range p.Dependants {
+			if d := &p.Dependants[i]; slices.ContainsFunc(d.Orgs, func(o string) bool { return slices.Contains(r.Scope.Orgs, o) }) {
+				words = append(words, "dependent system "+d.Name)
 			}
-		case was == "" || was == name || was == is:
+		}
+	}
+	if r.Except != nil {
+		words = append(words, "except "+r.Except.Spared())
+	}
+	if len(r.Returned) > 0 {
+		words = append(words, "unless "+r.ID+" is given back to them")
+	}
+	if len(words) == 0 {
+		return ""
+	}
+	return " (" + strings.Join(words, ", ") + ")"
+}
+
+// withoutFallback warns about callers who lose their fallback to a new stop, or do not get the one that it
+// names. who describes them if they are not all callers of a model.
+func withoutFallback(others effect.Snapshot, stop *correction.Correction, who, where string) (out []api.Warning) {
+	everyone, with := others.Models.Requests(correction.Scope{}), others.With(stop)
+	before, after, stopped := others.Forecast(everyone, nil), with.Forecast(everyone, nil), others.ForecastRefused(stop)
+	for _, m := range others.Models.Sorted() {
+		was, is := before.Impact(*m).Usual, after.Impact(*m).Usual
+		switch {
+		case len(out) >= maxInstead:
+		case !new(stopped.Impact(*m)).Empty():
+			fallback, ok := others.Models.FirstFallback(m.Name, stop)
+			_, sharesAPI := effect.SharedAPI(m.API, fallback.API) // Otherwise otherAPI warns about it.
+			if is == "" && ok && stop.Fallback != "" && sharesAPI && after.Impact(fallback).Usual == "" {
+				out = append(out, warn("fallback_refused", "fallback", "callers of %s are refused%s: %s, the fallback, is refused itself", m.Name, where, fallback.Name))
+			}
+		case was == "" || was == m.Name || was == is:
 		case is == "":
-			out = append(out, api.Warning{Code: "fallback_refused", Field: "scope", Detail: fmt.Sprintf("callers of %s%s who get answers from %s now are refused%s", name, who, was, where)})
+			out = append(out, warn("fallback_refused", "scope", "callers of %s%s who get answers from %s now are refused%s", m.Name, who, was, where))
 		default:
-			out = append(out, api.Warning{Code: "fallback_refused", Field: "scope", Detail: fmt.Sprintf("callers of %s%s who get answers from %s now get them from %s%s", name, who, was, is, where)})
+			out = append(out, warn("fallback_refused", "scope", "callers of %s%s who get answers from %s now get them from %s%s", m.Name, who, was, is, where))
 		}
 	}
 	return out
 }
 
-// FallbackTaken returns those of BesideOthers that name callers of other models whose fallback a stop in
-// force takes away. The caller must not hold mu.
+// FallbackTaken warns about callers of other models whose fallback an active stop takes away. The caller must
+// not hold mu.
 func (c *Service) FallbackTaken(cor *correction.Correction) []api.Warning {
-	if cor.Kind != correction.Stop {
-		return nil
-	}
-	return slices.DeleteFunc(c.BesideOthers(cor, cor.ID), func(w api.Warning) bool { return w.Code != "fallback_refused" || w.Field != "scope" })
+	return slices.DeleteFunc(c.besideStops(cor), func(w api.Warning) bool { return w.Field != "scope" })
 }
-
-// anyone is a caller of whom nothing is known.
-var anyone = correction.Request{Generates: true}
 
 // allowOnlyTwice warns about callers whom one allow_only correction admits and another
 // refuses.
-func allowOnlyTwice(s *state.State, cor *correction.Correction, id string, models map[string]api.Model, now time.Time) (out []api.Warning) {
-	if !AllowsOnly(cor) {
+func allowOnlyTwice(s *state.State, cor *correction.Correction, id string, models effect.Catalog, now time.Time) (out []api.Warning) {
+	if cor.Action() != correction.ActionAllowOnly {
 		return nil
 	}
-	for _, r := range s.List {
-		if r.ID == id || r.Gone != "" || !AllowsOnly(&r.Correction) || r.Mode == correction.Shadow || r.StateAt(now) != "active" || !meet(&cor.Scope, &r.Scope, models) || admits(&r.Scope, &cor.Scope) {
+	sameModels := models.AffectedBy(cor)
+	for _, r := range s.Unended {
+		if r.ID == id || r.Action() != correction.ActionAllowOnly || !r.Status(now).EnforcedOrSuspended() || !sameModels.Overlaps(&r.Correction) || effect.Admits(&r.Scope, &cor.Scope) {
 			continue
 		}
 		if len(out) == 20 {
 			return append(out, api.Warning{Code: "allow_only", Field: "scope", Detail: "and more corrections allow only some callers"})
 		}
-		who := correction.Scope{When: r.Scope.When}
-		for i, l := range CallersOf(&who) {
-			*l = *CallersOf(&r.Scope)[i]
-		}
+		who := callersIn(&r.Scope)
 		out = append(out, api.Warning{Code: "allow_only", Field: "scope", Detail: fmt.Sprintf("%s allows only %s: callers that are not allowed by both are refused", r.ID, who.String())})
 	}
 	return out
 }
 
-func AllowsOnly(cor *correction.Correction) bool {
-	return cor.Kind == correction.Access && cor.Params.Mode == "allow_only"
-}
-
-// CallersOf returns the conditions of a scope by which allow_only admits callers.
-func CallersOf(s *correction.Scope) []*[]string {
-	return []*[]string{&s.Orgs, &s.Users, &s.Keys, &s.Tiers, &s.IPs, &s.Countries, &s.Attributes, &s.Sessions, &s.Lists}
-}
-
-// admits reports whether all callers that match b also match a, as far as their values
-// show.
-func admits(a, b *correction.Scope) bool {
-	for i, l := range CallersOf(a) {
-		own := *CallersOf(b)[i]
-		if len(*l) > 0 && (len(own) == 0 || slices.ContainsFunc(own, func(v string) bool { return !slices.Contains(*l, v) })) {
-			return false
+// otherAPI warns about models whose fallback cannot serve all of their callers. A client of one provider's API
+// cannot read the responses of another.
+func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
+	for _, m := range models.Sorted() {
+		fallback, ok := models.FirstFallback(m.Name, cor)
+		if in := cor.Scope.Models; !ok || len(out) == maxInstead || len(in) > 0 && !slices.Contains(in, m.Name) && !slices.Contains(in, m.Base) {
+			continue
+		}
+		if shared, ok := effect.SharedAPI(m.API, fallback.API); !ok {
+			out = append(out, warn("fallback_refused", "fallback", "%s cannot answer callers of %s, who are refused: it is served on the %s API, and %s on the %s API",
+				fallback.Name, m.Name, fallback.API, m.Name, m.API))
+		} else if m.API == effect.AllAPIs && shared != m.API {
+			out = append(out, warn("fallback_refused", "fallback", "%s only answers callers of %s on the %s API: callers on other APIs are refused", fallback.Name, m.Name, shared))
 		}
 	}
-	return a.When == "" || a.When == b.When
-}
-
-// meet reports whether two scopes can match the same model on the same surface.
-func meet(a, b *correction.Scope, models map[string]api.Model) bool {
-	apart := func(a, b []string, same func(x, y string) bool) bool {
-		return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(x string) bool {
-			return slices.ContainsFunc(b, func(y string) bool { return same(x, y) })
-		})
-	}
-	equal := func(x, y string) bool { return x == y }
-	return !apart(a.Surfaces, b.Surfaces, equal) && !apart(a.Versions, b.Versions, equal) &&
-		!apart(a.Models, b.Models, func(x, y string) bool { return x == y || models[x].Base == y || models[y].Base == x })
+	return out
 }

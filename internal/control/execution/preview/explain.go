@@ -2,11 +2,12 @@ package preview
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -14,43 +15,35 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 )
 
-// An explanation decides about a caller with the code that gateways use. An operator rarely knows
-// all of a caller that gateways know. So corrections that ask for a value which is not known here
-// are decided twice: as if the value did not matter, and not at all. Where that makes a difference,
-// the explanation says on what it depends.
-
-// explained is what is known of a caller.
+// explained is the caller of an explanation, while the API keys that fit add to what the operator has given.
 type explained struct {
-	api.ExplainedCaller
-	verified bool                // the user is that of a key
-	known    map[string]bool     // dimensions whose value is known, or that there is none
-	may      map[string][]string // values that the keys which fit the caller have, of dimensions that are not known
-	keyed    bool                // keys name the surface; else it is that of the gateway
-	ended    bool                // the key was revoked, or has expired
-	ownUses  []string            // the use cases that all keys which fit have; the caller's others are claims
-	notes    []string
+	effect.Caller
+	keyed bool // Whether API keys name the surface. Otherwise it is that of the gateway.
+	ended bool // Whether the API key was revoked or has expired.
+	notes []string
 }
 
 // getExplanation answers what the corrections in force do to a caller.
 func (c *Service) getExplanation(cl *core.Call) error {
 	q := cl.Query()
-	w := &explained{known: map[string]bool{"models": true}, ExplainedCaller: api.ExplainedCaller{Org: q.Get("org"), User: q.Get("user"), Key: q.Get("key"), Tier: q.Get("tier"),
-		Session: q.Get("session"), Surface: q.Get("surface"), IP: q.Get("ip"), Country: q.Get("country"), Attributes: q.Values["attribute"], UseCases: q.Values["use_case"]}}
+	w := &explained{Caller: effect.Caller{Known: map[string]bool{"models": true}, Lists: map[string]string{}}}
+	w.ExplainedCaller = api.ExplainedCaller{Org: q.Get("org"), User: q.Get("user"), Key: q.Get("key"), Tier: q.Get("tier"),
+		Session: q.Get("session"), Surface: q.Get("surface"), IP: q.Get("ip"), Country: q.Get("country"), Attributes: q.Values["attribute"], UseCases: q.Values["use_case"]}
 	for name, given := range map[string]bool{"orgs": w.Org != "", "users": w.User != "", "keys": w.Key != "", "tiers": w.Tier != "", "surfaces": w.Surface != "", "ips": w.IP != "",
 		"sessions": w.Session != "", "countries": w.Country != "", "use_cases": len(w.UseCases) > 0} {
-		w.known[name] = given
+		w.Known[name] = given
 	}
-	address, err := netip.ParseAddr(w.IP)
-	if w.IP != "" && err != nil {
+	if _, err := netip.ParseAddr(w.IP); w.IP != "" && err != nil {
 		return core.BadQuery("ip", strconv.Quote(api.Short(w.IP))+" is not an address")
 	}
 	if w.Session != "" && w.Org == "" {
 		of := correction.Correction{Scope: correction.Scope{Sessions: []string{w.Session}}}
 		c.sessions.Reach(&of)
 		if orgs := of.SessionOrgs(); len(orgs) == 1 {
-			w.Org, w.known["orgs"] = orgs[0], true
+			w.Org, w.Known["orgs"] = orgs[0], true
 		}
 	}
 	names := c.fleet.ModelNames()
@@ -59,19 +52,18 @@ func (c *Service) getExplanation(cl *core.Call) error {
 		return err
 	}
 	now := c.EarliestNow()
-	w.known["versions"] = !slices.ContainsFunc(models, func(m askedModel) bool { return m.model.Version == "" })
+	w.Known["versions"] = !slices.ContainsFunc(models, func(m askedModel) bool { return m.model.Version == "" })
 	c.RLock()
 	err = w.complete(c.State, now)
 	w.surfaceOf(c.fleet.Live())
 	var force []correction.Correction
-	for _, r := range c.State.List {
-		if r.Gone == "" && r.Mode != correction.Shadow && r.StateAt(now) == "active" {
+	for _, r := range c.Unended() {
+		if r.Status(now).EnforcedOrSuspended() {
 			force = append(force, r.Correction)
 		}
 	}
-	dimensions := map[string]string{} // of the lists
 	for name, l := range c.State.Lists {
-		dimensions[name] = l.Dimension
+		w.Lists[name] = l.Dimension
 	}
 	pseudonyms, masked := c.fleet.Pseudonyms(), slices.ContainsFunc(force, func(cor correction.Correction) bool {
 		return cor.NamesPseudonym() || cor.ListsPseudonyms(c.State.ListsPseudonyms)
@@ -80,7 +72,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	caller := w.request(address)
+	caller := w.Request()
 	switch {
 	case correction.IsPseudonym(w.User):
 		w.notes = append(w.notes, "the user is a pseudonym: corrections that give this user's name apply, too, and are not shown")
@@ -90,17 +82,17 @@ func (c *Service) getExplanation(cl *core.Call) error {
 		w.notes = append(w.notes, "corrections that name a pseudonym may apply, too: the control plane does not have the gateways' pseudonym key (gateway.pseudonym_key)")
 	}
 	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Corrections: []api.Correction{}, Notes: w.notes}
-	p, err := compileFor(w, force, dimensions, c.lists.ForCaller(force, &caller))
+	explainer, err := effect.Explain(&w.Caller, force, names.Catalog, c.lists.ForCaller(force, &caller), correction.At(now))
 	if err != nil {
 		return fmt.Errorf("explain: %w", err)
 	}
 	for i := range models {
-		v.Models = append(v.Models, p.explainAll(names.Models, &models[i], caller, now)...)
+		v.Models = append(v.Models, explainVersions(explainer, &models[i], caller)...)
 	}
 	for i := 0; w.ended && i < len(v.Models); i++ {
 		v.Models[i].Outcome, v.Models[i].By = "refused", ""
 	}
-	v.Depends = p.depending(v.Models)
+	v.Depends = explainer.Depending(v.Models)
 	named := map[string]bool{}
 	for _, m := range v.Models {
 		for _, id := range slices.Concat(m.Refuse, m.Change, m.Depends) {
@@ -140,7 +132,7 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 		}
 		return nil
 	}
-	w.verified = verified
+	w.Verified = verified
 	w.takeFromKeys(s, fit)
 	return nil
 }
@@ -177,12 +169,12 @@ func keysOfUser(keys []*state.KeyRecord, user string) (fit []*state.KeyRecord, o
 
 // takeFromKeys notes which values the keys have, and takes those that all have as the caller's.
 func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
-	w.may = map[string][]string{}
+	w.Possible = map[string][]string{}
 	for _, k := range fit {
 		for name, value := range map[string]string{"orgs": k.Org, "keys": k.ID, "tiers": k.Tier} {
-			w.may[name] = append(w.may[name], value)
+			w.Possible[name] = append(w.Possible[name], value)
 		}
-		w.may["attributes"] = append(w.may["attributes"], k.Attributes...)
+		w.Possible["attributes"] = append(w.Possible["attributes"], k.Attributes...)
 	}
 	first := s.KeyForOrder(fit[0].Key)
 	all := func(same func(k *state.KeyRecord) bool) bool {
@@ -190,7 +182,7 @@ func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
 	}
 	take := func(dimension string, to *string, value string, same func(k *state.KeyRecord) bool) {
 		if all(same) {
-			*to, w.known[dimension] = value, true
+			*to, w.Known[dimension] = value, true
 		}
 	}
 	take("orgs", &w.Org, first.Org, func(k *state.KeyRecord) bool { return k.Org == first.Org })
@@ -201,9 +193,9 @@ func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
 	}
 	if w.User == "" && first.User != "" {
 		take("users", &w.User, first.User, func(k *state.KeyRecord) bool { return k.User == first.User })
-		w.verified = w.User != ""
+		w.Verified = w.User != ""
 	}
-	w.known["attributes"] = all(func(k *state.KeyRecord) bool { return slices.Equal(k.Attributes, first.Attributes) })
+	w.Known["attributes"] = all(func(k *state.KeyRecord) bool { return slices.Equal(k.Attributes, first.Attributes) })
 	common := func(given, of []string, has func(k *state.KeyRecord) []string) []string {
 		for _, v := range of {
 			if !slices.Contains(given, v) && all(func(k *state.KeyRecord) bool { return slices.Contains(has(k), v) }) {
@@ -214,8 +206,8 @@ func (w *explained) takeFromKeys(s *state.State, fit []*state.KeyRecord) {
 	}
 	w.Attributes = common(w.Attributes, first.Attributes, func(k *state.KeyRecord) []string { return k.Attributes })
 	usesOf := func(k *state.KeyRecord) []string { return s.KeyForOrder(k.Key).UseCases }
-	w.ownUses, w.UseCases = common(nil, first.UseCases, usesOf), common(w.UseCases, first.UseCases, usesOf)
-	w.known["use_cases"] = w.known["use_cases"] && all(func(k *state.KeyRecord) bool { return len(usesOf(k)) == len(w.ownUses) })
+	w.OwnUses, w.UseCases = common(nil, first.UseCases, usesOf), common(w.UseCases, first.UseCases, usesOf)
+	w.Known["use_cases"] = w.Known["use_cases"] && all(func(k *state.KeyRecord) bool { return len(usesOf(k)) == len(w.OwnUses) })
 }
 
 // surfaceOf takes the surface from the gateways, if all have the same.
@@ -224,159 +216,55 @@ func (w *explained) surfaceOf(live []*fleet.Point) {
 		return
 	}
 	if !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.Knows == nil || p.Knows.Surface != live[0].Knows.Surface }) {
-		w.Surface, w.known["surfaces"] = live[0].Knows.Surface, true
+		w.Surface, w.Known["surfaces"] = live[0].Knows.Surface, true
 	}
 }
 
-// request returns the caller's side of a request.
-func (w *explained) request(address netip.Addr) correction.Request {
-	q := correction.Request{Org: w.Org, Key: w.Key, Tier: w.Tier, Surface: w.Surface, IP: address, Country: w.Country, Attributes: w.Attributes, Generates: true, Brings: true}
-	claimed := slices.DeleteFunc(slices.Clone(w.UseCases), func(use string) bool { return slices.Contains(w.ownUses, use) })
-	q.UseCases, q.ClaimedUses = slices.Concat(w.ownUses, claimed), len(claimed)
-	if w.Session != "" {
-		q.Sessions = []string{w.Session}
-	}
-	if w.verified {
-		q.AddVerified(w.User)
-	} else {
-		q.AddUser(w.User)
-	}
-	return q
+// askedModel is a model at the version that a name stands for.
+type askedModel struct {
+	name        string
+	model       effect.Model
+	allVersions bool // Whether its other versions are explained too.
 }
 
-// stageAsks returns the dimensions that are not known and on which it depends whether a stage of a
-// restoration has the caller.
-func (w *explained) stageAsks(cl *correction.Clause) []string {
-	for _, d := range []struct {
-		name   string
-		listed []string
-		own    string
-	}{{"orgs", cl.Scope.Orgs, w.Org}, {"keys", cl.Scope.Keys, w.Key}, {"tiers", cl.Scope.Tiers, w.Tier}, {"surfaces", cl.Scope.Surfaces, w.Surface}} {
-		if len(d.listed) > 0 && w.known[d.name] && !slices.Contains(d.listed, d.own) {
-			return nil
+// askedModels returns the models with the given names; all if there are none.
+func askedModels(names *fleet.ModelNames, given []string) (out []askedModel, err error) {
+	if len(given) == 0 {
+		given = slices.Sorted(maps.Keys(names.Models))
+	}
+	for _, name := range given {
+		found, ok, err := names.Find(name)
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			return nil, names.Unknown("model", name)
+		}
+		if m := names.Catalog.Model(found.Model); found.Version == "" {
+			out = append(out, askedModel{found.Model, m, true})
+		} else {
+			out = append(out, askedModel{name, m.AtVersion(found.Version), false})
 		}
 	}
-	asks := w.asked(&cl.Scope, nil)
-	switch {
-	case cl.Share == 0 || cl.Share == 1:
-	case cl.By == correction.ByOrg:
-		if !w.known["orgs"] {
-			asks = append(asks, "orgs")
-		}
-	case w.known["keys"], cl.By != correction.ByKey && w.verified && w.known["orgs"]:
-	case cl.By == correction.ByKey || w.known["users"]:
-		asks = append(asks, "keys")
-	default:
-		asks = append(asks, "keys", "users")
-	}
-	return asks
+	return out, nil
 }
 
-// madeValid returns a valid form of a scope from which conditions were taken.
-func madeValid(s correction.Scope) correction.Scope {
-	mayLack := s
-	mayLack.Models, mayLack.Tools, mayLack.Sessions, mayLack.When = nil, nil, nil, ""
-	if !hasConditions(&mayLack) {
-		s.Unknown = ""
-	}
-	s.All = !hasConditions(&s)
-	return s
-}
-
-func hasConditions(s *correction.Scope) bool {
-	return s.When != "" || len(s.Lists) > 0 || slices.ContainsFunc(Sparable, func(d Sparing) bool { return len(*d.Values(s)) > 0 })
-}
-
-// open reports whether it is not known if one of some values is the caller's.
-func (w *explained) open(dimension string, values []string, include bool) bool {
-	may := w.may[dimension]
-	return len(values) > 0 && !w.known[dimension] && (may == nil || include || slices.ContainsFunc(values, func(v string) bool { return slices.Contains(may, v) }))
-}
-
-// asked returns the dimensions that a scope asks for and that are not known.
-func (w *explained) asked(s *correction.Scope, dimensions map[string]string) (out []string) {
-	for i := range Sparable {
-		if d := &Sparable[i]; w.open(d.Field, *d.Values(s), s.Unknown == "include") || !w.known[d.Field] && s.When != "" && correction.WhenAsks(s.When, d.Field) {
-			out = append(out, d.Field)
+// explainVersions explains the caller's requests to a model, and to its other versions where that differs.
+func explainVersions(e *effect.Explainer, asked *askedModel, caller correction.Request) (out []api.ExplainedModel) {
+	add := func(name string, entries []api.ExplainedModel) {
+		for _, entry := range entries {
+			entry.Model = name
+			out = append(out, entry)
 		}
 	}
-	if correction.WhenAsks(s.When, "requests") { // a caller's next request is never known
-		out = append(out, "requests")
+	own := e.Model(asked.model, caller)
+	if add(asked.name, own); !asked.allVersions {
+		return out
 	}
-	for _, name := range s.Lists {
-		if d := dimensions[name]; d != "" && !w.known[d] {
-			out = append(out, d)
+	for _, version := range asked.model.Versions {
+		if other := e.Model(asked.model.AtVersion(version), caller); !reflect.DeepEqual(own, other) {
+			add(version, other)
 		}
 	}
 	return out
-}
-
-// without returns a scope without the conditions whose value is not known.
-func (w *explained) without(s correction.Scope, dimensions map[string]string) correction.Scope {
-	for i := range Sparable {
-		d := &Sparable[i]
-		if w.open(d.Field, *d.Values(&s), s.Unknown == "include") {
-			*d.Values(&s) = nil
-		}
-		if s.When != "" && !w.known[d.Field] && correction.WhenAsks(s.When, d.Field) {
-			s.When = ""
-		}
-	}
-	if correction.WhenAsks(s.When, "requests") {
-		s.When = ""
-	}
-	s.Lists = slices.DeleteFunc(slices.Clone(s.Lists), func(name string) bool { return dimensions[name] != "" && !w.known[dimensions[name]] })
-	if len(s.Lists) == 0 {
-		s.Lists = nil
-	}
-	return madeValid(s)
-}
-
-// linksOf returns the orgs and attributes that a block reaches besides its subjects. Each is enough.
-func linksOf(cor *correction.Correction) *correction.Scope {
-	var s correction.Scope
-	for _, link := range cor.Links {
-		if org, is := strings.CutPrefix(link, "org="); is {
-			s.Orgs = append(s.Orgs, org)
-		} else {
-			s.Attributes = append(s.Attributes, link)
-		}
-	}
-	return &s
-}
-
-// mayBeLinked reports whether one of a block's links is the caller's, or may be.
-func (w *explained) mayBeLinked(cor *correction.Correction) bool {
-	links := linksOf(cor)
-	return len(w.asked(links, nil)) > 0 || slices.Contains(links.Orgs, w.Org) ||
-		slices.ContainsFunc(links.Attributes, func(a string) bool { return slices.Contains(w.Attributes, a) })
-}
-
-// unknown returns the dimensions that are not known and on which it depends whether a correction
-// reaches the caller. decides are those where an unknown value counts as one that is reached, so
-// that the policy's verdict would not be certain; missing are the others.
-func (w *explained) unknown(cor *correction.Correction, dimensions map[string]string) (decides, missing []string) {
-	plain := cor.Scope
-	plain.When = ""
-	scope := w.asked(&plain, dimensions)
-	if AllowsOnly(cor) || cor.Scope.Unknown == "include" {
-		decides = scope
-	} else {
-		missing = scope
-	}
-	missing = append(missing, w.asked(linksOf(cor), nil)...)
-	decides = append(decides, w.asked(&correction.Scope{When: cor.Scope.When}, dimensions)...)
-	for _, s := range cor.Except.Alternatives() {
-		decides = append(decides, w.asked(s, dimensions)...)
-	}
-	if cor.Share > 0 && cor.Share < 1 && !w.known["users"] {
-		decides = append(decides, "users") // by which the share is drawn
-	}
-	for i := range cor.Returned {
-		decides = append(decides, w.stageAsks(&cor.Returned[i])...)
-	}
-	if cor.Kind == correction.Use && cor.Params.Basis != "inferred" && !w.known["use_cases"] {
-		missing = append(missing, "use_cases")
-	}
-	return decides, missing
 }

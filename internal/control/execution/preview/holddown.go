@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 )
 
 // HoldDown lists the dependent systems that have to get their fallback before a stop
@@ -26,7 +27,7 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 		}
 		var orgs []string
 		for _, o := range d.Orgs {
-			if core.Reaches(s, cor, o) {
+			if effect.AffectsOrg(cor, o, s.OrgOfKey) {
 				orgs = append(orgs, o)
 			}
 		}
@@ -40,7 +41,7 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 			h.Why = "the plan has none for it"
 		case cor.Scope.All || len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, f.Model):
 			h.Why = f.Model + " is stopped, too"
-		case cor.Except != nil && (cor.Except.Or != nil || !core.OnlyOrgs(cor.Except)):
+		case cor.Except != nil && (cor.Except.Or != nil || !effect.OnlyOrgs(cor.Except)):
 			h.Why = "the stop has its own exceptions"
 		case cor.Level() == 4 && cor.Fallback == correction.NoFallback:
 			h.Why = "the stop permits no fallback"

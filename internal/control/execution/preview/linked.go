@@ -33,7 +33,7 @@ func Find(l *state.Links, link string) *api.Link {
 // about to be created. Revoked keys still identify subjects, but are not counted as sharing
 // a value.
 func LearnLinks(s *state.State, r *state.Record, more ...order.Key) *entry.LinkedBody {
-	if len(r.Params.Linked) == 0 || r.Gone != "" {
+	if len(r.Params.Linked) == 0 || r.EndRecorded() {
 		return nil
 	}
 	p := Subjects(&r.Correction)

@@ -47,7 +47,6 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	m.substitute(&v, cor, c.fleet.Models())
 	c.substituted(ctx, &v, cor)
 	c.substitutedHeld(ctx, &v, cor, m.Refused)
-	v.Instead = c.WithRefusers(cor, cor.ID, v.Instead)
 	if v.Substituted != nil { // gateways count them among the refused
 		m.Refused -= *v.Substituted
 	}
@@ -343,19 +342,13 @@ func ruleOfExcept(cor *correction.Correction, name string) string {
 			continue
 		}
 		switch holds, sure := correction.WhenUnknown(s.When, name); {
-		case holds && onlyWhen(s):
+		case holds && !s.Has(correction.AllDims):
 			return "spared"
 		case holds, !sure:
 			rule = "depends"
 		}
 	}
 	return rule
-}
-
-func onlyWhen(s *correction.Scope) bool {
-	rest := *s
-	rest.When = ""
-	return len(rest.Models) == 0 && onlyModels(&rest)
 }
 
 // asks reports whether a scope lists values of a dimension.

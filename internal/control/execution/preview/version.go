@@ -50,7 +50,7 @@ func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correct
 		return nil, nil
 	}
 	for _, r := range s.List {
-		if r.Params.Pin == "" || r.Mode == correction.Shadow || r.Gone != "" || r.StateAt(c.EarliestNow()) != "active" || !fleet.SamePlace(&r.Correction, next) {
+		if r.Params.Pin == "" || !r.Status(c.EarliestNow()).EnforcedOrSuspended() || !fleet.SamePlace(&r.Correction, next) {
 			continue
 		}
 		a, err := core.Require(s, op, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))

@@ -27,7 +27,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	names := c.fleet.ModelNames()
 	out = append(out, versionWarnings(names, cor)...)
 	out = append(out, whenWarnings(names, cor)...)
-	out = append(out, ExceptWarnings(names, cor)...)
+	out = append(out, ExceptWarnings(names.Catalog, cor)...)
 	out = append(out, verifiedUserWarnings(cor)...)
 	needing := *cor
 	c.sessions.Reach(&needing)
@@ -85,7 +85,7 @@ func (c *Service) InForceWarnings(ids ...string) []api.Warning {
 	c.RLock()
 	now := c.EarliestNow()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && (r.StateAt(now) == "active" || r.StateAt(now) == "scheduled") {
+		if r := c.State.Corrections[id]; r != nil && !r.Status(now).Ended() {
 			all = append(all, r.Correction)
 		}
 	}
@@ -136,7 +136,7 @@ func callerWarnings(s *state.State, cor *correction.Correction) []api.Warning {
 		return nil // a proxy names the callers
 	}
 	out := linkedByNobody(s, cor.Params.Linked)
-	out = append(out, unknownCallers(s, "scope", &cor.Scope, AllowsOnly(cor))...)
+	out = append(out, unknownCallers(s, "scope", &cor.Scope, cor.Action() == correction.ActionAllowOnly)...)
 	out = append(out, keysAsUsers(s, &cor.Scope)...)
 	out = append(out, unknownCallers(s, "scope.when", whenScope(cor.Scope.When), false)...)
 	for at, except := range cor.Except.Alternatives() {

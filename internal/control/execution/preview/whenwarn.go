@@ -24,7 +24,7 @@ func verifiedUserWarnings(cor *correction.Correction) (out []api.Warning) {
 			out = append(out, api.Warning{Code: "claimed_user", Field: field, Detail: "this " + does + " a user whom a key or a trusted proxy confirms; callers who only name that user in the request are treated like all others"})
 		}
 	}
-	if AllowsOnly(cor) {
+	if cor.Action() == correction.ActionAllowOnly {
 		check("scope.users", "allows", &correction.Scope{Users: cor.Scope.Users})
 	}
 	for at, s := range cor.Except.Alternatives() {

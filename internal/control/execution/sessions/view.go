@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/words"
 )
 
@@ -103,7 +104,7 @@ func reaching(s *state.State, shown []api.Agent, now time.Time) map[correction.S
 			continue
 		}
 		add := func(one correction.Session) {
-			if core.Reaches(s, &correction.Correction{Except: r.Except}, one.Org) && r.BackTo(one.Org) != correction.BackToAll && !slices.Contains(by[one], r.ID) {
+			if !effect.ExceptsOrg(r.Except, one.Org) && r.BackTo(one.Org) != correction.BackToAll && !slices.Contains(by[one], r.ID) {
 				by[one] = append(by[one], r.ID)
 			}
 		}
@@ -111,7 +112,7 @@ func reaching(s *state.State, shown []api.Agent, now time.Time) map[correction.S
 			add(one)
 		}
 		for _, one := range shown {
-			if slices.Contains(r.Scope.Sessions, one.ID) && core.Reaches(s, &correction.Correction{Scope: r.Scope}, one.Org) {
+			if slices.Contains(r.Scope.Sessions, one.ID) && effect.AffectsOrg(&correction.Correction{Scope: r.Scope}, one.Org, s.OrgOfKey) {
 				add(correction.Session{Org: one.Org, ID: one.ID})
 			}
 		}

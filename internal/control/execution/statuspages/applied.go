@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/control/state/past"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice/thread"
 )
 
@@ -61,9 +61,9 @@ func (h *timeline) appliedTo(org string) *thread.Applied {
 		if c == nil || c.BackTo(org) == correction.BackToAll {
 			continue
 		}
-		direct := core.Reaches(h.keys, c, org)
+		direct := effect.AffectsOrg(c, org, h.keys.OrgOfKey)
 		p, began := h.period(i)
-		if !began || !direct && !core.ReachesByLink(c, org) {
+		if !began || !direct && !effect.CanFollowToOrg(c, org) {
 			continue
 		}
 		a.Add(p)
@@ -103,7 +103,7 @@ func (h *timeline) listChanged(c *correction.Correction, p thread.Period) bool {
 func sameCallers(keys *state.State, a, b *correction.Correction, org string) bool {
 	spared := func(c *correction.Correction) (out []correction.Scope) {
 		for _, sc := range c.Except.Alternatives() {
-			if core.Reaches(keys, &correction.Correction{Scope: *sc}, org) {
+			if effect.AffectsOrg(&correction.Correction{Scope: *sc}, org, keys.OrgOfKey) {
 				x := *sc
 				x.Or, x.Orgs = nil, nil
 				out = append(out, x)

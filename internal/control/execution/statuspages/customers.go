@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/execution/statuspage"
@@ -31,7 +32,7 @@ func expired(ns []*notice.Notice, now time.Time) bool {
 // customers returns the page of each org that got a message. It holds the lock for one page at a time.
 func (c *Service) customers(threads []*history, key statuspage.Key, base string, now time.Time) iter.Seq2[*statuspage.Customer, error] {
 	return func(yield func(*statuspage.Customer, error) bool) {
-		refusing := c.preview.Refusing()
+		withholds := c.preview.Withholds()
 		instead := map[string][]string{} // by correction; many pages share one
 		for _, t := range threads {
 			for org, ns := range t.byOrg() {
@@ -51,7 +52,7 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 						instead[cor.ID] = c.instead(&cor)
 					}
 					if x := &page.Restrictions[i]; x.State != "ended" && !x.Suspended {
-						x.Instead = strings.Join(slices.DeleteFunc(slices.Clone(instead[cor.ID]), func(model string) bool { return refusing.Withholds(&cor, org, model) }), ", ")
+						x.Instead = strings.Join(slices.DeleteFunc(slices.Clone(instead[cor.ID]), func(model string) bool { return withholds(&cor, org, model) }), ", ")
 					}
 				}
 				if !yield(page, nil) {
@@ -90,14 +91,14 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 		if to := AppliedTo(s, r); to != nil {
 			applied = to(page.Org)
 		}
-		reaches := core.Reaches(s, &r.Correction, page.Org)
+		reaches := effect.AffectsOrg(&r.Correction, page.Org, s.OrgOfKey)
 		if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
 			continue
 		}
 		whole := *r
 		whole.Correction = preview.WithDependants(s, r, now)
 		x := restriction(&whole, page.Org, terms, now)
-		if !reaches && !core.ReachesByLink(&r.Correction, page.Org) { // the org was excepted
+		if !reaches && !effect.CanFollowToOrg(&r.Correction, page.Org) { // the org was excepted
 			x.State, x.Restored, x.Suspended, x.Instead = "ended", "", false, ""
 		}
 		if x.State != "ended" && fleet.EndMoves(s, r) {

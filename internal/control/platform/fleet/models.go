@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
 	"andon/order"
 )
@@ -21,10 +22,11 @@ import (
 
 // ModelNames has the served models and their other names.
 type ModelNames struct {
-	Models map[string]api.Model
-	means  map[string][]meaning                 // names other than models' own; several meanings: gateways differ
-	known  map[string]*correction.KnownVersions // by model
-	others []string                             // models for which a gateway accepts names that it does not know
+	Models  map[string]api.Model
+	Catalog effect.Catalog                       // the same models, for the evaluator
+	means   map[string][]meaning                 // names other than models' own; several meanings: gateways differ
+	known   map[string]*correction.KnownVersions // by model
+	others  []string                             // models for which a gateway accepts names that it does not know
 }
 
 // meaning is what a name refers to at one gateway, or in the configuration.
@@ -35,6 +37,9 @@ type meaning struct {
 
 // Models returns the configured models and those that gateways report.
 func (c *Service) Models() map[string]api.Model { return c.ModelNames().Models }
+
+// Catalog returns the same models as Models, for the evaluator.
+func (c *Service) Catalog() effect.Catalog { return c.ModelNames().Catalog }
 
 // Configure replaces the models of the configuration.
 func (c *Service) Configure(models []api.Model) {
@@ -52,7 +57,7 @@ func (c *Service) ModelNames() *ModelNames {
 	}
 	c.RLock()
 	defer c.RUnlock() // those who reset c.names hold it for writing
-	n := &ModelNames{Models: map[string]api.Model{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{}}
+	n := &ModelNames{Models: map[string]api.Model{}, Catalog: effect.Catalog{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{}}
 	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
 		p := c.Points[name]
 		for _, m := range p.Models {
@@ -84,9 +89,30 @@ func (c *Service) ModelNames() *ModelNames {
 		}
 		m.OnStale = onStale[name]
 		n.Models[name] = m
+		n.Catalog[name] = n.forEvaluator(&m)
 	}
 	c.names.Store(n)
 	return n
+}
+
+// forEvaluator describes a model as gateways describe it to the evaluator.
+func (n *ModelNames) forEvaluator(m *api.Model) *effect.Model {
+	e := &effect.Model{Name: m.Name, Version: m.Version, Base: m.Name, Fallback: m.Fallback, API: m.Wire,
+		Versions: slices.Collect(maps.Values(m.Versions))}
+	if m.Base != "" {
+		e.Base, e.Derivative, e.Tuned, e.Version = m.Base, m.Name, true, cmp.Or(m.Version, m.Name)
+	} else if known := n.known[m.Name]; known != nil {
+		latest := correction.Latest(m.Name) // This stands in for the version of a model that has none.
+		e.Versions = slices.DeleteFunc(append(e.Versions, known.All...), func(v string) bool { return v == latest })
+		if slices.Equal(known.Current, []string{latest}) {
+			e.BaseVersion = latest
+		} else if len(known.Current) == 1 {
+			e.Version = known.Current[0]
+		}
+	}
+	slices.Sort(e.Versions)
+	e.Versions = slices.Compact(e.Versions)
+	return e
 }
 
 // staleSettings returns api.Model.OnStale by model.

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -10,9 +9,9 @@ import (
 	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/callers"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/preparation/drill"
 	"andon/order"
 )
@@ -145,36 +144,14 @@ func spent(s *state.State, b *entry.RecoveredBody) bool {
 		slices.ContainsFunc(b.Keys, func(k order.Key) bool { return state.Number(k.ID, "k-") >= s.Restored.First[1] })
 }
 
-// exclude reports whether two corrections for the same calls refuse more together than
-// either alone.
-func exclude(a, b *correction.Correction) bool {
-	if a.Mode == correction.Shadow || b.Mode == correction.Shadow || a.ID == b.ID || preview.SharedOf(a) != preview.SharedOf(b) || !reflect.DeepEqual(a.Except, b.Except) {
-		return false
-	}
-	if a.Params.Pin != "" && b.Params.Pin != "" {
-		return reflect.DeepEqual(a.Scope, b.Scope) // otherwise the later pin decides
-	}
-	if !preview.AllowsOnly(a) || !preview.AllowsOnly(b) {
-		return false
-	}
-	x, y := a.Scope, b.Scope
-	for _, s := range []*correction.Scope{&x, &y} {
-		s.When = ""
-		for _, l := range preview.CallersOf(s) {
-			*l = nil
-		}
-	}
-	return reflect.DeepEqual(x, y)
-}
-
 // overtaken reports whether a correction that a gateway held at a time conflicts with one
 // recovered from a later state, which no longer had it.
 func overtaken(s *state.State, cor *correction.Correction, held time.Time) bool {
-	if cor.Params.Pin == "" && !preview.AllowsOnly(cor) {
+	if cor.Params.Pin == "" && cor.Action() != correction.ActionAllowOnly {
 		return false
 	}
 	for _, r := range s.List {
-		if at, ok := s.Restored.AsOf[state.RecoveredCorrection+" "+r.ID]; ok && !r.EndRecorded() && at.After(held) && exclude(&r.Correction, cor) {
+		if at, ok := s.Restored.AsOf[state.RecoveredCorrection+" "+r.ID]; ok && !r.EndRecorded() && at.After(held) && effect.Conflict(&r.Correction, cor) {
 			return true
 		}
 	}
@@ -186,7 +163,7 @@ func overtaken(s *state.State, cor *correction.Correction, held time.Time) bool 
 func overtakes(s *state.State, recovered []correction.Correction, held *order.State) (out []entry.Replacement) {
 	var later []*correction.Correction
 	for i := range recovered {
-		if c := &recovered[i]; c.Params.Pin != "" || preview.AllowsOnly(c) {
+		if c := &recovered[i]; c.Params.Pin != "" || c.Action() == correction.ActionAllowOnly {
 			later = append(later, c)
 		}
 	}
@@ -202,7 +179,7 @@ func overtakes(s *state.State, recovered []correction.Correction, held *order.St
 			continue
 		}
 		for _, c := range later {
-			if exclude(&r.Correction, c) {
+			if effect.Conflict(&r.Correction, c) {
 				out = append(out, entry.Replacement{ID: r.ID, By: c.ID})
 				break
 			}

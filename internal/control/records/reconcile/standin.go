@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/order"
 )
@@ -46,7 +45,7 @@ func mayHideChange(s *state.State, held *order.State, r *state.Record, form *cor
 		return h.Action == "excepted" || h.Action == "recovered" && held.IssuedAt.After(s.Restored.Since(state.RecoveredCorrection, r.ID, h.At))
 	})
 	return hadOtherForm || len(form.Params.Linked) != len(r.Params.Linked) || form.Share != r.Share ||
-		r.Scope.Sessions != nil || len(r.Returned) > 0 || preview.AllowsOnly(&r.Correction)
+		r.Scope.Sessions != nil || len(r.Returned) > 0 || r.Action() == correction.ActionAllowOnly
 }
 
 // sameList reports whether a list has the same entries in the ledger and in a gateway's state.

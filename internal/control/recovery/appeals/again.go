@@ -9,7 +9,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/execution/namedlist"
-	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/appeal"
 )
@@ -24,7 +23,7 @@ const (
 // a list. id is "" for a preview. The caller must not hold mu.
 func (c *Service) RestrictedAgain(ctx context.Context, op *state.Operator, cor *correction.Correction, id string) (out []api.Warning) {
 	sc := &cor.Scope
-	if len(sc.Users)+len(sc.Lists)+len(sc.Keys)+len(sc.Orgs) == 0 || preview.AllowsOnly(cor) || cor.Mode == correction.Shadow || op.May("appeal.read") != nil {
+	if len(sc.Users)+len(sc.Lists)+len(sc.Keys)+len(sc.Orgs) == 0 || cor.Action() == correction.ActionAllowOnly || cor.Mode == correction.Shadow || op.May("appeal.read") != nil {
 		return nil
 	}
 	appeals, asked := c.overturnedIn(sc)

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/recovery/appeal"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -147,7 +148,7 @@ func (a *appellant) among(users []string) []string {
 // listsOf returns the lists of a correction in force, if it reaches only callers who are on one of
 // them.
 func listsOf(r *state.Record, now time.Time) []string {
-	if !r.Status(now).Active() || preview.AllowsOnly(&r.Correction) || len(r.Links) > 0 {
+	if !r.Status(now).Active() || r.Action() == correction.ActionAllowOnly || len(r.Links) > 0 {
 		return nil
 	}
 	return r.Scope.Lists
@@ -185,9 +186,9 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	except := a.exception(r)
 	switch {
-	case except == nil, r.Level() >= 4, preview.SparesAll(&r.Correction, except), a.alone(r):
+	case except == nil, r.Level() >= 4, effect.ExceptsAll(&r.Correction, except), a.alone(r):
 		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Action: a.action(words.Lift, r.ID)}
-	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && !preview.AllowsOnly(&r.Correction) && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
+	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && r.Action() != correction.ActionAllowOnly && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
 		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,
 			Action: a.action(words.Except, r.ID, "user="+a.User, "--from-scope")}
@@ -247,7 +248,7 @@ func (a *appellant) exception(r *state.Record) *correction.Scope {
 		return key
 	case byUser:
 		return user
-	case a.Org != "" && selects("orgs", r.Scope.Orgs) && !selects("keys", r.Scope.Keys) && !preview.AllowsOnly(&r.Correction):
+	case a.Org != "" && selects("orgs", r.Scope.Orgs) && !selects("keys", r.Scope.Keys) && r.Action() != correction.ActionAllowOnly:
 		return &correction.Scope{Orgs: []string{a.Org}}
 	case a.Key != "":
 		return key
@@ -262,7 +263,7 @@ func (a *appellant) exception(r *state.Record) *correction.Scope {
 // alone reports whether a correction is about one user, or about a list of one entry, and thus
 // about this caller alone.
 func (a *appellant) alone(r *state.Record) bool {
-	if preview.AllowsOnly(&r.Correction) || len(r.Links) > 0 {
+	if r.Action() == correction.ActionAllowOnly || len(r.Links) > 0 {
 		return false
 	}
 	if len(r.Scope.Lists) == 1 {
@@ -273,15 +274,13 @@ func (a *appellant) alone(r *state.Record) bool {
 	return a.User != "" && (len(r.Scope.Users) == 1 || len(r.Scope.Users) > 1 && len(a.among(r.Scope.Users)) == len(r.Scope.Users))
 }
 
-// sparedBy reports whether an exception covers the org, key or user of the call.
+// sparedBy reports whether an exception exempts the request of the appeal.
 func (a *appellant) sparedBy(except *correction.Scope) bool {
-	for _, s := range except.Alternatives() {
-		rest := *s
-		rest.Models, rest.Orgs, rest.Keys, rest.Users, rest.Or = nil, nil, nil, nil, nil
-		user := s.Users == nil || !a.claimed() && slices.ContainsFunc(s.Users, a.hasName)
-		if s.NamesCallers() && reflect.ValueOf(rest).IsZero() && has(s.Models, a.Model) && has(s.Orgs, a.Org) && has(s.Keys, a.Key) && user {
-			return true
+	q := correction.Request{Model: a.Model, Org: a.Org, Key: a.Key}
+	for _, s := range except.Alternatives() { // The gateway has recorded only the user's pseudonym.
+		if i := slices.IndexFunc(s.Users, a.hasName); i >= 0 && !a.claimed() {
+			q.Users = []string{s.Users[i]}
 		}
 	}
-	return false
+	return effect.Exempts(except, &q)
 }

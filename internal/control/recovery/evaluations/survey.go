@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/wire/sample"
@@ -119,7 +120,8 @@ func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
 	}
 	slices.Sort(filters)
 	w.setup.Filters = strings.Join(slices.Compact(filters), ", ")
-	if w.setup.Fallback = cmp.Or(v.Fallback(w.model.Fallback), w.model.Fallback); w.setup.Fallback != "" {
+	model := effect.Model{Fallback: w.model.Fallback}
+	if w.setup.Fallback = cmp.Or(model.FallbackFor(v.Refused...), model.Fallback); w.setup.Fallback != "" {
 		fallback, _ := c.served(w.setup.Fallback) // if its version is not known, each gateway's own is called
 		w.setup.FallbackVersion = fallback.Current
 	}

@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/recovery/measure"
 	"andon/order"
 )
@@ -101,7 +102,7 @@ func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 func unsplit(s *state.State, r *state.Record) *correction.Correction {
 	cor := r.Correction
 	cor.Scope = s.AppliedTo(r) // an exposure ends when it is applied
-	if cor.Except == nil || cor.Except.Or != nil || !core.OnlyOrgs(cor.Except) {
+	if cor.Except == nil || cor.Except.Or != nil || !effect.OnlyOrgs(cor.Except) {
 		return &cor
 	}
 	spared := slices.Clone(cor.Except.Orgs)

@@ -1,4 +1,4 @@
-package preview
+package effect
 
 import (
 	"reflect"
@@ -6,9 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
 )
 
 // TestEveryFieldOfACorrectionIsClassified changes each field of a stop in force, and checks whether it
@@ -22,14 +20,14 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		refuses Extent
 	}{
 		// What it does, and to whom.
-		"Kind":     {func(c *cor) { c.Kind = correction.Rate }, false, Nobody},
+		"Kind":     {func(c *cor) { c.Kind = correction.Rate }, false, None},
 		"Params":   {func(c *cor) { c.Params.Level = "L1" }, false, Some},
 		"Scope":    {func(c *cor) { c.Scope.Orgs = acme }, false, Some},
 		"Except":   {func(c *cor) { c.Except = &correction.Scope{Orgs: acme} }, false, Some},
-		"Mode":     {func(c *cor) { c.Mode = correction.Shadow }, false, Nobody},
+		"Mode":     {func(c *cor) { c.Mode = correction.Shadow }, false, None},
 		"Share":    {func(c *cor) { c.Share = 0.5 }, false, Some},
-		"Returned": {func(c *cor) { c.Returned = []correction.Clause{{Scope: correction.Scope{All: true}}} }, false, Nobody},
-		"Fallback": {func(c *cor) { c.Fallback = "small" }, false, All}, // see Callers.Fallbacks
+		"Returned": {func(c *cor) { c.Returned = []correction.Clause{{Scope: correction.Scope{All: true}}} }, false, None},
+		"Fallback": {func(c *cor) { c.Fallback = "small" }, false, All}, // see Forecast
 		// When. RefusedBy is only asked about corrections that are in force.
 		"StartsAt":  {func(c *cor) { c.StartsAt = now.Add(time.Hour) }, false, All},
 		"ExpiresAt": {func(c *cor) { c.ExpiresAt = now.Add(time.Hour) }, false, All},
@@ -50,11 +48,11 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"Needs":        {func(c *cor) { c.Needs = []string{"x"} }, true, All},
 		"PseudonymKey": {func(c *cor) { c.PseudonymKey = "x" }, true, All},
 	}
-	whole, names := parsed(t, "c-1", stop+`{"models":["big"]}`), &fleet.ModelNames{}
+	whole, names := parsed(t, "c-1", stop+`{"models":["big"]}`), Catalog{}
 	for field := range reflect.TypeFor[cor]().Fields() {
 		want, ok := fields[field.Name]
 		if !ok {
-			t.Errorf("can %s make a correction do less? Handle it in DoesAlready, Hides and RefusedBy, and add it to this test", field.Name)
+			t.Errorf("can %s make a correction do less? Handle it in Compare, RefusedBy and Forecast, and add it to this test", field.Name)
 			continue
 		}
 		is := *whole
@@ -64,18 +62,18 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		if got := DoesAlready(nil, is, *whole, now); got != want.already {
 			t.Errorf("with %s: DoesAlready is %v", field.Name, got)
 		}
-		if got := CallersReached(names, whole).RefusedBy(&is); got != want.refuses {
+		if got := names.AffectedBy(whole).RefusedBy(&is); got != want.refuses {
 			t.Errorf("with %s: RefusedBy is %d, want %d", field.Name, got, want.refuses)
 		}
 		limit := parsed(t, "c-2", `"kind":"rate","params":{"metric":"requests","limit":1,"window":"1m"},"scope":{"models":["big"]}`)
-		if got := Hides(nil, &is, limit, nil); got != (want.refuses == All) {
-			t.Errorf("with %s: Hides is %v", field.Name, got)
+		if got := Compare(nil, &is, limit); (got == Stricter) != (want.refuses == All) {
+			t.Errorf("with %s: Compare with a rate limit is %v", field.Name, got)
 		}
 	}
 }
 
 func TestTheSameEffectInOtherWords(t *testing.T) {
-	models := map[string]api.Model{"big": {Fallback: "small"}}
+	models := testModels
 	for _, tc := range []struct {
 		is, cor string
 		want    bool
@@ -94,11 +92,11 @@ func TestTheSameEffectInOtherWords(t *testing.T) {
 }
 
 func TestStagesAndLinksChangeWhoIsRefused(t *testing.T) {
-	acme := CallersReached(&fleet.ModelNames{}, parsed(t, "c-1", block+`{"orgs":["acme"]}`))
+	acme := Catalog{}.AffectedBy(parsed(t, "c-1", block+`{"orgs":["acme"]}`))
 	for want, stage := range map[Extent]correction.Clause{
-		Nobody: {Scope: correction.Scope{Orgs: []string{"acme"}}},
-		Some:   {Scope: correction.Scope{All: true}, Share: 0.5},
-		All:    {Scope: correction.Scope{Orgs: []string{"globex"}}},
+		None: {Scope: correction.Scope{Orgs: []string{"acme"}}},
+		Some: {Scope: correction.Scope{All: true}, Share: 0.5},
+		All:  {Scope: correction.Scope{Orgs: []string{"globex"}}},
 	} {
 		other := parsed(t, "c-2", block+`{"all":true}`)
 		if other.Returned = []correction.Clause{stage}; acme.RefusedBy(other) != want {
@@ -115,7 +113,7 @@ func TestStagesAndLinksChangeWhoIsRefused(t *testing.T) {
 }
 
 func TestWhichModelsMayAnswerInstead(t *testing.T) {
-	models := map[string]api.Model{"big": {Fallback: "small"}, "small": {}}
+	models := testModels
 	for body, want := range map[string][]string{
 		stop + `{"models":["big"]}`:                     {"small"},
 		stop + `{"models":["big"]},"fallback":"none"`:   nil,
@@ -124,7 +122,7 @@ func TestWhichModelsMayAnswerInstead(t *testing.T) {
 		block + `{"models":["big"]}`:                    nil,
 		block + `{"models":["big"]},"fallback":"other"`: {"other"},
 	} {
-		if got := FallbacksOf(models, parsed(t, "c-1", body)); !slices.Equal(got, want) {
+		if got := models.FallbacksOf(parsed(t, "c-1", body)); !slices.Equal(got, want) {
 			t.Errorf("%s: %v", body, got)
 		}
 	}

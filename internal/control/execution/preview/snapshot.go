@@ -1,0 +1,91 @@
+package preview
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+)
+
+// Snapshot returns the enforced corrections, for the evaluator. It points into the state, so the caller must
+// hold mu until it has made its forecasts.
+func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snapshot {
+	snapshot := &effect.Snapshot{Models: models}
+	for _, r := range s.Unended {
+		if !r.Status(now).EnforcedOrSuspended() {
+			continue
+		}
+		a := effect.Active{Correction: &r.Correction, Replaces: r.With}
+		if len(r.Held) > 0 {
+			a.Correction = new(WithDependants(s, r, now))
+		}
+		snapshot.Active = append(snapshot.Active, a)
+	}
+	return snapshot
+}
+
+// forecastRefused prepares a forecast for the requests that a correction refuses. The caller must not hold mu.
+func (c *Service) forecastRefused(cor *correction.Correction) *effect.Forecast {
+	models := c.fleet.Catalog()
+	c.RLock()
+	defer c.RUnlock()
+	return Snapshot(models, c.State, c.EarliestNow()).ForecastRefused(cor)
+}
+
+// Withholds returns a function that tells whether the active corrections keep an organization from a fallback
+// of a correction. The organization "" stands for all callers. The caller must not hold mu.
+func (c *Service) Withholds() func(cor *correction.Correction, org, fallback string) bool {
+	models := c.fleet.Catalog()
+	c.RLock()
+	snapshotFor := Snapshot(models, c.State, c.EarliestNow()).ByOrg()
+	c.RUnlock()
+	return func(cor *correction.Correction, org, fallback string) bool {
+		var callers correction.Scope
+		if org != "" {
+			callers.Orgs = []string{org}
+		}
+		return !slices.Contains(snapshotFor(org).Forecast(models.Requests(callers), cor).Total().ServedBy, fallback)
+	}
+}
+
+// WithDependants returns a stop as it acts together with the stops that dependent systems got with
+// it: it does not except their orgs, as long as these stops restrict as much as it does.
+func WithDependants(s *state.State, r *state.Record, now time.Time) correction.Correction {
+	cor := r.Correction
+	if len(r.Held) == 0 {
+		return cor
+	}
+	stopped := func(org string) bool {
+		return slices.ContainsFunc(r.Held, func(id string) bool {
+			one := s.Corrections[id]
+			return one != nil && slices.Contains(one.Scope.Orgs, org) && restrictsAsMuch(one, r, now)
+		})
+	}
+	cor.Except = cor.Except.MapAlternatives(func(except correction.Scope) (correction.Scope, bool) {
+		if !effect.OnlyOrgs(&except) {
+			return except, true
+		}
+		except.Orgs = slices.DeleteFunc(slices.Clone(except.Orgs), stopped)
+		return except, len(except.Orgs) > 0
+	})
+	return cor
+}
+
+// restrictsAsMuch reports whether the stop of a dependent system restricts its organizations as much as the
+// main stop restricts the others: now, or when the main stop ended.
+func restrictsAsMuch(one, main *state.Record, now time.Time) bool {
+	own, mains := one.Status(now), main.Status(now)
+	if own.Ended() && (!mains.Ended() || own.EndsAt.Before(mains.EndsAt)) {
+		return false
+	}
+	late := one.StartsAt.After(now) && one.StartsAt.After(main.StartsAt)
+	return !late && one.Except == nil && one.Share == main.Share && (len(one.Returned) == 0 || reflect.DeepEqual(one.Returned, main.Returned))
+}
+
+// SaysAlone describes a correction where the stops of its dependent systems are not shown beside it.
+func SaysAlone(s *state.State, r *state.Record, now time.Time) string {
+	return state.CorrectionFully(new(WithDependants(s, r, now)))
+}

@@ -1,0 +1,164 @@
+package effect
+
+import (
+	"reflect"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+)
+
+// Explainer tells what the active corrections do to a caller who is only partly known. A correction that asks
+// for an unknown value is decided twice: as if the value matched, and as if the correction did not exist.
+// Where that makes a difference, the explanation names what it depends on.
+type Explainer struct {
+	world     World               // Has the corrections of which it is known whether they apply to the caller.
+	changing  *correction.Policy  // Those of them that change or limit requests, as blocks.
+	undecided *correction.Policy  // The other corrections, as blocks without their unknown conditions.
+	dependsOn map[string][]string // For each undecided correction, the unknown dimensions.
+}
+
+// Explain prepares explanations for a caller. lists must tell whether the caller is on each named list.
+func Explain(w *Caller, active []correction.Correction, models Catalog, lists correction.Lists, now correction.Span) (*Explainer, error) {
+	e := &Explainer{world: World{Models: models, Now: now}, dependsOn: map[string][]string{}}
+	var certain, changing, undecided []correction.Correction
+	for _, c := range active {
+		misleading, missing := w.unknownFor(&c)
+		if len(misleading) == 0 {
+			if certain = append(certain, c); changesRequests(&c) {
+				changing = append(changing, w.asBlock(&c, c.Scope, c.Except))
+			}
+		} else if known, ok := w.knownPartOfAllowOnly(c); ok {
+			certain = append(certain, known)
+		}
+		if unknown := append(missing, misleading...); len(unknown) > 0 {
+			e.dependsOn[c.ID] = slices.Compact(slices.Sorted(slices.Values(unknown)))
+			undecided = append(undecided, w.widestBlock(&c))
+		}
+	}
+	var err error
+	if e.world.Policy, err = correction.CompileWith(certain, lists); err != nil {
+		return nil, err
+	}
+	if e.changing, err = correction.CompileWith(changing, lists); err != nil {
+		return nil, err
+	}
+	e.undecided, err = correction.CompileWith(undecided, lists)
+	return e, err
+}
+
+// changesRequests reports whether a correction limits, changes or refuses requests by what they contain.
+func changesRequests(c *correction.Correction) bool {
+	return c.Kind == correction.Capability && c.Params.Pin == "" || c.Kind == correction.Rate ||
+		c.Kind == correction.Stop && c.Level() == 0 || c.Kind == correction.Use && c.Params.Basis == "inferred"
+}
+
+// knownPartOfAllowOnly returns an allow-only correction with the conditions on callers whose values are known.
+// A caller who fails one of these is refused, whatever the others are. ok is false if there are no such
+// conditions, or if it is not known whether the correction applies to the request at all.
+func (w *Caller) knownPartOfAllowOnly(c correction.Correction) (known correction.Correction, ok bool) {
+	where := c
+	where.Scope = c.Scope.Without(correction.CallerDims)
+	if misleading, _ := w.unknownFor(&where); !allowsOnly(&c) || len(misleading) > 0 {
+		return c, false
+	}
+	c.Scope = w.withoutUnknown(c.Scope)
+	return c, c.Scope.Has(correction.CallerDims)
+}
+
+// widestBlock returns a block of the requests that a correction applies to if every unknown value matches.
+func (w *Caller) widestBlock(c *correction.Correction) correction.Correction {
+	scope := w.withoutUnknown(c.Scope)
+	if allowsOnly(c) || w.mayBeLinked(c) {
+		scope = scope.Without(correction.CallerDims)
+	}
+	except := c.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) { return s, len(w.unknownIn(&s)) == 0 })
+	block := w.asBlock(c, scope, except)
+	block.Share = 0
+	return block
+}
+
+// asBlock returns a block with a correction's id, share and stages, so that a policy tells whom it applies to.
+func (w *Caller) asBlock(c *correction.Correction, scope correction.Scope, except *correction.Scope) correction.Correction {
+	block := *blockOf(repaired(scope))
+	block.ID, block.Except, block.Share = c.ID, except, c.Share
+	if scope.Sessions != nil {
+		block.Reached = c.Reached
+	}
+	for _, cl := range c.Returned {
+		if len(w.unknownInStage(&cl)) == 0 {
+			block.Returned = append(block.Returned, cl)
+		}
+	}
+	return block
+}
+
+// Model explains the caller's requests to a model, without the model's name. It returns a second entry if
+// requests in known agent sessions are treated differently.
+func (e *Explainer) Model(m Model, caller correction.Request) []api.ExplainedModel {
+	caller.Continues = false
+	first := e.explainRequest(m, caller)
+	caller.Continues = true
+	known := e.explainRequest(m, caller)
+	if reflect.DeepEqual(first, known) {
+		return []api.ExplainedModel{first}
+	}
+	known.KnownSessions = true
+	return []api.ExplainedModel{first, known}
+}
+
+func (e *Explainer) explainRequest(m Model, caller correction.Request) api.ExplainedModel {
+	var refusing, changing, pins, undecided []*correction.Rule
+	var v correction.Verdict
+	route, t := NewRoute(m, Constraints{}), Trial{Request: caller}
+	last := e.world.Resolve(&route, &t, func(step Step) {
+		if refusing = append(refusing, step.Refused...); step.Pin != nil {
+			pins = append(pins, step.Pin)
+		}
+		e.changing.Decide(&t.Request, e.world.Now, &v)
+		changing = append(changing, v.Refused...)
+		e.undecided.Decide(&t.Request, e.world.Now, &v)
+		undecided = append(undecided, v.Refused...)
+	})
+	caps := slices.DeleteFunc(t.Verdict.Limits, func(r *correction.Rule) bool { return !r.IsCap() })
+
+	out := api.ExplainedModel{Outcome: "served", Refuse: idsOf(refusing, nil)}
+	out.Change = idsOf(slices.Concat(changing, pins, caps), out.Refuse)
+	out.Depends = idsOf(undecided, slices.Concat(out.Refuse, out.Change))
+	switch {
+	case last.Kind != Serve:
+		out.Outcome = "refused"
+	case route.Fallbacks() > 0:
+		out.Outcome, out.By = "fallback", route.Model.Name
+	case len(out.Change) > 0:
+		out.Outcome = "restricted"
+	}
+	return out
+}
+
+// idsOf returns the ids of the rules' corrections, each once, without those that are listed already.
+func idsOf(rules []*correction.Rule, listed []string) (ids []string) {
+	for _, r := range rules {
+		if id := r.Correction.ID; !slices.Contains(ids, id) && !slices.Contains(listed, id) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// Depending lists the undecided corrections of some explanations, with what each depends on.
+func (e *Explainer) Depending(models []api.ExplainedModel) []api.Depending {
+	out := []api.Depending{}
+	for _, m := range models {
+		for _, id := range m.Depends {
+			at := slices.IndexFunc(out, func(d api.Depending) bool { return d.ID == id })
+			if at < 0 {
+				at, out = len(out), append(out, api.Depending{ID: id, On: e.dependsOn[id]})
+			}
+			if !slices.Contains(out[at].Models, m.Model) {
+				out[at].Models = append(out[at].Models, m.Model)
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,140 @@
+package effect
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"andon/correction"
+)
+
+// AllAPIs is the API of a model that callers can reach through every provider's API.
+const AllAPIs = "all"
+
+// OnStale says what a gateway does with a model's requests while it has no lease. Any value other than
+// the two constants means that it keeps serving them.
+type OnStale string
+
+// The values of the on_stale setting that refuse a request.
+const (
+	StaleRefuse   OnStale = "refuse"
+	StaleFallBack OnStale = "fallback"
+)
+
+// Model is one version of a configured model, or a fine-tune of one.
+type Model struct {
+	Name    string // The name in the configuration, by which fallbacks refer to it.
+	Version string // Empty if it is not known.
+
+	Base        string // The model whose corrections apply. It is Name, unless this is a derivative.
+	Derivative  string // The name of the fine-tune or deployment; empty for the base model itself.
+	BaseVersion string // The version that a fine-tune was made from, or another name of Version.
+	Tuned       bool   // Whether it is a fine-tune.
+
+	Versions []string // The other versions that a pin can require.
+	Fallback string   // The model's own fallback; empty if it has none.
+	API      string   // The API through which callers reach it, or AllAPIs. Empty if it is not known.
+	Upstream string   // The provider that serves it.
+	OnStale  OnStale
+}
+
+// Describe makes q a request to this model.
+func (m *Model) Describe(q *correction.Request) {
+	q.Model, q.Version, q.Derivative, q.BaseVersion = m.Base, m.Version, m.Derivative, m.BaseVersion
+	if q.Features &^= correction.FineTuneServe; m.Tuned {
+		q.Features |= correction.FineTuneServe
+	}
+}
+
+// AtVersion returns the model as callers get it who ask for one of its versions by name.
+func (m Model) AtVersion(version string) Model {
+	if version != m.Version {
+		m.Version, m.BaseVersion = version, ""
+	}
+	return m
+}
+
+// Same reports whether corrections treat two models as one, whatever their versions are.
+func (m *Model) Same(other *Model) bool {
+	return m.Base == other.Base && m.Derivative == other.Derivative
+}
+
+// FallbackFor returns the name of the model that may serve a request which these rules refuse. It is
+// empty if one of the rules permits no fallback.
+func (m *Model) FallbackFor(refusing ...*correction.Rule) string {
+	v := correction.Verdict{Refused: refusing}
+	return v.Fallback(m.Fallback)
+}
+
+// RerouteBy returns the name of the model to which a filter with the action "reroute" sends a request.
+// Unlike other corrections that are not stops, such a filter uses the model's own fallback by default.
+func (m *Model) RerouteBy(filter *correction.Correction) string {
+	if filter.Fallback == correction.NoFallback {
+		return ""
+	}
+	return cmp.Or(filter.Fallback, m.Fallback)
+}
+
+// OffersFallback reports whether a fallback may serve the requests that a correction refuses.
+func OffersFallback(c *correction.Correction) bool {
+	return c.Fallback != correction.NoFallback && (c.Fallback != "" || c.Kind == correction.Stop)
+}
+
+// SharedAPI returns the API through which callers can reach both of two models, and whether there is one.
+func SharedAPI(a, b string) (api string, ok bool) {
+	switch {
+	case a == "" || a == AllAPIs:
+		return cmp.Or(b, a), true
+	case b == "" || b == AllAPIs:
+		return a, true
+	}
+	return a, a == b
+}
+
+// Catalog holds the configured models by name, each at its current version. It is read-only.
+type Catalog map[string]*Model
+
+// Sorted returns the models in the order of their names.
+func (c Catalog) Sorted() []*Model {
+	return slices.SortedFunc(maps.Values(c), func(a, b *Model) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// Model returns the model with this name. For an unknown name it returns a model without versions and
+// without a fallback, because corrections can outlive the models that they name.
+func (c Catalog) Model(name string) Model {
+	if m := c[name]; m != nil {
+		return *m
+	}
+	return Model{Name: name, Base: name}
+}
+
+// Requested returns the model that a request was made to. It is the reverse of Model.Describe.
+func (c Catalog) Requested(q *correction.Request) Model {
+	m := c.Model(q.Model)
+	if configured := c[q.Derivative]; configured != nil {
+		m = *configured
+	}
+	m.Version, m.Derivative, m.BaseVersion = q.Version, q.Derivative, q.BaseVersion
+	m.Tuned = q.Features&correction.FineTuneServe != 0
+	return m
+}
+
+// FirstFallback returns the model that is tried first when a correction refuses a request to the named
+// model. ok is false if there is none. Use a Forecast to learn which model serves the request.
+func (c Catalog) FirstFallback(name string, refusing *correction.Correction) (fallback Model, ok bool) {
+	m := c.Model(name)
+	next := m.FallbackFor(&correction.Rule{Correction: refusing})
+	return c.Model(next), next != "" && next != name
+}
+
+// Pinned returns a model at the version that a pin requires. ok is false if no such version is configured.
+func (c Catalog) Pinned(m *Model, version string) (pinned Model, ok bool) {
+	if m.Version == version && (m.Derivative == "" || m.Tuned) {
+		return *m, true
+	}
+	configured := c[m.Name]
+	if configured == nil || m.Tuned && m.Derivative != configured.Derivative { // This fine-tune is not configured.
+		return Model{}, false
+	}
+	return configured.AtVersion(version), version == configured.Version || slices.Contains(configured.Versions, version)
+}
