@@ -66,7 +66,5 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 
 // restsOnCallers says whether a scope asks for anything but models and tools.
 func restsOnCallers(s *correction.Scope) bool {
-	rest := *s
-	rest.Models, rest.Tools = nil, nil
-	return term.Given(&rest) || len(s.Or) > 0
+	return !s.HasOnly(correction.DimModels|correction.DimTools) || len(s.Or) > 0
 }

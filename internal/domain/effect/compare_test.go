@@ -3,6 +3,7 @@ package effect
 import (
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,11 +15,12 @@ import (
 func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 	type cor = correction.Correction
 	now, acme := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC), []string{"acme"}
-	fields := map[string]struct {
+	type example struct {
 		set     func(*cor)
 		already bool
 		refuses Extent
-	}{
+	}
+	fields := map[string]example{
 		// What it does, and to whom.
 		"Kind":     {func(c *cor) { c.Kind = correction.Rate }, false, None},
 		"Params":   {func(c *cor) { c.Params.Level = "L1" }, false, Some},
@@ -32,14 +34,9 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"StartsAt":  {func(c *cor) { c.StartsAt = now.Add(time.Hour) }, false, All},
 		"ExpiresAt": {func(c *cor) { c.ExpiresAt = now.Add(time.Hour) }, false, All},
 		// Texts and dates for people.
-		"ID":           {func(c *cor) { c.ID = "c-9" }, true, All},
-		"AppliedAt":    {func(c *cor) { c.AppliedAt = now }, true, All},
-		"ReviewBy":     {func(c *cor) { c.ReviewBy = now }, true, All},
-		"Reason":       {func(c *cor) { c.Reason = "x" }, true, All},
-		"PublicReason": {func(c *cor) { c.PublicReason = "x" }, true, All},
-		"LegalOrder":   {func(c *cor) { c.LegalOrder = "x" }, true, All},
-		"Incident":     {func(c *cor) { c.Incident = "i-1" }, true, All},
-		"Ticket":       {func(c *cor) { c.Ticket = "https://tickets.example/7" }, true, All},
+		"ID":        {func(c *cor) { c.ID = "c-9" }, true, All},
+		"AppliedAt": {func(c *cor) { c.AppliedAt = now }, true, All},
+		"ReviewBy":  {func(c *cor) { c.ReviewBy = now }, true, All},
 		// What the control plane derives or learns.
 		"Links":        {func(c *cor) { c.Links = []string{"org=acme"} }, true, All},
 		"Acknowledged": {func(c *cor) { c.Acknowledged = acme }, true, All},
@@ -47,6 +44,14 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"ReachedMore":  {func(c *cor) { c.ReachedMore = true }, true, All},
 		"Needs":        {func(c *cor) { c.Needs = []string{"x"} }, true, All},
 		"PseudonymKey": {func(c *cor) { c.PseudonymKey = "x" }, true, All},
+	}
+	for f := range correction.Fields() { // No note changes an effect.
+		for field := range reflect.TypeFor[cor]().Fields() {
+			if name, _, _ := strings.Cut(field.Tag.Get("json"), ","); name == f.Name && f.Class == correction.NoteField {
+				set := func(c *cor) { reflect.ValueOf(c).Elem().FieldByIndex(field.Index).SetString("x") }
+				fields[field.Name] = example{set, true, All}
+			}
+		}
 	}
 	whole, names := parsed(t, "c-1", stop+`{"models":["big"]}`), Catalog{}
 	for field := range reflect.TypeFor[cor]().Fields() {

@@ -12,12 +12,16 @@ import (
 	"andon/correction"
 )
 
-var titles = map[correction.Kind]string{
-	correction.Stop:       "Model withdrawn",
-	correction.Access:     "Access restricted",
-	correction.Use:        "Use prohibited",
-	correction.Capability: "Feature switched off",
-	correction.Rate:       "Rate limited",
+var titles = map[correction.Action]string{
+	correction.ActionStop:      "Model withdrawn",
+	correction.ActionBlock:     "Access restricted",
+	correction.ActionAllowOnly: "Access restricted",
+	correction.ActionProhibit:  "Use prohibited",
+	correction.ActionDisable:   "Feature switched off",
+	correction.ActionClamp:     "Request parameters limited",
+	correction.ActionFilter:    "Content filtered",
+	correction.ActionPin:       "Version pinned",
+	correction.ActionLimit:     "Rate limited",
 }
 
 // stopsSessions reports whether a correction ends sessions of agents, while their model is still served.
@@ -27,17 +31,10 @@ func stopsSessions(c *correction.Correction) bool {
 
 // Title is the title of a problem; it depends on the sort of correction only.
 func Title(top *correction.Correction) string {
-	switch p := &top.Params; {
-	case stopsSessions(top):
+	if stopsSessions(top) {
 		return "Session stopped"
-	case p.Filter != nil:
-		return "Content filtered"
-	case len(p.Clamp) > 0:
-		return "Request parameters limited"
-	case p.Pin != "":
-		return "Version pinned"
 	}
-	return titles[top.Kind]
+	return titles[top.Action()]
 }
 
 // Detail says what the correction takes away. The API's error adds which correction it is,

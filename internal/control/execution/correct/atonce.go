@@ -60,9 +60,18 @@ func sameIncident(s *state.State, r *state.Record, id string) bool {
 // saysAsMuch reports whether a correction in force is reviewed as soon as a new one, and has the texts
 // that the new one has for callers and other systems.
 func saysAsMuch(is, cor *correction.Correction) bool {
-	has := func(is, text string) bool { return text == "" || text == is }
-	return (cor.ReviewBy.IsZero() || !is.ReviewBy.IsZero() && !cor.ReviewBy.Before(is.ReviewBy.Add(-atOnce))) &&
-		has(is.PublicReason, cor.PublicReason) && has(is.LegalOrder, cor.LegalOrder) && has(is.Ticket, cor.Ticket)
+	texts := map[string]string{}
+	for f, text := range is.Texts() {
+		texts[f.Name] = *text
+	}
+	for f, text := range cor.Texts() {
+		// Each operator words the reason differently, and sameIncident compares the incident.
+		compared := f.Class == correction.NoteField && f.Name != "reason" && f.Name != "incident"
+		if compared && *text != "" && *text != texts[f.Name] {
+			return false
+		}
+	}
+	return cor.ReviewBy.IsZero() || !is.ReviewBy.IsZero() && !cor.ReviewBy.Before(is.ReviewBy.Add(-atOnce))
 }
 
 // doesAsMuch is effect.DoesAlready for two commands that were given at about the same time. The first

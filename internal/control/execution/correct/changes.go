@@ -332,7 +332,7 @@ func backWords(cor *correction.Correction) string {
 			text += ", of " + where
 		}
 		return text
-	case cor.Kind == correction.Stop || cor.Kind == correction.Access || cor.Kind == correction.Use:
+	case cor.Action().Refuses():
 		return "served again: " + reachedInFull(cor)
 	}
 	return "no longer restricted: " + reachedInFull(cor)

@@ -25,12 +25,9 @@ func combined(s *correction.Scope) string {
 		return ""
 	}
 	words := []string{"is on the list " + strings.Join(s.Lists, " or ")}
-	for _, d := range []struct {
-		name   string
-		values []string
-	}{{"org", s.Orgs}, {"user", s.Users}, {"key", s.Keys}, {"tier", s.Tiers}, {"address", s.IPs}, {"country", s.Countries}, {"attribute", s.Attributes}, {"session", s.Sessions}} {
-		if len(d.values) > 0 {
-			words = append(words, "has "+d.name+" "+strings.Join(d.values[:min(len(d.values), 3)], " or "))
+	for d := range (correction.CallerDims &^ correction.DimLists).Each() {
+		if values := *s.Values(d); len(values) > 0 {
+			words = append(words, "has "+d.Flag()+" "+strings.Join(values[:min(len(values), 3)], " or "))
 		}
 	}
 	if s.When != "" {

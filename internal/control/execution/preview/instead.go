@@ -81,7 +81,7 @@ func (c *Service) hasInstead(cor *correction.Correction) bool {
 	if cor.Mode == correction.Shadow || cor.Kind != correction.Stop && !effect.OffersFallback(cor) {
 		return false
 	}
-	if cor.Kind == correction.Capability || cor.Kind == correction.Rate {
+	if !cor.Action().Refuses() {
 		return c.unserved(cor) // Otherwise it changes or limits requests, and does not refuse the model.
 	}
 	return true

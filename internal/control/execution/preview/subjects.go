@@ -9,22 +9,24 @@ import (
 	"andon/order"
 )
 
+// knownCallerDims are the dimensions that identify a caller. Sessions do not, because callers choose their IDs.
+const knownCallerDims = correction.CallerDims &^ correction.DimSessions
+
 // Subjects returns a policy that only checks whether a caller is affected by a correction,
 // including these links. It returns nil if a key alone does not tell.
 func Subjects(cor *correction.Correction, links ...string) *correction.Policy {
 	probe := *cor
 	probe.ID, probe.Mode, probe.Links, probe.StartsAt, probe.ExpiresAt = "probe", "", links, time.Time{}, time.Time{}
 	who := func(s correction.Scope) correction.Scope {
-		s.Models, s.Versions, s.Surfaces, s.Tools, s.UseCases, s.When = nil, nil, nil, nil, nil, ""
-		return s
+		s.When = ""
+		return s.Without(correction.TargetDims)
 	}
-	if probe.Scope = who(probe.Scope); len(probe.Scope.Orgs)+len(probe.Scope.Users)+len(probe.Scope.Keys)+len(probe.Scope.Tiers)+
-		len(probe.Scope.IPs)+len(probe.Scope.Countries)+len(probe.Scope.Attributes)+len(probe.Scope.Lists) == 0 {
+	if probe.Scope = who(probe.Scope); !probe.Scope.Has(knownCallerDims) {
 		probe.Scope.All = true
 	}
 	probe.Except = probe.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) {
 		s = who(s)
-		return s, len(s.Orgs)+len(s.Users)+len(s.Keys)+len(s.Tiers)+len(s.IPs)+len(s.Countries)+len(s.Attributes)+len(s.Lists) > 0
+		return s, s.Has(knownCallerDims)
 	})
 	p, err := correction.Compile([]correction.Correction{probe})
 	if err != nil {
@@ -60,10 +62,9 @@ func LinkValues(cor *correction.Correction, org string, attributes []string) (ou
 	}
 	// A value that is the correction's only subject is matched without a link.
 	s := &cor.Scope
-	given := len(s.Users) + len(s.Keys) + len(s.Tiers) + len(s.IPs) + len(s.Countries) + len(s.Lists)
 	return slices.DeleteFunc(out, func(l string) bool {
 		org, isOrg := strings.CutPrefix(l, "org=")
-		return isOrg && slices.Contains(s.Orgs, org) && given+len(s.Attributes) == 0 ||
-			!isOrg && slices.Contains(s.Attributes, l) && given+len(s.Orgs) == 0
+		return isOrg && slices.Contains(s.Orgs, org) && !s.Has(knownCallerDims&^correction.DimOrgs) ||
+			!isOrg && slices.Contains(s.Attributes, l) && !s.Has(knownCallerDims&^correction.DimAttributes)
 	})
 }

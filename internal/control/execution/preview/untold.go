@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 )
@@ -51,7 +50,7 @@ func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (ou
 			out = append(out, api.Warning{Code: "value_unknown", Field: field + "." + a.name, Detail: who + a.words + ", so " + effect + there + ": " + why})
 		}
 	}
-	check("scope", &cor.Scope, cor.Params.Mode == core.AllowOnly)
+	check("scope", &cor.Scope, cor.Action() == correction.ActionAllowOnly)
 	for at, sc := range cor.Except.Alternatives() {
 		check("except"+at, sc, true)
 	}

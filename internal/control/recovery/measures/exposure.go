@@ -120,7 +120,7 @@ func unsplit(s *state.State, r *state.Record) *correction.Correction {
 // many combinations, the questions cover more requests and exact is false.
 func questions(cor *correction.Correction) (asks []order.RequestsAsk, exact bool) {
 	rest, who := cor.Scope, cor.Scope.Keys
-	if cor.Kind == correction.Access && cor.Params.Mode != "block" { // its scope says who is not refused
+	if cor.Action() == correction.ActionAllowOnly { // its scope says who is not refused
 		return narrowed(rest.Models, nil, nil), false
 	}
 	if rest.Keys = nil; len(who) == 0 {
