@@ -91,3 +91,18 @@ func TestCorrectionsAreSearchedAndSorted(t *testing.T) {
 		}
 	}
 }
+
+func TestLog_ActorIncludesRequester(t *testing.T) {
+	t.Parallel()
+	w := clocked(t)
+	tokens := w.rules(house, nil)
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)
+	w.approve(tokens["ap1"], w.asked(tokens["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`).ID)
+	for actor, want := range map[string]int{"com": 1, "ap1": 1, "ap2": 0} {
+		var page api.Log
+		w.good(w.token, "GET", "/log?type=correction.lifted&actor="+actor, "", &page)
+		if len(page.Entries) != want {
+			t.Errorf("%s has %d lifts, want %d", actor, len(page.Entries), want)
+		}
+	}
+}

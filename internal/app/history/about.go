@@ -114,7 +114,7 @@ func (h *History) around(id string, ids, incidents map[string]bool) map[uint64]b
 	}
 	if v := h.state.Authority.Reviews[id]; v != nil {
 		own[v.Entry] = true
-		for _, x := range distinct([]string{v.Subject}, h.state.Mentions.Of(v.Entry)) {
+		for _, x := range distinct(h.state.Mentions.OfReview(v)) {
 			ids[x] = true
 		}
 	}

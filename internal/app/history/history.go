@@ -62,7 +62,7 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.Ver
 	if _, err := ledger.VerifyExport(ctx, file, v, o); err != nil {
 		return nil, err
 	}
-	h.addMentions()
+	h.addReferences()
 	h.explainContainments()
 	for i := range h.lines {
 		l := &h.lines[i]
@@ -71,8 +71,8 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.Ver
 	return h, nil
 }
 
-// addMentions completes the lines at the end, since later entries say what earlier ones were about.
-func (h *History) addMentions() {
+// addReferences completes the lines at the end, since later entries say what earlier ones were about.
+func (h *History) addReferences() {
 	s, names := h.state, map[string]string{}
 	for id := range s.Operators { // a later account may have the same name
 		names[id] = s.NameOf(id)
@@ -80,9 +80,8 @@ func (h *History) addMentions() {
 	for i := range h.lines {
 		l := &h.lines[i]
 		l.Name = names[l.Actor]
-		if ids := s.Mentions.Of(l.Seq); len(ids) > 0 {
-			l.ids, l.Incidents = distinct(l.ids, ids), distinct(l.Incidents, s.TimelinesOf(ids...))
-		}
+		refs := s.References(l.Seq, l.about)
+		l.ids, l.Incidents = distinct(l.ids, refs.IDs), distinct(l.Incidents, refs.Incidents)
 	}
 }
 
@@ -100,10 +99,6 @@ func readExtract(ctx context.Context, in io.Reader, v note.Verifier) (*History, 
 	return h, nil
 }
 
-// credentials are the types of entries about sessions and API tokens, whose ids look like those of
-// signals and cases.
-var credentials = []string{entry.TypeSession, entry.TypeSessionEnded, entry.TypeAPIToken, entry.TypeAPIRevoked}
-
 // add folds the next entry.
 func (h *History) add(e ledger.Entry) error {
 	h.Last = e.At
@@ -116,19 +111,16 @@ func (h *History) add(e ledger.Entry) error {
 		return err
 	}
 	told := s.Tell(e)
-	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Line() + basis(s, e), Incidents: distinct(s.Timelines(about), about.Inside)}}
-	ids := []string{about.Signal, about.Case, about.Run, about.Decision, about.Approval, about.Hold}
-	if p := s.Authority.Acts[about.Approval]; p != nil {
-		ids = append(append(ids, p.Subject), p.Subjects...)
-	}
+	l := line{about: about, LogEntry: api.LogEntry{Seq: e.Seq, At: e.At.UTC(), Type: e.Type, Actor: e.Actor, Text: told.Line() + basis(s, e)}}
+	l.Incidents = s.References(e.Seq, about).Incidents // they stay if a correction moves to another incident later
 	if e.Type == entry.TypeListPut {
 		if b, err := api.Read[entry.ListBody](e.Body); err == nil {
 			l.loosens = b.Action == "removed" || b.Removed > 0
 		}
 	}
 	l.loosens = l.loosens || e.Type == entry.TypeLifted || e.Type == entry.TypeExcepted
-	if !slices.Contains(credentials, e.Type) {
-		l.ids = distinct(ids, about.Corrections, told.Refs)
+	if about.Credential == "" {
+		l.ids = told.Refs
 	}
 	l.addDetails(s, e)
 	h.lines = append(h.lines, l)

@@ -148,8 +148,7 @@ func (m *Message) Encode() (err error) {
 // EntryLine returns the text of an entry for a list of all entries. The caller holds mu.
 func EntryLine(s *state.State, e ledger.Entry) string {
 	about, _ := state.About(e) // of a body that cannot be read, nothing is known
-	incidents := slices.DeleteFunc(slices.Concat(s.Timelines(about), about.Inside, s.TimelinesOf(s.Mentions.Of(e.Seq)...)), func(id string) bool { return id == "" })
-	return s.Book().MarkExercise(s.Tell(e).Line(), about.Signal, about.Case, incidents)
+	return s.Book().MarkExercise(s.Tell(e).Line(), about.Signal, about.Case, s.References(e.Seq, about).Incidents)
 }
 
 // EntryMessage returns a ledger entry as an event, with its text. The caller holds mu.

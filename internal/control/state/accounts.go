@@ -169,18 +169,25 @@ var peopleEvents = []declared{
 		Alert: func(s *State, _ ledger.Entry, b entry.ReadmittedBody) []Alert {
 			return []Alert{{Event: AlertAlarm, Text: s.NameOf(b.ID) + " was given new credentials through the control plane's data folder", Correction: b.ID, Alarm: true}}
 		}},
-	Event[entry.APITokenBody]{Type: entry.TypeAPIToken, Fold: foldAPIToken, Text: func(b entry.APITokenBody) string {
-		return "API token " + b.ID + " (" + b.Name + ") created for operator " + b.Operator + until(b.ExpiresAt)
-	}},
+	Event[entry.APITokenBody]{Type: entry.TypeAPIToken, Fold: foldAPIToken,
+		About: func(b entry.APITokenBody) Subject { return Subject{Credential: b.ID} },
+		Text: func(b entry.APITokenBody) string {
+			return "API token " + b.ID + " (" + b.Name + ") created for operator " + b.Operator + until(b.ExpiresAt)
+		}},
 	Event[entry.APIRevokedBody]{Type: entry.TypeAPIRevoked, Fold: foldAPIRevoked,
-		Text: func(b entry.APIRevokedBody) string { return "API token " + b.ID + " revoked" + because(b.Reason) },
+		About: func(b entry.APIRevokedBody) Subject { return Subject{Credential: b.ID} },
+		Text:  func(b entry.APIRevokedBody) string { return "API token " + b.ID + " revoked" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.APIRevokedBody) []Alert {
 			return s.revoked(e, "the token "+b.ID)
 		}},
-	Event[entry.SessionBody]{Type: entry.TypeSession, Fold: foldSession, Text: func(b entry.SessionBody) string { return "operator " + b.Operator + " logged in (" + b.ID + ")" }},
-	Event[entry.SessionEndedBody]{Type: entry.TypeSessionEnded, Fold: foldSessionEnded, Text: func(b entry.SessionEndedBody) string {
-		return "session " + b.ID + " ended (" + strings.ReplaceAll(b.Why, "_", " ") + ")" + because(b.Reason)
-	}},
+	Event[entry.SessionBody]{Type: entry.TypeSession, Fold: foldSession,
+		About: func(b entry.SessionBody) Subject { return Subject{Credential: b.ID} },
+		Text:  func(b entry.SessionBody) string { return "operator " + b.Operator + " logged in (" + b.ID + ")" }},
+	Event[entry.SessionEndedBody]{Type: entry.TypeSessionEnded, Fold: foldSessionEnded,
+		About: func(b entry.SessionEndedBody) Subject { return Subject{Credential: b.ID} },
+		Text: func(b entry.SessionEndedBody) string {
+			return "session " + b.ID + " ended (" + strings.ReplaceAll(b.Why, "_", " ") + ")" + because(b.Reason)
+		}},
 }
 
 func foldOperator(s *State, e ledger.Entry, b entry.OperatorBody, _ *order.Order) (func(), error) {

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/ledger"
@@ -25,12 +26,18 @@ type authorityState struct {
 }
 
 var authorityEvents = []declared{
-	Event[entry.RuledBody]{Type: entry.TypeRuled, Fold: foldRuled, Text: entry.RuledBody.Text},
-	Event[entry.OverdueBody]{Type: entry.TypeOverdue, Fold: foldOverdue, Text: entry.OverdueBody.Text,
+	Event[entry.RuledBody]{Type: entry.TypeRuled, Fold: foldRuled,
+		Mentions: func(b entry.RuledBody) mention.Refs { return mentionCorrections(b.ID) },
+		Text:     entry.RuledBody.Text},
+	Event[entry.OverdueBody]{Type: entry.TypeOverdue, Fold: foldOverdue,
+		Mentions: func(b entry.OverdueBody) mention.Refs { return mentionCorrections(b.ID) },
+		Text:     entry.OverdueBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.OverdueBody) []Alert {
 			return []Alert{{Event: AlertOverdue, Text: b.Text(), Correction: b.ID, Alarm: true}}
 		}},
-	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked, About: func(b entry.AskedBody) Subject { return Subject{Approval: b.ID} }, Alert: alertAsked,
+	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked,
+		Mentions: func(b entry.AskedBody) mention.Refs { return mention.Refs{Opens: b.ID, Subjects: b.SubjectIDs()} },
+		About:    func(b entry.AskedBody) Subject { return Subject{Approval: b.ID} }, Alert: alertAsked,
 		Text: entry.AskedBody.Text},
 	answer(entry.TypeGiven, "approved"), answer(entry.TypeDeclined, "declined"), answer(entry.TypeRetracted, "withdrawn"),
 	outcome(entry.TypeCarried, "approved and done", agreedByRelated), outcome(entry.TypeFailed, "can no longer be done", nil),
@@ -41,14 +48,22 @@ var authorityEvents = []declared{
 		}
 		return []Alert{{Event: AlertOverdue, Text: b.ID + " was not approved in time: " + s.NameOf(p.By) + " asks to " + s.AsksTo(&p.AskedBody), About: b.ID, Alarm: true}}
 	}),
-	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass, Text: entry.BreakGlassBody.Text,
+	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass,
+		Mentions: func(b entry.BreakGlassBody) mention.Refs {
+			return mention.Refs{Subjects: []string{b.Subject}, Command: true}
+		},
+		Text: entry.BreakGlassBody.Text,
 		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
 			return []Alert{{Event: AlertGlass, Text: s.NameOf(e.Actor) + " used break-glass: " + s.AsksTo(b.Asked()), Detail: b.Says, Alarm: true}}
 		}},
-	Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed, Text: func(b entry.ReviewedBody) string {
-		return "review " + b.ID + " concluded as " + b.Finding + because(b.Statement)
-	}},
-	Event[entry.ReviewDueBody]{Type: entry.TypeReviewDue, Fold: foldReviewDue, Text: func(b entry.ReviewDueBody) string { return "the review " + b.ID + " is overdue" },
+	Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed,
+		Mentions: func(b entry.ReviewedBody) mention.Refs { return mention.Refs{Review: b.ID} },
+		Text: func(b entry.ReviewedBody) string {
+			return "review " + b.ID + " concluded as " + b.Finding + because(b.Statement)
+		}},
+	Event[entry.ReviewDueBody]{Type: entry.TypeReviewDue, Fold: foldReviewDue,
+		Mentions: func(b entry.ReviewDueBody) mention.Refs { return mention.Refs{Review: b.ID} },
+		Text:     func(b entry.ReviewDueBody) string { return "the review " + b.ID + " is overdue" },
 		Alert: func(s *State, _ ledger.Entry, b entry.ReviewDueBody) []Alert {
 			v := s.Authority.Reviews[b.ID]
 			if v == nil || !HasReviewer(s, v) {
@@ -63,8 +78,10 @@ var authorityEvents = []declared{
 }
 
 func answer(kind, how string) declared {
-	return Event[entry.AnsweredBody]{Type: kind, Fold: foldAnswered, About: func(b entry.AnsweredBody) Subject { return Subject{Approval: b.ID} },
-		Text: func(b entry.AnsweredBody) string { return b.ID + " " + how + because(b.Reason) },
+	return Event[entry.AnsweredBody]{Type: kind, Fold: foldAnswered,
+		Mentions: func(b entry.AnsweredBody) mention.Refs { return mention.Refs{Continues: b.ID} },
+		About:    func(b entry.AnsweredBody) Subject { return Subject{Approval: b.ID} },
+		Text:     func(b entry.AnsweredBody) string { return b.ID + " " + how + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.AnsweredBody) []Alert {
 			if kind == entry.TypeGiven {
 				return nil
@@ -74,8 +91,10 @@ func answer(kind, how string) declared {
 }
 
 func outcome(kind, how string, alert func(*State, ledger.Entry, entry.EndedBody) []Alert) declared {
-	return Event[entry.EndedBody]{Type: kind, Fold: foldEnded, About: func(b entry.EndedBody) Subject { return Subject{Approval: b.ID} },
-		Text: func(b entry.EndedBody) string { return b.ID + " " + how + because(b.Why) },
+	return Event[entry.EndedBody]{Type: kind, Fold: foldEnded,
+		Mentions: func(b entry.EndedBody) mention.Refs { return mention.Refs{Continues: b.ID} },
+		About:    func(b entry.EndedBody) Subject { return Subject{Approval: b.ID} },
+		Text:     func(b entry.EndedBody) string { return b.ID + " " + how + because(b.Why) },
 		Alert: func(s *State, e ledger.Entry, b entry.EndedBody) (out []Alert) {
 			if alert != nil {
 				out = alert(s, e, b)

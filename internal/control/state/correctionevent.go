@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/entry"
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
@@ -81,11 +82,13 @@ var correctionEvents = []declared{
 			return b.ID + " does not apply to accounts linked by " + b.Link + " any more" + because(b.Reason)
 		}},
 	Event[entry.AcknowledgedBody]{Type: entry.TypeAcknowledged, Fold: foldAcknowledged,
+		Mentions: func(b entry.AcknowledgedBody) mention.Refs { return mentionCorrections(b.Correction) },
 		Text: func(b entry.AcknowledgedBody) string {
 			return b.ID + ": " + b.Who() + " acknowledged " + b.Correction + because(b.Statement)
 		}},
 	Event[entry.AdoptedBody]{Type: entry.TypeAdopted, Fold: foldAdopted,
-		About: func(b entry.AdoptedBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
+		Mentions: func(b entry.AdoptedBody) mention.Refs { return mentionCorrections(idsOf(b.Corrections)...) },
+		About:    func(b entry.AdoptedBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
 		Text: func(b entry.AdoptedBody) string {
 			return "emergency order " + b.ID + " by " + b.By + " adopted: " + entry.Listed(b.Corrections)
 		},
@@ -108,9 +111,11 @@ var correctionEvents = []declared{
 		}},
 	Event[entry.MeasuredBody]{Type: entry.TypeMeasured, Fold: foldMeasured,
 		About: func(b entry.MeasuredBody) Subject { return Subject{Corrections: b.Corrections} }, Text: entry.MeasuredBody.Text},
-	Event[entry.HoldBody]{Type: entry.TypeHold, Text: func(b entry.HoldBody) string {
-		return "request " + b.RequestID + ", which " + b.Correction + " had held at " + b.Gateway + ", was " + map[bool]string{true: "let through", false: "refused"}[b.Let] + because(b.Reason)
-	}},
+	Event[entry.HoldBody]{Type: entry.TypeHold,
+		Mentions: func(b entry.HoldBody) mention.Refs { return mentionCorrections(b.Correction) },
+		Text: func(b entry.HoldBody) string {
+			return "request " + b.RequestID + ", which " + b.Correction + " had held at " + b.Gateway + ", was " + map[bool]string{true: "let through", false: "refused"}[b.Let] + because(b.Reason)
+		}},
 }
 
 // keyEvents are about callers' keys and applications.

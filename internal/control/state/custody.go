@@ -6,6 +6,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
@@ -40,20 +41,26 @@ func (s *State) InCustody(id, what string) error {
 }
 
 var custodyEvents = func() []declared {
-	out := []declared{Event[custody.OpenedBody]{Type: custody.TypeOpened, Fold: foldOpened, Text: func(b custody.OpenedBody) string {
-		return "custody case " + b.ID + " opened for " + strings.Join(b.Models, ", ") + ", up to " + b.Level + because(b.Reason)
-	}}}
+	out := []declared{Event[custody.OpenedBody]{Type: custody.TypeOpened, Fold: foldOpened,
+		Mentions: func(b custody.OpenedBody) mention.Refs {
+			return mention.Refs{Opens: b.ID, Corrections: []string{b.Correction}}
+		},
+		Text: func(b custody.OpenedBody) string {
+			return "custody case " + b.ID + " opened for " + strings.Join(b.Models, ", ") + ", up to " + b.Level + because(b.Reason)
+		}}}
 	for kind := range custody.Steps {
-		out = append(out, Event[custody.Body]{Type: kind, Fold: foldCustody, Tell: func(_ *State, b custody.Body) incident.Told {
-			t := incident.Told{Text: "custody case " + b.Case, Refs: []string{b.Case}}
-			if step, err := custody.ReadStep(kind, b.Step); err == nil {
-				t.Text += ": " + step.Words(b.Target)
-			}
-			if b.Target != "" {
-				t.Refs = append(t.Refs, b.Target)
-			}
-			return t
-		}})
+		out = append(out, Event[custody.Body]{Type: kind, Fold: foldCustody,
+			Mentions: func(b custody.Body) mention.Refs { return mention.Refs{Continues: b.Case} },
+			Tell: func(_ *State, b custody.Body) incident.Told {
+				t := incident.Told{Text: "custody case " + b.Case, Refs: []string{b.Case}}
+				if step, err := custody.ReadStep(kind, b.Step); err == nil {
+					t.Text += ": " + step.Words(b.Target)
+				}
+				if b.Target != "" {
+					t.Refs = append(t.Refs, b.Target)
+				}
+				return t
+			}})
 	}
 	return out
 }()

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/preparation/drill"
 	"andon/ledger"
@@ -23,8 +24,10 @@ var drillEvents = []declared{
 		Alert: func(s *State, _ ledger.Entry, b drill.Finished) []Alert {
 			return []Alert{{Event: AlertDrill, Text: s.Drills.Report(b.ID), About: b.ID}}
 		}},
-	Event[drill.Injected]{Type: drill.TypeInjected, Fold: into(drills, (*drill.Book).Inject), Text: drill.Injected.Says,
-		About: func(b drill.Injected) Subject { return Subject{Incidents: b.Incidents} },
+	Event[drill.Injected]{Type: drill.TypeInjected, Fold: into(drills, (*drill.Book).Inject),
+		Mentions: func(b drill.Injected) mention.Refs { return mention.Refs{Cases: []string{b.Case}} },
+		Text:     drill.Injected.Says,
+		About:    func(b drill.Injected) Subject { return Subject{Incidents: b.Incidents} },
 		Alert: func(_ *State, _ ledger.Entry, b drill.Injected) []Alert {
 			return []Alert{{Event: AlertDrill, Text: b.Says(), About: b.ID}}
 		}},

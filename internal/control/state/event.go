@@ -3,7 +3,6 @@ package state
 import (
 	"regexp"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 	"andon/ledger"
@@ -28,11 +28,12 @@ type Event[Body any] struct {
 	Type string
 	Read func(kind string, raw jsontext.Value) (Body, error) // default: api.Read, which refuses unknown fields
 
-	Fold  foldFunc[Body]                                 // default: the entry changes nothing
-	About func(Body) Subject                             // default: nothing that is hidden from some readers
-	Text  func(Body) string                              // description of what happened; default: the type, with the body's id and reason
-	Tell  func(*State, Body) incident.Told               // used instead of Text if the description needs the state or other references
-	Alert func(s *State, e ledger.Entry, b Body) []Alert // default: none. The state may be newer than the entry
+	Fold     foldFunc[Body]                                 // default: the entry changes nothing
+	About    func(Body) Subject                             // default: nothing that is hidden from some readers
+	Mentions func(Body) mention.Refs                        // further records that the entry belongs to; default: none
+	Text     func(Body) string                              // description of what happened; default: the type, with the body's id and reason
+	Tell     func(*State, Body) incident.Told               // used instead of Text if the description needs the state or other references
+	Alert    func(s *State, e ledger.Entry, b Body) []Alert // default: none. The state may be newer than the entry
 }
 
 // foldFunc checks an entry and adds its changes to the order. It returns the function that
@@ -43,17 +44,6 @@ type foldFunc[Body any] func(s *State, e ledger.Entry, b Body, o *order.Order) (
 // the state.
 func into[Part, Body any](part func(*State) *Part, fold func(*Part, ledger.Entry, Body) (func(), error)) foldFunc[Body] {
 	return func(s *State, e ledger.Entry, b Body, _ *order.Order) (func(), error) { return fold(part(s), e, b) }
-}
-
-// Subject is what an entry is about, for timelines and access. The entry is on the timeline
-// of each incident that any of these belongs to. Readers who may not see one of them do not
-// get the entry; corrections are the exception, since all readers may see them.
-type Subject struct {
-	Incidents                                   []string
-	Signal, Case, Run, Decision, Approval, Hold string
-	Corrections                                 []string
-
-	Inside []string // incidents that only the body names: readers who may not see them get the entry without its body
 }
 
 // Alert is what recipients of alerts learn about an entry.
@@ -136,6 +126,9 @@ func (d Event[Body]) fold(s *State, e ledger.Entry, o *order.Order) (apply func(
 	if d.About != nil {
 		about = d.About(b)
 	}
+	if d.Mentions != nil {
+		about.mentions = new(d.Mentions(b))
+	}
 	if d.Fold == nil {
 		return func() {}, about, nil
 	}
@@ -188,15 +181,6 @@ func (d Event[Body]) alert(s *State, e ledger.Entry) []Alert {
 	return d.Alert(s, e, b)
 }
 
-// About returns what an entry is about.
-func About(e ledger.Entry) (Subject, error) {
-	d := events[e.Type]
-	if d == nil {
-		return Subject{}, api.ErrInconsistent
-	}
-	return d.about(e)
-}
-
 // Tell describes an entry in words, with the names of operators. Operators who may read the
 // entry's body may read the description.
 func (s *State) Tell(e ledger.Entry) incident.Told {
@@ -218,23 +202,6 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 		return s.NameOf(id)
 	})
 	return told
-}
-
-// carriedOut returns the approved request that an entry carries out, or nil. The actor of such an entry is the last approver.
-func (s *State) carriedOut(seq uint64) *PendingAct {
-	all := s.Authority.carried
-	if i := sort.Search(len(all), func(i int) bool { return all[i].until >= seq }); i < len(all) && all[i].from <= seq {
-		return all[i].act
-	}
-	return nil
-}
-
-// DoneBy names the operator who gave the command of an entry.
-func (s *State) DoneBy(e ledger.Entry) string {
-	if p := s.carriedOut(e.Seq); p != nil {
-		return s.NameOf(p.By) + " (approved in " + p.ID + ")"
-	}
-	return s.NameOf(e.Actor)
 }
 
 var operatorID = regexp.MustCompile(`\bop-[0-9]+\b( \(op-[0-9]+\))?`) // an old account may have an id as its name

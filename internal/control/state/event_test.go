@@ -11,8 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-
-	"andon/internal/control/state/mention"
 )
 
 // TestEachTypeIsDeclaredOnce looks for constants that name a type of ledger entry, in package entry
@@ -73,7 +71,7 @@ func TestEachTypeIsDeclaredOnce(t *testing.T) {
 const aboutNone = `
 key.created key.revoked key.reinstated app.registered app.removed point.joined point.described point.removed
 operator.created operator.token_replaced operator.removed operator.roles_changed operator.password_set operator.password_removed
-operator.proved operator.enrolled operator.readmitted token.created token.revoked session.opened session.ended
+operator.proved operator.enrolled operator.readmitted
 plan.applied plan.addresses plan.waived plan.waiver_withdrawn
 join_token.created join_token.revoked credential.issued credential.renewed credential.revoked
 ca.announced ca.withdrawn ca.gateway_moved ca.withdrawal_overdue ca.certificate_ending signer.chosen signer.rotated signer.revoked ledger.rekeyed
@@ -87,11 +85,12 @@ drill.started drill.ordered drill.finished drill.scored drill.detour drill.remin
 func TestEachTypeSaysWhatItIsAbout(t *testing.T) {
 	none := strings.Fields(aboutNone)
 	for _, d := range declarations {
-		says := !reflect.ValueOf(d).FieldByName("About").IsNil() || mention.Reads(d.kind())
+		event := reflect.ValueOf(d)
+		says := !event.FieldByName("About").IsNil() || !event.FieldByName("Mentions").IsNil()
 		if listed := slices.Contains(none, d.kind()); says && listed {
 			t.Errorf("%s says what it is about: take it out of aboutNone", d.kind())
 		} else if !says && !listed {
-			t.Errorf("%s does not say what it is about: give it an About, or add it to package mention or to aboutNone", d.kind())
+			t.Errorf("%s does not say what it is about: give it About or Mentions, or add it to aboutNone", d.kind())
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/entry"
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -83,14 +84,18 @@ type ListRecord struct {
 func (l *ListRecord) Names() int64 { return cmp.Or(l.Body.Names, l.Entries) }
 
 var listEvents = []declared{
-	Event[entry.ListBody]{Type: entry.TypeListPut, Fold: foldList, Tell: func(_ *State, b entry.ListBody) incident.Told {
-		did := " " + b.Action
-		if b.Action != "loaded" {
-			did = ", " + words.Plural(b.Changed, "entry") + did
-		}
-		return incident.Told{Text: fmt.Sprintf("list %s%s: now %s of %s", b.List.Name, did, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
-	}},
-	Event[entry.ListRemovedBody]{Type: entry.TypeListRemoved, Fold: foldListRemoved, Text: func(b entry.ListRemovedBody) string { return "list " + b.Name + " removed" + because(b.Reason) }},
+	Event[entry.ListBody]{Type: entry.TypeListPut, Fold: foldList,
+		Mentions: func(b entry.ListBody) mention.Refs { return mention.Refs{Lists: []string{b.List.Name}} },
+		Tell: func(_ *State, b entry.ListBody) incident.Told {
+			did := " " + b.Action
+			if b.Action != "loaded" {
+				did = ", " + words.Plural(b.Changed, "entry") + did
+			}
+			return incident.Told{Text: fmt.Sprintf("list %s%s: now %s of %s", b.List.Name, did, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
+		}},
+	Event[entry.ListRemovedBody]{Type: entry.TypeListRemoved, Fold: foldListRemoved,
+		Mentions: func(b entry.ListRemovedBody) mention.Refs { return mention.Refs{Lists: []string{b.Name}} },
+		Text:     func(b entry.ListRemovedBody) string { return "list " + b.Name + " removed" + because(b.Reason) }},
 }
 
 func foldList(s *State, e ledger.Entry, b entry.ListBody, o *order.Order) (func(), error) {

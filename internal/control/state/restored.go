@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -41,6 +42,13 @@ type restoredState struct {
 // backupEvents are about data that was recovered after a restore from a backup.
 var backupEvents = []declared{
 	Event[entry.RecoveredBody]{Type: entry.TypeRecovered, Fold: foldRecovered,
+		Mentions: func(b entry.RecoveredBody) mention.Refs {
+			ids := append(idsOf(b.Corrections), b.Ended...)
+			for _, r := range b.Replaces {
+				ids = append(ids, r.ID)
+			}
+			return mentionCorrections(ids...)
+		},
 		About: func(b entry.RecoveredBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
 		Text: func(b entry.RecoveredBody) string {
 			return fmt.Sprintf("gateway %s held revision %d, which the ledger had lost: %s, %s, %s and %s recovered", b.Gateway, b.Revision,
@@ -49,7 +57,9 @@ var backupEvents = []declared{
 	Event[entry.ReservedBody]{Type: entry.TypeReserved, Fold: foldReserved, Text: func(b entry.ReservedBody) string {
 		return "ids continue at the next full hundred thousand" + because(b.Reason)
 	}},
-	Event[entry.KeptOnBody]{Type: entry.TypeKeptOn, Fold: foldKeptOn, Text: func(b entry.KeptOnBody) string { return b.ID + ", which was recovered, is adopted" + because(b.Reason) }},
+	Event[entry.KeptOnBody]{Type: entry.TypeKeptOn, Fold: foldKeptOn,
+		Mentions: func(b entry.KeptOnBody) mention.Refs { return mention.Refs{Subjects: []string{b.ID}} },
+		Text:     func(b entry.KeptOnBody) string { return b.ID + ", which was recovered, is adopted" + because(b.Reason) }},
 }
 
 // see remembers entries that erase something.

@@ -118,7 +118,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 	apply()
 	s.Authority.executed(e, o)
 	s.follow(e, about)
-	s.Mentions.See(e, about.Corrections, o, s.Authority.Reviews, s.mentioned)
+	s.Mentions.See(e, about.mentions, about.Corrections, o, s.Authority.Reviews, s.mentioned)
 	s.Restored.see(e)
 	s.remember(e, o)
 	s.Size, s.Last = e.Seq+1, e.At

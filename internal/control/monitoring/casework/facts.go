@@ -5,9 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"andon/api"
 	"andon/correction"
-	"andon/internal/control/entry"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -142,12 +140,7 @@ func IncidentsOf(s *state.State, p *state.PendingAct) []string {
 	if d := s.Decision.All.Get(p.Subject); d != nil {
 		return []string{d.Incident}
 	}
-	if p.Do == "restore" {
-		if b, err := api.Read[entry.RestoredBody](p.What); err == nil {
-			return s.IncidentsWith(b.Corrections()...)
-		}
-	}
-	return s.IncidentsWith(append([]string{p.Subject}, p.Subjects...)...)
+	return s.IncidentsWith(p.SubjectIDs()...)
 }
 
 // since returns when a correction was in force first; zero if it never was.

@@ -33,8 +33,11 @@ var routine = []string{entry.TypeMeasured, entry.TypeJoined, entry.TypeDescribed
 
 // wants reports whether an entry is selected. The caller holds mu.
 func (q *logQuery) wants(s *state.State, e *ledger.Entry) bool {
+	isWanted := func(actor string) bool {
+		return actor == q.actor || strings.EqualFold(state.AccountName(s, actor), q.actor)
+	}
 	switch {
-	case q.actor != "" && e.Actor != q.actor && !strings.EqualFold(state.AccountName(s, e.Actor), q.actor):
+	case q.actor != "" && !isWanted(e.Actor) && !isWanted(s.Requester(*e)):
 		return false
 	case q.kind == "":
 		return !slices.Contains(routine, e.Type)
@@ -117,11 +120,9 @@ func incidentsOf(s *state.State, op *state.Operator, e ledger.Entry) (ids []stri
 	if err != nil {
 		return nil
 	}
-	for _, id := range slices.Concat(s.Timelines(about), about.Inside, s.TimelinesOf(s.Mentions.Of(e.Seq)...)) {
-		if id != "" && !slices.Contains(ids, id) {
-			if _, err := correct.Seen(s, op, id); err == nil {
-				ids = append(ids, id)
-			}
+	for _, id := range s.References(e.Seq, about).Incidents {
+		if _, err := correct.Seen(s, op, id); err == nil {
+			ids = append(ids, id)
 		}
 	}
 	return ids

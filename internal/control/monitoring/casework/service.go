@@ -107,7 +107,7 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/log", "event.read", c.getLog).
 				Doc("getLog", "List who did what, newest first").
 				Query("q", "words that the text, the operator's name or the type contains").
-				Query("actor", "only by this operator, by name or id").Query("type", "only entries of this type, or group of types: correction.lifted, or correction").
+				Query("actor", "only by this operator, by name or id; includes the commands that they asked for and others approved").Query("type", "only entries of this type, or group of types: correction.lifted, or correction").
 				Query("since", "only since this time").Query("after", "the next of the previous page").Number("limit", "page size, default 100", 1, 500).Gives(200, api.Log{}),
 			core.Get("/api/v1/near-misses", "incident.read", c.getNearMisses).
 				Doc("listNearMisses", "List near misses by pattern").Gives(200, api.NearMissList{}),

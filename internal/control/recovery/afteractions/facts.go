@@ -384,7 +384,7 @@ func (g *gatherer) addWaits() {
 	g.Threats = slices.DeleteFunc(g.Threats, func(name string) bool { return name == "" })
 	for _, id := range g.s.Authority.ActList {
 		p := g.s.Authority.Acts[id]
-		if p.At.Before(g.began()) || !slices.ContainsFunc(about, p.Concerns) || !casework.SeesAct(g.s, g.op, p) {
+		if p.At.Before(g.began()) || !slicesx.Overlap(about, g.s.Mentions.Of(p.Entry)) || !casework.SeesAct(g.s, g.op, p) {
 			continue
 		}
 		who := words.Any(authority.SetOf(p.Takes.Approvers...).Names())
@@ -419,12 +419,11 @@ func (g *gatherer) addVerdicts(about []string) {
 	g.verdicts = map[uint64]string{}
 	for _, id := range g.s.Authority.Reviewed {
 		v := g.s.Authority.Reviews[id]
-		// Break-glass for a restoration, or for several corrections, has only one of its ids as the subject.
-		ids := append([]string{v.Subject}, g.s.Mentions.Of(v.Entry)...)
+		ids := g.s.Mentions.OfReview(v)
 		if r := g.s.Corrections[v.Subject]; r != nil {
 			ids = append(ids, r.With)
 		}
-		if id != g.id && !slices.ContainsFunc(ids, func(x string) bool { return slices.Contains(about, x) }) {
+		if id != g.id && !slicesx.Overlap(about, ids) {
 			continue
 		}
 		if v.Of != "pull" && g.incident == nil { // an incident has it on its timeline

@@ -68,6 +68,21 @@ func CaseOf(e Event) string {
 	return ""
 }
 
+// MentionedCases returns the cases to whose record an event belongs, although it is not about them.
+func MentionedCases(e Event) []string {
+	switch e := e.(type) {
+	case *Morning:
+		return e.Cases
+	case *MuteEnded:
+		return append([]string{e.Case}, e.Cases...)
+	case *Flagged:
+		return []string{e.Case}
+	case *Reviewed:
+		return []string{e.Case}
+	}
+	return nil
+}
+
 // Fold checks an event, and returns apply, which changes the state and cannot fail. The error is an
 // *incident.Error.
 func (s *State) Fold(b *incident.Book, m incident.Meta, e Event) (apply func(), err error) {
