@@ -134,6 +134,9 @@ type Ratification struct {
 	Share     *float64         `json:"share,omitempty"`        // share of traffic that it reaches, as measured
 	Notes     []string         `json:"notes,omitempty"`        // operators in by whose account or role was given by the correction's author less than a week before
 
+	CanAnswer []string `json:"can_answer,omitempty"` // names of operators whose ratification would count; at most 20. Not in the corrections of a run
+	YourWord  string   `json:"your_word,omitempty"`  // why your ratification would not count. Not in the corrections of a run
+
 	Provisional bool `json:"provisional,omitzero"` // its share of traffic is being measured, and fewer approvals may then be needed
 }
 
@@ -161,7 +164,8 @@ type Review struct {
 	Entry   uint64    `json:"entry"` // number of the ledger entry
 	Overdue bool      `json:"overdue,omitempty"`
 
-	NoReviewer bool `json:"no_reviewer,omitempty"` // it stays open: no other operator of that time has an account
+	NoReviewer bool   `json:"no_reviewer,omitempty"` // it stays open: no other operator of that time has an account
+	YourWord   string `json:"your_word,omitempty"`   // why you cannot conclude it
 
 	Finding    string    `json:"finding,omitempty" enum:"justified,not_justified"` // missing: not reviewed yet
 	Statement  string    `json:"statement,omitempty"`

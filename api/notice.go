@@ -67,6 +67,7 @@ type Notice struct {
 	ReleasedAt time.Time `json:"released_at,omitzero"`
 	ReleasedBy []string  `json:"released_by,omitempty"`
 	Needs      int       `json:"needs,omitzero"`      // further operators who have to release it
+	YourWord   string    `json:"your_word,omitempty"` // why you cannot release it, while it is held
 	ReleaseAt  time.Time `json:"release_at,omitzero"` // when it is released without them
 	Questions  []string  `json:"questions,omitempty"` // to answer before you release it
 	Withdrawn  string    `json:"withdrawn,omitempty"` // the reason

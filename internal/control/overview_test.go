@@ -266,9 +266,9 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 		"/cases":       `{"cases":[{"id":"t-1","title":"t"}]}`,
 		"/tasks":       `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"owner":"op-2"}]}`,
 		"/alerts":      `{"alerts":[{"name":"pager","state":"failing"}]}`,
-		"/reviews":     `{"reviews":[{"id":"v-1","says":"x","by":"op-1"}]}`,
+		"/reviews":     `{"reviews":[{"id":"v-1","says":"x","by":"op-1","your_word":"no"}]}`,
 		"/points":      `{}`,
-		"/corrections": `{"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-1","ratification":{"state":"pending","approvals":1,"approvers":["approver"]}}]}`,
+		"/corrections": `{"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-1","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"can_answer":["cem"],"your_word":"no"}}]}`,
 	}
 	o, err := overview.Make(func(address string, into any) error {
 		path, _, _ := strings.Cut(address, "?")

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -67,6 +68,33 @@ func AskMore(s *state.State, earlier authority.Answer, qs ...authority.Question)
 		return authority.AskMore(earlier, nil, false, qs...)
 	}
 	return authority.AskMore(earlier, p.Authority, true, qs...)
+}
+
+// TakesNow returns the approvals that a request needs now: those at the time of the
+// request, and those by the current rules. A later plan can add requirements but not remove
+// any.
+func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
+	if p.State != state.ActOpen || len(p.Questions) == 0 {
+		return p.Takes
+	}
+	qs := slices.Clone(p.Questions)
+	for _, id := range append([]string{p.Subject}, p.Subjects...) { // their incidents may have become more severe
+		r := s.Corrections[id]
+		switch {
+		case r == nil:
+		case p.Do == "lift", p.Do == DoesRestoration:
+			qs = append(qs, Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
+		case p.Do == "except":
+			qs = append(qs, Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))
+		}
+	}
+	if p.Do == evaluation.Act {
+		asked, _ := api.Read[evaluation.Asked](p.What) // it was checked when it was asked for
+		for _, id := range asked.Except {
+			qs = append(qs, Question(s, authority.Loosen, &s.Corrections[id].Correction, p.Questions[0].Share))
+		}
+	}
+	return AskMore(s, p.Takes, qs...)
 }
 
 const orBreakGlass = "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
@@ -169,8 +197,8 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 // Planned is the plan in force; nil if there is none.
 func Planned(s *state.State) *plan.Plan { return s.Plan.Current }
 
-// MaxCanAnswer is the largest number of people listed as able to approve a request.
-const MaxCanAnswer = 20
+// DoesRestoration is the name of the action that starts, resumes or advances a restoration once it is approved.
+const DoesRestoration = "restoration"
 
 // AllowOnly is the access mode that restricts everything except what the scope names.
 const AllowOnly = "allow_only"

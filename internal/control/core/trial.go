@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -49,56 +50,40 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 	if err == nil && len(t.Drafts) == 0 {
 		v.Outcome = WouldNothing
 	}
+	var signoff state.Signoff
+	asks := func(b *entry.AskedBody, takes authority.Answer) {
+		v.Approvals, v.Approvers, v.Until, v.Then, v.Rules = takes.Approvals, takes.Approvers, b.Until, takes.Then, takes.Rules
+	}
+	ruled := func(r *entry.Ratification, requesters ...string) {
+		if r != nil {
+			v.Approvals, v.Approvers, v.Until, v.Then, v.Rules = r.Approvals, r.Approvers, r.Until, r.Then, r.Rules
+			signoff = state.FutureSignoff(authority.Tighten, r.Approvers, requesters...)
+		}
+	}
 	if w != nil {
 		v.Outcome = WouldWait
 		if p := c.State.Authority.Acts[w.ID]; p != nil && len(t.Drafts) == 0 {
-			trialAsks(v, &c.State.Authority.Acts[w.ID].AskedBody)
-			v.Waiting = w.ID
+			takes := TakesNow(c.State, p)
+			asks(&p.AskedBody, takes)
+			v.Waiting, signoff = w.ID, p.Signoff(takes)
 		}
 	}
 	for _, d := range t.Drafts {
 		switch b := d.Body.(type) {
 		case entry.AskedBody:
-			trialAsks(v, &b)
+			asks(&b, b.Takes)
+			signoff = (&state.PendingAct{By: op.ID}).Signoff(b.Takes)
 		case entry.CreatedBody:
-			trialRuled(v, b.Ratification)
+			ruled(b.Ratification, op.ID)
 		case entry.ChangedBody:
-			trialRuled(v, b.Ratification)
+			ruled(b.Ratification, op.ID, cmp.Or(c.State.Corrections[b.ID], &state.Record{}).CreatedBy)
 		}
 	}
 	if v.Approvals > 0 {
-		v.CanAnswer, v.ToEnrol = others(c.State, op, authority.SetOf(v.Approvers...))
+		operators, _ := c.State.Eligible(signoff)
+		v.CanAnswer, v.ToEnrol = operators.Names()
 	}
 	return v
-}
-
-func trialAsks(v *api.Trial, b *entry.AskedBody) {
-	v.Approvals, v.Approvers, v.Until, v.Then, v.Rules = b.Takes.Approvals, b.Takes.Approvers, b.Until, b.Takes.Then, b.Takes.Rules
-}
-
-func trialRuled(v *api.Trial, r *entry.Ratification) {
-	if r != nil {
-		v.Approvals, v.Approvers, v.Until, v.Then, v.Rules = r.Approvals, r.Approvers, r.Until, r.Then, r.Rules
-	}
-}
-
-// others lists the operators other than op who can approve with one of the roles, and those
-// who could once they have enrolled.
-func others(s *state.State, op *state.Operator, approvers authority.Set) (can, toEnrol []string) {
-	for _, id := range s.OperatorList {
-		o := s.Operators[id]
-		if !o.Active() || o.ID == op.ID || !o.Roles.Meets(approvers) {
-			continue
-		}
-		names := &can
-		if o.First {
-			names = &toEnrol
-		}
-		if len(*names) < MaxCanAnswer {
-			*names = append(*names, o.Name)
-		}
-	}
-	return can, toEnrol
 }
 
 // BreakGlassFor reads ?break_glass=true of a preview. refused is the error that the command

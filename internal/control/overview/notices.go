@@ -23,7 +23,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 		if n.Public && n.Recipients == 0 {
 			whom = "the status page"
 		}
-		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.ReleaseAt, Yours: m.acts() && (len(n.ReleasedBy) == 0 || n.ReleasedBy[0] != m.me.Name),
+		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.ReleaseAt, Yours: m.me.ID != "" && n.YourWord == "",
 			Says: n.ID + " to " + whom + " waits for its release: " + n.Subject, Action: words.ApproveNotice.On(n.ID), Route: "POST /api/v1/notices/" + n.ID + "/release"})
 	}
 	const apart = 5

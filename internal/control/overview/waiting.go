@@ -48,8 +48,7 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 	var got api.ApprovalList
 	err = m.read("/approvals?state=open", &got)
 	for _, a := range got.Approvals {
-		answered := slices.ContainsFunc(a.Answers, func(x api.Answer) bool { return x.By == m.me.ID })
-		t := api.WaitingItem{Kind: "approval", ID: a.ID, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && !answered && m.me.ID != ""}
+		t := api.WaitingItem{Kind: "approval", ID: a.ID, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && m.me.ID != ""}
 		m.describe(&t, a.Says, a.Subject)
 		t.Says, t.Action, t.Route = fmt.Sprintf("%s needs other approvals (%d of %d): %s", a.ID, a.Counted, a.Takes.Approvals, a.Says), words.ShowApproval.On(a.ID), "GET /api/v1/approvals/"+a.ID
 		if t.Yours {
@@ -94,8 +93,12 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 		case r != nil && r.State != "ratified":
 			t.Due, t.Late = r.Until, r.State == "overdue" || m.now.After(r.Until)
 			t.Says = fmt.Sprintf("%s is to be ratified by %d more (%s)", v.ID, r.Approvals-len(r.By), words.Either(authority.SetOf(r.Approvers...).Names()))
-			t.Yours = v.CreatedBy != m.me.ID && !slices.Contains(r.By, m.me.ID) && m.has(authority.SetOf(r.Approvers...))
-			m.waitsForOthers(&t, authority.SetOf(r.Approvers...), v.AppliedAt, append([]string{v.CreatedBy}, r.By...))
+			t.Yours = m.me.ID != "" && r.YourWord == ""
+			if len(r.CanAnswer) > 0 {
+				m.waitsFor(&t, r.CanAnswer, 0)
+			} else if !t.Yours {
+				t.For = words.Any(authority.SetOf(r.Approvers...).Names())
+			}
 			t.SaysWho = t.For == words.Any(authority.SetOf(r.Approvers...).Names())
 			if r.Then == authority.Lapse {
 				stays = "ends unless it is ratified"
@@ -130,7 +133,7 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 		if v.Finding != "" || v.NoReviewer { // what nobody can do does not wait
 			continue
 		}
-		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.By != m.me.ID && m.may("review.conclude"),
+		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.YourWord == "",
 			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Action: words.ListReviews.With(), Route: "GET /api/v1/reviews"}
 		m.describe(&t, v.Says, v.Subject)
 		if !t.Yours {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"andon/api"
 	"andon/authority"
@@ -89,22 +88,6 @@ func (m *maker) waitsFor(t *api.WaitingItem, people []string, roles authority.Se
 		if ch := m.reach(name); ch != nil && !slices.Contains(t.Call, *ch) {
 			t.Call = append(t.Call, *ch)
 		}
-	}
-}
-
-// waitsForOthers is waitsFor for the operators with one of the roles who were there at a time, without those with some ids.
-func (m *maker) waitsForOthers(t *api.WaitingItem, roles authority.Set, at time.Time, without []string) {
-	var people []string
-	for _, op := range m.operators() {
-		has, _ := authority.ParseRoles(op.Roles...) // none, if it fails
-		if has.Meets(roles) && op.Name != "" && op.RemovedAt.IsZero() && !op.CreatedAt.After(at) && !slices.Contains(without, op.ID) {
-			people = append(people, op.Name)
-		}
-	}
-	if len(people) > 0 {
-		m.waitsFor(t, people, roles)
-	} else if !t.Yours {
-		t.For = words.Any(roles.Names())
 	}
 }
 

@@ -120,7 +120,7 @@ func (op *Operator) OwnHand() error {
 	if err := op.Enrolled(); err != nil {
 		return err
 	}
-	if op.Via == nil || op.Via.Cred.Kind != entry.KindAPI || op.Via.Cred.By == op.ID {
+	if !op.usesForeignToken() {
 		return nil
 	}
 	p := api.NewProblem("not_independent", "the token "+op.Via.Cred.ID+" was made by "+op.Via.Cred.By+", so an approval with it does not count as "+op.Name+"'s")

@@ -10,7 +10,6 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/entry"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
@@ -28,15 +27,13 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 			v.Incidents = append(v.Incidents, id)
 		}
 	}
-	v.Exercise = v.Exercise && !slices.ContainsFunc(subjectsOf(p), func(id string) bool { // one real correction makes it real
+	v.Exercise = v.Exercise && !slices.ContainsFunc(p.SubjectIDs(), func(id string) bool { // one real correction makes it real
 		return s.Corrections[id] != nil && !s.InExercise(s.Book().IncidentOf(id))
 	})
-	answered, takes := map[string]bool{}, takesNow(s, p)
-	v.Takes = takes
-	asks, kin := p.Consent(takes), s.RelationshipsInAct(p)
+	v.Takes = core.TakesNow(s, p)
+	asks, kin := p.Consent(v.Takes), s.RelationshipsInAct(p)
 	for _, a := range p.Answers {
 		a.Counts, a.Note = asks.WhyNot(s.Operators[a.By].Person()) == "", kin[a.By]
-		answered[a.By] = true
 		v.Answers = append(v.Answers, a)
 		if a.Counts && a.Yes {
 			v.Counted++
@@ -45,22 +42,12 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 	if p.State != state.ActOpen {
 		return v
 	}
-	for _, id := range s.OperatorList {
-		op := s.Operators[id]
-		if answered[id] || asks.WhyNot(op.Person()) != "" {
-			continue
-		}
-		names := &v.CanAnswer
-		if op.First {
-			names = &v.ToEnrol
-		}
-		if len(*names) < core.MaxCanAnswer {
-			*names = append(*names, op.Name)
-		}
-	}
+	act := casework.ApprovalOf(s, p)
+	operators, whyNot := s.Eligible(act)
+	v.CanAnswer, v.ToEnrol = operators.Names()
 	if to != nil {
-		if why := asks.WhyNot(s.Operators[to.ID].Person()); why != "" {
-			v.YourWord = "you cannot answer: " + whyNotYou(asks, why)
+		if why := whyNot(to); why != "" {
+			v.YourWord = "you cannot answer: " + whyNotYou(act, why)
 		}
 	}
 	return v
@@ -160,19 +147,7 @@ func loosens(p *state.PendingAct) []string {
 	if p == nil || p.State != state.ActOpen || p.Act != authority.Loosen {
 		return nil
 	}
-	return subjectsOf(p)
-}
-
-// subjectsOf returns the ids of what a request for approval is about.
-func subjectsOf(p *state.PendingAct) []string {
-	switch {
-	case p.Do == "restore":
-		b, _ := api.Read[entry.RestoredBody](p.What) // it was checked when it was asked for
-		return b.Corrections()
-	case len(p.Subjects) > 0:
-		return p.Subjects
-	}
-	return []string{p.Subject}
+	return p.SubjectIDs()
 }
 
 func (c *Service) postDecline(cl *core.Call) error {
@@ -233,7 +208,7 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	if b.Severity < 0 || b.Severity > 4 {
 		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a severity", "1", "2", "3", "4")
 	}
-	out := api.AuthorityAnswer{People: []string{}, Others: []string{}}
+	out := api.AuthorityAnswer{People: []string{}}
 	c.RLock()
 	out.Takes = core.Ask(c.State, authority.Question{Act: b.Act, Kind: b.Kind, Level: b.Level, Share: b.Share, Severity: b.Severity, TermsForbid: b.TermsForbid})
 	if p := core.Planned(c.State); p != nil && b.Act == authority.Loosen {
@@ -241,13 +216,12 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	}
 	for _, id := range c.State.OperatorList {
 		op := c.State.Operators[id]
-		if op.Active() && out.Takes.May(op.Roles) && len(out.People) < core.MaxCanAnswer {
+		if op.Active() && out.Takes.May(op.Roles) && len(out.People) < state.MaxNamed {
 			out.People = append(out.People, op.Name)
 		}
-		if op.Active() && op.ID != cl.Op.ID && op.Roles.Meets(authority.SetOf(out.Takes.Approvers...)) && len(out.Others) < core.MaxCanAnswer {
-			out.Others = append(out.Others, op.Name)
-		}
 	}
+	others, _ := c.State.Eligible(state.FutureSignoff(b.Act, out.Takes.Approvers, cl.Op.ID))
+	out.Others, _ = others.Names()
 	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && b.Act == authority.Tighten {
 		if err := core.WithinLimits(c.State, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
 			p := api.AsProblem(err)

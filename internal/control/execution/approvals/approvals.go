@@ -11,12 +11,9 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/recovery/evaluation"
-	"andon/internal/lib/words"
 )
 
 // outcome adds the effect of an approved command that made an order. The caller holds mu
@@ -42,33 +39,6 @@ const (
 	ActLapsed = "lapsed"
 	actFailed = "failed"
 )
-
-// takesNow returns the approvals that a request needs now: those at the time of the
-// request, and those by the current rules. A later plan can add requirements but not remove
-// any.
-func takesNow(s *state.State, p *state.PendingAct) authority.Answer {
-	if p.State != state.ActOpen || len(p.Questions) == 0 {
-		return p.Takes
-	}
-	qs := slices.Clone(p.Questions)
-	for _, id := range append([]string{p.Subject}, p.Subjects...) { // their incidents may have become more severe
-		r := s.Corrections[id]
-		switch {
-		case r == nil:
-		case p.Do == "lift", p.Do == correct.DoesRestoration:
-			qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
-		case p.Do == "except":
-			qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))
-		}
-	}
-	if p.Do == evaluation.Act {
-		asked, _ := api.Read[evaluation.Asked](p.What) // it was checked when it was asked for
-		for _, id := range asked.Except {
-			qs = append(qs, core.Question(s, authority.Loosen, &s.Corrections[id].Correction, p.Questions[0].Share))
-		}
-	}
-	return core.AskMore(s, p.Takes, qs...)
-}
 
 // agreed returns the required approvals of a request with those given that count now, from
 // operators who still have the role.
@@ -103,9 +73,9 @@ func openAct(s *state.State, id string, early time.Time) (*state.PendingAct, err
 	return p, nil
 }
 
-// answerable is openAct for an operator who wants to answer. It returns an error if the
-// answer would not count.
-func answerable(s *state.State, op *state.Operator, id string, early time.Time) (*state.PendingAct, error) {
+// answerable is openAct for an operator who wants to answer with an action, approval.give or
+// approval.decline. It returns an error if the answer would not count.
+func answerable(s *state.State, op *state.Operator, action, id string, early time.Time) (*state.PendingAct, error) {
 	if !casework.SeesAct(s, op, s.Authority.Acts[id]) {
 		return nil, noAct(id)
 	}
@@ -113,19 +83,20 @@ func answerable(s *state.State, op *state.Operator, id string, early time.Time) 
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range p.Answers {
-		if a.By == op.ID {
-			return nil, api.NewProblem("approval_twice", fmt.Sprintf("you answered %s at %s; each operator counts once", p.ID, a.At.Format(time.RFC3339)))
-		}
+	act := casework.ApprovalOf(s, p)
+	act.Action = action
+	_, whyNot := s.Eligible(act)
+	why := whyNot(op)
+	if why == "" {
+		return p, nil
+	}
+	if i := slices.IndexFunc(p.Answers, func(a api.Answer) bool { return a.By == op.ID }); i >= 0 {
+		return nil, api.NewProblem("approval_twice", fmt.Sprintf("you answered %s at %s; each operator counts once", p.ID, p.Answers[i].At.Format(time.RFC3339)))
 	}
 	if err := op.OwnHand(); err != nil {
 		return nil, err
 	}
-	c := p.Consent(takesNow(s, p))
-	if why := s.WhyNot(op, c); why != "" {
-		return nil, api.NewProblem("not_independent", "you cannot answer "+p.ID+": "+whyNotYou(c, why))
-	}
-	return p, nil
+	return nil, api.NewProblem("not_independent", "you cannot answer "+p.ID+": "+whyNotYou(act, why))
 }
 
 // approve adds an approval. If it is the last one needed, the command is carried out in the
@@ -135,12 +106,12 @@ func (c *Service) approve(ctx context.Context, op *state.Operator, id, reason st
 		return err
 	}
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		p, err := answerable(s, op, id, now)
+		p, err := answerable(s, op, "approval.give", id, now)
 		if err != nil {
 			return nil, err
 		}
 		drafts := []core.Draft{{Kind: entry.TypeGiven, Body: entry.AnsweredBody{ID: p.ID, Reason: reason}}}
-		takes := takesNow(s, p)
+		takes := core.TakesNow(s, p)
 		given := agreed(s, p, takes)
 		if given.Give(s.Operators[op.ID].Person()); !given.Met() {
 			return drafts, nil
@@ -172,7 +143,7 @@ func (c *Service) approve(ctx context.Context, op *state.Operator, id, reason st
 
 func (c *Service) decline(ctx context.Context, op *state.Operator, id, reason string) error {
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		p, err := answerable(s, op, id, now)
+		p, err := answerable(s, op, "approval.decline", id, now)
 		if err != nil {
 			return nil, err
 		}
@@ -182,21 +153,11 @@ func (c *Service) decline(ctx context.Context, op *state.Operator, id, reason st
 }
 
 // whyNotYou tells an operator why their answer to a request would not count.
-func whyNotYou(c *authority.Consent, why authority.Refusal) string {
-	const again = "; you could answer a new request"
-	switch why {
-	case authority.NoRole:
-		return "that needs the role " + words.Either(c.Roles.Names()) + ", and you are logged in without it"
-	case authority.Asked:
-		return "you asked for it, so another operator has to"
-	case authority.Twice:
-		return "you have already approved it"
-	case authority.CameLater:
-		return "you became an operator after it was asked for" + again
-	case authority.RoleIsLate:
-		return "you were given the role after it was asked for" + again
+func whyNotYou(act state.Signoff, why authority.Refusal) string {
+	if why == authority.CameLater || why == authority.RoleIsLate {
+		return act.Explain(why) + "; you could answer a new request"
 	}
-	return "you are no longer an operator"
+	return act.Explain(why)
 }
 
 func (c *Service) withdrawAct(ctx context.Context, op *state.Operator, id, reason string) error {

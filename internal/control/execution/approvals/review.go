@@ -42,7 +42,11 @@ func (c *Service) getReviews(cl *core.Call) error {
 		v := c.State.Authority.Reviews[id]
 		if want == "" || (want == "open") == (v.Finding == "") {
 			shown := *v
-			shown.NoReviewer = v.Finding == "" && !state.HasReviewer(c.State, v)
+			if v.Finding == "" {
+				act := c.State.ReviewOf(v)
+				_, whyNot := c.State.Eligible(act)
+				shown.NoReviewer, shown.YourWord = !state.HasReviewer(c.State, v), act.Explain(whyNot(cl.Op))
+			}
 			shown.Says += narrowed(c.State, v, c.EarliestNow())
 			out.Reviews = append(out.Reviews, shown)
 		}
@@ -105,19 +109,19 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 		case v.Finding != "":
 			return nil, api.NewProblem("approval_closed", fmt.Sprintf("%s was concluded by %s: %s", v.ID, v.ReviewedBy, v.Finding))
 		}
-		others := state.ReviewBy(s, v)
-		switch why := s.WhyNot(cl.Op, others); why {
+		act := s.ReviewOf(v)
+		_, whyNot := s.Eligible(act)
+		switch why := whyNot(cl.Op); why {
 		case "":
+		case state.NotEnrolled, state.ForeignToken:
+			return nil, cl.Op.OwnHand()
 		case authority.Asked:
 			if !state.HasReviewer(s, v) {
 				return nil, api.NewProblem("not_independent", "you cannot review your own action, and no other operator can; "+v.ID+" stays without a review")
 			}
 			return nil, api.NewProblem("not_independent", "you cannot review your own action; another operator has to")
 		default:
-			return nil, api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot review it; an operator who already had an account then has to", others.Words(why)))
-		}
-		if err := cl.Op.OwnHand(); err != nil {
-			return nil, err
+			return nil, api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot review it; an operator who already had an account then has to", act.Words(why)))
 		}
 		return []core.Draft{{Kind: entry.TypeReviewed, Body: entry.ReviewedBody{ID: id, Finding: b.Finding, Statement: b.Statement}}}, nil
 	})

@@ -27,8 +27,9 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 	if !r.Ratification.Pending() {
 		return nil
 	}
-	c := r.Consent()
-	switch why := s.WhyNot(op, c); why {
+	c := r.Signoff()
+	_, whyNot := s.Eligible(c)
+	switch why := whyNot(op); why {
 	case "":
 		return nil
 	case authority.Twice:

@@ -17,9 +17,6 @@ import (
 	"andon/recovery/stage"
 )
 
-// DoesRestoration is the name of the action that starts, resumes or advances a restoration once it is approved.
-const DoesRestoration = "restoration"
-
 // mayLiftAtOnce returns an error if the plan wants one of these corrections to end in stages. The caller must not
 // hold mu.
 func (c *Service) mayLiftAtOnce(ids []string) error {

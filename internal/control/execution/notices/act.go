@@ -9,7 +9,9 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/authority"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
@@ -47,8 +49,16 @@ func (c *Service) decide(cl *core.Call, event func(*notice.Notice) (notice.Event
 
 func (c *Service) postRelease(cl *core.Call) error {
 	return c.decide(cl, func(n *notice.Notice) (notice.Event, error) {
-		if n.Needs > 1 { // the operator who created an account could agree in its name
-			return &notice.Release{Ref: n.Ref}, cl.Op.Enrolled()
+		c.RLock()
+		defer c.RUnlock()
+		act := state.ReleaseOf(n)
+		_, whyNot := c.State.Eligible(act)
+		switch why := whyNot(cl.Op); why {
+		case "", authority.Twice: // the fold refuses a second release, also if two requests race
+		case state.NotEnrolled, state.ForeignToken:
+			return nil, cl.Op.OwnHand()
+		default:
+			return nil, api.NewProblem("forbidden", "you cannot release "+n.ID+": "+act.Explain(why))
 		}
 		return &notice.Release{Ref: n.Ref}, nil
 	})

@@ -116,7 +116,7 @@ func viewDelivery(s *delivery.Status, r delivery.Result, dir *directory) api.Not
 }
 
 // view returns a notice with its deliveries, or with the first most of them if most is above 0.
-func (c *Service) view(n *notice.Notice, most int) (v api.Notice, err error) {
+func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.Notice, err error) {
 	dir, err := c.directory()
 	if err != nil {
 		return v, err
@@ -137,6 +137,11 @@ func (c *Service) view(n *notice.Notice, most int) (v api.Notice, err error) {
 	}
 	for v.WrittenBy = c.State.NameOf(n.WrittenBy); len(v.ReleasedBy) < len(n.ReleasedBy); {
 		v.ReleasedBy = append(v.ReleasedBy, c.State.NameOf(n.ReleasedBy[len(v.ReleasedBy)]))
+	}
+	if n.Waits() {
+		act := state.ReleaseOf(n)
+		_, whyNot := c.State.Eligible(act)
+		v.YourWord = act.Explain(whyNot(op))
 	}
 	c.RUnlock()
 	var first []thread.Recipient
@@ -182,7 +187,7 @@ func (c *Service) reply(cl *core.Call, status int, id string) error {
 	if err != nil {
 		return err
 	}
-	v, err := c.view(n, 0)
+	v, err := c.view(cl.Op, n, 0)
 	if err != nil {
 		return err
 	}
@@ -237,7 +242,7 @@ func (c *Service) getNotices(cl *core.Call) error {
 		all, v.Next = all[:limit], all[limit-1].ID
 	}
 	for _, n := range all {
-		one, err := c.view(n, maxInList)
+		one, err := c.view(cl.Op, n, maxInList)
 		if err != nil {
 			return err
 		}
@@ -262,7 +267,7 @@ func (c *Service) getUnanswered(cl *core.Call) error {
 	}
 	v := api.UnansweredList{Paused: paused}
 	for _, n := range late[:min(len(late), maxLookedAt)] {
-		one, err := c.view(n, maxInList)
+		one, err := c.view(cl.Op, n, maxInList)
 		if err != nil {
 			return err
 		}

@@ -289,7 +289,8 @@ func CustodyAuthority(s *state.State, op *state.Operator, k *custody.Case, kind 
 		if k.Motion != nil {
 			others.AskedAt = k.Motion.At
 		}
-		switch why := s.WhyNot(op, others); why {
+		_, whyNot := s.Eligible(state.Signoff{Consent: others, Action: kind})
+		switch why := whyNot(op); why {
 		case "":
 		case authority.NoRole:
 			p := api.NewProblem("not_authorised", fmt.Sprintf("to approve it needs the role %s (rule %s); you have %s", words.Either(others.Roles.Names()), strings.Join(a.Rules, ", "), op.Roles))

@@ -30,6 +30,13 @@ func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 	return true
 }
 
+// ApprovalOf returns the sign-off that a request for approval needs by the rules in force.
+func ApprovalOf(s *state.State, p *state.PendingAct) state.Signoff {
+	act := p.Signoff(core.TakesNow(s, p))
+	act.Visible = func(op *state.Operator) bool { return SeesAct(s, op, p) }
+	return act
+}
+
 // DoesDecide is the name of the action that carries out a decision's option once it is
 // approved.
 const DoesDecide = "decide"

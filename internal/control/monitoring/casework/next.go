@@ -1,7 +1,6 @@
 package casework
 
 import (
-	"slices"
 	"time"
 
 	"andon/api"
@@ -55,21 +54,16 @@ func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles a
 
 // whoAnswers says whose answer a request for approval waits for; "" if the operator's counts.
 func whoAnswers(s *state.State, op *state.Operator, p *state.PendingAct) string {
-	asks := p.Consent(p.Takes)
-	counts := func(id string) bool {
-		return !slices.ContainsFunc(p.Answers, func(a api.Answer) bool { return a.By == id }) && asks.WhyNot(s.Operators[id].Person()) == ""
-	}
-	if s.Operators[op.ID] != nil && counts(op.ID) {
+	operators, whyNot := s.Eligible(ApprovalOf(s, p))
+	if whyNot(op) == "" {
 		return ""
 	}
-	var names []string
-	for _, id := range s.OperatorList {
-		if counts(id) && len(names) < 3 {
-			names = append(names, s.Operators[id].Name)
-		}
+	names, unenrolled := operators.Names()
+	if len(names) == 0 {
+		names = unenrolled
 	}
 	if len(names) == 0 {
 		return words.NoApprover
 	}
-	return words.Either(names)
+	return words.Either(names[:min(len(names), 3)])
 }

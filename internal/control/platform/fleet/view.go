@@ -270,6 +270,12 @@ func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*sta
 	if !Knows(c.State, op, v.Incident) {
 		v.Incident = ""
 	}
+	if lead := Leads(c.State, r); v.Ratification != nil && lead.Ratification.Pending() && !v.Status.Ended() {
+		act := lead.Signoff()
+		operators, whyNot := c.State.Eligible(act)
+		v.Ratification.CanAnswer, _ = operators.Names()
+		v.Ratification.YourWord = act.Explain(whyNot(op))
+	}
 	v.Verified = c.Probes.Verified(r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
 	return v
 }

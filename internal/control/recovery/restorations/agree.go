@@ -33,7 +33,7 @@ type agreement struct {
 // wanted returns the command that needs an agreement. verb says what it does, unless it is an advance.
 func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb string, glass bool) core.Wanted {
 	a.ID, a.Version = r.ID, r.Version
-	w := core.Wanted{Do: correct.DoesRestoration, Subject: r.ID, Subjects: append([]string{r.ID}, r.Corrections...), What: a, Reason: a.Reason, Glass: glass, Questions: loosening(s, r)}
+	w := core.Wanted{Do: core.DoesRestoration, Subject: r.ID, Subjects: append([]string{r.ID}, r.Corrections...), What: a, Reason: a.Reason, Glass: glass, Questions: loosening(s, r)}
 	var says []string
 	for _, k := range inForce(s, r, c.EarliestNow()) {
 		says = append(says, k.ID+" ("+state.CorrectionFully(&k.Correction)+")"+correct.UnmetWords(s, k.ID))
