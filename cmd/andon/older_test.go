@@ -12,28 +12,33 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// released is the commit of the first release. Later releases must work with the data that it
-// stored and the messages that it sends on the bus.
-const released = "4d5ee7b"
-
-// TestOlderRelease runs the first release together with today's program. An old gateway must
-// enforce every correction of a newer control plane at least as strictly, and a new gateway
-// must enforce those of an old control plane. Scripts find the released program in OLDER.
+// TestOlderRelease runs each earlier release together with today's program. An old gateway must enforce every
+// correction of a newer control plane at least as strictly, a new gateway must enforce those of an old control
+// plane, and today's program must open the data of an old one. Scripts find the released program in OLDER.
 func TestOlderRelease(t *testing.T) {
-	older := buildReleased(t)
-	p := scripts(filepath.Join("testdata", "older"))
-	setup := p.Setup
-	p.Setup = func(e *testscript.Env) error {
-		e.Setenv("OLDER", older)
-		return setup(e)
+	for _, release := range []struct{ commit, scripts string }{
+		{"4d5ee7b", "testdata/older"},
+		{"f3384aa4", "testdata/older/f3384aa4"},
+	} {
+		t.Run(release.commit, func(t *testing.T) {
+			older := buildReleased(t, release.commit)
+			p := scripts(release.scripts)
+			setup := p.Setup
+			p.Setup = func(e *testscript.Env) error {
+				e.Setenv("OLDER", older)
+				return setup(e)
+			}
+			p.Cmds["save-responses"] = cmdSaveResponses
+			p.Cmds["same-responses"] = cmdSameResponses
+			testscript.Run(t, p)
+		})
 	}
-	testscript.Run(t, p)
 }
 
-// buildReleased builds the released program from this repository's history, which takes half a
-// minute. If ANDON_RELEASED names a built one, it uses that.
-func buildReleased(t *testing.T) string {
-	if program := os.Getenv("ANDON_RELEASED"); program != "" {
+// buildReleased builds the program of a commit from this repository's history, which takes up to a minute.
+// If a variable such as ANDON_RELEASED_4d5ee7b names a built program, it uses that.
+func buildReleased(t *testing.T, released string) string {
+	if program := os.Getenv("ANDON_RELEASED_" + released); program != "" {
 		return program
 	}
 	if exec.Command("git", "cat-file", "-e", released+"^{commit}").Run() != nil {

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	_ "embed"
+	"embed"
 	"slices"
 	"strings"
 	"testing"
@@ -9,16 +9,28 @@ import (
 	"andon/internal/cli/term"
 )
 
-//go:embed testdata/released-commands.txt
-var releasedCommands string
-
-// TestTheReleasedCommandsStand checks that every command, alias and flag of the first release still
+// TestTheReleasedCommandsStand checks that every command, alias and flag of each earlier release still
 // exists and takes the same kind of value.
 func TestTheReleasedCommandsStand(t *testing.T) {
 	t.Parallel()
+	for _, release := range []string{"4d5ee7b", "f3384aa4"} {
+		t.Run(release, func(t *testing.T) {
+			list, err := releasedCommands.ReadFile("testdata/commands-" + release + ".txt")
+			if err != nil {
+				t.Fatal(err)
+			}
+			checkCommands(t, string(list))
+		})
+	}
+}
+
+//go:embed testdata/commands-*.txt
+var releasedCommands embed.FS
+
+func checkCommands(t *testing.T, list string) {
 	andon := root(&term.Command{})
 	n := 0
-	for line := range strings.Lines(releasedCommands) {
+	for line := range strings.Lines(list) {
 		if line[0] == '#' {
 			continue
 		}

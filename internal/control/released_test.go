@@ -1,17 +1,14 @@
 package control
 
 import (
-	_ "embed"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 )
 
-//go:embed testdata/released-api.txt
-var releasedAPI string
-
-// released compares the API of the first release with today's.
+// released compares the API of an earlier release with today's.
 type released struct {
 	t     *testing.T
 	types map[string]string // of the release: the rest of each type's line
@@ -19,16 +16,28 @@ type released struct {
 	seen  map[string]bool
 }
 
-// TestTheReleasedAPIStands checks that requests of programs for the first release are still
+// TestTheReleasedAPIStands checks that requests of programs for earlier releases are still
 // accepted, and that the fields that they read still exist with the same type.
 func TestTheReleasedAPIStands(t *testing.T) {
+	for _, release := range []string{"4d5ee7b", "f3384aa4"} {
+		t.Run(release, func(t *testing.T) {
+			list, err := os.ReadFile("testdata/api-" + release + ".txt")
+			must(t, err)
+			checkAPI(t, string(list))
+		})
+	}
+}
+
+func checkAPI(t *testing.T, list string) {
 	r := &released{t, map[string]string{}, document(t), map[string]bool{}}
 	var operations []string
-	for line := range strings.Lines(releasedAPI) {
+	for line := range strings.Lines(list) {
 		line = strings.TrimSpace(line)
 		if def, ok := strings.CutPrefix(line, "type "); ok {
 			name, rest, _ := strings.Cut(def, " ")
 			r.types[name] = rest
+		} else if def, ok := strings.CutPrefix(line, "enum "); ok {
+			r.enum(def)
 		} else if line != "" && line[0] != '#' {
 			operations = append(operations, line)
 		}
@@ -38,6 +47,18 @@ func TestTheReleasedAPIStands(t *testing.T) {
 	}
 	if len(operations) < 200 || len(r.seen) < 300 {
 		t.Errorf("only %d operations and %d types were compared", len(operations), len(r.seen))
+	}
+}
+
+// enum checks that a member still has each of its values, such as the codes of errors. def has the form
+// "Problem code forbidden,internal".
+func (r *released) enum(def string) {
+	words := strings.SplitN(def, " ", 3)
+	today, _ := at(r.doc, "components", "schemas", words[0], "properties", words[1], "enum").([]any)
+	for value := range strings.SplitSeq(words[2], ",") {
+		if !slices.Contains(today, any(value)) {
+			r.t.Errorf("%s.%s: the value %q is gone", words[0], words[1], value)
+		}
 	}
 }
 

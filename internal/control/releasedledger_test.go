@@ -2,10 +2,9 @@ package control
 
 import (
 	"bufio"
-	"bytes"
 	"compress/gzip"
-	_ "embed"
 	"encoding/hex"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -19,20 +18,24 @@ import (
 	"andon/ledger"
 )
 
-// releasedLedgers are ledgers that the control plane of release 4d5ee7b wrote: together
-// they have an entry of each type. A line with the name of a ledger, and the revision and
-// the hash of the last order that its entries led to there, stands before its entries.
-//
-//go:embed testdata/released-ledgers.jsonl.gz
-var releasedLedgers []byte
-
 // rawJSON matches the start of an object, and a member with the start of its value.
 var rawJSON = regexp.MustCompile(`\{"|":["{\[0-9tfn]`)
 
 // TestAReleasedLedgerReplays checks that every later release gets the same revisions and
 // order hashes from the same entries, and can describe each entry.
 func TestAReleasedLedgerReplays(t *testing.T) {
-	r, err := gzip.NewReader(bytes.NewReader(releasedLedgers))
+	t.Run("4d5ee7b", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers.jsonl.gz", 140) })
+	t.Run("f3384aa4", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers-f3384aa4.jsonl.gz", 177) })
+}
+
+// replayLedgers folds ledgers that the control plane of a release wrote, which together have at least
+// minTypes types of entries. Before the entries of each ledger stands a line with its name, and with the
+// revision and the hash of the last order that they led to in that release.
+func replayLedgers(t *testing.T, path string, minTypes int) {
+	file, err := os.Open(path)
+	must(t, err)
+	defer file.Close()
+	r, err := gzip.NewReader(file)
 	must(t, err)
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, 1<<20)
@@ -79,7 +82,7 @@ func TestAReleasedLedgerReplays(t *testing.T) {
 		}
 	}
 	must(t, lines.Err())
-	if ledgers < 30 || len(types) < 140 {
+	if ledgers < 30 || len(types) < minTypes {
 		t.Errorf("only %d ledgers with %d types of entries were read", ledgers, len(types))
 	}
 }
