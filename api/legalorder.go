@@ -46,6 +46,7 @@ type LegalOrder struct {
 
 	Differs     bool     `json:"differs,omitzero"`      // corrections stand for it, but none of them does what it demands from its deadline to its end
 	Differences []string `json:"differences,omitempty"` // where its corrections differ or have differed from it, as a proof lists them; those that hold now come first
+	Differing   []string `json:"differing,omitempty"`   // those of standing whose terms are not what the order demands
 
 	Text        string       `json:"text,omitempty"`     // this and the following are left out in lists
 	Personal    string       `json:"personal,omitempty"` // commitment of the text, for POST /personal/{commitment}/erase; missing: it was erased

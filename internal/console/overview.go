@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -191,7 +190,7 @@ func headline(o *api.Overview) (d overviewData) {
 	d.Open = genuine(o)
 	for i := range o.Corrections {
 		c := &o.Corrections[i]
-		if c.State == "active" && c.Level() > 0 && c.Mode != correction.Shadow && !c.Exercise && c.With == "" && (d.Stop == nil || c.AppliedAt.After(d.Stop.AppliedAt)) {
+		if c.Status.EnforcedOrSuspended() && c.Level() > 0 && !c.Exercise && c.With == "" && (d.Stop == nil || c.AppliedAt.After(d.Stop.AppliedAt)) {
 			d.Stop = c
 		}
 	}

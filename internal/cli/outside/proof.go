@@ -116,7 +116,7 @@ func (c *command) printStatement(s *legalorder.Statement) {
 		m := &s.Measures[i]
 		c.Printf("%s  %s  %s\n", m.ID, m.State, term.Words(&correction.Correction{Kind: m.Kind, Params: m.Params, Scope: m.Scope, Except: m.Except}))
 		c.row("history", strings.Join(m.Changes, "; "))
-		if m.State != "active" && m.State != "scheduled" {
+		if m.Status.Ended() {
 			continue
 		}
 		c.row("affected", term.Plural(m.Calls, "request"))

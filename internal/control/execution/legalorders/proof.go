@@ -56,7 +56,10 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 		if err != nil {
 			return b, err
 		}
-		m, err := legalorder.MeasureOf(&v)
+		c.RLock()
+		appliedTo := core.Periods(c.State, c.State.Corrections[id])
+		c.RUnlock()
+		m, err := legalorder.MeasureOf(&v, appliedTo("").Periods)
 		if err != nil {
 			return b, err
 		}

@@ -36,15 +36,14 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 	v := api.LegalOrder{ID: o.ID, LegalOrderTerms: o.LegalOrderTerms, State: open, RecordedAt: o.At, RecordedBy: o.By, Entry: o.Entry,
 		Corrections: append([]string{}, o.Corrections...), Standing: []string{}, Proofs: slices.Clone(o.Proofs), ClosedAt: o.ClosedAt, Closing: o.Closing}
 	for _, id := range o.Corrections {
-		switch r := s.Corrections[id]; r.StateAt(now) {
-		case "active":
-			if v.Standing = append(v.Standing, id); len(r.Returned) == 0 { // else a restoration has suspended it
-				v.State = inForce
-			}
-		case "scheduled":
-			if v.Standing = append(v.Standing, id); v.State == open {
-				v.State = scheduled
-			}
+		status := s.Corrections[id].Status(now)
+		if !status.Ended() {
+			v.Standing = append(v.Standing, id)
+		}
+		if status.Phase == api.PhaseEnforced { // one that is partly restored does not carry out the order
+			v.State = inForce
+		} else if status.Scheduled() && v.State == open {
+			v.State = scheduled
 		}
 	}
 	switch {
@@ -60,20 +59,19 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 // compared is view with the differences between an order and its corrections.
 func compared(s *state.State, o *legalorder.Order, models effect.Catalog, now time.Time) api.LegalOrder {
 	var measures, together []legalorder.Measure // together: each stop with those of its dependent systems
-	var suspended []string
+	v := view(s, o, now)
 	for _, id := range o.Corrections {
 		r := s.Corrections[id]
-		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, State: r.StateAt(now), History: r.History})
+		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, Status: r.Status(now), History: r.History})
 		m.Fallbacks = models.FallbacksOf(&r.Correction)
-		if measures = append(measures, m); len(r.Returned) > 0 {
-			suspended = append(suspended, id)
+		if measures = append(measures, m); !m.Status.Ended() && m.Differs(&o.Recorded) {
+			v.Differing = append(v.Differing, id)
 		}
 		m.Except = preview.WithDependants(s, r, now).Except
 		together = append(together, m)
 	}
-	v := view(s, o, now)
-	v.Differences, _ = legalorder.Compare(&o.Recorded, measures, suspended)
-	_, v.Differs = legalorder.Compare(&o.Recorded, together, suspended)
+	v.Differences, _ = legalorder.Compare(&o.Recorded, measures)
+	_, v.Differs = legalorder.Compare(&o.Recorded, together)
 	return v
 }
 

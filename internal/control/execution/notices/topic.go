@@ -10,8 +10,8 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -181,7 +181,7 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 			keys.Keys[id] = new(*k)
 		}
 	}
-	x.AppliedTo = statuspages.AppliedTo(s, r)
+	x.AppliedTo = core.Periods(s, r)
 	x.Reaches = func(org string) bool { return effect.AffectsOrg(&x.Correction, org, keys.OrgOfKey) }
 	if len(r.Params.Linked) > 0 {
 		x.Links = func(org string) bool { return effect.CanFollowToOrg(&x.Correction, org) }

@@ -28,7 +28,7 @@ func (c *Service) jobFor(id string) (*job, error) {
 	}
 	if !c.probeableNow(r) {
 		is := r.StateAt(c.EarliestNow())
-		if is == "active" {
+		if r.Status(c.EarliestNow()).Active() {
 			is = "within a second of its start or its end"
 		}
 		return nil, api.NewProblem("not_in_force", id+" is "+is+": only corrections in force can be probed")

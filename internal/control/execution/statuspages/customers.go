@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
@@ -87,10 +88,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 		if r == nil || r.Mode == correction.Shadow {
 			continue
 		}
-		applied := &thread.Applied{}
-		if to := AppliedTo(s, r); to != nil {
-			applied = to(page.Org)
-		}
+		applied := core.Periods(s, r)(page.Org)
 		reaches := effect.AffectsOrg(&r.Correction, page.Org, s.OrgOfKey)
 		if !reaches && (len(applied.Periods) == 0 || len(r.Params.Linked) > 0 && !toldOf(ns, id)) {
 			continue
@@ -111,7 +109,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 			x.Until = applied.Whole().Until
 		}
 		if applied.AtMost || len(applied.Periods) != 1 && x.State == "ended" || len(applied.Periods) > 1 {
-			x.Times = words.Capital(applied.String())
+			x.Times = words.Capital(thread.Times(applied))
 		}
 		page.Restrictions = append(page.Restrictions, x)
 		added = append(added, r.Correction)
@@ -156,8 +154,9 @@ func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 
 // restriction says no more about a correction than a refusal does.
 func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) statuspage.Restriction {
+	status := r.Status(now, org)
 	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.ScopeForOrg(), Reason: r.PublicReason,
-		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: r.ExpiresAt, State: r.StateAt(now)}
+		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: status.EndsAt, State: r.StateAt(now)}
 	if r.StartsAt.After(x.From) {
 		x.From = r.StartsAt
 	}
@@ -167,15 +166,12 @@ func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) 
 	if r.Fallback != correction.NoFallback {
 		x.Instead = r.Fallback
 	}
-	switch x.State {
-	case "active":
-		back := r.BackTo(org)
-		if x.Restored, x.Suspended = thread.Restored("This restriction", back), back == correction.BackToAll; x.Suspended {
-			x.Instead = ""
-		}
-	case "lifted":
-		x.State, x.Until = "ended", r.Changed
-	case "expired":
+	switch status.Phase {
+	case api.PhasePartlyRestored:
+		x.Restored = thread.Restored("This restriction", r.BackTo(org))
+	case api.PhaseSuspended:
+		x.Restored, x.Suspended, x.Instead = thread.Restored("This restriction", correction.BackToAll), true, ""
+	case api.PhaseEnded:
 		x.State = "ended"
 	}
 	if terms != nil {

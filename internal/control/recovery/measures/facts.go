@@ -1,6 +1,7 @@
 package measures
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -58,13 +59,12 @@ func restricts(r *state.Record, exercise bool) bool {
 // RestrictionFacts returns the times of a correction.
 func RestrictionFacts(s *state.State, r *state.Record, now time.Time) *measure.Restriction {
 	first := r.History[0]
-	x := &measure.Restriction{ID: r.ID, Automatic: strings.HasPrefix(first.By, "trigger:"), Ordered: first.At, From: first.At, Effect: s.Measures.Effect(r.ID)}
-	x.From = timex.Later(x.From, r.StartsAt)
-	switch r.StateAt(now) {
-	case "lifted":
-		x.Until = r.Changed
-	case "expired":
-		x.Until = r.ExpiresAt
+	applied := core.Periods(s, r)("")
+	begins := cmp.Or(applied.Whole().From, r.StartsAt) // one that was lifted before its start has no period
+	x := &measure.Restriction{ID: r.ID, Automatic: strings.HasPrefix(first.By, "trigger:"), Ordered: first.At,
+		From: timex.Later(first.At, begins), Gaps: applied.Gaps(), Effect: s.Measures.Effect(r.ID)}
+	if status := r.Status(now); status.Ended() {
+		x.Until = status.EndsAt
 	}
 	return x
 }

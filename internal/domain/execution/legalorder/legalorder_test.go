@@ -115,6 +115,7 @@ func TestEveryShortfallIsListed(t *testing.T) {
 		s := &Statement{Order: o, At: hour(5), Measures: []Measure{{ID: "c-1", State: "active", Kind: o.Kind, Params: o.Params, Scope: o.Scope, From: hour(-2),
 			Effect: api.Effect{Desired: 1, Points: []api.PointEffect{{Name: "gw-1", State: "synced"}}}, Verified: jsontext.Value(`{"state":"effective"}`)}}}
 		change(s, &s.Measures[0])
+		s.upgradeLegacyMeasures()
 		if got := s.shortfalls(); want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.Contains(got[0], want)) {
 			t.Errorf("%q, want only %q", got, want)
 		}

@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 )
@@ -36,48 +37,54 @@ func (b Attested) Text() string {
 
 // Measure is a correction that carries out an order, with its effect.
 type Measure struct {
-	ID       string            `json:"id"`
-	State    string            `json:"state"` // as in api.Correction
-	Kind     correction.Kind   `json:"kind"`
-	Params   correction.Params `json:"params"`
-	Scope    correction.Scope  `json:"scope"`
-	Except   *correction.Scope `json:"except,omitzero"`
-	Share    float64           `json:"share,omitzero"`
-	From     time.Time         `json:"from"`
-	Until    time.Time         `json:"until,omitzero"` // when it was lifted, or expires
-	Changes  []string          `json:"changes,omitempty"`
-	Effect   api.Effect        `json:"effect"`
-	Calls    int64             `json:"calls"`              // that it has refused or changed, as far as gateways have counted
-	Verified jsontext.Value    `json:"verified,omitempty"` // the verdicts of probes, as the API has them
+	ID       string               `json:"id"`
+	State    string               `json:"state"` // as in api.Correction
+	Status   api.CorrectionStatus `json:"status,omitzero"`
+	Kind     correction.Kind      `json:"kind"`
+	Params   correction.Params    `json:"params"`
+	Scope    correction.Scope     `json:"scope"`
+	Except   *correction.Scope    `json:"except,omitzero"`
+	Share    float64              `json:"share,omitzero"`
+	From     time.Time            `json:"from"`
+	Until    time.Time            `json:"until,omitzero"`    // when it was lifted, or expires
+	Periods  []effect.Period      `json:"periods,omitempty"` // when it was in force; Until also ends a last period that is open
+	History  []Change             `json:"history,omitempty"`
+	Changes  []string             `json:"changes,omitempty"` // History as text, see legacy.go
+	Effect   api.Effect           `json:"effect"`
+	Calls    int64                `json:"calls"`              // that it has refused or changed, as far as gateways have counted
+	Verified jsontext.Value       `json:"verified,omitempty"` // the verdicts of probes, as the API has them
 
 	Fallbacks []string `json:"fallbacks,omitempty"` // models that may answer the calls which it refuses
 }
 
-// TermsOf is MeasureOf without the verdicts of probes.
+// Change is one step in the history of a correction. It leaves out the operator and the reason, because a
+// proof is given to outsiders.
+type Change struct {
+	Kind  string    `json:"kind"` // as api.Change.Action
+	At    time.Time `json:"at"`
+	Entry uint64    `json:"entry"`
+}
+
+// TermsOf is MeasureOf without the periods and the verdicts of probes.
 func TermsOf(v *api.Correction) Measure {
-	m := Measure{ID: v.ID, State: v.State, Kind: v.Kind, Params: v.Params, Scope: v.Scope, Except: v.Except, Share: v.Share,
-		From: v.AppliedAt, Until: v.ExpiresAt, Effect: v.Effect}
+	m := Measure{ID: v.ID, State: v.State, Status: v.Status, Kind: v.Kind, Params: v.Params, Scope: v.Scope, Except: v.Except, Share: v.Share,
+		From: v.AppliedAt, Until: v.Status.EndsAt, Effect: v.Effect}
 	m.From = timex.Later(m.From, v.StartsAt)
-	if !v.LiftedAt.IsZero() {
-		m.Until = v.LiftedAt
-	}
-	if v.Hits != nil && v.State != "lifted" && v.State != "expired" { // counts of ended ones are lost in a restart
+	if v.Hits != nil && !m.Status.Ended() { // counts of ended ones are lost in a restart
 		m.Calls = v.Hits.Calls
 	}
 	for _, h := range v.History {
-		change := fmt.Sprintf("%s at %s, entry %d", h.Action, stamp(h.At), h.Entry) // readers of all releases parse this
-		if h.Did != "" {
-			change += " (" + h.Did + ")"
-		}
-		m.Changes = append(m.Changes, change)
+		m.History = append(m.History, Change{Kind: h.Action, At: h.At, Entry: h.Entry})
+		m.Changes = append(m.Changes, formatLegacyChange(h))
 	}
 	return m
 }
 
 // MeasureOf returns what a proof says about a correction. Operators' reasons, its incident and its
 // ticket are left out.
-func MeasureOf(v *api.Correction) (Measure, error) {
+func MeasureOf(v *api.Correction, periods []effect.Period) (Measure, error) {
 	m := TermsOf(v)
+	m.Periods = periods
 	if v.Verified == nil {
 		return m, nil
 	}
@@ -180,6 +187,7 @@ func Read(p *api.ComplianceProof) (*Statement, error) {
 		return nil, errors.New("the text is not the one that was recorded")
 	}
 	s.RecordedAt, s.At, s.Measures, s.Feasibility = first.At, last.At, said.Measures, said.Feasibility
+	s.upgradeLegacyMeasures()
 	s.Shortfalls = s.shortfalls()
 	return s, nil
 }

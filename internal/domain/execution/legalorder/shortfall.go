@@ -1,6 +1,7 @@
 package legalorder
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -9,7 +10,9 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/timex"
 )
 
@@ -35,15 +38,17 @@ func (s *Statement) uncovered() (out []string) {
 	if until := s.Order.Until; !until.IsZero() && until.Before(end) {
 		end = until
 	}
-	if !from.Before(end) && !slices.ContainsFunc(s.Measures, func(m Measure) bool { return m.State == "active" }) {
+	if !from.Before(end) && !slices.ContainsFunc(s.Measures, func(m Measure) bool { return m.Status.Active() }) {
 		return []string{"no correction is in force yet; the deadline is " + stamp(from)}
 	}
-	var all []period
+	var all []effect.Period
 	for i := range s.Measures {
-		all = append(all, s.Measures[i].periods()...)
+		for _, p := range s.Measures[i].Periods {
+			all = append(all, effect.Period{From: p.From, Until: cmp.Or(p.Until, s.Measures[i].Until)})
+		}
 	}
-	slices.SortFunc(all, func(a, b period) int { return a.From.Compare(b.From) })
-	for _, m := range append(all, period{From: end}) {
+	slices.SortFunc(all, func(a, b effect.Period) int { return a.From.Compare(b.From) })
+	for _, m := range append(all, effect.Period{From: end}) {
 		if !m.Until.IsZero() && !m.Until.After(m.From) { // lifted before it began
 			continue
 		}
@@ -59,33 +64,11 @@ func (s *Statement) uncovered() (out []string) {
 	return out
 }
 
-// period is a time in which a correction was in force. Until is zero if it has no end.
-type period struct{ From, Until time.Time }
-
-// periods returns when a correction was in force: more than once if an earlier state was restored
-// after it had ended.
-func (m *Measure) periods() (out []period) {
-	from, ended := m.From, time.Time{}
-	for _, change := range m.Changes {
-		action, rest, _ := strings.Cut(change, " at ")
-		when, _, _ := strings.Cut(rest, ",")
-		switch at, err := time.Parse(time.RFC3339, when); {
-		case err != nil:
-		case action == "lifted", action == "expired":
-			ended = at
-		case action == "restored" && !ended.IsZero() && at.After(from):
-			out, from = append(out, period{from, ended}), at
-		}
-	}
-	return append(out, period{from, m.Until})
-}
-
-// first returns the time and entry of the first change with this action; "" if there is none.
-func (m *Measure) first(action string) string {
-	for _, change := range m.Changes {
-		if when, ok := strings.CutPrefix(change, action+" at "); ok {
-			when, _, _ = strings.Cut(when, " (")
-			return when
+// first returns the time and entry of the first change of a kind; "" if there is none.
+func (m *Measure) first(kind string) string {
+	for _, c := range m.History {
+		if c.Kind == kind {
+			return fmt.Sprintf("%s, entry %d", stamp(c.At), c.Entry)
 		}
 	}
 	return ""
@@ -94,7 +77,7 @@ func (m *Measure) first(action string) string {
 // endsEarly says so if all corrections that stand are set to end before the order does. If some have
 // the terms of the order, only those count.
 func (s *Statement) endsEarly() []string {
-	exact := func(m Measure) bool { return m.stands() && len(m.differsNow(&s.Order)) == 0 }
+	exact := func(m Measure) bool { return m.stands() && !m.Differs(&s.Order) }
 	someExact := slices.ContainsFunc(s.Measures, exact)
 	var last *Measure
 	for i := range s.Measures {
@@ -123,7 +106,7 @@ func (m *Measure) unproven() (out []string) {
 		}
 	}
 	switch v := m.Verdicts(); {
-	case m.State != "active" || v.State == "effective":
+	case !m.Status.Active() || v.State == "effective":
 	case v.State == "":
 		out = append(out, "no probe has tested "+m.ID)
 	default:
@@ -137,6 +120,9 @@ func (m *Measure) unproven() (out []string) {
 func (m *Measure) differences(o *Recorded) []string {
 	return append(m.differsNow(o), m.differed(o)...)
 }
+
+// Differs reports whether the present terms of a correction are not those of the order.
+func (m *Measure) Differs(o *Recorded) bool { return len(m.differsNow(o)) > 0 }
 
 // differsNow lists where the present terms of a correction are not those of the order.
 func (m *Measure) differsNow(o *Recorded) (out []string) {
@@ -175,7 +161,7 @@ func (m *Measure) differed(o *Recorded) (out []string) {
 	return out
 }
 
-func (m *Measure) stands() bool  { return m.State == "active" || m.State == "scheduled" }
+func (m *Measure) stands() bool  { return !m.Status.Ended() }
 func (m *Measure) partial() bool { return m.Share > 0 && m.Share < 1 }
 
 func (m *Measure) sparesOthers(o *Recorded) bool {
@@ -215,9 +201,8 @@ func sorted(v any) any {
 
 // Compare returns the shortfalls of a proof that say where corrections differ from their order; those
 // that hold now come first. differs reports that corrections stand, but none of them does what the
-// order demands from its deadline to its end. suspended are the ids of those that a restoration
-// suspends now.
-func Compare(o *Recorded, measures []Measure, suspended []string) (differences []string, differs bool) {
+// order demands from its deadline to its end.
+func Compare(o *Recorded, measures []Measure) (differences []string, differs bool) {
 	var earlier []string
 	standing, met := false, false
 	for i := range measures {
@@ -228,12 +213,12 @@ func Compare(o *Recorded, measures []Measure, suspended []string) (differences [
 		}
 		now := m.differsNow(o)
 		standing, differences = true, append(differences, now...)
-		if slices.Contains(suspended, m.ID) {
+		if m.Status.Phase == api.PhasePartlyRestored || m.Status.Phase == api.PhaseSuspended {
 			differences = append(differences, m.differed(o)...)
 			continue
 		}
 		earlier = append(earlier, m.differed(o)...)
-		met = met || len(now) == 0 && (m.State == "active" || !m.From.After(o.Deadline))
+		met = met || len(now) == 0 && (m.Status.Active() || !m.From.After(o.Deadline))
 	}
 	early := (&Statement{Order: *o, Measures: measures}).endsEarly()
 	differs = standing && (!met || len(early) > 0) && len(early)+len(differences) > 0

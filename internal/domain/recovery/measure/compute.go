@@ -173,7 +173,7 @@ func (s *set) addVerdict(r *Restriction) {
 	if r.Automatic {
 		w.Automatic++
 	}
-	w.Seconds += max(0, cmp.Or(r.Until, s.now).Sub(r.From).Seconds())
+	w.Seconds += max(0, (cmp.Or(r.Until, s.now).Sub(r.From) - r.Gaps).Seconds())
 	w.Latest = append(w.Latest, r.ID)
 }
 

@@ -59,6 +59,8 @@ type Restriction struct {
 	Effect    *Effect
 	FirstHit  time.Time // see Exposure
 	Verdict   Verdict
+
+	Gaps time.Duration // between From and Until: from its end until a restore brought it back
 }
 
 // Verified returns when all gateways had confirmed the restriction or, with byHit, when it first affected

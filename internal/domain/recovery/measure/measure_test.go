@@ -94,7 +94,7 @@ func TestPercentilesAndBuckets(t *testing.T) {
 
 func TestWrongRestrictions(t *testing.T) {
 	f := Facts{Restrictions: []*Restriction{
-		{ID: "c-1", From: noon, Until: minute(1), Verdict: Wrong, Automatic: true},
+		{ID: "c-1", From: noon, Until: minute(3), Gaps: 2 * time.Minute, Verdict: Wrong, Automatic: true},
 		{ID: "c-2", From: minute(8), Verdict: Wrong},
 		{ID: "c-3", From: noon, Verdict: Right, Automatic: true},
 		{ID: "c-4", From: noon, Verdict: Right},

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 )
 
@@ -119,9 +120,10 @@ func TestReadersWithDifferentTimesGetDifferentLastMessages(t *testing.T) {
 	s.texts()
 	stage, again := s.now(), s.now()
 	s.lift(r)
-	r.AppliedTo = func(org string) *Applied {
-		return map[string]*Applied{"acme": {Periods: []Period{{r.AppliedAt, stage}}}, "initech": {Periods: []Period{{r.AppliedAt, r.Changed}}, AtMost: true},
-			"globex": {Periods: []Period{{r.AppliedAt, stage}, {again, r.Changed}}}}[org]
+	r.AppliedTo = func(org string) *effect.Applied {
+		return map[string]*effect.Applied{"acme": {Periods: []effect.Period{{From: r.AppliedAt, Until: stage}}}, "initech": {Periods: []effect.Period{{From: r.AppliedAt, Until: r.Changed}}, AtMost: true},
+			"":       {Periods: []effect.Period{{From: r.AppliedAt, Until: r.Changed}}},
+			"globex": {Periods: []effect.Period{{From: r.AppliedAt, Until: stage}, {From: again, Until: r.Changed}}}}[org]
 	}
 	all := s.texts()
 	s.counts(all["acme-desk"], map[string]int{"since " + Clock(stage): 1, Clock(r.Changed): 0})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 )
 
@@ -136,8 +137,8 @@ func TestEachOfSeveralReasonsNamesItsRestrictions(t *testing.T) {
 func TestPeriodsThatTouchInPrintAreJoined(t *testing.T) {
 	s := newStory(t)
 	from, gap, until := s.now(), s.now(), s.now()
-	a := Applied{Periods: []Period{{from, gap.Add(time.Second)}, {gap.Add(30 * time.Second), until}}}
-	s.counts(a.String(), map[string]int{Clock(from): 1, Clock(gap): 0, Clock(until): 1, partOfTheTime: 1})
+	a := effect.Applied{Periods: []effect.Period{{From: from, Until: gap.Add(time.Second)}, {From: gap.Add(30 * time.Second), Until: until}}}
+	s.counts(Times(&a), map[string]int{Clock(from): 1, Clock(gap): 0, Clock(until): 1, partOfTheTime: 1})
 	a.Periods[1].Until = time.Time{}
-	s.counts(a.String(), map[string]int{Clock(from): 1, "until": 0})
+	s.counts(Times(&a), map[string]int{Clock(from): 1, "until": 0})
 }

@@ -249,7 +249,7 @@ func (d *drafts) add(kind string, p Party, about []*Restriction, before *notice.
 	digest := d.digest(about)
 	key := fmt.Sprint(slices.Index(notice.Audiences, p.Audience), kind, digest, unlisted)
 	for i := 0; kind == notice.Last && i < len(about); i++ {
-		key += "\n" + about[i].applied().String()
+		key += "\n" + Times(about[i].applied())
 	}
 	if c := (comparison{before, key}); before != nil {
 		if d.news[c] == "" {

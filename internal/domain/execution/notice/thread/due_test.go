@@ -1,6 +1,7 @@
 package thread
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/plan"
 )
@@ -42,6 +44,13 @@ func (s *story) stop(model string, orgs ...string) *Restriction {
 	r := &Restriction{Changed: s.now(), Seen: func(org string) bool { return org != "idle" }, Reaches: func(org string) bool { return orgs == nil || slices.Contains(orgs, org) },
 		Correction: correction.Correction{ID: fmt.Sprint("c-", len(s.Restrictions)+1), Kind: correction.Stop, Params: correction.Params{Level: "L3"},
 			Scope: correction.Scope{Models: []string{model}, Orgs: orgs}, Reason: "internal", PublicReason: "maintenance"}}
+	r.AppliedTo = func(string) *effect.Applied {
+		p := effect.Period{From: cmp.Or(r.StartsAt, r.AppliedAt)}
+		if r.Ended {
+			p.Until = r.Changed
+		}
+		return &effect.Applied{Periods: []effect.Period{p}}
+	}
 	r.AppliedAt, s.Restrictions = r.Changed, append(s.Restrictions, r)
 	return r
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/plan"
 )
@@ -47,10 +48,10 @@ type Restriction struct {
 	Hit     func(org string) bool // whether it has refused, ended or changed a call of the org; nil: not known yet
 	Links   func(org string) bool // whether a link can lead it to an org outside its scope; nil: never
 
-	AppliedTo func(org string) *Applied // nil: it is taken to have applied from its start to its end
+	AppliedTo func(org string) *effect.Applied // when it applied to an org, or with "" to any caller
 
-	readers *Applied // when it applied to the readers of a last message; nil: it is described for all callers
-	orgs    []string // of the readers of a message, while it is lifted in stages; none: it is described for all callers
+	readers *effect.Applied // when it applied to the readers of a last message; nil: it is described for all callers
+	orgs    []string        // of the readers of a message, while it is lifted in stages; none: it is described for all callers
 }
 
 // back says how far access has been given back to the readers of a message.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/lib/words"
 )
@@ -250,12 +251,12 @@ func atMost(all []string) []string {
 }
 
 // whole returns when any of the restrictions applied.
-func whole(all []*Restriction) *Applied {
-	var each []*Applied
+func whole(all []*Restriction) *effect.Applied {
+	var each []*effect.Applied
 	for _, r := range all {
 		each = append(each, r.applied())
 	}
-	return together(each)
+	return effect.AnyApplied(each)
 }
 
 // span says from when until when restrictions applied, taken together. until is "" if one goes on.
@@ -274,7 +275,7 @@ func span(all ...*Restriction) (since, until string) {
 func spans(all []*Restriction) (out []string) {
 	seen := map[string]bool{}
 	for _, r := range all {
-		if text := r.applied().String(); !seen[text] {
+		if text := Times(r.applied()); !seen[text] {
 			seen[text], out = true, append(out, text)
 		}
 	}
@@ -287,7 +288,7 @@ func (x *item) when() string {
 	if all := spans(x.of); len(all) <= most {
 		return strings.Join(all, "; ")
 	}
-	return "at different times " + (&Applied{Periods: []Period{whole(x.of).Whole()}}).String()
+	return "at different times " + Times(&effect.Applied{Periods: []effect.Period{whole(x.of).Whole()}})
 }
 
 // differences says how the fallbacks of a message differ from its models.

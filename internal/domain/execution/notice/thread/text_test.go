@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
 )
 
@@ -27,7 +28,7 @@ func TestALineSaysWhatNarrowsARestriction(t *testing.T) {
 
 func TestAPeriodWithinOneMinute(t *testing.T) {
 	at := time.Date(2026, 11, 20, 10, 0, 5, 0, time.UTC)
-	if got := (&Applied{Periods: []Period{{at, at.Add(20 * time.Second)}}}).String(); !strings.Contains(got, "less than a minute") {
+	if got := Times(&effect.Applied{Periods: []effect.Period{{From: at, Until: at.Add(20 * time.Second)}}}); !strings.Contains(got, "less than a minute") {
 		t.Error(got)
 	}
 }

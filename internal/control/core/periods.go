@@ -1,4 +1,4 @@
-package statuspages
+package core
 
 import (
 	"cmp"
@@ -10,23 +10,23 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/past"
 	"andon/internal/domain/effect"
-	"andon/internal/domain/execution/notice/thread"
 )
 
-// AppliedTo returns a function that says when a correction applied to an org, for its page and its last
-// message. The caller holds mu; the function can be used without it.
-func AppliedTo(s *state.State, r *state.Record) func(org string) *thread.Applied {
+// Periods returns a function that says when a correction applied to the callers of an org. For an org, a period
+// ends when the correction ends, excepts the org, or is suspended for it. For the org "", the periods are those in
+// which the correction was in force at all, even if a restoration had suspended it.
+//
+// The periods follow from the ledger alone, so the last one is open until the ledger has its end, and that of a
+// scheduled correction starts in the future. The caller holds mu; the returned function can be used without it.
+func Periods(s *state.State, r *state.Record) func(org string) *effect.Applied {
 	versions := s.Past.Of(r.ID)
-	if len(versions) == 0 {
-		return nil
-	}
 	h := &timeline{versions: versions, keys: &state.State{Keys: map[string]*state.KeyRecord{}}, lists: map[string][]time.Time{}}
 	for _, v := range versions {
 		if v.Correction != nil {
 			h.copyNamed(s, v.Correction)
 		}
 	}
-	return h.appliedTo
+	return h.periods
 }
 
 // timeline is the versions of a correction, with a copy of what the state says about their keys and lists.
@@ -53,17 +53,23 @@ func (h *timeline) copyNamed(s *state.State, c *correction.Correction) {
 	}
 }
 
-func (h *timeline) appliedTo(org string) *thread.Applied {
-	a := &thread.Applied{}
+func (h *timeline) periods(org string) *effect.Applied {
+	a := &effect.Applied{}
 	var first *correction.Correction // that applied to the org
 	for i, v := range h.versions {
 		c := v.Correction
-		if c == nil || c.BackTo(org) == correction.BackToAll {
+		if c == nil {
+			continue
+		}
+		p, began := h.period(i)
+		if began && org == "" {
+			a.Add(p)
+		}
+		if !began || org == "" || c.BackTo(org) == correction.BackToAll {
 			continue
 		}
 		direct := effect.AffectsOrg(c, org, h.keys.OrgOfKey)
-		p, began := h.period(i)
-		if !began || !direct && !effect.CanFollowToOrg(c, org) {
+		if !direct && !effect.CanFollowToOrg(c, org) {
 			continue
 		}
 		a.Add(p)
@@ -74,7 +80,7 @@ func (h *timeline) appliedTo(org string) *thread.Applied {
 }
 
 // period returns when the i-th version was in force; false if it was replaced before it began.
-func (h *timeline) period(i int) (p thread.Period, began bool) {
+func (h *timeline) period(i int) (p effect.Period, began bool) {
 	c := h.versions[i].Correction
 	if p.From = h.versions[i].At; i == 0 {
 		p.From = cmp.Or(c.AppliedAt, p.From)
@@ -94,7 +100,7 @@ func (h *timeline) period(i int) (p thread.Period, began bool) {
 
 // listChanged reports whether a list of a correction changed in a period. Whose entries were added or
 // removed is not recorded.
-func (h *timeline) listChanged(c *correction.Correction, p thread.Period) bool {
+func (h *timeline) listChanged(c *correction.Correction, p effect.Period) bool {
 	within := func(at time.Time) bool { return at.After(p.From) && (p.Until.IsZero() || at.Before(p.Until)) }
 	return slices.ContainsFunc(state.ListNames(c), func(name string) bool { return slices.ContainsFunc(h.lists[name], within) })
 }
