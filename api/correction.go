@@ -37,10 +37,30 @@ type Correction struct {
 	LiftTakes    int              `json:"lift_approvals,omitempty"`    // only of a single one: how many others have to approve its lift
 	UndoAlone    time.Time        `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan
 	DecideBy     time.Time        `json:"decide_by,omitzero"`          // of a temporary containment that stays until it is decided: when the decision is due. Without one, its expires_at is reached only if the control plane is down
+	DecideIn     string           `json:"decide_in,omitempty"`         // with decide_by: the run in which the decision is made
 	Restoration  string           `json:"restoration,omitempty"`       // id of its latest restoration
 	Staged       bool             `json:"way_back_required,omitempty"` // by way_back in the plan, a lift needs at_once
 	Exercise     bool             `json:"exercise,omitempty"`          // it belongs to an exercise
 	Recovered    bool             `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
+}
+
+// Revised reports whether Effect and TimeToEffect are about a later change than the one that applied the correction.
+func (c *Correction) Revised() bool {
+	if c.First == nil { // it was not measured, or an earlier release answers
+		return len(c.History) > 1
+	}
+	return c.First.Revision != c.Revision
+}
+
+// TimeToFirstEffect returns the milliseconds until the correction was enforced when it was applied; nil if unknown.
+func (c *Correction) TimeToFirstEffect() *float64 {
+	switch {
+	case c.First != nil:
+		return c.First.TimeToEffect
+	case c.Revised():
+		return nil
+	}
+	return c.TimeToEffect
 }
 
 // FirstEffect says how a correction took effect when it was applied. Later changes leave it as it is.
@@ -313,6 +333,9 @@ type Warning struct {
 	Code   string `json:"code" enum:"unknown_use_case,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,allow_only,unknown_type,clock,already,duplicate,still_refused,probes,criteria_unmet,hold_down,no_price,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions"` // stable
 	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                      // the field that the warning is about
 	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                               // what may be a mistake, or have no effect
+
+	Dependant string `json:"dependant,omitempty"` // of hold_down: the dependent system
+	KeyOrg    string `json:"key_org,omitempty"`   // of unknown_caller: the org to which the key belongs, if the scope names only others
 }
 
 // NewCorrection is a correction as an operator writes it. Unknown fields are refused.

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"slices"
-	"strings"
 	"time"
 
 	"andon/correction"
@@ -44,6 +42,9 @@ type Preview struct {
 	MoreSessions bool                 `json:"more_sessions,omitzero"` // they have started more than a correction can hold
 	Monitor      *order.Monitor       `json:"monitor,omitempty"`      // what the filter's detector has found as a monitor
 
+	Incomplete   bool `json:"incomplete,omitzero"`    // the records cannot show all requests that it reaches; unknown says why
+	RefusedFirst bool `json:"refused_first,omitzero"` // of a limit: recorded requests in its scope were refused before they got to it, and are left out
+
 	Others     bool                `json:"-"` // it is in force, and Already counts what other corrections refuse now
 	Unrecorded bool                `json:"-"` // a gateway records nothing, so it is unknown what it served
 	Tools      []order.ToolOffered `json:"-"` // tools that the correction names; nil if a gateway does not report them
@@ -52,15 +53,12 @@ type Preview struct {
 // Partial reports whether the counts of recorded requests and their callers are only lower bounds:
 // the records cannot show all that the correction reaches, or a gateway's records are missing.
 func (p *Preview) Partial() bool {
-	unrecorded := func(text string) bool { // gateways of every release say these only in words
-		return strings.HasPrefix(text, "past requests of these sessions") || strings.HasPrefix(text, "past traffic")
-	}
-	return p.Undecided != nil && *p.Undecided > 0 || p.Coverage.Answered < p.Coverage.Points || slices.ContainsFunc(p.Unknown, unrecorded)
+	return p.Incomplete || p.Undecided != nil && *p.Undecided > 0 || p.Coverage.Answered < p.Coverage.Points || p.saysIncomplete()
 }
 
 // LeftOut says why calls in the scope of a limit are not among those that it reaches; "" if none was left out.
 func (p *Preview) LeftOut() string {
-	if slices.Contains(p.Coverage.Notes, order.NoteRefusedFirst) {
+	if p.RefusedFirst || p.saysRefusedFirst() {
 		return order.NoteRefusedFirst
 	}
 	return ""

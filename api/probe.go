@@ -1,7 +1,6 @@
 package api
 
 import (
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -18,17 +17,17 @@ type Verified struct {
 	Itself    int             `json:"itself,omitzero"`                                              // number of those that probed themselves, which proves less
 	Points    []VerifiedPoint `json:"points"`                                                       // the worst first. Lists have at most 30 for each correction, and with brief none
 	Next      *ProbeStep      `json:"next,omitempty"`                                               // what to do, if it is ineffective, too wide or bypassed
-}
 
-// OtherOrg is part of the warning about a key that belongs to another org than the scope names.
-const OtherOrg = "belongs to org"
+	KeyOfOtherOrg bool `json:"key_of_other_org,omitzero"` // the warning is about a key of another org, not about keys that do not exist
+	MatchesNoKey  bool `json:"matches_no_key,omitzero"`   // the state is unknown only because it restricts the probes, and no issued key
+}
 
 // Caveat returns the warning in a few words; "" if there is none.
 func (v Verified) Caveat() string {
 	switch {
 	case v.Warning == "":
 		return ""
-	case strings.Contains(v.Warning, OtherOrg):
+	case v.KeyOfOtherOrg || v.saysOtherOrg():
 		return "key of another org"
 	}
 	return "no such key"

@@ -5,6 +5,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,6 +82,17 @@ type Problem struct {
 	Hint     string   `json:"hint,omitempty"`     // what to do
 	Retry    bool     `json:"retry"`              // the same request can succeed later
 	Instance string   `json:"instance,omitempty"` // id of the error in the control plane's log
+
+	Near   string  `json:"near,omitempty"`   // the allowed value that was probably meant
+	Action *Action `json:"action,omitempty"` // hint as data, if the hint is one command
+}
+
+// WithNear sets Near to the allowed value that is most similar to a rejected one, if there is any.
+func (p *Problem) WithNear(rejected string) *Problem {
+	if rejected != "" {
+		p.Near = cmp.Or(correction.Nearest(strings.ReplaceAll(rejected, "-", "_"), p.Allowed), correction.Nearest(rejected, p.Allowed))
+	}
+	return p
 }
 
 func (p *Problem) Error() string {
@@ -135,18 +147,9 @@ func AsProblem(err error) *Problem {
 // fromField converts an error of package correction about a field. Errors in the structure get
 // a code with status 400, errors in the meaning one with 422.
 func fromField(f *correction.FieldError) *Problem {
-	code := "invalid_field"
-	switch {
-	case strings.HasPrefix(f.Detail, "unknown field"):
-		code = "unknown_field"
-	case strings.HasPrefix(f.Detail, "not valid JSON"):
-		code = "invalid_json"
-	case strings.HasPrefix(f.Detail, "wrong type"):
-		code = "invalid_json"
-	}
-	p := NewProblem(code, f.Detail)
+	p := NewProblem(cmp.Or(f.Code, "invalid_field"), f.Detail)
 	p.Field, p.Allowed = f.Field, f.Allowed
-	return p
+	return p.WithNear(f.Value)
 }
 
 // code is the status and the title of a problem.

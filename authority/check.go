@@ -16,6 +16,7 @@ type Fault struct {
 	Field   string   // field of the rule: "roles", "kinds[1]"; "" for the whole rule
 	Detail  string   // what is wrong
 	Allowed []string // the allowed values
+	Value   string   // the rejected value, if it is not among Allowed
 }
 
 var kindNames = []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop)}
@@ -25,9 +26,7 @@ var kindNames = []string{string(correction.Access), string(correction.Rate), str
 func Check(rules []Rule) []Fault {
 	var out []Fault
 	for i := range rules {
-		add := func(field, detail string, allowed ...string) {
-			out = append(out, Fault{i, field, detail, allowed})
-		}
+		add := addTo(&out, i)
 		r := &rules[i]
 		checkName(add, r.Name, i, func(j int) string { return rules[j].Name })
 		r.checkConditions(add)
@@ -107,7 +106,15 @@ func cases() (out []Question) {
 	return out
 }
 
-type adder = func(field, detail string, allowed ...string)
+// adder adds a fault, and returns it for setting its Value.
+type adder func(field, detail string, allowed ...string) *Fault
+
+func addTo(faults *[]Fault, rule int) adder {
+	return func(field, detail string, allowed ...string) *Fault {
+		*faults = append(*faults, Fault{Rule: rule, Field: field, Detail: detail, Allowed: allowed})
+		return &(*faults)[len(*faults)-1]
+	}
+}
 
 func checkName(add adder, name string, i int, other func(int) string) {
 	switch {
@@ -129,7 +136,7 @@ func checkName(add adder, name string, i int, other func(int) string) {
 func checkKinds(add adder, kinds []string) {
 	for i, k := range kinds {
 		if _, _, level := levelOf(k); !level && !slices.Contains(kindNames, k) {
-			add(fmt.Sprintf("kinds[%d]", i), strconv.Quote(k)+" is neither a kind of correction nor a level", append(slices.Clone(kindNames), "L0 to L6", "L0+ to L5+")...)
+			add(fmt.Sprintf("kinds[%d]", i), strconv.Quote(k)+" is neither a kind of correction nor a level", append(slices.Clone(kindNames), "L0 to L6", "L0+ to L5+")...).Value = k
 		}
 	}
 }
@@ -140,7 +147,7 @@ func (r *Rule) checkConditions(add adder) {
 	}
 	for i, a := range r.Acts {
 		if !slices.Contains(Acts, a) {
-			add(fmt.Sprintf("acts[%d]", i), strconv.Quote(string(a))+" is not an act", ActNames()...)
+			add(fmt.Sprintf("acts[%d]", i), strconv.Quote(string(a))+" is not an act", ActNames()...).Value = string(a)
 		}
 	}
 	checkKinds(add, r.Kinds)
@@ -161,7 +168,7 @@ func (r *Rule) checkDemands(add adder) {
 	}{{"roles", r.Roles}, {"approvers", r.Approvers}} {
 		for i, role := range f.roles {
 			if SetOf(role) == 0 {
-				add(fmt.Sprintf("%s[%d]", f.name, i), strconv.Quote(string(role))+" is not a role", All.Names()...)
+				add(fmt.Sprintf("%s[%d]", f.name, i), strconv.Quote(string(role))+" is not a role", All.Names()...).Value = string(role)
 			}
 		}
 	}
@@ -178,7 +185,7 @@ func (r *Rule) checkDemands(add adder) {
 		add("within", r.Within.String()+" is out of bounds; give 5m to 30d")
 	}
 	if r.Then != "" && r.Then != Lapse && r.Then != Stay {
-		add("then", strconv.Quote(r.Then)+" is not known", Lapse, Stay)
+		add("then", strconv.Quote(r.Then)+" is not known", Lapse, Stay).Value = r.Then
 	}
 }
 
@@ -223,7 +230,7 @@ func kindsMeet(a, b []string) bool {
 func CheckLimits(limits []Limit) []Fault {
 	var out []Fault
 	for i, l := range limits {
-		add := func(field, detail string, allowed ...string) { out = append(out, Fault{i, field, detail, allowed}) }
+		add := addTo(&out, i)
 		checkName(add, l.Name, i, func(j int) string { return limits[j].Name })
 		checkKinds(add, l.Kinds)
 		if l.Count < 1 || l.Count > 10_000 {

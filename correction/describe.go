@@ -101,7 +101,11 @@ func (c *Correction) publicScope(callers func(dimension string) string) string {
 		return rest.public(callers)
 	}
 	rest = rest.Without(CallerDims) // its subjects are those whom it does not refuse
-	return strings.TrimPrefix(rest.Public()+", all callers that are not allowed by name", "nothing, ")
+	const others = "all callers that are not allowed by name"
+	if rest.All || !rest.HasOnly(0) {
+		return rest.Public() + ", " + others
+	}
+	return others
 }
 
 // Spared describes an except for operators and shows which conditions must hold together: "org

@@ -13,6 +13,8 @@ type FieldError struct {
 	Field   string   // path from the correction: "params.limit", "scope.ips[3]"; "" means the whole correction
 	Detail  string   // what is wrong and what to do; quotes at most 64 bytes of the input
 	Allowed []string // the allowed values; nil if there is no fixed set
+	Value   string   // the rejected value, if it is not among Allowed
+	Code    string   // invalid_json or unknown_field if the structure is wrong; "" if only the meaning is
 }
 
 // Error returns "field: detail; allowed: a, b".
@@ -43,7 +45,7 @@ func oneOf(field, what, got string, allowed []string) *FieldError {
 	if got == "" {
 		return wrong(field, "missing "+what, allowed...)
 	}
-	return wrong(field, "unknown "+what+" "+quote(got), allowed...)
+	return &FieldError{Field: field, Detail: "unknown " + what + " " + quote(got), Allowed: allowed, Value: got}
 }
 
 // quote returns s in quotes, escaped and cut after 64 bytes.

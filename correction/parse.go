@@ -57,20 +57,25 @@ func shapeError(data []byte, err error) *FieldError {
 	var sem *json.SemanticError
 	if !errors.As(err, &sem) {
 		if syn, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-			return wrong(fieldPath(syn.JSONPointer), "not valid JSON: "+oneLine(syn.Err.Error()))
+			return invalidJSON(fieldPath(syn.JSONPointer), "not valid JSON: "+oneLine(syn.Err.Error()))
 		}
-		return wrong("", "not valid JSON: "+oneLine(err.Error()))
+		return invalidJSON("", "not valid JSON: "+oneLine(err.Error()))
 	}
 	field := fieldPath(sem.JSONPointer)
 	if errors.Is(sem.Err, json.ErrUnknownName) {
 		name := sem.JSONPointer.LastToken()
-		return wrong(field, "unknown field "+quote(name), namesAt(data, sem.JSONPointer.Parent())...)
+		allowed := namesAt(data, sem.JSONPointer.Parent())
+		return &FieldError{Field: field, Detail: "unknown field " + quote(name), Allowed: allowed, Value: name, Code: "unknown_field"}
 	}
 	numeral := sem.GoType == reflect.TypeFor[Duration]() && sem.JSONKind != '"'
 	if sem.Err != nil && !numeral {
 		return wrong(field, oneLine(sem.Err.Error()))
 	}
-	return wrong(field, "wrong type: "+kindName(sem.JSONKind)+" is not allowed here; "+wanted(sem.GoType))
+	return invalidJSON(field, "wrong type: "+kindName(sem.JSONKind)+" is not allowed here; "+wanted(sem.GoType))
+}
+
+func invalidJSON(field, detail string) *FieldError {
+	return &FieldError{Field: field, Detail: detail, Code: "invalid_json"}
 }
 
 func kindName(k jsontext.Kind) string {

@@ -21,7 +21,8 @@ type Checkpoint struct {
 
 // Errors of OpenCheckpoint that Verify distinguishes.
 var (
-	errOtherKey  = errors.New("not signed by the trusted key")
+	// ErrOtherKey is wrapped by errors about a checkpoint that another key than the given one has signed.
+	ErrOtherKey  = errors.New("not signed by the trusted key")
 	errSignature = errors.New("signature does not verify")
 )
 
@@ -74,7 +75,7 @@ func OpenCheckpoint(signed []byte, v note.Verifier) (Checkpoint, error) {
 		switch {
 		case errors.As(err, &unknown):
 			return Checkpoint{}, fmt.Errorf("open checkpoint: signed by %s, trusted is %s: %w",
-				signers(unknown.Note), keyID(v.Name(), v.KeyHash()), errOtherKey)
+				signers(unknown.Note), keyID(v.Name(), v.KeyHash()), ErrOtherKey)
 		case errors.As(err, &invalid):
 			return Checkpoint{}, fmt.Errorf("open checkpoint: %w", errSignature)
 		}

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/mod/sumdb/note"
 )
 
-// otherRoot is the detail of the fault of an export whose entries do not match its last checkpoint.
-const otherRoot = "the entries do not give the signed root: at least one is not what was signed"
+// errOtherRoot is the cause of the fault of an export whose entries do not match its last checkpoint.
+var errOtherRoot = errors.New("the entries do not give the signed root: at least one is not what was signed")
 
 // divergence finds where the entries of an export stop matching the cosigned checkpoints between
 // them. Only the last checkpoint tells the cause: if the entries match that one, a holder of the key
@@ -38,7 +38,7 @@ func (d *divergence) note(signed []byte, size uint64, err error) error {
 // explain returns the first fault of an export of size entries whose verification ended with err.
 func (d *divergence) explain(err error, keys *keyHistory, v note.Verifier, size uint64) error {
 	var f *Fault
-	if errors.As(err, &f) && f.Detail == otherRoot && size > 0 {
+	if errors.As(err, &f) && f.cause == errOtherRoot && size > 0 {
 		from, to, lineage := uint64(0), size, keys.from(v)
 		if _, err := lineage.kept(d.agreed); err == nil { // a forged one would point away from the edit
 			from = d.from
@@ -47,7 +47,7 @@ func (d *divergence) explain(err error, keys *keyHistory, v note.Verifier, size 
 			to = d.to
 		}
 		if from < to {
-			return fault(FaultAltered, -1, "%s; the first is among the entries %d to %d", otherRoot, from, to-1)
+			return fault(FaultAltered, -1, "%s; the first is among the entries %d to %d", errOtherRoot, from, to-1)
 		}
 	}
 	if d.fault != nil && (err == nil || f != nil) {

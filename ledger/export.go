@@ -316,7 +316,7 @@ func exportedCosigned(line []byte, origin string, e *edge) ([]byte, error) {
 		err = fmt.Errorf("it is of log %q, not of %q", cp.Origin, origin)
 	}
 	if err != nil {
-		return nil, fault(FaultCheckpoint, -1, "the cosigned checkpoint after %d entries: %v", e.size, err)
+		return nil, fault(FaultCheckpoint, -1, "the cosigned checkpoint after %d entries: %w", e.size, err)
 	}
 	if cp.Size != e.size {
 		return nil, fault(FaultCheckpoint, -1, "after %d entries there is a cosigned checkpoint of size %d", e.size, cp.Size)
@@ -372,11 +372,11 @@ func finishExport(in *bufio.Reader, line []byte, keys lineage, o *VerifyOptions,
 	case e.size > cp.Size:
 		return fault(FaultUnsigned, int64(cp.Size), "the checkpoint covers %d entries and the file has %d", cp.Size, e.size)
 	case e.root() != cp.Root:
-		return fault(FaultAltered, -1, otherRoot)
+		return fault(FaultAltered, -1, "%w", errOtherRoot)
 	}
 	for _, kept := range cosigned {
 		if _, err := keys.kept(kept); err != nil {
-			return fault(FaultCheckpoint, -1, "a cosigned checkpoint: %v", err)
+			return fault(FaultCheckpoint, -1, "a cosigned checkpoint: %w", err)
 		}
 	}
 	return nil

@@ -114,8 +114,8 @@ func VerifyExtract(ctx context.Context, r io.Reader, v note.Verifier) (Extracted
 		if !bytes.HasPrefix(line, []byte(proofHead)) || !ok {
 			return out, fault(FaultAltered, last, "its proof is malformed")
 		}
-		if err := VerifyProof(entry, proof, v); errors.Is(err, errOtherKey) {
-			return out, fault(FaultKey, last, "%v", err)
+		if err := VerifyProof(entry, proof, v); errors.Is(err, ErrOtherKey) {
+			return out, fault(FaultKey, last, "%w", err)
 		} else if err != nil {
 			return out, fault(FaultAltered, last, "%v", err)
 		}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"errors"
 	"fmt"
 
 	"golang.org/x/mod/sumdb/note"
@@ -32,7 +33,12 @@ type Fault struct {
 	Kind   FaultKind
 	Entry  int64  // the first bad entry; -1 if the fault is not in an entry or the entry is unknown
 	Detail string // what was found, for operators
+
+	cause error
 }
+
+// Unwrap returns the error that led to the fault, if there is one.
+func (f *Fault) Unwrap() error { return f.cause }
 
 // Error returns the entry, the kind and the detail.
 func (f *Fault) Error() string {
@@ -43,7 +49,8 @@ func (f *Fault) Error() string {
 }
 
 func fault(k FaultKind, entry int64, format string, args ...any) *Fault {
-	return &Fault{k, entry, fmt.Sprintf(format, args...)}
+	err := fmt.Errorf(format, args...)
+	return &Fault{Kind: k, Entry: entry, Detail: err.Error(), cause: errors.Unwrap(err)}
 }
 
 // Report is the result of a verification.

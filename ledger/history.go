@@ -43,7 +43,7 @@ func (s *scan) history() ([][]byte, error) {
 	for _, signed := range notes {
 		cp, err := s.keys.kept(signed)
 		if err != nil {
-			return nil, fault(FaultCheckpoint, -1, "a stored cosigned checkpoint: %v", err)
+			return nil, fault(FaultCheckpoint, -1, "a stored cosigned checkpoint: %w", err)
 		}
 		s.watches = append(s.watches, watch{cp, fmt.Sprintf("the cosigned checkpoint of size %d", cp.Size)})
 	}
@@ -85,7 +85,7 @@ func (o *VerifyOptions) cosignedSize(r *Report, cosigned [][]byte, named []note.
 		}
 		cp, err := parseCheckpoint(n.Text)
 		if err != nil {
-			return fault(FaultCheckpoint, -1, "a cosigned checkpoint: %v", err)
+			return fault(FaultCheckpoint, -1, "a cosigned checkpoint: %w", err)
 		}
 		most = max(most, len(n.Sigs))
 		if len(n.Sigs) >= quorum && (cp.Size > r.Cosigned || r.CosignedBy == nil) {

@@ -121,7 +121,7 @@ func (l *keeper) ours(signed []byte) (Checkpoint, error) {
 	}
 	if len(sigs) > 0 {
 		return Checkpoint{}, fmt.Errorf("it was signed by %s, and the key given is %s: %w",
-			keyID(sigs[0].Name, sigs[0].Hash), keyID(l.signer.Name(), l.signer.KeyHash()), errOtherKey)
+			keyID(sigs[0].Name, sigs[0].Hash), keyID(l.signer.Name(), l.signer.KeyHash()), ErrOtherKey)
 	}
 	return Checkpoint{}, errors.New("its checkpoint has no signature; verify the ledger")
 }

@@ -180,7 +180,7 @@ func (h *keyHistory) from(v note.Verifier) lineage {
 // open verifies a checkpoint that any of the keys has signed.
 func (l *lineage) open(signed []byte) (cp Checkpoint, err error) {
 	for _, v := range l.all {
-		if cp, err = OpenCheckpoint(signed, v); !errors.Is(err, errOtherKey) {
+		if cp, err = OpenCheckpoint(signed, v); !errors.Is(err, ErrOtherKey) {
 			return cp, err
 		}
 	}
@@ -235,13 +235,13 @@ func (l *lineage) own(signed []byte) error {
 func (l *lineage) head(signed []byte) (Checkpoint, error) {
 	cp, err := OpenCheckpoint(signed, l.last)
 	switch {
-	case errors.Is(err, errOtherKey):
-		return cp, fault(FaultKey, -1, "%v", err)
+	case errors.Is(err, ErrOtherKey):
+		return cp, fault(FaultKey, -1, "%w", err)
 	case err != nil:
 		return cp, fault(FaultCheckpoint, -1, "%v", err)
 	}
 	if err := l.own(signed); err != nil {
-		return cp, fault(FaultCheckpoint, -1, "the checkpoint: %v", err)
+		return cp, fault(FaultCheckpoint, -1, "the checkpoint: %w", err)
 	}
 	return cp, nil
 }

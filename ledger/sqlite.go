@@ -97,7 +97,7 @@ func (l *SQLite) checkFile(ctx context.Context) error {
 	}
 	cp, err := l.ours(signed)
 	if err != nil {
-		if errors.Is(err, errOtherKey) {
+		if errors.Is(err, ErrOtherKey) {
 			return fmt.Errorf("%s belongs to another log; give each ledger a folder of its own: %w", file, err)
 		}
 		return nil

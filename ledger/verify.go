@@ -146,7 +146,7 @@ func (s *scan) run(v note.Verifier, filed []byte, fileErr error) error {
 		s.report.Notes = append(s.report.Notes,
 			"there is no checkpoint file beside the database: an older copy of the whole database would pass unless a checkpoint kept elsewhere is given")
 	case err != nil:
-		late = fault(FaultCheckpoint, -1, "the checkpoint file beside the database: %v", err)
+		late = fault(FaultCheckpoint, -1, "the checkpoint file beside the database: %w", err)
 	default:
 		s.watches = append(s.watches, watch{cp, "the checkpoint file beside the database"})
 	}

@@ -53,7 +53,7 @@ func countersigned(signed []byte, origin string, known []note.Verifier) (unknown
 	case errors.As(err, &none):
 		n = none.Note
 	case err != nil:
-		return nil, fault(FaultCheckpoint, -1, "a checkpoint: %v", err)
+		return nil, fault(FaultCheckpoint, -1, "a checkpoint: %w", err)
 	}
 	for _, s := range n.UnverifiedSigs {
 		if s.Name == origin {

@@ -47,6 +47,9 @@ type Preview struct {
 	Known   []Known  `json:"known,omitempty"`   // by dimension of the scope
 	Unknown []string `json:"unknown,omitempty"` // what could not be judged, as text
 	Notes   []string `json:"notes,omitempty"`   // assumptions behind the figures, as text
+
+	Incomplete   bool `json:"incomplete,omitzero"`    // the record cannot show all calls that the correction reaches
+	RefusedFirst bool `json:"refused_first,omitzero"` // see NoteRefusedFirst
 }
 
 // NoteRefusedFirst is among the Notes of a limit's preview if recorded calls in its scope never got to the limit.

@@ -78,12 +78,8 @@ func (c *checker) playbooks() {
 		p, path := &c.p.Playbooks[i], at("playbooks", i, "")
 		for _, f := range p.Validate(known) {
 			if !f.Warning && f.Field != "name" { // the name was checked already
-				value := ""
-				if parts := strings.Split(f.Detail, `"`); len(parts) > 2 {
-					value = parts[1]
-				}
 				full := strings.TrimSuffix(path+"."+f.Field, ".")
-				c.add(Fault{Position: c.p.Pos(full), Path: full, Detail: f.Detail, Allowed: f.Allowed, meant: value})
+				c.add(Fault{Position: c.p.Pos(full), Path: full, Detail: f.Detail, Allowed: f.Allowed, meant: f.Value})
 			}
 		}
 		c.ref(path+".owner", "teams", p.Owner, true)

@@ -163,11 +163,7 @@ func (c *checker) rules() {
 	}{{"authority", authority.Check(rules)}, {"limits", authority.CheckLimits(c.p.Limits[:min(len(c.p.Limits), 200)])}} {
 		for _, f := range part.found {
 			path := at(part.section, f.Rule, f.Field)
-			value := ""
-			if parts := strings.Split(f.Detail, `"`); len(parts) > 2 {
-				value = parts[1]
-			}
-			c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: f.Detail, Allowed: f.Allowed, meant: value})
+			c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: f.Detail, Allowed: f.Allowed, meant: f.Value})
 		}
 	}
 	for i := range rules {

@@ -149,8 +149,15 @@ type Run struct {
 // ErrOrder is wrapped by errors for events that do not match the state of the run.
 var ErrOrder = errors.New("does not fit the run's state")
 
+// OrderError says why an event does not match the state of the run. It wraps ErrOrder.
+type OrderError struct{ Detail string }
+
+func (e *OrderError) Error() string { return e.Detail + ": " + ErrOrder.Error() }
+
+func (e *OrderError) Unwrap() error { return ErrOrder }
+
 func disorder(format string, args ...any) error {
-	return fmt.Errorf("%s: %w", fmt.Sprintf(format, args...), ErrOrder)
+	return &OrderError{fmt.Sprintf(format, args...)}
 }
 
 // Begin returns a new run. The playbook was validated before the entry was written. Begin only

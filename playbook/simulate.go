@@ -38,7 +38,7 @@ func (p *Playbook) Simulate(sc Scenario) (*Walk, []Fault) {
 		case s == nil || s.Decision == nil:
 			faults = append(faults, Fault{Field: "choices." + short(step), Detail: "is not a decision step"})
 		case !slices.Contains(s.Decision.Options, choice):
-			faults = append(faults, Fault{Field: "choices." + step, Detail: strconv.Quote(short(choice)) + " is not an option", Allowed: s.Decision.Options})
+			faults = append(faults, Fault{Field: "choices." + step, Detail: strconv.Quote(short(choice)) + " is not an option", Allowed: s.Decision.Options, Value: choice})
 		}
 	}
 	if len(faults) > 0 {

@@ -19,6 +19,7 @@ type Fault struct {
 	Detail  string   `json:"detail"`
 	Allowed []string `json:"allowed,omitempty"` // the allowed values, if there is a fixed set
 	Warning bool     `json:"warning,omitempty"` // the playbook can be used nevertheless
+	Value   string   `json:"-"`                 // the rejected value, if it is not among Allowed
 }
 
 func (f Fault) Error() string {
@@ -51,8 +52,10 @@ type checker struct {
 	faults []Fault
 }
 
-func (c *checker) add(field, detail string, allowed ...string) {
+// add adds a fault, and returns it for setting its Value.
+func (c *checker) add(field, detail string, allowed ...string) *Fault {
 	c.faults = append(c.faults, Fault{Field: field, Detail: detail, Allowed: allowed})
+	return &c.faults[len(c.faults)-1]
 }
 
 func (c *checker) warn(field, detail string, allowed ...string) {
@@ -68,11 +71,11 @@ func (p *Playbook) Validate(known Known) []Fault {
 	c.line("version", p.Version, false)
 	c.line("owner", p.Owner, false)
 	if p.Release != "" && !slices.Contains(Releases, p.Release) {
-		c.add("release", strconv.Quote(short(p.Release))+" is not known", Releases...)
+		c.add("release", strconv.Quote(short(p.Release))+" is not known", Releases...).Value = p.Release
 	}
 	c.names("threats", p.Threats, known.Threats, "threat")
 	if known.Teams != nil && p.Owner != "" && !slices.Contains(known.Teams, p.Owner) {
-		c.add("owner", strconv.Quote(short(p.Owner))+" is not a team of the plan", known.Teams...)
+		c.add("owner", strconv.Quote(short(p.Owner))+" is not a team of the plan", known.Teams...).Value = p.Owner
 	}
 	if p.TestedAt != "" {
 		if _, err := time.Parse(time.DateOnly, p.TestedAt); err != nil {
@@ -82,7 +85,7 @@ func (p *Playbook) Validate(known Known) []Fault {
 	c.vars(p)
 	if p.Restoration != nil {
 		for _, f := range p.Restoration.Validate(nil) {
-			c.add("restoration."+f.Field, f.Detail, f.Allowed...)
+			c.add("restoration."+f.Field, f.Detail, f.Allowed...).Value = f.Value
 		}
 	}
 	if len(p.Steps) == 0 && p.StopGap == nil {
@@ -156,7 +159,7 @@ func (c *checker) names(field string, list, known []string, what string) {
 		at := fmt.Sprintf("%s[%d]", field, i)
 		c.line(at, n, true)
 		if known != nil && len(uses(n)) == 0 && !slices.Contains(known, n) {
-			c.add(at, strconv.Quote(short(n))+" is not a "+what+" of the plan", known...)
+			c.add(at, strconv.Quote(short(n))+" is not a "+what+" of the plan", known...).Value = n
 		}
 		if slices.Contains(list[:i], n) {
 			c.add(at, strconv.Quote(short(n))+" is a duplicate")
@@ -287,7 +290,7 @@ func (c *checker) correction(at, what string, raw, cor *correction.Correction) {
 			if f.Field != "" {
 				field += "." + f.Field
 			}
-			c.add(field, f.Detail, f.Allowed...)
+			c.add(field, f.Detail, f.Allowed...).Value = f.Value
 		} else {
 			c.add(at, err.Error())
 		}
@@ -304,7 +307,7 @@ func (c *checker) modelsOf(at string, raw *correction.Correction) {
 	check := func(field string, list []string) {
 		for i, m := range list {
 			if len(uses(m)) == 0 && !slices.Contains(c.known.Models, m) {
-				c.add(fmt.Sprintf("%s.%s[%d]", at, field, i), strconv.Quote(short(m))+" is not a model of the plan", c.known.Models...)
+				c.add(fmt.Sprintf("%s.%s[%d]", at, field, i), strconv.Quote(short(m))+" is not a model of the plan", c.known.Models...).Value = m
 			}
 		}
 	}
@@ -313,6 +316,6 @@ func (c *checker) modelsOf(at string, raw *correction.Correction) {
 		check("except"+or+".models", s.Models)
 	}
 	if f := raw.Fallback; f != "" && f != correction.NoFallback && len(uses(f)) == 0 && !slices.Contains(c.known.Models, f) {
-		c.add(at+".fallback", strconv.Quote(short(f))+" is not a model of the plan", append(slices.Clone(c.known.Models), correction.NoFallback)...)
+		c.add(at+".fallback", strconv.Quote(short(f))+" is not a model of the plan", append(slices.Clone(c.known.Models), correction.NoFallback)...).Value = f
 	}
 }

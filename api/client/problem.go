@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/api"
 )
 
 // Problem is an error response of the control plane, a gateway or a proxy before them. It is
@@ -23,6 +25,9 @@ type Problem struct {
 	Field    string   `json:"field,omitempty"` // the wrong field, from the control plane
 	Allowed  []string `json:"allowed,omitempty"`
 	Hint     string   `json:"hint,omitempty"`
+
+	Near   string      `json:"near,omitempty"`   // the allowed value that was probably meant
+	Action *api.Action `json:"action,omitempty"` // Hint as data, if it is one command
 }
 
 func (p *Problem) Error() string {

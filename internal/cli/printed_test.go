@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // TestPrintedCommandsExist checks that each "andon …" in a text of the program is an existing command,
@@ -80,6 +81,13 @@ func texts(n ast.Node, tell func(at gotoken.Pos, text string, usage bool)) {
 	ast.Inspect(n, func(n ast.Node) bool {
 		switch e := n.(type) {
 		case *ast.CallExpr:
+			if command := commandOfAction(e); command != nil && !e.Ellipsis.IsValid() {
+				for _, arg := range e.Args {
+					command = append(command, strings.ReplaceAll(whole(arg), " ", "-"))
+				}
+				tell(e.Pos(), words.Command(command...), false)
+				return false
+			}
 			if f, ok := e.Fun.(*ast.SelectorExpr); ok && (strings.HasSuffix(f.Sel.Name, "Var") || strings.HasSuffix(f.Sel.Name, "VarP")) { // of a flag
 				texts(e.Args[len(e.Args)-1], func(at gotoken.Pos, text string, _ bool) { tell(at, text, true) })
 				return false

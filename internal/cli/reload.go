@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -84,16 +83,14 @@ value that NAME has here. Set it where the process is started, too.`,
 	return cmd
 }
 
-var unset = regexp.MustCompile(`the variable ([A-Za-z0-9_]+) is not set`)
-
 func notReloaded(runs string, err error) error {
 	var refused *running.Refused
 	if !errors.As(err, &refused) {
 		return fmt.Errorf("%s: %w", runs, err)
 	}
 	hint := ""
-	if m := unset.FindStringSubmatch(refused.Why); m != nil {
-		hint = "if it is set here: andon config reload --env " + m[1]
+	if refused.Unset != "" {
+		hint = "if it is set here: andon config reload --env " + refused.Unset
 	}
 	return term.Usagef(hint, "nothing has changed:\n%s", refused.Why)
 }

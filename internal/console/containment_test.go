@@ -16,8 +16,10 @@ func TestAContainmentSaysWhatHappensWithoutADecision(t *testing.T) {
 	for then, want := range map[string]string{"": "If nobody decides, it stays", playbook.Lapse: "If nobody decides, it ends"} {
 		c := silentFleet().Corrections[0]
 		c.ExpiresAt = night.Add(26 * time.Hour)
-		gap := &api.RunStopGap{Gap: playbook.Gap{Corrections: []string{c.ID}, Then: then, DecideBy: night.Add(2 * time.Hour)}}
-		a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/approvals": api.ApprovalList{}, "/requests": "{}", "/runs": api.RunList{Runs: []api.Run{{ID: "r-1", StopGap: gap}}},
+		if then != playbook.Lapse {
+			c.DecideBy, c.DecideIn = night.Add(2*time.Hour), "r-1"
+		}
+		a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/approvals": api.ApprovalList{}, "/requests": "{}", "/runs": api.RunList{},
 			"/playbooks/leak": api.PlaybookView{Playbook: playbook.Playbook{Name: "leak", StopGap: &playbook.StopGap{Then: then}}}}
 		says(t, a.page(t, "/playbooks/leak?do=stop-gap"), want)
 		if page := a.page(t, "/corrections/c-38"); then == "" {

@@ -10,7 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/playbook"
+	"andon/internal/lib/words"
 )
 
 // arrival is when one gateway enforced a correction, as a picture.
@@ -31,7 +31,6 @@ type correctionData struct {
 	now      time.Time
 	Asked    []api.PendingAct // changes of it that wait for approval
 	Apart    []api.Correction // the stops of dependent systems that were made with it
-	Contains *api.Run         // the run whose temporary containment it belongs to, if that stays without a decision
 }
 
 // labeledText is one row in a list of facts.
@@ -50,35 +49,16 @@ func (d *correctionData) Notes() (rows []labeledText) {
 // LaterEnd says why a temporary containment ends later than its time.
 func (d *correctionData) LaterEnd() string { return laterEnd }
 
-// undecidedRun returns the run that keeps a correction in force until somebody decides, or nil.
-func undecidedRun(v *visit, c *api.Correction) *api.Run {
-	if !c.Status.Active() || c.ExpiresAt.IsZero() {
-		return nil
-	}
-	list, _ := get[api.RunList](v, "/runs?state=live&limit=500") // the page does not depend on it
-	for _, r := range list.Runs {
-		if g := r.StopGap; g != nil && g.Choice == "" && g.Then != playbook.Lapse && slices.Contains(g.Corrections, c.ID) {
-			return &r
-		}
-	}
-	return nil
-}
-
-// changed reports whether a correction's effect is that of a later change than the one that applied it.
-func changed(c *api.Correction) bool {
-	return c.First != nil && c.First.Revision != c.Revision || c.First == nil && len(c.History) > 1
-}
-
 // asApplied returns the gateways in their current state, with the figures from when a correction was
 // applied. One that lacks the last change has none.
-func asApplied(c *api.Correction) (points []api.PointEffect, took *float64) {
-	switch {
-	case c.First != nil && !changed(c):
-		return c.First.Points, c.First.TimeToEffect
-	case !changed(c):
-		return c.Effect.Points, c.TimeToEffect
-	}
+func asApplied(c *api.Correction) (points []api.PointEffect) {
 	first := cmp.Or(c.First, &api.FirstEffect{})
+	switch {
+	case c.First != nil && !c.Revised():
+		return first.Points
+	case !c.Revised():
+		return c.Effect.Points
+	}
 	for _, p := range c.Effect.Points {
 		p.AfterMS, p.Cut = 0, 0
 		if at := slices.IndexFunc(first.Points, func(x api.PointEffect) bool { return x.Name == p.Name }); at >= 0 && p.State == "synced" {
@@ -86,13 +66,13 @@ func asApplied(c *api.Correction) (points []api.PointEffect, took *float64) {
 		}
 		points = append(points, p)
 	}
-	return points, first.TimeToEffect
+	return points
 }
 
 // LastChange returns what the newest change did, if it is not the one that applied the correction
 // and it was measured.
 func (d *correctionData) LastChange() string {
-	if !changed(&d.Correction) || d.TimeToEffect == nil || len(d.History) == 0 {
+	if !d.Revised() || d.TimeToEffect == nil || len(d.History) == 0 {
 		return ""
 	}
 	return d.History[len(d.History)-1].Verb()
@@ -153,7 +133,7 @@ func (v *visit) correction() error {
 		return err
 	}
 	d := correctionData{Correction: c, now: v.Now(), Further: further(&c.Correction)}
-	points, took := asApplied(&c)
+	points := asApplied(&c)
 	slowest := 0.001
 	for _, p := range points {
 		slowest = max(slowest, p.AfterMS)
@@ -161,7 +141,7 @@ func (v *visit) correction() error {
 	for _, p := range points {
 		d.Arrivals = append(d.Arrivals, arrival{p, 197 * p.AfterMS / slowest})
 	}
-	d.Took, d.Contains = took, undecidedRun(v, &c)
+	d.Took = c.TimeToFirstEffect()
 	if d.Gets, err = callersGet(v, &c.Correction); err != nil {
 		return err
 	}
@@ -233,8 +213,8 @@ func (d *liftData) Asked() string {
 	switch t := d.Command; {
 	case t == nil:
 		return ""
-	case t.Problem != nil && t.Problem.Code == "approval_open":
-		return strings.TrimPrefix(t.Problem.Hint, "andon approvals show ")
+	case t.Problem != nil && t.Problem.Action.Is(words.ShowApproval):
+		return t.Problem.Action.ID
 	default:
 		return t.Waiting
 	}

@@ -37,7 +37,7 @@ func refuses(c *correction.Correction) bool {
 
 // proof asks the gateways for the first request that a correction has refused, or else sent to a fallback.
 func (v *visit) proof(c *api.Correction) (p proof, err error) {
-	points, _ := asApplied(c)
+	points := asApplied(c)
 	if c.First != nil { // also those that are gone or behind by now
 		points = c.First.Points
 	}

@@ -65,7 +65,7 @@ func newProposalRow(p api.Proposal) proposalRow {
 		}
 	}
 	for _, h := range v.HoldDown {
-		if !slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "hold_down" && strings.HasPrefix(w.Detail, h.Name+" ") }) {
+		if !slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "hold_down" && w.Dependant == h.Name }) {
 			r.Held = append(r.Held, h)
 		}
 	}
@@ -136,10 +136,7 @@ func parts(s *correction.Scope) (who, what correction.Scope) {
 }
 
 // blank reports whether a scope has no condition.
-func blank(s correction.Scope) bool {
-	s.All, s.Unknown = false, ""
-	return s.String() == "nothing"
-}
+func blank(s correction.Scope) bool { return s.HasOnly(0) }
 
 // actionText says what a proposal does, as its button does: "Block key k-17 on model sim-code".
 func actionText(p *api.Proposal) string {

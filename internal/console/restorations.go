@@ -40,7 +40,7 @@ func (d *restorationData) Stairs() (out []stair) {
 		if !x.Scope().All { // how large a part of all callers these are is not known
 			s.Height = max(2, s.Height/8)
 		}
-		s.Top, s.Callers = full-s.Height, strings.TrimPrefix(x.Whom, s.Label+" of ")
+		s.Top, s.Callers = full-s.Height, x.Stage.Callers()
 		out = append(out, s)
 	}
 	return out

@@ -343,7 +343,7 @@ func (d stopData) BeyondModels(r proposalRow) bool {
 
 // missesKey reports whether a proposal names a key that it can never match.
 func missesKey(p *api.Proposal) bool {
-	return p.Preview != nil && slices.ContainsFunc(p.Preview.Warnings, func(w api.Warning) bool { return strings.Contains(w.Detail, api.OtherOrg) })
+	return p.Preview != nil && slices.ContainsFunc(p.Preview.Warnings, func(w api.Warning) bool { return w.KeyOrg != "" })
 }
 
 // takesUnusedTools reports whether a proposal takes away tools that no recorded call has used.

@@ -79,6 +79,14 @@ func TestOverview(t *testing.T) {
 	if !a.Yours || a.Says != "a-1 needs your approval: "+lift || a.Effect != lift || a.Do != "andon approve a-1" || a.Route != "POST /api/v1/approvals/a-1/approve" || a.Due.IsZero() {
 		t.Errorf("%s", jsonText(a))
 	}
+	if len(o.Incidents) != 1 || o.Incidents[0].Step == nil {
+		t.Fatalf("incidents: %s", jsonText(o.Incidents))
+	}
+	for _, action := range []*api.Action{a.Action, o.Incidents[0].Step.Action} {
+		if got := jsonText(action); got != `{"verb":"approval.approve","id":"a-1"}` {
+			t.Errorf("action: %s", got)
+		}
+	}
 	r := waits(t, &o, "ratification", "c-1")
 	if !r.Yours || r.Effect != "stop L3 of model sim-large; stays in force until it is lifted" || r.Route != "POST /api/v1/corrections/c-1/ratify" {
 		t.Errorf("%s", jsonText(r))
@@ -182,16 +190,16 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/decisions": `{"decisions":[{"id":"d-1","question":"q","state":"open","default":"wait"}]}`,
 		"/runs": `{"pending":[{"run":"r-1","do":"confirm"},{"run":"r-1","do":"done"},{"run":"r-1","do":"skip"},{"run":"r-1","do":"decide"},
 			{"run":"r-1","do":"retry"},{"run":"r-1","do":"resume"},{"run":"r-1","do":"met"},{"run":"r-1","do":"end"}]}`,
-		"/incidents": `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"resolved","severity":"SEV-1","next_step":"andon incident close i-1 resolved"}]}`,
+		"/incidents": `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"resolved","severity":"SEV-1","step":{"action":{"verb":"incident.close","id":"i-1","args":["resolved"]}}}]}`,
 		"/tasks":     `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"due":"2026-11-20T11:00:00Z"}]}`,
 		"/cases":     `{"cases":[{"id":"t-1","title":"t"}]}`,
 		"/mutes":     `{"mutes":[{"id":"m-1","says":"drift from monitor"}]}`, "/signals/outcomes/tasks": `{"tasks":[{"source":"monitor","type":"drift","judged":10}]}`,
 		"/notices":            `{"notices":[{"id":"n-1","audience":"customers","recipients":3,"subject":"s"}]}`,
 		"/notices/unanswered": `{"contacts":[{"notice":"n-2","contact":"desk","channel":"email"}],"more":9,"overdue":[{"id":"n-3"}]}`,
-		"/probes": `{"findings":[{"correction":"c-1","state":"ineffective","why":"served","next":{"says":"stop it","command":"andon stop sim-large"}},
-			{"surface":"help-desk","state":"bypassed","why":"no gateway","next":{"says":"check it","command":"andon probe"}}]}`,
+		"/probes": `{"findings":[{"correction":"c-1","state":"ineffective","why":"served","next":{"says":"stop it","action":{"verb":"correction.stop","args":["sim-large"]}}},
+			{"surface":"help-desk","state":"bypassed","why":"no gateway","next":{"says":"check it","action":{"verb":"correction.probe"}}}]}`,
 		"/legal-orders":          `{"orders":[{"id":"lo-1","state":"open"},{"id":"lo-2","state":"closed","standing":["c-1"]}]}`,
-		"/appeals":               `{"total":1,"appeals":[{"id":"ap-1","remedies":[{"correction":"c-1","do":"except","says":"spare acme","command":"andon except c-1 org=acme"}]}]}`,
+		"/appeals":               `{"total":1,"appeals":[{"id":"ap-1","remedies":[{"correction":"c-1","do":"except","says":"spare acme","action":{"verb":"correction.except","id":"c-1","args":["org=acme"]}}]}]}`,
 		"/after-actions":         `{"reviews":[{"id":"i-1","due":"2026-11-27T12:00:00Z","disclosure_due":"2026-11-19T12:00:00Z"}]}`,
 		"/after-actions/actions": `{"actions":[{"id":"ac-1","review":"i-1","text":"x","owner":"bea","due":"2026-11-19T12:00:00Z"}]}`,
 		"/concerns":              `{"concerns":[{"id":"k-1","topic":"misuse"}]}`,
@@ -262,7 +270,7 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 		"/plan":        `{"plan":{"contacts":[{"name":"bea","channels":[{"kind":"email","address":"bea@example.com"},{"kind":"phone","address":"+49 30 1"}]}]}}`,
 		"/approvals":   `{"approvals":[{"id":"a-1","says":"x","state":"open","can_answer":["dan","cem"],"your_word":"no"},{"id":"a-2","says":"x","state":"open","can_answer":[],"your_word":"no"}]}`,
 		"/decisions":   `{"decisions":[{"id":"d-1","question":"q","state":"open"}]}`,
-		"/incidents":   `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"open","severity":"SEV-1","lead":"op-2"},{"id":"i-2","kind":"incident","severity":"SEV-2","lead":"op-2","next_command":"andon approve a-1"}]}`,
+		"/incidents":   `{"incidents":[{"id":"i-1","title":"t","kind":"incident","status":"open","severity":"SEV-1","lead":"op-2"},{"id":"i-2","kind":"incident","severity":"SEV-2","lead":"op-2","step":{"action":{"verb":"approval.approve","id":"a-1"}}}]}`,
 		"/cases":       `{"cases":[{"id":"t-1","title":"t"}]}`,
 		"/tasks":       `{"tasks":[{"incident":"i-1","id":"k-1","text":"x","late":true,"owner":"op-2"}]}`,
 		"/alerts":      `{"alerts":[{"name":"pager","state":"failing"}]}`,

@@ -131,14 +131,19 @@ func Percent(share float64) string { return strconv.FormatFloat(100*share, 'g', 
 
 // Whom says whom a filled stage serves: "10 % of org acme on help-desk, at most 600 requests in 1m".
 func (x *Stage) Whom() string {
+	if *x.Share < 1 {
+		return Percent(*x.Share) + " of " + x.Callers()
+	}
+	return x.Callers()
+}
+
+// Callers is Whom without the share.
+func (x *Stage) Callers() string {
 	text := "all callers"
 	if x.Who != nil && !x.Who.All {
 		text = x.Who.String()
 	} else if *x.Share < 1 {
 		text = "the restricted callers"
-	}
-	if *x.Share < 1 {
-		text = Percent(*x.Share) + " of " + text
 	}
 	if len(x.Surfaces) > 0 {
 		text += " on " + strings.Join(x.Surfaces, ", ")

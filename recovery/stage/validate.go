@@ -48,7 +48,7 @@ func (s *Stages) Validate(signal func(name string) string) []*correction.FieldEr
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Every)) {
 		if !slices.Contains(reads, Key(Signals, name)) {
-			c.add("every", "no gate reads the signals "+field.Quote(name), Keys(Signals, reads)...)
+			c.add("every", "no gate reads the signals "+field.Quote(name), Keys(Signals, reads)...).Value = name
 			break
 		}
 		c.length("every."+name, s.Every[name])
@@ -69,8 +69,11 @@ type checker struct {
 	faults []*correction.FieldError
 }
 
-func (c *checker) add(path, detail string, allowed ...string) {
-	c.faults = append(c.faults, &correction.FieldError{Field: path, Detail: detail, Allowed: allowed})
+// add adds a fault, and returns it for setting its Value.
+func (c *checker) add(path, detail string, allowed ...string) *correction.FieldError {
+	f := &correction.FieldError{Field: path, Detail: detail, Allowed: allowed}
+	c.faults = append(c.faults, f)
+	return f
 }
 
 func (c *checker) length(path string, d correction.Duration) {
@@ -87,7 +90,7 @@ func (c *checker) stage(path string, x *Stage) {
 		c.add(path+"share", fmt.Sprintf("%g is out of bounds: above 0, up to 1; 0.1 is 10 %%", *x.Share))
 	}
 	if x.By != "" && !slices.Contains(Bys, x.By) {
-		c.add(path+"by", field.Quote(x.By)+" is not known", Bys...)
+		c.add(path+"by", field.Quote(x.By)+" is not known", Bys...).Value = x.By
 	}
 	if x.Samples != nil && (*x.Samples < 0 || *x.Samples > 1e12) {
 		c.add(path+"samples", "is out of bounds; give 0 to 1000000000000")

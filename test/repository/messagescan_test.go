@@ -13,8 +13,8 @@ import (
 
 // messageFields are the names of the string fields and methods that hold text for people.
 var messageFields = []string{
-	"Again", "Detail", "Do", "Effect", "Error", "Hint", "How", "Message", "NextCommand", "NextStep", "Note",
-	"Or", "Reason", "Says", "Text", "Trouble", "Undo", "Warning", "Whom", "Why",
+	"Again", "Details", "Detail", "Do", "Effect", "Error", "Hint", "How", "Message", "NextCommand", "NextStep", "Note",
+	"Or", "Reason", "Says", "Summary", "Text", "Trouble", "Undo", "Usage", "Warning", "Whom", "Why",
 }
 
 // searchFunctions are the functions of packages strings and bytes that look for their second argument in their first.
@@ -47,8 +47,11 @@ func findMessageSearches(dir string, p typedPackage) (found []messageSearch) {
 			continue
 		}
 		for _, decl := range file.Decls {
-			scan := messageScanner{info: p.info, variables: map[types.Object]bool{}}
+			scan := messageScanner{info: p.info, variables: map[types.Object]bool{}, rejoined: map[ast.Expr]bool{}}
 			owner := ""
+			add := func(e ast.Expr) {
+				found = append(found, messageSearch{dir + "/" + name + " " + owner, fset.Position(e.Pos()), types.ExprString(e)})
+			}
 			ast.Inspect(decl, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.FuncDecl:
@@ -60,12 +63,12 @@ func findMessageSearches(dir string, p typedPackage) (found []messageSearch) {
 				case *ast.AssignStmt:
 					scan.trackAssignment(n)
 				case *ast.SwitchStmt:
-					if n.Tag != nil && scan.isMessage(n.Tag) {
-						found = append(found, messageSearch{dir + "/" + name + " " + owner, fset.Position(n.Pos()), "switch " + types.ExprString(n.Tag)})
+					if scan.switchesOnWording(n) {
+						add(n.Tag)
 					}
 				case ast.Expr:
 					if scan.dependsOnWording(n) {
-						found = append(found, messageSearch{dir + "/" + name + " " + owner, fset.Position(n.Pos()), types.ExprString(n)})
+						add(n)
 					}
 				}
 				return true
@@ -79,6 +82,7 @@ func findMessageSearches(dir string, p typedPackage) (found []messageSearch) {
 type messageScanner struct {
 	info      *types.Info
 	variables map[types.Object]bool // the local variables to which a message was assigned
+	rejoined  map[ast.Expr]bool     // the first arguments of strings.Join
 }
 
 func (s *messageScanner) trackAssignment(a *ast.AssignStmt) {
@@ -93,8 +97,7 @@ func (s *messageScanner) trackAssignment(a *ast.AssignStmt) {
 func (s *messageScanner) dependsOnWording(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.BinaryExpr:
-		return (e.Op == token.EQL || e.Op == token.NEQ) &&
-			(s.isMessage(e.X) && s.constantText(e.Y) != "" || s.isMessage(e.Y) && s.constantText(e.X) != "")
+		return (e.Op == token.EQL || e.Op == token.NEQ) && (s.comparesWording(e.X, e.Y) || s.comparesWording(e.Y, e.X))
 	case *ast.CallExpr:
 		pkg, name := s.callee(e)
 		switch {
@@ -102,26 +105,50 @@ func (s *messageScanner) dependsOnWording(e ast.Expr) bool {
 			return phraseInPattern.MatchString(characterClass.ReplaceAllString(s.constantText(e.Args[0]), "."))
 		case pkg == "regexp":
 			return slices.ContainsFunc(e.Args, s.isMessage)
+		case pkg == "slices" && (name == "Contains" || name == "Index"):
+			return s.isSentence(e.Args[1])
 		case pkg != "strings" && pkg != "bytes":
 			return false
+		case name == "Join": // of Fields, it only collapses white space
+			s.rejoined[e.Args[0]] = true
 		case name == "NewReplacer":
-			return slices.ContainsFunc(e.Args, func(arg ast.Expr) bool { return phrase.MatchString(s.constantText(arg)) })
+			return slices.ContainsFunc(e.Args, s.isPhrase)
 		case name == "Fields" || name == "FieldsSeq":
-			return s.isMessage(e.Args[0])
+			return s.isMessage(e.Args[0]) && !s.rejoined[e]
 		case slices.Contains(searchFunctions, name) && len(e.Args) > 1: // with one argument, it is a method of a Replacer
-			return phrase.MatchString(s.constantText(e.Args[1])) || s.isMessage(e.Args[0]) && !s.isLayout(name, e.Args[1])
+			return s.isPhrase(e.Args[1]) || s.isMessage(e.Args[0]) && !s.isLayout(name, e.Args[1])
 		}
 	}
 	return false
 }
 
-// isLayout reports whether a search only arranges text: it handles line breaks, or trims punctuation at one end.
+// comparesWording reports whether a message is compared with a phrase, or any text with a literal sentence.
+func (s *messageScanner) comparesWording(text, with ast.Expr) bool {
+	_, literal := with.(*ast.BasicLit)
+	return s.isMessage(text) && s.isPhrase(with) || literal && s.isSentence(with)
+}
+
+func (s *messageScanner) switchesOnWording(statement *ast.SwitchStmt) bool {
+	hasPhrase := func(clause ast.Stmt) bool { return slices.ContainsFunc(clause.(*ast.CaseClause).List, s.isPhrase) }
+	return statement.Tag != nil && s.isMessage(statement.Tag) && slices.ContainsFunc(statement.Body.List, hasPhrase)
+}
+
+func (s *messageScanner) isPhrase(e ast.Expr) bool { return phrase.MatchString(s.constantText(e)) }
+
+// isSentence reports whether an expression has more words than a value of an enumeration, such as "passed over".
+func (s *messageScanner) isSentence(e ast.Expr) bool {
+	return s.isPhrase(e) && len(strings.Fields(s.constantText(e))) > 2
+}
+
+// isLayout reports whether a search only arranges text: it handles line breaks, spells a code with spaces, or trims
+// punctuation at one end.
 func (s *messageScanner) isLayout(function string, needle ast.Expr) bool {
 	if s.info.Types[needle].Value == nil {
 		return false
 	}
 	text := s.constantText(needle)
-	return strings.Trim(text, "\r\n") == "" || strings.HasPrefix(function, "Trim") && strings.Trim(text, " .,:;") == ""
+	return strings.Trim(text, "\r\n") == "" || function == "ReplaceAll" && text == "_" ||
+		strings.HasPrefix(function, "Trim") && strings.Trim(text, " .,:;") == ""
 }
 
 // isMessage reports whether an expression is a message, or is built from one.

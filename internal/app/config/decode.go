@@ -18,13 +18,18 @@ const maxWords = 1_000_000
 // could not be parsed at all.
 func (c *Config) read(file string, data []byte, lookup func(string) (string, bool)) (errs []error, lost bool) {
 	r := &yamlfile.Reader{Tag: "yaml", MaxWords: maxWords, Places: c.places}
-	r.Single = func(path, written string, into reflect.Value) error { return single(path, written, into, lookup) }
+	causes := map[string]error{} // by path
+	r.Single = func(path, written string, into reflect.Value) error {
+		causes[path] = single(path, written, into, lookup)
+		return causes[path]
+	}
 	r.Read(file, data, c)
 	for i := range r.Faults {
 		if f := &r.Faults[i]; f.Path == "model_list" {
 			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this is a configuration of LiteLLM; to convert it: andon config import litellm " + file}
 			return []error{f}, true
 		}
+		r.Faults[i].Cause = causes[r.Faults[i].Path]
 		errs = append(errs, &r.Faults[i])
 	}
 	if r.More > 0 {
@@ -41,10 +46,20 @@ func single(path, written string, into reflect.Value, lookup func(string) (strin
 	}
 	text, missing := expand(written, lookup)
 	if missing != "" {
-		return fmt.Errorf("the variable %s is not set: set it, or write $${%[1]s} for the literal text", missing)
+		return unsetError(missing)
 	}
 	return set(into, text)
 }
+
+// unsetError is the name of an environment variable that the configuration uses, and that is not set.
+type unsetError string
+
+func (e unsetError) Error() string {
+	return fmt.Sprintf("the variable %s is not set: set it, or write $${%[1]s} for the literal text", string(e))
+}
+
+// UnsetVariable lets a reload tell its caller which variable to pass.
+func (e unsetError) UnsetVariable() string { return string(e) }
 
 var variable = regexp.MustCompile(`\$?\$\{([A-Za-z_][A-Za-z0-9_]*)\}`)
 

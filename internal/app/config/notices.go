@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -93,9 +94,11 @@ func (k *checker) notices() {
 		}
 	}
 	if mail := k.c.Notices().Mail; mail != nil {
-		if _, err := channel.NewMailer(*mail); err != nil {
-			setting, detail, _ := strings.Cut(err.Error(), ": ")
-			k.fail("control.notices.smtp."+setting, detail)
+		var wrong *channel.SettingError
+		if _, err := channel.NewMailer(*mail); errors.As(err, &wrong) {
+			k.fail("control.notices.smtp."+wrong.Setting, wrong.Detail)
+		} else if err != nil {
+			k.fail("control.notices.smtp", err.Error())
 		}
 	}
 }

@@ -49,7 +49,7 @@ func (l *line) addDetails(s *state.State, e ledger.Entry) {
 	}
 }
 
-// explainContainments rewords the creation of corrections that stay until their temporary containment
+// explainContainments adds a remark to the creation of corrections that stay until their temporary containment
 // is decided: the end in their entry is not the time when they end.
 func (h *History) explainContainments() {
 	runs := map[string]string{} // by correction
@@ -62,8 +62,8 @@ func (h *History) explainContainments() {
 	}
 	for i := range h.lines {
 		l := &h.lines[i]
-		if id, rest, ok := strings.Cut(l.Text, " in force until "); ok && l.Type == entry.TypeCreated && runs[id] != "" {
-			l.Text = id + " in force until " + runs[id] + " is decided, for now with the end " + rest
+		if l.Type == entry.TypeCreated && len(l.about.Corrections) > 0 && runs[l.about.Corrections[0]] != "" {
+			l.Text += " (that end is provisional: it stays in force until " + runs[l.about.Corrections[0]] + " is decided)"
 		}
 	}
 }

@@ -83,6 +83,9 @@ func Listen(file string, p Process, reload Reload, log *slog.Logger) (*Server, e
 		var a answer
 		if a.Reloaded, err = reload(r.Context(), ask.Variables); err != nil {
 			a.Error = err.Error()
+			if unset := unsetVariable(nil); errors.As(err, &unset) {
+				a.Unset = unset.UnsetVariable()
+			}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		json.MarshalWrite(w, a)
@@ -141,7 +144,11 @@ type question struct {
 type answer struct {
 	Reloaded
 	Error string `json:"error,omitempty"`
+	Unset string `json:"unset_variable,omitempty"`
 }
+
+// unsetVariable is an error about an environment variable that is not set.
+type unsetVariable interface{ UnsetVariable() string }
 
 // Read reads the file of a process.
 func Read(file string) (Process, error) {
@@ -160,7 +167,10 @@ func Read(file string) (Process, error) {
 var ErrGone = errors.New("the process has ended")
 
 // Refused is why a process did not take its new configuration.
-type Refused struct{ Why string }
+type Refused struct {
+	Why   string
+	Unset string // the first environment variable that the process lacks, if that is a reason
+}
 
 func (r *Refused) Error() string { return r.Why }
 
@@ -184,7 +194,7 @@ func (p *Process) Reload(ctx context.Context, variables map[string]string) (Relo
 	case resp.StatusCode != http.StatusOK || json.Unmarshal(data, &a) != nil: // another program has the port now
 		return Reloaded{}, ErrGone
 	case a.Error != "":
-		return Reloaded{}, &Refused{a.Error}
+		return Reloaded{}, &Refused{Why: a.Error, Unset: a.Unset}
 	}
 	return a.Reloaded, nil
 }

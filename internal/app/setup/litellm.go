@@ -101,7 +101,7 @@ func FromLiteLLM(file string, data []byte) (out *File, variables []string, err e
 		if f.Path == "" { // the file cannot be read at all
 			return nil, nil, &f
 		}
-		if strings.HasPrefix(f.Detail, "unknown field") {
+		if f.Unknown {
 			f.Detail = "has no equivalent here"
 		}
 		f.Allowed, f.Near = nil, ""

@@ -33,7 +33,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 		Example: `  andon apps register reader --use-case medical --reason "as agreed with acme"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return term.Usagef(term.Usage(cmd), "give exactly one application")
+				return term.Misusef(cmd, "give exactly one application")
 			}
 			if len(uses) == 0 {
 				return term.Usagef("--use-case medical", "--use-case is required: what the application is used for")

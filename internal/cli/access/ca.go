@@ -100,7 +100,7 @@ again.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	cmd.Flags().BoolVar(&cutOff, "cut-off", false, "withdraw it even if gateways still depend on it")
 	return cmd
 }

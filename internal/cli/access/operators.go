@@ -51,7 +51,9 @@ func (c *command) operatorsAddCmd() *cobra.Command {
 
 func (c *command) addOperator(cmd *cobra.Command, name string, roles []string) error {
 	return term.Send(c.Command, cmd, http.MethodPost, "/operators", map[string]any{"name": name, "roles": roles}, func(op *api.NamedOperator) error {
-		c.Printf("%s  %s  %s\n%s\nthe token is not shown again; send it to the operator as a secret. Since you have seen it, the operator must replace it:\nnext, by %s: ANDON_TOKEN=%s andon operators enrol\nuntil then approvals by %s do not count\nundo: andon operators rm %s\n", op.ID, op.Name, op.Role, op.Token, op.Name, op.Token, op.Name, op.ID)
+		c.Printf("%s  %s  %s\n%s\nthe token is not shown again; send it to the operator as a secret. Since you have seen it, the operator must replace it:\n", op.ID, op.Name, op.Role, op.Token)
+		c.PrintfFor(term.Others, "next, by %s: ANDON_TOKEN=%s andon operators enrol\n", op.Name, op.Token)
+		c.Printf("until then approvals by %s do not count\nundo: andon operators rm %s\n", op.Name, op.ID)
 		return nil
 	})
 }
@@ -68,7 +70,9 @@ have not, another person has used your token: tell an administrator.`,
 		Example: "  ANDON_TOKEN=op_… andon operators enrol",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/enrol", nil, func(op *api.NamedOperator) error {
-				c.Printf("%s  %s  %s\n%s\nthis is your token; it is not shown again, and only you have seen it\nnext: ANDON_TOKEN=%s andon operators passwd, then %s\n", op.ID, op.Name, op.Role, op.Token, op.Token, term.QuoteAll([]string{"login", op.Name}))
+				c.Printf("%s  %s  %s\n%s\nthis is your token; it is not shown again, and only you have seen it\n", op.ID, op.Name, op.Role, op.Token)
+				c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s andon operators passwd", op.Token) // with this token, not that of a data folder
+				c.Printf(", then %s\n", term.QuoteAll([]string{"login", op.Name}))
 				return nil
 			})
 		},

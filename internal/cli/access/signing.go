@@ -82,7 +82,7 @@ hand in gateway.trust. To revoke the key that signs now, rotate to a new one fir
 			return c.signing(cmd, http.MethodPost, "/signing-keys/"+url.PathEscape(args[0])+"/revoke", map[string]string{"reason": reason})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	return cmd
 }
 

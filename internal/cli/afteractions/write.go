@@ -138,7 +138,7 @@ answer is yes, or if it names a caller of the incident or repeats a pattern of i
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&x.Reason, "reason", "", "why (required)")
+	term.RequireReason(f, &x.Reason, "why")
 	f.StringVar(&x.Text, "text", "", "what is disclosed")
 	f.StringVar(&until, "until", "", "when a deferred decision is made, such as 30d or 2027-01-31")
 	for _, h := range afteraction.Hazards {

@@ -18,6 +18,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/words"
 )
 
 // readBackupHead reads the head of a backup and checks that the file is complete.
@@ -114,7 +115,7 @@ func unpack(ctx context.Context, file, dir string, m backupInfo, old *oldGateway
 		return err
 	}
 	to, from := config.LayoutOf(dir), config.LayoutOf(tmp)
-	mark := fmt.Sprintf("restored on %s from a backup of %s\n", now.UTC().Format(time.RFC3339), m.TakenAt.UTC().Format(time.RFC3339))
+	mark := words.RestoreMarker(now, m.TakenAt)
 	if err := unpackFile(to.Restored(), 0o600, strings.NewReader(mark)); err != nil {
 		return err
 	}

@@ -87,7 +87,8 @@ Its correction stays in force for the time of --for, or until it is lifted.`,
 	f.StringVar(&e.kind, "kind", "", "kind of correction, with --params")
 	f.StringVar(&e.params, "params", "", "parameters of --kind, as JSON")
 	f.StringVar(&e.from, "correction", "", "file with a complete correction as JSON, - for stdin")
-	f.StringVar(&e.reason, "reason", "", "why (required)")
+	_ = cobra.MarkFlagFilename(f, "correction", "json") // it cannot fail: the flag exists
+	term.RequireReason(f, &e.reason, "why")
 	f.StringVar(&e.public, "public-reason", "", "why; shown to callers")
 	f.StringVar(&e.incident, "incident", "", "incident that it belongs to")
 	f.StringVar(&e.fallback, "fallback", "", "model to serve instead, or none")

@@ -172,7 +172,7 @@ func (c *command) withdrawCmd() *cobra.Command {
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/withdraw"), b, c.printNotice)
 		},
 	}
-	cmd.Flags().StringVar(&b.Reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &b.Reason, "why")
 	return cmd
 }
 
@@ -228,7 +228,7 @@ func (c *command) resumeCmd() *cobra.Command {
 			return c.Done(cmd, http.MethodPost, "/notices/resume", b, map[string]bool{"paused": false}, "notices are sent again")
 		},
 	}
-	cmd.Flags().StringVar(&b.Reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &b.Reason, "why")
 	cmd.Flags().BoolVar(&b.Resend, "resend", false, "also send what was queued in the backup")
 	return cmd
 }

@@ -53,7 +53,11 @@ func untold(u *api.UntoldOrgs) string {
 func troubles(all []api.NoticeDelivery) (text string) {
 	for _, d := range all {
 		if d.Cause != "" && strings.Count(text, "\n") < maxRows {
-			text += strings.TrimSuffix(fmt.Sprintf("warning: %s, %s: %s; phone %s", d.Contact, d.Channel, d.Cause, d.Phone), "; phone ") + "\n"
+			text += fmt.Sprintf("warning: %s, %s: %s", d.Contact, d.Channel, d.Cause)
+			if d.Phone != "" {
+				text += "; phone " + d.Phone
+			}
+			text += "\n"
 		}
 	}
 	return text

@@ -185,7 +185,7 @@ func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&x.Reason, "reason", "", "why, for operators and the ledger (required)")
+	term.RequireReason(f, &x.Reason, "why, for operators and the ledger")
 	f.StringVar(&x.Answer, "answer", "", "what the appellant reads; name no caller in it")
 	f.StringVar(&x.Correction, "correction", "", "the correction that it is about (default: all that affected the request)")
 	return cmd
@@ -235,6 +235,6 @@ func (c *command) appealEraseCmd() *cobra.Command {
 			return term.EraseSubmitted(cmd.Context(), c.Command, "/appeals", args[0], reason, false)
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	return cmd
 }

@@ -188,7 +188,7 @@ order. With --correction, add a correction that exists already; where it differs
 				return err
 			}
 			id, does := done.Order.ID, "carries out"
-			if done.Order.Differs || slices.ContainsFunc(done.Order.Differences, func(d string) bool { return strings.HasPrefix(d, done.Correction+" ") }) {
+			if done.Order.Differs || slices.Contains(done.Order.Differing, done.Correction) {
 				does = "is applied for"
 			}
 			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s %s of %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction, Warn: done.Warnings})
@@ -229,6 +229,6 @@ func (c *command) orderCloseCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&x.Reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &x.Reason, "why")
 	return cmd
 }

@@ -259,7 +259,7 @@ applied since, nothing is done. --version puts an earlier version in force again
 		RunE: func(cmd *cobra.Command, args []string) error {
 			again := cmd.Flags().Changed("version")
 			if again == (len(args) == 1) {
-				return term.Usagef(term.Usage(cmd), "give a plan's folder, or an earlier version (--version 3)")
+				return term.Misusef(cmd, "give a plan's folder, or an earlier version (--version 3)")
 			}
 			if err := c.Need(&reason, "--reason", "quarterly review"); err != nil {
 				return err
@@ -304,7 +304,7 @@ applied since, nothing is done. --version puts an earlier version in force again
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(f, &reason, "why")
 	f.IntVar(&replaces, "replaces", 0, "version that you compared the plan with (default: the one in force now)")
 	f.IntVar(&version, "version", 0, "earlier version to put in force again")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")

@@ -33,7 +33,7 @@ which threat, narrowest first.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) > 1:
-				return term.Usagef(term.Usage(cmd), "give one folder, not %d", len(args))
+				return term.Misusef(cmd, "give one folder, not %d", len(args))
 			case offline && len(args) == 0:
 				return term.Usagef("name the folder, too", "--offline needs a plan's folder, since it does not contact the control plane")
 			case sarif == "-" && c.Output == "json":

@@ -52,7 +52,7 @@ the waiver may be for a plan that is not applied yet.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	cmd.Flags().StringVar(&until, "until", "", "last day, such as 2027-01-31 (UTC), or a time, such as 2027-01-31T12:00:00Z (required)")
 	return cmd
 }

@@ -152,7 +152,7 @@ func (c *command) retentionReleaseCmd() *cobra.Command {
 			return c.actHold(cmd, "/retention/holds/"+url.PathEscape(args[0])+"/release", map[string]string{"reason": reason}, "to undo it, place another hold within a day (%s has ended)\n")
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	return cmd
 }
 
@@ -178,6 +178,6 @@ of the control plane, and give it in RFC 3339. It must be within an hour of the 
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why the time jumped (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why the time jumped")
 	return cmd
 }

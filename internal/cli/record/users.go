@@ -41,7 +41,7 @@ pseudonym and the reason, not the name. To block a user, the pseudonym is enough
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&x.Reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &x.Reason, "why")
 	cmd.Flags().StringVar(&x.Incident, "incident", "", "the open incident for which the name is needed")
 	return cmd
 }
@@ -66,6 +66,6 @@ stay in force.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&x.Reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &x.Reason, "why")
 	return cmd
 }

@@ -284,6 +284,6 @@ and why. This cannot be undone. Backups, and exports with personal values, still
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	return cmd
 }

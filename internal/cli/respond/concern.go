@@ -230,7 +230,7 @@ func (c *command) concernMoveCmd() *cobra.Command {
 		Use: "move ID [STATE] --message TEXT", Short: "Change the state of a concern, or send its reporter a message",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 && len(args) != 2 {
-				return term.Usagef(term.Usage(cmd), "give an id, and a state: acknowledged, looking, acted_on, no_action or referred")
+				return term.Misusef(cmd, "give an id, and a state: acknowledged, looking, acted_on, no_action or referred")
 			}
 			return nil
 		},

@@ -286,7 +286,7 @@ and r-3 is its temporary containment (stop-gap).`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&reason, "reason", "", "why this option (required)")
+	term.RequireReason(f, &reason, "why this option")
 	f.StringVar(&narrower, "not-narrower", "", "why a narrower option is not enough")
 	f.StringVar(&broader, "not-broader", "", "why a broader option is not needed")
 	f.StringArrayVar(&criteria, "criterion", nil, "condition that must be met before the correction is lifted; repeatable")

@@ -154,7 +154,8 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 		row("lacks", n)
 	}
 	if d.State == incident.DecisionOpen {
-		c.Printf("decide%s: andon decide do %s\n", c.By(context.Background(), authority.Decide), d.ID)
+		role := c.By(context.Background(), authority.Decide)
+		c.PrintfFor(term.Runner(role != ""), "decide%s: andon decide do %s\n", role, d.ID)
 	}
 	return nil
 }
@@ -352,11 +353,7 @@ func (c *command) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) 
 
 // effectLines describes one correction of an option.
 func effectLines(e *incident.Effect) []string {
-	back := "; to undo it: "
-	if strings.HasPrefix(e.Reversible, "at once") {
-		back = "; lifting gives back all "
-	}
-	lines := []string{e.Says + "; fallback " + e.Fallback + back + e.Reversible}
+	lines := []string{e.Says + "; fallback " + e.Fallback + "; reversible: " + e.Reversible}
 	for _, text := range slices.Concat(e.Terms, e.HoldDown, e.Warnings) {
 		lines = append(lines, "! "+text)
 	}

@@ -79,7 +79,7 @@ func (c *command) incidentTimelineCmd() *cobra.Command {
 // printTimeline prints entries by the time when they happened.
 func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry) {
 	slices.SortStableFunc(entries, func(a, b api.TimelineEntry) int { return a.When().Compare(b.When()) })
-	erase := ""
+	erase, eraser := "", term.You
 	for _, e := range entries {
 		if e.Erased {
 			e.Text = "(erased)"
@@ -92,7 +92,8 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 		}
 		if e.Commitment != "" && !e.Erased {
 			if erase == "" {
-				erase = "\nto erase it" + c.By(ctx, authority.Unmask) + ": andon ledger erase "
+				role := c.By(ctx, authority.Unmask)
+				erase, eraser = "\nto erase it"+role+": andon ledger erase ", term.Runner(role != "")
 			}
 			e.Text += erase + e.Commitment
 		}
@@ -105,7 +106,7 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 		if len(e.Refs) > 0 && e.Type == "incident.note" {
 			e.Text += "  (" + strings.Join(e.Refs, ", ") + ")"
 		}
-		c.Printf("%s  %6d  %-10s %s\n", c.Clock(e.When()), e.Seq, c.Cut(c.Person(e.Actor), 10), strings.ReplaceAll(c.Named(e.Text), "\n", "\n"+strings.Repeat(" ", 35)))
+		c.PrintfFor(eraser, "%s  %6d  %-10s %s\n", c.Clock(e.When()), e.Seq, c.Cut(c.Person(e.Actor), 10), strings.ReplaceAll(c.Named(e.Text), "\n", "\n"+strings.Repeat(" ", 35)))
 	}
 }
 
@@ -135,7 +136,7 @@ func (c *command) incidentSplitCmd() *cobra.Command {
 	f.StringSliceVar(&entries, "entry", nil, "`numbers` of entries to show on the new timeline, too")
 	f.StringSliceVar(&body.Corrections, "correction", nil, "`corrections` that belong to the new incident")
 	f.StringVar(&severity, "severity", "", "SEV-1 to SEV-4")
-	f.StringVar(&body.Reason, "reason", "", "why (required)")
+	term.RequireReason(f, &body.Reason, "why")
 	return cmd
 }
 
@@ -199,7 +200,7 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 			case err != nil:
 				return fmt.Errorf("attach: %w", err)
 			case !info.Mode().IsRegular():
-				return term.Usagef(term.Usage(cmd), "%s is not a regular file", args[1])
+				return term.Misusef(cmd, "%s is not a regular file", args[1])
 			case info.Size() > incident.MaxAttachment:
 				return term.Usagef("note where it is kept, and its SHA-256", "%s has %d bytes; at most %d", args[1], info.Size(), incident.MaxAttachment)
 			}
@@ -319,7 +320,7 @@ func (c *command) incidentDetachCmd() *cobra.Command {
 			return c.incidentAct(cmd, http.MethodDelete, "/incidents/"+url.PathEscape(args[0])+"/attachments/"+url.PathEscape(args[1])+"?reason="+url.QueryEscape(reason), nil, func(*api.Incident) string { return "attach the file again, if you still have it" })
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	return cmd
 }
 

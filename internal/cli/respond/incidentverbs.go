@@ -306,7 +306,7 @@ func (v *recordVerb) arguments(cmd *cobra.Command, args []string) (map[string]an
 		}
 	}
 	if len(args) < least || len(args) > most {
-		return nil, term.Usagef(term.Usage(cmd), "%s needed, %d given", term.Plural(int64(least), "argument"), len(args))
+		return nil, term.Misusef(cmd, "%s needed, %d given", term.Plural(int64(least), "argument"), len(args))
 	}
 	body := map[string]any{}
 	for i, field := range v.args {

@@ -84,7 +84,7 @@ times the usual count.`,
 	f.StringVar(&lasts, "for", "", "how long it lasts, at most 7d (required)")
 	f.BoolVar(&preview, "preview", false, "show what it would have hidden in the last week, and mute nothing")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	f.StringVar(&body.Reason, "reason", "", "why (required)")
+	term.RequireReason(f, &body.Reason, "why")
 	return cmd
 }
 

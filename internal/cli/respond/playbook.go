@@ -35,7 +35,7 @@ type asked struct {
 
 func (a *asked) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&a.reason, "reason", "", "why; recorded in the ledger (required)")
+	term.RequireReason(f, &a.reason, "why; recorded in the ledger")
 	f.StringVar(&a.incident, "incident", "", "incident that it belongs to")
 	f.StringArrayVar(&a.vars, "var", nil, "variable of the playbook, NAME=VALUE; separate the values of a list by commas")
 	f.BoolVar(&a.again, "again", false, "start it even if the same playbook is already running")
@@ -193,7 +193,7 @@ your name and with your authority. All other steps wait for an operator or for t
 				return err
 			}
 			if (len(args) == 1) == (file != "") {
-				return term.Usagef(term.Usage(cmd), "give the name of a playbook, or a file (not both)")
+				return term.Misusef(cmd, "give the name of a playbook, or a file (not both)")
 			}
 			if file != "" {
 				if body["inline"], err = readPlaybook(file); err != nil {

@@ -121,7 +121,7 @@ replace, the containment stays for its time once more, and a day longer unless i
 			return c.postRun(cmd, "/runs/"+url.PathEscape(args[0])+"/decide", body)
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why; recorded in the ledger (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why; recorded in the ledger")
 	cmd.Flags().StringVar(&extend, "for", "", "with extend: how long to keep it, from now")
 	cmd.Flags().StringArrayVar(&values, "var", nil, "with replace: variable that only the playbook's steps need, NAME=VALUE")
 	return cmd

@@ -68,6 +68,6 @@ func (c *command) signalReviewedCmd() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&body.Source, "source", "", "source of the signals (required)")
 	cmd.Flags().StringVar(&body.Type, "type", "", "type of the signals (required)")
-	cmd.Flags().StringVar(&body.Reason, "reason", "", "what was changed, or why nothing was (required)")
+	term.RequireReason(cmd.Flags(), &body.Reason, "what was changed, or why nothing was")
 	return cmd
 }

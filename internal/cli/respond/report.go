@@ -80,7 +80,7 @@ func (c *command) reportEraseCmd() *cobra.Command {
 			return term.EraseSubmitted(cmd.Context(), c.Command, "/reports", args[0], reason, onlyContact)
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	cmd.Flags().BoolVar(&onlyContact, "only-contact", false, "keep the text")
 	return cmd
 }

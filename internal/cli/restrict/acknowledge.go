@@ -102,7 +102,7 @@ func (c *command) acknowledgeCmd() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&org, "org", "", "organisation that has acknowledged")
 	cmd.Flags().StringVar(&key, "key", "", "id of a key without an organisation")
-	cmd.Flags().StringVar(&reason, "reason", "", "how it was given (required)")
+	term.RequireReason(cmd.Flags(), &reason, "how it was given")
 	term.AddWait(cmd, &wait)
 	return cmd
 }

@@ -34,12 +34,16 @@ func (c *command) preview(ctx context.Context, cl *term.Client, d *term.Draft, g
 	s.line("")
 	if slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" }) {
 		s.line("nothing was applied; the same command without --preview is refused, unless --unknown-version says that it is meant")
-	} else {
-		for _, line := range trialLines(p.Command, c.Now()) {
-			s.line("%s", term.Tidy(line))
-		}
+		return s.flush()
 	}
-	return s.flush()
+	for _, line := range trialLines(p.Command, c.Now()) {
+		s.line("%s", term.Tidy(line))
+	}
+	if err := s.flush(); err != nil {
+		return err
+	}
+	printToEnrol(c.Command, p.Command)
+	return nil
 }
 
 // sheet is a page for people. What comes from elsewhere is made harmless before

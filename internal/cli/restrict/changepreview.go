@@ -21,7 +21,7 @@ import (
 // same is the command that was previewed, as a sentence names it.
 const same = "nothing was applied; the same command without --preview "
 
-// lines say what becomes of the same command without --preview.
+// trialLines say what becomes of the same command without --preview.
 func trialLines(t *api.Trial, now time.Time) []string {
 	if t == nil { // an earlier control plane does not say
 		return []string{same + "applies it"}
@@ -33,9 +33,6 @@ func trialLines(t *api.Trial, now time.Time) []string {
 		can = append(can, "who could: "+strings.Join(t.CanAnswer, ", "))
 	case t.Approvals > 0 && len(t.ToEnrol) == 0:
 		can = append(can, "no other operator has such a role: andon operators add --help")
-	}
-	if len(t.ToEnrol) > 0 {
-		can = append(can, "who could once enrolled: "+strings.Join(t.ToEnrol, ", ")+" (they: andon operators enrol)")
 	}
 	switch t.Outcome {
 	case "refused":
@@ -60,6 +57,13 @@ func trialLines(t *api.Trial, now time.Time) []string {
 		then = "; it stays in force meanwhile and after"
 	}
 	return append([]string{same + "applies it at once", "to be ratified by " + who + ", due " + term.Until(t.Until, now) + then}, can...)
+}
+
+// printToEnrol names the operators who could agree to a command once they have enrolled.
+func printToEnrol(c *term.Command, t *api.Trial) {
+	if t != nil && len(t.ToEnrol) > 0 {
+		c.PrintfFor(term.Others, "who could once enrolled: %s (they: andon operators enrol)\n", term.Tidy(strings.Join(t.ToEnrol, ", ")))
+	}
 }
 
 func endsAt(s *api.Standing, now time.Time) string {
@@ -123,6 +127,7 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 		for _, line := range trialLines(p.Command, c.Now()) {
 			c.Printf("%s\n", term.Tidy(line))
 		}
+		printToEnrol(c.Command, p.Command)
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ of a scope that names several, which also serves those whom only the request nam
 				}
 			}
 			if len(args) < 2 {
-				return term.Usagef(term.Usage(cmd), "a correction and the callers to spare are needed")
+				return term.Misusef(cmd, "a correction and the callers to spare are needed")
 			}
 			body := map[string]any{"except": &spared}
 			if fromScope { // earlier control planes do not know the member

@@ -66,13 +66,12 @@ func (c *command) extendCmd() *cobra.Command {
   andon extend c-13 --review-in 7d --reason "the provider's fix comes next week"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				hint := term.Usage(cmd)
 				for i, a := range args { // the time belongs to the flag
 					if _, err := term.Lasting("--for", a); err == nil && len(args) == 2 && lasts == "" {
-						hint = "andon extend " + args[1-i] + " --for " + a
+						return term.Usagef("andon extend "+args[1-i]+" --for "+a, "exactly one correction is needed")
 					}
 				}
-				return term.Usagef(hint, "exactly one correction is needed")
+				return term.Misusef(cmd, "exactly one correction is needed")
 			}
 			if lasts == "" && reviewIn == "" {
 				return term.Usagef("--for 2h", "--for is required: how long to extend it; or --review-in, to move only its review date")

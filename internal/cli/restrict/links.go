@@ -78,7 +78,7 @@ func (c *command) unlinkCmd() *cobra.Command {
 		Example: `  andon unlink c-3 device=d-1 --reason "a device in a library"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return term.Usagef(term.Usage(cmd), "a correction and a link are needed")
+				return term.Misusef(cmd, "a correction and a link are needed")
 			}
 			if strings.Contains(args[0], "=") && !strings.Contains(args[1], "=") {
 				return term.Usagef("andon unlink "+args[1]+" "+args[0], "the correction comes first, and then the link")
@@ -98,7 +98,7 @@ func (c *command) unlinkCmd() *cobra.Command {
 			return c.Settle(cmd.Context(), cl, v.ID, sent, until, term.Outcome{What: "no longer reaches accounts with " + args[1]})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	term.AddWait(cmd, &wait)
 	return cmd
 }

@@ -195,7 +195,7 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 		Use: verb + " NAME ENTRY…", Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return term.Usagef(term.Usage(cmd), "give the entries to %s", verb)
+				return term.Misusef(cmd, "give the entries to %s", verb)
 			}
 			d, err := term.Waiting(wait)
 			if err != nil {

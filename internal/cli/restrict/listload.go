@@ -144,7 +144,7 @@ func (c *command) listHasCmd() *cobra.Command {
 		Example: "  andon list has banned u-5",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return term.Usagef(term.Usage(cmd), "give the entry to look for")
+				return term.Misusef(cmd, "give the entry to look for")
 			}
 			cl, err := c.Client()
 			if err != nil {

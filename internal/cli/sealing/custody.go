@@ -105,7 +105,7 @@ func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
 		Use: v.use, Short: v.short, Example: v.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1+len(v.args) {
-				return term.Usagef(term.Usage(cmd), "%s needed, %d given", term.Plural(int64(1+len(v.args)), "argument"), len(args))
+				return term.Misusef(cmd, "%s needed, %d given", term.Plural(int64(1+len(v.args)), "argument"), len(args))
 			}
 			path, body := v.request(args[1:])
 			if err := s.putTexts(c.Command, body); err != nil {
@@ -213,7 +213,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 				models = append(models, named...)
 			}
 			if len(models) == 0 {
-				return term.Usagef(term.Usage(cmd), "give at least one model")
+				return term.Misusef(cmd, "give at least one model")
 			}
 			if err := cmp.Or(c.Need(&reason, "--reason", "what happened"), c.Need(&basis, "--legal-basis", "board decision 12")); err != nil {
 				return err
@@ -265,7 +265,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&level, "level", "L5", "L5 to seal the model, L6 to destroy it")
-	f.StringVar(&reason, "reason", "", "why; shown to operators and recorded in the ledger (required)")
+	term.RequireReason(f, &reason, "why; shown to operators and recorded in the ledger")
 	f.StringVar(&basis, "legal-basis", "", "legal basis: a decision, an order (required)")
 	f.StringVar(&public, "public-reason", "", "why; shown to callers")
 	f.StringVar(&fallback, "fallback", "", "model to serve instead, or none")

@@ -143,15 +143,15 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 	}
 	for _, r := range open.Reviews {
 		if r.Subject == p.v.ID && r.Finding == "" {
-			what := "the decision to apply it, even after a lift"
+			what, when := "the decision to apply it", ", even after a lift"
 			if r.Of == "break-glass" {
-				what = "the use of break-glass to " + r.Says
+				what, when = "the use of break-glass to "+r.Says, ""
 			}
 			if r.NoReviewer {
-				p.row("justified?", strings.TrimSuffix(what, ", even after a lift")+" stays without a review, since no other operator can review it ("+r.ID+")")
+				p.row("justified?", what+" stays without a review, since no other operator can review it ("+r.ID+")")
 				continue
 			}
-			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+" ("+r.ID+"): andon pulls")
+			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+when+" ("+r.ID+"): andon pulls")
 		}
 	}
 }
@@ -192,10 +192,10 @@ func (p correctionPage) effect() {
 	}
 	p.row("revision", strconv.FormatUint(v.Revision, 10))
 	after := func(ms float64) string { return "after " + term.Span(time.Duration(ms*float64(time.Millisecond))) }
+	if took := v.TimeToFirstEffect(); took != nil {
+		p.row("in effect", after(*took))
+	}
 	if first := v.First; first != nil {
-		if first.TimeToEffect != nil {
-			p.row("in effect", after(*first.TimeToEffect))
-		}
 		var cut int64
 		for _, g := range first.Points {
 			cut += int64(g.Cut)
@@ -211,11 +211,9 @@ func (p correctionPage) effect() {
 		}
 	}
 	switch {
-	case v.TimeToEffect == nil, v.First != nil && v.First.Revision == v.Revision:
+	case v.TimeToEffect == nil, !v.Revised():
 	case v.Status.Lifted:
 		p.row("gone", after(*v.TimeToEffect))
-	case v.First == nil && len(v.History) <= 1: // an earlier release
-		p.row("in effect", after(*v.TimeToEffect))
 	default:
 		p.row("last change", "enforced "+after(*v.TimeToEffect))
 	}
@@ -244,7 +242,7 @@ func (p correctionPage) probes() {
 		p.row(name, strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "))
 	}
 	if found.Next != nil {
-		p.row("next", found.Next.Says+": "+found.Next.Command)
+		p.row("next", found.Next.Says+": "+found.Next.Action.CommandOr(found.Next.Command))
 	}
 }
 

@@ -29,7 +29,7 @@ func (c *command) revokeCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why (required)")
+	term.RequireReason(cmd.Flags(), &reason, "why")
 	return cmd
 }
 

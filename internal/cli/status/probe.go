@@ -176,7 +176,7 @@ func verdictCell(v *api.Verified, over bool) string {
 		return "-"
 	case over:
 		return "was " + term.Verdict(v.State)
-	case v.Why == verdict.NoIssuedKey:
+	case matchesNoKey(v):
 		return strings.ToUpper(v.Caveat())
 	case v.Warning != "":
 		return term.Verdict(v.State) + ", but " + strings.ToUpper(v.Caveat())

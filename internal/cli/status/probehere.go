@@ -74,8 +74,10 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 	}
 	v := probe.Whole(append([]api.VerifiedPoint{}, points...))
 	if c.Verified != nil {
-		if v.Warning = c.Verified.Warning; v.State == verdict.Effective && c.Verified.Why == verdict.NoIssuedKey {
+		v.Warning, v.KeyOfOtherOrg = c.Verified.Warning, c.Verified.KeyOfOtherOrg
+		if v.State == verdict.Effective && matchesNoKey(c.Verified) {
 			v.Doubt(verdict.NoIssuedKey)
+			v.MatchesNoKey = true
 		}
 	}
 	if verdict.Failed(v.State) {

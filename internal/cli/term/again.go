@@ -10,20 +10,23 @@ import (
 // named by a flag. So the flags are repeated in it, as far as the same command without them would
 // reach another one. Tokens are never printed: a command at a terminal asks for one.
 
-var (
-	// suggested matches the beginning of a command in a text, with its first word.
-	suggested = regexp.MustCompile("(^|[\\s(\"'`])andon ([a-z-]+)")
-	// forOthers matches what precedes a command that another person runs.
-	forOthers = regexp.MustCompile(`ANDON_TOKEN=\S+ $|they run|each runs|\(they: |needs the role|next, by `)
-)
+// suggested matches the beginning of a command in a text, with its first word. Whether that is a command is looked
+// up in the tree of commands, so the sentence around it does not matter.
+var suggested = regexp.MustCompile("(^|[\\s(\"'`])andon ([a-z-]+)")
 
 // Again repeats the flags by which the control plane was named in each command of a text.
-func (c *Command) Again(text string) string {
-	if c.server == "" && c.dev == "" && c.ca == "" || c.root == nil || c.Output == "json" || !strings.Contains(text, "andon ") {
+func (c *Command) Again(text string) string { return c.CommandsFor(You, text) }
+
+// CommandsFor is Again for a text whose commands may be run by another person.
+func (c *Command) CommandsFor(who Runner, text string) string {
+	if c.server == "" && c.dev == "" && c.ca == "" || c.root == nil || c.Output == "json" || !suggested.MatchString(text) {
 		return text
 	}
-	own, others := c.repeated()
-	if len(own)+len(others) == 0 {
+	flags, others := c.repeated()
+	if who == Others {
+		flags = others
+	}
+	if len(flags) == 0 {
 		return text
 	}
 	var b strings.Builder
@@ -31,12 +34,8 @@ func (c *Command) Again(text string) string {
 		last := 0
 		for _, at := range suggested.FindAllStringSubmatchIndex(line, -1) {
 			cmd, _, err := c.root.Find([]string{line[at[4]:at[5]]})
-			if err != nil || cmd == c.root || cmd.GroupID == Running || cmd.Name() == "emergency" || strings.HasSuffix(line[:at[3]], usage) {
-				continue // a sentence, a command that asks no control plane, or the form of one
-			}
-			flags := own
-			if forOthers.MatchString(line[last:at[3]]) {
-				flags = others
+			if err != nil || cmd == c.root || cmd.GroupID == Running || cmd.Name() == "emergency" {
+				continue // a sentence, or a command that asks no control plane
 			}
 			b.WriteString(line[last:at[3]])
 			b.WriteString(QuoteAll(flags))

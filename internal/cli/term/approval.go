@@ -93,7 +93,7 @@ func (c *Command) PrintAct(a *Act) {
 		c.Printf("  NO ONE can approve\n")
 	}
 	if len(a.ToEnrol) > 0 {
-		c.Printf("  can approve after enrolling: %s (each runs: andon operators enrol)\n", strings.Join(a.ToEnrol, ", "))
+		c.PrintfFor(Others, "  can approve after enrolling: %s (each runs: andon operators enrol)\n", strings.Join(a.ToEnrol, ", "))
 	}
 	if a.LacksApprovers() {
 		c.Printf("  too few operators can approve it: only those count who had the role when it was asked for\n")
@@ -107,7 +107,7 @@ func (c *Command) PrintAct(a *Act) {
 		}
 	}
 	if a.YourWord != "" {
-		c.Printf("  %s\nto approve, they run: andon approve %s\n", a.YourWord, a.ID)
+		c.PrintfFor(Others, "  %s\nto approve, they run: andon approve %s\n", a.YourWord, a.ID)
 		return
 	}
 	c.Printf("to approve: andon approve %s\n", a.ID)

@@ -109,7 +109,7 @@ func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
 				return Usagef("use -o text or -o json", "unknown output %q", c.Output)
 			}
 			if slices.ContainsFunc(args, func(a string) bool { return strings.TrimSpace(a) == "" }) {
-				return Usagef(Usage(cmd), "an argument is empty")
+				return Misusef(cmd, "an argument is empty")
 			}
 			c.started = true
 			return nil
@@ -203,7 +203,7 @@ func Exactly(n int) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return Usagef(Usage(cmd), "%s needed, %d given", Plural(int64(n), "argument"), len(args))
+		return Misusef(cmd, "%s needed, %d given", Plural(int64(n), "argument"), len(args))
 	}
 }
 
@@ -232,7 +232,7 @@ func NoneBelow(cmd *cobra.Command, args []string) error {
 	case cmd.CommandPath() == "andon gateway": // it starts one
 		return Usagef("andon gateways", "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
 	case !cmd.HasAvailableSubCommands(): // it cannot be a misspelt subcommand
-		return Usagef(Usage(cmd), "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
+		return Misusef(cmd, "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
 	}
 	return unknownCommand(cmd, args[0])
 }

@@ -5,19 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 
 	apiclient "andon/api/client"
-	"andon/correction"
 	"andon/order"
 )
 
 // UsageError is an error in the arguments of a command. Hint shows a correct usage.
-type UsageError struct{ Detail, Hint string }
+type UsageError struct {
+	Detail, Hint string
+	of           *cobra.Command // if not nil, Hint is the form of this command, which is not a command to run
+}
 
 func (e *UsageError) Error() string { return e.Detail }
 
@@ -25,15 +26,18 @@ func Usagef(hint, format string, args ...any) error {
 	return &UsageError{Detail: fmt.Sprintf(format, args...), Hint: hint}
 }
 
-const usage = "usage: "
+// Misusef is Usagef with a hint that shows how a command is written.
+func Misusef(cmd *cobra.Command, format string, args ...any) error {
+	form, example := usageOf(cmd)
+	return &UsageError{Detail: fmt.Sprintf(format, args...), Hint: form + example, of: cmd}
+}
 
-// Usage is the hint that shows how a command is written, with its first example.
-func Usage(cmd *cobra.Command) string {
-	line := usage + strings.TrimSuffix(cmd.UseLine(), " [flags]")
-	if example, _, _ := strings.Cut(strings.TrimSpace(cmd.Example), "\n"); example != "" {
-		line += ", such as: " + example
+// usageOf returns the two parts of a hint: the form of a command, and its first example.
+func usageOf(cmd *cobra.Command) (form, example string) {
+	if first, _, _ := strings.Cut(strings.TrimSpace(cmd.Example), "\n"); first != "" {
+		example = ", such as: " + first
 	}
-	return line
+	return "usage: " + strings.TrimSuffix(cmd.UseLine(), " [flags]"), example
 }
 
 // reported is an error that was already printed and only sets the exit code.
@@ -128,26 +132,6 @@ func (c *Command) end(err error) int {
 	return ExitCode(err)
 }
 
-// quoted matches the value that an error is about.
-var quoted = regexp.MustCompile(`"([^"]+)"`)
-
-// meantOf returns the allowed value that was probably meant by the one that a problem quotes; "" if
-// none is alike, or the problem names it.
-func meantOf(p *Problem) string {
-	if p.Code == "not_recovered" { // a similar id is another restriction, which may need the opposite command
-		return "andon adopt, without an id, lists what is left"
-	}
-	value := quoted.FindStringSubmatch(p.Detail)
-	if value == nil {
-		return ""
-	}
-	near := correction.Nearest(strings.ReplaceAll(value[1], "-", "_"), p.Allowed)
-	if near = cmp.Or(near, correction.Nearest(value[1], p.Allowed)); strings.Contains(p.Detail, near) {
-		return ""
-	}
-	return near
-}
-
 // Report prints an error, with the field, the allowed values and a hint.
 func (c *Command) Report(err error) {
 	if isReported(err) {
@@ -182,14 +166,15 @@ func (c *Command) Report(err error) {
 			return
 		}
 	}
-	w, said := Clean(c.Stderr), strings.Builder{}
+	w, said, usage := Clean(c.Stderr), strings.Builder{}, ""
 	switch {
 	case errors.As(err, &p):
 		said.WriteString(problemLines(p, order.HideSecrets(c.Named(err.Error()))))
 	case errors.As(err, &u):
 		fmt.Fprintf(&said, "andon: %s\n", order.HideSecrets(err.Error()))
-		if strings.HasPrefix(u.Hint, usage) {
-			fmt.Fprintf(&said, "  %s\n", u.Hint)
+		if u.of != nil {
+			form, example := usageOf(u.of)
+			usage = "  " + form + c.Again(example) + "\n"
 		} else if u.Hint != "" {
 			fmt.Fprintf(&said, "  try: %s\n", order.HideSecrets(u.Hint))
 		}
@@ -201,7 +186,7 @@ func (c *Command) Report(err error) {
 			fmt.Fprintf(&said, "  try: %s\n", h.hint)
 		}
 	}
-	fmt.Fprint(w, c.Again(c.lacking(said.String())), unquoted(c.Args, said.String()))
+	fmt.Fprint(w, c.Again(c.lacking(said.String())), usage, unquoted(c.Args, said.String()))
 }
 
 // problemLines returns the text of a problem with its field, the allowed values and a hint.
@@ -222,12 +207,16 @@ func problemLines(p *Problem, text string) string {
 			what = "open"
 		} else if p.Code == "not_recovered" {
 			what = "left to review"
-		} else if closing || p.Code == "out_of_order" && strings.HasSuffix(p.Detail, "cannot be closed yet") {
-			what = "first" // Allowed lists what is left to do before an incident is closed
+		} else if closing || p.Code == "out_of_order" && f == "" {
+			what = "first" // Allowed lists what is left to do
 		}
 		fmt.Fprintf(&said, "  %s: %s\n", what, WrapWords(p.Allowed))
 	}
-	if hint := cmp.Or(p.Hint, meantOf(p)); hint != "" {
+	near := p.Near
+	if p.Code == "not_recovered" { // a similar id is another restriction, which may need the opposite command
+		near = "andon adopt, without an id, lists what is left"
+	}
+	if hint := cmp.Or(p.Action.CommandOr(p.Hint), near); hint != "" {
 		fmt.Fprintf(&said, "  try: %s\n", hint)
 	}
 	return said.String()

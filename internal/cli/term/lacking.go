@@ -21,7 +21,7 @@ var (
 
 // lacking adds to each command in a text what it needs besides.
 func (c *Command) lacking(text string) string {
-	if c.Interactive || c.root == nil || c.Output == "json" || !strings.Contains(text, "andon ") {
+	if c.Interactive || c.root == nil || c.Output == "json" || !suggested.MatchString(text) {
 		return text
 	}
 	var b strings.Builder
@@ -33,9 +33,6 @@ func (c *Command) lacking(text string) string {
 			end := len(line)
 			if i+1 < len(found) {
 				end = found[i+1][0]
-			}
-			if strings.HasSuffix(line[:at[3]], usage) || strings.Contains(line[:at[3]], ", such as: ") {
-				continue // the form of a command, and an example of it
 			}
 			end = at[4] + commandEnd(line[at[4]:end])
 			ends, adds = append(ends, end), append(adds, strings.Join(c.lacks(line[at[4]:end]), " "))
@@ -101,14 +98,28 @@ func required(cmd *cobra.Command) (names []string) {
 		names = append(names, m[1])
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if f.Name == "reason" && strings.HasSuffix(f.Usage, "(required)") && !slices.Contains(names, f.Name) {
+		if f.Annotations[requiredKey] != nil && !slices.Contains(names, f.Name) {
 			names = append(names, f.Name)
 		}
 	})
 	return names
 }
 
-const insteadKey = "andon.instead"
+const (
+	requiredKey = "andon.required"
+	insteadKey  = "andon.instead"
+)
+
+// RequireReason adds the flag --reason to a command that needs a reason.
+func RequireReason(flags *pflag.FlagSet, into *string, usage string) {
+	flags.StringVar(into, "reason", "", usage+" (required)")
+	MarkRequired(flags, "reason")
+}
+
+// MarkRequired declares that a command asks for a flag, or fails, if the flag is missing.
+func MarkRequired(flags *pflag.FlagSet, name string) {
+	_ = flags.SetAnnotation(name, requiredKey, []string{}) // it fails only if there is no such flag
+}
 
 // Instead declares that a flag in the form of a command is not needed if one of the others is given.
 func Instead(cmd *cobra.Command, flag string, others ...string) {

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"strings"
 
 	"andon/internal/app/config"
+	"andon/ledger"
 )
 
 // CurrentKey returns the file of the ledger's current public key. A data folder of an earlier
@@ -27,7 +27,7 @@ func fileOr(name, other string) string {
 // KeyAdvice returns what to add to the text of err if it says that another key than the given one
 // has signed, and otherwise "".
 func KeyAdvice(err error) string {
-	if !strings.Contains(err.Error(), "not signed by the trusted key") { // a ledger.Fault keeps only the text of its cause
+	if !errors.Is(err, ledger.ErrOtherKey) {
 		return ""
 	}
 	return ". The ledger's key may have been replaced: the current one is ledger.pub in the control plane's data folder; " +

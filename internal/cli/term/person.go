@@ -51,11 +51,12 @@ func (c *Command) By(ctx context.Context, act authority.Act) string {
 }
 
 // byWhom matches the operator id in a text of the control plane.
-var byWhom = regexp.MustCompile(`\bby op-[0-9]+\b`)
+// operatorID matches the id of an operator that stands alone, and the beginning of a name in parentheses after it.
+var operatorID = regexp.MustCompile(` op-[0-9]+\b( \()?`)
 
 // Named replaces operator ids in a text of the control plane by names.
 func (c *Command) Named(text string) string {
-	return byWhom.ReplaceAllStringFunc(text, func(by string) string { return "by " + c.Person(by[len("by "):]) })
+	return operatorID.ReplaceAllStringFunc(text, func(id string) string { return " " + c.Person(id[1:]) })
 }
 
 // People returns the names of several operators.

@@ -39,8 +39,19 @@ func (c cleaner) Write(p []byte) (int, error) {
 }
 
 // Printf prints one piece of text for people. Commands in it reach the same control plane as this one.
-func (c *Command) Printf(format string, args ...any) {
-	fmt.Fprint(Clean(c.Stdout), c.Again(c.lacking(fmt.Sprintf(format, args...))))
+func (c *Command) Printf(format string, args ...any) { c.PrintfFor(You, format, args...) }
+
+// Runner says who runs a printed command.
+type Runner bool
+
+const (
+	You    Runner = false
+	Others Runner = true // they have no use for your data folder, with your token
+)
+
+// PrintfFor is Printf for a text whose commands may be run by another person.
+func (c *Command) PrintfFor(who Runner, format string, args ...any) {
+	fmt.Fprint(Clean(c.Stdout), c.CommandsFor(who, c.lacking(fmt.Sprintf(format, args...))))
 }
 
 // JSON prints a value as JSON.

@@ -163,19 +163,26 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 		c.Printf("%s\n", left)
 	}
 	if o.Undo != "" {
-		alone := ""
-		if n := v.LiftTakes; n > 0 && v.UndoAlone.IsZero() {
-			alone = " (needs the approval of " + Plural(int64(n), "other") + ")"
-		}
-		if !v.UndoAlone.IsZero() {
-			alone = " (alone until " + v.UndoAlone.Format("15:04:05") + " UTC, then by the rules)"
-		}
-		c.Printf("undo%s: %s\n", strings.Replace(byRole(v.LiftedBy)+alone, ") (needs ", ", and ", 1), o.Undo)
+		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), o.Undo)
 	}
 	if v.Level() >= 3 && v.Status.Active() && o.Undo != "" {
 		c.Printf("%s\n", authority.GoodFaith)
 	}
 	return result
+}
+
+// liftNeeds says what it takes to lift a correction, such as " (needs the role commander)"; "" if the user can do it alone.
+func liftNeeds(v *api.Correction) string {
+	approvals := "the approval of " + Plural(int64(v.LiftTakes), "other")
+	switch {
+	case !v.UndoAlone.IsZero():
+		return byRole(v.LiftedBy) + " (alone until " + v.UndoAlone.Format("15:04:05") + " UTC, then by the rules)"
+	case v.LiftTakes == 0:
+		return byRole(v.LiftedBy)
+	case len(v.LiftedBy) == 0:
+		return " (needs " + approvals + ")"
+	}
+	return " (needs the role " + Either(v.LiftedBy) + ", and " + approvals + ")"
 }
 
 // byRole says which role a command needs; "" if the user has it.

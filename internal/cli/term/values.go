@@ -81,7 +81,7 @@ func (v *textValue) Set(text string) error {
 			return err
 		}
 	}
-	if prefix, ok := flagPrefixes[v.flag.Name]; ok && !strings.HasPrefix(v.flag.Usage, "file ") {
+	if prefix, ok := flagPrefixes[v.flag.Name]; ok && v.flag.Annotations[cobra.BashCompFilenameExt] == nil {
 		text = readID(prefix, text)
 	}
 	if v.Type() == "string" && v.flag.Changed && v.String() != text {

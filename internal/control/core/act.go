@@ -97,7 +97,13 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 	return AskMore(s, p.Takes, qs...)
 }
 
-const orBreakGlass = "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
+const (
+	askOthers    = "ask an operator who has it"
+	orBreakGlass = "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
+)
+
+// Suggest makes an action the hint of a problem.
+func Suggest(p *api.Problem, action *api.Action) { p.Action, p.Hint = action, action.Command() }
 
 // Require is Ask, and an error if op may not do it.
 func Require(s *state.State, op *state.Operator, qs ...authority.Question) (authority.Answer, error) {
@@ -111,7 +117,7 @@ func Require(s *state.State, op *state.Operator, qs ...authority.Question) (auth
 	}
 	names := authority.SetOf(a.Roles...).Names()
 	p := api.NewProblem("not_authorised", fmt.Sprintf("to %s needs the role %s (rule %s); you have %s", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
-	p.Allowed, p.Hint = names, "ask an operator who has it"
+	p.Allowed, p.Hint = names, askOthers
 	if breakGlassAllows(q.Act) {
 		p.Hint += orBreakGlass
 	}
@@ -299,7 +305,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 	}
 	if err != nil {
 		if p := api.AsProblem(err); !api.TakesBreakGlass(w.Question.Act, w.Do) {
-			p.Hint = strings.TrimSuffix(p.Hint, orBreakGlass)
+			p.Hint = askOthers
 			err = p
 		}
 		return nil, "", err
@@ -321,7 +327,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 			}
 			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended; to ask for something else, %s can run andon approvals withdraw %[2]s --reason why",
 				p.Says, p.ID, asker, who))
-			x.Hint = "andon approvals show " + p.ID
+			Suggest(x, words.ShowApproval.On(p.ID))
 			return nil, "", x
 		}
 	}

@@ -19,7 +19,7 @@ import (
 // Query is a request's query parameters, each given at most once.
 type Query struct{ url.Values }
 
-func BadQuery(name, detail string, allowed ...string) error {
+func BadQuery(name, detail string, allowed ...string) *api.Problem {
 	p := api.NewProblem("invalid_query", detail)
 	p.Field, p.Allowed = name, allowed
 	return p
@@ -45,7 +45,7 @@ func (rt *Route) checkQuery(r *http.Request) error {
 	for name, values := range q {
 		p := known[name]
 		if p == nil {
-			return BadQuery(api.Short(name), "unknown parameter "+strconv.Quote(api.Short(name)), slices.Sorted(maps.Keys(known))...)
+			return BadQuery(api.Short(name), "unknown parameter "+strconv.Quote(api.Short(name)), slices.Sorted(maps.Keys(known))...).WithNear(name)
 		}
 		if len(values) != 1 && !p.Many {
 			return BadQuery(name, name+" is given more than once")
@@ -68,7 +68,7 @@ func checkValue(p *openapi.Param, v string) error {
 		return nil
 	case p.OneOf != nil:
 		if !slices.Contains(p.OneOf, v) {
-			return BadQuery(p.Name, strconv.Quote(api.Short(v))+" is not known", p.OneOf...)
+			return BadQuery(p.Name, strconv.Quote(api.Short(v))+" is not known", p.OneOf...).WithNear(v)
 		}
 	case p.Type == "integer" && p.Max > 0:
 		if n, err := strconv.Atoi(v); err != nil || n < p.Min || n > p.Max {

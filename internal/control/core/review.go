@@ -43,7 +43,8 @@ func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answe
 	if n >= MaxGlass {
 		return nil, api.NewProblem("limit_reached", fmt.Sprintf("you used break-glass %d times within a day, and none of them has been reviewed", n))
 	}
-	return []Draft{{entry.TypeGlass, entry.BreakGlassBody{Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Says: w.Says, Reason: w.Reason, Takes: a}}}, nil
+	return []Draft{{entry.TypeGlass, entry.BreakGlassBody{Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Subjects: w.Subjects,
+		Says: w.Says, Reason: w.Reason, Takes: a}}}, nil
 }
 
 // alert logs an alert. A hard stop is logged as a warning; an alarm is also counted.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 
 	"andon/api"
 	"andon/authority"
@@ -41,9 +40,7 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 	v := &api.Trial{Outcome: WouldApply}
 	var w *PendingError
 	if err != nil && !errors.As(err, &w) {
-		p := *api.AsProblem(err)
-		p.Detail = strings.TrimSuffix(p.Detail, "; nothing was changed")
-		return &api.Trial{Outcome: WouldRefuse, Problem: &p}
+		return &api.Trial{Outcome: WouldRefuse, Problem: api.AsProblem(err)}
 	}
 	c.mu.RLock()
 	defer c.mu.RUnlock()

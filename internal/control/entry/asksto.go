@@ -2,7 +2,6 @@ package entry
 
 import (
 	"cmp"
-	"regexp"
 	"strings"
 
 	"andon/internal/lib/slicesx"
@@ -67,14 +66,7 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 	return b.Do // its subject may be a customer
 }
 
-// lifted matches the corrections in the summary of a lift: "lift c-1 (…) and c-2 (…)".
-var lifted = regexp.MustCompile(`(?:^lift| and) (c-[0-9]+)\b`)
-
 // Asked returns the request that break-glass took the place of, as far as AsksTo needs it.
 func (b *BreakGlassBody) Asked() *AskedBody {
-	asked := &AskedBody{Do: b.Do, Subject: b.Subject}
-	for _, m := range lifted.FindAllStringSubmatch(b.Says, -1) { // Subject is only the first
-		asked.Subjects = append(asked.Subjects, m[1])
-	}
-	return asked
+	return &AskedBody{Do: b.Do, Subject: b.Subject, Subjects: b.subjects()}
 }

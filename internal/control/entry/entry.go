@@ -55,6 +55,9 @@ type Idempotency struct {
 	Request string `json:"request"` // hex SHA-256 of the request's canonical body
 }
 
+// DidShorten is the api.Change.Did of an extension that sets an earlier end.
+const DidShorten = "shortened"
+
 // ChangedBody is a lift, an extension, a ratification, an expiry or another change. Times
 // are the new ones; zero means unchanged.
 type ChangedBody struct {
@@ -72,6 +75,9 @@ type ChangedBody struct {
 	Needs  []string          `json:"needs,omitempty"` // with Except or UsersOut: features that gateways need; see correction.StandIn
 
 	UsersOut []string `json:"users_out,omitempty"` // instead of Except: values that leave the users of the scope
+
+	Shortened  bool `json:"shortened,omitzero"`  // the extension sets an earlier end
+	Unratified bool `json:"unratified,omitzero"` // the control plane lifts it, because it was not ratified in time
 }
 
 // AdoptedBody is an emergency order as it was signed, and its corrections as they are now

@@ -18,6 +18,8 @@ type BreakGlassBody struct {
 	Says    string           `json:"says"`
 	Reason  string           `json:"reason"`
 	Takes   authority.Answer `json:"takes"` // required approvals
+
+	Subjects []string `json:"subjects,omitempty"` // all, if there are several; Subject is the first
 }
 
 // ReviewedBody concludes a review.

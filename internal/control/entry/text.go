@@ -63,7 +63,7 @@ func because(reason string) string {
 
 // Extended describes an extension.
 func (b ChangedBody) Extended() string {
-	if why, ok := strings.CutPrefix(b.Reason, EndsEarlier); ok && !b.ExpiresAt.IsZero() {
+	if why, ok := b.Shortening(); ok && !b.ExpiresAt.IsZero() {
 		return b.ID + " now ends at " + b.ExpiresAt.UTC().Format(time.RFC3339) + ": " + why
 	}
 	text := b.ID + " extended"
@@ -116,18 +116,17 @@ func (b ReachedBody) Text() string {
 	return words.Plural(int64(len(b.Sessions)), "more session") + map[bool]string{true: "; others are beyond its bounds"}[b.More]
 }
 
-// EndsEarlier begins the reason of a TypeExtended entry that sets an earlier end.
-const EndsEarlier = "to an earlier end: "
-
 // Text describes the new correction.
 func (b CreatedBody) Text() string {
 	c := b.Correction
-	how := " in force"
+	how, later := " in force", c.StartsAt.After(c.AppliedAt)
 	if c.Mode == correction.Shadow {
 		how, c.Mode = " in shadow", "" // mentioned only once
+	} else if later {
+		how = " scheduled"
 	}
-	if c.StartsAt.After(c.AppliedAt) {
-		how = strings.Replace(how, " in force", " scheduled", 1) + " from " + c.StartsAt.UTC().Format(time.RFC3339)
+	if later {
+		how += " from " + c.StartsAt.UTC().Format(time.RFC3339)
 	}
 	what := CorrectionFully(&c)
 	if c.Fallback != "" {

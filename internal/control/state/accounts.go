@@ -73,7 +73,8 @@ func (op *Operator) Enrolled() error {
 
 // Relationships notes relationships that should be disclosed with an answer of op: one of others
 // created the account or gave it a role that acts or decides less than a week before, or it
-// was given new credentials through the data folder. It returns "" if there is none.
+// was given new credentials through the data folder. It returns "" if there is none. The note is part
+// of the state, so its words must not change; api.NoteInWords rewords it for people.
 func (s *State) Relationships(op *Operator, at time.Time, others ...string) string {
 	note := s.grantedBy(op, at, others...)
 	if op == nil || op.readmitted.IsZero() || at.Sub(op.readmitted) >= DiscloseFor {

@@ -30,7 +30,7 @@ var repeats = map[string]string{"drill.injected": "text", "drill.finished": "det
 func mark(v any, marks bool, but string) any {
 	switch v := v.(type) {
 	case string:
-		if marks && v != "" && !strings.HasPrefix(v, Unratified) {
+		if marks && v != "" && !strings.HasPrefix(v, "not ratified in time") {
 			return v + marker
 		}
 	case []any:

@@ -3,7 +3,6 @@ package state
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -81,7 +80,12 @@ func answer(kind, how string) declared {
 	return Event[entry.AnsweredBody]{Type: kind, Fold: foldAnswered,
 		Mentions: func(b entry.AnsweredBody) mention.Refs { return mention.Refs{Continues: b.ID} },
 		About:    func(b entry.AnsweredBody) Subject { return Subject{Approval: b.ID} },
-		Text:     func(b entry.AnsweredBody) string { return b.ID + " " + how + because(b.Reason) },
+		TextAt: func(s *State, e ledger.Entry, b entry.AnsweredBody) string {
+			if kind == entry.TypeGiven {
+				return b.ID + " " + how + tally(s, b.ID, e) + because(b.Reason)
+			}
+			return b.ID + " " + how + because(b.Reason)
+		},
 		Alert: func(s *State, e ledger.Entry, b entry.AnsweredBody) []Alert {
 			if kind == entry.TypeGiven {
 				return nil
@@ -132,14 +136,11 @@ func (r *Ratified) Pending() bool { return r != nil && len(r.By) < r.Approvals }
 // Created returns when a correction was accepted.
 func (r *Record) Created() time.Time { return r.History[0].At }
 
-// Unratified begins the reason with which the control plane itself lifts a correction that was not
-// ratified in time.
-const Unratified = "not ratified in time"
-
 // Lapsed reports whether the correction has ended because it was not ratified in time.
 func (r *Record) Lapsed() bool {
 	last := r.History[len(r.History)-1]
-	return r.LiftRecorded() && last.By == System && strings.HasPrefix(last.Reason, Unratified)
+	lift := entry.ChangedBody{Reason: last.Reason, Unratified: r.unratified}
+	return r.LiftRecorded() && last.By == System && lift.IsUnratified()
 }
 
 // SeenByOthers reports whether an operator other than its author has ratified it.

@@ -150,6 +150,7 @@ func (s *State) foldReplaced(e ledger.Entry, o *order.Order, by string, ids []st
 			r := s.Corrections[id]
 			r.Gone, r.Measured, r.Revision, r.Changed = "lifted", nil, s.Revision, e.At.UTC()
 			r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: "lifted", Reason: "replaced by " + by, Entry: e.Seq})
+			r.replacedBy = by
 			s.Weight -= r.weight
 			r.weight = 0
 			s.index(r)

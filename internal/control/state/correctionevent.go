@@ -39,7 +39,7 @@ var correctionEvents = []declared{
 	Event[entry.ChangedBody]{Type: entry.TypeLifted, Fold: foldChanged, About: aboutChanged,
 		Text: func(b entry.ChangedBody) string { return b.ID + " lifted" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
-			if b.With == "" && e.Actor == System && strings.HasPrefix(b.Reason, Unratified) { // by the control plane itself, which loosens
+			if b.With == "" && e.Actor == System && b.IsUnratified() { // by the control plane itself, which loosens
 				out = append(out, Alert{Event: AlertOverdue, Text: b.ID + " lapsed: " + b.Reason, Correction: b.ID, Key: b.ID + " lapsed"})
 			}
 			return append(out, s.over(b.ID, "was lifted by "+s.DoneBy(e))...)
@@ -47,7 +47,8 @@ var correctionEvents = []declared{
 	Event[entry.ChangedBody]{Type: entry.TypeExtended, Fold: foldChanged, About: aboutChanged,
 		Text: entry.ChangedBody.Extended,
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
-			if r := s.Corrections[b.ID]; r != nil && r.With == "" && strings.HasPrefix(b.Reason, entry.EndsEarlier) {
+			_, shortened := b.Shortening()
+			if r := s.Corrections[b.ID]; r != nil && r.With == "" && shortened {
 				return s.settled(r, "was shortened by "+s.DoneBy(e), false)
 			} else if r != nil && r.With == "" {
 				return s.settled(r, "was extended by "+s.DoneBy(e), false)

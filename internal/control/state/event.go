@@ -10,7 +10,6 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
-	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
@@ -34,6 +33,8 @@ type Event[Body any] struct {
 	Text     func(Body) string                              // description of what happened; default: the type, with the body's id and reason
 	Tell     func(*State, Body) incident.Told               // used instead of Text if the description needs the state or other references
 	Alert    func(s *State, e ledger.Entry, b Body) []Alert // default: none. The state may be newer than the entry
+
+	TextAt func(s *State, e ledger.Entry, b Body) string // used instead of Text if the description needs the entry
 }
 
 // foldFunc checks an entry and adds its changes to the order. It returns the function that
@@ -166,6 +167,8 @@ func (d Event[Body]) tell(s *State, e ledger.Entry) incident.Told {
 	}
 	if err == nil && d.Text != nil {
 		told.Text = d.Text(b)
+	} else if err == nil && d.TextAt != nil {
+		told.Text = d.TextAt(s, e, b)
 	}
 	return told
 }
@@ -189,9 +192,6 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 		return incident.Told{Text: e.Type}
 	}
 	told := d.tell(s, e)
-	if e.Type == entry.TypeGiven && len(told.Refs) > 0 {
-		told.Text = strings.Replace(told.Text, " approved", " approved"+tally(s, told.Refs[0], e), 1)
-	}
 	if p := s.carriedOut(e.Seq); p != nil {
 		told.Text += " (asked for by " + p.By + " in " + p.ID + ")"
 	}

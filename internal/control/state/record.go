@@ -34,6 +34,8 @@ type Record struct {
 
 	Replaced   bool      // it replaced others, which do not come back when it is lifted
 	LiftedWith bool      // lifted by the command that lifted With
+	replacedBy string    // see ReplacedBy
+	unratified bool      // the entry of its lift says that it was not ratified in time; see Lapsed
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
 	place      int // in State.List
@@ -156,6 +158,9 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 		}
 		r.Revision, r.Changed = s.Revision, e.At.UTC()
 		r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: action, Reason: b.Reason, Entry: e.Seq})
+		if r.unratified = b.Unratified; b.Shortened {
+			r.History[len(r.History)-1].Did = entry.DidShorten
+		}
 		if op := s.Operators[e.Actor]; e.Type == entry.TypeRatified && r.Ratification.Pending() && r.Consent().WhyNot(op.Person()) == "" {
 			r.Ratification.By = append(r.Ratification.By, op.ID)
 			if note := s.RelationshipsWith(op, r.CreatedBy, e.At); note != "" {
@@ -185,3 +190,6 @@ func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order
 		s.learn(&b, e.At.UTC())
 	}, nil
 }
+
+// ReplacedBy returns the ID of the pin that has ended this one by taking its place; "" if there is none.
+func (r *Record) ReplacedBy() string { return r.replacedBy }

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"strings"
-
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/ledger"
 )
@@ -12,7 +10,7 @@ var verdictEvents = []declared{
 		About: func(b verdict.Change) Subject { return Subject{Corrections: b.Corrections()} },
 		Alert: func(_ *State, _ ledger.Entry, b verdict.Change) []Alert {
 			if failed := verdict.Failed(b.State); failed || verdict.Failed(b.Was) {
-				return []Alert{{Event: AlertProbe, Text: strings.TrimSuffix(b.Text(), ": "+b.Why), Detail: b.Why, Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
+				return []Alert{{Event: AlertProbe, Text: b.Headline(), Detail: b.Why, Correction: b.Correction, Key: b.Subject(), Over: !failed, Alarm: failed}}
 			}
 			return nil
 		}},

@@ -36,9 +36,10 @@ type plan struct {
 	cutUsers    bool              // it depends on users, of which a row may lack some
 	byProfile   bool              // it has the same effect on all calls of a profile
 
-	dims    []known
-	unknown []string
-	notes   []string
+	dims       []known
+	incomplete bool // recorded calls cannot show all that the correction reaches
+	unknown    []string
+	notes      []string
 }
 
 const ruleID = "preview"
@@ -110,6 +111,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	}
 	if c.Scope.Sessions != nil {
 		p.unknown = append(p.unknown, "past requests of these sessions: recorded calls have no sessions, so only running ones are counted")
+		p.incomplete = true
 	}
 	if drawn {
 		p.notes = append(p.notes, "recorded calls have pseudonyms for end users: the percentage of affected users is right, but they will not be the same users")

@@ -41,6 +41,7 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	out := &order.Preview{}
 	if r == nil {
 		out.Unknown = []string{"past traffic: this gateway keeps no record (gateway.record.requests is 0)"}
+		out.Incomplete = true
 		return out, nil
 	}
 	p, err := r.plan(c, lists, now)
@@ -367,11 +368,12 @@ func (w *worker) report(out *order.Preview) {
 	}
 	if w.refusedFirst {
 		w.p.notes = append(w.p.notes, order.NoteRefusedFirst)
+		out.RefusedFirst = true
 	}
 	if w.earlier {
 		w.p.unknown = append(w.p.unknown, unknownEarlier)
 	}
-	out.Unknown, out.Notes = w.p.unknown, w.p.notes
+	out.Unknown, out.Notes, out.Incomplete = w.p.unknown, w.p.notes, w.p.incomplete
 	if n := out.Undecided; n > 0 && len(out.Unknown) == 0 {
 		out.Unknown = append(out.Unknown, fmt.Sprintf("%s (%d requests): %s", whatFor(w.p), n, "recorded calls have no texts, no names of called tools and no sessions"))
 	}

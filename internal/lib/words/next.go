@@ -64,7 +64,7 @@ type Restored struct {
 // Says returns a sentence about the restore and what may be missing since. late reports
 // whether an operator has to look at it now.
 func (r *Restored) Says() (says string, late bool) {
-	_, taken, backup := strings.Cut(r.How, "from a backup of ")
+	taken, backup := r.backupTime()
 	from, repeat := "restored from a backup of "+taken, "repeat what you restricted since, if not done yet; keys revoked since work again"
 	if !backup {
 		from, repeat = "the data folder is a copy", "if the copy is older, repeat what you restricted since; keys revoked since work again"

@@ -150,7 +150,7 @@ func (d *decoder) fields(n ast.Node, v reflect.Value, path string, depth int) {
 		f, ok := fieldOf(v, key, d.Tag)
 		if !ok {
 			d.Lost = true
-			f := Fault{Position: d.at(kv.Key.GetToken()), Path: at, Detail: "unknown field " + Quote(key), Allowed: FieldNames(v.Type(), d.Tag)}
+			f := Fault{Position: d.at(kv.Key.GetToken()), Path: at, Detail: "unknown field " + Quote(key), Allowed: FieldNames(v.Type(), d.Tag), Unknown: true}
 			if len(d.Faults) < MaxFaults {
 				f.Near = correction.Nearest(key, f.Allowed)
 			}

@@ -45,7 +45,12 @@ type Fault struct {
 	Detail  string   // what is wrong, and what to do
 	Allowed []string // what may stand there, if that is a closed set
 	Near    string   // the one of Allowed that was probably meant
+	Unknown bool     // Path ends with a field that does not exist
+	Cause   error    // behind Detail, if the caller of the Reader keeps it
 }
+
+// Unwrap returns the cause, or nil.
+func (f *Fault) Unwrap() error { return f.Cause }
 
 // Error is "file:line:column: path: detail; did you mean …? Allowed: …".
 func (f *Fault) Error() string {

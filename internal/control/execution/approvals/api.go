@@ -199,11 +199,11 @@ func (c *Service) getAuthority(cl *core.Call) error {
 // postAsk returns what an act would need by the rules. It changes nothing.
 func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	if !slices.Contains(authority.Acts, b.Act) {
-		return api.BadField("act", strconv.Quote(api.Short(string(b.Act)))+" is not an act", authority.ActNames()...)
+		return api.BadField("act", strconv.Quote(api.Short(string(b.Act)))+" is not an act", authority.ActNames()...).WithNear(string(b.Act))
 	}
 	kinds := []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop)}
 	if b.Kind != "" && !slices.Contains(kinds, b.Kind) {
-		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of correction", kinds...)
+		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of correction", kinds...).WithNear(b.Kind)
 	}
 	if b.Severity < 0 || b.Severity > 4 {
 		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a severity", "1", "2", "3", "4")

@@ -95,7 +95,7 @@ const maxShown = 500
 // postReview concludes a review. Operators cannot review their own actions.
 func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 	if !slices.Contains(findings, b.Finding) {
-		return api.BadField("finding", strconv.Quote(api.Short(b.Finding))+" is not a finding", findings...)
+		return api.BadField("finding", strconv.Quote(api.Short(b.Finding))+" is not a finding", findings...).WithNear(b.Finding)
 	}
 	if len(b.Statement) > api.MaxReason {
 		return api.BadField("statement", fmt.Sprintf("has %d bytes; at most %d", len(b.Statement), api.MaxReason))

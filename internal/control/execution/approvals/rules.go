@@ -22,7 +22,8 @@ func (c *Service) AuthorityClock(s *state.State, early time.Time) []core.Draft {
 			continue
 		}
 		if fleet.Lapses(s, r) && !r.Status(early).Expired() && s.InCustody(r.ID, "lifted") == nil {
-			out = append(out, correct.DraftLifted(s, r, fmt.Sprintf(state.Unratified+": %d of %d, by rule %s", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", ")), early)...)
+			reason := fmt.Sprintf("not ratified in time: %d of %d, by rule %s", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", "))
+			out = append(out, correct.DraftLapsed(s, r, reason, early)...)
 			continue
 		}
 		out = append(out, core.Draft{Kind: entry.TypeOverdue, Body: entry.OverdueBody{ID: r.ID}})

@@ -33,7 +33,7 @@ func (c *Service) getWorks(cl *core.Call) error {
 		}
 	}
 	if states := []string{order.WorkRunning, order.WorkCancelling, order.WorkCancelled, order.WorkEnded, order.WorkKept}; ask.State != "" && !slices.Contains(states, ask.State) {
-		return api.BadField("state", "unknown state "+strconv.Quote(api.Short(ask.State)), states...)
+		return api.BadField("state", "unknown state "+strconv.Quote(api.Short(ask.State)), states...).WithNear(ask.State)
 	}
 	if text := q.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)

@@ -153,7 +153,7 @@ func (c *Service) draftUnlink(s *state.State, id string, x api.Unlink) ([]core.D
 		return nil, nil // already removed
 	}
 	if preview.Find(r.Learned, x.Link) == nil {
-		return nil, api.BadField("link", strconv.Quote(api.Short(x.Link))+" is not a link of "+id, r.Links[:min(len(r.Links), 50)]...)
+		return nil, api.BadField("link", strconv.Quote(api.Short(x.Link))+" is not a link of "+id, r.Links[:min(len(r.Links), 50)]...).WithNear(x.Link)
 	}
 	return []core.Draft{{Kind: entry.TypeUnlinked, Body: entry.UnlinkedBody{ID: id, Link: x.Link, Reason: x.Reason}}}, nil
 }

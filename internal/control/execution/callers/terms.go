@@ -42,7 +42,7 @@ func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Corre
 		if len(h.Contacts) > 0 {
 			text += "; contact: " + strings.Join(h.Contacts, ", ")
 		}
-		out = append(out, api.Warning{Code: "hold_down", Field: "fallback", Detail: text})
+		out = append(out, api.Warning{Code: "hold_down", Field: "fallback", Detail: text, Dependant: h.Name})
 	}
 	return out
 }

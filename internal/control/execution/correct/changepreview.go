@@ -58,7 +58,7 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	}[ask.Do]
 	switch {
 	case !ok:
-		return api.BadField("do", fmt.Sprintf("%q is not a change of a correction", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify")
+		return api.BadField("do", fmt.Sprintf("%q is not a change of a correction", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify").WithNear(ask.Do)
 	case (ask.Do == "except") != (ask.Except != nil):
 		return api.BadField("except", "says whom to spare; it belongs to except, and to no other change")
 	case len(ask.Also) > 0 && ask.Do != "lift":

@@ -32,7 +32,7 @@ func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *stat
 			v.Unmet = append(v.Unmet, left)
 		}
 		if !r.Status(now).Scheduled() {
-			v.Then, v.Still = back(lists, &r.Correction, after)
+			v.Then, v.Still = back(lists, &r.Correction, reachedInFull(&r.Correction), after)
 		}
 		out = append(out, v)
 	}
@@ -99,7 +99,7 @@ func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []st
 			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: id, Then: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction)})
 		case status.Lifted:
 			v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction)}
-			v.Then, v.Still = back(lists, &r.Correction, after)
+			v.Then, v.Still = back(lists, &r.Correction, reachedInFull(&r.Correction), after)
 			out = append(out, v)
 		}
 	}
@@ -174,15 +174,15 @@ func backFor(lists listReader, r *state.Record, b *entry.ChangedBody, after []*c
 		who = &correction.Scope{Users: b.UsersOut}
 	}
 	part := lists.names.Catalog.Exempted(&r.Correction, who)
-	then, still = back(lists, part, slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID }))
-	spared := who.Spared()
+	spared := who.Spared() // not the whole scope, which would read as if the rest was spared, too
 	if b.Spares != nil && sparesUsers(who) {
 		spared += ", but only if a key or a trusted proxy confirms the user, not if a request names them"
 		if len(r.Scope.Users) > 1 && r.Action() != correction.ActionAllowOnly {
 			spared += " (for those: --from-scope)"
 		}
 	}
-	then = strings.Replace(then, ": "+reachedInFull(part), ": "+spared, 1) // the rest of the scope would read as if it was spared, too
+	others := slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID })
+	then, still = back(lists, part, spared, others)
 	if b.Spares == nil && len(r.Links) > 0 {
 		then += "; " + linksStay(&r.Correction)
 	}
@@ -264,9 +264,9 @@ func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*co
 }
 
 // back says who is served again when a correction ends, and lists those that go on to restrict the
-// same callers.
-func back(lists listReader, cor *correction.Correction, after []*correction.Correction) (then string, still []string) {
-	if then = backWords(cor); cor.Mode == correction.Shadow {
+// same callers. whom describes its callers.
+func back(lists listReader, cor *correction.Correction, whom string, after []*correction.Correction) (then string, still []string) {
+	if then = backWords(cor, whom); cor.Mode == correction.Shadow {
 		return then, nil
 	}
 	resolved, found := lists.resolve(cor, after)
@@ -321,21 +321,21 @@ func back(lists listReader, cor *correction.Correction, after []*correction.Corr
 }
 
 // backWords says who is served again when a correction ends, whatever else is in force.
-func backWords(cor *correction.Correction) string {
+func backWords(cor *correction.Correction, whom string) string {
 	switch {
 	case cor.Mode == correction.Shadow:
 		return "nothing changes for callers, it was only counting"
 	case cor.Action() == correction.ActionAllowOnly:
 		who, rest := cor.Scope.Only(correction.CallerDims), cor.Scope.Without(correction.CallerDims)
 		text := "served again: all callers except " + who.Allowed()
-		if where := rest.String(); where != "nothing" && !rest.All {
-			text += ", of " + where
+		if !rest.All && !rest.HasOnly(0) {
+			text += ", of " + rest.String()
 		}
 		return text
 	case cor.Action().Refuses():
-		return "served again: " + reachedInFull(cor)
+		return "served again: " + whom
 	}
-	return "no longer restricted: " + reachedInFull(cor)
+	return "no longer restricted: " + whom
 }
 
 // reachedInFull describes whom a correction reaches without the stages of its restoration, which end with it.

@@ -387,7 +387,15 @@ func liftedWith(s *state.State, r *state.Record) bool {
 // DraftLifted drafts the lift of a correction and those applied with it. Its own entry
 // comes last: once gateways enforce that one, all are lifted.
 func DraftLifted(s *state.State, r *state.Record, reason string, now time.Time) []core.Draft {
-	b := entry.ChangedBody{ID: r.ID, Reason: reason}
+	return draftLift(s, r, entry.ChangedBody{ID: r.ID, Reason: reason}, now)
+}
+
+// DraftLapsed is DraftLifted for a correction that was not ratified in time.
+func DraftLapsed(s *state.State, r *state.Record, reason string, now time.Time) []core.Draft {
+	return draftLift(s, r, entry.ChangedBody{ID: r.ID, Reason: reason, Unratified: true}, now)
+}
+
+func draftLift(s *state.State, r *state.Record, b entry.ChangedBody, now time.Time) []core.Draft {
 	return append(alsoChanged(s, entry.TypeLifted, r, b, now), core.Draft{Kind: entry.TypeLifted, Body: b})
 }
 

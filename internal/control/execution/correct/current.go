@@ -3,7 +3,6 @@ package correct
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -34,10 +33,11 @@ func changedSince(r *state.Record, seq uint64, actions ...string) *api.Change {
 
 // changeWords returns a change as a sentence: "c-3 was lifted by ann".
 func changeWords(s *state.State, id string, h *api.Change) string {
+	_, shortened := entry.ShorteningIn(h)
 	switch {
 	case h.Action == "expired":
 		return id + " has ended: its time was over"
-	case h.Action == "extended" && strings.HasPrefix(h.Reason, entry.EndsEarlier):
+	case h.Action == "extended" && shortened:
 		return id + " was shortened by " + s.DoneBy(ledger.Entry{Seq: h.Entry, Actor: h.By})
 	case h.Action == "staged":
 		return id + " was changed by a restoration: " + h.Reason

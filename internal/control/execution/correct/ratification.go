@@ -254,7 +254,7 @@ func EvidenceOptions(cl *core.Call, c *Service) (context.Context, error) {
 	w := api.EvidenceWish{Take: q.Get("evidence"), Reason: q.Get("evidence_reason")}
 	switch {
 	case w.Take != "" && w.Take != "take" && w.Take != "skip":
-		return nil, core.BadQuery("evidence", strconv.Quote(api.Short(w.Take))+": unknown value", "take", "skip")
+		return nil, core.BadQuery("evidence", strconv.Quote(api.Short(w.Take))+": unknown value", "take", "skip").WithNear(w.Take)
 	case w.Take == "skip":
 		if err := api.ReasonGiven(w.Reason); err != nil {
 			return nil, core.BadQuery("evidence_reason", "give a reason for changing the system without evidence, in at most "+strconv.Itoa(api.MaxReason)+" bytes")

@@ -34,7 +34,7 @@ func TestAnAgreementSaysThatEarlierStagesStayOpen(t *testing.T) {
 
 func TestALiftDoesNotSpeakOfStages(t *testing.T) {
 	c := &correction.Correction{Kind: correction.Access, Scope: correction.Scope{Orgs: []string{"globex"}}, Returned: []correction.Clause{{Scope: correction.Scope{All: true}}}}
-	if got := backWords(c); !strings.HasSuffix(got, "org globex") {
+	if got := backWords(c, reachedInFull(c)); !strings.HasSuffix(got, "org globex") {
 		t.Error(got)
 	}
 }

@@ -271,7 +271,7 @@ func (c *Service) fromPlaybook(o *incident.Option) error {
 			return given()
 		}
 	}
-	return api.BadField("playbook.step", "playbook "+pb.Name+" has no step "+strconv.Quote(api.Short(o.Playbook.Step))+" that applies a correction", names...)
+	return api.BadField("playbook.step", "playbook "+pb.Name+" has no step "+strconv.Quote(api.Short(o.Playbook.Step))+" that applies a correction", names...).WithNear(o.Playbook.Step)
 }
 
 // defaultOf returns the number of the option that applies if there is no decision in time.
@@ -284,7 +284,7 @@ func defaultOf(d *incident.DecisionOpened, title string) (int, error) {
 			return i + 1, nil
 		}
 	}
-	return 0, api.BadField("default", strconv.Quote(api.Short(title))+" is not the title of an option", titles...)
+	return 0, api.BadField("default", strconv.Quote(api.Short(title))+" is not the title of an option", titles...).WithNear(title)
 }
 
 // underField adds to a problem's field where in the body it is.

@@ -227,7 +227,7 @@ func (c *Service) decideStep(cl *core.Call, id string, b *api.RunDecision) error
 		case step.Decision == nil:
 			return nil, api.NewProblem("run_state", fmt.Sprintf("step %q is a %s and has no decision", st.Name, st.Kind))
 		case !slices.Contains(step.Decision.Options, b.Choice):
-			return nil, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not an option of step "+strconv.Quote(st.Name), step.Decision.Options...)
+			return nil, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not an option of step "+strconv.Quote(st.Name), step.Decision.Options...).WithNear(b.Choice)
 		case st.State == playbook.Done:
 			return nil, api.NewProblem("run_state", fmt.Sprintf("step %q was %s", st.Name, st.Stands()))
 		}

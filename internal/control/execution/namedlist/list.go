@@ -111,7 +111,7 @@ func (c *Service) listDimension(name, asked string) (string, error) {
 	c.RUnlock()
 	switch {
 	case asked != "" && !slices.Contains(named.Dimensions(), asked):
-		p := api.BadField("dimension", fmt.Sprintf("%q is not a dimension of lists", api.Short(asked)), named.Dimensions()...)
+		p := api.BadField("dimension", fmt.Sprintf("%q is not a dimension of lists", api.Short(asked)), named.Dimensions()...).WithNear(asked)
 		for _, d := range named.Dimensions() {
 			if strings.EqualFold(d, asked) || strings.EqualFold(d, asked+"s") {
 				p.Hint = "dimension=" + d + " (andon list load --dimension " + d + ")"

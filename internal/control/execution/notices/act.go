@@ -148,7 +148,7 @@ func (c *Service) postAnswer(cl *core.Call, b api.NoticeAnswer) error {
 		found = true
 	}
 	if !found {
-		return api.BadField("contact", field.Quote(b.Contact)+" is not a recipient of "+n.ID, names[:min(len(names), maxListed)]...)
+		return api.BadField("contact", field.Quote(b.Contact)+" is not a recipient of "+n.ID, names[:min(len(names), maxListed)]...).WithNear(b.Contact)
 	}
 	return c.reply(cl, http.StatusOK, n.ID)
 }

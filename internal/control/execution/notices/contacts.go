@@ -85,7 +85,7 @@ func (c *Service) contact(name string) (*directory, *plan.Contact, error) {
 	if p.Allowed = names[:min(len(names), maxListed)]; dir.plan == nil {
 		p.Detail, p.Hint = "no plan is in force, so there is no contact", "to begin with an example: andon plan init plan"
 	}
-	return nil, nil, p
+	return nil, nil, p.WithNear(name)
 }
 
 func (c *Service) getContact(cl *core.Call) error {

@@ -202,7 +202,7 @@ func checkNew(b *api.NewNotice) error {
 	case strings.TrimSpace(b.Text) == "" && (b.Incident == "" || b.Text != ""):
 		return api.BadField("text", "missing: give a text, or an incident to fill the template with")
 	case b.Kind != "" && !slices.Contains(notice.Kinds, b.Kind):
-		return api.BadField("kind", field.Quote(b.Kind)+" is not a kind of message", notice.Kinds...)
+		return api.BadField("kind", field.Quote(b.Kind)+" is not a kind of message", notice.Kinds...).WithNear(b.Kind)
 	case in != 0 && (in < time.Minute || in > 30*24*time.Hour):
 		return api.BadField("next_update_in", "is 1m to 30d")
 	case in != 0 && b.Kind == notice.Last:
@@ -212,7 +212,7 @@ func checkNew(b *api.NewNotice) error {
 	}
 	for _, name := range b.Redact {
 		if !slices.Contains(notice.FieldNames, name) {
-			return api.BadField("redact", field.Quote(name)+" is not a field of a template", notice.FieldNames...)
+			return api.BadField("redact", field.Quote(name)+" is not a field of a template", notice.FieldNames...).WithNear(name)
 		}
 	}
 	return nil

@@ -128,6 +128,7 @@ func (m *Merged) Add(p *order.Preview) {
 	}
 	m.records = append(m.records, api.RecordView{Name: p.Gateway, Requests: p.Recorded, Since: p.Since})
 	m.Others = p.Others && (m.Others || len(m.records) == 1)
+	m.Incomplete, m.RefusedFirst = m.Incomplete || p.Incomplete, m.RefusedFirst || p.RefusedFirst
 	m.unrecorded = m.unrecorded || p.Recorded == 0 && len(p.Unknown) > 0
 	if p.Recorded > 0 && (m.Since.IsZero() || p.Since.Before(m.Since)) {
 		m.Since = p.Since
@@ -215,6 +216,7 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 		cov.Notes = append(cov.Notes, "gateways use different pseudonym keys or releases, so a user of several gateways is counted several times (give all of them the same release and gateway.pseudonym_key)")
 	}
 	v.Unknown, v.Unrecorded = append(v.Unknown, m.Unknown...), m.unrecorded
+	v.Incomplete, v.RefusedFirst = v.Incomplete || m.Incomplete, m.RefusedFirst
 	v.Others = m.Others
 	past := []string{"requests", "share_of_traffic", "dependants"}
 	switch {
@@ -309,8 +311,7 @@ func (c *Service) countedByEarlier(v *api.Preview, cor *correction.Correction) {
 		}
 	}
 	if names != nil {
-		v.Unrecorded = true
-		// api.Preview.Partial looks for the first words.
+		v.Unrecorded, v.Incomplete = true, true
 		v.Unknown = append(v.Unknown, "past traffic: "+fleet.Each(names)+" runs an earlier release and may miss requests that this reaches, such as those that only claim an excepted user")
 	}
 }

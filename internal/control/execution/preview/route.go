@@ -82,7 +82,7 @@ func (c *Service) CheckLists(cor *correction.Correction) error {
 			for _, l := range c.State.ListRefs() {
 				p.Allowed = append(p.Allowed, l.Name)
 			}
-			return p
+			return p.WithNear(n)
 		}
 		return nil
 	}

@@ -91,7 +91,7 @@ func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 		return nil
 	}
 	for _, r := range c.State.List {
-		if n := len(r.History); r.Params.Pin != "" && r.Gone == "lifted" && r.History[n-1].Reason == "replaced by "+id {
+		if r.Params.Pin != "" && r.ReplacedBy() == id {
 			out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("it replaces %s, which pinned version %s; once it is lifted, nothing is pinned", r.ID, r.Params.Pin)})
 		}
 	}

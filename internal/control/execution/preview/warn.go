@@ -203,7 +203,9 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 		if k := s.Keys[id]; k == nil {
 			out = append(out, warn("unknown_caller", at("keys", i), "there is no key %q (andon keys list)", api.Short(id)))
 		} else if field == "scope" && len(scope.Orgs) > 0 && !slices.Contains(scope.Orgs, k.Org) {
-			out = append(out, warn("unknown_caller", at("keys", i), "key %s belongs to org %q, which the scope does not name, so its calls do not match: leave out the org, or name that one", id, api.Short(k.Org)))
+			w := warn("unknown_caller", at("keys", i), "key %s belongs to org %q, which the scope does not name, so its calls do not match: leave out the org, or name that one", id, api.Short(k.Org))
+			w.KeyOrg = k.Org
+			out = append(out, w)
 		}
 	}
 	return out
@@ -352,7 +354,7 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	if cor.Params.Filter != nil {
 		p.Allowed = append(known, correction.DetectorPatterns)
 	}
-	return p
+	return p.WithNear(name)
 }
 
 // checkPatterns returns an error for a filter that gateways could not compile, such as an

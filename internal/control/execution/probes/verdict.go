@@ -139,7 +139,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 		v.Next = probe.StepView(verdict.Next(&r.Correction, v.State, incident))
 	}
 	if inForce {
-		v.Warning = fleet.UnknownKeys(c.State, &r.Scope)
+		v.Warning, v.KeyOfOtherOrg = fleet.UnknownKeys(c.State, &r.Scope), fleet.KeysOfOtherOrgs(c.State, &r.Scope) != ""
 		doubt(c.State, r, &v)
 	}
 	return &v
@@ -149,6 +149,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 func doubt(s *state.State, r *state.Record, v *api.Verified) {
 	if v.State == verdict.Effective && fleet.MatchesNoKey(s, &r.Scope) != "" {
 		v.Doubt(verdict.NoIssuedKey)
+		v.MatchesNoKey = true
 	}
 }
 
@@ -173,10 +174,11 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 		return &verdict.Change{Correction: id, State: v.State, Was: was, Why: v.Why}
 	case forTheRecord, verdict.Failed(was) && !verdict.Failed(v.State) && !pending && v.Effective > 0:
 		why := fmt.Sprintf("on %d of %s", v.Effective, words.Plural(int64(v.Gateways), "gateway"))
-		if r.Mode == correction.Shadow {
-			why += verdict.InShadow
+		shadow := r.Mode == correction.Shadow
+		if shadow {
+			why += "; it is in shadow mode, and restricts nothing"
 		}
-		return &verdict.Change{Correction: id, State: verdict.Effective, Was: was, Why: why}
+		return &verdict.Change{Correction: id, State: verdict.Effective, Was: was, Why: why, Shadow: shadow}
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func checkGapChoice(op *state.Operator, b *api.RunDecision) (correction.Duration
 			return 0, err
 		}
 	default:
-		return 0, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not a choice about a temporary containment", playbook.GapChoices...)
+		return 0, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not a choice about a temporary containment", playbook.GapChoices...).WithNear(b.Choice)
 	}
 	if b.For == "" {
 		return 0, nil
@@ -163,7 +163,7 @@ func (c *Service) letGo(s *state.State, r *playbook.Run, d *gapDecision, end, no
 			case !end.After(now):
 				drafts = append(drafts, lift)
 			case s.Corrections[b.ID].ExpiresAt.After(end):
-				drafts = append(drafts, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: b.ID, Reason: entry.EndsEarlier + reason, ExpiresAt: end}})
+				drafts = append(drafts, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: b.ID, Reason: reason, ExpiresAt: end, Shortened: true}})
 			}
 			seen[b.ID] = true
 		}

@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -67,7 +68,7 @@ func PlaybookNamed(s *state.State, name string) (*playbook.Playbook, error) {
 	}
 	e := api.NewProblem("not_found", "the plan in force has no playbook "+strconv.Quote(api.Short(name)))
 	e.Allowed = names
-	return nil, e
+	return nil, e.WithNear(name)
 }
 
 // RefuseFaults returns the faults of a playbook as a problem; nil if there are only
@@ -82,7 +83,7 @@ func RefuseFaults(faults []playbook.Fault) error {
 	if n := len(faults) - 1; n > 0 {
 		p.Detail += fmt.Sprintf(" (and %d more)", n)
 	}
-	return p
+	return p.WithNear(faults[0].Value)
 }
 
 // enforcers returns the live gateways as package playbook needs them.
@@ -237,17 +238,17 @@ func RunFor(s *state.State, op *state.Operator, id string) (*playbook.Run, error
 // Happens returns the run after an event, or a problem if the event is not possible.
 func Happens(r *playbook.Run, kind string, e playbook.Event, now time.Time, by string) (*playbook.Run, error) {
 	next, err := r.Next(kind, e, now, by)
-	if errors.Is(err, playbook.ErrOrder) {
-		p := api.NewProblem("run_state", strings.TrimSuffix(err.Error(), ": "+playbook.ErrOrder.Error()))
+	if misfit := (*playbook.OrderError)(nil); errors.As(err, &misfit) {
+		p := api.NewProblem("run_state", misfit.Detail)
 		if open := r.Open(); kind == playbook.Ended && len(open) > 0 {
 			p.Allowed, p.Hint = open, "complete what is open, or give a reason for ending the run without it"
 		}
 		if first := r.Before(e.Step); len(first) > 0 && r.State == playbook.Running && kind != playbook.Ended {
 			p.Detail = fmt.Sprintf("step %q is waiting for earlier steps: %s", e.Step, strings.Join(first, ", "))
-			p.Hint = "andon runs show " + r.ID
+			core.Suggest(p, words.ShowRun.On(r.ID))
 		}
 		if r.State == playbook.OnHold {
-			p.Hint = "andon runs resume " + r.ID
+			core.Suggest(p, words.RunAction("resume", r.ID, ""))
 		}
 		return nil, p
 	}
@@ -312,7 +313,7 @@ func Fail404(r *playbook.Run, name string) error {
 	for i := range r.Steps {
 		p.Allowed = append(p.Allowed, r.Steps[i].Name)
 	}
-	return p
+	return p.WithNear(name)
 }
 
 // TakeSteps applies corrections of runs that are ready and need no confirmation. The

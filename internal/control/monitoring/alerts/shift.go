@@ -92,7 +92,7 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 			x.Allowed = lacks
 			return nil, x
 		}
-		return nil, api.BadField("from", strconv.Quote(api.Short(b.From))+" is not on call now", people...)
+		return nil, api.BadField("from", strconv.Quote(api.Short(b.From))+" is not on call now", people...).WithNear(b.From)
 	})
 	if err != nil {
 		return err

@@ -1,7 +1,6 @@
 package casework
 
 import (
-	"strings"
 	"time"
 
 	"andon/correction"
@@ -9,9 +8,6 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
-
-// whyAware begins the reason of a time that awareBy has set.
-const whyAware = "an operator applied "
 
 // awareBy drafts the time since when the organisation was aware of an incident, if operators have
 // applied one of its corrections before the time that counts so far. The incident may have been
@@ -30,7 +26,8 @@ func awareBy(s *state.State, id string, kind incident.Kind, aware time.Time, cor
 	if by == "" {
 		return nil
 	}
-	e := &incident.On[incident.TimeChange]{Incident: id, Step: incident.TimeChange{Name: "aware_at", Value: aware.UTC().Format(time.RFC3339), Status: "estimated", Reason: whyAware + by + " then; correct it if it was known earlier"}}
+	e := &incident.On[incident.TimeChange]{Incident: id, Step: incident.TimeChange{Name: "aware_at", Value: aware.UTC().Format(time.RFC3339), Status: "estimated",
+		Inferred: true, Reason: "an operator applied " + by + " then; correct it if it was known earlier"}}
 	return []core.Draft{{Kind: e.Type(), Body: e}}
 }
 
@@ -38,7 +35,7 @@ func awareBy(s *state.State, id string, kind incident.Kind, aware time.Time, cor
 // set stays.
 func awareSince(s *state.State, in *incident.Incident, corrections []string, now time.Time) []core.Draft {
 	last, ok := in.Time("aware_at")
-	if !ok || !last.Auto && !strings.HasPrefix(last.Reason, whyAware) {
+	if !ok || !last.Auto && !last.IsInferred() {
 		return nil
 	}
 	return awareBy(s, in.ID, in.Kind, last.Value, corrections, now)

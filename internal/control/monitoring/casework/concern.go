@@ -64,7 +64,7 @@ func (c *Service) postConcern(cl *core.Call) error {
 		return err
 	}
 	if !slices.Contains(concernTopics, b.Topic) {
-		return api.BadField("topic", strconv.Quote(api.Short(b.Topic))+" is not a topic", concernTopics...)
+		return api.BadField("topic", strconv.Quote(api.Short(b.Topic))+" is not a topic", concernTopics...).WithNear(b.Topic)
 	}
 	for _, f := range []struct {
 		name, text string

@@ -126,7 +126,7 @@ func (c *Service) postConcernMove(cl *core.Call) error {
 	case b.State == "" && strings.TrimSpace(b.Message) == "":
 		return api.BadField("state", "give a state or a message", concern.States[1:]...)
 	case b.State != "" && slices.Index(concern.States, b.State) < 1:
-		return api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a possible new state", concern.States[1:]...)
+		return api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a possible new state", concern.States[1:]...).WithNear(b.State)
 	case concern.Closed(b.State) && strings.TrimSpace(b.Message) == "":
 		return api.BadField("message", "missing: tell the reporter why it is closed")
 	}

@@ -50,7 +50,7 @@ func IncidentProblem(err error) error {
 	code := e.Code
 	p := api.NewProblem(code, e.Detail)
 	p.Field, p.Allowed, p.Hint = e.Field, e.Allowed, e.Hint
-	return p
+	return p.WithNear(e.Value)
 }
 
 // Draft checks an event of an incident, a case or a signal, and drafts its entry. Each such entry has to

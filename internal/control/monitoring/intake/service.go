@@ -11,6 +11,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -87,7 +88,7 @@ var tolerant = json.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.AllowD
 // unreadable has the field in its detail too, since other systems log no more than that.
 func unreadable(err error) error {
 	p := core.Unreadable(err)
-	if !strings.HasPrefix(p.Detail, "cannot be read") {
+	if !errors.As(err, new(*json.SemanticError)) { // the detail is only the text of the decoder
 		p.Detail = "cannot be read: " + p.Detail
 	}
 	if p.Detail = fit(p.Detail, 300); p.Field != "" {

@@ -54,7 +54,7 @@ func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error)
 	}
 	for _, kind := range x.By {
 		if !slices.Contains(kinds, kind) {
-			return q, api.BadField("by", strconv.Quote(api.Short(kind))+" cannot be compared here", kinds...)
+			return q, api.BadField("by", strconv.Quote(api.Short(kind))+" cannot be compared here", kinds...).WithNear(kind)
 		}
 	}
 	if !q.named {

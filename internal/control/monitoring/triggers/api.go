@@ -59,7 +59,7 @@ func named(p *plan.Plan, name string) (*plan.Trigger, error) {
 	for i := 0; p != nil && i < len(p.Triggers); i++ {
 		x.Allowed = append(x.Allowed, p.Triggers[i].Name)
 	}
-	return nil, x
+	return nil, x.WithNear(name)
 }
 
 // knowledge is what the triggers know at one moment.

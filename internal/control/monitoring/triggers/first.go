@@ -77,7 +77,8 @@ func (c *Service) date(ctx context.Context, r *trigger.Record) error {
 	if err != nil {
 		return err
 	}
-	change := incident.TimeChange{Name: "first_signal_at", Value: first.UTC().Format(time.RFC3339), Reason: incident.FirstCounted}
+	change := incident.TimeChange{Name: "first_signal_at", Value: first.UTC().Format(time.RFC3339),
+		Reason: "the first signal that its trigger counted was observed then"}
 	if len(c.signals.Gaps(from, first)) > 0 { // an earlier one may be lost
 		change.Status = "estimated"
 	}

@@ -59,7 +59,7 @@ func KeysOfOtherOrgs(s *state.State, scope *correction.Scope) string {
 	if other == nil {
 		return ""
 	}
-	text := fmt.Sprintf("key %s %s %s, which the scope does not name, so its calls never match", other[0], api.OtherOrg, s.Keys[other[0]].Org)
+	text := fmt.Sprintf("key %s belongs to org %s, which the scope does not name, so its calls never match", other[0], s.Keys[other[0]].Org)
 	if len(other) > 1 {
 		text += fmt.Sprintf(" (%d of its keys are of other orgs)", len(other))
 	}

@@ -94,22 +94,23 @@ func EndMoves(s *state.State, r *state.Record) bool {
 	if back := s.Restorations.Of(r.ID); back != nil && back.Live() && back.Last(recovery.TypeAgreed) != nil {
 		return true
 	}
-	return !decideBy(s, r).IsZero() || slices.ContainsFunc(s.Open[state.OpenRun].IDs(), func(id string) bool {
+	due, _ := decideBy(s, r)
+	return !due.IsZero() || slices.ContainsFunc(s.Open[state.OpenRun].IDs(), func(id string) bool {
 		from := s.Playbook.Runs[s.Playbook.Runs[id].From]
 		return from != nil && from.Gap != nil && from.Gap.Then != playbook.Lapse && slices.Contains(from.Gap.Corrections, r.ID)
 	})
 }
 
-// decideBy returns when the decision is due about a temporary containment that stays without one; zero for any
-// other correction.
-func decideBy(s *state.State, r *state.Record) time.Time {
+// decideBy returns when the decision is due about a temporary containment that stays without one, and its run;
+// zero for any other correction.
+func decideBy(s *state.State, r *state.Record) (due time.Time, run string) {
 	if r.EndRecorded() || r.ExpiresAt.IsZero() {
-		return time.Time{}
+		return time.Time{}, ""
 	}
 	if run := s.Playbook.Runs[ContainmentOf(s, r.ID)]; run != nil && run.Gap.Then != playbook.Lapse {
-		return run.Gap.DecideBy
+		return run.Gap.DecideBy, run.ID
 	}
-	return time.Time{}
+	return time.Time{}, ""
 }
 
 // ContainmentOf returns the run of the undecided temporary containment that has applied a correction, or "".

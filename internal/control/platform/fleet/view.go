@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"andon/api"
@@ -33,7 +32,8 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	v.Exercise = c.State.InExercise(v.Incident)
 	v.Effect, v.TimeToEffect = effect(r)
 	v.Linked, v.Held, v.Displaced = viewLinks(r.Learned), r.Held, c.Displaced[r.ID]
-	v.Ratification, v.DecideBy = RatificationOf(c.State, r, c.EarliestNow()), decideBy(c.State, r)
+	v.Ratification = RatificationOf(c.State, r, c.EarliestNow())
+	v.DecideBy, v.DecideIn = decideBy(c.State, r)
 	if with := Leads(c.State, r); with != r {
 		v.With = with.ID
 	}
@@ -74,8 +74,8 @@ func history(s *state.State, r *state.Record) []api.Change {
 	for i := range out {
 		switch h := &out[i]; h.Action {
 		case "extended":
-			if why, earlier := strings.CutPrefix(h.Reason, entry.EndsEarlier); earlier {
-				h.Did, h.Reason = "shortened", why
+			if why, earlier := entry.ShorteningIn(h); earlier {
+				h.Did, h.Reason = entry.DidShorten, why
 			}
 		case "staged":
 			h.Did = stagedBy(s, r.ID, h.Entry)

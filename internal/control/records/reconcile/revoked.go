@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"maps"
@@ -50,9 +49,6 @@ const (
 // reportedWithin is how long after a restore its notes count. Gateways that report later, or without
 // such a note, show that the data folder went back in some other way.
 const reportedWithin = 7 * 24 * time.Hour
-
-// repeated begins the reason of a revocation that is repeated.
-const repeated = "repeated after a restore; first at "
 
 // revoking lists the types of entries that are revocations.
 var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted,
@@ -129,7 +125,7 @@ func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
 		c.Log.Error("an entry cannot be read for the file of revocations", "entry", e.Seq, "error", err)
 		return r, false
 	}
-	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, e.Actor == core.System && bytes.Contains(e.Body, []byte(repeated))
+	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, isRepeated(e)
 	r.Created = r.subjectCreated(c.State) // no other command runs, so the state can be read
 	return r, true
 }

@@ -33,7 +33,7 @@ const (
 func (c *Service) holdable(s *state.State, op *state.Operator, of string) (in string, err error) {
 	kinds := slices.DeleteFunc(append([]string{everything}, plan.RetentionClasses...), func(class string) bool { return class == "requests" })
 	none := func() error {
-		return api.BadField("of", strconv.Quote(api.Short(of))+" cannot have a legal hold; give one of these, or the id of an incident (i-7), an evidence (e-3) or a concern (k-2)", kinds...)
+		return api.BadField("of", strconv.Quote(api.Short(of))+" cannot have a legal hold; give one of these, or the id of an incident (i-7), an evidence (e-3) or a concern (k-2)", kinds...).WithNear(of)
 	}
 	kind, _, _ := strings.Cut(of, "-")
 	switch {

@@ -12,7 +12,7 @@ import (
 // Check sets defaults and validates the case.
 func (b *CaseSpec) Check() error {
 	if b.Level != "L5" && b.Level != "L6" {
-		return api.BadField("level", strconv.Quote(api.Short(b.Level))+" is not a level of custody", "L5", "L6")
+		return api.BadField("level", strconv.Quote(api.Short(b.Level))+" is not a level of custody", "L5", "L6").WithNear(b.Level)
 	}
 	if len(b.Models) == 0 || len(b.Models) > maxCaseModels {
 		return api.BadField("models", fmt.Sprintf("has %d names; give 1 to %d", len(b.Models), maxCaseModels))

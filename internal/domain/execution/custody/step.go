@@ -102,7 +102,7 @@ func (b *CopyStep) Apply(x *Step) error {
 		return err
 	}
 	if !slices.Contains(CopyKinds, b.Kind) {
-		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of copy", CopyKinds...)
+		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of copy", CopyKinds...).WithNear(b.Kind)
 	}
 	if err := lines("location", b.Location, "holder", b.Holder); err != nil {
 		return err
@@ -142,7 +142,7 @@ func (b *InventoryStep) Apply(x *Step) error {
 	}
 	for i, kind := range b.None {
 		if !slices.Contains(CopyKinds, kind) {
-			return api.BadField(fmt.Sprintf("none[%d]", i), strconv.Quote(api.Short(kind))+" is not a kind of copy", CopyKinds...)
+			return api.BadField(fmt.Sprintf("none[%d]", i), strconv.Quote(api.Short(kind))+" is not a kind of copy", CopyKinds...).WithNear(kind)
 		}
 	}
 	if len(x.K.Copies) == 0 {
@@ -298,7 +298,7 @@ func (b *ProposeStep) Apply(x *Step) error {
 
 func actionGiven(action string) error {
 	if !slices.Contains(custodyActions, action) {
-		return api.BadField("action", strconv.Quote(api.Short(action))+" is not an action that needs a quorum", custodyActions...)
+		return api.BadField("action", strconv.Quote(api.Short(action))+" is not an action that needs a quorum", custodyActions...).WithNear(action)
 	}
 	return nil
 }

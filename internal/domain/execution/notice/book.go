@@ -71,7 +71,7 @@ func (b *Book) VerifiedAt() map[string]time.Time {
 // Fold checks an event, and returns the function that applies it. The error is an *incident.Error.
 func (b *Book) Fold(m incident.Meta, e Event) (apply func(), err error) { return e.fold(b, m) }
 
-func wrong(name, detail string, allowed ...string) error {
+func wrong(name, detail string, allowed ...string) *incident.Error {
 	return &incident.Error{Code: incident.CodeField, Field: name, Detail: detail, Allowed: allowed}
 }
 
@@ -99,9 +99,9 @@ func (b *Book) find(id string, released bool) (*Notice, error) {
 func (e *Written) Check() error {
 	switch {
 	case e.Kind != Test && !slices.Contains(Kinds, e.Kind):
-		return wrong("kind", field.Quote(e.Kind)+" is not a kind of message", Kinds...)
+		return wrong("kind", field.Quote(e.Kind)+" is not a kind of message", Kinds...).WithValue(e.Kind)
 	case !slices.Contains(Audiences, e.Audience):
-		return wrong("audience", field.Quote(e.Audience)+" is not an audience", Audiences...)
+		return wrong("audience", field.Quote(e.Audience)+" is not an audience", Audiences...).WithValue(e.Audience)
 	case e.Text == "":
 		return wrong("text", "missing")
 	case field.Text(e.Text, MaxText) != "":

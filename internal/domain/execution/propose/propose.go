@@ -70,7 +70,7 @@ func Proposals(c Case, now time.Time, keyOrgs ...string) ([]Proposal, error) {
 		for _, t := range threats {
 			names = append(names, t.Name)
 		}
-		return nil, &correction.FieldError{Field: "threat", Detail: strconv.Quote(c.Threat) + " is not a known threat", Allowed: names}
+		return nil, &correction.FieldError{Field: "threat", Detail: strconv.Quote(c.Threat) + " is not a known threat", Allowed: names, Value: c.Threat}
 	}
 	if err := c.check(now); err != nil {
 		return nil, err

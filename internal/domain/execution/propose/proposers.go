@@ -405,13 +405,17 @@ func limitAll(b *builder) {
 	b.limit(offer{title: "Bound the whole load", why: "The total load stays within the limit, no matter who causes it.", open: "Fairness: the fastest callers take most of it."}, "requests", 600, time.Minute, "global")
 }
 
+// oneOrAll returns the text for a stop of named models, or that for a stop of all models.
+func (b *builder) oneOrAll(one, all string) string {
+	if len(b.what().Models) == 0 {
+		return all
+	}
+	return one
+}
+
 func (b *builder) stop(o offer, level string, s correction.Scope) {
 	o.toolkit = toolShutdown
 	o.open = cmp.Or(strings.TrimSpace(o.open+elsewhere(&s)), "Copies that are not served through Andon.")
-	if len(s.Models) == 0 {
-		all := strings.NewReplacer("the model", "all models", "Stop it", "Stop all models", "It is", "Every model is")
-		o.title, o.why = all.Replace(o.title), all.Replace(o.why)
-	}
 	b.add(o, correction.Stop, correction.Params{Level: level}, s)
 }
 
@@ -424,14 +428,16 @@ func noNewSessions(b *builder) {
 }
 
 func drain(b *builder) {
-	b.stop(offer{title: "Drain the model", why: "No new requests begin; running ones have two minutes to finish, and are cut then.", open: "Requests that run until then."}, "L2", b.what())
+	b.stop(offer{title: b.oneOrAll("Drain the model", "Drain all models"), why: "No new requests begin; running ones have two minutes to finish, and are cut then.", open: "Requests that run until then."}, "L2", b.what())
 }
 
 func stopHere(b *builder) {
-	b.stop(offer{title: "Stop the model", why: "It is stopped: running answers are cut, and callers get its fallback if it has one."}, "L3", b.what())
+	b.stop(offer{title: b.oneOrAll("Stop the model", "Stop all models"),
+		why: b.oneOrAll("It is", "Every model is") + " stopped: running answers are cut, and callers get its fallback if it has one."}, "L3", b.what())
 }
 
 func stopEverywhere(b *builder) {
-	b.stop(offer{title: "Stop it on every surface", why: "It is stopped on every surface and at every partner, internal use included, without exceptions.", open: "Copies that are not served through Andon."},
+	b.stop(offer{title: b.oneOrAll("Stop it", "Stop all models") + " on every surface",
+		why: b.oneOrAll("It is", "Every model is") + " stopped on every surface and at every partner, internal use included, without exceptions.", open: "Copies that are not served through Andon."},
 		"L4", correction.Scope{Models: b.Scope.Models})
 }

@@ -23,11 +23,18 @@ type Error struct {
 	Detail  string   // quotes at most 64 bytes of the input
 	Allowed []string // the allowed values, or the missing steps
 	Hint    string   // what to do
+	Value   string   // the rejected value, if it is not among Allowed
 }
 
 // Error returns "field: detail; allowed: a, b".
 func (e *Error) Error() string {
 	return (&correction.FieldError{Field: e.Field, Detail: e.Detail, Allowed: e.Allowed}).Error()
+}
+
+// WithValue sets the rejected value, so that a similar allowed one can be suggested.
+func (e *Error) WithValue(value string) *Error {
+	e.Value = value
+	return e
 }
 
 func wrong(field, detail string, allowed ...string) *Error {
@@ -108,5 +115,5 @@ func oneOf[S ~string](field string, s S, allowed []S) error {
 	if s == "" {
 		return wrong(field, "missing", names...)
 	}
-	return wrong(field, quote(string(s))+" is not known", names...)
+	return wrong(field, quote(string(s))+" is not known", names...).WithValue(string(s))
 }

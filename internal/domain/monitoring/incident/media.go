@@ -113,13 +113,13 @@ func Media(claimed string, content []byte) (string, error) {
 	}
 	name, _, err := mime.ParseMediaType(claimed)
 	if err != nil {
-		return "", wrong("content_type", quote(claimed)+" is not a media type", MediaTypes()...)
+		return "", wrong("content_type", quote(claimed)+" is not a media type", MediaTypes()...).WithValue(claimed)
 	}
 	switch {
 	case name == Opaque:
 		return Opaque, nil // the sender declares no format
 	case !Keeps(name):
-		return "", wrong("content_type", quote(name)+" is not accepted; the content is "+is, MediaTypes()...)
+		return "", wrong("content_type", quote(name)+" is not accepted; the content is "+is, MediaTypes()...).WithValue(name)
 	case name == is:
 		return is, nil
 	case slices.Contains(textual, name):

@@ -329,7 +329,7 @@ func (x Attached) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		return nil, wrong("sha256", "is no SHA-256 in lower-case hex")
 	}
 	if !Keeps(x.Media) {
-		return nil, wrong("media_type", quote(x.Media)+" is not accepted", MediaTypes()...)
+		return nil, wrong("media_type", quote(x.Media)+" is not accepted", MediaTypes()...).WithValue(x.Media)
 	}
 	if x.Size < 1 || x.Size > MaxAttachment {
 		return nil, wrong("size", fmt.Sprintf("the file has %d bytes; give 1 to %d", x.Size, MaxAttachment))

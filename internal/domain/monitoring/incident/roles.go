@@ -57,7 +57,7 @@ func (x RoleChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if x.End {
 		switch {
 		case held < 0:
-			return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("%s is not %s of %s now", quote(x.Operator), x.Role, in.ID), Allowed: in.holders(x.Role)}
+			return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("%s is not %s of %s now", quote(x.Operator), x.Role, in.ID), Allowed: in.holders(x.Role), Value: x.Operator}
 		case x.Role == Commander:
 			return nil, &Error{Code: CodeState, Field: "role", Detail: in.ID + " would have no commander", Hint: "hand over: name the next commander"}
 		}

@@ -29,7 +29,10 @@ type TimeSet struct {
 	At        time.Time `json:"at"`
 	Reason    string    `json:"reason,omitempty"`
 	Auto      bool      `json:"automatic,omitzero"` // set automatically, because of another change
+	Inferred  bool      `json:"inferred,omitzero"`
 	Entry     uint64    `json:"entry"`
+
+	counted bool // see FirstCounted
 }
 
 // TimeHeld is a time with all values that it had. The last one counts.
@@ -59,15 +62,14 @@ type TimeChange struct {
 	Precision string `json:"precision,omitempty"` // default: that of the value; coarser is allowed
 	Status    string `json:"status,omitempty"`    // known (default), estimated; unknown has no value
 	Reason    string `json:"reason"`
+	Inferred  bool   `json:"inferred,omitzero"` // from when a correction was applied; linking an earlier one replaces it
 }
 
-// FirstCounted is the reason with which the control plane sets first_signal_at for an incident that a trigger opened.
-const FirstCounted = "the first signal that its trigger counted was observed then"
-
-// FirstCounted returns the first_signal_at that was set with that reason; false if none was.
+// FirstCounted returns the first_signal_at that the control plane has set to the first signal that a trigger
+// counted; false if there is none.
 func (in *Incident) FirstCounted() (TimeSet, bool) {
 	for _, t := range in.Times {
-		if i := slices.IndexFunc(t.History, func(x TimeSet) bool { return x.Auto && x.Reason == FirstCounted }); i >= 0 {
+		if i := slices.IndexFunc(t.History, func(x TimeSet) bool { return x.counted }); i >= 0 {
 			return t.History[i], true
 		}
 	}
@@ -131,7 +133,8 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if err := oneOf("name", x.Name, TimeNames); err != nil {
 		return nil, err
 	}
-	set := TimeSet{Status: x.Status, By: m.Actor, At: m.At, Reason: x.Reason, Auto: x.Reason == FirstCounted && !m.ByOperator(), Entry: m.Seq}
+	counted := x.Name == "first_signal_at" && !m.ByOperator() // the control plane sets it only for a trigger
+	set := TimeSet{Status: x.Status, By: m.Actor, At: m.At, Reason: x.Reason, Auto: counted, Inferred: x.Inferred, Entry: m.Seq, counted: counted}
 	if set.Status == "" {
 		set.Status = "known"
 	}
@@ -158,7 +161,7 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 				for _, p := range precisions[:level(precision)+1] {
 					allowed = append(allowed, p.name)
 				}
-				return nil, wrong("precision", quote(x.Precision)+" is unknown, or finer than the value", allowed...)
+				return nil, wrong("precision", quote(x.Precision)+" is unknown, or finer than the value", allowed...).WithValue(x.Precision)
 			}
 			precision = x.Precision
 		}

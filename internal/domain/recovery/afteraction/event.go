@@ -84,7 +84,7 @@ func wrong(name, why string) error {
 func among(name string, given []string, all Choices) error {
 	for i, x := range given {
 		if !slices.Contains(all.Names(), x) {
-			return api.BadField(name, field.Quote(x)+" is not one of the answers", all.Names()...)
+			return api.BadField(name, field.Quote(x)+" is not one of the answers", all.Names()...).WithNear(x)
 		}
 		if slices.Contains(given[:i], x) {
 			return api.BadField(name, field.Quote(x)+" is given twice")
@@ -174,7 +174,7 @@ func (x *ActionSet) fold(b *Book, _ ledger.Entry) (func(), error) {
 	case a.Text == "":
 		return nil, api.BadField("text", "missing: say what is to be done")
 	case !slices.Contains(statuses, a.Status):
-		return nil, api.BadField("status", field.Quote(a.Status)+" is not a status", statuses...)
+		return nil, api.BadField("status", field.Quote(a.Status)+" is not a status", statuses...).WithNear(a.Status)
 	case a.Status == ActionDone && IsIdea(&a):
 		return nil, api.BadField("owner", "missing: an idea needs an owner and a date before it can be done")
 	case a.Status == ActionDone && a.Evidence == "":

@@ -47,19 +47,24 @@ type Mailer struct {
 	sessions     map[bool]chan struct{} // by Message.Urgent
 }
 
+// SettingError says which setting of SMTP is wrong.
+type SettingError struct{ Setting, Detail string }
+
+func (e *SettingError) Error() string { return e.Setting + ": " + e.Detail }
+
 // NewMailer checks the settings. It does not connect. The error begins with the setting's name.
 func NewMailer(s SMTP) (*Mailer, error) {
 	host, _, err := net.SplitHostPort(s.Server)
 	if err != nil || host == "" {
-		return nil, errors.New("server: write host:port, such as mail.example.com:587")
+		return nil, &SettingError{"server", "write host:port, such as mail.example.com:587"}
 	}
 	from, err := mail.ParseAddress(s.From)
 	if err != nil {
-		return nil, errors.New("from: write an e-mail address, such as Andon <andon@example.com>")
+		return nil, &SettingError{"from", "write an e-mail address, such as Andon <andon@example.com>"}
 	}
 	back, err := mail.ParseAddress(cmp.Or(s.Bounces, s.From))
 	if err != nil {
-		return nil, errors.New("bounces: write an e-mail address")
+		return nil, &SettingError{"bounces", "write an e-mail address"}
 	}
 	local := host == "localhost" || net.ParseIP(host).IsLoopback()
 	if s.TLS == "" && local {
@@ -67,9 +72,9 @@ func NewMailer(s SMTP) (*Mailer, error) {
 	}
 	switch s.TLS = cmp.Or(s.TLS, StartTLS); {
 	case s.TLS != StartTLS && s.TLS != ImplicitTLS && s.TLS != NoTLS:
-		return nil, errors.New("tls: write starttls, implicit or none")
+		return nil, &SettingError{"tls", "write starttls, implicit or none"}
 	case s.TLS == NoTLS && s.Username != "" && !local:
-		return nil, errors.New("tls: a password is not sent without TLS")
+		return nil, &SettingError{"tls", "a password is not sent without TLS"}
 	}
 	if s.Trust == nil {
 		s.Trust = &tls.Config{MinVersion: tls.VersionTLS12}

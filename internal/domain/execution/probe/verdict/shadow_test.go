@@ -6,8 +6,12 @@ import (
 )
 
 func TestACorrectionInShadowModeIsNotCalledEffective(t *testing.T) {
-	got := Change{Correction: "c-5", State: Effective, Why: "on 1 of 1 gateway" + InShadow}.Text()
-	if strings.Contains(got, "effective") || !strings.Contains(got, "shadow mode") {
-		t.Error(got)
+	for _, c := range []Change{
+		{Correction: "c-5", State: Effective, Why: "on 1 of 1 gateway, in shadow mode", Shadow: true},
+		{Correction: "c-5", State: Effective, Why: "on 1 of 1 gateway; it is in shadow mode, and restricts nothing"}, // of f3384aa4
+	} {
+		if got := c.Text(); strings.Contains(got, "effective") || !strings.Contains(got, "shadow mode") {
+			t.Error(got)
+		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/ledger"
@@ -48,6 +47,7 @@ type Change struct {
 	State      string `json:"state"`         // Unknown: its subject has ended after a verdict that failed
 	Was        string `json:"was,omitempty"` // the verdict in the entry before
 	Why        string `json:"why"`
+	Shadow     bool   `json:"shadow,omitzero"` // the correction is effective, but in shadow mode
 }
 
 // Subject identifies what the verdict is about.
@@ -66,20 +66,25 @@ func (c Change) Corrections() []string {
 	return []string{c.Correction}
 }
 
-// InShadow ends the Why of an effective correction that is in shadow mode.
-const InShadow = "; it is in shadow mode, and restricts nothing"
-
 // Text describes the change.
 func (c Change) Text() string {
+	if c.State == Effective && c.isInShadow() {
+		return "probes find that " + c.Subject() + " matches the calls in its scope " + c.Why
+	}
+	return c.Headline() + ": " + c.Why
+}
+
+// Headline describes the change without its reason.
+func (c Change) Headline() string {
 	switch {
 	case c.State == Unknown:
-		return c.Subject() + " is no longer probed: " + c.Why
-	case c.State == Effective && strings.HasSuffix(c.Why, InShadow):
-		return "probes find that " + c.Subject() + " matches the calls in its scope " + c.Why
+		return c.Subject() + " is no longer probed"
+	case c.State == Effective && c.isInShadow():
+		return c.Text()
 	case c.Surface != "" && c.State == Effective:
-		return c.Subject() + " is no longer bypassed: " + c.Why
+		return c.Subject() + " is no longer bypassed"
 	}
-	return "probes find " + c.Subject() + " " + Words(c.State) + ": " + c.Why
+	return "probes find " + c.Subject() + " " + Words(c.State)
 }
 
 // Recorded is the last verdict about a subject in the ledger.
