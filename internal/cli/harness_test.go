@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +20,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	control "andon/internal/control/overview"
+	"andon/internal/lib/golden"
 	"andon/internal/lib/words/wordstest"
 )
 
@@ -137,6 +139,7 @@ func (f *fake) sent(line string) []request {
 type result struct {
 	code     int
 	out, err string
+	args     []string
 }
 
 var noon = time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
@@ -171,9 +174,36 @@ func runWith(t *testing.T, env term.Env) result {
 		env.Now = noonNow
 	}
 	code := Main(context.Background(), env)
-	return result{code, out.String(), errs.String()}
+	return result{code, out.String(), errs.String(), env.Args}
 }
 
+func TestMain(m *testing.M) {
+	time.Local = time.UTC // Commands print local times, and golden files must not depend on the machine.
+	m.Run()
+}
+
+// These parts of an output differ from run to run.
+var (
+	loopbackPort = regexp.MustCompile(`127\.0\.0\.1:\d{5}`)
+	testFolder   = regexp.MustCompile(`/[^\s"'=]*/Test[^/\s]*\d/\d{3}`)
+)
+
+// wantGolden is like want, and also compares the whole output with the test's golden file. Use it instead of
+// quoting a sentence.
+func (r result) wantGolden(t *testing.T, code int, fields ...string) {
+	t.Helper()
+	r.want(t, code, fields...)
+	stable := func(text string) string {
+		return testFolder.ReplaceAllString(loopbackPort.ReplaceAllString(text, "127.0.0.1:PORT"), "TMP")
+	}
+	output := r.out
+	if r.err != "" {
+		output += "[stderr]\n" + r.err
+	}
+	golden.Record(t, stable("andon "+strings.Join(r.args, " ")), stable(output))
+}
+
+// want checks the exit code, and that the output has each of the texts, such as IDs, flags and commands.
 func (r result) want(t *testing.T, code int, texts ...string) {
 	t.Helper()
 	if r.code != code {

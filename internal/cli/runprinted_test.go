@@ -200,7 +200,7 @@ func (r *real) person(who string, env map[string]string, args ...string) result 
 	}
 	var out, errs bytes.Buffer
 	code := Main(context.Background(), term.Env{Args: args, Stdin: &typist{seen: &errs}, Stdout: &out, Stderr: &errs, Interactive: true, Now: r.now, Lookup: func(name string) (string, bool) { v, ok := all[name]; return v, ok }})
-	return result{code, out.String(), errs.String()}
+	return result{code, out.String(), errs.String(), args}
 }
 
 // typist answers the questions of a command.
