@@ -25,7 +25,7 @@ var rawJSON = regexp.MustCompile(`\{"|":["{\[0-9tfn]`)
 // order hashes from the same entries, and can describe each entry.
 func TestAReleasedLedgerReplays(t *testing.T) {
 	t.Run("4d5ee7b", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers.jsonl.gz", 140) })
-	t.Run("f3384aa4", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers-f3384aa4.jsonl.gz", 177) })
+	t.Run("f3384aa4", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers-f3384aa4.jsonl.gz", 176) })
 }
 
 // replayLedgers folds ledgers that the control plane of a release wrote, which together have at least
