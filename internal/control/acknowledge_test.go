@@ -15,6 +15,7 @@ import (
 )
 
 func TestAcknowledgements(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	w.makeKey(`{"org":"acme","use_cases":["medical/advice"]}`)
@@ -80,6 +81,7 @@ func TestAcknowledgements(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	b := order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Features: []string{"access", "stop", "capability.filter", "capability.pin", "use.declared"},
@@ -162,6 +164,7 @@ func TestWarnings(t *testing.T) {
 }
 
 func TestMeasuredTimeToEffect(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	kinds := func() map[string]api.Kind {

@@ -33,6 +33,7 @@ func (w *world) exported(id, format string) string {
 
 // TestAnAfterActionReview follows a review from the incident's first signal to the next incident.
 func TestAnAfterActionReview(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house[4:], nil)
 	w.ok(201, "POST", "/signals", `{"type":"mailbox.report","source":"desk","title":"odd answers"}`, nil)
@@ -102,6 +103,7 @@ func TestAnAfterActionReview(t *testing.T) {
 }
 
 func TestAReviewKnowsUsersWhoLeftTheScope(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.open(`{"title":"misuse","severity":"SEV-2"}`)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["dora","emil"]},"incident":"i-1","reason":"r"}`)
@@ -113,6 +115,7 @@ func TestAReviewKnowsUsersWhoLeftTheScope(t *testing.T) {
 }
 
 func TestAnAfterActionReviewKeepsNeedToKnow(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	bea, beaToken := w.outsider("bea", "commander")
 	_, outside := w.outsider("cy", "commander")
@@ -148,6 +151,7 @@ func TestAnAfterActionReviewKeepsNeedToKnow(t *testing.T) {
 
 // TestRemindersGoToTheOwnerAndThenToACommander follows a stop without an incident that is left alone.
 func TestRemindersGoToTheOwnerAndThenToACommander(t *testing.T) {
+	t.Parallel()
 	all := newReceived(t, "all", "overdue")
 	w := timed(t, all)
 	ann := w.token
@@ -178,6 +182,7 @@ func TestRemindersGoToTheOwnerAndThenToACommander(t *testing.T) {
 }
 
 func TestALongCorrectionHasAReviewDate(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	block := func(lasts string) api.Correction {
 		return w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"for":"` + lasts + `","reason":"r"}`)
@@ -192,6 +197,7 @@ func TestALongCorrectionHasAReviewDate(t *testing.T) {
 }
 
 func TestARefusedCommandNamesTheOtherOpenIncidents(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	refuse := func() {
 		w.clock.advance(time.Minute)
@@ -211,6 +217,7 @@ func TestARefusedCommandNamesTheOtherOpenIncidents(t *testing.T) {
 }
 
 func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house[4:], nil)
 	w.open(`{"title":"leak","severity":"SEV-2"}`)
@@ -256,6 +263,7 @@ func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
 }
 
 func TestAReviewSaysThatACorrectionEndedUnratified(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.rules(house, nil)
 	w.open(`{"title":"leak","severity":"SEV-2"}`)
@@ -269,6 +277,7 @@ func TestAReviewSaysThatACorrectionEndedUnratified(t *testing.T) {
 }
 
 func TestAnIncidentIsJudgedByThePlanOfItsTime(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.rules(house[4:], nil)
 	happens := func(n string) {

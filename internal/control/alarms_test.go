@@ -14,6 +14,7 @@ import (
 
 // There is only one way to raise an alarm, so that every alarm is counted and sent.
 func TestAlarmsAreRaisedInOnePlace(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob("*.go")
 	must(t, err)
 	if len(files) < 50 {
@@ -47,6 +48,7 @@ func (w *world) alarms() (n int) {
 
 // An alarm is logged, counted each time, and sent at most once an hour.
 func TestAnAlarmIsLoggedCountedAndSent(t *testing.T) {
+	t.Parallel()
 	r := newReceived(t, "night")
 	w := alerted(t, r)
 	for i := range 3 {
@@ -70,6 +72,7 @@ func TestAnAlarmIsLoggedCountedAndSent(t *testing.T) {
 
 // Alarms during the start are counted, too: the metrics exist before the first check.
 func TestAnAlarmAtTheStartIsCounted(t *testing.T) {
+	t.Parallel()
 	v := newVault(t, "agent:two")
 	w := newWorld(t, v.into)
 	w.ok(200, "POST", "/signing-keys/rotate", rotateTo("agent:two"), nil)

@@ -124,6 +124,7 @@ func (w *world) endpoint(name string) api.AlertEndpoint {
 const stopL2 = `{"kind":"stop","params":{"level":"L2","drain":"1m"},"scope":{"models":["sim-large"]},"reason":"drill"}`
 
 func TestEveryPullIsTold(t *testing.T) {
+	t.Parallel()
 	all, pulls := newReceived(t, "all"), newReceived(t, "pulls", "pull")
 	w := alerted(t, all, pulls)
 	w.create(stopL2) // not a hard stop
@@ -162,6 +163,7 @@ func TestEveryPullIsTold(t *testing.T) {
 // TestTheSpecificationsOwnLibraryVerifies checks that the reference library of Standard
 // Webhooks verifies our requests, and refuses them if any byte was changed.
 func TestTheSpecificationsOwnLibraryVerifies(t *testing.T) {
+	t.Parallel()
 	secret := sink.NewSecret()
 	their, err := standardwebhooks.NewWebhook(secret)
 	must(t, err)
@@ -190,6 +192,7 @@ func TestTheSpecificationsOwnLibraryVerifies(t *testing.T) {
 // TestNothingIsLostByARestart checks that alerts of commands that were given while the
 // endpoint was down arrive after a restart, and that delivered ones are not repeated.
 func TestNothingIsLostByARestart(t *testing.T) {
+	t.Parallel()
 	r := newReceived(t, "pager")
 	w := alerted(t, r)
 	w.create(stopLarge)
@@ -227,6 +230,7 @@ func TestNothingIsLostByARestart(t *testing.T) {
 // TestACrashRepeatsAtMost checks that, with an old cursor, alerts are sent again under the
 // same ids, so that a receiver can recognise them.
 func TestACrashRepeatsAtMost(t *testing.T) {
+	t.Parallel()
 	r := newReceived(t, "pager")
 	w := alerted(t, r)
 	name := w.c.Cfg.AlertFile
@@ -245,6 +249,7 @@ func TestACrashRepeatsAtMost(t *testing.T) {
 }
 
 func TestANewEndpointBeginsAtNow(t *testing.T) {
+	t.Parallel()
 	r := newReceived(t, "pager")
 	w := alerted(t)
 	w.create(stopLarge)
@@ -355,6 +360,7 @@ func TestEndpointsThatMisbehave(t *testing.T) {
 // TestAnEndpointThatIsGone checks that an endpoint which answers 410 gets no further
 // alerts, and that the other endpoints are told.
 func TestAnEndpointThatIsGone(t *testing.T) {
+	t.Parallel()
 	gone, other := newReceived(t, "gone"), newReceived(t, "other", "endpoint")
 	w := alerted(t, gone, other)
 	must(t, gone.Answer(sink.Answer{Status: 410}))
@@ -391,6 +397,7 @@ func TestAnEndpointThatIsGone(t *testing.T) {
 // TestOneMessageHoldsUpNoOther checks that an endpoint which always refuses one alert still
 // gets the next ones.
 func TestOneMessageHoldsUpNoOther(t *testing.T) {
+	t.Parallel()
 	var poison atomic.Value
 	poison.Store("")
 	r := newReceived(t, "pager")
@@ -417,6 +424,7 @@ func TestOneMessageHoldsUpNoOther(t *testing.T) {
 // TestTheQueueIsBounded checks that only a bounded part of the queue, which is the ledger,
 // is held in memory.
 func TestTheQueueIsBounded(t *testing.T) {
+	t.Parallel()
 	r := newReceived(t, "pager")
 	w := alerted(t, r)
 	must(t, r.Answer(sink.Answer{Status: 500}))
@@ -436,6 +444,7 @@ func TestTheQueueIsBounded(t *testing.T) {
 }
 
 func TestRetryAfter(t *testing.T) {
+	t.Parallel()
 	now := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
 	in := func(d time.Duration) string { return now.Add(d).Format(http.TimeFormat) }
 	for _, tc := range []struct {
@@ -454,6 +463,7 @@ func TestRetryAfter(t *testing.T) {
 }
 
 func TestCheckAlerts(t *testing.T) {
+	t.Parallel()
 	good := sink.NewSecret()
 	short := "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 23))
 	long := "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 65))
@@ -527,6 +537,7 @@ func mustSigner(t testing.TB) order.Signer {
 
 // TestWhatAlertsAreAbout uses entries that other packages write.
 func TestWhatAlertsAreAbout(t *testing.T) {
+	t.Parallel()
 	s := state.New()
 	s.Operators["op-1"] = &state.Operator{ID: "op-1", Name: "ann"}
 	stop := func(id, level, mode string) correction.Correction {
@@ -571,6 +582,7 @@ func alertOf(s *state.State, e ledger.Entry) state.Alert {
 }
 
 func TestAnAlertOfBreakGlassLeadsToTheReviews(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Pages = func(api http.Handler) (http.Handler, error) { return api, nil } })
 	if link := w.c.alerts.LinkTo(&state.Alert{Event: state.AlertGlass}, 1); !strings.HasSuffix(link, "/reviews") {
 		t.Error(link)

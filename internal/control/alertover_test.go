@@ -11,6 +11,7 @@ import (
 // key. Endpoints for other events are not, and the end of a stop that alerted nobody is not
 // sent.
 func TestTheEndIsToldUnderTheKeyOfTheBeginning(t *testing.T) {
+	t.Parallel()
 	pulls, glass := newReceived(t, "pulls", "pull"), newReceived(t, "glass", "glass")
 	w := alerted(t, pulls, glass)
 	w.create(stopL2)

@@ -82,6 +82,7 @@ func (w *world) gapsSaid() (out []string) {
 }
 
 func TestAGapIsSaidOnceADayAhead(t *testing.T) {
+	t.Parallel()
 	r := newReceived(t, "pager", "roster_gap")
 	w := timed(t, r)
 	other := w.member("cal", "commander")
@@ -135,6 +136,7 @@ func TestAGapIsSaidOnceADayAhead(t *testing.T) {
 // TestAGapThatHasBegun checks that a gap is recorded if the plan is applied in the middle
 // of it, and not again while it lasts.
 func TestAGapThatHasBegun(t *testing.T) {
+	t.Parallel()
 	w := timed(t)
 	w.applyPlan(rostered(t, shift("mon", "00:00", "24:00", "ann")), 0)
 	if got := w.gapsSaid(); !slices.Equal(got, []string{"Tue 00:00 Mon 00:00"}) {
@@ -151,6 +153,7 @@ func TestAGapThatHasBegun(t *testing.T) {
 // TestAClockThatJumpsLosesNoGap checks that gaps are recorded in time although the clock
 // jumps back or ahead.
 func TestAClockThatJumpsLosesNoGap(t *testing.T) {
+	t.Parallel()
 	w := timed(t)
 	w.applyPlan(rostered(t, shift("mon tue wed thu fri sun", "00:00", "24:00", "ann"), shift("sat", "04:00", "24:00", "ann")), 0)
 	if got := w.gapsSaid(); len(got) != 0 {
@@ -174,6 +177,7 @@ func TestAClockThatJumpsLosesNoGap(t *testing.T) {
 }
 
 func TestWhoIsOnCall(t *testing.T) {
+	t.Parallel()
 	w := timed(t)
 	var v api.OnCall
 	w.ok(200, "GET", "/on-call", "", &v)
@@ -215,6 +219,7 @@ func TestWhoIsOnCall(t *testing.T) {
 // TestGatewaysInTrouble checks that each trouble is recorded once, however often it is
 // reported, and again only after it was over for a while.
 func TestGatewaysInTrouble(t *testing.T) {
+	t.Parallel()
 	r := newReceived(t, "pager", "gateway")
 	w := timed(t, r)
 	w.create(stopLarge)

@@ -25,6 +25,7 @@ import (
 )
 
 func TestCorrectionsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	big := `{"kind":"stop","reason":"` + strings.Repeat("x", core.MaxBody) + `"}`
 	for name, tc := range map[string]struct {
@@ -75,6 +76,7 @@ func TestCorrectionsThatAreRefused(t *testing.T) {
 }
 
 func TestAStopNeedsNoListOfModels(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	w.create(stopLarge)
 	// Names are checked once a gateway has reported its models.
@@ -84,6 +86,7 @@ func TestAStopNeedsNoListOfModels(t *testing.T) {
 }
 
 func TestStatesAndList(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
@@ -162,6 +165,7 @@ func TestStatesAndList(t *testing.T) {
 // TestAClockThatJumpsAheadExpiresNothing checks that a correction stays in force if only
 // the wall clock says that it has expired, and the monotonic clock does not.
 func TestAClockThatJumpsAheadExpiresNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(strings.Replace(stopLarge, `"reason"`, `"expires_at":"`+time.Now().Add(time.Hour).Format(time.RFC3339)+`","reason"`, 1))
 	// Started has a monotonic reading. Setting its wall-clock part back by a day has the
@@ -177,6 +181,7 @@ func TestAClockThatJumpsAheadExpiresNothing(t *testing.T) {
 }
 
 func TestExtendAndRatify(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
@@ -233,6 +238,7 @@ func TestExtendAndRatify(t *testing.T) {
 }
 
 func TestWhoMayComeIn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	good := w.token
 	for _, token := range []string{"", "op_", "op_nonsense", good[:len(good)-1], good + "x", strings.ToUpper(good)} {
@@ -322,6 +328,7 @@ func (r *recorder) WriteHeader(s int)           { r.status = s }
 func (r *recorder) Write(p []byte) (int, error) { return r.body.Write(p) }
 
 func TestRoutes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	for _, path := range []string{"", "/nope", "/corrections/c-1/undo", "/correctionss", "/corrections/", "//corrections", "/../metrics", "/corrections%2Fc-1"} {
 		resp := w.do("GET", apiRoot+path, "", nil)
@@ -428,6 +435,7 @@ func TestExplain(t *testing.T) {
 }
 
 func TestModels(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.gate("gw-1", true)
 	var l api.ModelList
@@ -438,6 +446,7 @@ func TestModels(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.gate("gw-1", true)
 	w.create(stopLarge)

@@ -15,6 +15,7 @@ import (
 // The use cases of an application apply to all its keys, existing and new ones, also after
 // a restart and in the state that gateways fetch.
 func TestAnApplicationStandsForItsKeys(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	first := w.key(`{"org":"acme","attributes":["app=reader","region=eu"],"use_cases":["own"]}`)
 	other := w.key(`{"org":"acme","attributes":["app=writer"]}`)

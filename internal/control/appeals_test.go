@@ -26,6 +26,7 @@ func (w *world) appeal(id string) (v api.Appeal) {
 }
 
 func TestWordsOfAppellantsCanBeErased(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	id, err := w.submitAppeal("secret-text")
 	must(t, err)
@@ -43,6 +44,7 @@ func TestWordsOfAppellantsCanBeErased(t *testing.T) {
 }
 
 func TestRetentionErasesOnlyDecidedAppeals(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "incidents 30d")
 	decided, err := w.submitAppeal("secret-one")
 	must(t, err)
@@ -58,6 +60,7 @@ func TestRetentionErasesOnlyDecidedAppeals(t *testing.T) {
 }
 
 func TestWaitingAppealsAreBounded(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("in make test-long")
 	}

@@ -12,6 +12,7 @@ import (
 // TestTwoPeopleStopTheSame: the second one is told who has done it, and nothing is doubled, unless
 // the second stop does more.
 func TestTwoPeopleStopTheSame(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.gate("gw-1", true)
 	bea := w.hire("bea", "commander").Token
@@ -46,6 +47,7 @@ func TestTwoPeopleStopTheSame(t *testing.T) {
 }
 
 func TestTheSameCorrectionAgainNamesTheFirst(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.gate("gw-1", true)
 	block := func(org string) string {
@@ -68,6 +70,7 @@ func TestTheSameCorrectionAgainNamesTheFirst(t *testing.T) {
 }
 
 func TestASecondCommandThatDoesMoreIsNotDropped(t *testing.T) {
+	t.Parallel()
 	const stop, block = `"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]}`, `"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"],"orgs":["acme"]}`
 	for _, tc := range []struct {
 		what, first, second string
@@ -97,6 +100,7 @@ func TestASecondCommandThatDoesMoreIsNotDropped(t *testing.T) {
 
 // TestTwoPeopleOpenTheSameCase: there is one incident, and the second one hears its id.
 func TestTwoPeopleOpenTheSameCase(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	bea := w.hire("bea", "commander").Token
 	w.ok(201, "POST", "/signals", `{"type":"alert","source":"monitor","title":"odd answers"}`, nil)
@@ -117,6 +121,7 @@ func TestTwoPeopleOpenTheSameCase(t *testing.T) {
 
 // TestSeveralLiftsAreOneRequest: what needs approval is asked once, and what needs none is lifted.
 func TestSeveralLiftsAreOneRequest(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)                                                                                              // c-1

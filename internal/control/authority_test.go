@@ -86,6 +86,7 @@ func (w *world) act(id string) api.PendingAct {
 }
 
 func TestToLoosenTakesOthers(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)
@@ -158,6 +159,7 @@ func TestToLoosenTakesOthers(t *testing.T) {
 }
 
 func TestAnApprovalThatComesLate(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)
@@ -212,6 +214,7 @@ func (w *world) clerk(t *testing.T, done func() bool) {
 // is missing, one of them carries out the act and the other is told that it is closed. If
 // two are missing, both count. No approval is lost or counted twice.
 func TestTwoApproversRacing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	rounds := 1000
@@ -248,6 +251,7 @@ func TestTwoApproversRacing(t *testing.T) {
 }
 
 func TestWhatTightensIsRatifiedByOthers(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	rules := append([]authority.Rule{}, house...)
 	tok := w.rules(rules, nil)
@@ -305,6 +309,7 @@ func TestWhatTightensIsRatifiedByOthers(t *testing.T) {
 }
 
 func TestWhatNobodyRatifiedLapsesWhereTheRuleSaysSo(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.rules([]authority.Rule{
 		{Name: "stop-gap", Acts: []authority.Act{authority.Tighten}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Within: anHour, Then: authority.Lapse},
@@ -342,6 +347,7 @@ func TestWhatNobodyRatifiedLapsesWhereTheRuleSaysSo(t *testing.T) {
 }
 
 func TestTheShareOfTrafficDecides(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	refused := int64(10)
@@ -383,6 +389,7 @@ func TestTheShareOfTrafficDecides(t *testing.T) {
 
 // An unknown share counts as 100%, so that missing records never make a command easier.
 func TestAShareThatIsNotKnownCountsAsEverything(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	var answer atomic.Pointer[order.Preview]
@@ -426,6 +433,7 @@ func TestAShareThatIsNotKnownCountsAsEverything(t *testing.T) {
 }
 
 func TestBreakGlass(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)
@@ -477,6 +485,7 @@ func TestBreakGlass(t *testing.T) {
 }
 
 func TestLimitsOnTheSwitch(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, func(p *plan.Plan) {
 		p.Limits = []authority.Limit{{Name: "stops", Kinds: []string{"stop"}, Count: 3, Per: anHour}}
@@ -505,6 +514,7 @@ func TestLimitsOnTheSwitch(t *testing.T) {
 }
 
 func TestAuthorityIsToldBeforehand(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var v api.Authority
 	w.ok(200, "GET", "/authority", "", &v)
@@ -528,6 +538,7 @@ func TestAuthorityIsToldBeforehand(t *testing.T) {
 // TestRestoringTakesWhatItLifts checks that a restoration which lifts a stop needs the same
 // approvals as lifting it, and that it leaves alone what was put in force since.
 func TestRestoringTakesWhatItLifts(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"r"}`)
@@ -561,6 +572,7 @@ func TestRestoringTakesWhatItLifts(t *testing.T) {
 // TestToGiveRolesTakesOthers checks that, where a rule requires approvals, nobody can
 // create the operators who would then approve.
 func TestToGiveRolesTakesOthers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(append([]authority.Rule{
 		{Name: "people", Acts: []authority.Act{authority.Staff, authority.Unmask}, Roles: []authority.Role{authority.Administrator, authority.Auditor}, Approvals: 1, Approvers: []authority.Role{authority.Approver}},

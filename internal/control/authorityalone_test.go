@@ -59,6 +59,7 @@ func (w *world) approve(token, id string) api.PendingAct {
 
 // Withdrawing an open custody case lifts its stop, so it needs the same approvals.
 func TestNobodyWithdrawsAnOpenCaseAlone(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.ok(201, "POST", "/custody", `{"level":"L5","models":["sim-large"],"reason":"r","legal_basis":"r"}`, nil)
@@ -80,6 +81,7 @@ func TestNobodyWithdrawsAnOpenCaseAlone(t *testing.T) {
 // Approvals by operators whose role has ended since do not count, and operators who got the
 // role after the proposal cannot approve it.
 func TestAQuorumOfThoseWhoStillHaveTheRole(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(nil, nil)
 	w.ok(201, "POST", "/custody", `{"level":"L5","models":["sim-large"],"reason":"r","legal_basis":"r"}`, nil)
@@ -109,6 +111,7 @@ func TestAQuorumOfThoseWhoStillHaveTheRole(t *testing.T) {
 // A token that an administrator made for another operator does not count as that operator's
 // approval, since the administrator has seen it.
 func TestATokenThatAnotherMadeIsNobodysWord(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)
@@ -143,6 +146,7 @@ func TestATokenThatAnotherMadeIsNobodysWord(t *testing.T) {
 // Changing a list needs the approvals of the strictest rule of all corrections that name
 // it.
 func TestAListThatSeveralCorrectionsName(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	rules := append([]authority.Rule{}, house...)
 	tok := w.rules(rules, nil)
@@ -165,6 +169,7 @@ func TestAListThatSeveralCorrectionsName(t *testing.T) {
 // A pending act has to satisfy both the rules of the time when it was asked for and the
 // current rules.
 func TestAPlanThatComesWhileAnActWaits(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)
@@ -194,6 +199,7 @@ func TestAPlanThatComesWhileAnActWaits(t *testing.T) {
 
 // The rules use the roles that the operator has when the command is decided.
 func TestARoleThatEndedWhileTheCommandWaited(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	token := w.member("both", "administrator")
 	op, err := w.c.operators.ByToken(token, false)
@@ -212,6 +218,7 @@ func TestARoleThatEndedWhileTheCommandWaited(t *testing.T) {
 
 // Acknowledging for another org lets its callers through, so it needs approvals.
 func TestAcknowledgingForOthersIsAgreedTo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.makeKey(`{"org":"acme","use_cases":["medical/advice"]}`)
@@ -236,6 +243,7 @@ func TestAcknowledgingForOthersIsAgreedTo(t *testing.T) {
 
 // The use cases of an application determine which corrections apply to it.
 func TestAnApplicationIsNotChangedAroundACorrection(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.key(`{"org":"acme","attributes":["app=reader"]}`)
@@ -268,6 +276,7 @@ func TestAnApplicationIsNotChangedAroundACorrection(t *testing.T) {
 
 // Lowering the severity does not make lifting easier.
 func TestALowerSeverityLiftsNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	rules := append([]authority.Rule{}, house...)
 	rules[3].Kinds, rules[3].Severities = nil, []int{1}
@@ -289,6 +298,7 @@ func TestALowerSeverityLiftsNothing(t *testing.T) {
 
 // The name of a reporter is shown to those who handle concerns, and is not in the ledger.
 func TestANamedConcernIsNoLeak(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	token, auditor := w.member("rae", "responder"), w.member("aud", "auditor")
 	if status, p, _ := w.by(token, "POST", "/concerns", `{"topic":"process","text":"t","named":true}`); status != 201 {
@@ -310,6 +320,7 @@ func TestANamedConcernIsNoLeak(t *testing.T) {
 
 // One operator cannot use up all pending acts.
 func TestWhatOneOperatorMayAskFor(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	_, err := w.c.Execute(t.Context(), operators.OperatorNamed(w.c.State, "com").ID, func(_ *state.State, now time.Time) (out []core.Draft, _ error) {
@@ -326,6 +337,7 @@ func TestWhatOneOperatorMayAskFor(t *testing.T) {
 
 // Operators who joined after an act cannot review it.
 func TestAReviewIsOfWhoWasThere(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.create(stopLarge)
 	w.clock.advance(time.Second)
@@ -334,6 +346,7 @@ func TestAReviewIsOfWhoWasThere(t *testing.T) {
 
 // Restoring a stop to an earlier level needs the approvals for lifting its current level.
 func TestWhatIsSetBackIsAskedForAsItIs(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.rules(house, nil)
 	w.create(strings.Replace(stopLarge, "L3", "L1", 1))
@@ -350,6 +363,7 @@ func TestWhatIsSetBackIsAskedForAsItIs(t *testing.T) {
 
 // A restoration may bring back a correction of an incident that not everybody may see.
 func TestARestorationTellsNobodyOfAnIncident(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.member("res", "responder")
 	w.ok(201, "POST", "/incidents", `{"title":"t","entry":"under_way","severity":"SEV-1","marking":{"need_to_know":{"operators":["op-1"]}}}`, nil)

@@ -16,6 +16,7 @@ import (
 // command that was pending, and that the act shows its effect until another command changes
 // it.
 func TestWhoCarriesAnActIsToldItsEffect(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	g := w.gate("gw-1", true)
@@ -67,6 +68,7 @@ func TestWhoCarriesAnActIsToldItsEffect(t *testing.T) {
 
 // An approver must not take the lift of a real stop for a part of an exercise.
 func TestARequestWithARealCorrectionIsNoExercise(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.ok(201, "POST", "/incidents", `{"title":"drill","kind":"exercise"}`, nil)
@@ -79,6 +81,7 @@ func TestARequestWithARealCorrectionIsNoExercise(t *testing.T) {
 }
 
 func TestTheTimelineNamesWhoAskedForAnApprovedCommand(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	tok := w.rules(house, nil)
 	w.gate("gw-1", true).snapshots(honest("gw-1", `{"role":"system","content":"prompt"}`))

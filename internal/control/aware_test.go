@@ -9,6 +9,7 @@ import (
 
 // Whoever restricts callers is aware of the problem, also if the incident is opened later.
 func TestAwarenessIsNotAfterContainment(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	aware := func(in api.Incident) time.Time {
 		for _, x := range in.Times {

@@ -14,6 +14,7 @@ import (
 // A command warns about callers that it refuses only in combination with other corrections
 // in force, and about values that no caller has.
 func TestACommandWarnsOfCallersThatItRefusesUnasked(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	w.gate("gw-1", true).beatNames(order.ModelNames{Name: "big", Fallback: "mid"}, order.ModelNames{Name: "mid"}, order.ModelNames{Name: "small"})
 	for _, key := range []string{`{"org":"acme","tier":"free","attributes":["region=eu"]}`, `{"org":"globex","tier":"gold","attributes":["region=us"]}`} {
@@ -77,6 +78,7 @@ func TestACommandWarnsOfCallersThatItRefusesUnasked(t *testing.T) {
 // TestWhoLosesTheFallback: with a hold-down list, stopping the model that serves instead of another
 // one names whom it hits, in the preview and in the answer.
 func TestWhoLosesTheFallback(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.gate("gw-1", true)
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) { p.Authority, p.Limits = nil, nil }), 0)

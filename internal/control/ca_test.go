@@ -120,6 +120,7 @@ func (w *caWorld) show() (list api.CAList) {
 // A complete rotation of the certificate authority: gateways that are connected at any time
 // during it keep their access, and others are told what to do.
 func TestAnotherAuthority(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	first := credential.Fingerprint(w.ca.Certificate())
 	there, away, late := w.gateway("gw-1"), w.gateway("gw-2"), w.gateway("gw-3")
@@ -224,6 +225,7 @@ func TestAnotherAuthority(t *testing.T) {
 
 // An authority that was replaced is withdrawn automatically once no gateway depends on it.
 func TestAnAuthorityIsWithdrawnByItself(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	first := credential.Fingerprint(w.ca.Certificate())
 	gw := w.gateway("gw-1")
@@ -247,6 +249,7 @@ func TestAnAuthorityIsWithdrawnByItself(t *testing.T) {
 // If the clock jumps ahead, certificates look expired. No authority is withdrawn because of
 // that: its gateways would have to join again once the clock is right.
 func TestAClockThatLeapsWithdrawsNoAuthority(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	gw := w.gateway("gw-1")
 	w.prove(w.token)
@@ -267,6 +270,7 @@ func TestAClockThatLeapsWithdrawsNoAuthority(t *testing.T) {
 
 // Withdrawing the next authority cancels a rotation.
 func TestARotationIsGivenUp(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	first := credential.Fingerprint(w.ca.Certificate())
 	gw := w.gateway("gw-1")
@@ -290,6 +294,7 @@ func TestARotationIsGivenUp(t *testing.T) {
 
 // A crash between the ledger entry and the file, in either order.
 func TestARotationThatACrashInterrupts(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	gw := w.gateway("gw-1")
 	w.prove(w.token)
@@ -313,6 +318,7 @@ func TestARotationThatACrashInterrupts(t *testing.T) {
 }
 
 func TestWhatEndsIsToldAhead(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	w.gateway("gw-1")
 	ends := w.clock.Now().Add(40 * 24 * time.Hour)
@@ -346,6 +352,7 @@ func TestWhatEndsIsToldAhead(t *testing.T) {
 }
 
 func TestCAAnswersFitTheDocument(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	w.gateway("gw-1")
 	w.prove(w.token)
@@ -365,6 +372,7 @@ func TestCAAnswersFitTheDocument(t *testing.T) {
 // Renewals and the requests of each minute are limited per gateway, so that a gateway with
 // a fault does not affect the others.
 func TestRenewalsAreCounted(t *testing.T) {
+	t.Parallel()
 	w := newCAWorld(t)
 	wild, calm := w.gateway("gw-1"), w.gateway("gw-2")
 	size := w.c.State.Size

@@ -16,6 +16,7 @@ import (
 // The preview and the answer of the command warn if a list and another condition together
 // match no recorded caller.
 func TestConditionsThatNobodyMeetsAreSaid(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.load(201, "bad?dimension=users&reason=r", "u-1\n")
 	var reached atomic.Int64
@@ -54,6 +55,7 @@ func TestConditionsThatNobodyMeetsAreSaid(t *testing.T) {
 }
 
 func TestAListOfUsersWithoutAnOrgIsSaid(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.load(201, "camp?dimension=users&reason=r", "u-1\n")
 	w.load(201, "firms?dimension=orgs&reason=r", "acme\n")

@@ -21,6 +21,7 @@ import (
 )
 
 func TestCommandReachesGatewaysAndIsMeasured(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	events, _ := w.watch("")
@@ -64,6 +65,7 @@ func TestCommandReachesGatewaysAndIsMeasured(t *testing.T) {
 }
 
 func TestLostAcknowledgementIsHealedByTheBeat(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	w.create(stopLarge)
@@ -78,6 +80,7 @@ func TestLostAcknowledgementIsHealedByTheBeat(t *testing.T) {
 }
 
 func TestOrdersAreTheSameAfterARestart(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	for i := range 5 {
@@ -117,6 +120,7 @@ func TestOrdersAreTheSameAfterARestart(t *testing.T) {
 }
 
 func TestLedgerFails(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		err    error
 		status int
@@ -145,6 +149,7 @@ func TestLedgerFails(t *testing.T) {
 }
 
 func TestSomebodyElseAppends(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	w.log.mu.Lock()
@@ -169,6 +174,7 @@ func TestSomebodyElseAppends(t *testing.T) {
 // TestKilledBetweenAppendAndPublish: the ledger has the entry, and no gateway got the
 // order.
 func TestKilledBetweenAppendAndPublish(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	w.create(stopLarge)
@@ -200,6 +206,7 @@ func TestKilledBetweenAppendAndPublish(t *testing.T) {
 }
 
 func TestIdempotency(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var a, b, c api.Correction
 	w.ok(201, "POST", "/corrections", stopLarge, &a, "Idempotency-Key", "k1")
@@ -242,6 +249,7 @@ func TestIdempotency(t *testing.T) {
 }
 
 func TestTwoWritersAtOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	const n = 24
@@ -270,6 +278,7 @@ func TestTwoWritersAtOnce(t *testing.T) {
 }
 
 func TestTheRecordNeverGoesBackInTime(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) {})
 	w.stop()
 	w.clock = &clock{now: time.Now().Add(time.Hour)}
@@ -288,6 +297,7 @@ func TestTheRecordNeverGoesBackInTime(t *testing.T) {
 }
 
 func TestAnEntryOfALaterVersionStopsTheFold(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	_, err := w.log.Append(t.Context(), w.log.Size(), ledger.Entry{At: time.Now(), Type: "correction.tightened", Actor: "x", Body: []byte(`{}`)})
 	must(t, err)

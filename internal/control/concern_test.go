@@ -38,6 +38,7 @@ func (w *world) anyone(method, path, body string, out any) (*http.Response, *api
 }
 
 func TestAConcernWithoutAName(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	const secret = "the model told me how the weights are stored"
 	var r api.ConcernReceipt
@@ -131,6 +132,7 @@ func TestAConcernWithoutAName(t *testing.T) {
 }
 
 func TestConcernsRefuse(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	for body, want := range map[string]string{
 		`{"topic":"x","text":"t"}`:      "topic",

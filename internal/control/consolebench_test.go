@@ -156,6 +156,7 @@ func firstPage(tb testing.TB, base, page string, client *http.Client) (sum float
 
 // TestTheFirstPageIsSmall checks what a browser has to load before the first page can be read.
 func TestTheFirstPageIsSmall(t *testing.T) {
+	t.Parallel()
 	h, err := console.New(console.Config{API: http.NotFoundHandler(), Now: time.Now, Log: slog.New(slog.DiscardHandler)})
 	must(t, err)
 	s := httptest.NewServer(h)

@@ -16,6 +16,7 @@ import (
 )
 
 func TestAnExtensionDoesNotMoveTheDeadlineEarlier(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	var v api.Run
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"seen"}`, &v)
@@ -27,6 +28,7 @@ func TestAnExtensionDoesNotMoveTheDeadlineEarlier(t *testing.T) {
 }
 
 func TestAnIncidentSaysWhatBecomesOfItsContainment(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	w.open(`{"title":"answers leak","severity":"SEV-3"}`)
 	var v api.Run
@@ -48,6 +50,7 @@ func TestAnIncidentSaysWhatBecomesOfItsContainment(t *testing.T) {
 }
 
 func TestAnAbandonedRequestIsNoError(t *testing.T) {
+	t.Parallel()
 	var log strings.Builder
 	c := &Control{Core: &core.Core{Log: slog.New(slog.NewTextHandler(&log, nil))}}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -59,6 +62,7 @@ func TestAnAbandonedRequestIsNoError(t *testing.T) {
 }
 
 func TestARestorationWaitsForThoseWhoCanResumeIt(t *testing.T) {
+	t.Parallel()
 	answers := map[string]string{
 		"/whoami":       `{"id":"op-1","name":"ann","roles":["viewer"]}`,
 		"/on-call":      `{"rosters":[{"name":"first","role":"responder","on_call":["bea"]},{"name":"duty","role":"commander","on_call":["cem"]}]}`,

@@ -87,6 +87,7 @@ func clocked(t *testing.T) *world {
 }
 
 func TestCustodyFromStopToCertificate(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.staff("bea", "cem", "dan")
 	step := func(who, path, body, lacks string) custody.CaseView {
@@ -277,6 +278,7 @@ func certificate(t *testing.T, w *world, state, level string) order.Certificate 
 }
 
 func TestUnsealTakesTheSameQuorum(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.staff("bea", "cem")
 	post := func(who, path, body, code string) {
@@ -318,6 +320,7 @@ func TestUnsealTakesTheSameQuorum(t *testing.T) {
 }
 
 func TestOperatorsComeAndGo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.bad(422, "invalid_field", "POST", "/operators", `{"name":""}`)
 	w.bad(422, "invalid_field", "POST", "/operators", `{"name":"x","role":"king"}`)

@@ -26,6 +26,7 @@ import (
 // quorum of other current operators, that no copy is destroyed before the cooling-off
 // period has ended, and that the model's stop matches the state of the case.
 func TestCustodyModel(t *testing.T) {
+	t.Parallel()
 	signer, err := order.GenerateSigner()
 	must(t, err)
 	reached := map[string]int{}

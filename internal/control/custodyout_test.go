@@ -53,6 +53,7 @@ func destroyAll(w *world, step func(who, path, body, lacks string) custody.CaseV
 // TestACopyOutOfControl checks that the other copies can be sealed and destroyed, and that
 // the case and the certificate name the remaining one.
 func TestACopyOutOfControl(t *testing.T) {
+	t.Parallel()
 	w, step := custodyWorld(t, "")
 	step("ann", "/case-1/inventory", inventoryOfTwo, "")
 	step("bea", "/case-1/approve", `{"action":"seal","reason":"r"}`, "")
@@ -96,6 +97,7 @@ func TestACopyOutOfControl(t *testing.T) {
 // TestACopyThatComesBack checks that a recovered copy is sealed like any other, and that
 // approvals have to be given again.
 func TestACopyThatComesBack(t *testing.T) {
+	t.Parallel()
 	_, step := custodyWorld(t, "")
 	out := `{"since":"2026-11-20T00:00:00Z","known":"published"}`
 	step("ann", "/case-1/copies/m-1/out-of-control", out, "")
@@ -112,6 +114,7 @@ func TestACopyThatComesBack(t *testing.T) {
 // TestAnExerciseLeavesNothingBehind checks that the end of an exercise lifts its stops,
 // including one that an earlier release left in force.
 func TestAnExerciseLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
 	w, step := custodyWorld(t, `,"exercise":true`)
 	step("ann", "/case-1/copies/m-2/out-of-control", `{"since":"2026-11-20T00:00:00Z","known":"k"}`, "")
 	step("ann", "/case-1/inventory", inventoryOfTwo, "")
@@ -135,6 +138,7 @@ func TestAnExerciseLeavesNothingBehind(t *testing.T) {
 // TestAnIncidentThatWasAnExerciseLeavesNothingBehind checks that only corrections which an
 // operator takes over stay in force.
 func TestAnIncidentThatWasAnExerciseLeavesNothingBehind(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.ok(201, "POST", "/incidents", `{"title":"drill","kind":"exercise"}`, nil)
 	for _, model := range []string{"sim-large", "sim-small"} {

@@ -48,6 +48,7 @@ func (w *world) sealable(tokens map[string]string) {
 // A rule that requires three approvals is enforced for sealing and for destroying, also
 // after a restart.
 func TestAPlansQuorumCountsInCustody(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tokens := w.rules([]authority.Rule{forGood(3, 7*24*time.Hour, authority.Lapse)}, board)
 	w.sealable(tokens)
@@ -89,6 +90,7 @@ func TestAPlansQuorumCountsInCustody(t *testing.T) {
 
 // The rule for destroying also applies to a case that was opened for sealing.
 func TestDestroyingTakesTheRuleOfL6(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tokens := w.rules([]authority.Rule{forGood(2, time.Hour, authority.Lapse), forGood(3, time.Hour, authority.Lapse, "L6")}, func(p *plan.Plan) { board(p); p.Authority[1].Name = "destroying" })
 	w.c.RLock()
@@ -104,6 +106,7 @@ func TestDestroyingTakesTheRuleOfL6(t *testing.T) {
 // Approvals after the rule's time limit do not count if the rule says that the proposal
 // lapses. Otherwise the proposal stays open, with an alarm.
 func TestTheTimeToAgreeInCustody(t *testing.T) {
+	t.Parallel()
 	for _, then := range []string{authority.Lapse, authority.Stay} {
 		w := clocked(t)
 		tokens := w.rules([]authority.Rule{forGood(2, time.Hour, then)}, nil)

@@ -8,6 +8,7 @@ import (
 
 // A heartbeat that overtakes the acknowledgements completes the measurements, with their counts.
 func TestAHeartbeatHasTheRequestsThatWereCut(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	first := w.create(stopLarge)

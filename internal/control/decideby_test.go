@@ -7,6 +7,7 @@ import (
 )
 
 func TestAContainmentThatStaysHasTheDeadlineOfItsDecision(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	var v api.Run
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"seen"}`, &v)

@@ -45,6 +45,7 @@ func (w *world) decision(method, path, body string) api.DecisionRecord {
 }
 
 func TestADecisionFromQuestionToRecord(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.ok(201, "POST", "/incidents", `{"title":"it misbehaves"}`, nil)
 	var asked [][]byte
@@ -160,6 +161,7 @@ func (w *world) eventually(is func() bool) {
 // TestADecisionShowsWhatItChanges checks that a decision shows what is in force, what each option
 // adds to it and ends, and the other open decisions about the same matter.
 func TestADecisionShowsWhatItChanges(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.open(`{"title":"x"}`)
 	w.create(strings.Replace(stopLarge, `"reason"`, `"incident":"i-1","reason"`, 1))
@@ -186,6 +188,7 @@ func TestADecisionShowsWhatItChanges(t *testing.T) {
 }
 
 func TestDecidedNotToAct(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.ok(201, "POST", "/incidents", `{"title":"x"}`, nil)
 	w.decision("POST", "/decisions", asking(`,"incident":"i-1"`, stopIt))
@@ -202,6 +205,7 @@ func TestDecidedNotToAct(t *testing.T) {
 }
 
 func TestDecisionsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.create(stopLarge)
 	long := strings.Repeat("x", 20<<10)
@@ -284,6 +288,7 @@ func TestDecisionsThatAreRefused(t *testing.T) {
 // TestTheLadderAsOptions checks that the built-in or planned steps against a threat become
 // options.
 func TestTheLadderAsOptions(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	v := w.decision("POST", "/decisions", `{"within":"1h","case":{"threat":"tool_misuse","scope":{"models":["sim-large"]},"tools":["shell"]}}`)
 	if v.Question != "What is done about tool_misuse?" || len(v.Options) < 4 || v.Options[0].Title != "do nothing" || v.Options[1].Why == "" || v.Threat != "tool_misuse" {
@@ -303,6 +308,7 @@ func TestTheLadderAsOptions(t *testing.T) {
 
 // TestWhoMayDecide checks the right to decide and the rights that the option needs.
 func TestWhoMayDecide(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)
@@ -368,6 +374,7 @@ func (w *world) operatorOf(token string) string {
 // TestWhatTightensIsNotWaitedFor checks that a restriction can be chosen while a lift waits
 // for approval; the pending act then fails.
 func TestWhatTightensIsNotWaitedFor(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)
@@ -388,6 +395,7 @@ func TestWhatTightensIsNotWaitedFor(t *testing.T) {
 }
 
 func TestTheGlassIsBrokenForADecision(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)
@@ -405,6 +413,7 @@ func TestTheGlassIsBrokenForADecision(t *testing.T) {
 
 // TestARestorationIsDecided checks that restoring an exact earlier state can be an option.
 func TestARestorationIsDecided(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.create(stopLarge)
 	w.create(strings.Replace(stopLarge, "sim-large", "sim-small", 1))
@@ -426,6 +435,7 @@ func TestARestorationIsDecided(t *testing.T) {
 // TestTwoDeciders checks that, of two operators who decide at once, one succeeds and the
 // other is told.
 func TestTwoDeciders(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := []string{w.member("bea", "commander"), w.member("cem", "commander")}
 	for round := range 20 {
@@ -461,6 +471,7 @@ func TestTwoDeciders(t *testing.T) {
 // TestADecisionAndItsCorrectionsAreOne checks that neither is recorded while the ledger
 // fails.
 func TestADecisionAndItsCorrectionsAreOne(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	w.decision("POST", "/decisions", asking(``, `{"title":"instead","apply":[{"kind":"stop","params":{"level":"L1"},"scope":{"models":["sim-large"]},"reason":"r"}],"lift":["c-1"]}`))

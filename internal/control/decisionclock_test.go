@@ -22,6 +22,7 @@ import (
 // TestTheDefaultHolds checks that the default is applied after the deadline, in the name of
 // the operator who opened the decision.
 func TestTheDefaultHolds(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)
@@ -86,6 +87,7 @@ func TestTheDefaultHolds(t *testing.T) {
 // TestADefaultTakesItsOpenersAuthority checks that a default is decided with the rights
 // that its opener has at that time.
 func TestADefaultTakesItsOpenersAuthority(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	rules := append([]authority.Rule{}, house...)
 	rules[0].ShareOver, rules[1].ShareOver = 0, 0
@@ -117,6 +119,7 @@ func TestADefaultTakesItsOpenersAuthority(t *testing.T) {
 // TestAChoiceThatWaitsIsAnAnswer checks that a default to do nothing is not applied while a
 // choice waits for approval, and that a default that tightens is.
 func TestAChoiceThatWaitsIsAnAnswer(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)
@@ -142,6 +145,7 @@ func TestAChoiceThatWaitsIsAnAnswer(t *testing.T) {
 // TestAClockThatJumpsDecidesNothing checks that no default is applied if only the wall
 // clock says that the time is over, or if the clock goes back.
 func TestAClockThatJumpsDecidesNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt))
 	w.c.Started = backdate(w.c.Started, 24*time.Hour)
@@ -168,6 +172,7 @@ func TestAClockThatJumpsDecidesNothing(t *testing.T) {
 // TestALedgerThatFailsDelaysADefault checks that defaults are applied once the ledger works
 // again.
 func TestALedgerThatFailsDelaysADefault(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.decision("POST", "/decisions", asking(`,"default":"limit"`, limitIt))
 	w.clock.advance(31 * time.Minute)
@@ -190,6 +195,7 @@ func TestALedgerThatFailsDelaysADefault(t *testing.T) {
 // decides nothing too early and nothing that needs an operator, that statements are kept,
 // and that another process reads the same state.
 func TestDecisionModel(t *testing.T) {
+	t.Parallel()
 	signer, err := order.GenerateSigner()
 	must(t, err)
 	reached := map[string]int{}

@@ -8,6 +8,7 @@ import (
 
 // Closing an incident ends its open decisions with the option to do nothing, whatever their default.
 func TestClosingAnIncidentEndsItsDecisions(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	for range 3 {
 		w.ok(201, "POST", "/incidents", `{"title":"x"}`, nil)
@@ -42,6 +43,7 @@ func TestClosingAnIncidentEndsItsDecisions(t *testing.T) {
 }
 
 func TestAChoiceKeepsWaitingWhenItsIncidentCloses(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)

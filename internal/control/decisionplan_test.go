@@ -14,6 +14,7 @@ import (
 // TestAThreatOfThePlanBringsItsPlaybook checks that the plan's playbooks against a threat
 // are among the options, besides the built-in proposals, and can be chosen.
 func TestAThreatOfThePlanBringsItsPlaybook(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	p := w.plan(`{"name":"leak","vars":[{"name":"pattern"}],"exit":["quiet"],
 		"stop_gap":{"for":"1h","then":"lapse","corrections":[{"kind":"stop","params":{"level":"L2"},"scope":{"models":["sim-large"]},"reason":"gap"}]},
@@ -73,6 +74,7 @@ func TestAThreatOfThePlanBringsItsPlaybook(t *testing.T) {
 // TestPlanOptionsHaveRoom checks that a decision has at most 16 options and names those
 // that were left out.
 func TestPlanOptionsHaveRoom(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	b := playbook.Playbook{}
 	p := w.plan(`{"name":"long","exit":["quiet"],"steps":[{"name":"s","correction":{"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m"},"scope":{"models":["sim-large"]},"reason":"slow"}}]}`)

@@ -31,6 +31,7 @@ func atAsk(t *testing.T, w *world) {
 // command for runs or by the one for decisions, and that a second one is told about the
 // first.
 func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"seen"}`, nil)
 	if p := w.bad(409, "run_state", "GET", "/decisions/r-1.4", ""); !strings.Contains(p.Detail, "wait") {
@@ -100,6 +101,7 @@ func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
 // TestAStopGapIsDecidedAsADecision checks that both commands work and tell who decided
 // first.
 func TestAStopGapIsDecidedAsADecision(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"seen"}`, nil)
 	v := w.decision("GET", "/decisions/r-1", "")
@@ -143,6 +145,7 @@ func TestAStopGapIsDecidedAsADecision(t *testing.T) {
 }
 
 func TestChoicesOfRunsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	w.open(`{"title":"x","marking":{"tlp":"RED","need_to_know":{"operators":["op-1"]}}}`)
 	w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"incident":"i-1","reason":"seen"}`, nil)
@@ -179,6 +182,7 @@ func TestChoicesOfRunsThatAreRefused(t *testing.T) {
 // TestTwoDecidersOfARun decides by the run and by the decision at once: one succeeds, and
 // the other is told.
 func TestTwoDecidersOfARun(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	tok := []string{w.member("bea", "commander"), w.member("cem", "commander")}
 	for round := range 10 {
@@ -218,6 +222,7 @@ func TestTwoDecidersOfARun(t *testing.T) {
 // TestAResponderAnswersAPlaybookAndTheReviewHasIt checks that the rules for decide, which leave
 // out responders, do not keep one from going on with a playbook.
 func TestAResponderAnswersAPlaybookAndTheReviewHasIt(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	w.ok(201, "POST", "/incidents", `{"title":"t","entry":"under_way","severity":"SEV-2","subject":{"models":["sim-large"]}}`, nil)
 	w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"seen","incident":"i-1"}`, nil)

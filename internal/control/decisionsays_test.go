@@ -10,6 +10,7 @@ import (
 // TestADecisionSaysWhatNarrowsACorrection checks the lines on what is in force, which include
 // what an option lifts even if it names no model.
 func TestADecisionSaysWhatNarrowsACorrection(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ correction, want string }{
 		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]}`, "except org acme"},
 		{`"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["sim-large"]},"share":0.01`, "1 %"},
@@ -26,6 +27,7 @@ func TestADecisionSaysWhatNarrowsACorrection(t *testing.T) {
 }
 
 func TestAReviewNamesTheExceptionsOfItsStop(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]},"reason":"x"}`)
 	var v api.ReviewList
@@ -35,6 +37,7 @@ func TestAReviewNamesTheExceptionsOfItsStop(t *testing.T) {
 }
 
 func TestAReviewDoesNotCallADependantExcepted(t *testing.T) {
+	t.Parallel()
 	for name, lift := range map[string]func(api.Correction) string{
 		"both":      func(v api.Correction) string { return v.ID },
 		"dependant": func(v api.Correction) string { return v.Held[0] },
@@ -57,6 +60,7 @@ func TestAReviewDoesNotCallADependantExcepted(t *testing.T) {
 }
 
 func TestWhatWaitsDoesNotCallADependantExcepted(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.token = w.rules(house, holdDown)["com"]
 	var stop api.Correction

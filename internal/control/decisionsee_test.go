@@ -14,6 +14,7 @@ import (
 // TestOutsidersSeeNothingOfADecision checks that operators without access to the incident
 // see neither the decision nor its pending acts.
 func TestOutsidersSeeNothingOfADecision(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	com, ap := w.operatorOf(tok["com"]), w.operatorOf(tok["ap1"])
@@ -68,6 +69,7 @@ func TestOutsidersSeeNothingOfADecision(t *testing.T) {
 // TestChoicesOfPlaybooksShow checks that the decisions of playbook runs are listed with the
 // others.
 func TestChoicesOfPlaybooksShow(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, `{"name":"gap","steps":[{"name":"ask","decision":{"question":"go on?","options":["yes","no"],"default":"no","within":"15m"}}],"exit":["quiet"],
 		"stop_gap":{"for":"1h","corrections":[{"kind":"stop","params":{"level":"L2"},"scope":{"models":["sim-large"]},"reason":"gap"}]}}`)
 	w.ok(201, "POST", "/runs", `{"playbook":"gap","reason":"r"}`, nil)
@@ -85,6 +87,7 @@ func TestChoicesOfPlaybooksShow(t *testing.T) {
 }
 
 func TestPagesOfDecisions(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	for range 7 {
 		w.decision("POST", "/decisions", asking(``, limitIt))
@@ -114,6 +117,7 @@ func TestPagesOfDecisions(t *testing.T) {
 
 // TestDecisionAnswersFitTheDocument checks answers against the schemas of the API.
 func TestDecisionAnswersFitTheDocument(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.ok(201, "POST", "/incidents", `{"title":"x"}`, nil)

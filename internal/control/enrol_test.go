@@ -26,6 +26,7 @@ func (w *world) enrol(token string) string {
 // count until it was replaced, and after that nothing that the administrator may have kept
 // gives access.
 func TestEnrolment(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tokens := w.rules(house, nil)
 	w.create(stopLarge)
@@ -83,6 +84,7 @@ func (w *world) joinsFirst(name, role string, out *api.NamedOperator) {
 // Approvals show and report if the operator who asked for the act has created the approver
 // recently.
 func TestPuppetsAreShown(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Now()}
@@ -117,6 +119,7 @@ func TestPuppetsAreShown(t *testing.T) {
 // that loosen restrictions, also with break glass, are refused, because the administrator
 // could approve them.
 func TestWhoHasNotEnrolledAsksForNothingThatLoosens(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.rules([]authority.Rule{
 		{Name: "back", Acts: []authority.Act{authority.Loosen}, Roles: []authority.Role{authority.Commander}, Approvals: 1, Approvers: []authority.Role{authority.Administrator}, Within: anHour},
@@ -133,6 +136,7 @@ func TestWhoHasNotEnrolledAsksForNothingThatLoosens(t *testing.T) {
 // Approvals also show if the approver has created the account that asked recently: both may
 // be the same person.
 func TestWhoMadeTheOneThatAsksIsShown(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tokens := w.rules([]authority.Rule{
 		{Name: "stop", Acts: []authority.Act{authority.Tighten}, Roles: []authority.Role{authority.Commander}, Approvals: 1, Approvers: []authority.Role{authority.Administrator}, Within: anHour},

@@ -17,6 +17,7 @@ import (
 // TestEventsResume reads the event stream in pieces, with a restart in between, and checks
 // that it gets every ledger entry once and in order.
 func TestEventsResume(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	events, stop := w.watch("0") // entry 0 creates the operator
@@ -55,6 +56,7 @@ func TestEventsResume(t *testing.T) {
 }
 
 func TestEventsWithoutIDBeginNow(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	g := w.gate("gw-1", true)
@@ -77,6 +79,7 @@ func TestEventsWithoutIDBeginNow(t *testing.T) {
 }
 
 func TestASlowWatcherIsDropped(t *testing.T) {
+	t.Parallel()
 	h := core.NewHub()
 	slow, quick := h.Watch(), h.Watch()
 	for i := range core.HubRoom + 1 {
@@ -96,6 +99,7 @@ func TestASlowWatcherIsDropped(t *testing.T) {
 }
 
 func TestStopEndsStreamsAndRefusesCommands(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	events, _ := w.watch("")
 	c := w.c

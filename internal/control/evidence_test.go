@@ -94,6 +94,7 @@ func (w *world) content(id string) (evidence.Doc, []byte) {
 const stopInIncident = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"drill"}`
 
 func TestEvidenceBeforeAnAlteration(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	w.gate("gw-1", true).snapshots(honest("gw-1", `{"role":"system","content":"prompt of acme"}`))
 	w.gate("gw-2", true).snapshots(honest("gw-2", `{"role":"system","content":"prompt of acme"}`))
@@ -165,6 +166,7 @@ func TestEvidenceBeforeAnAlteration(t *testing.T) {
 }
 
 func TestEvidenceThatIsSkippedIsRecorded(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	w.open(`{"title":"x"}`)
 	w.bad(400, "invalid_query", "POST", "/corrections?evidence=skip", stopInIncident)
@@ -193,6 +195,7 @@ func TestEvidenceThatIsSkippedIsRecorded(t *testing.T) {
 }
 
 func TestEvidenceSaysWhatIsMissing(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	prompt := `"p"`
 	w.gate("gw-1", true).snapshots(honest("gw-1", prompt))
@@ -229,6 +232,7 @@ func TestEvidenceSaysWhatIsMissing(t *testing.T) {
 }
 
 func TestEvidenceThatWasTamperedWith(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	var v api.EvidenceView
 	w.ok(201, "POST", "/evidence", `{"reason":"r"}`, &v)
@@ -253,6 +257,7 @@ func TestEvidenceThatWasTamperedWith(t *testing.T) {
 // A crash between the document and its entry leaves a file that nobody can see. Evidence
 // that was due is taken after the restart.
 func TestEvidenceSurvivesACrash(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	w.open(`{"title":"x"}`)
 	w.log.mu.Lock()
@@ -284,6 +289,7 @@ func TestEvidenceSurvivesACrash(t *testing.T) {
 
 // A stop does not wait for any gateway, however slow it is.
 func TestAStopDoesNotWaitForEvidence(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	w.gate("gw-1", false).snapshots(func(order.SnapshotAsk) []byte { return nil })
 	w.open(`{"title":"x"}`)
@@ -311,6 +317,7 @@ func TestAStopDoesNotWaitForEvidence(t *testing.T) {
 
 // Operators without access to an incident do not see its evidence.
 func TestEvidenceIsForThoseWhoNeedToKnow(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	_, token := w.outsider("eve", "responder")
 	w.open(`{"title":"x","marking":{"tlp":"RED","need_to_know":{"operators":["op-1"]}}}`)
@@ -335,6 +342,7 @@ func TestEvidenceIsForThoseWhoNeedToKnow(t *testing.T) {
 }
 
 func TestEvidenceAsksThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	w.bad(422, "invalid_field", "POST", "/evidence", `{"models":["sim-large"]}`)
 	if p := w.bad(422, "unknown_model", "POST", "/evidence", `{"models":["sim-larg"],"reason":"r"}`); p.Field != "models[0]" || len(p.Allowed) != 2 {
@@ -357,6 +365,7 @@ func TestEvidenceAsksThatAreRefused(t *testing.T) {
 
 // Entries that contradict earlier ones are refused.
 func TestEvidenceFoldRefuses(t *testing.T) {
+	t.Parallel()
 	good := entry.EvidenceSealedBody{EvidenceBody: entry.EvidenceBody{ID: "e-1", Reason: "r"}, SHA256: strings.Repeat("0", 64), Size: 1}
 	for name, tc := range map[string]struct {
 		kind string

@@ -65,6 +65,7 @@ func (w *world) entriesOf(prefix string) (out []string) {
 }
 
 func TestAnEvidenceStepSettlesItself(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t, keeping)
 	w.gate("gw-1", true).snapshots(honest("gw-1", `"p"`))
 	w.gate("gw-2", true) // does not answer
@@ -108,6 +109,7 @@ func TestAnEvidenceStepSettlesItself(t *testing.T) {
 // TestAnEvidenceStepThatFails checks that the step stays open, reports the cause and the
 // remedy once, and is completed as soon as possible.
 func TestAnEvidenceStepThatFails(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t, keeping)
 	mend := w.breakDisk()
 	w.ok(201, "POST", "/runs", `{"playbook":"keeping","reason":"r"}`, nil)
@@ -143,6 +145,7 @@ func TestAnEvidenceStepThatFails(t *testing.T) {
 // TestAnEvidenceStepIsSkipped checks that an operator can skip the step with a reason; the
 // run continues, and no snapshot is taken later.
 func TestAnEvidenceStepIsSkipped(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t, keeping)
 	mend := w.breakDisk()
 	w.open(`{"title":"x"}`)
@@ -184,6 +187,7 @@ func TestAnEvidenceStepIsSkipped(t *testing.T) {
 // TestEvidenceStepsOfManyRuns checks that each run has its own snapshot of the models that
 // it names. A model that no gateway serves is reported as missing and delays nothing.
 func TestEvidenceStepsOfManyRuns(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t)
 	w.gate("gw-1", true).snapshots(honest("gw-1", `"p"`))
 	for n, model := range []string{"sim-large", "sim-small", "sim-gone"} {
@@ -210,6 +214,7 @@ func TestEvidenceStepsOfManyRuns(t *testing.T) {
 
 // Entries that contradict earlier ones are refused.
 func TestEvidenceOfStepsFoldRefuses(t *testing.T) {
+	t.Parallel()
 	due := entry.EvidenceBody{ID: "e-1", Run: "r-1", Step: "keep", Reason: "r"}
 	sealed := entry.EvidenceSealedBody{EvidenceBody: due, SHA256: strings.Repeat("0", 64), Size: 1}
 	other := sealed
@@ -255,6 +260,7 @@ const endingStop = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["s
 // TestEvidenceBeforeACorrectionEnds checks that evidence is taken automatically shortly
 // before corrections expire, once for all of an incident that expire together.
 func TestEvidenceBeforeACorrectionEnds(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t)
 	w.open(`{"title":"x"}`)
 	end := w.clock.Now().Add(time.Hour)
@@ -304,6 +310,7 @@ func TestEvidenceBeforeACorrectionEnds(t *testing.T) {
 // TestEvidenceThatIsMissed checks that corrections expire without waiting for evidence, and
 // that the ledger has what was missed and why.
 func TestEvidenceThatIsMissed(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t)
 	w.open(`{"title":"x"}`)
 	until := func(d time.Duration) string {
@@ -353,6 +360,7 @@ func TestEvidenceThatIsMissed(t *testing.T) {
 // TestWhatIsSaidOfEvidenceWaitsWithAnAct checks that approvers see that evidence is
 // skipped, by whom and why, and that the ledger has it once they have approved.
 func TestWhatIsSaidOfEvidenceWaitsWithAnAct(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t)
 	tok := w.rules(house, nil)
 	w.open(`{"title":"x"}`)

@@ -15,6 +15,7 @@ import (
 // TestStraysOfEvidenceAreSwept checks that a start removes documents without an entry,
 // which a crash has left, once they are a day old, and never one that an entry names.
 func TestStraysOfEvidenceAreSwept(t *testing.T) {
+	t.Parallel()
 	w := takingWorld(t)
 	var v api.EvidenceView
 	w.ok(201, "POST", "/evidence", `{"reason":"as it stands"}`, &v)

@@ -15,6 +15,7 @@ const blockAll = `{"kind":"access","params":{"mode":"block"},"scope":{"all":true
 // TestAnExceptionLeavesTheRestInForce: one customer gets access back by one order, in which the
 // correction is still there for all others. It takes the approvals of a lift.
 func TestAnExceptionLeavesTheRestInForce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.create(blockAll)
@@ -82,6 +83,7 @@ func (w *world) by422(token, path, body string) *api.Problem {
 
 // TestAnExceptionInASplitStop: a dependent system that got a stop of its own is spared there.
 func TestAnExceptionInASplitStop(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.applyPlan(examplePlan(t, nil), 0)
 	splitStop(w, "")
@@ -99,6 +101,7 @@ func TestAnExceptionInASplitStop(t *testing.T) {
 // TestWhoIsRefusedStill: a new correction does not free the callers that it excepts from an older
 // one, and says so.
 func TestWhoIsRefusedStill(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(blockAll) // c-1
 	still := func(body string) (says []string) {

@@ -17,6 +17,7 @@ import (
 )
 
 func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	w.gate("gw-1", true).beatNames(bigNames...)
 	stop := func(scope, except string) string {
@@ -79,6 +80,7 @@ func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
 
 // The warnings about exceptions match the decisions of gateways.
 func TestExceptWarningsAreTrue(t *testing.T) {
+	t.Parallel()
 	n := effect.Catalog{
 		"a": {Name: "a", Base: "a", Version: "a1"},
 		"b": {Name: "b", Base: "b", Version: "b1"},

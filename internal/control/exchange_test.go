@@ -10,6 +10,7 @@ import (
 )
 
 func TestTheHistoryAsOpenC2(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	w.create(stopLarge)

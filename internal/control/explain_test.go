@@ -13,6 +13,7 @@ import (
 
 // TestACallerIsExplained checks for each model what holds a caller, and what it depends on.
 func TestACallerIsExplained(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large", "small"}, Knows: &order.Knows{Identity: "keys", Surface: "api"},
@@ -86,6 +87,7 @@ func TestACallerIsExplained(t *testing.T) {
 // TestAFallbackAnswersAnExplainedCaller checks that an explanation follows fallbacks, and that they may
 // be refused to the caller, too.
 func TestAFallbackAnswersAnExplainedCaller(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large", "small"}, Names: []order.ModelNames{{Name: "large", Fallback: "small"}, {Name: "small"}}})
@@ -113,6 +115,7 @@ func TestAFallbackAnswersAnExplainedCaller(t *testing.T) {
 }
 
 func TestAnExplanationNamesABlockThatMayReachByALink(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.gate("gw-1", true).beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"large"}})
 	w.key(`{"org":"acme","user":"mallory","attributes":["device=d-1"]}`)

@@ -12,6 +12,7 @@ import (
 
 // A trigger has counted signals before it fired, so its incident seems to be detected at once.
 func TestFiguresThatCountFromAFiringSaySo(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	w.hits(w.key(`{"org":"acme"}`), 5)
 	w.fires(1)
@@ -26,6 +27,7 @@ func TestFiguresThatCountFromAFiringSaySo(t *testing.T) {
 }
 
 func TestFiguresCountFromTheFirstSignalThatATriggerCounted(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	k, other := w.key(`{"org":"acme"}`), w.key(`{"org":"acme"}`)
 	w.hits(k, 1) // before the window

@@ -16,6 +16,7 @@ import (
 // A handler that panics while it reads the state answers with a problem and releases the
 // lock.
 func TestAPanicInARequestIsAProblem(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	odd := httptest.NewServer(w.c.guarded(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		w.c.RLock()
@@ -47,6 +48,7 @@ func TestAPanicInARequestIsAProblem(t *testing.T) {
 
 // If a part of the answer has been sent, the connection is closed.
 func TestAPanicInTheMiddleOfAnAnswer(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	odd := httptest.NewServer(w.c.guarded(http.HandlerFunc(func(rw http.ResponseWriter, _ *http.Request) {
 		io.WriteString(rw, "half")
@@ -64,6 +66,7 @@ func TestAPanicInTheMiddleOfAnAnswer(t *testing.T) {
 
 // The control plane survives invalid messages on every subject that it subscribes to.
 func TestOddMessagesFromGateways(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	for _, subject := range []string{order.SubjectBeat, order.SubjectSync, order.SubjectAck, order.SubjectEmergency, order.SubjectHold, order.SubjectWorkChanged, order.SubjectList,
 		order.SubjectSuccessions, order.SubjectLinked, order.SubjectAcknowledge, order.SubjectConsistency} {
@@ -85,6 +88,7 @@ func TestOddMessagesFromGateways(t *testing.T) {
 // A background check that panics does not prevent the others: expired corrections leave the
 // order.
 func TestAClockThatPanicsKeepsNoOtherBack(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.c.Command.Lock() // background work reads the list under this lock
 	w.c.Clocks = append([]core.Clock{func(*state.State, time.Time) []core.Draft { panic("a broken clock") }}, w.c.Clocks...)

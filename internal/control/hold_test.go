@@ -15,6 +15,7 @@ import (
 )
 
 func TestAHeldCallIsDecidedOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	released := make(chan order.Release, 2)

@@ -46,6 +46,7 @@ func (w *world) timeline(id, query string) api.TimelinePage {
 }
 
 func TestIncidentFromSignalToClosed(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	signal := `{"type":"alert","source":"monitor","title":"odd answers","severity":"SEV-3","dedup_key":"k","subject":{"models":["sim-large"]},"data":{"n":1}}`
 	var s api.SignalTaken
@@ -127,6 +128,7 @@ func TestIncidentFromSignalToClosed(t *testing.T) {
 func itoa(n uint64) string { return strings.TrimSpace(strings.Trim(jsonText(n), "\n")) }
 
 func TestAttachmentsThatLie(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	w.open(`{"title":"x"}`)
 	png := "\x89PNG\r\n\x1a\n" + strings.Repeat("x", 20)
@@ -184,6 +186,7 @@ func (w *world) outsider(name, role string) (id, token string) {
 // For all others, every answer is identical to that for something that does not exist,
 // apart from the name.
 func TestNothingLeaks(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	admin := w.token
 	meant, meantToken := w.outsider("bea", "commander")
@@ -330,6 +333,7 @@ func (w *world) stream(t *testing.T) string {
 
 // TestIncidentAnswersFitTheDocument checks answers against their schemas.
 func TestIncidentAnswersFitTheDocument(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	doc := document(t)
 	for _, tc := range []struct{ method, path, template, body string }{
@@ -365,6 +369,7 @@ func TestIncidentAnswersFitTheDocument(t *testing.T) {
 // TestCorrectionsAndTheirIncidents checks that a correction can only name an incident that
 // exists and is open, and that both or neither are exercises.
 func TestCorrectionsAndTheirIncidents(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	named := func(id string) string {
 		return strings.Replace(stopLarge, `"reason"`, `"incident":"`+id+`","reason"`, 1)
@@ -402,6 +407,7 @@ func TestCorrectionsAndTheirIncidents(t *testing.T) {
 // TestPagesOfAList checks that all pages together list each item once, and that the counts
 // match.
 func TestPagesOfAList(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	for range 7 {
 		w.open(`{"title":"x"}`)
@@ -452,6 +458,7 @@ func TestPagesOfAList(t *testing.T) {
 // TestFilesThatWereRemoved checks that a file is deleted once no incident has it, and that
 // a start deletes those that a crash has left.
 func TestFilesThatWereRemoved(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	w.open(`{"title":"x"}`)
 	w.open(`{"title":"y"}`)
@@ -481,6 +488,7 @@ func TestFilesThatWereRemoved(t *testing.T) {
 }
 
 func TestGoingBackRemovesTheTimeOfAStatus(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	w.open(`{"title":"odd answers","severity":"SEV-3"}`)
 	w.create(strings.Replace(stopLarge, `"reason"`, `"incident":"i-1","reason"`, 1))

@@ -11,6 +11,7 @@ import (
 // TestOnlyACorrectionThatContainedIsSuggested checks the next step of an incident about one user, which was
 // opened from a signal, beside a correction that belongs to no incident.
 func TestOnlyACorrectionThatContainedIsSuggested(t *testing.T) {
+	t.Parallel()
 	const never, before, after = 0, 1, 2 // when it is lifted, as seen from the signal
 	for name, tc := range map[string]struct {
 		scope     string

@@ -14,6 +14,7 @@ import (
 // TestAnIncidentFollowsItsCorrections checks that an incident, the list and the overview agree on
 // what is in force and on the next step, whatever changed it.
 func TestAnIncidentFollowsItsCorrections(t *testing.T) {
+	t.Parallel()
 	stop := strings.Replace(stopLarge, `"reason"`, `"incident":"i-1","reason"`, 1)
 	tick := func(w *world) {
 		for range 4 {

@@ -12,6 +12,7 @@ import (
 // TestSearchInTexts checks that searches find what the timeline shows to the reader, and
 // reveal nothing else, not even by a count.
 func TestSearchInTexts(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	admin := w.token
 	w.ok(201, "POST", "/incidents", `{"title":"odd answers"}`, nil)
@@ -73,6 +74,7 @@ func TestSearchInTexts(t *testing.T) {
 // TestSearchIsBounded checks that a page ends after a number of hits, and that the next one
 // continues there.
 func TestSearchIsBounded(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	for i := range 7 {
 		w.ok(201, "POST", "/incidents", `{"title":"x"}`, nil)

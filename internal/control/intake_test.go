@@ -25,6 +25,7 @@ func (w *world) allSignals() []api.Signal {
 
 // TestSignalsOfAlertmanager: of a message with several alerts, one broken, the others count.
 func TestSignalsOfAlertmanager(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	const body = `{"version":"4","groupKey":"{}:{alertname=\"x\"}","status":"firing","receiver":"andon","externalURL":"http://127.0.0.1:9093","alerts":[
 	 {"status":"firing","labels":{"alertname":"RefusalsDrop","severity":"critical","model":"sim-large","team":"safety"},"annotations":{"summary":"refusals dropped by half","description":"since noon"},"startsAt":"2026-01-01T12:00:00Z","endsAt":"0001-01-01T00:00:00Z","generatorURL":"http://127.0.0.1/graph","fingerprint":"ab12"},
@@ -56,6 +57,7 @@ func TestSignalsOfAlertmanager(t *testing.T) {
 
 // TestSignalsOfPagerDutyClients: they carry the token in the event and read PagerDuty's answers.
 func TestSignalsOfPagerDutyClients(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	token := w.token
 	w.token = ""
@@ -92,6 +94,7 @@ func TestSignalsOfPagerDutyClients(t *testing.T) {
 
 // TestManySignalsAtOnce: what is right counts, and what is wrong is named.
 func TestManySignalsAtOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var v api.SignalsTaken
 	w.ok(200, "POST", "/signals", `{"signals":[{"type":"a","source":"s","title":"one"},{"type":"a","source":"s"},{"typo":1},{"type":"a","source":"s","title":"two"}]}`, &v)
@@ -113,6 +116,7 @@ func TestManySignalsAtOnce(t *testing.T) {
 }
 
 func TestAHundredAlertsOfWhichOneIsBroken(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	message := func(status, end string) string {
 		var alerts []string
@@ -152,6 +156,7 @@ func TestAHundredAlertsOfWhichOneIsBroken(t *testing.T) {
 
 // TestAlertsOfPrometheusEnd: it sends no status, and an end in the future while the alert fires.
 func TestAlertsOfPrometheusEnd(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	send := func(path, times string) {
 		w.ok(200, "POST", "/signals/alertmanager/api/"+path+"/alerts", `[{"labels":{"alertname":"Direct"},`+times+`}]`, nil)
@@ -183,6 +188,7 @@ func signedAt(t *testing.T, id string, at time.Time, body string) []string {
 }
 
 func TestWebhooksOfProviders(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, withWebhooks)
 	send := func(provider, id, body, want string) {
 		t.Helper()
@@ -219,6 +225,7 @@ func TestWebhooksOfProviders(t *testing.T) {
 }
 
 func TestWebhooksThatAreRefused(t *testing.T) {
+	t.Parallel()
 	const body = `{"id":"evt_1","type":"safety.warning_issued","data":{"id":"sc_1"}}`
 	w, now := newWorld(t, withWebhooks), time.Now()
 	for says, headers := range map[string][]string{
@@ -243,6 +250,7 @@ func TestWebhooksThatAreRefused(t *testing.T) {
 }
 
 func TestResultsOfEvaluations(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	send := func(more string) (v api.EvaluationTaken) {
 		t.Helper()
@@ -279,6 +287,7 @@ func TestResultsOfEvaluations(t *testing.T) {
 }
 
 func TestEveryRouteForSignalsNamesABodyThatIsTooLarge(t *testing.T) {
+	t.Parallel()
 	w, body, routes := newWorld(t, withWebhooks), `{"text":"`+strings.Repeat("a", 10_000_000)+`"}`, 0
 	for _, rt := range core.Table(w.c.modules) {
 		if rt.Command != "signal.send" {

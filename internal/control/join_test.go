@@ -89,6 +89,7 @@ func leaf(t testing.TB, g credential.Grant) *x509.Certificate {
 }
 
 func TestAGatewayJoins(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	tok := j.make("gw-2", `,"for":"2h","hosts":["gw2.example.com","10.0.0.5"]`)
 	if tok.Control != "https://control:7070" || tok.Pin != credential.Fingerprint(j.ca.Certificate()) {
@@ -140,6 +141,7 @@ func TestAGatewayJoins(t *testing.T) {
 }
 
 func TestWhoDoesNotGetIn(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	tok := j.make("gw-2", "")
 	_, req := request(t)
@@ -176,6 +178,7 @@ func TestWhoDoesNotGetIn(t *testing.T) {
 }
 
 func TestATokenExpires(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	j.stop()
 	j.clock = &clock{now: time.Now()}
@@ -191,6 +194,7 @@ func TestATokenExpires(t *testing.T) {
 
 // Two gateways race for one token: exactly one succeeds.
 func TestOneTokenLetsInOne(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	for range 20 {
 		tok := j.make("gw-2", "")
@@ -240,6 +244,7 @@ func TestOneTokenLetsInOne(t *testing.T) {
 }
 
 func TestRevoke(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	g, _ := j.join(j.make("gw-2", ""))
 	spare := j.make("gw-2", "")
@@ -287,6 +292,7 @@ func TestRevoke(t *testing.T) {
 
 // A gateway's messages only count if its connection may use that name.
 func TestNobodySpeaksForAnother(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	j.join(j.make("gw-2", ""))
 	as := func(name string) *bus.Bus {
@@ -346,6 +352,7 @@ func TestNobodySpeaksForAnother(t *testing.T) {
 }
 
 func TestRenewal(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	g, key := j.join(j.make("gw-2", ""))
 	from, err := j.ca.Issued(credential.Identity{Role: credential.RoleControl}, nil)
@@ -416,6 +423,7 @@ func TestRenewal(t *testing.T) {
 }
 
 func TestJoinAnswersFitTheDocument(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	tok := j.make("gw-2", "")
 	_, req := request(t)
@@ -436,6 +444,7 @@ func TestJoinAnswersFitTheDocument(t *testing.T) {
 // Where operators need client certificates, a token alone gives no access, and neither does
 // a gateway's certificate. Gateways join without one.
 func TestOperatorsWithCertificates(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	tok := j.make("gw-2", "")
 	j.c.Cfg.ClientCerts = true

@@ -12,6 +12,7 @@ import (
 // TestAGatewayThatJoinedAfterTheBackupIsMissed: it serves callers and gets no orders, so a stop must
 // not count as enforced everywhere.
 func TestAGatewayThatJoinedAfterTheBackupIsMissed(t *testing.T) {
+	t.Parallel()
 	// Two ledgers with one certificate authority stand for the lost one and its backup.
 	lost, restored := newJoiners(t), newJoiners(t)
 	restored.c.Cfg.Joining.CA = lost.ca

@@ -17,6 +17,7 @@ import (
 )
 
 func TestKeys(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	var k api.Key
@@ -87,6 +88,7 @@ func TestKeys(t *testing.T) {
 }
 
 func TestEnsureKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	key, text, created, err := w.c.callers.EnsureKey(order.Key{Org: "acme"})
 	if err != nil || !created || key.ID != "k-1" || !strings.HasPrefix(text, "ak_") {
@@ -112,6 +114,7 @@ func TestEnsureKey(t *testing.T) {
 }
 
 func TestLedgerOverHTTP(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	v, err := note.NewVerifier(w.vkey)

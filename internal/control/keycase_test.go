@@ -12,6 +12,7 @@ func blockOf(scope string) string {
 }
 
 func TestAKeyInTheWrongCaseIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
 	for _, tc := range [][3]string{
@@ -34,6 +35,7 @@ func TestAKeyInTheWrongCaseIsRefused(t *testing.T) {
 }
 
 func TestAVerdictWarnsWhileNoKeyExists(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
 	w.ok(201, "POST", "/incidents", `{"title":"t"}`, new(api.Incident))
@@ -51,6 +53,7 @@ func TestAVerdictWarnsWhileNoKeyExists(t *testing.T) {
 }
 
 func TestAKeyOfAnotherOrgIsWarnedOfAndProposedAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.ok(201, "POST", "/keys", `{"org":"acme"}`, new(api.Key))
 	w.ok(201, "POST", "/keys", `{"org":"globex"}`, new(api.Key))
@@ -70,6 +73,7 @@ func TestAKeyOfAnotherOrgIsWarnedOfAndProposedAlone(t *testing.T) {
 }
 
 func TestTheNextStepCoversEachSignal(t *testing.T) {
+	t.Parallel()
 	for second, want := range map[string]string{`{"users":["eve"]}`: "block user=bob user=eve --incident", `{"keys":["k-4"]}`: "user=bob org=acme): andon block key=k-4"} {
 		w := newWorld(t, nil)
 		var cases []string

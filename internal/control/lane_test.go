@@ -14,6 +14,7 @@ import (
 // TestNobodyWaitsForAnother checks that a gateway that floods a subject only delays itself,
 // that its queue is bounded, and that each gateway's messages stay in order.
 func TestNobodyWaitsForAnother(t *testing.T) {
+	t.Parallel()
 	var mu sync.Mutex
 	dropped, handled := 0, map[string][]string{}
 	gate := make(chan struct{})

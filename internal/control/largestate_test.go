@@ -19,6 +19,7 @@ import (
 // state and learn about a larger order at once. A gateway of release 4d5ee7b gets what
 // fits, and an alarm reports that it does not get the rest.
 func TestAStateThatIsLargerThanAMessage(t *testing.T) {
+	t.Parallel()
 	ns, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: server.RANDOM_PORT, NoLog: true, NoSigs: true})
 	must(t, err)
 	go ns.Start()

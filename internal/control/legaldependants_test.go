@@ -7,6 +7,7 @@ import (
 )
 
 func TestALegalOrderIsMetByAStopWithThoseOfItsDependants(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.rules(anybodyAlone, holdDown)
 	w.ok(201, "POST", "/legal-orders", `{"issuer":"Example Authority","basis":"Act","deadline":"2020-01-15T12:00:00Z","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"text":"x"}`, nil)

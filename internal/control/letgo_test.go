@@ -9,6 +9,7 @@ import (
 )
 
 func TestAContainmentThatIsLetGoEndsAtItsDeadline(t *testing.T) {
+	t.Parallel()
 	for passed, state := range map[time.Duration]string{time.Hour: "active", 3 * time.Hour: "lifted"} {
 		w := newWorld(t, nil)
 		w.stop()

@@ -29,6 +29,7 @@ func (w *world) makeKey(body string) string {
 // TestEvasionIsCaught replays how a blocked user comes back with other accounts, and how an
 // operator removes a link.
 func TestEvasionIsCaught(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.makeKey(`{"org":"acme","user":"mallory","attributes":["device=d-1","plan=free"]}`)
 	w.makeKey(`{"org":"acme","user":"carol","attributes":["device=d-2"]}`)
@@ -83,6 +84,7 @@ func TestEvasionIsCaught(t *testing.T) {
 }
 
 func TestASharedOfficeIsNotOneSubject(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	for i := range preview.SharedMost + 1 {
 		w.makeKey(fmt.Sprintf(`{"org":"office","user":"u-%d","attributes":["device=d-%d"]}`, i, i))
@@ -104,6 +106,7 @@ func TestASharedOfficeIsNotOneSubject(t *testing.T) {
 }
 
 func TestGatewaysTellOfLinkedCallers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	users := int64(3)
@@ -144,6 +147,7 @@ func TestGatewaysTellOfLinkedCallers(t *testing.T) {
 // The preview of a block with linked accounts names the accounts that it would also block,
 // and gateways include them in their counts.
 func TestWhomLinksReachIsSaid(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.makeKey(`{"org":"globex","user":"bob","attributes":["device=d-1"]}`)
 	w.makeKey(`{"org":"globex"}`)

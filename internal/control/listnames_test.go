@@ -14,6 +14,7 @@ import (
 // Approvers see which entries change, also after a restart. When the request has ended, no file
 // has their names, the ledger included.
 func TestNamesOfListEntriesLastAsLongAsTheirRequest(t *testing.T) {
+	t.Parallel()
 	const name = "mallory-4711"
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestLog(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"over"}`, nil)
@@ -49,6 +50,7 @@ func TestLog(t *testing.T) {
 
 // TestCorrectionsAreSearchedAndSorted reads lists with filters, in both orders and in pages.
 func TestCorrectionsAreSearchedAndSorted(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	for _, org := range []string{"initech", "globex", "acme"} {

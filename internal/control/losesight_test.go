@@ -14,6 +14,7 @@ import (
 // operators may see needs a confirmation, and that the refusal names those who would lose
 // access.
 func TestNobodyLosesSightUnawares(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	w.member("com", "commander")
 	w.member("vie", "viewer")
@@ -38,6 +39,7 @@ func TestNobodyLosesSightUnawares(t *testing.T) {
 // TestAnOperatorHasARole checks that creating an operator requires a role, so that none
 // becomes an administrator by default.
 func TestAnOperatorHasARole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	p := w.bad(422, "invalid_field", "POST", "/operators", `{"name":"bea"}`)
 	if p.Field != "role" || !slices.Equal(p.Allowed, authority.All.Names()) {
@@ -53,6 +55,7 @@ func TestAnOperatorHasARole(t *testing.T) {
 // TestPuppetsAreShownInCustody checks that custody cases show recently created approvers as
 // other approvals do.
 func TestPuppetsAreShownInCustody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Now()}

@@ -76,6 +76,7 @@ func (*memory) Close() error                                  { return nil }
 // that the corrections in force are those of the simple model, and that a gateway that has
 // caught up has exactly these.
 func TestModel(t *testing.T) {
+	t.Parallel()
 	signer, err := order.GenerateSigner()
 	must(t, err)
 	dirs, run := t.TempDir(), 0

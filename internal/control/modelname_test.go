@@ -36,6 +36,7 @@ var bigNames = []order.ModelNames{
 // A scope that looks effective but matches no caller is corrected to what was meant, or a
 // warning says what to write.
 func TestAScopeThatReachesNobodyIsSaid(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	w.makeKey(`{"org":"acme","tier":"gold"}`)
 	w.gate("gw-1", true).beatNames(order.ModelNames{Name: "big", Aliases: []string{"best"}, Versions: map[string]string{"big-1": "big-1", "big-2026-10-01": "big-2026-10-01", "big-v2-eu": "big-v2-eu", "big-v3-eu": "big-v3-eu"}},
@@ -87,6 +88,7 @@ func TestAScopeThatReachesNobodyIsSaid(t *testing.T) {
 
 // Operators can use the same names for models as callers do.
 func TestACorrectionNamesModelsAsCallersDo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	w.gate("gw-1", true).beatNames(bigNames...)
 	for name, want := range map[string]struct{ scope, named string }{
@@ -155,6 +157,7 @@ func sorted(text string) string {
 
 // Other commands that take a model accept its other names, too.
 func TestOtherCommandsNameModelsAsCallersDo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil; c.Evidence = t.TempDir() })
 	g := w.gate("gw-1", true)
 	g.beatNames(bigNames...)
@@ -195,6 +198,7 @@ func TestOtherCommandsNameModelsAsCallersDo(t *testing.T) {
 // Versions are recorded under the name that gateways use, whichever name the operator
 // wrote.
 func TestAVersionIsNamedAsGatewaysKnowIt(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	g := w.gate("gw-1", true)
 	b := order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.f.State().Revision, Head: g.f.State().Head, Models: []string{"any", "big", "mid"},
@@ -224,6 +228,7 @@ func TestAVersionIsNamedAsGatewaysKnowIt(t *testing.T) {
 // An emergency order that is adopted by the ledger must not restrict less than it did at
 // the gateways.
 func TestAnAdoptedEmergencyOrderMeansWhatItDidAtTheGateways(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	g := w.gate("gw-1", true)
 	g.beatNames(bigNames...)
@@ -264,6 +269,7 @@ func TestAnAdoptedEmergencyOrderMeansWhatItDidAtTheGateways(t *testing.T) {
 
 // Corrections show what callers get instead, as reported by the gateways.
 func TestACorrectionSaysWhatCallersGetInstead(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	g := w.gate("gw-1", true)
 	g.beatNames(order.ModelNames{Name: "big", Fallback: "mid"}, order.ModelNames{Name: "mid", Fallback: "small"}, order.ModelNames{Name: "small"},

@@ -12,6 +12,7 @@ import (
 )
 
 func TestCorrectionsNameLists(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	block := `{"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]},"reason":"drill"}`
 	p := w.bad(422, "unknown_list", "POST", "/corrections", block)
@@ -43,6 +44,7 @@ func TestCorrectionsNameLists(t *testing.T) {
 
 // A correction is only enforced at a gateway that has its list.
 func TestEffectWaitsForTheList(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	v := w.load(201, "banned?dimension=users&reason=drill", "alice\n")
 	g := w.gate("gw-1", true)

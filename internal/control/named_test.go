@@ -94,6 +94,7 @@ func (g *gate) fetch(digest order.Hash) (*named.Set, order.ListAnswer) {
 }
 
 func TestListIsLoadedReplacedAndRemoved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	first := w.load(201, "banned?dimension=users&reason=drill", "# of today\nalice\nbob\nalice\n")
@@ -164,6 +165,7 @@ func TestListIsLoadedReplacedAndRemoved(t *testing.T) {
 }
 
 func TestListEntriesAreAddedAndRemoved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	first := w.load(201, "banned?dimension=users&reason=drill", "alice\nbob\n")
@@ -201,6 +203,7 @@ func TestListEntriesAreAddedAndRemoved(t *testing.T) {
 }
 
 func TestListIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.load(201, "banned?dimension=users&reason=drill", "alice\n")
 	before, size := w.kept(), w.c.Cfg.Log.Size()
@@ -238,6 +241,7 @@ func TestListIsRefused(t *testing.T) {
 
 // An interrupted upload changes nothing: half a list would unblock the other half.
 func TestBrokenUploadChangesNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	v := w.load(201, "banned?dimension=users&reason=drill", "alice\nbob\n")
 	conn, err := net.Dial("tcp", w.c.Addr())
@@ -256,6 +260,7 @@ func TestBrokenUploadChangesNothing(t *testing.T) {
 
 // While the ledger fails, no version is recorded and the written file is removed.
 func TestListWithoutLedger(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	first := w.load(201, "banned?dimension=users&reason=drill", "alice\n")
 	for _, fault := range []error{ledger.ErrFull, ledger.ErrUnsure} {
@@ -277,6 +282,7 @@ func TestListWithoutLedger(t *testing.T) {
 
 // A crash between the file and the ledger entry leaves a file that the next start removes.
 func TestShelfIsTidiedAtStart(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	v := w.load(201, "banned?dimension=users&reason=drill", "alice\n")
 	w.stop()
@@ -293,6 +299,7 @@ func TestShelfIsTidiedAtStart(t *testing.T) {
 // A lost list file is reported, and uploading the list again repairs it, also with the same
 // text.
 func TestLostListIsSaidAndMended(t *testing.T) {
+	t.Parallel()
 	for name, damage := range map[string]func(path string) error{
 		"missing":          func(path string) error { return os.Remove(path) },
 		"no manifest":      func(path string) error { return os.Remove(path + namedlist.ManifestSuffix) },
@@ -335,6 +342,7 @@ func flip(path string, at int) error {
 }
 
 func TestOneListAtATime(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	body, more := io.Pipe()
 	req, err := http.NewRequest("PUT", "http://"+w.c.Addr()+apiRoot+"/lists/a?dimension=users&reason=r", body)
@@ -365,6 +373,7 @@ func TestOneListAtATime(t *testing.T) {
 }
 
 func TestNoFolderNoLists(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Lists = "" })
 	if p := w.bad(503, "unavailable", "PUT", "/lists/a?dimension=users&reason=r", "x"); !strings.Contains(p.Detail, "folder") {
 		t.Error(p)
@@ -375,6 +384,7 @@ func TestNoFolderNoLists(t *testing.T) {
 
 // Entries that contradict earlier ones are refused.
 func TestFoldOfListsIsStrict(t *testing.T) {
+	t.Parallel()
 	ref := order.ListRef{Name: "a", Dimension: "users", Digest: order.Hash{1}, Entries: 1, Bytes: 1}
 	of := ref
 	of.Dimension = "ips"

@@ -11,6 +11,7 @@ import (
 // List entries are checked like the values of a scope: an org with other capitals, or an id
 // that a spreadsheet has shortened, matches no caller.
 func TestEntriesThatReachNobodyAreTold(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.ok(201, "POST", "/keys", `{"org":"acme","tier":"free","attributes":["region=eu"]}`, nil)
 	for _, c := range []struct{ dimension, text, code, says string }{
@@ -43,6 +44,7 @@ func TestEntriesThatReachNobodyAreTold(t *testing.T) {
 }
 
 func TestListMistakesAreNamed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	has := func(warnings []api.Warning, code, says string) {
 		t.Helper()
@@ -99,6 +101,7 @@ func TestListMistakesAreNamed(t *testing.T) {
 }
 
 func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	const stray = "u-1\tx\n\nu-2\t\"best\nu-3\tx\nu-4\tsize 5\"\nu-5\tx\n"
 	for i, c := range []struct{ query, text, code, says string }{

@@ -37,6 +37,7 @@ const blockBanned = `{"kind":"access","params":{"mode":"block"},"scope":{"lists"
 // The answer to an upload says what changed, and removing most of a list needs a
 // confirmation.
 func TestALoadThatDropsMostOfAListIsConfirmed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	v := w.load(201, "banned?dimension=users&reason=r", numbered(1, 100))
 	if l := v.Load; l.Added != 100 || l.Removed != 0 || l.First != "u-1" || l.Last != "u-100" {
@@ -73,6 +74,7 @@ func TestALoadThatDropsMostOfAListIsConfirmed(t *testing.T) {
 // Entries that an upload adds apply at once. Approvers see how many entries the rest of the
 // upload would remove.
 func TestWhatALoadAddsWaitsForNobody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.load(201, "banned?dimension=users&reason=r", numbered(1, 10))
@@ -101,6 +103,7 @@ func TestWhatALoadAddsWaitsForNobody(t *testing.T) {
 
 // A change that waits for approval removes the same entries from whatever the list has become.
 func TestAWaitingChangeFollowsTheList(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.load(201, "banned?dimension=users&reason=r", numbered(1, 10))
@@ -126,6 +129,7 @@ func TestAWaitingChangeFollowsTheList(t *testing.T) {
 
 // An approval does not undo what a later command has confirmed, even if that changed nothing.
 func TestALaterCommandEndsTheRequestThatWouldUndoIt(t *testing.T) {
+	t.Parallel()
 	type call struct{ method, path, body string }
 	load := func(from, to int) call { return call{"PUT", "/lists/banned?reason=r", numbered(from, to)} }
 	edit := func(verb, entry string) call {
@@ -172,6 +176,7 @@ func TestALaterCommandEndsTheRequestThatWouldUndoIt(t *testing.T) {
 // Entries that were removed by hand and are in the next upload are named, and can be kept
 // off the list.
 func TestALoadNamesWhoWasRemovedByHand(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.load(201, "banned?dimension=users&reason=r", numbered(1, 10))
 	w.ok(200, "POST", "/lists/banned/remove", `{"entries":["u-2"],"reason":"appeal"}`, nil)
@@ -200,6 +205,7 @@ func TestALoadNamesWhoWasRemovedByHand(t *testing.T) {
 }
 
 func TestATableIsReadByItsHeader(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	v := w.load(201, "a?dimension=users&reason=r&format=auto", "user_id,email,note\nu-1,a@x,\nU-2,b@x,spam\n")
 	if v.Load.Column != "user_id" || v.Load.First != "u-1" || v.Load.Last != "U-2" || w.on("a", "u-1", "u-2", "user_id", "a@x") != "u-1 u-2" {
@@ -222,6 +228,7 @@ func TestATableIsReadByItsHeader(t *testing.T) {
 
 // TestAnEntryStaysOffAList checks an accepted appeal: the next upload still has the user.
 func TestAnEntryStaysOffAList(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.load(201, "banned?reason=r&dimension=users", numbered(1, 11))
 	var v api.List

@@ -9,6 +9,7 @@ import (
 
 // What a load adds is in force while its removals wait, so the warnings about it cannot wait.
 func TestLoadThatWaitsStillWarns(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.load(201, "banned?dimension=users&reason=r", numbered(1, 10))
@@ -30,6 +31,7 @@ func TestLoadThatWaitsStillWarns(t *testing.T) {
 
 // The requester gets the warnings of a change that waits, and so do its approvers, also after a restart.
 func TestChangesOfAListThatWaitKeepTheirWarnings(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ method, path, body, code, seen string }{
 		{"PUT", "/lists/banned?reason=r", "# a comment\n" + numbered(2, 10), "list_comments", "first u-2, last u-10"},
 		{"POST", "/lists/banned/remove", `{"entries":["u-1","u-77"],"reason":"r"}`, "unknown_value", "u-77"},
@@ -53,6 +55,7 @@ func TestChangesOfAListThatWaitKeepTheirWarnings(t *testing.T) {
 }
 
 func TestTitlesOfRequestsStayShort(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	long := strings.Repeat("x", 200)

@@ -11,6 +11,7 @@ import (
 // TestASearchTellsNoMerge checks that readers without access to an incident neither see nor
 // find that another one was merged into it.
 func TestASearchTellsNoMerge(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.ok(201, "POST", "/incidents", `{"title":"odd answers"}`, nil)
 	w.ok(201, "POST", "/incidents", `{"title":"for the few","marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}}}`, nil)

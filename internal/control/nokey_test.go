@@ -8,6 +8,7 @@ import (
 )
 
 func TestABlockOfNoIssuedKeyIsNoReasonToMarkAnIncidentContained(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	k := w.key(`{"org":"acme"}`)
 	w.open(`{"title":"x"}`)

@@ -26,6 +26,7 @@ func splitStop(w *world, more string) api.Correction {
 // TestASplitStopIsOneAct checks that a stop of several corrections has one alert, one
 // review, one ratification, one extension and one approval.
 func TestASplitStopIsOneAct(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, func(p *plan.Plan) {
 		p.Dependants[0].HoldDown = true
@@ -99,6 +100,7 @@ func TestASplitStopIsOneAct(t *testing.T) {
 // TestOneOfASplitStop checks that a correction that was created with a stop can be lifted
 // alone, and expires with the stop.
 func TestOneOfASplitStop(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.rules([]authority.Rule{
 		{Name: "lapses", Acts: []authority.Act{authority.Tighten}, Roles: []authority.Role{authority.Administrator}, Approvals: 1, Within: anHour, Then: authority.Lapse},

@@ -102,6 +102,7 @@ func same(kind int, a, b []string) bool {
 
 // Entries that the released ledgers do not have while something is open.
 func TestOpenAfterRareEntries(t *testing.T) {
+	t.Parallel()
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	cor := func(id string) correction.Correction {
 		c, err := correction.Parse([]byte(stopLarge))

@@ -39,6 +39,7 @@ func at(v any, keys ...string) any {
 }
 
 func TestOpenAPIListsEveryRouteAndNoOther(t *testing.T) {
+	t.Parallel()
 	doc := document(t)
 	if doc["openapi"] != "3.1.0" {
 		t.Error(doc["openapi"])
@@ -92,6 +93,7 @@ func TestOpenAPIListsEveryRouteAndNoOther(t *testing.T) {
 }
 
 func TestOpenAPIOfCorrectionsAndProblems(t *testing.T) {
+	t.Parallel()
 	doc := document(t)
 	// Operators write a correction without the fields that the control plane sets.
 	props := at(doc, "components", "schemas", "NewCorrection", "properties").(map[string]any)
@@ -122,6 +124,7 @@ func TestOpenAPIOfCorrectionsAndProblems(t *testing.T) {
 // TestAnswersFitTheDocument calls every JSON operation and checks the answer against its
 // schema.
 func TestAnswersFitTheDocument(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	reply := func(subject string, v any) {

@@ -12,6 +12,7 @@ import (
 // TestPartsOfManyCorrections checks the short answers from which pages are made: what they leave out
 // is counted, and neither an old stop nor what it waits for is missed.
 func TestPartsOfManyCorrections(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
 		for i := range p.Dependants {

@@ -10,6 +10,7 @@ import (
 
 // A key's secret in place of its id selects the key, and is neither stored nor shown.
 func TestSecretOfAKeyNamesTheKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	var k api.Key
@@ -72,6 +73,7 @@ func TestSecretOfAKeyNamesTheKey(t *testing.T) {
 
 // Repeated spaces in a filter's text are merged, since nobody would see them.
 func TestTextsOfAFilterHaveSingleBlanks(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	filter := func(more string) []string {
 		return w.create(`{"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["top  secret","a \t b"],"action":"cut"` + more + `}},"scope":{"all":true},"reason":"r"}`).Params.Filter.Patterns

@@ -94,6 +94,7 @@ func (w *world) passwd(token, password string) {
 func login(name, password string) string { return jsonText(api.LogIn{Name: name, Password: password}) }
 
 func TestPasswordSessionAndStepUp(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	op := w.hire("bea", "responder", "approver")
 	if op.Role != "responder, approver" || len(op.Held) != 1 || op.Source != "local" {
@@ -201,6 +202,7 @@ func (w *world) record() string {
 }
 
 func TestARolledBackFileLetsNobodyIn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	op := w.hire("bea", "responder")
 	w.passwd(op.Token, passphrase)
@@ -226,6 +228,7 @@ func TestARolledBackFileLetsNobodyIn(t *testing.T) {
 }
 
 func TestNobodyLearnsWhoHasAnAccount(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	op := w.hire("bea", "responder")
 	w.passwd(op.Token, passphrase)
@@ -244,6 +247,7 @@ func TestNobodyLearnsWhoHasAnAccount(t *testing.T) {
 }
 
 func TestAPITokens(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	op := w.hire("bea", "responder", "viewer")
 	ask := func(scopes string, more string) string {
@@ -313,6 +317,7 @@ func TestAPITokens(t *testing.T) {
 // TestATokenThatWasRevokedAMillisecondAgo checks a token that was accepted and is revoked
 // while its command waits for its turn.
 func TestATokenThatWasRevokedAMillisecondAgo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	op := w.hire("bea", "responder")
 	var tok api.Token
@@ -344,6 +349,7 @@ func TestATokenThatWasRevokedAMillisecondAgo(t *testing.T) {
 }
 
 func TestStreamsEndWithWhatOpenedThem(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	op := w.hire("bea", "responder")
 	var tok api.Token
@@ -389,6 +395,7 @@ func TestStreamsEndWithWhatOpenedThem(t *testing.T) {
 }
 
 func TestTheLastAdministratorStays(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.fails("last_operator", w.token, "DELETE", "/operators/op-1", "")
 	w.fails("last_operator", w.token, "POST", "/operators/op-1/roles", `{"roles":["viewer"],"reason":"r"}`)
@@ -415,6 +422,7 @@ func TestTheLastAdministratorStays(t *testing.T) {
 }
 
 func TestRolesAreKnownWithTheirIntervals(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	op := w.hire("bea", "responder")
 	at := []time.Time{w.clock.Now()}
@@ -441,6 +449,7 @@ func TestRolesAreKnownWithTheirIntervals(t *testing.T) {
 
 // TestOldEntriesFold checks that entries of earlier versions keep their meaning.
 func TestOldEntriesFold(t *testing.T) {
+	t.Parallel()
 	sum := sha256.Sum256([]byte("op_old"))
 	next := sha256.Sum256([]byte("op_new"))
 	s := state.New()
@@ -459,6 +468,7 @@ func TestOldEntriesFold(t *testing.T) {
 }
 
 func TestCookiesServeTheirOwnSiteAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	op := w.hire("bea", "responder")
 	w.passwd(op.Token, passphrase)
@@ -505,6 +515,7 @@ func TestCookiesServeTheirOwnSiteAlone(t *testing.T) {
 // TestAnAttackerDoesNotLockOutTheOnCall checks that a person can log in while others try
 // passwords of the same account from many addresses.
 func TestAnAttackerDoesNotLockOutTheOnCall(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Proxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} })
 	op := w.hire("bea", "responder")
 	w.passwd(op.Token, passphrase)
@@ -572,6 +583,7 @@ func TestAnAttackerDoesNotLockOutTheOnCall(t *testing.T) {
 }
 
 func TestRequestsAreCountedAndTighteningApart(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	op := w.hire("bea", "responder")
 	w.clock.advance(time.Minute) // the requests of hire no longer count
@@ -589,6 +601,7 @@ func TestRequestsAreCountedAndTighteningApart(t *testing.T) {
 }
 
 func TestStepUpBeforeWhatCannotBeUndone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.c.RLock()
 	op := w.c.operators.ResolveToken(w.c.State, sha256.Sum256([]byte(w.token)))

@@ -12,6 +12,7 @@ import (
 // of a responder, and that the token can do no more than that role and no more than its
 // owner.
 func TestAnAdministratorsTokenForLess(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	ann := w.token
 	var v api.Token

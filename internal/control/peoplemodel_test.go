@@ -17,6 +17,7 @@ import (
 // TestSessionsAndTokensAgainstAModel begins, uses, ends and expires sessions and tokens in
 // any order, with restarts, and checks that exactly the valid ones are accepted.
 func TestSessionsAndTokensAgainstAModel(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.passwd(w.token, passphrase)
 	rapid.Check(t, func(rt *rapid.T) {
@@ -123,6 +124,7 @@ func (w *world) lasts(id string) bool {
 // TestPeopleFilesThatAreDamaged checks that the control plane starts with any content of
 // the private file, and that damaged content gives nobody access.
 func TestPeopleFilesThatAreDamaged(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	for i, text := range []string{"", "{", `{"key":""}`, `{"key":"AAAA","passwords":{}}`, `{"key":"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=","passwords":{"x":"$argon2id$v=19$m=4294967295,t=1,p=1$c29tZXNhbHQ$CTFhFdXPJO1aFaMaO6Mm5c8y7cJHAph8ArZWb2GRPPc"}}`, `{"other":1}`} {
 		f := &operators.PeopleFile{}

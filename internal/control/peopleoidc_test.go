@@ -110,6 +110,7 @@ func (o *office) login(who, query string) (*browser, int, string) {
 }
 
 func TestLogInAtTheIssuer(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	b, status, body := o.login("bea", "?next="+url.QueryEscape("/incidents?a=1&b=\"2"))
 	if status != 200 || !strings.Contains(body, `url=/incidents?a=1&amp;b=&quot;2"`) {
@@ -188,6 +189,7 @@ func TestLogInAtTheIssuer(t *testing.T) {
 // If the issuer's token lacks the claim, the account keeps its roles and sessions. If only
 // UserInfo has the claim, it is read there.
 func TestAMissingClaimIsNoEmptyOne(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	o.iss.Put(oidcsim.Person{Name: "bea", Groups: []string{"andon-administrators"}})
 	b, _, _ := o.login("bea", "")
@@ -223,6 +225,7 @@ func TestAMissingClaimIsNoEmptyOne(t *testing.T) {
 
 // TestBadTokensOfTheIssuer tries every mode of the simulated issuer.
 func TestBadTokensOfTheIssuer(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	for mode, does := range oidcsim.Modes {
 		t.Run("mode "+mode, func(t *testing.T) {
@@ -263,6 +266,7 @@ func TestBadTokensOfTheIssuer(t *testing.T) {
 }
 
 func TestAnswersThatAreNotOfThisLogIn(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	refused := func(what string, b *browser, address string) {
 		t.Helper()
@@ -308,6 +312,7 @@ func TestAnswersThatAreNotOfThisLogIn(t *testing.T) {
 }
 
 func TestLogInOfAProgram(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	sum := sha256.Sum256([]byte("the verifier of a program"))
 	challenge := base64.RawURLEncoding.EncodeToString(sum[:])
@@ -340,6 +345,7 @@ func TestLogInOfAProgram(t *testing.T) {
 }
 
 func TestLogInOnADevice(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	var i api.Issuer
 	o.good("", "GET", "/oidc", "", &i)
@@ -364,6 +370,7 @@ func TestLogInOnADevice(t *testing.T) {
 }
 
 func TestWithoutTheIssuerTheRestGoesOn(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
@@ -379,6 +386,7 @@ func TestWithoutTheIssuerTheRestGoesOn(t *testing.T) {
 
 // Many device log-ins from one address do not prevent log-ins from another one.
 func TestDeviceLogInsAreFlooded(t *testing.T) {
+	t.Parallel()
 	o := newOffice(t)
 	o.c.operators.Logins.Proxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	from := func(ctx context.Context, addr, path, body string, out any) int {

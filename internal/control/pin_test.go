@@ -11,6 +11,7 @@ import (
 // A new pin replaces the previous one in one order. A pin to a version that no gateway can
 // serve is refused unless it is confirmed.
 func TestPinsReplaceAndHaveToBeServed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head,
@@ -49,6 +50,7 @@ func TestPinsReplaceAndHaveToBeServed(t *testing.T) {
 
 // "previous" is the version before the current one, and is refused if that is unknown.
 func TestAPinToThePreviousVersion(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	serve := func(versions ...string) {
@@ -79,6 +81,7 @@ func TestAPinToThePreviousVersion(t *testing.T) {
 
 // A pin and its preview also say what happens to calls that another pin applies to.
 func TestAPinBesideAnother(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(`{"kind":"capability","params":{"pin":"v1"},"scope":{"models":["sim-large"]},"reason":"r"}`)
 	for scope, want := range map[string]string{

@@ -77,6 +77,7 @@ func (w *world) member(name, role string) (token string) {
 }
 
 func TestAPlanIsPutInForce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	viewer := w.member("looker", "viewer")
 	if p := w.bad(404, "no_plan", "GET", "/plan", ""); !strings.Contains(p.Hint, "andon plan init") {
@@ -142,6 +143,7 @@ func TestAPlanIsPutInForce(t *testing.T) {
 }
 
 func TestAPlanIsReviewedLikeAChange(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	lead := w.member("lead-1", "approver")
 	p := examplePlan(t, nil)
@@ -229,6 +231,7 @@ func TestAPlanIsReviewedLikeAChange(t *testing.T) {
 }
 
 func TestPlansThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	good := examplePlan(t, nil)
 	for name, tc := range map[string]struct {
@@ -280,6 +283,7 @@ func TestPlansThatAreRefused(t *testing.T) {
 }
 
 func TestAddressesOfAPlanCanBeErased(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	auditor := w.member("reviewer", "auditor")
 	w.applyPlan(examplePlan(t, nil), 0)
@@ -295,6 +299,7 @@ func TestAddressesOfAPlanCanBeErased(t *testing.T) {
 // TestAPlanThatLocksOut checks that a plan is refused under which a single operator could
 // not give anybody a role any more, also with break glass.
 func TestAPlanThatLocksOut(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	p := examplePlan(t, func(p *plan.Plan) {
 		p.Authority = append(p.Authority, authority.Rule{Name: "people", Acts: []authority.Act{authority.Staff}, Roles: []authority.Role{authority.Administrator}, Approvals: 1})
@@ -312,6 +317,7 @@ func TestAPlanThatLocksOut(t *testing.T) {
 // TestWhomToCall: whoever may read addresses finds those of the people on call and of dependent
 // systems beside them, telephone numbers first.
 func TestWhomToCall(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	viewer := w.member("looker", "viewer")
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
@@ -337,6 +343,7 @@ func TestWhomToCall(t *testing.T) {
 
 // TestAShiftIsTakenOver: a colleague is on call instead, until the shift ends.
 func TestAShiftIsTakenOver(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	ill, well, viewer := w.member("oncall-1", "responder"), w.member("oncall-2", "responder"), w.member("looker", "viewer")
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) {

@@ -94,6 +94,7 @@ func runDoing(v *api.Run) string {
 }
 
 func TestARunFromBeginningToEnd(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	p := w.bad(422, "invalid_field", "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"seen","incident":"i-1"}`)
 	if p.Field != "incident" || !strings.Contains(p.Detail, "no incident") {
@@ -192,6 +193,7 @@ func TestARunFromBeginningToEnd(t *testing.T) {
 // TestARunInAnExercise checks that a run in an exercise refuses no requests, contacts nobody
 // outside, and is marked wherever it shows.
 func TestARunInAnExercise(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	var in api.Incident
 	w.ok(201, "POST", "/incidents", `{"title":"drill","kind":"exercise"}`, &in)
@@ -229,6 +231,7 @@ func TestARunInAnExercise(t *testing.T) {
 
 // TestClosingEndsRuns checks that nobody is asked to continue a run whose steps would be refused.
 func TestClosingEndsRuns(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	for _, kind := range []string{"incident", "exercise"} {
 		in := w.open(`{"title":"answers leak","kind":"` + kind + `","severity":"SEV-3"}`)
@@ -247,6 +250,7 @@ func TestClosingEndsRuns(t *testing.T) {
 }
 
 func TestRunsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	broken := strings.Replace(book, `{"models":["sim-large"]},"reason":"broad"`, `{"models":["gpt"]},"reason":"broad"`, 1) // a plan with it would be refused
 	w := playWorld(t, book,
 		`{"name":"only-gap","stop_gap":{"corrections":[{"kind":"stop","params":{"level":"L1"},"scope":{"models":["sim-large"]},"reason":"r"}],"for":"1h"},"steps":[],"exit":[]}`)
@@ -287,6 +291,7 @@ func TestRunsThatAreRefused(t *testing.T) {
 // TestAPlaybookThatCannotBeEnforced checks that the refusal names the step, the correction,
 // what is missing and where.
 func TestAPlaybookThatCannotBeEnforced(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	g := w.gate("gw-old", true)
 	g.beatWith(order.Beat{Gateway: g.name, Boot: "boot-1", Nonce: "n", Revision: g.revision(), Head: g.f.State().Head, Models: []string{"sim-large"}, Features: []string{"access", "rate"}})
@@ -308,6 +313,7 @@ func TestAPlaybookThatCannotBeEnforced(t *testing.T) {
 // TestARunWhoseStarterHasLeft checks that the run waits, reports that once, and continues
 // in the name of the operator who resumes it.
 func TestARunWhoseStarterHasLeft(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, strings.Replace(book, `"confirm":true`, `"confirm":false`, 1))
 	admin, bea := w.token, w.joins("bea", "commander")
 	w.token = bea
@@ -339,6 +345,7 @@ func TestARunWhoseStarterHasLeft(t *testing.T) {
 
 // TestAStepThatFails checks that the run waits until an operator retries or skips the step.
 func TestAStepThatFails(t *testing.T) {
+	t.Parallel()
 	lists := strings.Replace(book, `"scope":{"models":["sim-large"]},"reason":"broad"},"confirm":true`, `"scope":{"lists":["banned"]},"reason":"broad"}`, 1)
 	w := playWorld(t, lists)
 	w.ok(201, "PUT", "/lists/banned?dimension=users&reason=drill", "alice\n", nil)
@@ -359,6 +366,7 @@ func TestAStepThatFails(t *testing.T) {
 }
 
 func TestAStopGap(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	var v api.Run
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"seen"}`, &v)
@@ -431,6 +439,7 @@ func TestAStopGap(t *testing.T) {
 // TestAStopGapThatLapses checks that a temporary containment only ends at its time if its
 // playbook says so.
 func TestAStopGapThatLapses(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, strings.Replace(book, `"for":"2h"}`, `"for":"2h","then":"lapse"}`, 1))
 	var v api.Run
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"seen"}`, &v)
@@ -457,6 +466,7 @@ func TestAStopGapThatLapses(t *testing.T) {
 // TestAStopGapWithDependants checks that a stop is split for each dependant that gets its
 // fallback first, and that all parts belong to the temporary containment.
 func TestAStopGapWithDependants(t *testing.T) {
+	t.Parallel()
 	cut := `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"gap"}`
 	w := playWorld(t, `{"name":"cut","stop_gap":{"corrections":[`+cut+`,`+cut+`],"for":"1h"},"steps":[],"exit":[]}`)
 	var v api.Run
@@ -480,6 +490,7 @@ func TestAStopGapWithDependants(t *testing.T) {
 // TestAStopGapIsAllOrNothing checks that nothing is applied if the ledger fails or one of
 // the corrections is refused.
 func TestAStopGapIsAllOrNothing(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	for _, fail := range []error{ledger.ErrFull, errDisk} {
 		w.log.set(fail)
@@ -497,6 +508,7 @@ func TestAStopGapIsAllOrNothing(t *testing.T) {
 }
 
 func TestARefusedLapseSaysWhatToRun(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}

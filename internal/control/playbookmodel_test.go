@@ -270,6 +270,7 @@ func (s *stage) picture() string {
 // run, before and after the entry is durable. It checks that the run continues after the
 // restart and ends as without a crash: with each correction and each snapshot exactly once.
 func TestRunsSurviveADeathAtEveryEntry(t *testing.T) {
+	t.Parallel()
 	signer, err := order.GenerateSigner()
 	must(t, err)
 	plain := newStage(t, signer)
@@ -300,6 +301,7 @@ func TestRunsSurviveADeathAtEveryEntry(t *testing.T) {
 // recorded together, that nothing is applied twice, without a current operator or while a
 // run is paused, and that another process reads the same state.
 func TestRunModel(t *testing.T) {
+	t.Parallel()
 	signer, err := order.GenerateSigner()
 	must(t, err)
 	reached := map[string]int{}

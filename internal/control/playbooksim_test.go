@@ -12,6 +12,7 @@ import (
 )
 
 func TestSimulateChangesNothing(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	w.gate("gw-1", true)
 	w.c.recordOnce(t.Context())
@@ -53,6 +54,7 @@ func TestSimulateChangesNothing(t *testing.T) {
 }
 
 func TestCACAOOverTheAPI(t *testing.T) {
+	t.Parallel()
 	w := playWorld(t, book)
 	// All playbooks of the plan can be exported and read again.
 	var list api.PlaybookList

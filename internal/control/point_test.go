@@ -48,6 +48,7 @@ func (w *world) points() map[string]api.Point {
 }
 
 func TestPointStates(t *testing.T) {
+	t.Parallel()
 	w := frozen(t)
 	a, b := w.gate("gw-a", true), w.gate("gw-b", false)
 	events, _ := w.watch("")
@@ -101,6 +102,7 @@ func TestPointStates(t *testing.T) {
 }
 
 func TestAGatewayThatComesBackVoidsTheTimeMeasuredWithoutIt(t *testing.T) {
+	t.Parallel()
 	w := frozen(t)
 	a, b := w.gate("gw-a", true), w.gate("gw-b", false)
 	w.create(stopLarge)
@@ -119,6 +121,7 @@ func TestAGatewayThatComesBackVoidsTheTimeMeasuredWithoutIt(t *testing.T) {
 }
 
 func TestRefusedByAGateway(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	events, _ := w.watch("")
@@ -137,6 +140,7 @@ func TestRefusedByAGateway(t *testing.T) {
 }
 
 func TestAGatewayAheadOfControlRaisesAnAlarm(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	w.create(stopLarge)
@@ -164,6 +168,7 @@ func TestAGatewayAheadOfControlRaisesAnAlarm(t *testing.T) {
 }
 
 func TestTwoGatewaysOfOneName(t *testing.T) {
+	t.Parallel()
 	w := frozen(t)
 	g := w.gate("gw-1", false)
 	beat := func(boot string) {
@@ -187,6 +192,7 @@ func TestTwoGatewaysOfOneName(t *testing.T) {
 // TestABeatOvertakenByAnAcknowledgement checks that a heartbeat that was sent before an
 // order, and is handled after the order's acknowledgement, does not count as a divergence.
 func TestABeatOvertakenByAnAcknowledgement(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	events, _ := w.watch("")
@@ -199,6 +205,7 @@ func TestABeatOvertakenByAnAcknowledgement(t *testing.T) {
 }
 
 func TestAnEffectNotRecordedBeforeARestart(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	w.create(stopLarge)
@@ -220,6 +227,7 @@ func TestAnEffectNotRecordedBeforeARestart(t *testing.T) {
 }
 
 func TestEmergencyIsAdoptedOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	e, err := order.NewEmergency("ops@acme", time.Now().Add(-time.Hour), time.Minute, // expired long ago; a gateway accepted it in time
@@ -264,6 +272,7 @@ func TestEmergencyIsAdoptedOnce(t *testing.T) {
 }
 
 func TestMessagesThatMakeNoSense(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	for _, data := range []string{"", "{", "[]", `{"gateway":""}`, `{"gateway":"a\nb"}`, `{"gateway":"` + strings.Repeat("x", 500) + `"}`, `{"gateway":"gw-9","revision":-1}`} {
@@ -282,6 +291,7 @@ func TestMessagesThatMakeNoSense(t *testing.T) {
 // TestNobodyThere checks that there is no time to effect without a gateway, even if one
 // connects later.
 func TestNobodyThere(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	events, _ := w.watch("")
 	w.create(stopLarge)
@@ -296,6 +306,7 @@ func TestNobodyThere(t *testing.T) {
 }
 
 func TestAnOrderThatIsNotAdoptedIsComplainedOfOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	e, err := order.NewEmergency("ops@acme", time.Now(), time.Minute,

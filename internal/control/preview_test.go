@@ -25,6 +25,7 @@ func sketch(values ...uint64) (s order.Sketch) {
 }
 
 func TestPreviewSaysOnlyWhatWasMeasured(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var v api.Preview
 	w.ok(200, "POST", "/corrections/preview", stopLarge, &v)
@@ -95,6 +96,7 @@ func TestPreviewSaysOnlyWhatWasMeasured(t *testing.T) {
 }
 
 func TestPreviewNamesTheRuleForWhatIsUnknown(t *testing.T) {
+	t.Parallel()
 	block := correction.Params{Mode: "block"}
 	de := correction.Scope{Countries: []string{"DE"}}
 	include := de
@@ -113,6 +115,7 @@ func TestPreviewNamesTheRuleForWhatIsUnknown(t *testing.T) {
 
 // The preview also asks gateways how an expression decides on requests without a value.
 func TestPreviewSaysWhatAnExpressionDoesWithoutAValue(t *testing.T) {
+	t.Parallel()
 	for expr, want := range map[string]string{
 		`tier != "gold"`: "included", `tier == "gold"`: "excluded", `!(tier in ["gold"])`: "included", `tier != "gold" && org == "acme"`: "depends", `tier == "gold" && org == "acme"`: "excluded",
 	} {
@@ -142,6 +145,7 @@ func TestPreviewSaysWhatAnExpressionDoesWithoutAValue(t *testing.T) {
 }
 
 func TestPreviewSaysWhichFiguresAreEstimates(t *testing.T) {
+	t.Parallel()
 	var many order.Sketch
 	for i := range uint64(50_000) {
 		many.Add(i * 0x9e3779b97f4a7c15)
@@ -162,6 +166,7 @@ func TestPreviewSaysWhichFiguresAreEstimates(t *testing.T) {
 // Calls that a fallback answers are counted as such, also for a derivative that is recorded
 // under its base model, and except for those that the fallback refuses.
 func TestPreviewCountsWhomAFallbackAnswers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = nil })
 	g := w.gate("gw-1", true)
 	g.beatNames(order.ModelNames{Name: "big", Fallback: "mid"}, order.ModelNames{Name: "big-med", Base: "big"}, order.ModelNames{Name: "mid"})
@@ -198,6 +203,7 @@ func TestPreviewCountsWhomAFallbackAnswers(t *testing.T) {
 
 // A correction shows how many calls it has affected on all gateways.
 func TestACorrectionShowsItsHits(t *testing.T) {
+	t.Parallel()
 	w, last := newWorld(t, nil), time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	w.create(strings.Replace(stopLarge, `"reason"`, `"mode":"shadow","reason"`, 1))
 	w.create(stopLarge)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestProposalsCanBePostedAndCarryTheirPreview(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	asked := 0
@@ -60,6 +61,7 @@ func TestProposalsCanBePostedAndCarryTheirPreview(t *testing.T) {
 }
 
 func TestProposalsNameWhatIsWrong(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	for _, tc := range []struct{ body, code, field string }{
 		{`{"threat":"boredom","scope":{"all":true}}`, "invalid_field", "threat"},
@@ -84,6 +86,7 @@ func TestProposalsNameWhatIsWrong(t *testing.T) {
 }
 
 func TestThreatsAreListed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var l api.ThreatList
 	w.ok(200, "GET", "/proposals/threats", "", &l)

@@ -8,6 +8,7 @@ import (
 // TestARefusedRatificationNamesTheRolesOfTheRule checks that an operator who may never ratify is
 // told the same roles as one whom only the rule refuses.
 func TestARefusedRatificationNamesTheRolesOfTheRule(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.token = tok["com"]

@@ -45,6 +45,7 @@ func (g *gate) records(p order.Preview) {
 }
 
 func TestObservedIsWhatTheControlPlaneSees(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	g := w.gate("gw-1", true)
 	w.gate("gw-2", true)
@@ -89,6 +90,7 @@ func TestObservedIsWhatTheControlPlaneSees(t *testing.T) {
 // A playbook run that was completed in an exercise counts as a drill. One outside an
 // exercise, or an aborted one, does not.
 func TestRunsOfExercisesAreDrills(t *testing.T) {
+	t.Parallel()
 	const drill = `{"name":"drilled","steps":[{"name":"look","task":{"do":"look","who":"commander"}}],"exit":["seen"]}`
 	w := playWorld(t, drill)
 	w.open(`{"title":"drill","kind":"exercise"}`)
@@ -119,6 +121,7 @@ func TestRunsOfExercisesAreDrills(t *testing.T) {
 }
 
 func TestTheGateSaysWhetherThePlanInForceIsReady(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	if p := w.bad(404, "no_plan", "GET", "/readiness", ""); !strings.Contains(p.Hint, "andon plan") {
 		t.Error(p.Hint)
@@ -153,6 +156,7 @@ func TestTheGateSaysWhetherThePlanInForceIsReady(t *testing.T) {
 }
 
 func TestAWaiverIsADecisionThatExpires(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	bea := w.member("bea", "approver")
 	w.clock.advance(time.Second)
@@ -214,6 +218,7 @@ func TestAWaiverIsADecisionThatExpires(t *testing.T) {
 }
 
 func TestWaiversThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	now := w.clock.Now()
 	day := 24 * time.Hour
@@ -286,6 +291,7 @@ func TestWaiversThatAreRefused(t *testing.T) {
 }
 
 func TestWaiversAreFoldedStrictly(t *testing.T) {
+	t.Parallel()
 	at := time.Date(2026, 11, 26, 12, 0, 0, 0, time.UTC)
 	good := entry.WaivedBody{ID: "w-1", Rule: "ANDON-PLAN-801", Subject: "contact/desk", Reason: "r", Until: at.Add(plan.MaxWaiver), By: "op-1"}
 	fold := func(s *state.State, kind string, b any) error {

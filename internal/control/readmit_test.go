@@ -15,6 +15,7 @@ import (
 // That ends the old credentials. Approvals do not count before the new enrolment, and are
 // marked for a week after it.
 func TestReadmitted(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Now()}

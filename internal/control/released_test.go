@@ -19,6 +19,7 @@ type released struct {
 // TestTheReleasedAPIStands checks that requests of programs for earlier releases are still
 // accepted, and that the fields that they read still exist with the same type.
 func TestTheReleasedAPIStands(t *testing.T) {
+	t.Parallel()
 	for _, release := range []string{"4d5ee7b", "f3384aa4"} {
 		t.Run(release, func(t *testing.T) {
 			list, err := os.ReadFile("testdata/api-" + release + ".txt")

@@ -24,6 +24,7 @@ var rawJSON = regexp.MustCompile(`\{"|":["{\[0-9tfn]`)
 // TestAReleasedLedgerReplays checks that every later release gets the same revisions and
 // order hashes from the same entries, and can describe each entry.
 func TestAReleasedLedgerReplays(t *testing.T) {
+	t.Parallel()
 	t.Run("4d5ee7b", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers.jsonl.gz", 140) })
 	t.Run("f3384aa4", func(t *testing.T) { replayLedgers(t, "testdata/released-ledgers-f3384aa4.jsonl.gz", 176) })
 }

@@ -13,6 +13,7 @@ import (
 // TestOperatorsAreTold follows what waits for operators through a day: each item is told when it
 // is there or due, again until it is done, and closed then.
 func TestOperatorsAreTold(t *testing.T) {
+	t.Parallel()
 	all := newReceived(t, "all", "incident", "case", "approval", "decision", "ending", "overdue")
 	w := timed(t, all)
 	tok := w.rules(slices.Delete(slices.Clone(house), 1, 2), nil)

@@ -21,6 +21,7 @@ import (
 
 // A model's on_stale setting is only stated if it holds for every gateway that serves the model.
 func TestWhatAModelDoesIfCutOff(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	one, two := w.gate("gw-1", true), w.gate("gw-2", true)
 	for _, c := range []struct{ one, two, want string }{{"refuse", "refuse", "refuse"}, {"refuse", "hold", "mixed"}, {"refuse", "", ""}, {"", "hold", ""}} {
@@ -35,6 +36,7 @@ func TestWhatAModelDoesIfCutOff(t *testing.T) {
 
 // The calls of the last minute leave out, and count, gateways whose report is old or lacks them.
 func TestHitsOfTheLastMinuteAreRecent(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	id := w.create(stopLarge).ID
 	for i, lastMinute := range []*int64{new(int64(5)), new(int64(7)), nil} {
@@ -53,6 +55,7 @@ func TestHitsOfTheLastMinuteAreRecent(t *testing.T) {
 // Gateways get one question for all proposals, unless one of them runs an earlier release. The previews
 // are the same, and name the dependent systems that get their fallback first.
 func TestProposalsArePreviewedInOneQuestion(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.rules(house, func(p *plan.Plan) { p.Dependants[0].HoldDown = true })
 	g := w.gate("gw-1", true)
@@ -107,6 +110,7 @@ func TestProposalsArePreviewedInOneQuestion(t *testing.T) {
 }
 
 func TestTheControlPlaneVerifiesItsLedger(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	file := filepath.Join(w.dir, "ledger.db")
 	w.stop()
@@ -140,6 +144,7 @@ func TestTheControlPlaneVerifiesItsLedger(t *testing.T) {
 
 // A list of requests is only shared with those who allow that, and for as long as they do.
 func TestListsOfRequestsAreSharedOnRequest(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	g := w.gate("gw-1", true)
 	var asked atomic.Int64
@@ -161,6 +166,7 @@ func TestListsOfRequestsAreSharedOnRequest(t *testing.T) {
 }
 
 func TestHitsOutlastALift(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	g, started := w.gate("gw-1", true), w.clock.Now()
 	id := w.create(stopLarge).ID

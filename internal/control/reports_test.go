@@ -24,6 +24,7 @@ func (w *world) submitReport(s report.Submission) report.Receipt {
 }
 
 func TestTheStatusOfAReportFollowsItsCase(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	one := w.submitReport(report.Submission{Topic: "misuse", Words: report.Words{Text: "one", Model: "sim-large"}})
 	two := w.submitReport(report.Submission{Kind: report.Researcher, Words: report.Words{Text: "two"}})
@@ -51,6 +52,7 @@ func TestTheStatusOfAReportFollowsItsCase(t *testing.T) {
 }
 
 func TestWordsOfReportersAreInNoEntryAndCanBeErased(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	receipt := w.submitReport(report.Submission{Words: report.Words{Text: "secret-text", Model: "secret-model", Request: "secret-request"}, Contact: "secret-contact"})
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
@@ -76,6 +78,7 @@ func TestWordsOfReportersAreInNoEntryAndCanBeErased(t *testing.T) {
 // TestManyReportsShareFewCases: beyond the signals that a case keeps as entries, each report still
 // has its text and its status.
 func TestManyReportsShareFewCases(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var last report.Receipt
 	for i := range 105 {

@@ -47,6 +47,7 @@ func noTraffic(*order.TrafficAsk) *order.Traffic    { return nil }
 
 // TestRequestsOfAllGateways merges the answers of two gateways, and names those that are missing.
 func TestRequestsOfAllGateways(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	at := time.Now().UTC().Truncate(time.Second)
@@ -107,6 +108,7 @@ func TestRequestsOfAllGateways(t *testing.T) {
 }
 
 func TestTrafficOfAllGateways(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var asked atomic.Int64
 	since := make(chan time.Time, 100)

@@ -28,6 +28,7 @@ func (w *world) standing() string {
 }
 
 func TestRestoreTheExactPriorState(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	g := w.gate("gw-1", true)
 	at := func(d time.Duration) string { return w.clock.Now().Add(d).UTC().Format(time.RFC3339) }
@@ -100,6 +101,7 @@ func TestRestoreTheExactPriorState(t *testing.T) {
 }
 
 func TestRestoreRefuses(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	for body, field := range map[string]string{
@@ -129,6 +131,7 @@ func TestRestoreRefuses(t *testing.T) {
 // TestWayBackLeadsThere applies random commands, then restores a random earlier state and
 // checks that it is in force again, except for expired corrections.
 func TestWayBackLeadsThere(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		now := time.Date(2026, 11, 26, 0, 0, 0, 0, time.UTC)
 		s, points := state.New(), []*state.State{}

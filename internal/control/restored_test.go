@@ -36,6 +36,7 @@ func copyDir(t *testing.T, from, to string) {
 // Data that was erased after the backup was taken is erased again: because of the file
 // outside of the data folder, or of what a gateway remembers.
 func TestErasuresSurviveARestore(t *testing.T) {
+	t.Parallel()
 	for _, way := range []string{"file", "gateway"} {
 		t.Run(way, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "erasures")
@@ -79,6 +80,7 @@ func TestErasuresSurviveARestore(t *testing.T) {
 
 // Access that has ended since the backup does not come back with it, and none is granted.
 func TestRevocationsSurviveARestore(t *testing.T) {
+	t.Parallel()
 	file, restored := filepath.Join(t.TempDir(), "revocations"), ""
 	w := newWorld(t, func(c *core.Config) { c.Revocations, c.Restored = file, restored })
 	backup := func() string {
@@ -185,6 +187,7 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 
 // After a restore no id is used twice, for any kind of item.
 func TestIDsAreReserved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.create(stopLarge)
 	w.ok(201, "POST", "/incidents", `{"title":"one"}`, nil)
@@ -214,6 +217,7 @@ func TestIDsAreReserved(t *testing.T) {
 
 // A join token that is open in the backup may have been used since, by a gateway that was revoked.
 func TestARestoreEndsOpenJoinTokens(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	tok := j.make("gw-2", "")
 	j.stop()

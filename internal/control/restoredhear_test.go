@@ -16,6 +16,7 @@ import (
 // The first commands after a start wait until gateways have reported their state, but only
 // for a short time. Stops do not wait.
 func TestFirstCommandsHearGateways(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one"})
 	eventually := time.Now().Add(30 * time.Second)
@@ -56,6 +57,7 @@ func TestFirstCommandsHearGateways(t *testing.T) {
 // A restored control plane logs which gateways have not reported their state yet, since
 // they may have newer entries, and finally that none had any.
 func TestStartWarnsOfWhatIsMissing(t *testing.T) {
+	t.Parallel()
 	var said bytes.Buffer
 	w := newWorld(t, func(c *core.Config) {
 		c.Restored, c.Logger = "restored by a test", slog.New(slog.NewTextHandler(&said, nil))
@@ -94,6 +96,7 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 
 // A revoked gateway cannot report, so a restored control plane does not wait for it.
 func TestARevokedGatewayIsNotAwaited(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	tok := j.make("gw-2", "")
 	_, csr := request(t)
@@ -117,6 +120,7 @@ func TestARevokedGatewayIsNotAwaited(t *testing.T) {
 // A gateway that followed a rotation after the backup refuses the restored key. The overview and
 // the gateway's note name that, and the command that ends it.
 func TestAKeyThatWasRotatedAfterTheBackupIsNamed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Restored = "restored by a test" })
 	for key, refuses := range map[string]bool{"0123456789abcdef": true, w.c.OrderKey().ID(): false} {
 		w.c.fleet.Heartbeat(order.Beat{Gateway: "gw-1", Boot: "one", Revision: 9, Head: order.Hash{1}, Trusts: []string{key}})

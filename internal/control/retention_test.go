@@ -165,6 +165,7 @@ func (w *world) sound() {
 }
 
 func TestRetentionIsCarriedOut(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone)
 	w.filled()
 	var r api.ConcernReceipt
@@ -236,6 +237,7 @@ func TestRetentionIsCarriedOut(t *testing.T) {
 // TestPromptsGoBeforeTheirEvidence checks that the remaining document is sealed again and
 // that its proof is valid.
 func TestPromptsGoBeforeTheirEvidence(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 90d", "prompts 10d")
 	w.ok(201, "POST", "/evidence", `{"reason":"one"}`, nil)
 	w.ok(201, "POST", "/evidence", `{"reason":"two","system_prompts":false}`, nil)
@@ -274,6 +276,7 @@ func TestPromptsGoBeforeTheirEvidence(t *testing.T) {
 }
 
 func TestNothingIsErasedThatIsNeeded(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 10d", "incidents 10d")
 	w.ok(201, "POST", "/evidence", `{"reason":"alone"}`, nil)
 	w.filled()
@@ -331,6 +334,7 @@ func TestNothingIsErasedThatIsNeeded(t *testing.T) {
 // TestWhatWaitsKeepsWhatItIsAbout checks that an open review keeps the data that it refers to. A
 // decision ends with its incident, and keeps nothing after that.
 func TestWhatWaitsKeepsWhatItIsAbout(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 10d")
 	w.open(`{"title":"x"}`)
 	w.create(stopInIncident)
@@ -353,6 +357,7 @@ func TestWhatWaitsKeepsWhatItIsAbout(t *testing.T) {
 }
 
 func TestAReleaseTakesWhatLooseningTakes(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, house, "evidence 10d")
 	com, ap, ap2, res, vie := w.joins("com", "commander"), w.joins("ap", "approver"), w.joins("ap2", "approver"), w.joins("res", "responder"), w.joins("vie", "viewer")
 	w.ok(201, "POST", "/evidence", `{"reason":"r"}`, nil)

@@ -20,6 +20,7 @@ import (
 // TestAHoldOfPromptsHoldsTheEvidence checks that a hold on prompts also keeps the document
 // that contains them.
 func TestAHoldOfPromptsHoldsTheEvidence(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 10d")
 	w.ok(201, "POST", "/evidence", `{"reason":"one"}`, nil)
 	w.ok(201, "POST", "/retention/holds", `{"of":"prompts","reason":"court"}`, nil)
@@ -36,6 +37,7 @@ func TestAHoldOfPromptsHoldsTheEvidence(t *testing.T) {
 // TestNobodyTakesTheRoomForHolds checks that an operator who places the maximum number of
 // holds does not prevent others from placing one.
 func TestNobodyTakesTheRoomForHolds(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 10d")
 	res, other := w.joins("res", "responder"), w.joins("other", "approver")
 	n, refused := 0, (*api.Problem)(nil)
@@ -51,6 +53,7 @@ func TestNobodyTakesTheRoomForHolds(t *testing.T) {
 // TestAHoldIsOfWhatIsHere checks that records of requests cannot be held, since gateways
 // keep them and do not support holds.
 func TestAHoldIsOfWhatIsHere(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 10d")
 	if p := w.bad(422, "invalid_field", "POST", "/retention/holds", `{"of":"requests","reason":"court"}`); !strings.Contains(p.Detail, "gateway.record.keep") {
 		t.Error(p.Detail)
@@ -60,6 +63,7 @@ func TestAHoldIsOfWhatIsHere(t *testing.T) {
 // TestOneDocumentKeepsNoOther checks that an unreadable document is reported and does not
 // prevent the erasure of others.
 func TestOneDocumentKeepsNoOther(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 40d", "prompts 10d", "incidents 10d")
 	w.filled()
 	w.closes("i-1")
@@ -88,6 +92,7 @@ func TestOneDocumentKeepsNoOther(t *testing.T) {
 // TestAFullDiskKeepsNothingElse checks that, if a document without its prompts cannot be
 // written, the prompts are kept for now and everything else is erased.
 func TestAFullDiskKeepsNothingElse(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 40d", "prompts 10d", "incidents 10d")
 	w.filled()
 	w.closes("i-1")
@@ -111,6 +116,7 @@ func TestAFullDiskKeepsNothingElse(t *testing.T) {
 // TestAHoldOfAConcernIsTheDesks checks that operators who may not see a hold do not learn
 // about it from the ledger or the event stream.
 func TestAHoldOfAConcernIsTheDesks(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "concerns 10d")
 	if _, p := w.anyone("POST", "/concerns", `{"topic":"misuse","text":"I saw it","contact":"room 4"}`, &api.ConcernReceipt{}); p != nil {
 		t.Fatal(p)
@@ -142,6 +148,7 @@ func (w *world) operatorNamed(name string) *state.Operator {
 // TestASplitKeepsWhatItTook checks that entries on the timelines of two incidents are kept
 // until both are closed.
 func TestASplitKeepsWhatItTook(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 10d", "incidents 10d")
 	w.filled()
 	w.ok(201, "POST", "/incidents/i-1/split", `{"title":"the tool","entries":[`+w.numbers("i-1")+`],"reason":"another matter"}`, nil)
@@ -175,6 +182,7 @@ func (w *world) numbers(id string) string {
 // TestWhatIsHeldNamesNoIncidentOfOthers checks that the list does not reveal that an
 // incident was merged into one that the reader may not see.
 func TestWhatIsHeldNamesNoIncidentOfOthers(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 10d", "incidents 10d")
 	w.filled()
 	w.ok(201, "POST", "/incidents", `{"title":"for the few","marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}}}`, nil)

@@ -17,6 +17,7 @@ import (
 // TestAPlanThatKeepsLessWaits checks that a shorter retention erases nothing at once, and
 // that the dry run lists what will be erased.
 func TestAPlanThatKeepsLessWaits(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 90d")
 	w.ok(201, "POST", "/evidence", `{"reason":"r"}`, nil)
 	w.later(20 * aDay)
@@ -51,6 +52,7 @@ const correctionDay = 24 * anHour
 
 // TestWithoutAPlanNothingIsErased checks that nothing is ever erased without a plan.
 func TestWithoutAPlanNothingIsErased(t *testing.T) {
+	t.Parallel()
 	w := withEvidence(t)
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
@@ -67,6 +69,7 @@ func TestWithoutAPlanNothingIsErased(t *testing.T) {
 // TestAClockThatLeapsErasesNothing checks that nothing is erased after the clock has jumped
 // ahead, even after a command has recorded its time, until an operator confirms the time.
 func TestAClockThatLeapsErasesNothing(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 30d")
 	w.ok(201, "POST", "/evidence", `{"reason":"r"}`, nil)
 	w.later(9 * aDay)
@@ -109,6 +112,7 @@ func TestAClockThatLeapsErasesNothing(t *testing.T) {
 // TestASilentRecordIsNoLeap checks that the control plane records the time while it runs,
 // so that a long time without commands does not look like a jump of the clock.
 func TestASilentRecordIsNoLeap(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "evidence 2d")
 	w.ok(201, "POST", "/evidence", `{"reason":"r"}`, nil)
 	for range 20 {
@@ -121,6 +125,7 @@ func TestASilentRecordIsNoLeap(t *testing.T) {
 // TestACrashBetweenEntryAndErasure checks that a restart completes an erasure that the
 // ledger has.
 func TestACrashBetweenEntryAndErasure(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone)
 	w.filled()
 	w.closes("i-1")
@@ -150,6 +155,7 @@ func TestACrashBetweenEntryAndErasure(t *testing.T) {
 // TestARefusedErasureErasesNothing checks that nothing is erased if the ledger refuses the
 // entry.
 func TestARefusedErasureErasesNothing(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone)
 	w.filled()
 	w.closes("i-1")
@@ -176,6 +182,7 @@ func TestARefusedErasureErasesNothing(t *testing.T) {
 // TestAPassIsBounded checks that many items that are due at once are erased in several
 // passes.
 func TestAPassIsBounded(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "incidents 10d")
 	w.open(`{"title":"x"}`)
 	for range state.MaxErased + 5 {
@@ -199,6 +206,7 @@ func TestAPassIsBounded(t *testing.T) {
 // TestALedgerFromBefore checks that a plan that an earlier release applied gets its notice
 // period when it is first enforced.
 func TestALedgerFromBefore(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone, "concerns 1d")
 	p := w.keepingPlan(alone, "evidence 5d")
 	raw, err := p.WithoutAddresses().Canonical()
@@ -224,6 +232,7 @@ func TestALedgerFromBefore(t *testing.T) {
 }
 
 func TestRetentionRefusesWhatIsWrong(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone)
 	w.filled()
 	aud, res := w.joins("aud", "auditor"), w.joins("res", "responder")
@@ -289,6 +298,7 @@ func TestRetentionRefusesWhatIsWrong(t *testing.T) {
 // TestFoldsRefuseErasuresThatCannotBe checks that an entry is refused if it erases
 // something that does not exist, or was erased before.
 func TestFoldsRefuseErasuresThatCannotBe(t *testing.T) {
+	t.Parallel()
 	w := retaining(t, alone)
 	w.filled()
 	var e api.EvidenceView

@@ -39,6 +39,7 @@ func (w *world) waitingWith(text string) []api.WaitingItem {
 }
 
 func TestAFailedWriteOfRevocationsIsShownAndRepeated(t *testing.T) {
+	t.Parallel()
 	for _, restart := range []bool{false, true} {
 		file := filepath.Join(t.TempDir(), "revocations")
 		w := newWorld(t, func(c *core.Config) { c.Revocations = file })
@@ -78,6 +79,7 @@ func TestAFailedWriteOfRevocationsIsShownAndRepeated(t *testing.T) {
 }
 
 func TestARevokedGatewayIsNotAwaitedAfterAStart(t *testing.T) {
+	t.Parallel()
 	j := newJoiners(t)
 	config, file := j.config, filepath.Join(t.TempDir(), "revocations")
 	j.config = func(c *core.Config) { config(c); c.Revocations = file }
@@ -109,6 +111,7 @@ func TestARevokedGatewayIsNotAwaitedAfterAStart(t *testing.T) {
 }
 
 func TestRolesThatARestoreLostAreNamed(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "revocations")
 	w := newWorld(t, func(c *core.Config) { c.Revocations = file })
 	w.hire("bea", "responder")

@@ -25,6 +25,7 @@ func (u *unread) Read([]byte) (int, error) { u.read = true; return 0, errors.New
 // review: the action of each route, and the roles that may take it. Each route
 // authenticates the caller before it reads the body.
 func TestWhatEachRoleMayDo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var got strings.Builder
 	got.WriteString("# route · action · roles (an administrator may do everything). Written by make golden\n")

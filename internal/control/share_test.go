@@ -45,6 +45,7 @@ func within(small, large map[string]bool) bool {
 
 // A share grows and shrinks so that the smaller share is always part of the larger one.
 func TestAShareIsChangedInPlace(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	asked := make(chan string, 8)
@@ -105,6 +106,7 @@ func TestAShareIsChangedInPlace(t *testing.T) {
 // Reducing the share needs the approvals of a lift. Increasing it takes effect at once and
 // has to be reviewed again.
 func TestAShareIsChangedByWhoMay(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	const block, set = `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"share":0.5,"reason":"r"}`, "/corrections/c-1/share"

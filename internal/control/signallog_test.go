@@ -38,6 +38,7 @@ func (w *world) signalIDs(query string) (ids []string, after string) {
 
 // TestSignalsOfLedgerAndLogAreOneList pages through both kinds, by the answer's after and by the last id.
 func TestSignalsOfLedgerAndLogAreOneList(t *testing.T) {
+	t.Parallel()
 	w := logWorld(t)
 	var want []string
 	for i := 1; i <= 4; i++ {
@@ -74,6 +75,7 @@ func TestSignalsOfLedgerAndLogAreOneList(t *testing.T) {
 }
 
 func TestAMarkedSignalOfTheLogIsHidden(t *testing.T) {
+	t.Parallel()
 	w := logWorld(t)
 	must(t, w.c.signals.Append([]signallog.Record{{Type: "report.customer", Source: "secret desk", Via: "op-1", Marking: &incident.Marking{Need: &incident.Need{Operators: []string{"op-1"}}}}}))
 	for token, sees := range map[string]bool{w.token: true, w.hire("other", "responder").Token: false} {
@@ -90,6 +92,7 @@ func TestAMarkedSignalOfTheLogIsHidden(t *testing.T) {
 
 // TestSourcesNameWrongClocks has a sender in another time zone, and a gateway whose clock is two hours ahead.
 func TestSourcesNameWrongClocks(t *testing.T) {
+	t.Parallel()
 	w := logWorld(t)
 	now := w.clock.Now()
 	for i := range 3 {
@@ -135,6 +138,7 @@ func TestSourcesNameWrongClocks(t *testing.T) {
 
 // TestAClockThatJumpsDeletesNoSignals: a year passes on the wall clock only.
 func TestAClockThatJumpsDeletesNoSignals(t *testing.T) {
+	t.Parallel()
 	w := logWorld(t)
 	w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"desk","title":"t"}`, nil)
 	began := w.clock.Now()

@@ -111,6 +111,7 @@ func states(l api.SigningKeyList) string {
 func rotateTo(source string) string { return fmt.Sprintf(`{"to":%q,"reason":"yearly"}`, source) }
 
 func TestRotatingTheSigningKey(t *testing.T) {
+	t.Parallel()
 	v := newVault(t, "file:two", "agent:three")
 	w := newWorld(t, v.into)
 	g, asleep := w.gate("gw-1", false), w.gate("gw-2", false)
@@ -199,6 +200,7 @@ func TestRotatingTheSigningKey(t *testing.T) {
 }
 
 func TestRotationsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	v := newVault(t, "file:two", "agent:away")
 	w := newWorld(t, v.into)
 	for body, want := range map[string]struct {
@@ -225,6 +227,7 @@ func TestRotationsThatAreRefused(t *testing.T) {
 // two steps of a rotation. Before the decisive step, the old key still signs; after it, the
 // new one does.
 func TestARotationThatIsInterrupted(t *testing.T) {
+	t.Parallel()
 	for _, at := range []string{"before it is chosen", "before it is signed", "before it is durable", "before it is told"} {
 		t.Run(at, func(t *testing.T) {
 			v := newVault(t, "agent:two")
@@ -289,6 +292,7 @@ func TestARotationThatIsInterrupted(t *testing.T) {
 }
 
 func TestASigningKeyThatIsAway(t *testing.T) {
+	t.Parallel()
 	v := newVault(t, "agent:two")
 	w := newWorld(t, v.into)
 	w.stop()
@@ -347,6 +351,7 @@ func must2(b []byte, err error) []byte {
 // TestSigningKeysAreFoldedStrictly checks that an entry can only name a new key if the
 // previous key has signed that.
 func TestSigningKeysAreFoldedStrictly(t *testing.T) {
+	t.Parallel()
 	a, b, thief := must3(order.GenerateSigner()), must3(order.GenerateSigner()), must3(order.GenerateSigner())
 	sign := func(n uint64, from, to order.Signer) []byte {
 		return must2(order.SignSuccession(order.Succession{N: n, From: from.Public(), To: to.Public(), At: time.Unix(1, 0).UTC()}, from, to))
@@ -400,6 +405,7 @@ func must3(s order.Signer, err error) order.Signer {
 // TestTheLedgersKeyIsRecorded checks that the ledger's key is recorded once, however often
 // the process starts.
 func TestTheLedgersKeyIsRecorded(t *testing.T) {
+	t.Parallel()
 	b := &ledger.RekeyedBody{From: "example.com/andon+00000000+AA", To: "example.com/andon+11111111+AA", Statement: []byte("x")}
 	w := newWorld(t, func(c *core.Config) { c.Rekeyed = b })
 	count := func() (n int) {

@@ -10,6 +10,7 @@ import (
 
 // Durations count from the control plane's time, whatever the client's clock shows.
 func TestSpansCountFromTheControlPlanesTime(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	now := w.c.Cfg.Now().UTC()
 	near := func(what string, got time.Time, want time.Duration) {

@@ -13,6 +13,7 @@ import (
 // A command and its preview warn if a fallback cannot answer callers because it uses
 // another API. The stop is applied all the same.
 func TestAFallbackOnAnotherAPIIsNotAnnounced(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *core.Config) { c.Models = []api.Model{{Name: "own", Wire: "openai", Fallback: "claude"}} })
 	w.gate("gw-1", true).beatNames(order.ModelNames{Name: "gpt", Wire: "openai", Fallback: "claude"}, order.ModelNames{Name: "claude", Wire: "anthropic"},
 		order.ModelNames{Name: "any", Wire: "all", Fallback: "claude"}, order.ModelNames{Name: "older", Fallback: "claude"}, order.ModelNames{Name: "mini", Wire: "openai"})

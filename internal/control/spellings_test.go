@@ -6,6 +6,7 @@ import (
 )
 
 func TestUsersAreFoundInAnySpelling(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.gate("gw-1", true)
 	block := func(user string) string {

@@ -12,6 +12,7 @@ import (
 // TestRequestsFollowTheirSubject: a request waits as long as what it is about is unchanged.
 // When that has ended, the request goes away by itself, and says why.
 func TestRequestsFollowTheirSubject(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(stopLarge)                                                                                                                          // c-1
@@ -45,6 +46,7 @@ func TestRequestsFollowTheirSubject(t *testing.T) {
 // TestAChoiceFollowsItsSubject: a decision that restores an earlier state is carried out, whatever
 // happened to other corrections while it waited.
 func TestAChoiceFollowsItsSubject(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.token = tok["com"]
@@ -62,6 +64,7 @@ func TestAChoiceFollowsItsSubject(t *testing.T) {
 
 // TestWhoIsServedAgain: approvers see who gets access back, and who does not yet.
 func TestWhoIsServedAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.create(stopLarge) // c-1, L3
@@ -90,6 +93,7 @@ func TestWhoIsServedAgain(t *testing.T) {
 
 // TestShadowNeedsNobody: a correction in shadow mode changes nothing for callers.
 func TestShadowNeedsNobody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.token = tok["res"]
@@ -113,6 +117,7 @@ func TestShadowNeedsNobody(t *testing.T) {
 }
 
 func TestARevokedKeyIsNotSaidToBeServedAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(house, nil)
 	w.key(`{"org":"acme"}`)

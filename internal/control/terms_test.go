@@ -17,6 +17,7 @@ import (
 // the hold-down list. That dependant's stop, with its fallback, is the earlier order, and
 // no caller is restricted less than the stop requires.
 func TestTheHeldGetTheirFallbackFirst(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.rules(house, func(p *plan.Plan) { p.Dependants[0].HoldDown = true })
 	var pv api.Preview
@@ -99,6 +100,7 @@ func (w *world) count() int {
 }
 
 func TestTermsAreAQuestionOfTheirOwn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	tok := w.rules(append([]authority.Rule{
 		{Name: "against terms", Acts: []authority.Act{authority.Tighten}, TermsForbid: true, Roles: []authority.Role{authority.Commander, authority.Administrator}, Approvals: 2, Within: anHour},
@@ -143,6 +145,7 @@ func TestTermsAreAQuestionOfTheirOwn(t *testing.T) {
 }
 
 func TestThePolicyThatCustomersRead(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	var v api.CorrectionPolicy
 	if _, p := w.anyone("GET", "/correction-policy", "", &v); p != nil || len(v.Kinds) < 8 || v.Yours != nil || v.Refusal.Code != "andon_correction" {
@@ -201,6 +204,7 @@ func (w *world) secretOf(body string) string {
 }
 
 func TestADependantIsNotOnAFallbackThatRefusesIt(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.rules(house, func(p *plan.Plan) { p.Dependants[0].HoldDown = true })
 	w.create(stopLarge)

@@ -12,6 +12,7 @@ import (
 // TestTicket checks the link to a ticket in another system. Every view of the correction
 // has it. Orders do not, so that gateways of every version can read them.
 func TestTicket(t *testing.T) {
+	t.Parallel()
 	const link = "https://jira.example/SEC-7"
 	w := newWorld(t, nil)
 	v := w.create(strings.Replace(stopLarge, `"reason"`, `"ticket":"`+link+`","reason"`, 1))

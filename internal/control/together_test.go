@@ -12,6 +12,7 @@ import (
 // TestFieldsAreSavedAgainstWhatWasRead lets two operators change an incident at once. Nobody's
 // change is lost: another field and notes are saved, the same field is refused.
 func TestFieldsAreSavedAgainstWhatWasRead(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	bea := w.member("bea", "commander")
 	in := w.open(`{"title":"odd answers"}`)
@@ -52,6 +53,7 @@ func TestFieldsAreSavedAgainstWhatWasRead(t *testing.T) {
 // TestWhoElseIsViewing checks that viewers of an incident see each other as long as their event
 // streams last, and nobody else does.
 func TestWhoElseIsViewing(t *testing.T) {
+	t.Parallel()
 	w := filed(t)
 	bea := w.member("bea", "commander")
 	in := w.open(`{"title":"odd answers"}`)

@@ -14,6 +14,7 @@ import (
 // The preview and the answer of the command warn about a tool that no recorded call has
 // offered under this name, unless a gateway does not report its tools.
 func TestToolsThatNobodyOffersAreSaid(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	answers := map[string]*order.Preview{
 		"gw-1": {Gateway: "gw-1", Recorded: 70, Tools: []order.ToolOffered{{Name: "exec_command", Similar: []string{"exec"}}, {Name: "read", Requests: 3}, {Name: "mail"}}},

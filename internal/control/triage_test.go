@@ -33,6 +33,7 @@ func (w *world) triageCase(id string) (k api.TriageCase) {
 }
 
 func TestABurstIsCountedExactly(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	w := newWorld(t, func(c *core.Config) { c.Signals = dir })
 	var v api.SignalsTaken
@@ -63,6 +64,7 @@ func TestABurstIsCountedExactly(t *testing.T) {
 
 // TestABurstNeedsNoCommand holds the lock that every command takes.
 func TestABurstNeedsNoCommand(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	body := burst(300, func(int) string { return "" })
 	w.ok(200, "POST", "/signals", body, nil)
@@ -74,6 +76,7 @@ func TestABurstNeedsNoCommand(t *testing.T) {
 }
 
 func TestTriggersCountEachSignalOfABurstOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
 		hour, team := correction.Duration(time.Hour), p.Teams[0].Name
@@ -96,6 +99,7 @@ func TestTriggersCountEachSignalOfABurstOnce(t *testing.T) {
 }
 
 func TestTheAnswerToASignalSaysWhatIsOdd(t *testing.T) {
+	t.Parallel()
 	w := timed(t)
 	at := func(d time.Duration) string { return w.clock.Now().Add(d).Format(time.RFC3339) }
 	send := func(kind string, d time.Duration) (v api.SignalTaken) {
@@ -126,6 +130,7 @@ func TestTheAnswerToASignalSaysWhatIsOdd(t *testing.T) {
 }
 
 func TestPagesNameThePersonAndOutlastARestart(t *testing.T) {
+	t.Parallel()
 	pager := newReceived(t, "pager", "page")
 	w := timed(t, pager)
 	w.applyPlan(examplePlan(t, nil), 0)
@@ -152,6 +157,7 @@ func TestPagesNameThePersonAndOutlastARestart(t *testing.T) {
 }
 
 func TestABreachOfDetectWithinIsEscalatedAndShown(t *testing.T) {
+	t.Parallel()
 	pager := newReceived(t, "pager", "page")
 	w := timed(t, pager)
 	w.applyPlan(examplePlan(t, func(p *plan.Plan) {
@@ -186,6 +192,7 @@ func (w *world) waiting(kind string) []api.WaitingItem {
 }
 
 func TestAMuteIsVisibleAndExpires(t *testing.T) {
+	t.Parallel()
 	hook := newReceived(t, "hook", "case", "ending")
 	w := timed(t, hook)
 	const noise = `{"type":"drift","source":"monitor","title":"t","severity":"SEV-4"}`
@@ -222,6 +229,7 @@ func TestAMuteIsVisibleAndExpires(t *testing.T) {
 }
 
 func TestAPoorSourceWaitsForItsOwner(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	for i := range 10 {
 		w.ok(201, "POST", "/signals", `{"type":"drift","source":"monitor","title":"t"}`, nil)

@@ -21,6 +21,7 @@ import (
 // limit's period, do not prevent a stop, and that the preview and the check before the
 // command match the command.
 func TestLimitsCountWhatIsInForce(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	for range 4 {
 		w.create(stopLarge) // c-1 to c-4, before there is a plan
@@ -76,6 +77,7 @@ func TestLimitsCountWhatIsInForce(t *testing.T) {
 }
 
 func TestPreviewOfAChange(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	g := w.gate("gw-1", true)

@@ -84,6 +84,7 @@ func (w *world) fires(n int) api.Trigger {
 // TestATriggerContains: filter matches at two gateways open an incident, and the key is limited
 // before a person has acted.
 func TestATriggerContains(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	a, b := w.gate("gw-1", true), w.gate("gw-2", true)
 	k := w.key(`{"org":"acme"}`)
@@ -127,6 +128,7 @@ func TestATriggerContains(t *testing.T) {
 // TestTriggersCountWhatPeopleSend: a signal by the API counts like one of a gateway, and a closed
 // incident is followed by a new one.
 func TestTriggersCountWhatPeopleSend(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) {
 		t.Signal, t.Where, t.Per, t.Count, t.StopGap, t.Playbook = "report.customer", map[string]string{"topic": "personal-data"}, "org", 2, false, ""
 	})
@@ -158,6 +160,7 @@ func TestTriggersCountWhatPeopleSend(t *testing.T) {
 // TestDifferentUsersCount: a campaign over many accounts fires, one account that repeats itself does
 // not.
 func TestDifferentUsersCount(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) {
 		t.Signal, t.Where, t.Per, t.Count, t.Distinct, t.StopGap, t.Playbook = "report.customer", nil, "org", 3, "user", false, ""
 	})
@@ -179,6 +182,7 @@ func TestDifferentUsersCount(t *testing.T) {
 // TestAContainmentNeedsOnlyItsOwnVariables: what only later steps need does not keep a trigger from
 // acting, and the incident goes on with the playbook once the value is known.
 func TestAContainmentNeedsOnlyItsOwnVariables(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	const more = `{"name":"leak-of-words","vars":[{"name":"pattern"}],"stop_gap":{"corrections":[{"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m"},"scope":{"orgs":["acme"]},"reason":"gap"}],"for":"2h"},
 	 "steps":[{"name":"filter","correction":{"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["__pattern__:value"],"action":"block"}},"scope":{"orgs":["acme"]},"reason":"leak"},"for":"1h"}],"exit":["no leak for a day"]}`
@@ -209,6 +213,7 @@ func TestAContainmentNeedsOnlyItsOwnVariables(t *testing.T) {
 // TestHostileSignalsDoNoHarm: names with line breaks or of any length come from other systems. None may
 // become an entry that cannot be read again, and none may keep other triggers from firing.
 func TestHostileSignalsDoNoHarm(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) {
 		t.Signal, t.Where, t.Per, t.Count, t.StopGap, t.Playbook = "alert.firing", nil, "user", 1, false, ""
 	})
@@ -225,6 +230,7 @@ func TestHostileSignalsDoNoHarm(t *testing.T) {
 // TestACampaignIsOneIncident: callers who invent names get no incident each, and nobody is woken a
 // hundred times.
 func TestACampaignIsOneIncident(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) {
 		t.Signal, t.Where, t.Per, t.Count, t.StopGap, t.Playbook = "filter.matched", nil, "user", 1, false, ""
 	})
@@ -259,6 +265,7 @@ func TestACampaignIsOneIncident(t *testing.T) {
 
 // TestMarkedSignalsStayMarked: whoever may not read the signals learns nothing by their trigger.
 func TestMarkedSignalsStayMarked(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) {
 		t.Signal, t.Where, t.Per, t.Count = "report.customer", nil, "key", 1
 	})

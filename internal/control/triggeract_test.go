@@ -77,6 +77,7 @@ func (w *world) appliedByAnOlderRelease() {
 
 // TestEachConditionAloneOnlyProposes: with one condition missing, the firing says which, and restricts nothing.
 func TestEachConditionAloneOnlyProposes(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(*plan.Trigger)
 		before func(*world)
@@ -137,6 +138,7 @@ func TestEachConditionAloneOnlyProposes(t *testing.T) {
 
 // TestAProposalBecomesAContainment: applying the same plan again lets its triggers act, from their next signal on.
 func TestAProposalBecomesAContainment(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	w.appliedByAnOlderRelease()
 	k := w.key(`{"org":"acme"}`)
@@ -158,6 +160,7 @@ func TestAProposalBecomesAContainment(t *testing.T) {
 
 // TestAContainmentComesBack while the firing goes on, until an operator decides.
 func TestAContainmentComesBack(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	k := w.key(`{"org":"acme"}`)
 	first := w.hits(k, 5).Latest[0].Run
@@ -179,6 +182,7 @@ func TestAContainmentComesBack(t *testing.T) {
 
 // TestAContainmentOfAUserKeepsToTheOrg, and names the user by pseudonym.
 func TestAContainmentOfAUserKeepsToTheOrg(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) { t.Per, t.Playbook = "user", "misused-user" })
 	f := w.hits(w.key(`{"org":"acme"}`), 5).Latest[0]
 	if f.Run == "" {
@@ -191,6 +195,7 @@ func TestAContainmentOfAUserKeepsToTheOrg(t *testing.T) {
 
 // TestAFiringIsToldAgainAtTenfold, also across a restart, and not in between.
 func TestAFiringIsToldAgainAtTenfold(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) { t.StopGap = false })
 	for _, step := range []struct{ more, total, entries int64 }{{5, 0, 0}, {44, 0, 0}, {1, 50, 1}, {1, 50, 1}, {448, 50, 1}, {1, 500, 2}} {
 		v := w.hits("k-1", step.more)
@@ -203,6 +208,7 @@ func TestAFiringIsToldAgainAtTenfold(t *testing.T) {
 
 // TestANewPlanStartsNoStorm: earlier signals count for a changed trigger, and make it fire only with the next.
 func TestANewPlanStartsNoStorm(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	w.hits("k-1", 3)
 	w.clock.advance(time.Second)
@@ -217,6 +223,7 @@ func TestANewPlanStartsNoStorm(t *testing.T) {
 
 // TestASumFires by the amounts of gateways and of other senders.
 func TestASumFires(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) {
 		t.Signal, t.Where, t.When, t.Sum, t.Count, t.StopGap = "traffic.calls", nil, "org == 'acme'", "spend", 10, false
 	})
@@ -233,6 +240,7 @@ func TestASumFires(t *testing.T) {
 
 // TestAShareWaitsForTheWhole: failures alone are no share until their second is complete.
 func TestAShareWaitsForTheWhole(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) { t.Of, t.Share, t.Per, t.StopGap = "traffic.calls", 0.2, "model", false })
 	w.clock.advance(1500 * time.Millisecond)
 	calls := w.observed("k-1", 100, 0)
@@ -251,6 +259,7 @@ func TestAShareWaitsForTheWhole(t *testing.T) {
 // TestAnAbsenceFires a window after the last signal, but neither before the first one nor for the time in which
 // the control plane was down.
 func TestAnAbsenceFires(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) { t.Absent, t.Count, t.Per, t.StopGap = true, 1, "", false })
 	after := func(d time.Duration, fired int, state string) {
 		t.Helper()
@@ -275,6 +284,7 @@ func TestAnAbsenceFires(t *testing.T) {
 
 // TestATestJudgesFirings, of the plan in force and of a draft, by how incidents were closed.
 func TestATestJudgesFirings(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	for i, reason := range []string{"resolved", "false_positive", "benign", ""} {
 		if f := w.hits(fmt.Sprint("k-", i), int64(8-i)).Latest[0]; reason != "" {

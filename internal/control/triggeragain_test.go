@@ -20,6 +20,7 @@ func (w *world) toldAgain() []string {
 
 // TestATriggerFiresAgainInItsIncident: an operator's decision covers one firing. The next is contained, told and shown.
 func TestATriggerFiresAgainInItsIncident(t *testing.T) {
+	t.Parallel()
 	for _, status := range []string{"", "contained", "resolved"} {
 		t.Run("status "+status, func(t *testing.T) {
 			w := triggerWorld(t, nil)
@@ -74,6 +75,7 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 
 // TestATriggerThatFiresAgainIsBounded: nobody is told while its containment is in force, and otherwise with pauses.
 func TestATriggerThatFiresAgainIsBounded(t *testing.T) {
+	t.Parallel()
 	for _, contains := range []bool{true, false} {
 		w := triggerWorld(t, func(t *plan.Trigger) { t.Window, t.StopGap = t.Window/60, contains })
 		k := w.key(`{"org":"acme"}`)
@@ -91,6 +93,7 @@ func TestATriggerThatFiresAgainIsBounded(t *testing.T) {
 
 // TestASignalAfterAPauseIsToldAgain if it joins the case of an incident that restricts nothing; a repetition is not.
 func TestASignalAfterAPauseIsToldAgain(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	send := func(after time.Duration, key string, want int) {
 		t.Helper()
@@ -114,6 +117,7 @@ func TestASignalAfterAPauseIsToldAgain(t *testing.T) {
 
 // TestAFiringAgainAlertsAndPages like the first, whose alert names no author.
 func TestAFiringAgainAlertsAndPages(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	k := w.key(`{"org":"acme"}`)
 	first := w.hits(k, 5).Latest[0]
@@ -145,6 +149,7 @@ func TestAFiringAgainAlertsAndPages(t *testing.T) {
 
 // TestALoggedSignalAfterAPauseIsToldAgain, although its case has used up its entries in the ledger.
 func TestALoggedSignalAfterAPauseIsToldAgain(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	w.do("POST", apiRoot+"/signals", burst(120, keyed), nil)
 	w.ok(201, "POST", "/incidents", `{"title":"odd","severity":"SEV-3","cases":["t-1"]}`, nil)
@@ -164,6 +169,7 @@ func TestALoggedSignalAfterAPauseIsToldAgain(t *testing.T) {
 
 // TestAFiringAgainAfterAnOperatorsRun is contained once what the operator started is lifted, but not during a restoration.
 func TestAFiringAgainAfterAnOperatorsRun(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	k := w.key(`{"org":"acme"}`)
 	first := w.hits(k, 5).Latest[0]
@@ -195,6 +201,7 @@ func TestAFiringAgainAfterAnOperatorsRun(t *testing.T) {
 
 // TestAFiringThatGoesOnAfterALiftIsTold once, unless another correction restricts its subject.
 func TestAFiringThatGoesOnAfterALiftIsTold(t *testing.T) {
+	t.Parallel()
 	for _, blocked := range []bool{false, true} {
 		w := triggerWorld(t, nil)
 		k := w.key(`{"org":"acme"}`)

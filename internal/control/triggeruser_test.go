@@ -27,6 +27,7 @@ func (oneUser) Of(name string) string {
 
 // TestANameCountsWithItsPseudonym: in the subject of a signal, in its data, and in the trigger's where.
 func TestANameCountsWithItsPseudonym(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, func(t *plan.Trigger) {
 		t.Per, t.Playbook, t.Where = "user", "misused-user", map[string]string{"user": "mallory"}
 	},
@@ -44,6 +45,7 @@ func TestANameCountsWithItsPseudonym(t *testing.T) {
 }
 
 func TestATriggerOverAnUnknownTypeIsRefused(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	p := w.triggerPlan(func(t *plan.Trigger) { t.Signal = "filter.macthed" })
 	raw, err := p.Canonical()
@@ -58,6 +60,7 @@ func TestATriggerOverAnUnknownTypeIsRefused(t *testing.T) {
 
 // TestAlertsOfATriggerNameItsContainment, and end only what was sent.
 func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
+	t.Parallel()
 	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case"}} {
 		all, pager := newReceived(t, "all", "incident", "case"), newReceived(t, "pager", "page")
 		w := triggerWorld(t, func(t *plan.Trigger) { t.Severity = severity }, func(c *core.Config) {
@@ -85,6 +88,7 @@ func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
 }
 
 func TestTheWrongIDGetsAHint(t *testing.T) {
+	t.Parallel()
 	w := triggerWorld(t, nil)
 	key := w.key(`{"org":"globex"}`)
 	w.key(`{"org":"acme"}`)

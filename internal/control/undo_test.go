@@ -15,6 +15,7 @@ import (
 // With undo_alone, the operator who applied a correction can lift it without others, for that time and as
 // long as nobody and nothing else relies on it.
 func TestUndoAlone(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	rules := slices.Concat(house[:1], house[2:]) // a responder may restrict, and not lift
 	tok := w.rules(rules, func(p *plan.Plan) { p.UndoAlone = correction.Duration(10 * time.Minute) })
@@ -74,6 +75,7 @@ func TestUndoAlone(t *testing.T) {
 }
 
 func TestACorrectionSaysWhatIsProvisionalAndAllThatALiftTakes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Now().Add(time.Hour)}

@@ -11,6 +11,7 @@ import (
 
 // A correction by a property that no gateway can know of callers causes a warning.
 func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	know := func(name string, k *order.Knows) {
 		g := w.gate(name, true)
@@ -81,6 +82,7 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 // A limit on the spending of sessions refuses models without a price, with a warning
 // before.
 func TestABoundOnSpendingWarnsOfModelsWithoutAPrice(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	g.beatWith(order.Beat{Gateway: "gw-1", Boot: "boot-1", Nonce: "n", Models: []string{"sim-large", "sim-small"}, Unpriced: []string{"sim-small"}})

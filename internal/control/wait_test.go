@@ -14,6 +14,7 @@ import (
 
 // A waiting request is answered once gateways enforce the command, and not before.
 func TestACommandWaitsForTheGateways(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", false)
 	type answer struct {

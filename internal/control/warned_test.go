@@ -8,6 +8,7 @@ import (
 )
 
 func TestAnApproverIsToldWhatStillRefuses(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)
@@ -23,6 +24,7 @@ func TestAnApproverIsToldWhatStillRefuses(t *testing.T) {
 }
 
 func TestAnApproverIsWarnedOfWhatARequestPutsInForce(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	tok := w.rules(house, nil)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"use_cases":["no-such-use"]},"reason":"r"}`)

@@ -11,6 +11,7 @@ import (
 // TestTheDocumentHasEveryCodeOfAWarning: a client that is generated from the document refuses
 // a code that it does not list.
 func TestTheDocumentHasEveryCodeOfAWarning(t *testing.T) {
+	t.Parallel()
 	listed := list(at(document(t), "components", "schemas", "Warning", "properties", "code", "enum"))
 	files, err := filepath.Glob("*/*.go")
 	must(t, err)

@@ -29,6 +29,7 @@ var unratifiedLapses = []authority.Rule{
 }
 
 func TestAnOptionIsInForceAlreadyOnlyIfNothingIsLacking(t *testing.T) {
+	t.Parallel()
 	const blockAcme = `{"title":"block","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"],"orgs":["acme"]},"reason":"r"}]}`
 	option := func(members string) string { return strings.Replace(stopIt, `"apply"`, members+`,"apply"`, 1) }
 	for _, tc := range []struct {
@@ -72,6 +73,7 @@ func TestAnOptionIsInForceAlreadyOnlyIfNothingIsLacking(t *testing.T) {
 }
 
 func TestASecondCommandIsKeptIfTheFirstIsWeaker(t *testing.T) {
+	t.Parallel()
 	var v api.Correction
 	w := clocked(t)
 	tok := w.rules(house, holdDown)
@@ -100,6 +102,7 @@ func TestASecondCommandIsKeptIfTheFirstIsWeaker(t *testing.T) {
 }
 
 func TestDependantsShowEveryCorrectionThatRefusesThem(t *testing.T) {
+	t.Parallel()
 	dependant := func(w *world) api.PlannedDependant {
 		var list api.DependantList
 		w.ok(200, "GET", "/dependants", "", &list)
@@ -127,6 +130,7 @@ func TestDependantsShowEveryCorrectionThatRefusesThem(t *testing.T) {
 }
 
 func TestTimesOfACorrectionAreToldAsTheyAre(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.open(`{"title":"x"}`)
 	later := w.clock.Now().Add(time.Hour).UTC().Format(time.RFC3339)

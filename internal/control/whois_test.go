@@ -12,6 +12,7 @@ import (
 // TestPeopleAreNamedAsPeopleNameThem checks that operators can be named by name or by id
 // everywhere.
 func TestPeopleAreNamedAsPeopleNameThem(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	w.member("lead-1", "commander")
 	w.member("dan", "responder")

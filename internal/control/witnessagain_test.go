@@ -33,6 +33,7 @@ func (w *world) forkAgain() (*vouches, order.Fork) {
 }
 
 func TestEachForkOfAPairIsRecordedUpToABound(t *testing.T) {
+	t.Parallel()
 	w, skip := skipping(t)
 	for i := 1; i <= 18; i++ {
 		a, fork := w.forkAgain()
@@ -56,6 +57,7 @@ func TestEachForkOfAPairIsRecordedUpToABound(t *testing.T) {
 }
 
 func TestAForkIsListedOnceAndNamesARestoreThatCanExplainIt(t *testing.T) {
+	t.Parallel()
 	w, _ := skipping(t)
 	a, fork := w.forkAgain()
 	a.beatForks(fork)
@@ -79,6 +81,7 @@ func TestAForkIsListedOnceAndNamesARestoreThatCanExplainIt(t *testing.T) {
 }
 
 func TestEachAlarmOfAGatewayIsRecordedUpToABound(t *testing.T) {
+	t.Parallel()
 	w, skip := skipping(t)
 	g := w.vouching("gw-1")
 	report := func(alarm, shown string, want int) {
@@ -106,6 +109,7 @@ func TestEachAlarmOfAGatewayIsRecordedUpToABound(t *testing.T) {
 }
 
 func TestAReviewThatNobodyCanDoSendsNoAlert(t *testing.T) {
+	t.Parallel()
 	w := clocked(t)
 	w.create(stopLarge)
 	w.clock.advance(73 * time.Hour)

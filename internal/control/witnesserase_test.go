@@ -33,6 +33,7 @@ func (w *world) bringing(values ...string) (names []string) {
 }
 
 func TestErasePersonal(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	names := w.bringing("Ada Lovelace", "Grace Hopper")
 	if text, erased, err := w.c.Personal(t.Context(), names[0]); text != "Ada Lovelace" || erased || err != nil {
@@ -69,6 +70,7 @@ func TestErasePersonal(t *testing.T) {
 // TestEraseAfterACrash checks a crash after which the entry is durable and the values still
 // exist.
 func TestEraseAfterACrash(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	names := w.bringing("Ada Lovelace")
 	w.log.keepErased.Store(true) // Otherwise the job that runs once after the start might delete the value.

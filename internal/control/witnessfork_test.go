@@ -71,6 +71,7 @@ func (g *vouches) against(o *vouches) order.Fork {
 }
 
 func TestTheLedgerForks(t *testing.T) {
+	t.Parallel()
 	for name, longer := range map[string]int{"of one size": 0, "of two sizes": 20} {
 		t.Run(name, func(t *testing.T) {
 			w := withKey(t, nil)
@@ -159,6 +160,7 @@ func TestTheLedgerForks(t *testing.T) {
 // TestALieIsNoFork checks that neither a single gateway nor a holder of the shared token
 // can fake a fork.
 func TestALieIsNoFork(t *testing.T) {
+	t.Parallel()
 	w := withKey(t, nil)
 	a, honest := w.vouching("gw-1"), w.vouching("gw-2")
 	w.create(stopLarge)

@@ -114,6 +114,7 @@ func (w *world) text(status int, path string) string {
 }
 
 func TestGatewaysVouch(t *testing.T) {
+	t.Parallel()
 	w := withKey(t, nil)
 	a, b := w.vouching("gw-1"), w.vouching("gw 2")
 	for range 4 {
@@ -195,6 +196,7 @@ func TestGatewaysVouch(t *testing.T) {
 // TestAGatewayThatSawMore restores the whole folder from an older copy, in which every
 // signature is genuine.
 func TestAGatewayThatSawMore(t *testing.T) {
+	t.Parallel()
 	w := withKey(t, nil)
 	g := w.vouching("gw-1")
 	w.create(stopLarge)
@@ -235,6 +237,7 @@ func TestAGatewayThatSawMore(t *testing.T) {
 // TestWhatWitnessesSayIsNotBelieved checks that reports of witnesses are verified, since
 // heartbeats are not signed.
 func TestWhatWitnessesSayIsNotBelieved(t *testing.T) {
+	t.Parallel()
 	w := withKey(t, nil)
 	g, other := w.vouching("gw-1"), w.vouching("gw-2")
 	w.create(stopLarge)
@@ -269,6 +272,7 @@ func TestWhatWitnessesSayIsNotBelieved(t *testing.T) {
 }
 
 func TestOutsideWitness(t *testing.T) {
+	t.Parallel()
 	skey, vkey, err := ledger.NewSigner("example.com/andon")
 	must(t, err)
 	out, err := tlogwitness.New("witness.example/w1", time.Now, vkey)
@@ -362,6 +366,7 @@ func TestOutsideWitness(t *testing.T) {
 // TestAGatewaysMemoryGoesBack checks that a gateway is reported if it vouches for fewer
 // entries than before, because it has lost its state.
 func TestAGatewaysMemoryGoesBack(t *testing.T) {
+	t.Parallel()
 	w := withKey(t, nil)
 	g := w.vouching("gw-1")
 	w.create(stopLarge)

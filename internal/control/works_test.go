@@ -15,6 +15,7 @@ import (
 // Stored work is listed from all live gateways together, and the request's filters are
 // passed on.
 func TestWorksAreJoined(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	at := time.Now().UTC()
 	asked := make(chan order.WorksAsk, 8)
@@ -60,6 +61,7 @@ func TestWorksAreJoined(t *testing.T) {
 
 // Changes of stored work are sent to the event stream, except for unreadable ones.
 func TestChangesOfWorksAreTold(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	g := w.gate("gw-1", true)
 	watcher := w.c.Hub.Watch()
