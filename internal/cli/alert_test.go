@@ -15,22 +15,22 @@ func TestAlerts(t *testing.T) {
 		on("POST /alerts/pager/test", 200, `{"name":"pager","delivered":true,"status":204,"took_ms":3.5,"enabled":true}`).
 		on("POST /alerts/chat/test", 200, `{"name":"chat","delivered":false,"status":503,"took_ms":3.5,"error":"it answered 503\u001b[31m"}`)
 	r := f.run(t, "alerts", "ls")
-	r.want(t, 0, "pager  ready    0        entry 12, 10 min ago  pull glass", "chat   failing  64+", "since 60 min ago, next in 30 s: it answered 503")
+	r.wantGolden(t, 0)
 	for _, line := range strings.Split(r.out, "\n") {
 		if len(line) > 120 {
 			t.Errorf("%d columns: %s", len(line), line)
 		}
 	}
 	f.run(t, "alerts", "ls", "-o", "json").want(t, 0, `"failing_since":"2026-11-20T11:00:00Z"`)
-	f.run(t, "alerts", "test", "pager").want(t, 0, "accepted the test (HTTP 204) after 3.5 ms", "is enabled again")
+	f.run(t, "alerts", "test", "pager").wantGolden(t, 0)
 	r = f.run(t, "alerts", "test", "chat")
-	r.want(t, 1, "did NOT accept the test")
+	r.wantGolden(t, 1)
 	if strings.Contains(r.out, "\x1b") {
 		t.Error("an endpoint can steer the terminal")
 	}
 	f.run(t, "alerts", "test", "chat", "-o", "json").want(t, 1, `"delivered":false`)
-	f.run(t, "alerts", "test").want(t, 2, "1 argument needed")
-	newFake(t).on("GET /alerts", 200, `{"alerts":[]}`).run(t, "alerts", "ls").want(t, 0, "no alerts are sent", "control.alerts")
+	f.run(t, "alerts", "test").wantGolden(t, 2)
+	newFake(t).on("GET /alerts", 200, `{"alerts":[]}`).run(t, "alerts", "ls").wantGolden(t, 0, "control.alerts")
 }
 
 const onCallNow = `{"at":"2026-11-20T12:00:00Z","plan_version":2,
@@ -43,11 +43,9 @@ const onCallNow = `{"at":"2026-11-20T12:00:00Z","plan_version":2,
 func TestOnCall(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /on-call", 200, onCallNow)
-	f.run(t, "on-call").want(t, 0, "safety  responder  ann, bea  Fri 18:00 UTC (in 6 h 0 min)   cal", "leads   approver   NO ONE",
-		"GAP  nobody who may agree to loosen (approver) is on call NOW, until Sat 00:00 UTC", "GAP  nobody of team safety is on call from Wed 2026-11-25 03:00",
-		"bea (ON CALL NOW on safety) has no account", "eve (on roster leads) has no account", "andon plan apply")
+	f.run(t, "on-call").wantGolden(t, 0, "andon plan apply")
 	f.run(t, "on-call", "-o", "json").want(t, 0, `"duty":"team/safety"`)
-	newFake(t).on("GET /on-call", 200, `{"at":"2026-11-20T12:00:00Z","rosters":[],"gaps":[],"people":[]}`).run(t, "on-call").want(t, 0, "no plan is in force")
+	newFake(t).on("GET /on-call", 200, `{"at":"2026-11-20T12:00:00Z","rosters":[],"gaps":[],"people":[]}`).run(t, "on-call").wantGolden(t, 0)
 }
 
 func TestStatusSaysWhatWaits(t *testing.T) {
@@ -146,8 +144,7 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 	if !strings.HasPrefix(r.out, "! two histories: andon ledger witnesses\n"+first+"* an answer of sim-large is held by c-3") {
 		t.Errorf("the held call that ends first does not come first:\n%s", r.out)
 	}
-	r.want(t, 0, "! two histories", "* case-1: you have to accept copy m-1: andon custody accept case-1 t-2\n", "  case-1 (sim-large, open) is incomplete: copy m-1 is not under seal: andon custody show case-1\n",
-		"* t-7 sev2 is new: odd answers: andon cases show t-7\n", "* k-1 is a concern without an answer: loss of control: andon concern show k-1\n")
+	r.wantGolden(t, 0)
 	if strings.Contains(r.out, "case-2") || strings.Contains(r.out, "t-1 ") {
 		t.Errorf("it lists what nobody waits for:\n%s", r.out)
 	}
@@ -162,7 +159,7 @@ func TestStatusBoundsWhatItLists(t *testing.T) {
 	}
 	f := newFake(t).on("GET /points", 200, `{"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /approvals", 200, `{"approvals":[`+strings.Join(acts, ",")+`]}`)
 	r := f.run(t, "status")
-	r.want(t, 0, "a-5 needs", "and 3 more (andon approvals)")
+	r.wantGolden(t, 0, "a-5 needs")
 	if strings.Contains(r.out, "a-6") {
 		t.Error("it lists all")
 	}

@@ -19,12 +19,12 @@ func TestListsAreReadToTheirEnd(t *testing.T) {
 		on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"ann"},{"id":"op-2","name":"bea"}]}`)
 	f.run(t, "tokens", "ls", "-o", "json").want(t, 0, `[{"id":"at-1"`, `"newer":1`, `{"id":"at-3","name":"new"}]`)
 	f.on("GET /tokens", 200, `{"tokens":[],"next":"at-9"}`).run(t, "tokens", "ls").want(t, 0, "at-2", "bea", "2026-11-20 09h UTC", "at-3")
-	f.run(t, "tokens", "ls").want(t, 1, "list does not go on")
+	f.run(t, "tokens", "ls").wantGolden(t, 1)
 	f.on("GET /join-tokens", 200, `{}`).run(t, "join-token", "ls", "-o", "json").want(t, 0, "[]\n")
-	f.on("GET /approvals", 200, `{"approvals":null}`).run(t, "approvals").want(t, 0, "no request needs approval\n")
-	f.on("GET /keys", 200, `{"keys":{}}`).run(t, "keys", "ls").want(t, 1, "read the answer")
+	f.on("GET /approvals", 200, `{"approvals":null}`).run(t, "approvals").wantGolden(t, 0)
+	f.on("GET /keys", 200, `{"keys":{}}`).run(t, "keys", "ls").wantGolden(t, 1)
 	g := newFake(t).on("GET /tokens", 200, `{"tokens":[{"id":"at-1","name":"pager","operator":"op-1","last_used_at":"2026-11-20T12:00:00Z"}]}`)
-	g.run(t, "tokens", "ls").want(t, 0, "op-1", "within the hour")
+	g.run(t, "tokens", "ls").wantGolden(t, 0, "op-1")
 }
 
 // TestPeopleAreNamed checks that output shows names of operators instead of ids.
@@ -45,7 +45,7 @@ func TestPeopleAreNamed(t *testing.T) {
 		}
 	}
 	r := f.run(t, "incident", "timeline", "i-1")
-	if r.want(t, 0, "d-1 decided by eve: option 1", "to erase it: andon ledger erase ab12", "(erased)"); strings.Contains(r.out, "cd34") {
+	if r.wantGolden(t, 0, "(erased)"); strings.Contains(r.out, "cd34") {
 		t.Error("what was erased is offered to be erased")
 	}
 }
@@ -55,7 +55,7 @@ func TestEmptyArgumentsAreUsage(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	for _, args := range [][]string{{"approve", "", "--reason", "r"}, {"runs", "show", " "}, {"incident", "note", "i-1", "\t"}, {"keys", "revoke", ""}, {"corrections", ""}, {"custody", "show", ""}, {"lift", "c-1", "", "--reason", "r"}} {
-		f.run(t, args...).want(t, 2, "an argument is empty")
+		f.run(t, args...).wantGolden(t, 2)
 	}
 	if len(f.seen) > 0 {
 		t.Errorf("the control plane was asked: %v", f.seen)
@@ -82,7 +82,7 @@ func TestUnknownCommandsAreUsage(t *testing.T) {
 			}
 		}
 		path := strings.Fields(cmd.CommandPath())[1:]
-		f.run(t, append(path, "zzzzzzzz")...).want(t, 2, `unknown command "zzzzzzzz"`, "the commands are in: andon")
+		f.run(t, append(path, "zzzzzzzz")...).wantGolden(t, 2)
 		f.run(t, append(path, like[1:])...).want(t, 2, cmd.CommandPath()+" ", like)
 	}
 	walk(root(&term.Command{}))
@@ -115,11 +115,11 @@ func TestAForkIsSaidFirst(t *testing.T) {
 	f := newFake(t).on("GET /ledger/witnesses", 200, `{"size":9,"witnesses":[{"name":"gw-1","kind":"gateway","size":9}],"forks":[`+fork+`]}`).
 		on("GET /points", 200, points).on("GET /corrections", 200, corrections).on("GET /whoami", 200, `{"id":"op-1","roles":["auditor"]}`)
 	r := f.run(t, "ledger", "witnesses")
-	r.want(t, 1, "ALARM the ledger forks\n  gw-1 and gw-2 were shown two records", "this is proven", "entry 9, 60 min ago", "gw-1 cosigned, with k1:\n    andon.test", "gw-2 cosigned", "find and stop the other copy", "gw-1     gateway")
+	r.wantGolden(t, 1, "gw-2 cosigned", "gw-1     gateway")
 	if !strings.HasPrefix(r.out, "ALARM") {
 		t.Error("the alarm does not come first")
 	}
-	f.run(t, "status").want(t, 0, "the ledger forks", "andon ledger witnesses")
+	f.run(t, "status").wantGolden(t, 0, "andon ledger witnesses")
 	past := newFake(t).on("GET /ledger/witnesses", 200, `{"size":9,"witnesses":[],"forks":[`+strings.Replace(fork, `"said_by":["gw-1"]`, `"said_by":[]`, 1)+`]}`)
-	past.run(t, "ledger", "witnesses").want(t, 0, "no longer reported by any gateway: the ledger forks", "no witness has cosigned it yet")
+	past.run(t, "ledger", "witnesses").wantGolden(t, 0)
 }

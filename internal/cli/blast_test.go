@@ -21,13 +21,7 @@ func TestPreviewAppliesNothing(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, blast)
 	r := f.run(t, "block", "org=acme", "country=DE", "--preview")
-	r.want(t, 0, "nothing is applied", "coverage\n  recorded traffic and running requests, reported by 2 of 2 connected gateways",
-		"1,204,331 requests recorded since 2026-11-19 12:00 UTC (24 h 0 min), until 30 s ago",
-		"for 63.0 % of traffic the value of countries is unknown: not reached",
-		"  requests         120,433  or more  10.0 % of traffic  ██··················\n", "    refused        120,433\n", "  not decided          520  cannot be determined from the traffic records\n",
-		"  users              2,210  or more  about\n", "  running now            3  would be cut\n",
-		"  sim-large      120,000 of 240,000  50.0 %  ██████████··········\n", "<0.1 %  █·", "  acme         120,433 of 120,433   100 %  ████████████████████\n", "(not known)        0 of       5     0 %  ····················\n",
-		"  k-9  acme        9   100 % of its traffic  criticality high\n", "not known\n  requests that name a user\n", "nothing was applied")
+	r.wantGolden(t, 0, "    refused        120,433\n", "  sim-large      120,000 of 240,000  50.0 %  ██████████··········\n", "<0.1 %  █·", "  acme         120,433 of 120,433   100 %  ████████████████████\n")
 	if strings.Contains(r.out, "\x1b") {
 		t.Error("a name from elsewhere steers the terminal, or there are colours without one")
 	}
@@ -58,7 +52,7 @@ func TestPreviewHasColoursOnATerminalOnly(t *testing.T) {
 func TestPreviewSaysWhatIsNotMeasured(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, `{"coverage":{"basis":"nothing: no gateway answered","points":1,"answered":0,"recorded":0,"lost":0,"records":[],"dimensions":[],"notes":[]},"unknown":["requests","share_of_traffic"]}`)
-	f.run(t, "limit", "--requests", "5/1m", "--all", "--preview").want(t, 0, "nothing: no gateway answered, reported by 0 of 1 connected gateway\n", "  requests         not known\n", "not known\n  requests\n  share of traffic\n")
+	f.run(t, "limit", "--requests", "5/1m", "--all", "--preview").wantGolden(t, 0)
 }
 
 func TestPreviewAsJSON(t *testing.T) {

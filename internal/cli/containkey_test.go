@@ -11,11 +11,11 @@ func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
 	const block = `{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},"scope":{"keys":["k-99"]},"verified":` + verdict + `}`
 	f := newFake(t).on("GET /corrections/c-1", 200, block).on("GET /corrections", 200, `{"corrections":[`+block+`]}`).
 		on("POST /corrections/c-1/probe", 200, verdict).on("GET /probes", 200, `{}`).on("GET /corrections/c-2", 200, strings.Replace(block, "active", "lifted", 1))
-	f.run(t, "corrections", "c-1").want(t, 0, "no key k-99")
-	f.run(t, "probe", "c-1").want(t, 0, "no key k-99")
-	f.run(t, "corrections").want(t, 0, "NO SUCH KEY")
+	f.run(t, "corrections", "c-1").wantGolden(t, 0)
+	f.run(t, "probe", "c-1").wantGolden(t, 0)
+	f.run(t, "corrections").wantGolden(t, 0)
 	r := f.run(t, "corrections", "c-2")
-	if r.want(t, 0, "while it was in force"); strings.Contains(r.out, "probed now") {
+	if r.wantGolden(t, 0); strings.Contains(r.out, "probed now") {
 		t.Error(r.out)
 	}
 }
@@ -24,7 +24,7 @@ func TestAnIncidentShowsItsRunsAndWarnings(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /runs", 200, `{"runs":[`+aRun+`]}`).
 		on("GET /incidents/i-1", 200, `{"id":"i-1","corrections":[{"id":"c-1","state":"active","verified":"effective","warning":"there is no key k-99"}]}`)
-	f.run(t, "incident", "show", "i-1").want(t, 0, "no key k-99", "r-1 leak is running", "ask, stop", "andon runs abort r-1")
+	f.run(t, "incident", "show", "i-1").wantGolden(t, 0, "andon runs abort r-1")
 	if q := f.sent("GET /runs")[0].query; q.Get("incident") != "i-1" || q.Get("state") != "live" {
 		t.Error(q)
 	}
@@ -50,13 +50,13 @@ func TestATableSaysThatAKeyIsOfAnotherOrg(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /probes", 200, `{}`).on("GET /corrections", 200, `{"corrections":[{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},
 		"scope":{"keys":["k-4"],"orgs":["acme"]},"verified":{"state":"effective","warning":"key k-4 belongs to org globex"}}]}`)
-	f.run(t, "corrections").want(t, 0, "KEY OF ANOTHER ORG")
+	f.run(t, "corrections").wantGolden(t, 0)
 }
 
 func TestAContainmentThatStaysShowsItsDeadline(t *testing.T) {
 	t.Parallel()
 	const block = `{"id":"c-1","state":"active","kind":"access","params":{"mode":"block"},"scope":{"keys":["k-1"]},"decide_by":"2036-11-20T14:00:00Z","expires_at":"2036-11-21T14:00:00Z"}`
 	f := newFake(t).on("GET /corrections/c-1", 200, block).on("GET /corrections", 200, `{"corrections":[`+block+`]}`).on("GET /probes", 200, `{}`)
-	f.run(t, "corrections").want(t, 0, "when decided")
-	f.run(t, "corrections", "c-1").want(t, 0, "decision due", "2036-11-20T14:00:00Z", "only if the control plane is down")
+	f.run(t, "corrections").wantGolden(t, 0)
+	f.run(t, "corrections", "c-1").wantGolden(t, 0, "2036-11-20T14:00:00Z")
 }

@@ -171,9 +171,7 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 
 func TestActionPrintsEffectAndUndo(t *testing.T) {
 	t.Parallel()
-	accepted(t).run(t, "stop", "sim-large", "--reason", "r").want(t, 0,
-		"c-1  active  stop L3: model sim-large", "revision 7", "gw-1  synced, cut 2 running requests",
-		"in effect on every connected gateway after 3.2 ms", `undo: andon lift c-1`)
+	accepted(t).run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "revision 7")
 }
 
 func TestWaitsUntilEveryPointEnforces(t *testing.T) {
@@ -182,7 +180,7 @@ func TestWaitsUntilEveryPointEnforces(t *testing.T) {
 		on("GET /corrections/c-1", 200, effectOf("sent", "")).
 		on("GET /corrections/c-1", 200, effectOf("sent", "")).
 		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.004Z"))
-	f.run(t, "stop", "sim-large", "--reason", "r").want(t, 0, "in effect on every connected gateway")
+	f.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0)
 	if n := len(f.sent("GET /corrections/c-1")); n != 3 {
 		t.Errorf("asked %d times, want 3", n)
 	}
@@ -192,22 +190,22 @@ func TestPendingIsExitFourAndNamesThePoint(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active"}`).
 		on("GET /corrections/c-1", 200, effectOf("sent", ""))
-	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms").want(t, 4, "not yet everywhere", "gw-1 (sent)", "undo: andon lift c-1")
+	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms").wantGolden(t, 4, "gw-1 (sent)")
 	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "20ms", "-o", "json").want(t, 4, `"pending":["gw-1 (sent)"]`)
-	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "0").want(t, 0, "not waited for: gw-1 (sent)")
+	f.run(t, "stop", "sim-large", "--reason", "r", "--wait", "0").wantGolden(t, 0)
 
 	none := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
 		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":0,"enforcing":0,"points":[]}}`)
-	none.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").want(t, 4, "no gateway is connected")
+	none.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").wantGolden(t, 4)
 
 	stale := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
 		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":1,"enforcing":0,"stale":1,"points":[{"name":"gw-1","state":"stale"}]}}`)
-	stale.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").want(t, 4, "not everywhere: gw-1 (stale)")
+	stale.run(t, "stop", "sim-large", "--reason", "r", "--wait", "5ms").wantGolden(t, 4)
 
 	// A stale gateway does not delay the result of the others.
 	some := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
 		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":2,"enforcing":1,"stale":1,"points":[{"name":"gw-1","state":"synced"},{"name":"gw-2","state":"stale"}]}}`)
-	some.run(t, "stop", "sim-large", "--reason", "r").want(t, 4, "gw-2  stale  its lease has run out", "not everywhere: gw-2 (stale)", "andon gateways remove gw-2")
+	some.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 4, "andon gateways remove gw-2")
 	if n := len(some.sent("GET /corrections/c-1")); n != 1 {
 		t.Errorf("asked %d times: waiting for a stale point helps nobody", n)
 	}
@@ -233,7 +231,7 @@ func TestRefusalsKeepTheirMeaning(t *testing.T) {
 		f.run(t, "filter", "--detector", "d", "--all", "--reason", "r").want(t, tc.code, tc.want...)
 	}
 	f := newFake(t)
-	runWith(t, term.Env{Args: []string{"status", "--server", f.URL, "--token", "wrong"}}).want(t, 1, "no such token", "check --token")
+	runWith(t, term.Env{Args: []string{"status", "--server", f.URL, "--token", "wrong"}}).wantGolden(t, 1, "check --token")
 	f.on("POST /corrections", 403, `{"detail":"no","status":403,"code":"forbidden"}`)
 	f.run(t, "stop", "x", "--reason", "r", "-o", "json").want(t, 3, `"code":"forbidden"`, `"exit":3`)
 }
@@ -243,7 +241,7 @@ func TestRefusalsKeepTheirMeaning(t *testing.T) {
 func TestWhatWasAcceptedIsNotRefused(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":2,"state":"active"}`).on("GET /corrections/c-1", 403, `{"detail":"correction.read is outside the scopes of the token","status":403,"code":"forbidden"}`)
-	f.run(t, "stop", "x", "--reason", "r").want(t, 4, "c-1  accepted", "c-1 was accepted...unknown where", "undo: andon lift c-1")
+	f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 4, "c-1  accepted")
 	r := f.run(t, "stop", "x", "--reason", "r", "-o", "json")
 	r.want(t, 4, `"exit":4`)
 	if r.out != "" {
@@ -292,7 +290,7 @@ func TestLiftAndExtend(t *testing.T) {
 		on("POST /corrections/c-1/lift", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
 		on("POST /corrections/c-1/extend", 200, effectOf("synced", "2026-11-20T12:00:01Z")).
 		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
-	f.run(t, "lift", "c-1", "--reason", "patched").want(t, 0, "c-1", "in effect on every connected gateway")
+	f.run(t, "lift", "c-1", "--reason", "patched").wantGolden(t, 0, "c-1")
 	if got := f.sent("POST /corrections/c-1/lift")[0].body["reason"]; got != "patched" {
 		t.Errorf("reason sent: %v", got)
 	}
@@ -300,22 +298,22 @@ func TestLiftAndExtend(t *testing.T) {
 	if got := f.sent("POST /corrections/c-1/extend")[0].body["for"]; got != "4h" {
 		t.Errorf("expiry sent: %v", got)
 	}
-	f.run(t, "lift", "c-9", "--reason", "r").want(t, 1, "nothing here")
+	f.run(t, "lift", "c-9", "--reason", "r").wantGolden(t, 1)
 	f.on("POST /corrections/c-1/share", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
-	f.run(t, "share", "c-1", "0.6", "--reason", "r").want(t, 0, "in effect on every connected gateway")
+	f.run(t, "share", "c-1", "0.6", "--reason", "r").wantGolden(t, 0)
 	if got := f.sent("POST /corrections/c-1/share")[0].body["share"]; got != 0.6 {
 		t.Errorf("share sent: %v", got)
 	}
-	f.run(t, "share", "c-1", "60", "--reason", "r").want(t, 2, "above 0, up to 1", "andon lift c-1")
+	f.run(t, "share", "c-1", "60", "--reason", "r").wantGolden(t, 2, "andon lift c-1")
 	// It is not an error if the correction has already ended.
 	f.on("POST /corrections/c-5/lift", 409, `{"code":"not_in_force","status":409,"title":"t","detail":"c-5 was lifted at noon"}`).on("GET /corrections/c-5", 200, `{"id":"c-5","state":"lifted"}`)
-	f.run(t, "lift", "c-5", "c-1", "--reason", "r").want(t, 0, "c-5  not in force: nothing to lift (c-5 was lifted at noon)", "in effect on every connected gateway")
+	f.run(t, "lift", "c-5", "c-1", "--reason", "r").wantGolden(t, 0)
 	f.run(t, "lift", "c-5", "--reason", "r", "-o", "json").want(t, 0, `"state":"lifted"`)
 	if n := len(f.sent("POST /corrections/c-1/lift")); n != 2 {
 		t.Errorf("c-1 was lifted %d times, not twice", n)
 	}
 	// After an error the remaining corrections stay in force, and the error lists them.
-	f.run(t, "lift", "c-9", "c-1", "c-8", "--reason", "r").want(t, 1, "nothing here", "not processed: c-1, c-8", `andon lift c-1 c-8`)
+	f.run(t, "lift", "c-9", "c-1", "c-8", "--reason", "r").wantGolden(t, 1, `andon lift c-1 c-8`)
 	if n := len(f.sent("POST /corrections/c-1/lift")); n != 2 {
 		t.Errorf("c-1 was lifted %d times", n)
 	}

@@ -25,5 +25,5 @@ func TestACommandSaysHowMuchOfTheTrafficIsKnown(t *testing.T) {
 		t.Errorf("the question says nothing of it: %q", r.err)
 	}
 	none := accepted(t).on("POST /corrections/preview", 200, `{"unknown":[],"coverage":{"basis":"running requests","points":1,"answered":1,"recorded":0,"lost":0,"records":[],"notes":[],"dimensions":[]}}`)
-	none.run(t, "allow-only", "country=de", "--reason", "r").want(t, 0, "coverage: no traffic is recorded")
+	none.run(t, "allow-only", "country=de", "--reason", "r").wantGolden(t, 0)
 }

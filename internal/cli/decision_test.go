@@ -36,10 +36,7 @@ func TestADecisionAtThreeInTheMorning(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /decisions/d-1", 200, openD1)
 	r := f.run(t, "decide", "show", "d-1")
-	r.want(t, 0, "d-1  OPEN  does the stop stay", "incident   i-3, TLP:RED, need to know", "clock      in 20 min (2026-11-20T12:20:00Z); then the default applies: do nothing", "missing    since when", "waiting    three orgs",
-		"in force   c-1 stop L3: model sim-large", "also open  r-1 What follows?: andon decide show r-1", "  + limit requests: everything", "  ! has no effect...: c-1", "  - ends c-1",
-		"as seen 2 min ago:", "1 *  do nothing", "2    limit", "6 of 15", "40.0 %", "1,204", "  42  ", "3.2 ms/41 ms", "1 ratify", "gives back", "2 approve first", "! the terms of acme (msa) ask for 24h of notice", "dependants: acme (high)",
-		"needs role commander (rule loosen a stop); 2 of approver have to approve first, within 1h", "not known (nothing: no gateway answered): requests, users", "dissent    op-2, for option 2: too late already", `decide: andon decide do d-1`)
+	r.wantGolden(t, 0, "  - ends c-1", "2    limit", "6 of 15", "40.0 %", "1,204", "  42  ", "3.2 ms/41 ms", "1 ratify")
 	for _, line := range strings.Split(r.out, "\n") {
 		if len([]rune(line)) > 120 {
 			t.Errorf("%d wide: %q", len([]rune(line)), line)
@@ -47,10 +44,10 @@ func TestADecisionAtThreeInTheMorning(t *testing.T) {
 	}
 	f.run(t, "decide", "show", "d-1", "-o", "json").want(t, 0, `"id":"d-1"`)
 	late := newFake(t).on("GET /decisions/d-1", 200, strings.Replace(openD1, `"known"`, `"default_manual":"it is a stop L3","overdue":"it is a stop L3: that needs an operator","known"`, 1))
-	late.run(t, "decide", "show", "d-1").want(t, 0, "d-1  OVERDUE", "the deadline has passed, and the default (do nothing) was not carried", "needs an operator")
+	late.run(t, "decide", "show", "d-1").wantGolden(t, 0, "d-1  OVERDUE")
 	made := newFake(t).on("GET /decisions/d-1", 200, madeD1)
 	r = made.run(t, "decision", "show", "d-1")
-	r.want(t, 0, "d-1  DECIDED", "decided    option 2, limit, by op-1 30 s ago (entry 14; rule on call)", "because    it suffices", "broader    others need it", "applied    c-1 active: limit", "review     in 4 h 0 min", "[ ] 1  no leak for a day", "[x] 2  fixed (op-2 10 s ago: probe 17)", "2 <  limit", "lacks      why not narrower", `no effect  while c-9 is in force: andon lift c-9`)
+	r.wantGolden(t, 0, "d-1  DECIDED", "2 <  limit")
 	if strings.Contains(r.out, "decide:") {
 		t.Error("it is decided already")
 	}
@@ -119,7 +116,7 @@ func TestDecisionVerbsSendWhatIsMeant(t *testing.T) {
 	// The command waits until the corrections are enforced, and prints how to undo them.
 	f := newFake(t).on("POST /decisions/d-1/decide", 200, madeD1).on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.0032Z"))
 	f.run(t, "decide", "do", "d-1", "2", "--reason", "r", "--not-narrower", "n", "--not-broader", "b", "--criterion", "one, or two", "--criterion", "three", "--review", "4h").
-		want(t, 0, "d-1  DECIDED", "c-1  active", `undo: andon lift c-1`)
+		wantGolden(t, 0, "d-1  DECIDED", "c-1  active")
 	want := map[string]any{"option": 2.0, "rationale": "r", "why_not_narrower": "n", "why_not_broader": "b", "criteria": []any{"one, or two", "three"}, "review_in": "4h"}
 	if diff := cmp.Diff(want, f.sent("POST /decisions/d-1/decide")[0].body); diff != "" {
 		t.Error(diff)
@@ -161,7 +158,7 @@ func TestTheListOfDecisions(t *testing.T) {
 		{"id":"d-1","question":"q","state":"defaulted","opened_at":"2026-11-20T11:50:00Z","opened_by":"op-1","deadline":"2026-11-20T11:20:00Z","options":3,"default":"limit","chosen":"limit","by":"control","at":"2026-11-20T11:20:01Z"}],
 		"choices":[{"id":"r-1.4","run":"r-1","step":"ask","question":"go on?","options":["yes","no"],"default":"no","due":"2026-11-20T12:10:00Z"},{"id":"r-2","run":"r-2","question":"what follows the stop-gap of p","options":["extend","lapse"],"due":"2026-11-20T11:10:00Z","late":true}]}`)
 	r := f.run(t, "decide", "ls")
-	r.want(t, 0, "d-2  OVERDUE", "d-1  defaulted", "limit (control)", "decisions for playbook runs:", "r-1 ask  go on? (1 yes | 2 no; default no), in 10 min", `andon decide do r-1.4`, "stop-gap r-2  what follows", "andon decide do r-2", "OVERDUE")
+	r.wantGolden(t, 0, "d-2  OVERDUE", "d-1  defaulted", "limit (control)", `andon decide do r-1.4`, "andon decide do r-2", "OVERDUE")
 	if !strings.Contains(r.out, strings.Repeat("long ", 30)) {
 		t.Errorf("what is piped is cut:\n%s", r.out)
 	}
@@ -171,7 +168,7 @@ func TestTheListOfDecisions(t *testing.T) {
 			t.Errorf("%d wide: %q", len([]rune(line)), line)
 		}
 	}
-	newFake(t).on("GET /decisions", 200, `{"decisions":[],"choices":[]}`).run(t, "decide", "ls", "--state", "open").want(t, 0, "no decisions")
+	newFake(t).on("GET /decisions", 200, `{"decisions":[],"choices":[]}`).run(t, "decide", "ls", "--state", "open").wantGolden(t, 0)
 }
 
 // TestWhatARunAsks checks that a decision of a run shows the steps after each option, and can be made
@@ -185,22 +182,22 @@ func TestWhatARunAsks(t *testing.T) {
 		"options":[{"n":1,"title":"extend","seen":{}},{"n":2,"title":"lapse","seen":{}}],"criteria":[],"dissents":[]}`
 	f := newFake(t).on("GET /decisions/r-1.4", 200, open).on("POST /decisions/r-1.4/decide", 200, made).on("POST /decisions/r-2/decide", 200, gap)
 	r := f.run(t, "decide", "show", "r-1.4")
-	r.want(t, 0, "r-1.4  OPEN  contained?", "asked by   r-1, step ask", "then the default applies: no", " 1  yes", " 2* no then: stop L3: model sim-large", `andon decide do r-1.4`)
+	r.wantGolden(t, 0, " 1  yes", `andon decide do r-1.4`)
 	if strings.ContainsRune(r.out, 0x1b) || strings.Contains(r.out, "NOBODY") {
 		t.Error(r.out)
 	}
-	f.run(t, "decide", "do", "r-1.4", "2", "--reason", "still going").want(t, 0, "r-1.4  DECIDED", "decided    option 2, no, by op-1", "because    still going", " 2< no")
+	f.run(t, "decide", "do", "r-1.4", "2", "--reason", "still going").wantGolden(t, 0, "r-1.4  DECIDED", " 2< no")
 	if b := f.sent("POST /decisions/r-1.4/decide")[0].body; b["option"] != 2.0 || b["rationale"] != "still going" {
 		t.Error(b)
 	}
-	f.run(t, "decide", "do", "r-2", "1", "--reason", "a fix is near").want(t, 0, "r-2  OPEN", "stays open, overdue, until an operator decides")
+	f.run(t, "decide", "do", "r-2", "1", "--reason", "a fix is near").wantGolden(t, 0, "r-2  OPEN")
 }
 
 func TestASettledDecisionLeavesOutWhatIsInForceToday(t *testing.T) {
 	t.Parallel()
 	later := strings.Replace(madeD1, `"outcomes"`, `"now":[{"id":"c-77","says":"block: org acme","state":"active"}],"outcomes"`, 1)
 	r := newFake(t).on("GET /decisions/d-1", 200, later).run(t, "decide", "show", "d-1")
-	if r.want(t, 0, "15 the most"); strings.Contains(r.out, "c-77") || strings.Contains(r.out, "nothing on this matter") {
+	if r.wantGolden(t, 0); strings.Contains(r.out, "c-77") || strings.Contains(r.out, "nothing on this matter") {
 		t.Error(r.out)
 	}
 }

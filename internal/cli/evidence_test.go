@@ -101,7 +101,7 @@ func TestEvidencePrint(t *testing.T) {
 	t.Parallel()
 	const one = `{"id":"e-1","state":"sealed","incident":"i-1","models":["m"],"corrections":["c-1"],"before_revision":4,"reason":"before c-1","by":"op-1","at":"2030-01-01T00:00:00Z","sha256":"ab","size":9,"points_asked":2,"points_answered":1,"missing":[{"point":"gw-2","what":"everything","why":"it did not answer"}],"entry":7,"stored":"lost"}`
 	f := newFake(t).on("GET /evidence/e-1", 200, one).on("GET /evidence", 200, `{"evidence":[`+one+`]}`).on("POST /evidence", 201, one)
-	f.run(t, "evidence", "show", "e-1").want(t, 0, "before revision 4 (c-1)", "1 of 2 gateways", "gw-2: everything: it did not answer", "MISSING OR CHANGED")
+	f.run(t, "evidence", "show", "e-1").wantGolden(t, 0, "1 of 2 gateways")
 	f.run(t, "evidence", "ls").want(t, 0, "LOST", "1/2")
 	f.run(t, "evidence", "take", "--incident", "i-1", "--reason", "r").want(t, 0, "andon evidence get e-1")
 }

@@ -52,7 +52,7 @@ func TestLedgerCommandsDoNotSuggestEmergencyOrders(t *testing.T) {
 	f := newFake(t)
 	f.Close()
 	r := f.run(t, "--server", f.URL, "ledger", "verify")
-	if r.want(t, 1, "check the address"); strings.Contains(r.err, "emergency") {
+	if r.wantGolden(t, 1); strings.Contains(r.err, "emergency") {
 		t.Error(r.err)
 	}
 	f.run(t, "status").want(t, 1, "emergency")
@@ -70,14 +70,14 @@ func TestIDsInFlagsAreReadInAnyCase(t *testing.T) {
 func TestABareNounIsRefusedLikeItsList(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /keys", 403, `{"status":403,"code":"forbidden","detail":"needs another role"}`)
-	f.run(t, "keys").want(t, 3, "needs another role")
+	f.run(t, "keys").wantGolden(t, 3)
 }
 
 func TestPlanDiffSaysThatTriggersOnlyPropose(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /plan", 200, strings.Replace(version(t, nil), `"version":3`, `"version":3,"proposes_only":true`, 1))
 	r := f.run(t, "plan", "diff", exampleFolder(t, "company"))
-	if r.want(t, 0, "earlier release", "only propose"); strings.Contains(r.out, "no changes") {
+	if r.wantGolden(t, 0); strings.Contains(r.out, "no changes") {
 		t.Error(r.out)
 	}
 }
@@ -86,7 +86,7 @@ func TestSlipsOfNewUsersGetAFittingHint(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	f.run(t, "start", "sim-large").want(t, 2, "andon lift")
-	f.run(t, "block", "org=acme", "--reason", "first", "test").want(t, 2, "--reason", "in quotes")
+	f.run(t, "block", "org=acme", "--reason", "first", "test").wantGolden(t, 2, "--reason")
 	if r := f.run(t, "block", "acme", "--reason", "r"); strings.Contains(r.err, "in quotes") {
 		t.Error(r.err)
 	}

@@ -21,8 +21,7 @@ func TestIncidentAtThreeInTheMorning(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /incidents/i-7", 200, incident7)
 	r := f.run(t, "incident", "show", "i-7")
-	r.want(t, 0, "i-7  INVESTIGATING  SEV-1  wrong doses\n", "clock          72 min since the first signal (2026-11-20T10:48:00Z)", "in force       c-5 stop L3 of model sim-large", "led by         op-1, op-2 scribe",
-		"next           andon incident status i-7 contained", "TLP:RED, need to know", "serious health suspected", "started        2026-11-19, estimated", "check          contained_at is before started_at", "h-1 open, likely (0.70): a new system prompt")
+	r.wantGolden(t, 0, "started        2026-11-19, estimated")
 	for i, line := range strings.Split(r.out, "\n") {
 		if i < 5 && !strings.Contains(line, []string{"INVESTIGATING", "clock", "in force", "led by", "next"}[i]) {
 			t.Errorf("line %d is %q", i, line)
@@ -121,19 +120,19 @@ func TestFilesOfIncidents(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFake(t).on("POST /incidents/i-7/attachments", 200, strings.Replace(incident7, `"attachments":[]`, `"attachments":[{"id":"a-1","name":"log.txt"}]`, 1)).on("GET /incidents/i-7/attachments/a-1", 200, "hostile")
-	f.run(t, "incident", "attach", "i-7", name, "--type", "text/plain", "--need-operator", "op-1").want(t, 0, `undo: andon incident detach i-7 a-1`)
+	f.run(t, "incident", "attach", "i-7", name, "--type", "text/plain", "--need-operator", "op-1").wantGolden(t, 0)
 	if got := f.sent("POST /incidents/i-7/attachments"); len(got) != 1 || got[0].header.Get("Content-Type") != "text/plain" {
 		t.Errorf("%+v", got)
 	}
 	to := filepath.Join(dir, "out")
-	f.run(t, "incident", "fetch", "i-7", "a-1", "--to", to).want(t, 0, "may be malicious")
+	f.run(t, "incident", "fetch", "i-7", "a-1", "--to", to).wantGolden(t, 0)
 	if data, err := os.ReadFile(to); err != nil || string(data) != "hostile" {
 		t.Error(string(data), err)
 	}
 	if info, err := os.Stat(to); err != nil || info.Mode().Perm() != 0o600 {
 		t.Error(info.Mode(), err)
 	}
-	f.run(t, "incident", "fetch", "i-7", "a-1", "--to", to).want(t, 2, "is not overwritten")
+	f.run(t, "incident", "fetch", "i-7", "a-1", "--to", to).wantGolden(t, 2)
 }
 
 func TestSignalsAndCases(t *testing.T) {
@@ -145,12 +144,12 @@ func TestSignalsAndCases(t *testing.T) {
 		on("GET /cases", 200, `{"total":1,"cases":[{"id":"t-1","status":"new","title":"odd","signal_count":2,"repeats":1,"opened_at":"2026-11-20T11:00:00Z"}]}`).
 		on("GET /cases/t-1", 200, `{"id":"t-1","status":"new","title":"odd","signal_count":1,"signals":[{"id":"s-1","title":"odd","type":"t","source":"m","count":3,"last_at":"2026-11-20T11:00:00Z"}],"timeline":[{"at":"2026-11-20T11:00:00Z","actor":"op-1","text":"signal s-1"}],"next_step":"andon incident open odd --case t-1"}`).
 		on("POST /cases/t-1/close", 200, `{"id":"t-1","status":"closed","title":"odd"}`)
-	f.run(t, "signal", "send", "odd", "--type", "t", "--source", "m", "--dedup", "k").want(t, 0, "signal s-1  case t-1  odd", "next: andon incident open odd --case t-1", "undo: andon cases close t-1 false_positive")
-	f.run(t, "signals", "ls", "--type", "t").want(t, 0, "s-1", "60 min ago", "1 of 9; more: --after s-1")
+	f.run(t, "signal", "send", "odd", "--type", "t", "--source", "m", "--dedup", "k").wantGolden(t, 0, "signal s-1  case t-1  odd")
+	f.run(t, "signals", "ls", "--type", "t").wantGolden(t, 0, "s-1", "1 of 9; more: --after s-1")
 	f.run(t, "signal", "outcomes").want(t, 0, "1 of 2", "benign 1")
 	f.run(t, "cases", "ls").want(t, 0, "t-1", "new")
-	f.run(t, "cases", "show", "t-1").want(t, 0, "NEW", "s-1  odd", "next: andon incident open odd --case t-1", "andon cases close t-1 false_positive")
-	f.run(t, "cases", "close", "t-1", "benign", "--text", "a test").want(t, 0, "closed", "undo: andon cases reopen t-1")
+	f.run(t, "cases", "show", "t-1").wantGolden(t, 0, "NEW", "s-1  odd", "andon cases close t-1 false_positive")
+	f.run(t, "cases", "close", "t-1", "benign", "--text", "a test").wantGolden(t, 0, "closed")
 	if got := f.sent("POST /cases/t-1/close"); len(got) != 1 || got[0].body["reason"] != "benign" || got[0].body["text"] != "a test" {
 		t.Errorf("%+v", got)
 	}

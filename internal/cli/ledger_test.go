@@ -93,13 +93,13 @@ func TestConfigPrint(t *testing.T) {
 	run := func(args ...string) result {
 		return runWith(t, term.Env{Args: append([]string{"config", "print"}, args...), Lookup: env})
 	}
-	run("--data", "d").want(t, 0, "data: d", "# flag --data", "# environment ANDON_GATEWAY_LISTEN", "# default")
+	run("--data", "d").wantGolden(t, 0, "data: d", "# flag --data", "# default")
 	run("--set", "gateway.lease=5s", "-o", "json").want(t, 0, `"path":"gateway.lease","value":"5s","source":"flag --set gateway.lease"`)
-	run("--set", "gateway.lease=1ms").want(t, 2, "gateway.lease: is 1ms")
+	run("--set", "gateway.lease=1ms").wantGolden(t, 2)
 	run("--set", "nonsense").want(t, 2, "--set gateway.lease=5s")
-	runWith(t, term.Env{Args: []string{"config", "print"}, Lookup: env, Environ: []string{"ANDON_GATEWAY_LISTNE=x"}}).want(t, 0, "warning: environment ANDON_GATEWAY_LISTNE: has no effect")
+	runWith(t, term.Env{Args: []string{"config", "print"}, Lookup: env, Environ: []string{"ANDON_GATEWAY_LISTNE=x"}}).wantGolden(t, 0)
 	run("--config", "none.yaml").want(t, 2, "none.yaml")
-	runWith(t, term.Env{Args: []string{"serve"}, Lookup: env}).want(t, 2, "gateway.models: missing")
+	runWith(t, term.Env{Args: []string{"serve"}, Lookup: env}).wantGolden(t, 2)
 	runWith(t, term.Env{Args: []string{"version"}, Version: "1.2"}).want(t, 0, "andon 1.2")
 	runWith(t, term.Env{Args: []string{"--version"}, Version: "1.2"}).want(t, 0, "andon 1.2")
 	runWith(t, term.Env{Args: []string{"--help"}}).want(t, 0, "Corrections:", "stop", "emergency")

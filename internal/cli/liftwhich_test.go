@@ -47,20 +47,20 @@ func TestLiftSaysWhich(t *testing.T) {
 		})
 	}
 	f := newFake(t).on("GET /whoami", 200, `{"id":"op-9"}`).on("GET /corrections", 200, inForce)
-	f.run(t, "lift", "--mine", "--reason", "over").want(t, 0, "nothing of this is in force")
-	f.run(t, "lift", "user=nobody", "--reason", "over").want(t, 2, "no correction in force matches")
+	f.run(t, "lift", "--mine", "--reason", "over").wantGolden(t, 0)
+	f.run(t, "lift", "user=nobody", "--reason", "over").wantGolden(t, 2)
 	f.run(t, "lift", "--all", "--reason", "over").want(t, 2, "--yes")
-	f.run(t, "lift", "c-1", "user=mallory", "--reason", "over").want(t, 2, "not both")
+	f.run(t, "lift", "c-1", "user=mallory", "--reason", "over").wantGolden(t, 2)
 }
 
 func TestAValueWithoutItsNameGetsTheLikeliestCondition(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[{"id":"c-3","kind":"stop","scope":{"models":["sim-large"]}}]}`).
 		on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","status":404,"detail":"there is no correction"}`)
-	f.run(t, "block", "k-4", "--reason", "r").want(t, 2, "try: key=k-4")
-	f.run(t, "block", "key", "k-4", "--reason", "r").want(t, 2, "try: key=k-4")
-	f.run(t, "except", "c-3", "key", "k-4", "--reason", "r").want(t, 2, "try: key=k-4")
-	f.run(t, "lift", "sim-large", "--reason", "r").want(t, 1, "lift model=sim-large; the ids")
+	f.run(t, "block", "k-4", "--reason", "r").wantGolden(t, 2)
+	f.run(t, "block", "key", "k-4", "--reason", "r").wantGolden(t, 2)
+	f.run(t, "except", "c-3", "key", "k-4", "--reason", "r").wantGolden(t, 2)
+	f.run(t, "lift", "sim-large", "--reason", "r").wantGolden(t, 1)
 }
 
 func TestABlockSaysWhatIsProvisionalAndAllThatItsUndoTakes(t *testing.T) {
@@ -68,13 +68,13 @@ func TestABlockSaysWhatIsProvisionalAndAllThatItsUndoTakes(t *testing.T) {
 	v := strings.Replace(effectOf("synced", "2026-11-20T12:00:01Z"), "{", `{"lifted_by":["commander"],"lift_approvals":1,
 		"ratification":{"state":"pending","approvals":1,"approvers":["approver"],"by":[],"until":"2026-11-20T13:00:00Z","then":"stay","provisional":true},`, 1)
 	f := newFake(t).on("POST /corrections", 201, v).on("GET /corrections/c-1", 200, v)
-	f.run(t, "block", "key=k-4", "--reason", "r").want(t, 0, "provisional", "the role commander, and the approval of 1 other")
+	f.run(t, "block", "key=k-4", "--reason", "r").wantGolden(t, 0, "provisional")
 }
 
 func TestAppealsSayWhoIsStillRestricted(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /appeals", 200, `{"appeals":[{"id":"ap-1","status":"overturned","corrections":["c-1"],"remedies":[{"do":"lift"}]}]}`)
-	f.run(t, "appeals", "ls").want(t, 0, "overturned, still restricted")
+	f.run(t, "appeals", "ls").wantGolden(t, 0)
 }
 
 func TestALiftOfAListedUserSaysWhatToDo(t *testing.T) {
@@ -126,8 +126,8 @@ func TestLiftFindsAUserAsGatewaysDo(t *testing.T) {
 func TestHintsAboutUsersCanBeRun(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /corrections/user=bob", 404, `{"code":"not_found","status":404,"detail":"there is no correction"}`).on("GET /explain", 200, `{}`)
-	f.run(t, "corrections", "user=bob").want(t, 1, "explain user=bob says")
-	f.run(t, "explain", "user=Müller, Hans").want(t, 0, "one name")
+	f.run(t, "corrections", "user=bob").wantGolden(t, 1)
+	f.run(t, "explain", "user=Müller, Hans").wantGolden(t, 0)
 	if got := f.sent("GET /explain")[0].query.Get("user"); got != "Müller, Hans" {
 		t.Errorf("asked for %q", got)
 	}

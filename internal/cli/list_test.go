@@ -35,27 +35,27 @@ func TestListLoadWaitsForEveryGateway(t *testing.T) {
 	f := newFake(t).on("PUT /lists/banned", 201, listAnswer(gwLoading+","+gwStale)).
 		on("GET /lists/banned", 200, listAnswer(gwLoading+","+gwStale)).on("GET /lists/banned", 200, listAnswer(gwHeld+","+gwStale))
 	f.run(t, "list", "load", "banned", listFile(t), "--dimension", "users", "--reason", "report").
-		want(t, 0, "banned  2 entries of users  revision 7", "gw-1  holds it", "gw-2  has not reported yet (last report; its lease has run out)")
+		wantGolden(t, 0)
 	sent := f.sent("PUT /lists/banned")
 	if len(sent) != 1 || sent[0].header.Get("Content-Type") != "text/plain; charset=utf-8" || sent[0].header.Get("Content-Length") != "10" {
 		t.Errorf("%+v", sent)
 	}
 	f.run(t, "list", "load", "banned", listFile(t), "--reason", "report", "-o", "json").want(t, 0, `"digest":"ab00000000000000000000000000000000000000000000000000000000000000"`, `"state":"held"`)
 	r := runWith(t, term.Env{Args: []string{"list", "load", "banned", "-", "--reason", "r", "--server", f.URL, "--token", token}, Stdin: strings.NewReader("alice\n")})
-	r.want(t, 0, "holds it")
+	r.wantGolden(t, 0)
 }
 
 func TestListLoadThatIsNotHeldInTime(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("PUT /lists/banned", 200, listAnswer(gwOld)).on("GET /lists/banned", 200, listAnswer(gwOld))
 	args := []string{"list", "load", "banned", listFile(t), "--reason", "report", "--wait"}
-	f.run(t, append(args, "50ms")...).want(t, 4, "gw-1  still uses the version before, 40 % fetched: no answer", "not yet everywhere after 50 ms")
-	f.run(t, append(args, "0")...).want(t, 0, "not waited for")
+	f.run(t, append(args, "50ms")...).wantGolden(t, 4)
+	f.run(t, append(args, "0")...).wantGolden(t, 0)
 	f.run(t, append(args, "50ms", "-o", "json")...).want(t, 4, `"pending":["gw-1 still uses`)
 	f = newFake(t).on("PUT /lists/banned", 200, listAnswer(""))
-	f.run(t, append(args, "50ms")...).want(t, 4, "no gateway is connected")
+	f.run(t, append(args, "50ms")...).wantGolden(t, 4)
 	f = newFake(t).on("PUT /lists/banned", 200, listAnswer(gwOld)).on("GET /lists/banned", 200, strings.Replace(listAnswer(gwOld), `"ab0`, `"ff0`, 1))
-	f.run(t, append(args, "5s")...).want(t, 1, "changed by another operator")
+	f.run(t, append(args, "5s")...).wantGolden(t, 1)
 }
 
 func TestListErrors(t *testing.T) {
@@ -63,11 +63,11 @@ func TestListErrors(t *testing.T) {
 	f := newFake(t).on("PUT /lists/banned", 422, `{"status":422,"code":"invalid_field","field":"body","detail":"line 3: it is not valid UTF-8"}`).
 		on("DELETE /lists/banned", 409, `{"status":409,"code":"list_in_use","detail":"1 corrections name banned (c-1); lift them first"}`)
 	f.run(t, "list", "load", "banned", listFile(t), "--reason", "r").want(t, 2, "line 3")
-	f.run(t, "list", "load", "banned").want(t, 2, "2 arguments needed")
-	f.run(t, "list", "load", "banned", "/does/not/exist", "--reason", "r").want(t, 2, "no such file")
-	f.run(t, "list", "load", "banned", t.TempDir(), "--reason", "r").want(t, 2, "is not a file")
-	f.run(t, "list", "rm", "banned", "--reason", "r").want(t, 1, "lift them first")
-	f.run(t, "list", "add", "banned", "--reason", "r").want(t, 2, "entries to add")
+	f.run(t, "list", "load", "banned").wantGolden(t, 2)
+	f.run(t, "list", "load", "banned", "/does/not/exist", "--reason", "r").wantGolden(t, 2)
+	f.run(t, "list", "load", "banned", t.TempDir(), "--reason", "r").wantGolden(t, 2)
+	f.run(t, "list", "rm", "banned", "--reason", "r").wantGolden(t, 1)
+	f.run(t, "list", "add", "banned", "--reason", "r").wantGolden(t, 2)
 	f.run(t, "list", "remove", "banned", "-x9Qk", "--reason", "r").want(t, 2, "-x9Qk", "then --")
 	f.run(t, "list", "lod").want(t, 2, "andon list load")
 	if got := f.sent("PUT /lists/banned"); len(got) != 1 {
@@ -81,22 +81,22 @@ func TestListLoadSaysWhatItTookAndChanged(t *testing.T) {
 	shrinks := `{"status":409,"code":"list_shrinks","detail":"banned has 1000 entries, and the new text lacks 998 of them","hint":"andon list load --yes"}`
 	f := newFake(t).on("PUT /lists/banned", 409, shrinks).on("PUT /lists/banned", 200, loaded).on("GET /lists/banned", 200, listAnswer(gwHeld))
 	args := []string{"list", "load", "banned", listFile(t), "--reason", "r"}
-	f.run(t, args...).want(t, 1, "lacks 998 of them", "--yes")
-	f.run(t, append(args, "--yes", "--column", "user_id", "--keep-removed")...).want(t, 0, "+5 −998, 2 now", "column user_id: first u-1, last u-7", "warning: u-2 is back")
+	f.run(t, args...).wantGolden(t, 1, "--yes")
+	f.run(t, append(args, "--yes", "--column", "user_id", "--keep-removed")...).wantGolden(t, 0, "+5 −998, 2 now")
 	sent := f.sent("PUT /lists/banned")
 	if first, second := sent[0].query, sent[1].query; first.Get("confirm") != "" || first.Get("format") != "auto" || second.Get("confirm") != "true" || second.Get("column") != "user_id" || second.Get("keep_removed") != "true" {
 		t.Errorf("%v %v", first, second)
 	}
-	f.run(t, append(args, "--lines", "--column", "2")...).want(t, 2, "takes each line whole")
+	f.run(t, append(args, "--lines", "--column", "2")...).wantGolden(t, 2)
 }
 
 func TestListHas(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /lists/banned/has", 200, `{"name":"banned","entries":[{"entry":"u-5","listed":true}]}`).
 		on("POST /lists/banned/has", 200, `{"name":"banned","entries":[{"entry":"u-5","listed":true},{"entry":"u-6","listed":false}]}`)
-	f.run(t, "list", "has", "banned", "u-5").want(t, 0, "u-5  is on banned")
-	f.run(t, "list", "has", "banned", "u-5", "u-6").want(t, 1, "u-6  is not on banned")
-	f.run(t, "list", "has", "banned").want(t, 2, "entry to look for")
+	f.run(t, "list", "has", "banned", "u-5").wantGolden(t, 0)
+	f.run(t, "list", "has", "banned", "u-5", "u-6").wantGolden(t, 1)
+	f.run(t, "list", "has", "banned").wantGolden(t, 2)
 }
 
 func TestListShowAndEdit(t *testing.T) {
@@ -104,22 +104,22 @@ func TestListShowAndEdit(t *testing.T) {
 	added := strings.Replace(listAnswer(gwHeld), `"action":"loaded"`, `"action":"added","changed":1`, 1)
 	f := newFake(t).on("GET /lists", 200, `{"revision":7,"lists":[`+listAnswer(gwHeld+","+gwStale)+`]}`).on("GET /lists/banned", 200, listAnswer(gwOld)).
 		on("POST /lists/banned/add", 200, added).on("POST /lists/banned/remove", 200, strings.Replace(added, "added", "removed", 1)).on("DELETE /lists/banned", 204, "")
-	f.run(t, "list", "ls").want(t, 0, "NAME    DIMENSION  ENTRIES  BYTES  HELD  CHANGED", "banned  users      2        97     1/2   60 min ago  c-1")
+	f.run(t, "list", "ls").wantGolden(t, 0)
 	f.run(t, "list", "ls", "-o", "json").want(t, 0, `[{"name":"banned"`)
 	r := f.run(t, "list", "show", "banned")
-	r.want(t, 0, "2 entries of users, 97 bytes", "digest   ab", "source   cd", "last change: loaded 60 min ago by op-1, revision 7, ledger entry 9", "named by c-1", "gw-1  still uses the version before")
+	r.wantGolden(t, 0)
 	if strings.Contains(r.out, "\x1b") {
 		t.Error("a reason can steer the terminal")
 	}
 	f.run(t, "list", "show", "banned", "-o", "json").want(t, 0, `"state":"old"`)
-	f.run(t, "list", "show", "other").want(t, 1, "nothing here")
-	f.run(t, "list", "add", "banned", "carol", "dave", "--reason", "r").want(t, 0, "1 entry added", "gw-1  holds it")
+	f.run(t, "list", "show", "other").wantGolden(t, 1)
+	f.run(t, "list", "add", "banned", "carol", "dave", "--reason", "r").wantGolden(t, 0)
 	if got := f.sent("POST /lists/banned/add")[0].body; len(got["entries"].([]any)) != 2 || got["reason"] != "r" {
 		t.Errorf("sent %v", got)
 	}
-	f.run(t, "list", "remove", "banned", "carol", "--reason", "r").want(t, 0, "1 entry removed")
-	f.run(t, "list", "rm", "banned", "--reason", "r").want(t, 0, "banned  removed")
-	newFake(t).on("GET /lists", 200, `{"lists":[]}`).run(t, "list", "ls").want(t, 0, "no list is loaded")
+	f.run(t, "list", "remove", "banned", "carol", "--reason", "r").wantGolden(t, 0)
+	f.run(t, "list", "rm", "banned", "--reason", "r").wantGolden(t, 0)
+	newFake(t).on("GET /lists", 200, `{"lists":[]}`).run(t, "list", "ls").wantGolden(t, 0)
 }
 
 func TestCorrectionsReachLists(t *testing.T) {

@@ -21,8 +21,7 @@ func TestStatusShowsDesiredAgainstObserved(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /points", 200, points).on("GET /corrections", 200, corrections)
 	r := f.run(t, "status")
-	r.want(t, 0, "revision 7, NOT in force on 1 of 2 gateways", "GATEWAY  STATE   DESIRED  OBSERVED", "gw-2     stale   7        5", "60 s ago", "hash mismatch",
-		"c-1  active  stop L3  model sim-large, except org clinic", "1/2", "in 60 min")
+	r.wantGolden(t, 0, "gw-2     stale   7        5", "60 s ago", "1/2", "in 60 min")
 	if strings.Contains(r.out, "c-0") {
 		t.Error("a lifted correction is shown as in force")
 	}
@@ -30,13 +29,13 @@ func TestStatusShowsDesiredAgainstObserved(t *testing.T) {
 		t.Error("a reason can steer the terminal")
 	}
 	f.run(t, "status", "-o", "json").want(t, 0, `"points":[{`, `"revision":7`)
-	f.run(t, "corrections", "--all").want(t, 0, "c-0", "c-1", "10 min ago  old")
+	f.run(t, "corrections", "--all").wantGolden(t, 0, "c-0", "c-1")
 	f.run(t, "points").want(t, 0, "gw-1")
 	f.on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
-	f.run(t, "corrections", "c-1").want(t, 0, "reaches        model sim-large", "in effect      after 3.2 ms")
+	f.run(t, "corrections", "c-1").wantGolden(t, 0)
 	g := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-2","name":"ann"}]}`).on("GET /corrections/c-1", 200, `{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-2",
 		"history":[{"at":"2026-11-20T11:00:00Z","by":"op-2","action":"created","reason":"r"}],"ratification":{"state":"pending","approvals":1,"approvers":["approver"],"by":[],"until":"2026-11-20T13:00:00Z","then":"stay"}}`)
-	g.run(t, "corrections", "c-1").want(t, 0, "by             ann", "ratification   to be ratified by 1 more (approver), due in 60 min: andon ratify c-1", "created by ann: r")
+	g.run(t, "corrections", "c-1").wantGolden(t, 0)
 }
 
 // A control plane of an earlier release has no overview: status shows what it can, and what to update.
@@ -45,12 +44,12 @@ func TestStatusOfAnEarlierRelease(t *testing.T) {
 	f := newFake(t).on("GET /overview", 404, `{"code":"unknown_route","status":404,"detail":"there is nothing at this path"}`).
 		on("GET /points", 200, points).on("GET /corrections", 200, corrections).on("GET /approvals", 200, `{"approvals":[]}`)
 	r := f.run(t, "status")
-	r.want(t, 0, "control plane...earlier release", "revision 7, NOT in force on 1 of 2 gateways", "c-1  active  stop L3")
+	r.wantGolden(t, 0)
 	if strings.Contains(r.out, "c-0") {
 		t.Error("a lifted correction is shown as in force")
 	}
 	f.run(t, "status", "-o", "json").want(t, 0, `"revision":7`, `"waiting":[]`, `"on_call":[]`, `"unread":["what waits`)
-	newFake(t).run(t, "status").want(t, 1, "nothing here")
+	newFake(t).run(t, "status").wantGolden(t, 1)
 }
 
 // If the overview has only a part of the corrections, status loads the others.
@@ -69,7 +68,7 @@ func TestStatusShowsAllOfManyCorrections(t *testing.T) {
 func TestStatusWithNothing(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`)
-	f.run(t, "status").want(t, 0, "no gateway is connected", "no corrections in force")
+	f.run(t, "status").wantGolden(t, 0)
 }
 
 // A full disk is shown before everything that waits.
@@ -87,29 +86,28 @@ func TestModels(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /models", 200, `{"models":[{"name":"big","version":"big-2","fallback":"small","on_stale":"refuse","aliases":["best"],"versions":{"big-1":"big-1","big-2":"big-2","b1":"big-1"}},{"name":"big-med","base":"big"}]}`).
 		on("GET /models", 200, `{"models":[]}`)
-	f.run(t, "models").want(t, 0, "MODEL    VERSION  OTHERS  FALLBACK  BASE  ALSO CALLED  IF CUT OFF", "big      big-2    big-1   small     -     best         refuse", "big-med  -        -       -         big   -")
-	f.run(t, "models").want(t, 0, "names no models")
+	f.run(t, "models").wantGolden(t, 0, "big-med  -        -       -         big   -")
+	f.run(t, "models").wantGolden(t, 0)
 }
 
 func TestExplain(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /requests/r-1", 200, `{"request_id":"r-1","decisions":[{"request_id":"r-1","gateway":"gw-1","at":"2026-11-20T11:00:00Z","revision":6,"api":"openai.chat","model":"sim-large","org":"acme","action":"refused","status":503,"corrections":["c-1"]}],
 		"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"leak"}]}`)
-	f.run(t, "explain", "r-1").want(t, 0, "r-1  refused with 503 Service Unavailable", "on gw-1 under revision 6", "openai.chat, model sim-large, org acme", "because of c-1", "leak")
+	f.run(t, "explain", "r-1").wantGolden(t, 0, "leak")
 	f.on("GET /requests/r-5", 200, `{"request_id":"r-5","decisions":[{"request_id":"r-5","action":"clamped","status":200,"model":"sim-large","corrections":["c-2"]}]}`)
 	f.run(t, "explain", "r-5").want(t, 0, "r-5  changed") // it may have been a pin
-	f.run(t, "explain", "r-2").want(t, 1, "nothing here")
+	f.run(t, "explain", "r-2").wantGolden(t, 1)
 	f.on("GET /requests/r-4", 200, `{"request_id":"r-4","decisions":[{"request_id":"r-4","gateway":"gw-1","at":"2026-11-20T11:00:00Z","revision":6,"action":"fallback","status":200,"model":"sim-large","served_by":"sim-small","corrections":["c-1"]}]}`)
-	f.run(t, "explain", "r-4").want(t, 0, "model sim-large, served by sim-small", "because of c-1")
+	f.run(t, "explain", "r-4").wantGolden(t, 0)
 	f.on("GET /requests/r-3", 200, `{"request_id":"r-3","decisions":[{"request_id":"r-3","gateway":"gw-1","at":"2026-11-20T11:00:00Z","revision":6,"action":"served","model":"sim-large"}],"corrections":[],"silent":["gw-2","gw-3"]}`)
-	f.run(t, "explain", "r-3").want(t, 0, "not answered by gw-2, gw-3")
+	f.run(t, "explain", "r-3").wantGolden(t, 0)
 }
 
 func TestKindsListsTheWholeCatalogue(t *testing.T) {
 	t.Parallel()
 	env := term.Env{Args: []string{"kinds"}}
-	runWith(t, env).want(t, 0, "stop  takes a model away", "block, allow-only  ", "prohibit  ", "disable, clamp, filter, pin  ", "limit  ", "in plans: kind capability", "block | allow_only", "streaming", "output_tokens", "L4",
-		"rank 1; a refusal has status 422", "removed or refused", "a number of 0 to 2", "never", "a refusal has status 403")
+	runWith(t, env).wantGolden(t, 0, "prohibit  ", "limit  ", "block | allow_only", "streaming", "output_tokens", "L4", "never")
 	env.Args = append(env.Args, "-o", "json")
 	runWith(t, env).want(t, 0, `"kind":"rate"`, `"on_exceed"`, `"$schema":"https://json-schema.org/draft/2020-12/schema"`, `"wires":["openai","gemini"]`)
 }
@@ -125,35 +123,35 @@ func TestKeys(t *testing.T) {
 	f := newFake(t).on("POST /keys", 201, `{"id":"k-1","org":"acme","secret":"andon-abc"}`).
 		on("GET /keys/k-1", 200, at("sent")).on("GET /keys/k-1", 200, at("synced")).
 		on("GET /keys", 200, `{"keys":[{"id":"k-1","org":"acme","attributes":["a=b"]}]}`).on("DELETE /keys/k-1", 200, at("sent"))
-	f.run(t, "keys", "create", "--org", "acme", "--attribute", "a=b", "--for", "1d").want(t, 0, "k-1  org acme\nandon-abc\n", "undo: andon keys revoke k-1")
-	f.run(t, "keys", "create", "--org", "acme", "--use-case", "legal/advise", "--use-case", "medical").want(t, 0, `warning: "legal/advise" is not in the taxonomy`)
+	f.run(t, "keys", "create", "--org", "acme", "--attribute", "a=b", "--for", "1d").wantGolden(t, 0)
+	f.run(t, "keys", "create", "--org", "acme", "--use-case", "legal/advise", "--use-case", "medical").wantGolden(t, 0)
 	f.on("GET /points", 200, points("sent")).on("GET /points", 200, points("synced")).on("PUT /apps/reader", 200, `{"name":"reader","use_cases":["medical","meddical"],"keys":1}`)
 	r := f.run(t, "apps", "register", "reader", "--use-case", "medical,meddical", "--reason", "r")
-	if r.want(t, 0, "  1 key\n", `warning: "meddical" is not`, "undo: andon apps remove reader"); strings.Contains(r.out, `"medical"`) {
+	if r.wantGolden(t, 0, "  1 key\n"); strings.Contains(r.out, `"medical"`) {
 		t.Error(r.out)
 	}
 	if got := len(f.sent("GET /points")); got != 2 {
 		t.Errorf("gateways were asked %d times whether they know the application", got)
 	}
 	f.on("DELETE /apps/reader", 204, "").on("POST /corrections/c-5/acknowledge", 201, `{"id":"ack-1","correction":"c-5","org":"acme","entry":9}`)
-	f.run(t, "apps", "remove", "reader", "--reason", "r").want(t, 0, "reader removed\n")
-	f.run(t, "acknowledge", "c-5", "--org", "acme", "--reason", "letter").want(t, 0, "ack-1  c-5 acknowledged by acme  entry 9\n")
+	f.run(t, "apps", "remove", "reader", "--reason", "r").wantGolden(t, 0)
+	f.run(t, "acknowledge", "c-5", "--org", "acme", "--reason", "letter").wantGolden(t, 0)
 	late := newFake(t).on("GET /points", 200, points("sent")).on("DELETE /apps/reader", 204, "").on("PUT /apps/reader", 200, `{"name":"reader","use_cases":["medical"]}`)
-	late.run(t, "apps", "remove", "reader", "--reason", "r", "--wait", "20ms").want(t, 4, "reader removed\n", "not yet everywhere after 20 ms: gw-1 (sent)")
+	late.run(t, "apps", "remove", "reader", "--reason", "r", "--wait", "20ms").wantGolden(t, 4)
 	late.run(t, "apps", "register", "reader", "--use-case", "medical", "--reason", "r", "--wait", "20ms", "-o", "json").want(t, 4, `"pending":["gw-1 (sent)"]`)
-	late.run(t, "apps", "remove", "reader", "--reason", "r", "--wait", "0").want(t, 0, "not waited for: gw-1 (sent)")
+	late.run(t, "apps", "remove", "reader", "--reason", "r", "--wait", "0").wantGolden(t, 0)
 	if got := f.sent("POST /keys")[0].body["for"]; got != "1d" {
 		t.Errorf("expiry sent: %v", got)
 	}
-	f.run(t, "keys", "list").want(t, 0, "k-1  acme", "when revoked")
-	f.run(t, "keys", "revoke", "k-1", "--reason", "leaked").want(t, 0, "k-1  revoked\nevery connected gateway refuses it\n")
+	f.run(t, "keys", "list").wantGolden(t, 0, "k-1  acme")
+	f.run(t, "keys", "revoke", "k-1", "--reason", "leaked").wantGolden(t, 0)
 	f = newFake(t).on("POST /keys", 201, `{"id":"k-1","org":"acme","secret":"andon-abc"}`).
 		on("GET /keys/k-1", 200, at("sent")).on("DELETE /keys/k-1", 200, at("sent"))
-	f.run(t, "keys", "revoke", "k-1", "--wait", "30ms").want(t, 4, "k-1  revoked\n  gw-1  sent\nnot yet everywhere after 30 ms: gw-1 (sent)\n")
-	f.run(t, "keys", "revoke", "k-1", "--wait", "0").want(t, 0, "not waited for: gw-1 (sent)\n")
-	f.run(t, "keys", "create", "--org", "acme", "--wait", "20ms").want(t, 0, "andon-abc\n", "not yet everywhere after 20 ms: gw-1 (sent)\n")
+	f.run(t, "keys", "revoke", "k-1", "--wait", "30ms").wantGolden(t, 4)
+	f.run(t, "keys", "revoke", "k-1", "--wait", "0").wantGolden(t, 0)
+	f.run(t, "keys", "create", "--org", "acme", "--wait", "20ms").wantGolden(t, 0, "andon-abc\n")
 	f.on("DELETE /keys/k-2", 404, `{"code":"not_found","detail":"there is no key \"k-2\""}`)
-	f.run(t, "keys", "revoke", "k-1", "k-2", "k-3", "--wait", "0").want(t, 1, "k-1  revoked\n", "there is no key", "andon keys revoke k-3")
+	f.run(t, "keys", "revoke", "k-1", "k-2", "k-3", "--wait", "0").wantGolden(t, 1, "k-1  revoked\n", "andon keys revoke k-3")
 }
 
 func TestWatchPrintsLinesAndGoesOnWhereItWas(t *testing.T) {
@@ -164,7 +162,7 @@ func TestWatchPrintsLinesAndGoesOnWhereItWas(t *testing.T) {
 		on("GET /events", 200, "id: 3\nevent: correction.created\ndata: {\"seq\":3,\"at\":\"2026-11-20T12:00:00Z\",\"type\":\"correction.created\",\"actor\":\"op-1\",\"text\":\"c-2 in force: stop L3 of everything: leak\",\"body\":{}}\n\n").
 		on("GET /events", 403, `{"detail":"token was taken back","status":403}`)
 	r := f.run(t, "watch")
-	r.want(t, 3, "correction.created\n", "point  gw-1 is stale at revision 7: its lease has run out", "correction.created  op-1: c-2 in force: stop L3 of everything: leak", "token was taken back")
+	r.wantGolden(t, 3, "correction.created\n")
 	seen := f.sent("GET /events")
 	if len(seen) != 4 || seen[1].header.Get("Last-Event-Id") != "1" || seen[2].header.Get("Last-Event-Id") != "2" {
 		t.Errorf("did not go on where it was: %v", seen)
@@ -188,11 +186,11 @@ func TestFindsTheControlPlane(t *testing.T) {
 	run := func(e func(string) (string, bool), args ...string) result {
 		return runWith(t, term.Env{Args: append([]string{"points"}, args...), Lookup: e})
 	}
-	run(env()).want(t, 2, "no control plane is named", "ANDON_SERVER")
-	run(env("ANDON_SERVER", f.URL)).want(t, 2, "no operator token")
+	run(env()).wantGolden(t, 2, "ANDON_SERVER")
+	run(env("ANDON_SERVER", f.URL)).wantGolden(t, 2)
 	run(env("ANDON_SERVER", f.URL, "ANDON_TOKEN", token)).want(t, 0, "gw-1")
-	run(env("ANDON_SERVER", "ftp://x", "ANDON_TOKEN", token)).want(t, 2, "not the address of a control plane")
-	run(env("ANDON_SERVER", "127.0.0.1:1", "ANDON_TOKEN", token)).want(t, 1, "reach the control plane (from ANDON_SERVER)")
+	run(env("ANDON_SERVER", "ftp://x", "ANDON_TOKEN", token)).wantGolden(t, 2)
+	run(env("ANDON_SERVER", "127.0.0.1:1", "ANDON_TOKEN", token)).wantGolden(t, 1)
 
 	for _, d := range []string{"andon-data", "other"} {
 		if err := os.Mkdir(d, 0o755); err != nil {
@@ -208,7 +206,7 @@ func TestFindsTheControlPlane(t *testing.T) {
 	run(env("ANDON_SERVER", "http://127.0.0.1:1", "ANDON_TOKEN", "x"), "--dev", "other").want(t, 0, "gw-1")
 	run(env(), "--dev", "missing").want(t, 1, "missing/dev.json")
 	// The token of dev.json is used only for the address in dev.json.
-	run(env("ANDON_SERVER", "http://127.0.0.1:1")).want(t, 2, "no operator token is given for http://127.0.0.1:1")
+	run(env("ANDON_SERVER", "http://127.0.0.1:1")).wantGolden(t, 2)
 }
 
 // A control plane with a new data folder says that gateways may enforce more than it knows.
@@ -216,8 +214,8 @@ func TestStatusSaysWhatGatewaysEnforceBesides(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","revision":7,"foreign_orders":true,"error":"ahead"}]}`)
-	f.run(t, "status").want(t, 0, "! gw-1 enforces...does not know", "andon restore-backup", "no corrections in force here, but gw-1 may enforce some")
-	f.run(t, "corrections").want(t, 0, "no corrections in force here, but gw-1 may enforce some")
+	f.run(t, "status").wantGolden(t, 0, "andon restore-backup")
+	f.run(t, "corrections").wantGolden(t, 0)
 }
 
 // Pending reviews come last, in one line.
@@ -227,7 +225,7 @@ func TestStatusSumsUpReviews(t *testing.T) {
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","says":"stop L3 of a","by":"op-2","due":"2026-11-01T12:00:00Z"},{"id":"v-2","says":"stop L3 of b","by":"op-2","due":"2026-11-23T12:00:00Z"}]}`).
 		on("GET /decisions", 200, `{"decisions":[{"id":"d-1","state":"open","question":"back to users?"}]}`)
 	r := f.run(t, "status")
-	r.want(t, 0, "* 2 earlier...reviewed, 1 ...overdue: andon pulls\n")
+	r.wantGolden(t, 0)
 	if strings.Contains(r.out, "v-1") || strings.Index(r.out, "d-1") > strings.Index(r.out, "reviewed") {
 		t.Errorf("reviews do not come last, in one line:\n%s", r.out)
 	}
@@ -266,7 +264,7 @@ func TestACorrectionShowsItsPatterns(t *testing.T) {
 	f := newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":[`+texts+`],"regexps":["[0-9]{3}"],"action":"cut"}},
 		"scope":{"all":true},"reason":"r","state":"active","revision":7}`)
 	r := f.run(t, "corrections", "c-1")
-	r.want(t, 0, `pattern        "top secret"`, `"text 18"`, "and 11 more", `regexp         "[0-9]{3}"`)
+	r.wantGolden(t, 0, `"text 18"`, "and 11 more", `regexp         "[0-9]{3}"`)
 	if strings.Contains(r.out, "text 19") {
 		t.Error("all are shown")
 	}

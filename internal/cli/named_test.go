@@ -20,11 +20,11 @@ func TestNamesWorkWhereIDsDo(t *testing.T) {
 		on("GET /tokens", 200, `{"tokens":[{"id":"t-1","name":"pager","state":"revoked"},{"id":"t-2","name":"pager","state":"active"}]}`).on("DELETE /tokens/t-2", 204, "").
 		on("GET /join-tokens", 200, `{"tokens":[{"id":"jt-1","gateway":"gw-2","state":"open"},{"id":"jt-2","gateway":"gw-2","state":"open"}]}`)
 	f.run(t, "keys", "revoke", "Acme", "--reason", "r").want(t, 0, "key k-1  revoked")
-	f.run(t, "keys", "revoke", "globex").want(t, 2, `"globex" fits several: k-2 (user eve, org globex), k-3 (org globex)`, "try: andon keys revoke k-2 k-3")
-	f.run(t, "keys", "revoke", "globx").want(t, 2, `there is no key "globx"`, "try: andon keys revoke globex")
+	f.run(t, "keys", "revoke", "globex").wantGolden(t, 2, `"globex" fits several: k-2 (user eve, org globex), k-3 (org globex)`)
+	f.run(t, "keys", "revoke", "globx").wantGolden(t, 2)
 	f.run(t, "keys", "eve").want(t, 0, "k-2")
-	f.run(t, "tokens", "revoke", "pager").want(t, 0, "token t-2 is revoked")
-	f.run(t, "join-token", "revoke", "gw-2").want(t, 2, "jt-1 (gateway gw-2), jt-2", "try: andon join-token revoke jt-1, or one of the others")
+	f.run(t, "tokens", "revoke", "pager").wantGolden(t, 0)
+	f.run(t, "join-token", "revoke", "gw-2").wantGolden(t, 2)
 	if n := len(f.sent("DELETE /keys/k-2")) + len(f.sent("DELETE /keys/k-3")) + len(f.sent("DELETE /join-tokens/jt-1")); n > 0 {
 		t.Errorf("%d things were revoked whose name fits others, too", n)
 	}
@@ -56,16 +56,16 @@ func TestAnIDOfSeveralKinds(t *testing.T) {
 		on("GET /tasks", 200, `{"tasks":[{"incident":"i-3","id":"k-1","text":"ask the provider","status":"open"}]}`).
 		on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active"}`)
 	r := f.run(t, "k-1")
-	r.want(t, 0, "key k-1\n", "acme", "concern k-1\n", "nobody answers", "task k-1\n", "k-1 of i-3  ask the provider")
+	r.wantGolden(t, 0, "key k-1\n", "acme", "concern k-1\n", "task k-1\n")
 	if again := f.run(t, "show", "K-1"); again.out != r.out {
 		t.Errorf("andon show K-1 prints\n%s", again.out)
 	}
 	f.run(t, "k-1", "-o", "json").want(t, 0, `"concern":{"id":"k-1"`, `"key":{"id":"k-1"`, `"task":[{`)
 	f.run(t, "k-2").want(t, 0, "key k-2\n", "globex")
 	f.run(t, "c-1").want(t, 0, "correction c-1\n", "stop L3")
-	f.run(t, "k-9").want(t, 1, "there is no key, concern or task k-9")
+	f.run(t, "k-9").wantGolden(t, 1)
 	f.run(t, "show", "something").want(t, 2, `"something" is not an id`)
-	f.run(t, "x-1").want(t, 2, `unknown command "x-1"`)
+	f.run(t, "x-1").wantGolden(t, 2)
 }
 
 // TestPrintedCommandsReachTheSameControlPlane checks that printed commands repeat the flags that named
@@ -88,8 +88,8 @@ func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 	run(nil, append(stop, flags...)...).want(t, 0, "undo: andon --server "+f.URL+" lift c-1\n")
 	run(nil, append([]string{"lift", "c-2"}, flags...)...).want(t, 1, "the ids are in: andon --server "+f.URL+" corrections\n")
 	here := map[string]string{"ANDON_SERVER": f.URL, "ANDON_TOKEN": token}
-	run(here, stop...).want(t, 0, "undo: andon lift c-1\n")
-	run(here, append(stop, "--server", f.URL)...).want(t, 0, "undo: andon lift c-1\n")
+	run(here, stop...).wantGolden(t, 0)
+	run(here, append(stop, "--server", f.URL)...).wantGolden(t, 0)
 	dir := filepath.Join(t.TempDir(), "data")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -125,13 +125,13 @@ func TestFlagsInSingularAndPlural(t *testing.T) {
 	if scope := body["scope"].(map[string]any); len(scope) != 3 || body["public_reason"] != "p" {
 		t.Errorf("%v", body)
 	}
-	f.run(t, "block", "--orgz", "acme").want(t, 2, "unknown flag: --orgz", "--org")
+	f.run(t, "block", "--orgz", "acme").wantGolden(t, 2, "--org")
 }
 
 func TestAFlagThatIsAnArgumentIsSuggestedAsOne(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	f.run(t, "requests", "--key", "k-2").want(t, 2, "try: key=k-2")
-	f.run(t, "requests", "--user=ann").want(t, 2, "try: user=ann")
-	f.run(t, "requests", "--key").want(t, 2, "try: key=VALUE")
+	f.run(t, "requests", "--key", "k-2").wantGolden(t, 2)
+	f.run(t, "requests", "--user=ann").wantGolden(t, 2)
+	f.run(t, "requests", "--key").wantGolden(t, 2)
 }

@@ -40,5 +40,5 @@ func TestNoCommandSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 func TestClosingAnIncidentNamesTheRunsThatItAborts(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /runs", 200, `{"runs":[{"id":"r-1","playbook":"leak","state":"running","open":["criterion 1"]}]}`).on("POST /incidents/i-7/close", 200, `{"id":"i-7","status":"closed"}`)
-	f.run(t, "incident", "close", "i-7", "resolved").want(t, 0, "aborted the run r-1", "criterion 1")
+	f.run(t, "incident", "close", "i-7", "resolved").wantGolden(t, 0, "criterion 1")
 }

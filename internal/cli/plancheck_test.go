@@ -52,18 +52,18 @@ func offline(t *testing.T, args ...string) result {
 
 func TestPlanCheckOffline(t *testing.T) {
 	t.Parallel()
-	offline(t, "plan", "check", planFolder(t, nil), "--offline").want(t, 0, "plan of acme: READY", "score ", "Not checked:", "no control plane was asked: ", "share of checks passed")
+	offline(t, "plan", "check", planFolder(t, nil), "--offline").wantGolden(t, 0, "score ")
 	dir := planFolder(t, unreviewed)
 	r := offline(t, "plan", "check", dir, "--offline")
-	r.want(t, 1, "NOT READY", "Blocking:\n  ANDON-PLAN-001  plan: its review was due by 2026-01-31; review the plan", filepath.Join(dir, "plan.yaml")+":", "andon plan waive ANDON-PLAN-001 plan --until 30d")
+	r.wantGolden(t, 1, filepath.Join(dir, "plan.yaml")+":", "andon plan waive ANDON-PLAN-001 plan --until 30d")
 	if strings.Index(r.out, "Blocking:") > strings.Index(r.out, "Not checked:") {
 		t.Error("what blocks does not come first")
 	}
-	offline(t, "plan", "check", "--offline").want(t, 2, "needs a plan's folder")
-	offline(t, "plan", "check", dir).want(t, 2, "no control plane is named", "--offline, which checks only the folder")
-	offline(t, "plan", "check", dir, "--offline", "-o", "json", "--sarif", "-").want(t, 2, "either SARIF or JSON")
+	offline(t, "plan", "check", "--offline").wantGolden(t, 2)
+	offline(t, "plan", "check", dir).wantGolden(t, 2)
+	offline(t, "plan", "check", dir, "--offline", "-o", "json", "--sarif", "-").wantGolden(t, 2)
 	offline(t, "plan", "check", filepath.Join(dir, "none"), "--offline").want(t, 2, "none", "andon plan init")
-	offline(t, "plan", "check", t.TempDir(), "--offline").want(t, 2, "has no file that ends in .yaml", "andon plan init")
+	offline(t, "plan", "check", t.TempDir(), "--offline").wantGolden(t, 2, "andon plan init")
 	offline(t, "plan", "check", "a", "b", "--offline").want(t, 2)
 	if err := os.WriteFile(filepath.Join(dir, "bad.yaml"), []byte("modles: []\n"), 0o644); err != nil {
 		t.Fatal(err)
@@ -88,18 +88,18 @@ func TestPlanCheckForMachines(t *testing.T) {
 		}
 	}
 	r = offline(t, "plan", "check", "plan", "--offline", "--sarif", "out.sarif")
-	r.want(t, 1, "NOT READY", "SARIF is in out.sarif")
+	r.wantGolden(t, 1)
 	data, err := os.ReadFile("out.sarif")
 	if err != nil || !strings.Contains(string(data), `"uri": "plan/plan.yaml"`) {
 		t.Errorf("%s %v", data, err)
 	}
-	offline(t, "plan", "check", "plan", "--offline", "--sarif", "no/such/folder").want(t, 1, "write SARIF")
+	offline(t, "plan", "check", "plan", "--offline", "--sarif", "no/such/folder").wantGolden(t, 1)
 }
 
 func TestTheMatrixFitsATerminal(t *testing.T) {
 	t.Parallel()
 	r := offline(t, "plan", "check", planFolder(t, nil), "--offline", "--matrix")
-	r.want(t, 0, "CORRECTION", "RANK", "P99", "not measured", "unknown", "severity ")
+	r.wantGolden(t, 0, "CORRECTION", "RANK", "P99", "unknown", "severity ")
 	at := strings.Index(r.out, "severity ")
 	for _, line := range strings.Split(r.out[strings.LastIndexByte(r.out[:at], '\n')+1:], "\n") {
 		if n := utf8.RuneCountInString(line); n >= 120 {
@@ -122,8 +122,7 @@ func TestPlanCheckAgainstAControlPlane(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := newFake(t).on("GET /readiness/observed", 200, string(answer))
-	f.run(t, "plan", "check", dir).want(t, 1, "NOT READY", "ANDON-PLAN-102", "was never seen", "Waived:\n  ANDON-PLAN-107  model/secret: ...not in the plan; waived by bea until 2026-11-20 13:00 UTC: it goes on Friday (w-1)",
-		"no gateway has recorded traffic")
+	f.run(t, "plan", "check", dir).wantGolden(t, 1, "ANDON-PLAN-102")
 	rep := plan.Check(p, seen, noon)
 	rep.Version = "3"
 	answer, err = json.Marshal(rep)
@@ -131,10 +130,10 @@ func TestPlanCheckAgainstAControlPlane(t *testing.T) {
 		t.Fatal(err)
 	}
 	f.on("GET /readiness", 200, string(answer))
-	f.run(t, "plan", "check").want(t, 1, "version 3 of the plan of acme: NOT READY", "ANDON-PLAN-102")
+	f.run(t, "plan", "check").wantGolden(t, 1, "ANDON-PLAN-102")
 	f.run(t, "plan", "check", "--sarif", "-").want(t, 1, `"suppressions"`, `"kind": "external"`, `"fullyQualifiedName": "model/secret"`)
 	none := newFake(t).on("GET /readiness", 404, `{"title":"There is no plan in force","status":404,"code":"no_plan","detail":"there is nothing to check: no plan is in force","hint":"andon plan init"}`)
-	none.run(t, "plan", "check").want(t, 1, "no plan is in force", "andon plan init")
+	none.run(t, "plan", "check").wantGolden(t, 1, "andon plan init")
 }
 
 func TestWaivingAFinding(t *testing.T) {
@@ -143,7 +142,7 @@ func TestWaivingAFinding(t *testing.T) {
 	f := newFake(t).on("POST /readiness/waivers", 201, w+`,"warnings":[{"code":"no_finding","field":"subject","detail":"the plan in force has no such finding now"}]}`).
 		on("POST /readiness/waivers/w-1/withdraw", 200, strings.Replace(w, "active", "withdrawn", 1)+"}").
 		on("GET /readiness/waivers", 200, `{"waivers":[`+w+`}],"next":"w-1"}`).on("GET /readiness/waivers", 200, `{"waivers":[]}`)
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "new address").want(t, 0, "w-1  ANDON-PLAN-801 for contact/desk does not block until 2026-12-01 00:00 UTC", "warning: subject", "undo: andon plan unwaive w-1")
+	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "new address").wantGolden(t, 0)
 	if b := f.sent("POST /readiness/waivers")[0].body; b["until"] != "2026-12-01T00:00:00Z" || b["rule"] != "ANDON-PLAN-801" || b["subject"] != "contact/desk" || b["reason"] != "new address" {
 		t.Error(b)
 	}
@@ -151,14 +150,14 @@ func TestWaivingAFinding(t *testing.T) {
 	if b := f.sent("POST /readiness/waivers")[1].body; b["until"] != "2026-11-30T07:00:00Z" {
 		t.Error(b)
 	}
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "soon", "--reason", "r").want(t, 2, "not a time or a time span")
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--reason", "r").want(t, 2, "when the waiver ends")
+	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "soon", "--reason", "r").wantGolden(t, 2)
+	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--reason", "r").wantGolden(t, 2)
 	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30").want(t, 2, "--reason is required")
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "--until", "2026-11-30", "--reason", "r").want(t, 2, "2 arguments needed")
+	f.run(t, "plan", "waive", "ANDON-PLAN-801", "--until", "2026-11-30", "--reason", "r").wantGolden(t, 2)
 	f.run(t, "plan", "waivers").want(t, 0, "w-1  active", "contact/desk", "in 10 d")
-	f.run(t, "plan", "waivers").want(t, 0, "no finding is waived")
-	f.run(t, "plan", "unwaive", "w-1", "--reason", "closed").want(t, 0, "w-1  withdrawn; ANDON-PLAN-801 for contact/desk counts again")
+	f.run(t, "plan", "waivers").wantGolden(t, 0)
+	f.run(t, "plan", "unwaive", "w-1", "--reason", "closed").wantGolden(t, 0)
 	f.on("POST /readiness/waivers", 202, `{"approval":{"id":"a-7","act":"plan","do":"waive","says":"waive it","takes":{"approvals":1}}}`)
 	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "r") // the answer before
-	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "r").want(t, 3, "this needs approval", "a-7")
+	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30", "--reason", "r").wantGolden(t, 3, "a-7")
 }

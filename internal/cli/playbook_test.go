@@ -21,8 +21,7 @@ func TestRunsAreShownWithTheNextCommand(t *testing.T) {
 	f := newFake(t).on("GET /runs/r-1", 200, aRun).on("POST /runs/r-1/decide", 200, aRun).on("POST /runs/r-1/confirm", 409, `{"status":409,"code":"run_state","detail":"step \"stop\" is waiting"}`).
 		on("POST /runs/r-1/skip", 403, `{"status":403,"code":"forbidden","detail":"run.skip takes the role responder"}`)
 	r := f.run(t, "runs", "show", "r-1")
-	r.want(t, 0, "r-1  leak  running  started 12 min ago by op-1", "[x]  limit", "c-1 active, by itself", "[>]  ask", "in 10 min: no", "[ ]  stop", "after ask",
-		"[ ] exit criterion 1", "next (in 10 min): contained?", "andon runs decide r-1 ask yes, or andon runs decide r-1 ask no", "changed or removed this playbook")
+	r.wantGolden(t, 0, "[x]  limit", "[>]  ask", "[ ]  stop", "next (in 10 min): contained?")
 	for _, c := range r.out {
 		if c == 0x1b {
 			t.Error("a text steers the terminal")
@@ -37,10 +36,10 @@ func TestRunsAreShownWithTheNextCommand(t *testing.T) {
 	if b := f.sent("POST /runs/r-1/decide")[1].body; b["step"] != "ask" || b["choice"] != "yes" {
 		t.Errorf("the one decision that is open was not taken: %v", b)
 	}
-	f.run(t, "runs", "confirm", "r-1", "stop").want(t, 1, `step "stop" is waiting`)
-	f.run(t, "runs", "skip", "r-1", "stop", "--reason", "r").want(t, 3, "takes the role")
+	f.run(t, "runs", "confirm", "r-1", "stop").wantGolden(t, 1)
+	f.run(t, "runs", "skip", "r-1", "stop", "--reason", "r").wantGolden(t, 3)
 	f.run(t, "runs", "done", "r-1", "look").want(t, 2, "--note is required")
-	f.run(t, "runs", "met", "r-1", "one", "--note", "n").want(t, 2, "not the number of a criterion")
+	f.run(t, "runs", "met", "r-1", "one", "--note", "n").wantGolden(t, 2)
 }
 
 func TestWhichDecisionOfARun(t *testing.T) {
@@ -50,14 +49,14 @@ func TestWhichDecisionOfARun(t *testing.T) {
 		on("GET /runs/r-3", 200, `{"id":"r-3","state":"running","stop_gap":{"for":"4h","options":["extend","lapse"]}}`).on("POST /runs/r-3/decide", 200, `{"id":"r-3"}`).
 		on("POST /runs/r-2/end", 409, `{"status":409,"code":"run_state","detail":"run r-2 cannot end yet: criterion 1, decided by op-5","allowed":["criterion 1"]}`).
 		on("GET /operators", 200, `{"operators":[{"id":"op-5","name":"eve"}]}`)
-	f.run(t, "runs", "decide", "r-1", "yes", "--reason", "r").want(t, 2, "r-1 needs 2 decisions: ask, tell; give the step", "andon runs decide r-1 ask yes, or andon runs decide r-1 ask no", "andon runs decide r-1 tell all, or andon runs decide r-1 tell none")
-	f.run(t, "runs", "decide", "r-2", "yes", "--reason", "r").want(t, 2, "r-2 needs no decision now", "andon runs show r-2")
+	f.run(t, "runs", "decide", "r-1", "yes", "--reason", "r").wantGolden(t, 2)
+	f.run(t, "runs", "decide", "r-2", "yes", "--reason", "r").wantGolden(t, 2, "andon runs show r-2")
 	f.run(t, "runs", "decide", "r-3", "extend", "--reason", "r").want(t, 0)
 	if b := f.sent("POST /runs/r-3/decide")[0].body; b["step"] != nil || b["choice"] != "extend" {
 		t.Error(b)
 	}
 	r := f.run(t, "runs", "end", "r-2")
-	if r.want(t, 1, "decided by eve", "open: criterion 1"); strings.Contains(r.err, "allowed") {
+	if r.wantGolden(t, 1); strings.Contains(r.err, "allowed") {
 		t.Error(r.err)
 	}
 }
@@ -76,7 +75,7 @@ func TestTablesAreCutOnTerminalsAlone(t *testing.T) {
 			t.Errorf("%v: exit %d, %s", args, r.code, r.out)
 		}
 	}
-	f.run(t, "runs", "show", "r-1").want(t, 0, "by ann")
+	f.run(t, "runs", "show", "r-1").wantGolden(t, 0)
 	f.run(t, "runs", "ls").want(t, 0, "ann")
 }
 
@@ -124,5 +123,5 @@ func TestARunThatWaitsForItsSnapshot(t *testing.T) {
 	 {"name":"keep","kind":"evidence","state":"ready","what":"take a snapshot","who":"the run"},
 	 {"name":"again","kind":"evidence","state":"ready","what":"take a snapshot","who":"the run","held":"the disk refused it"}],"exit":[],"corrections":[],
 	 "pending":[{"run":"r-1","step":"again","do":"skip","what":"the snapshot was not taken, and is tried again by itself: the disk refused it","who":"somebody"}]}`
-	newFake(t).on("GET /runs/r-1", 200, steps).run(t, "runs", "show", "r-1").want(t, 0, "[x]  first", "e-7, by itself", "[>]  keep", "is being taken", "[!]  again", "not taken: the disk refused it", `andon runs skip r-1 again`)
+	newFake(t).on("GET /runs/r-1", 200, steps).run(t, "runs", "show", "r-1").wantGolden(t, 0, "[x]  first", "[>]  keep", "[!]  again", `andon runs skip r-1 again`)
 }

@@ -116,7 +116,7 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 	odd := `{"kind":"capability","params":{"disable":["tool:a=b, c"]},"scope":{"users":["u-1"]},"reason":"r"}`
 	f := accepted(t).on("POST /proposals", 200, answerWith(odd))
 	r := f.run(t, "propose", "tool-misuse", "user=u-1", "--tool", `"a=b, c"`, "--pattern", "x y", "--reason", "it's r")
-	r.want(t, 0, `andon propose tool_misuse --user u-1 --tool '"a=b, c"' --pattern 'x y' --apply 1 --reason 'it'\''s r'`, "nothing was applied")
+	r.wantGolden(t, 0)
 	if len(f.sent("POST /corrections")) != 0 {
 		t.Fatal("a proposal was applied")
 	}
@@ -130,7 +130,7 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 	if b := asks[1].body; b["threat"] != "tool_misuse" || fmt.Sprint(b["tools"]) != "[a=b, c]" || b["preview"] != false || b["reason"] != "it's r" {
 		t.Errorf("%v", b)
 	}
-	f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "2", "--reason", "r").want(t, 2, "there is no proposal 2", "--apply 1 to 1")
+	f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "2", "--reason", "r").wantGolden(t, 2, "--apply 1 to 1")
 	f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "1").want(t, 2, "--reason is required")
 }
 
@@ -156,10 +156,7 @@ func TestProposalsAreShownNarrowestFirst(t *testing.T) {
 	body := fmt.Sprintf(proposed, fmt.Sprintf(rungText, 1, block, `,"preview":`+blast)+","+fmt.Sprintf(rungText, 2, stop, `,"wider":true,"preview":{"coverage":{},"unknown":["requests"]}`))
 	f := newFake(t).on("POST /proposals", 200, body)
 	r := f.run(t, "propose", "tool_misuse", "user=u-1")
-	r.want(t, 0, "Misuse of tools  Tools are used to do harm.", "coverage\n  recorded traffic and running requests",
-		"1  Rung 1  shutdown\n   at least 120,433 of 1,204,331 recorded requests (10.0 %) ██··················, 520 more cannot be told, at least 2210 users, at least 3 orgs, at least 7 keys, 3 running would be cut\n",
-		"   leaves open: O.\n", "   andon block --user u-1 --reason r\n",
-		"2  Rung 2  shutdown  reaches further than was asked for\n   requests: not known\n", "   andon stop --level L3 --model sim-large --reason r\n", "nothing was applied")
+	r.wantGolden(t, 0)
 	if strings.Contains(r.out, "\x1b") {
 		t.Error("colours without a terminal")
 	}
@@ -168,12 +165,12 @@ func TestProposalsAreShownNarrowestFirst(t *testing.T) {
 func TestThreatsAreListed(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /proposals/threats", 200, `{"threats":[{"name":"overload","title":"Overload","definition":"Too much.","helps":"the key"}]}`)
-	f.run(t, "propose").want(t, 0, "overload  Overload\n  Too much.\n  it helps to know the key")
+	f.run(t, "propose").wantGolden(t, 0)
 	f.run(t, "propose", "-o", "json").want(t, 0, `"name":"overload"`)
-	f.run(t, "propose", "org=acme").want(t, 2, "give the threat")
+	f.run(t, "propose", "org=acme").wantGolden(t, 2)
 	f.run(t, "propose", "overload", "acme").want(t, 2, `"acme" does not say what it names`)
-	f.run(t, "propose", "overload").want(t, 2, "the scope is missing")
-	f.run(t, "propose", "overload", "--all", "--except", "org=acme").want(t, 2, "has no --except")
+	f.run(t, "propose", "overload").wantGolden(t, 2)
+	f.run(t, "propose", "overload", "--all", "--except", "org=acme").wantGolden(t, 2)
 	f.on("POST /proposals", 422, `{"detail":"is not a threat","status":422,"code":"invalid_field","field":"threat","allowed":["overload"]}`)
 	f.run(t, "propose", "boredom", "--all").want(t, 2, "threat", "overload")
 }

@@ -36,9 +36,9 @@ func TestTraffic(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /traffic", 200, `{"since":"2026-11-20T11:00:00Z","until":"2026-11-20T11:06:00Z","slot_seconds":60,"models":[
 		{"model":"sim-large","served":[80,40,10,0,1,0],"refused":[0,0,0,80,70,0]},{"model":"sim-small","served":[1,0,0,0,0,0]}],"missing":[{"gateway":"gw-3","why":"it has not answered within 500ms"}]}`)
-	f.run(t, "traffic", "sim-large", "--since", "6h").want(t, 0, "a character for each 60 s", "served             131  █▄▁ ▁\n", "refused            150     █▇\n", "next: andon requests --model sim-large --outcome not_served", "! without all requests of gw-3")
+	f.run(t, "traffic", "sim-large", "--since", "6h").wantGolden(t, 0, "served             131  █▄▁ ▁\n", "refused            150     █▇\n")
 	if q := f.sent("GET /traffic")[0].query; q.Get("model") != "sim-large" || q.Get("slot") != "360" || q.Get("since") != noon.Add(-6*time.Hour).Format(time.RFC3339) {
 		t.Errorf("asked for %v", q)
 	}
-	newFake(t).on("GET /traffic", 200, `{"since":"2026-11-20T11:00:00Z","until":"2026-11-20T12:00:00Z","slot_seconds":60,"models":[],"missing":[]}`).run(t, "traffic").want(t, 0, "no request has ended since ")
+	newFake(t).on("GET /traffic", 200, `{"since":"2026-11-20T11:00:00Z","until":"2026-11-20T12:00:00Z","slot_seconds":60,"models":[],"missing":[]}`).run(t, "traffic").wantGolden(t, 0)
 }

@@ -9,9 +9,9 @@ func TestRestoreSaysWhichStateAndWhereItStands(t *testing.T) {
 	t.Parallel()
 	const back = `{"to_revision":3,"to_entry":9,"lift":[{"id":"c-1","says":"stop L3 of model sim-large, except org globex"}],"reinstate":[],"change":[],"ended_since":[],"left":[],"revision":7,"done":true}`
 	f := newFake(t).on("POST /restore", 200, back).on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00Z"))
-	f.run(t, "restore", "--before", "c-1", "--revision", "3", "--preview").want(t, 2, "give one of them")
-	f.run(t, "restore", "--preview").want(t, 2, "the state to restore")
-	f.run(t, "restore", "--before", "c-1", "--reason", "r").want(t, 0, "lifted      c-1  stop L3 of model sim-large, except org globex", "after 3.2 ms", "undo: andon restore --revision 6")
+	f.run(t, "restore", "--before", "c-1", "--revision", "3", "--preview").wantGolden(t, 2)
+	f.run(t, "restore", "--preview").wantGolden(t, 2)
+	f.run(t, "restore", "--before", "c-1", "--reason", "r").wantGolden(t, 0, "after 3.2 ms")
 	f.run(t, "restore", "--before", "c-1", "--reason", "r", "-o", "json").want(t, 0, `"time_to_effect_ms":3.2`, `"undo":"andon restore --revision 6`, `"done":true`)
 
 	late := newFake(t).on("POST /restore", 200, back).on("GET /corrections/c-1", 200, effectOf("sent", ""))
@@ -23,8 +23,8 @@ func TestRestoreSaysWhichStateAndWhereItStands(t *testing.T) {
 func TestAWordTooMany(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	f.run(t, "concern", "status", "cr_x").want(t, 2, `unexpected argument "cr_x"`, "andon concern status --receipt")
-	f.run(t, "concern", "stattus").want(t, 2, `unknown command "stattus"`, "andon concern status")
+	f.run(t, "concern", "status", "cr_x").wantGolden(t, 2, "andon concern status --receipt")
+	f.run(t, "concern", "stattus").wantGolden(t, 2, "andon concern status")
 }
 
 // Each command for several items has the same effect on all of them.
@@ -32,6 +32,5 @@ func TestAdoptKeepsOppositeCasesApart(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /recovered", 200, `{"restored_at":"`+noon.Format(time.RFC3339)+`","roles_lost":[{"name":"bea","had":["commander"],"has":[]}],"recovered":[
 		{"kind":"correction","id":"c-1","ended":true},{"kind":"correction","id":"c-7"},{"kind":"revoked key","id":"k-3"},{"kind":"application","id":"app:a","adopt_only":true}]}`)
-	f.run(t, "adopt").want(t, 0, "andon adopt c-7 k-3 app:a\n", "andon drop c-1\n", "andon drop c-7\n", "andon drop k-3\n", "andon adopt c-1\n",
-		"bea has no role", "andon operators roles bea --role commander")
+	f.run(t, "adopt").wantGolden(t, 0, "andon drop c-1\n", "andon drop c-7\n", "andon drop k-3\n", "andon adopt c-1\n", "andon operators roles bea --role commander")
 }

@@ -13,7 +13,7 @@ import (
 func TestABackupInTheWrongPlaceGetsAHint(t *testing.T) {
 	t.Parallel()
 	f, dir := newFake(t), t.TempDir()
-	f.run(t, "restore", "b1.tar").want(t, 2, "try: andon restore-backup b1.tar")
+	f.run(t, "restore", "b1.tar").wantGolden(t, 2)
 	file := filepath.Join(dir, "b1.tar.gz")
 	if err := os.WriteFile(file, []byte("\x1f\x8b\x08\x00"), 0o600); err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestAdviceAfterARestoreFitsTheRestore(t *testing.T) {
 			t.Errorf("%s: %s", verb, r.out)
 		}
 	}
-	f.run(t, "status").want(t, 0, "gw-1 has an alarm that the restore")
+	f.run(t, "status").wantGolden(t, 0)
 }
 
 func TestAReloadThatNeedsARestartDoesNotDenyTheChange(t *testing.T) {

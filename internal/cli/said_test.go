@@ -36,7 +36,7 @@ func TestAnApprovedListChangeIsNotWaitedFor(t *testing.T) {
 func TestAPartOfALoadWaits(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("PUT /lists/banned", 202, `{"done":"2 entries were added","approval":{"id":"a-1","state":"open","says":"change the list banned: +0 −2, 3 entries after","takes":{"approvals":1,"approvers":["commander"]},"can_answer":["cem"]}}`)
-	f.run(t, "list", "load", "banned", "list_test.go", "--reason", "nightly", "--yes").want(t, 3, "2 entries were added; the rest is not done yet: this needs approval\n", "can approve: cem")
+	f.run(t, "list", "load", "banned", "list_test.go", "--reason", "nightly", "--yes").wantGolden(t, 3)
 }
 
 // A severity is lowered with a reason that somebody has given.
@@ -54,7 +54,7 @@ func TestUndoSaysWhoHasToApprove(t *testing.T) {
 	t.Parallel()
 	effect := effectOf("synced", "2026-11-20T12:00:00Z")
 	f := newFake(t).on("POST /corrections", 201, effect).on("GET /corrections/c-1", 200, strings.Replace(effect, `{`, `{"lift_approvals":1,`, 1))
-	f.run(t, "block", "user=zz", "--reason", "t").want(t, 0, "undo (needs the approval of 1 other): andon lift c-1")
+	f.run(t, "block", "user=zz", "--reason", "t").wantGolden(t, 0)
 }
 
 func TestAnotherIDIsNotTakenForAModel(t *testing.T) {
@@ -77,8 +77,8 @@ func TestANoticeIsShownWithoutATerminal(t *testing.T) {
 	t.Parallel()
 	n := `{"id":"n-3","state":"queued","kind":"first","audience":"customers","subject":"An outage","text":"We are on it."}`
 	f := newFake(t).on("POST /notices/n-3/release", 200, n).on("POST /notices", 201, n)
-	f.run(t, "notices", "release", "n-3").want(t, 0, "An outage", "We are on it.")
-	f.run(t, "notices", "send", "--to", "customers").want(t, 0, "An outage", "We are on it.")
+	f.run(t, "notices", "release", "n-3").wantGolden(t, 0)
+	f.run(t, "notices", "send", "--to", "customers").wantGolden(t, 0)
 }
 
 func TestACorrectionSaysWhatEachReviewIsFor(t *testing.T) {
@@ -86,7 +86,7 @@ func TestACorrectionSaysWhatEachReviewIsFor(t *testing.T) {
 	f := newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active","review_by":"2026-11-21T12:00:00Z","held":["c-2"]}`).
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","subject":"c-1","due":"2026-11-23T12:00:00Z"},{"id":"v-2","subject":"c-7","due":"2026-11-24T12:00:00Z"}]}`)
 	r := f.run(t, "corrections", "c-1")
-	if r.want(t, 0, "still needed?  2026-11-21", "justified?     2026-11-23", "v-1", "made with      c-2"); strings.Contains(r.out, "v-2") {
+	if r.wantGolden(t, 0, "justified?     2026-11-23", "v-1"); strings.Contains(r.out, "v-2") {
 		t.Error(r.out)
 	}
 }

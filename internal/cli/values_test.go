@@ -20,10 +20,10 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 		{"stop", "x", "--reason", "r", "--org="}, {"stop", "x", "--reason", "r", "--org", "acme", "--org", ""}, {"block", "org=acme", "--reason", "r", "--except", ""},
 	} {
 		r := f.run(t, args...)
-		r.want(t, 2, "is empty...shell variable", "--")
+		r.wantGolden(t, 2, "--")
 	}
 	// Without these flags the command has the same effect, so empty ones only cause a warning.
-	f.run(t, "stop", "x", "--reason", "r", "--legal-order", "", "--incident", "").want(t, 0, "warning: --legal-order is empty", "warning: --incident")
+	f.run(t, "stop", "x", "--reason", "r", "--legal-order", "", "--incident", "").wantGolden(t, 0, "warning: --incident")
 	if n := len(f.sent("POST /corrections")); n != 1 {
 		t.Errorf("%d corrections were sent", n)
 	}
@@ -33,14 +33,14 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 		{"block", "org=acme", "--for", ""}, {"stop", "x", "--for="}, {"stop", "x", "--start="}, {"block", "org=acme", "--fallback="}, {"prohibit", "medical", "--acknowledge-by=", "--all"},
 		{"filter", "--detector", "d", "--on-error=", "--all"}, {"emergency", "sign", "--key", "k", "--stop", "L3", "--model", "x", "--for="}, {"propose", "account_misuse", "user=u-1", "--when="},
 	} {
-		f.run(t, append(args, "--reason", "r")...).want(t, 2, "is empty...shell variable")
+		f.run(t, append(args, "--reason", "r")...).wantGolden(t, 2)
 	}
 	// An empty value in a list is an error.
 	for _, args := range [][]string{
 		{"block", "user=,u-1"}, {"block", "user=u-1, "}, {"block", "--user", ",u-1"}, {"block", "org=acme", "--except", "user=,u-1"}, {"allow-only", "org=acme,,globex"}, {"stop", ",sim-small"},
 		{"disable", ",shell", "--all"}, {"pin", ",sim-small", "previous"}, {"custody", "open", ",sim-small", "--legal-basis", "l"}, {"propose", "account_misuse", "user=,u-1"},
 	} {
-		f.run(t, append(args, "--reason", "r")...).want(t, 2, "empty value...shell variable")
+		f.run(t, append(args, "--reason", "r")...).wantGolden(t, 2)
 	}
 	if n := len(f.sent("POST /corrections")); n != 1 {
 		t.Errorf("%d corrections were sent", n)
@@ -73,8 +73,8 @@ func TestAFlagThatIsGivenTwiceIsNamed(t *testing.T) {
 		flag, args := args[len(args)-1], append([]string{"ledger"}, args...)
 		f.run(t, append(args, "a", flag, "b")...).want(t, 2, flag+"...given twice")
 	}
-	f.run(t, "ledger", "verify", "--checkpoint", "").want(t, 2, "is empty")
-	f.run(t, "stop", "x", "--reason", "r", "--incident", "i-1", "--incident", "i-2").want(t, 0, "warning: --incident...the last counts")
+	f.run(t, "ledger", "verify", "--checkpoint", "").wantGolden(t, 2)
+	f.run(t, "stop", "x", "--reason", "r", "--incident", "i-1", "--incident", "i-2").wantGolden(t, 0)
 	if r := f.run(t, "stop", "x", "--reason", "r", "--reason", "r", "--org", "acme", "--org", "globex"); strings.Contains(r.err, "twice") {
 		t.Errorf("nothing was dropped: %s", r.err)
 	}
@@ -96,8 +96,8 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 		}
 	}
 	gone := `{"code":"not_in_force","detail":"it was lifted"}`
-	f.on("POST /corrections/c-82/lift", 409, gone).on("POST /corrections/c-1/lift", 409, gone).run(t, "lift", "C-82,1", "--reason", "r").want(t, 0, "c-82  not in force", "c-1  not in force")
-	f.run(t, "lift", "c-1,", "--reason", "r").want(t, 2, "has an empty value")
+	f.on("POST /corrections/c-82/lift", 409, gone).on("POST /corrections/c-1/lift", 409, gone).run(t, "lift", "C-82,1", "--reason", "r").wantGolden(t, 0)
+	f.run(t, "lift", "c-1,", "--reason", "r").wantGolden(t, 2)
 	for _, first := range root(&term.Command{}).Commands() {
 		for _, cmd := range append(first.Commands(), first) {
 			words := strings.Fields(cmd.Use)
@@ -112,8 +112,8 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 func TestAdviceKeepsToWhatWasMeant(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	f.run(t, "disable", "tool=send_mail", "org=acme", "--reason", "r").want(t, 2, "try: andon disable tool:send_mail org=acme")
-	f.run(t, "disable", "org=acme", "--reason", "r").want(t, 2, "try: andon disable --help")
+	f.run(t, "disable", "tool=send_mail", "org=acme", "--reason", "r").wantGolden(t, 2)
+	f.run(t, "disable", "org=acme", "--reason", "r").wantGolden(t, 2)
 }
 
 func TestAShareIsWrittenEitherWay(t *testing.T) {
@@ -171,7 +171,7 @@ func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
 func TestAskingWhoDecidesNamesWhatTheRulesLeaveOut(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /authority/ask", 200, `{"takes":{"rules":["the-commander-decides"],"roles":["commander"]},"people":["cem"]}`)
-	f.run(t, "authority", "ask", "decide").want(t, 0, "you may not", "playbook...runs decide...responder")
+	f.run(t, "authority", "ask", "decide").wantGolden(t, 0)
 }
 
 func TestWhatKeepsAnIncidentOpenIsNotCalledAllowed(t *testing.T) {

@@ -10,7 +10,7 @@ func TestAWaitingListChangeWarnsAndSuggestsNoBreakGlass(t *testing.T) {
 	const waits = `{"warnings":[{"code":"unknown_value","detail":"u-77 was not removed"}],"approval":{"id":"a-1","act":"loosen","do":"%s","state":"open","takes":{"approvals":1}}}`
 	f := newFake(t).on("POST /lists/banned/remove", 202, strings.Replace(waits, "%s", "list", 1)).on("POST /corrections/c-1/except", 202, strings.Replace(waits, "%s", "except", 1))
 	r := f.run(t, "list", "remove", "banned", "u-1", "u-77", "--reason", "r")
-	if r.want(t, 3, "warning: u-77", "NO ONE"); strings.Contains(r.out, "--break-glass") {
+	if r.wantGolden(t, 3, "warning: u-77"); strings.Contains(r.out, "--break-glass") {
 		t.Error(r.out)
 	}
 	f.run(t, "list", "remove", "banned", "u-1", "u-77", "--reason", "r", "-o", "json").want(t, 3, "unknown_value")
@@ -19,5 +19,5 @@ func TestAWaitingListChangeWarnsAndSuggestsNoBreakGlass(t *testing.T) {
 
 func TestAuthorityShowsTheBuiltInRulesOfAPlanWithoutAny(t *testing.T) {
 	t.Parallel()
-	newFake(t).on("GET /authority", 200, `{"planned":true,"rules":[],"limits":[]}`).run(t, "authority").want(t, 0, "built in", "loosen", "commander")
+	newFake(t).on("GET /authority", 200, `{"planned":true,"rules":[],"limits":[]}`).run(t, "authority").wantGolden(t, 0, "loosen", "commander")
 }

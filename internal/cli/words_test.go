@@ -28,13 +28,13 @@ func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
 	t.Parallel()
 	f := one(t, "active", `"mode":"shadow",`)
 	r := f.run(t, "stop", "sim-large", "--shadow", "--reason", "r")
-	r.want(t, 0, "c-1  active  stop L3 (shadow): model sim-large", "counting on every...3.2 ms...does not refuse")
+	r.wantGolden(t, 0)
 	if strings.Contains(r.out, "in effect") {
 		t.Error("a shadow is said to be in effect")
 	}
 	f = one(t, "scheduled", `"starts_at":"2026-11-20T12:10:00Z",`)
 	r = f.run(t, "stop", "sim-large", "--start", "10m", "--reason", "r")
-	r.want(t, 0, "sent to every connected gateway after 3.2 ms; it begins in 10 min")
+	r.wantGolden(t, 0)
 	if strings.Contains(r.out, "in effect") {
 		t.Error("what is scheduled is said to be in effect")
 	}
@@ -88,8 +88,7 @@ func TestALiftSaysWhatElseHolds(t *testing.T) {
 			{"id":"c-9","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"returned":[{"stage":"s","scope":{"all":true}}]},
 			{"id":"c-6","state":"active","kind":"rate","params":{"metric":"requests","limit":5,"window":"1m","per":"key"},"scope":{"all":true}}]}`)
 	r := f.run(t, "lift", "c-1", "--reason", "patched")
-	r.want(t, 0, "c-1  lifted  stop L3: model sim-large", "lifted on every connected gateway after 3.2 ms",
-		"not yet in force there: c-8", "suspended there: c-9", "still in force there: c-2  stop L2: model sim-large", "still in force there: c-6  limit requests <=5/1m per key: everything")
+	r.wantGolden(t, 0)
 	for _, id := range []string{"c-3", "c-4", "c-5", "c-7"} {
 		if strings.Contains(r.out, id) {
 			t.Errorf("%s is said to hold", id)
@@ -100,13 +99,13 @@ func TestALiftSaysWhatElseHolds(t *testing.T) {
 func TestVerbsThatTheControlPlaneDoesNotKnowYet(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections", 400, `{"code":"unknown_field","status":400,"detail":"unknown field \"pin\"","field":"params.pin","allowed":["disable","clamp"]}`)
-	f.run(t, "pin", "sim-large", "v1", "--reason", "r").want(t, 2, "cannot pin yet; nothing was done")
+	f.run(t, "pin", "sim-large", "v1", "--reason", "r").wantGolden(t, 2)
 }
 
 func TestTheFieldIsTheSubject(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections", 422, `{"code":"invalid_field","status":422,"detail":"is in the past; give a later time","field":"expires_at"}`)
-	f.run(t, "stop", "x", "--reason", "r").want(t, 2, "andon: expires_at is in the past; give a later time\n")
+	f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 2)
 }
 
 func TestTheControlPlaneIsAway(t *testing.T) {
@@ -114,19 +113,19 @@ func TestTheControlPlaneIsAway(t *testing.T) {
 	away := func(args ...string) result {
 		return runWith(t, term.Env{Args: append(args, "--server", "http://127.0.0.1:1", "--token", token)})
 	}
-	away("stop", "x", "--reason", "r").want(t, 1, "reach the control plane", "try: gateways keep enforcing their last order", "andon emergency sign")
+	away("stop", "x", "--reason", "r").wantGolden(t, 1, "andon emergency sign")
 	away("status", "-o", "json").want(t, 1, `"code":"unreached"`, "andon emergency sign")
 
 	// The connection breaks during the request: it may have been applied.
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer s.Close()
 	runWith(t, term.Env{Args: []string{"stop", "x", "--reason", "r", "--server", s.URL, "--token", token}}).
-		want(t, 1, "it is unknown whether this was applied")
+		wantGolden(t, 1)
 }
 
 func TestTheAddressOfAGateway(t *testing.T) {
 	t.Parallel()
-	newFake(t).run(t, "status").want(t, 1, "control plane?...gateway")
+	newFake(t).run(t, "status").wantGolden(t, 1)
 }
 
 func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
@@ -134,7 +133,7 @@ func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /points", 200, `{"revision":7,"points":[{"name":"gw-1","state":"synced","revision":7,"emergencies":["e-1"]},{"name":"gw-2","state":"synced","revision":7,"emergencies":["e-1"]}]}`)
 	for _, verb := range []string{"status", "points"} {
-		f.run(t, verb).want(t, 0, "EMERGENCY ORDER e-1 is obeyed by gw-1, gw-2, and is not in the ledger", "gateway.emergency_trust of the control plane too")
+		f.run(t, verb).wantGolden(t, 0)
 	}
 }
 

@@ -12,14 +12,13 @@ const someWorks = `{"points":2,"answered":1,"revision":7,"total":3,"states":{"ru
 func TestWorksAreListed(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /works", 200, someWorks)
-	f.run(t, "works", "--model", "sim-large", "--state", "running").want(t, 0, "1 of 2 connected gateways", "batch_1", "cancelled by c-1", "any of a,b",
-		"NOT cancelled by c-1 after 3 attempts: the provider answered 500", "and 1 more", "acme")
+	f.run(t, "works", "--model", "sim-large", "--state", "running").wantGolden(t, 0, "batch_1", "and 1 more", "acme")
 	if r := f.run(t, "works", "-o", "json"); r.code != 0 || !strings.Contains(r.out, `"stops":{`) {
 		t.Errorf("%+v", r)
 	}
-	newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "works").want(t, 0, "no background job")
-	newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "works", "--model", "sim-larg").want(t, 0, "no such job")
-	newFake(t).on("GET /works", 200, `{"points":0,"answered":0,"works":[]}`).run(t, "works").want(t, 0, "not known: no gateway is connected")
+	newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "works").wantGolden(t, 0)
+	newFake(t).on("GET /works", 200, `{"points":1,"answered":1,"works":[]}`).run(t, "works", "--model", "sim-larg").wantGolden(t, 0)
+	newFake(t).on("GET /works", 200, `{"points":0,"answered":0,"works":[]}`).run(t, "works").wantGolden(t, 0)
 }
 
 // A stop prints which background jobs at providers were cancelled, once every gateway has reported.
@@ -30,7 +29,7 @@ func TestStopTellsOfWorks(t *testing.T) {
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":6,"total":0}`). // not judged yet
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":7,"total":4,"stops":{"pending":1,"cancelled":3}}`).
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":7,"total":4,"stops":{"failing":1,"cancelled":2,"ended":1}}`)
-	f.run(t, "stop", "sim-large", "--reason", "r").want(t, 0, "background jobs at providers: 4 were running, 2 cancelled, 1 had ended, 1 NOT cancelled; 1: the provider refused", "andon works --correction c-1")
+	f.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "andon works --correction c-1")
 	if n := len(f.sent("GET /works")); n != 3 {
 		t.Errorf("asked %d times", n)
 	}
